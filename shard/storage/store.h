@@ -45,8 +45,9 @@ struct store_snapshot;
 struct store_batch {
     struct buffer changes;
     size_t change_count;
-    bool stepwise; /* has a change of files */
-    bool flush;    /* when written, all of it survives a crash, as store_flush */
+    bool stepwise;   /* has a change of files */
+    bool has_ranges; /* deletes some */
+    bool flush;      /* when written, all of it survives a crash, as store_flush */
     /* Not NULL: gets a snapshot that shows this batch and no later one. */
     struct store_snapshot **snapshot;
 };

@@ -22,6 +22,7 @@ void store_batch_clear(struct store_batch *batch)
     buffer_clear(&batch->changes);
     batch->change_count = 0;
     batch->stepwise = false;
+    batch->has_ranges = false;
     batch->flush = false;
     batch->snapshot = NULL;
 }
@@ -59,6 +60,7 @@ void store_batch_delete_range(struct store_batch *batch, struct slice start,
     ASSERT(end.size > 0 && end.size <= STORE_KEY_BYTES_MAX);
     if (slice_compare(start, end) < 0) {
         store_batch_add(batch, STORE_DELETE_RANGE, start, end);
+        batch->has_ranges = true;
     }
 }
 
@@ -68,6 +70,7 @@ void store_batch_append(struct store_batch *batch, const struct store_batch *oth
     buffer_append_slice(&batch->changes, buffer_slice(&other->changes));
     batch->change_count += other->change_count;
     batch->stepwise = batch->stepwise || other->stepwise;
+    batch->has_ranges = batch->has_ranges || other->has_ranges;
     batch->flush = batch->flush || other->flush;
 }
 

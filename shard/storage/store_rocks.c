@@ -9,6 +9,7 @@
 #include "shard/base/memory.h"
 #include "shard/storage/file.h"
 #include "shard/storage/key.h"
+#include "shard/storage/store_order.h"
 #include "shard/storage/store_rocks_private.h"
 
 enum {
@@ -18,6 +19,10 @@ enum {
     /* Files of level 0 are written once and soon merged: compressing them costs 5% of a
      * batched write's CPU and saves only their short life's disk. */
     ROCKS_LEVEL_COMPRESSED = 1,
+    /* Keys are hashes, so each merge of level 0 rewrites all of the next level: seldom. */
+    ROCKS_LEVEL0_FILES_MERGED = 12,
+    ROCKS_LEVEL0_FILES_SLOW = 32,
+    ROCKS_LEVEL0_FILES_MAX = 48,
     ROCKS_BLOCK_BYTES = 8 << 10,
     ROCKS_OPEN_FILES_MAX = 512,
     ROCKS_BACKGROUND_JOBS = 2,
@@ -242,11 +247,6 @@ static enum status rocks_cursor_open(struct store *store, const struct store_sca
 
 /* --- Writing --------------------------------------------------------------------------- */
 
-struct rocks_change {
-    struct store_change change;
-    size_t place;
-};
-
 static void rocks_batch_add(rocksdb_writebatch_t *writes,
                             const struct store_change *change)
 {
@@ -272,61 +272,58 @@ static void rocks_batch_add(rocksdb_writebatch_t *writes,
     UNREACHABLE();
 }
 
-/* By key, and as given among equal keys: later changes win. */
-static int rocks_change_compare(const void *a, const void *b)
+static uint64_t rocks_property(struct store_rocks *rocks, const char *name)
 {
-    const struct rocks_change *left = a, *right = b;
-    int order = slice_compare(left->change.key, right->change.key);
-    return order ? order : (left->place > right->place) - (left->place < right->place);
+    uint64_t value = 0;
+    return rocksdb_property_int(rocks->db, name, &value) == 0 ? value : 0;
+}
+
+static bool rocks_stalled(struct store_rocks *rocks)
+{
+    return rocks_property(rocks, "rocksdb.is-write-stopped") != 0 ||
+           rocks_property(rocks, "rocksdb.actual-delayed-write-rate") != 0;
+}
+
+static enum status rocks_flush(struct store *store)
+{
+    struct store_rocks *rocks = rocks_of(store);
+    char *error = NULL;
+    rocksdb_flush(rocks->db, rocks->flush, &error);
+    return store_rocks_take(error);
 }
 
 /*
- * The changes of a batch come in the order of what touched them, which is none for hashed
- * keys. Sorted, each insert starts where the last one ended instead of at the head of the
- * memtable. A range deletion keeps the batch as it is, since it also acts on other keys.
  * Takes the changes up to the next one of files, which it hands out; false at the end.
+ * Sorted, each insert finds most of its way through the memtable in the processor's cache.
+ * A range deletion keeps its place, since it also acts on other keys.
  */
 static bool rocks_batch_make(const struct store_batch *batch, size_t *position,
                              rocksdb_writebatch_t *writes, struct store_change *out_file)
 {
-    struct rocks_change *changes =
-        memory_alloc(batch->change_count * sizeof(struct rocks_change));
-    bool sortable = true, file = false;
-    size_t count = 0;
-    while (!file && store_batch_next(batch, position, &changes[count].change)) {
-        enum store_change_kind kind = changes[count].change.kind;
-        file = kind >= STORE_FILE_PUT;
-        sortable = sortable && kind != STORE_DELETE_RANGE;
-        changes[count].place = count;
-        count += !file;
+    for (;;) {
+        struct store_order order;
+        struct store_change change;
+        store_order_init(&order, batch, position);
+        while (store_order_next(&order, &change)) {
+            rocks_batch_add(writes, &change);
+        }
+        store_order_close(&order);
+        if (!store_batch_next(batch, position, &change)) {
+            return false;
+        }
+        if (change.kind != STORE_DELETE_RANGE) {
+            *out_file = change;
+            return true;
+        }
+        rocks_batch_add(writes, &change);
     }
-    if (file) {
-        *out_file = changes[count].change;
-    }
-    if (sortable) {
-        qsort(changes, count, sizeof(struct rocks_change), rocks_change_compare);
-    }
-    for (size_t i = 0; i < count; i++) {
-        rocks_batch_add(writes, &changes[i].change);
-    }
-    free(changes);
-    return file;
 }
 
-static enum status rocks_flush(struct store *store);
-static enum status rocks_snapshot_open(struct store *store,
-                                       struct store_snapshot **out_snapshot);
-
-static enum status rocks_write(struct store *store, const struct store_batch *batch)
+static enum status rocks_write_memtable(struct store_rocks *rocks,
+                                        const struct store_batch *batch)
 {
-    struct store_rocks *rocks = rocks_of(store);
     size_t position = 0;
     bool file = true;
-    if (store_batch_bytes(batch) > STORE_BATCH_BYTES_MAX) {
-        return STATUS_TOO_LARGE;
-    }
-    /* Per thread: counters that nobody reads. */
-    rocksdb_set_perf_level(rocksdb_disable);
     while (file) {
         struct store_change change;
         rocksdb_writebatch_t *writes = rocksdb_writebatch_create();
@@ -339,19 +336,40 @@ static enum status rocks_write(struct store *store, const struct store_batch *ba
             TRY(store_rocks_file_change(rocks, batch, &position, &change));
         }
     }
+    return STATUS_OK;
+}
+
+/* A large batch is a memtable already: sorted, it becomes a table file at once. */
+static enum status rocks_write_table(struct store_rocks *rocks,
+                                     const struct store_batch *batch)
+{
+    if (rocks_stalled(rocks)) {
+        return STATUS_OVERLOADED; /* ingesting does not look, and level 0 would only grow */
+    }
+    /* The file is durable at once, and a crash has to leave a prefix of the batches. */
+    TRY(rocks_flush(&rocks->store));
+    return store_rocks_ingest_batch(rocks, batch);
+}
+
+static enum status rocks_snapshot_open(struct store *store,
+                                       struct store_snapshot **out_snapshot);
+
+static enum status rocks_write(struct store *store, const struct store_batch *batch)
+{
+    struct store_rocks *rocks = rocks_of(store);
+    bool table = store_batch_bytes(batch) >= rocks->table_bytes_min && !batch->stepwise &&
+                 !batch->has_ranges;
+    if (store_batch_bytes(batch) > STORE_BATCH_BYTES_MAX) {
+        return STATUS_TOO_LARGE;
+    }
+    /* Per thread: counters that nobody reads. */
+    rocksdb_set_perf_level(rocksdb_disable);
+    TRY(table ? rocks_write_table(rocks, batch) : rocks_write_memtable(rocks, batch));
     if (batch->flush) {
         TRY(rocks_flush(store));
     }
     return batch->snapshot != NULL ? rocks_snapshot_open(store, batch->snapshot)
                                    : STATUS_OK;
-}
-
-static enum status rocks_flush(struct store *store)
-{
-    struct store_rocks *rocks = rocks_of(store);
-    char *error = NULL;
-    rocksdb_flush(rocks->db, rocks->flush, &error);
-    return store_rocks_take(error);
 }
 
 /* --- Snapshots and numbers ------------------------------------------------------------- */
@@ -376,12 +394,6 @@ static void rocks_snapshot_close(struct store_snapshot *base)
     free(snapshot);
 }
 
-static uint64_t rocks_property(struct store_rocks *rocks, const char *name)
-{
-    uint64_t value = 0;
-    return rocksdb_property_int(rocks->db, name, &value) == 0 ? value : 0;
-}
-
 static void rocks_usage(struct store *store, struct store_usage *out_usage)
 {
     struct store_rocks *rocks = rocks_of(store);
@@ -389,8 +401,7 @@ static void rocks_usage(struct store *store, struct store_usage *out_usage)
         .disk_bytes = rocks_property(rocks, "rocksdb.total-sst-files-size"),
         .memory_bytes = rocks_property(rocks, "rocksdb.cur-size-all-mem-tables"),
         .keys = rocks_property(rocks, "rocksdb.estimate-num-keys"),
-        .stalled = rocks_property(rocks, "rocksdb.is-write-stopped") != 0 ||
-                   rocks_property(rocks, "rocksdb.actual-delayed-write-rate") != 0,
+        .stalled = rocks_stalled(rocks),
     };
 }
 
@@ -407,6 +418,7 @@ static void rocks_close(struct store *store)
     rocksdb_readoptions_destroy(rocks->read_persisted);
     rocksdb_flushoptions_destroy(rocks->flush);
     rocksdb_options_destroy(rocks->options);
+    rocksdb_options_destroy(rocks->level0_options);
     rocksdb_cache_destroy(rocks->cache);
     free(rocks->files_folder);
     free(rocks);
@@ -449,6 +461,9 @@ static void rocks_configure(struct store_rocks *rocks,
                               ? options->write_buffer_bytes
                               : (size_t)STORE_ROCKS_WRITE_BUFFER_BYTES;
     rocksdb_block_based_table_options_t *table;
+    rocks->table_bytes_min = options->table_bytes_min
+                                 ? options->table_bytes_min
+                                 : (size_t)STORE_ROCKS_TABLE_BYTES_MIN;
     rocks->options = rocksdb_options_create();
     rocks->cache = rocksdb_cache_create_lru(cache);
     table = rocks_table_options(rocks->cache);
@@ -461,6 +476,12 @@ static void rocks_configure(struct store_rocks *rocks,
     rocksdb_options_set_write_buffer_size(rocks->options, write_buffer);
     rocksdb_options_set_max_write_buffer_number(rocks->options, ROCKS_WRITE_BUFFERS_MAX);
     rocksdb_options_set_max_background_jobs(rocks->options, ROCKS_BACKGROUND_JOBS);
+    rocksdb_options_set_level0_file_num_compaction_trigger(rocks->options,
+                                                           ROCKS_LEVEL0_FILES_MERGED);
+    rocksdb_options_set_level0_slowdown_writes_trigger(rocks->options,
+                                                       ROCKS_LEVEL0_FILES_SLOW);
+    rocksdb_options_set_level0_stop_writes_trigger(rocks->options,
+                                                   ROCKS_LEVEL0_FILES_MAX);
     rocksdb_options_set_max_open_files(rocks->options, ROCKS_OPEN_FILES_MAX);
     rocksdb_options_set_compression(rocks->options, rocksdb_lz4_compression);
     rocksdb_options_set_min_level_to_compress(rocks->options, ROCKS_LEVEL_COMPRESSED);
@@ -468,6 +489,10 @@ static void rocks_configure(struct store_rocks *rocks,
     rocksdb_options_set_bytes_per_sync(rocks->options, 1 << 20);
     rocksdb_options_set_keep_log_file_num(rocks->options, ROCKS_LOG_FILES_KEPT);
     rocksdb_options_set_max_log_file_size(rocks->options, ROCKS_LOG_BYTES_MAX);
+    /* A writer of files takes the compression of the last level, whatever theirs will be. */
+    rocks->level0_options = rocksdb_options_create_copy(rocks->options);
+    rocksdb_options_set_compression_per_level(rocks->level0_options,
+                                              (int[]){rocksdb_no_compression}, 1);
     rocks->write = rocksdb_writeoptions_create();
     rocksdb_writeoptions_disable_WAL(rocks->write, 1);
     rocksdb_writeoptions_set_no_slowdown(rocks->write, 1);
@@ -495,6 +520,11 @@ enum status store_rocks_open(const struct store_rocks_options *options,
             problem_set(problem, status, "", "%s", error);
         }
         rocksdb_free(error);
+        rocks_close(&rocks->store);
+        return status;
+    }
+    enum status status = store_rocks_forget_batch(rocks);
+    if (status != STATUS_OK) {
         rocks_close(&rocks->store);
         return status;
     }

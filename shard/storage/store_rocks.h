@@ -15,6 +15,7 @@
 enum {
     STORE_ROCKS_CACHE_BYTES = 64 << 20,        /* default for cache_bytes */
     STORE_ROCKS_WRITE_BUFFER_BYTES = 16 << 20, /* default for write_buffer_bytes */
+    STORE_ROCKS_TABLE_BYTES_MIN = 4 << 20,     /* default for table_bytes_min */
 };
 
 struct store_rocks_options {
@@ -22,6 +23,7 @@ struct store_rocks_options {
     size_t cache_bytes; /* uncompressed blocks; 0 = the default */
     size_t
         write_buffer_bytes; /* of one memtable, of which there are up to 4; 0 = default */
+    size_t table_bytes_min; /* of a batch that passes the memtable by; 0 = the default */
 };
 
 /* IO, CHECKSUM, or FOLDER_IN_USE when another process has it open. The problem, if not

@@ -14,6 +14,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/storage/file.h"
+#include "shard/storage/store_order.h"
 #include "shard/storage/store_rocks_private.h"
 
 enum {
@@ -22,7 +23,7 @@ enum {
 
 #define FILES_FOLDER "incoming"
 #define FILES_NEW    ".new"
-#define FILES_LINK   ".link"
+#define FILES_BATCH  "batch.table" /* with a dot, so no prepared file has this name */
 
 char *store_rocks_files_folder(const char *folder)
 {
@@ -48,42 +49,64 @@ static enum status files_remove(const char *path)
 
 /* --- Writing ---------------------------------------------------------------------------- */
 
-static enum status files_fill(rocksdb_sstfilewriter_t *writer, const char *path,
-                              struct slice rows)
+/* Rows in the order of their keys; false at the end. */
+typedef bool files_next(void *rows, struct store_change *out_change);
+
+/* A table file, synced. */
+static enum status files_write(struct store_rocks *rocks,
+                               const rocksdb_options_t *options, const char *path,
+                               files_next *next, void *rows)
 {
+    TRY(file_system_ensure_folder(file_system_posix(), rocks->files_folder));
+    TRY(files_remove(path)); /* it may be another name of a file that is in use */
+    rocksdb_envoptions_t *environment = rocksdb_envoptions_create();
+    rocksdb_sstfilewriter_t *writer = rocksdb_sstfilewriter_create(environment, options);
+    struct store_change row;
     char *error = NULL;
-    size_t position = 0;
-    struct slice key = {0}, value;
     rocksdb_sstfilewriter_open(writer, path, &error);
-    while (error == NULL && store_rows_next(rows, &position, &key, &value)) {
-        rocksdb_sstfilewriter_put(writer, (const char *)key.data, key.size,
-                                  value.data ? (const char *)value.data : "", value.size,
-                                  &error);
+    while (error == NULL && next(rows, &row)) {
+        const char *key = (const char *)row.key.data;
+        const char *value = row.value.data ? (const char *)row.value.data : "";
+        if (row.kind == STORE_PUT) {
+            rocksdb_sstfilewriter_put(writer, key, row.key.size, value, row.value.size,
+                                      &error);
+        } else {
+            rocksdb_sstfilewriter_delete(writer, key, row.key.size, &error);
+        }
     }
     if (error == NULL) {
-        ASSERT(position == rows.size);
-        rocksdb_sstfilewriter_finish(writer, &error); /* syncs */
+        rocksdb_sstfilewriter_finish(writer, &error);
     }
+    rocksdb_sstfilewriter_destroy(writer);
+    rocksdb_envoptions_destroy(environment);
     return store_rocks_take(error);
+}
+
+struct files_rows {
+    struct slice bytes;
+    size_t position;
+    struct slice key;
+};
+
+static bool files_next_row(void *context, struct store_change *out_change)
+{
+    struct files_rows *rows = context;
+    bool more =
+        store_rows_next(rows->bytes, &rows->position, &rows->key, &out_change->value);
+    ASSERT(more || rows->position == rows->bytes.size);
+    out_change->kind = STORE_PUT;
+    out_change->key = rows->key;
+    return more;
 }
 
 static enum status files_put(struct store_rocks *rocks, const struct store_change *change)
 {
     struct file_system *fs = file_system_posix();
     char fresh[FILE_PATH_BYTES_MAX], path[FILE_PATH_BYTES_MAX];
-    rocksdb_envoptions_t *environment;
-    rocksdb_sstfilewriter_t *writer;
-    enum status status;
-    TRY(file_system_ensure_folder(fs, rocks->files_folder));
+    struct files_rows rows = {.bytes = change->value};
     files_path(rocks, change->key, FILES_NEW, fresh);
     files_path(rocks, change->key, "", path);
-    TRY(files_remove(fresh));
-    environment = rocksdb_envoptions_create();
-    writer = rocksdb_sstfilewriter_create(environment, rocks->options);
-    status = files_fill(writer, fresh, change->value);
-    rocksdb_sstfilewriter_destroy(writer);
-    rocksdb_envoptions_destroy(environment);
-    TRY(status);
+    TRY(files_write(rocks, rocks->options, fresh, files_next_row, &rows));
     TRY(file_system_rename(fs, fresh, path));
     return file_system_sync_folder(fs, rocks->files_folder);
 }
@@ -93,6 +116,7 @@ static enum status files_put(struct store_rocks *rocks, const struct store_chang
 struct files_ingest {
     char *paths[FILES_INGEST_MAX];
     size_t count;
+    bool move; /* else they are copied */
 };
 
 static enum status files_ingest_add(struct store_rocks *rocks, struct slice name,
@@ -113,6 +137,7 @@ static enum status files_ingest_run(struct store_rocks *rocks,
     char *error = NULL;
     rocksdb_ingestexternalfileoptions_t *options =
         rocksdb_ingestexternalfileoptions_create();
+    rocksdb_ingestexternalfileoptions_set_move_files(options, ingest->move);
     rocksdb_ingest_external_file(rocks->db, (const char *const *)ingest->paths,
                                  ingest->count, options, &error);
     rocksdb_ingestexternalfileoptions_destroy(options);
@@ -165,6 +190,37 @@ enum status store_rocks_file_change(struct store_rocks *rocks,
         break;
     }
     UNREACHABLE();
+}
+
+/* --- A batch as a file ------------------------------------------------------------------ */
+
+static bool files_next_change(void *order, struct store_change *out_change)
+{
+    return store_order_next(order, out_change);
+}
+
+enum status store_rocks_ingest_batch(struct store_rocks *rocks,
+                                     const struct store_batch *batch)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    struct store_order order;
+    size_t position = 0;
+    files_path(rocks, slice_from_string(FILES_BATCH), "", path);
+    store_order_init(&order, batch, &position);
+    ASSERT(position == store_batch_bytes(batch));
+    enum status status =
+        files_write(rocks, rocks->level0_options, path, files_next_change, &order);
+    store_order_close(&order);
+    TRY(status);
+    return files_ingest_run(
+        rocks, &(struct files_ingest){.paths = {path}, .count = 1, .move = true});
+}
+
+enum status store_rocks_forget_batch(struct store_rocks *rocks)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    files_path(rocks, slice_from_string(FILES_BATCH), "", path);
+    return files_remove(path);
 }
 
 /* --- Listing ---------------------------------------------------------------------------- */

@@ -11,11 +11,13 @@ struct store_rocks {
     struct store store;
     rocksdb_t *db;
     rocksdb_options_t *options;
+    rocksdb_options_t *level0_options; /* of a batch as a table file */
     rocksdb_cache_t *cache;
     rocksdb_writeoptions_t *write;
     rocksdb_readoptions_t *read;
     rocksdb_readoptions_t *read_persisted;
     rocksdb_flushoptions_t *flush;
+    size_t table_bytes_min;
     char *files_folder; /* of prepared files */
 };
 
@@ -28,6 +30,11 @@ char *store_rocks_files_folder(const char *folder);
 enum status store_rocks_file_change(struct store_rocks *rocks,
                                     const struct store_batch *batch, size_t *position,
                                     const struct store_change *change);
+/* A batch of puts and deletes, at least one, as a table file: visible and durable together. */
+enum status store_rocks_ingest_batch(struct store_rocks *rocks,
+                                     const struct store_batch *batch);
+/* Removes what a crash has left of such a file. */
+enum status store_rocks_forget_batch(struct store_rocks *rocks);
 enum status store_rocks_file_list(struct store *store, store_file_visitor *visit,
                                   void *context);
 

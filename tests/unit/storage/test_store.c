@@ -5,17 +5,23 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "shard/base/rng.h"
 #include "shard/storage/key.h"
 #include "shard/storage/store_rocks.h"
 #include "tests/lib/memory_store.h"
 #include "tests/lib/test.h"
 
+enum {
+    TABLE_BYTES = 12, /* more than one short row */
+};
+
 typedef void contract(struct store *store);
 
-static struct store *rocks_new(void)
+static struct store *rocks_new(size_t table_bytes_min)
 {
     char path[512];
-    struct store_rocks_options options = {.folder = path};
+    struct store_rocks_options options = {.folder = path,
+                                          .table_bytes_min = table_bytes_min};
     struct problem problem = {0};
     struct store *store = NULL;
     snprintf(path, sizeof path, "%s/state", test_folder());
@@ -25,12 +31,18 @@ static struct store *rocks_new(void)
     return store;
 }
 
-/* Runs the same body against both. */
+/* Runs the same body against both, and against a RocksDB that makes table files of small batches. */
 #define CONTRACT(name_)                                                                  \
     static void contract_##name_(struct store *store);                                   \
     TEST(store_rocks, name_)                                                             \
     {                                                                                    \
-        struct store *store = rocks_new();                                               \
+        struct store *store = rocks_new(0);                                              \
+        contract_##name_(store);                                                         \
+        store_close(store);                                                              \
+    }                                                                                    \
+    TEST(store_rocks_tables, name_)                                                      \
+    {                                                                                    \
+        struct store *store = rocks_new(TABLE_BYTES);                                    \
         contract_##name_(store);                                                         \
         store_close(store);                                                              \
     }                                                                                    \
@@ -357,6 +369,54 @@ CONTRACT(ranges_deleted_and_files_ingested_by_one_batch_may_be_written_again)
         store_snapshot_close(snapshot);
     }
     store_batch_close(&batch);
+}
+
+/* Few letters, zeros among them, so that keys repeat and begin with each other. */
+static void random_changes(struct rng *rng, struct store_batch *batch)
+{
+    static const uint8_t letters[] = {0, 1, 255};
+    for (uint32_t i = 0; i < 2000; i++) {
+        uint8_t key[6];
+        size_t size = 1 + (size_t)rng_below(rng, sizeof key);
+        for (size_t at = 0; at < size; at++) {
+            key[at] = letters[rng_below(rng, sizeof letters)];
+        }
+        if (rng_below(rng, 4) == 0) {
+            store_batch_delete(batch, slice_of(key, size));
+        } else {
+            store_batch_put(batch, slice_of(key, size), slice_of(&i, sizeof i));
+        }
+    }
+}
+
+CONTRACT(of_many_changes_of_a_key_in_one_batch_the_last_stands)
+{
+    struct store *singly = memory_store_new();
+    struct store_batch batch;
+    struct buffer got = {0}, wanted = {0};
+    struct store_change change;
+    struct rng rng;
+    rng_init(&rng, 7);
+    store_batch_init(&batch);
+    for (unsigned round = 0; round < 4; round++) {
+        store_batch_clear(&batch);
+        random_changes(&rng, &batch);
+        if (round == 2) {
+            store_batch_delete_range(&batch, text("\1"), text("\2"));
+            random_changes(&rng, &batch);
+        }
+        EXPECT_OK(store_write(store, &batch));
+        EXPECT_OK(store_write(singly, &batch));
+        for (size_t at = 0; store_batch_next(&batch, &at, &change);) {
+            EXPECT_STATUS(store_get(store, NULL, change.key, &got),
+                          store_get(singly, NULL, change.key, &wanted));
+            EXPECT_SLICE(buffer_slice(&got), buffer_slice(&wanted));
+        }
+    }
+    buffer_close(&got);
+    buffer_close(&wanted);
+    store_batch_close(&batch);
+    store_close(singly);
 }
 
 CONTRACT(rows_that_are_not_whole_or_not_in_order_are_not_read)

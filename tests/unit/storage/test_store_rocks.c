@@ -72,6 +72,29 @@ TEST(store_rocks, a_kill_loses_a_suffix_and_the_applied_index_tells_which)
     }
 }
 
+TEST(store_rocks, a_batch_that_becomes_a_table_is_not_durable_ahead_of_earlier_ones)
+{
+    char folder[512];
+    struct store_rocks_options options = {.folder = folder,
+                                          .table_bytes_min = KILL_ROW_BYTES};
+    const struct slice apart = slice_from_string("z"); /* from all keys of the table */
+    struct store *store = NULL;
+    struct store_batch small;
+    struct buffer value = {0};
+    snprintf(folder, sizeof folder, "%s/state", test_folder());
+    EXPECT_OK(store_rocks_open(&options, NULL, &store));
+    store_batch_init(&small);
+    store_batch_put(&small, apart, apart);
+    EXPECT_OK(store_write(store, &small));
+    EXPECT_STATUS(store_get_persisted(store, apart, &value), STATUS_NOT_FOUND);
+    EXPECT_OK(kill_batch_write(store, 1));
+    EXPECT_OK(store_get_persisted(store, slice_from_string("applied"), &value));
+    EXPECT_OK(store_get_persisted(store, apart, &value));
+    store_batch_close(&small);
+    buffer_close(&value);
+    store_close(store);
+}
+
 TEST(store_rocks, a_second_opener_is_refused)
 {
     char folder[512];
