@@ -106,7 +106,7 @@ apply_queue_max_bytes: 67108864
 request_id_memory_max_bytes: 1073741824
 
 # longest time a change stays out of RocksDB (the log has it) (1..60000 ms)
-flush_interval_ms: 200
+flush_interval_ms: 2000
 
 # longest time changes lie in RocksDB's memory only: so much a restart replays from the log (1..3600000 ms)
 persist_interval_ms: 30000

@@ -43,7 +43,7 @@ enum {
     HOST_LOG_BATCH_BYTES_MAX = 16 << 20,
     HOST_STATE_BATCH_BYTES_MAX = 32 << 20,
     /* Changed bytes above which state is flushed before flush_interval_ms is over. */
-    HOST_DIRTY_BYTES_MAX = 8 << 20,
+    HOST_DIRTY_BYTES_MAX = 12 << 20,
 };
 
 struct shard_host;

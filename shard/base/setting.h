@@ -51,7 +51,7 @@
     N(proposal_queue_max_bytes, 16777216, 65536, 1073741824, "bytes", "proposals waiting on one loop before OVERLOADED") \
     N(apply_queue_max_bytes, 67108864, 1048576, 1073741824, "bytes", "state writes waiting for RocksDB before OVERLOADED") \
     N(request_id_memory_max_bytes, 1073741824, 1048576, 68719476736, "bytes", "remembered outcomes of one shard, about 150 bytes each: those of a day, or as many as fit; the writes of 20 minutes have to") \
-    N(flush_interval_ms,    200, 1, 60000,  "ms",                   "longest time a change stays out of RocksDB (the log has it)") \
+    N(flush_interval_ms,   2000, 1, 60000,  "ms",                   "longest time a change stays out of RocksDB (the log has it)") \
     N(persist_interval_ms,  30000, 1, 3600000, "ms",               "longest time changes lie in RocksDB's memory only: so much a restart replays from the log") \
     N(log_segment_bytes,    67108864, 1048576, 1073741824, "bytes", "size of one log segment file")  \
     N(log_entry_max_bytes,  1048576, 4096, 16777216, "bytes",       "commands of one turn in one log entry") \

@@ -21,10 +21,6 @@
 
 #include "shard/inventory/inventory_private.h"
 
-enum {
-    ALLOT_BYTES_ABOUT = 64, /* of one in a row, for dirty_bytes */
-};
-
 static int64_t allot_add(int64_t sum, wide units)
 {
     return sum + units > 0 ? level_clip(sum + units) : 0;
@@ -260,7 +256,6 @@ void stock_allot(struct inventory *inventory, const struct inventory_stock_allot
     target.level->allotments = after;
     target.level->etag = state_etag_mint(inventory);
     target.level->update_ms = inventory->log_ms;
-    state_dirty(inventory, &inventory->dirty_levels, &target.level->dirty,
-                128 + plan.count * ALLOT_BYTES_ABOUT);
+    state_changed(&inventory->dirty_levels, &target.level->dirty);
     stock_show(&target, arena, out);
 }

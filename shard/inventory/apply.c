@@ -2,6 +2,7 @@
 /* One entry, one command: who may be decided, what is remembered. */
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/rows.h"
 
 enum {
     APPLY_LANE_BYTES_ABOUT = 48, /* of a lane's row, for dirty_bytes */
@@ -28,6 +29,7 @@ void inventory_entry_end(struct inventory *inventory)
     }
     hold_forget_old(inventory);
     ledger_block_close(inventory);
+    flush_stage(inventory);
     inventory->apply.open = false;
 }
 

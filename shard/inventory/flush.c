@@ -81,13 +81,11 @@ static void flush_key_part(const struct inventory *inventory, struct buffer *key
     encode_u8(key, (uint8_t)part);
 }
 
-/* --- Deletions: kept as keys until the next batch, before its puts ------------------------ */
+/* --- Deletions: behind the rows staged so far, before all that are still dirty ----------- */
 
 static void flush_delete(struct inventory *inventory, const struct buffer *key)
 {
-    encode_le32(&inventory->deletions, (uint32_t)key->size);
-    buffer_append_slice(&inventory->deletions, buffer_slice(key));
-    inventory->dirty_bytes += key->size;
+    store_batch_delete(&inventory->staged, buffer_slice(key));
 }
 
 void flush_delete_sku(struct inventory *inventory, const struct sku_row *sku)
@@ -168,18 +166,6 @@ void flush_delete_chunk(struct inventory *inventory, const struct request_chunk 
     buffer_close(&key);
 }
 
-static void flush_deletions(struct inventory *inventory, struct store_batch *batch)
-{
-    struct reader reader;
-    reader_init(&reader, buffer_slice(&inventory->deletions));
-    while (reader_left(&reader) > 0) {
-        uint32_t size = read_le32(&reader);
-        store_batch_delete(batch, read_raw(&reader, size));
-    }
-    ASSERT(!reader.failed);
-    buffer_clear(&inventory->deletions);
-}
-
 /* --- Rows as stored ---------------------------------------------------------------------------- */
 
 void flush_level_stored(const struct level_row *level, struct stored_level *out)
@@ -244,11 +230,6 @@ void flush_shard_stored(const struct inventory *inventory, struct stored_shard *
 }
 
 /* --- Collect ------------------------------------------------------------------------------------ */
-
-struct flush_scratch {
-    struct buffer key;
-    struct buffer value;
-};
 
 static void flush_put(struct store_batch *batch, struct flush_scratch *scratch)
 {
@@ -422,31 +403,34 @@ static void flush_ledger(struct inventory *inventory, struct store_batch *batch,
     }
 }
 
+void flush_stage(struct inventory *inventory)
+{
+    flush_stock(inventory, &inventory->staged, &inventory->scratch);
+}
+
 void inventory_collect(struct inventory *inventory, struct store_batch *batch)
 {
-    struct flush_scratch scratch;
+    struct flush_scratch *scratch = &inventory->scratch;
     ASSERT(!inventory->apply.open);
-    buffer_init(&scratch.key);
-    buffer_init(&scratch.value);
-    flush_deletions(inventory, batch);
-    flush_catalog(inventory, batch, &scratch);
-    flush_stock(inventory, batch, &scratch);
-    flush_counts(inventory, batch, &scratch);
-    flush_memory_of_requests(inventory, batch, &scratch);
-    flush_lanes(inventory, batch, &scratch);
-    flush_sources(inventory, batch, &scratch);
-    flush_ledger(inventory, batch, &scratch);
+    flush_stage(inventory);
+    store_batch_append(batch, &inventory->staged);
+    store_batch_close(&inventory->staged); /* of many shards, few are busy for long */
+    flush_catalog(inventory, batch, scratch);
+    flush_counts(inventory, batch, scratch);
+    flush_memory_of_requests(inventory, batch, scratch);
+    flush_lanes(inventory, batch, scratch);
+    flush_sources(inventory, batch, scratch);
+    flush_ledger(inventory, batch, scratch);
     if (inventory->dirty_shard) {
         struct stored_shard stored;
         flush_shard_stored(inventory, &stored);
-        flush_key(inventory, &scratch.key, ROW_SHARD, 0);
-        rows_shard_encode(&scratch.value, &stored);
-        flush_put(batch, &scratch);
+        flush_key(inventory, &scratch->key, ROW_SHARD, 0);
+        rows_shard_encode(&scratch->value, &stored);
+        flush_put(batch, scratch);
         inventory->dirty_shard = false;
     }
     inventory->dirty_bytes = 0;
-    buffer_close(&scratch.key);
-    buffer_close(&scratch.value);
+    buffer_close(&scratch->value);
 }
 
 void inventory_flushed(struct inventory *inventory, uint64_t index)
@@ -465,5 +449,5 @@ void inventory_flushed(struct inventory *inventory, uint64_t index)
 
 uint64_t inventory_dirty_bytes(const struct inventory *inventory)
 {
-    return inventory->dirty_bytes;
+    return inventory->dirty_bytes + store_batch_bytes(&inventory->staged);
 }

@@ -95,9 +95,7 @@ void hold_move(struct inventory *inventory, const struct hold_moved *moved,
 
 void hold_dirty(struct inventory *inventory, struct hold_row *hold)
 {
-    size_t shares = hold->home != NULL ? hold->home->share_count : 0;
-    state_dirty(inventory, &inventory->dirty_holds, &hold->dirty,
-                96 + (size_t)hold->line_count * 32 + shares * 16);
+    state_changed(&inventory->dirty_holds, &hold->dirty);
 }
 
 static void hold_move_lines(struct inventory *inventory, struct hold_row *hold,

@@ -19,8 +19,7 @@
 #include "shard/inventory/rows.h"
 
 enum {
-    PART_VOTE_YES = 1,     /* the code of OK */
-    PART_BYTES_ABOUT = 96, /* of a row, for dirty_bytes */
+    PART_VOTE_YES = 1, /* the code of OK */
     PART_LINE_BYTES_ABOUT = 32,
 };
 
@@ -56,8 +55,7 @@ wide hold_part_undecided(const struct inventory *inventory, const struct level_r
 
 static void part_dirty(struct inventory *inventory, struct part_row *part)
 {
-    state_dirty(inventory, &inventory->dirty_parts, &part->dirty,
-                PART_BYTES_ABOUT + (size_t)part->line_count * PART_LINE_BYTES_ABOUT);
+    state_changed(&inventory->dirty_parts, &part->dirty);
 }
 
 static void part_move(struct inventory *inventory, struct part_row *part,

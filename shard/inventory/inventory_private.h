@@ -20,6 +20,7 @@
 #include "shard/inventory/inventory.h"
 #include "shard/inventory/source_lane.h"
 #include "shard/inventory/table.h"
+#include "shard/storage/store.h"
 
 /* Kinds of rows under KEY_TABLE_SKU; the hash they lie under stands behind each. Rows of
  * the shard as a whole lie under the first hash of its range. */
@@ -254,8 +255,13 @@ struct inventory {
     struct list dirty_count_lines;
     struct list dirty_aliases;
     struct list dirty_products;
-    struct buffer deletions; /* le32 size, key; before all puts of the batch */
-    uint64_t dirty_bytes;
+    struct store_batch
+        staged; /* what the next batch begins with: flush_stage, deletions */
+    struct flush_scratch {
+        struct buffer key;
+        struct buffer value;
+    } scratch;
+    uint64_t dirty_bytes; /* of all that is not staged, about */
     bool dirty_shard;
     struct list blocks; /* not yet known to be in the store */
     struct map block_map;
@@ -289,6 +295,8 @@ void state_tell_put(const struct inventory *inventory, const struct sku_row *row
 void state_tell_remove(const struct inventory *inventory, const struct sku_row *row);
 void state_dirty(struct inventory *inventory, struct list *list, struct list *node,
                  size_t bytes);
+/* The same for a level, a hold or a part: its bytes count once it is staged. */
+void state_changed(struct list *list, struct list *node);
 /* A new etag: a hash of where the write stands in the log. */
 uint64_t state_etag_mint(struct inventory *inventory);
 

@@ -104,8 +104,7 @@ static void level_become(struct inventory *inventory, struct level_row *level,
     level->movement_sequence = movement->sequence;
     level->etag = state_etag_mint(inventory);
     level->update_ms = inventory->log_ms;
-    state_dirty(inventory, &inventory->dirty_levels, &level->dirty,
-                level->sku->node.id.size + 96);
+    state_changed(&inventory->dirty_levels, &level->dirty);
 }
 
 static bool level_change_by_hold(const struct level_change *change)
@@ -187,6 +186,6 @@ void level_occurred(struct inventory *inventory, struct level_row *level, uint64
     }
     if (occurred_ms > stamp->occurred_ms) {
         stamp->occurred_ms = occurred_ms;
-        state_dirty(inventory, &inventory->dirty_levels, &level->dirty, 16);
+        state_changed(&inventory->dirty_levels, &level->dirty);
     }
 }

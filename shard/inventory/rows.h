@@ -90,6 +90,9 @@ MUST_USE enum status rows_shard_decode(struct slice value,
                                        struct stored_shard *out_shard);
 
 /* --- flush.c ------------------------------------------------------------------------------ */
+/* Encodes the levels and holds that an entry has changed, at its end: they are still in the
+ * processor's cache, and a collect, during which nobody is answered, only has to copy them. */
+void flush_stage(struct inventory *inventory);
 void flush_delete_sku(struct inventory *inventory, const struct sku_row *sku);
 void flush_delete_alias(struct inventory *inventory, const struct alias_row *row);
 void flush_delete_product(struct inventory *inventory, const struct product_row *row);

@@ -55,7 +55,7 @@ struct inventory *inventory_new(const struct inventory_options *options)
     table_init(&inventory->counts, 0, 0);
     list_init(&inventory->dirty_aliases);
     list_init(&inventory->dirty_products);
-    buffer_init(&inventory->deletions);
+    store_batch_init(&inventory->staged);
     list_init(&inventory->blocks);
     map_init(&inventory->block_map);
     return inventory;
@@ -133,7 +133,9 @@ void inventory_free(struct inventory *inventory)
     map_close(&inventory->part_requests);
     heap_close(&inventory->outbox);
     heap_close(&inventory->asks);
-    buffer_close(&inventory->deletions);
+    store_batch_close(&inventory->staged);
+    buffer_close(&inventory->scratch.key);
+    buffer_close(&inventory->scratch.value);
     free(inventory);
 }
 
@@ -172,6 +174,13 @@ void state_dirty(struct inventory *inventory, struct list *list, struct list *no
     if (list_empty(node)) {
         list_append(list, node);
         inventory->dirty_bytes += bytes;
+    }
+}
+
+void state_changed(struct list *list, struct list *node)
+{
+    if (list_empty(node)) {
+        list_append(list, node);
     }
 }
 

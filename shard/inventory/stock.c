@@ -57,7 +57,7 @@ void stock_level_make(struct inventory *inventory, struct stock_target *target)
         target->level = state_level_add(inventory, target->sku, target->location);
         target->level->etag = state_etag_mint(inventory);
         target->level->update_ms = inventory->log_ms;
-        state_dirty(inventory, &inventory->dirty_levels, &target->level->dirty, 128);
+        state_changed(&inventory->dirty_levels, &target->level->dirty);
     }
 }
 

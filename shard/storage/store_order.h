@@ -2,7 +2,7 @@
 /*
  * The puts and deletes of a batch as a sorted store wants them: by key, and of each key only
  * the last. Rows change in no order, since their keys are hashes, and often more than once.
- * Pure; stays in this folder.
+ * Pure; one thread.
  *
  * Least-significant-digit radix sort (Knuth, TAOCP 3, 5.2.5) by the first bytes of the keys,
  * which nearly always decide and are kept side by side; only ties are compared whole.

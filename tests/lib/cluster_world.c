@@ -85,6 +85,7 @@ static void cluster_make(struct cluster_world *cluster, bool born)
     struct shard_world *world = &node->world;
     node->born = born;
     settings_init(&world->settings);
+    world->settings.flush_interval_ms = 200; /* faults are to meet many state batches */
     world->settings.raft_tick_ms = 50;
     world->segment_bytes = 64 << 10;
     world->files = crash_files_new(0);

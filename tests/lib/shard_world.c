@@ -47,6 +47,7 @@ void world_open(struct shard_world *world)
 {
     memset(world, 0, sizeof *world);
     settings_init(&world->settings);
+    world->settings.flush_interval_ms = 200; /* faults are to meet many state batches */
     world->segment_bytes = WORLD_SEGMENT_BYTES_DEFAULT;
     world->files = crash_files_new(0);
     world->store = memory_store_new();

@@ -253,6 +253,7 @@ static void world_open(struct sim_world *world, const struct sim_options *option
     sim_stream_init(&world->rng, options->seed, SIM_STREAM_WORLD);
     network_init(&world->network, &world->heap, options->seed, node_packet_drop);
     settings_init(&world->settings);
+    world->settings.flush_interval_ms = 200; /* faults are to meet many state batches */
     world_vary(world);
     aim_init(world);
     shard_map_init(&world->map, 1, SIM_HASH_SEED);

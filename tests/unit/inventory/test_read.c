@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/storage/store_order.h"
 #include "tests/lib/test.h"
 #include "tests/unit/inventory/world.h"
 
@@ -272,6 +273,20 @@ TEST(read, what_was_collected_stays_readable_until_it_is_written)
     world_close(&world);
 }
 
+/* What RocksDB gets of it. */
+static size_t rows_stored(const struct store_batch *batch)
+{
+    struct store_order order;
+    struct store_change change;
+    size_t position = 0, count = 0;
+    store_order_init(&order, batch, &position);
+    while (store_order_next(&order, &change)) {
+        count++;
+    }
+    store_order_close(&order);
+    return count;
+}
+
 TEST(read, an_update_costs_one_state_row_however_often_it_is_repeated)
 {
     struct world world;
@@ -286,7 +301,7 @@ TEST(read, an_update_costs_one_state_row_however_often_it_is_repeated)
     store_batch_init(&batch);
     inventory_collect(world.inventory, &batch);
     /* The level, the part of request ids, the shard, and one block for each entry. */
-    EXPECT_EQ(batch.change_count, 103);
+    EXPECT_EQ(rows_stored(&batch), 103);
     EXPECT_OK(store_write(world.store, &batch));
     store_batch_close(&batch);
     EXPECT_EQ(inventory_dirty_bytes(world.inventory), 0);
