@@ -104,8 +104,10 @@ enum status batch_item_problem(const struct batch_item *item,
 {
     if (item->problem != NULL) {
         *out = *item->problem;
-    } else if (item->outcome != NULL && item->status != STATUS_OK &&
-               item->outcome->kind == REPLICA_SKU) {
+    } else if (item->status == STATUS_OK) {
+        out->status = STATUS_OK;
+        out->field[0] = out->message[0] = '\0';
+    } else if (item->outcome != NULL && item->outcome->kind == REPLICA_SKU) {
         refusal_of_outcome(&item->outcome->inventory, names, out);
     } else {
         problem_set(out, item->status, "", "%s", status_text(item->status));

@@ -7,6 +7,10 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 
+enum {
+    BUFFER_BYTES_MIN = 64, /* spares most small ones all growing */
+};
+
 void buffer_init(struct buffer *buffer)
 {
     *buffer = (struct buffer){0};
@@ -20,11 +24,6 @@ void buffer_close(struct buffer *buffer)
     }
 }
 
-void buffer_clear(struct buffer *buffer)
-{
-    buffer->size = 0;
-}
-
 uint8_t *buffer_extend_more(struct buffer *buffer, size_t size)
 {
     void *data = buffer->data;
@@ -33,7 +32,9 @@ uint8_t *buffer_extend_more(struct buffer *buffer, size_t size)
     if (buffer->size + size == 0) {
         return buffer->data; /* may be NULL, to which nothing may be added, not even 0 */
     }
-    memory_reserve(&data, &buffer->capacity, buffer->size + size, 1);
+    size_t needed = buffer->size + size;
+    memory_reserve(&data, &buffer->capacity,
+                   needed > BUFFER_BYTES_MIN ? needed : BUFFER_BYTES_MIN, 1);
     buffer->data = data;
     start = buffer->data + buffer->size;
     buffer->size += size;
@@ -45,16 +46,6 @@ void buffer_append(struct buffer *buffer, const void *data, size_t size)
     if (size > 0) {
         memcpy(buffer_extend(buffer, size), data, size);
     }
-}
-
-void buffer_append_slice(struct buffer *buffer, struct slice slice)
-{
-    buffer_append(buffer, slice.data, slice.size);
-}
-
-struct slice buffer_slice(const struct buffer *buffer)
-{
-    return slice_of(buffer->data, buffer->size);
 }
 
 uint8_t *buffer_release(struct buffer *buffer, size_t *out_size)

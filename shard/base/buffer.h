@@ -17,7 +17,10 @@ struct buffer {
 void buffer_init(struct buffer *buffer);
 void buffer_close(struct buffer *buffer);
 /* Forgets the content and keeps the memory. */
-void buffer_clear(struct buffer *buffer);
+static inline void buffer_clear(struct buffer *buffer)
+{
+    buffer->size = 0;
+}
 /* buffer_extend where there is no room left. */
 uint8_t *buffer_extend_more(struct buffer *buffer, size_t size);
 /* Appends `size` uninitialised bytes and returns where they start. */
@@ -32,8 +35,16 @@ static inline uint8_t *buffer_extend(struct buffer *buffer, size_t size)
     return start;
 }
 void buffer_append(struct buffer *buffer, const void *data, size_t size);
-void buffer_append_slice(struct buffer *buffer, struct slice slice);
-struct slice buffer_slice(const struct buffer *buffer);
+static inline void buffer_append_slice(struct buffer *buffer, struct slice slice)
+{
+    buffer_append(buffer, slice.data, slice.size);
+}
+
+static inline struct slice buffer_slice(const struct buffer *buffer)
+{
+    return slice_of(buffer->data, buffer->size);
+}
+
 /* Hands the bytes over: the caller frees them, the buffer is empty. */
 uint8_t *buffer_release(struct buffer *buffer, size_t *out_size);
 

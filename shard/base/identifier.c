@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/base/identifier.h"
 
-#include <stdio.h>
-
 static bool identifier_character(uint8_t c)
 {
     return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
@@ -37,15 +35,16 @@ bool request_id_valid(struct slice id)
     return true;
 }
 
+/* -1: none. Without branches, which random digits would lead astray. */
 static int hex_digit(uint8_t c)
 {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    if (c >= 'a' && c <= 'f') {
-        return c - 'a' + 10;
-    }
-    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
+    int digit = (uint8_t)(c - '0'), letter = (uint8_t)((c | 0x20) - 'a');
+    return (digit < 10) * (digit + 1) + (letter < 6) * (letter + 11) - 1;
+}
+
+static bool uuid_has_dash(size_t at)
+{
+    return at == 8 || at == 13 || at == 18 || at == 23;
 }
 
 bool uuid7_time_ms(struct slice id, int64_t *out_time_ms)
@@ -56,7 +55,7 @@ bool uuid7_time_ms(struct slice id, int64_t *out_time_ms)
         return false;
     }
     for (size_t i = 0; i < id.size; i++) {
-        bool dash = i == 8 || i == 13 || i == 18 || i == 23;
+        bool dash = uuid_has_dash(i);
         int digit = hex_digit(id.data[i]);
         if (dash != (id.data[i] == '-') || (!dash && digit < 0)) {
             return false;
@@ -74,10 +73,15 @@ bool uuid7_time_ms(struct slice id, int64_t *out_time_ms)
 
 void uuid7_make(struct rng *rng, int64_t wall_ms, char out_text[UUID_TEXT_BYTES + 1])
 {
-    uint64_t time_ms = (uint64_t)wall_ms & 0xffffffffffffu;
-    uint64_t high = rng_next(rng) & 0xfff;
+    uint64_t high = (uint64_t)wall_ms << 16 | 0x7000 | (rng_next(rng) & 0xfff);
     uint64_t low = (rng_next(rng) & 0x3fffffffffffffffu) | 0x8000000000000000u;
-    snprintf(out_text, UUID_TEXT_BYTES + 1, "%08x-%04x-7%03x-%04x-%012llx",
-             (unsigned)(time_ms >> 16), (unsigned)(time_ms & 0xffff), (unsigned)high,
-             (unsigned)(low >> 48), (unsigned long long)(low & 0xffffffffffffu));
+    for (size_t i = 0; i < UUID_TEXT_BYTES; i++) {
+        if (uuid_has_dash(i)) {
+            out_text[i++] = '-';
+        }
+        out_text[i] = "0123456789abcdef"[high >> 60];
+        high = high << 4 | low >> 60;
+        low <<= 4;
+    }
+    out_text[UUID_TEXT_BYTES] = '\0';
 }
