@@ -8,6 +8,7 @@
 
 enum {
     MAP_BUCKETS_MIN = 16,
+    MAP_GROW_AHEAD = 16, /* buckets whose nodes are asked of the memory */
 };
 
 void map_init(struct map *map)
@@ -53,6 +54,9 @@ static void map_grow(struct map *map)
     grown.count = map->count;
     for (size_t i = 0; i < map->bucket_count; i++) {
         struct map_node *node = map->buckets[i];
+        const struct map_node *soon = *map_bucket(map, i + MAP_GROW_AHEAD / 2);
+        __builtin_prefetch(*map_bucket(map, i + MAP_GROW_AHEAD));
+        __builtin_prefetch(soon != NULL ? soon->next : NULL);
         while (node != NULL) {
             struct map_node *next = node->next;
             struct map_node **bucket = map_bucket(&grown, node->hash);

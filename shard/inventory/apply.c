@@ -373,13 +373,6 @@ static bool apply_unidentified(const struct inventory_command *command)
            kind == INVENTORY_ALIAS_SETTLE || inventory_command_of_source(kind);
 }
 
-void inventory_expect(const struct inventory *inventory, uint64_t anchor,
-                      struct hash128 request_id)
-{
-    table_prefetch(&inventory->skus, anchor);
-    map_prefetch(&inventory->requests, request_id.low);
-}
-
 void inventory_apply(struct inventory *inventory, const struct inventory_command *command,
                      struct arena *arena, struct inventory_outcome *out)
 {

@@ -39,6 +39,8 @@ enum {
     INVENTORY_EXPIRE_PER_ENTRY_MAX = 1000,
     /* SKUs and holds that one TICK names. */
     INVENTORY_TICK_NAMES_MAX = 1000,
+    /* About as many misses of the cache as a core can have under way. */
+    INVENTORY_EXPECT_MAX = 16,
 };
 
 /* Told of the catalogue's SKUs as they are, on the shard's thread inside inventory_load
@@ -82,10 +84,10 @@ void inventory_entry_begin(struct inventory *inventory,
  * imports and SEQUENCE_GAP are not remembered; every other outcome is, INVALID too. */
 void inventory_apply(struct inventory *inventory, const struct inventory_command *command,
                      struct arena *arena, struct inventory_outcome *out);
-/* A command with this anchor and request id is next: asks the memory for what it will read.
- * Changes nothing; either may be 0. */
-void inventory_expect(const struct inventory *inventory, uint64_t anchor,
-                      struct hash128 request_id);
+/* Commands about these SKUs, with these request ids (NULL: none), are next: asks the memory for
+ * what they will read. At most INVENTORY_EXPECT_MAX; changes nothing, and any may be wrong. */
+void inventory_expect(const struct inventory *inventory, const uint64_t *sku_hashes,
+                      const struct hash128 *request_ids, size_t count);
 /* Expires up to INVENTORY_EXPIRE_PER_ENTRY_MAX due holds and closes the ledger block.
  * Also for entries without commands (an election's no-op). */
 void inventory_entry_end(struct inventory *inventory);

@@ -320,12 +320,27 @@ static bool source_next(struct source_apply *apply,
     return source_lane_settle(apply->lane, item->sequence, NULL);
 }
 
+static void source_expect(const struct source_apply *apply, uint32_t first)
+{
+    uint64_t hashes[INVENTORY_EXPECT_MAX];
+    size_t count = 0;
+    for (; count < INVENTORY_EXPECT_MAX && first + count < apply->update->item_count;
+         count++) {
+        hashes[count] =
+            state_hash(apply->inventory, apply->update->items[first + count].sku_id);
+    }
+    inventory_expect(apply->inventory, hashes, NULL, count);
+}
+
 static void source_items(struct source_apply *apply)
 {
     const struct inventory_source_update *update = apply->update;
     uint64_t prev = update->prev;
     for (uint32_t i = 0; i < update->item_count; i++) {
         const struct inventory_source_item *item = &update->items[i];
+        if (i % INVENTORY_EXPECT_MAX == 0) {
+            source_expect(apply, i);
+        }
         if (item->sequence <= apply->lane->last) {
             source_repeat(apply, item->sequence);
         } else if (prev > apply->lane->last && !MUTANT(lane_prev_ignored)) {

@@ -15,6 +15,7 @@
 #include "shard/inventory/inventory.h"
 #include "shard/recommend/degrees.h"
 #include "shard/replica/command.h"
+#include "shard/replica/entry.h"
 #include "shard/replica/replica.h"
 
 struct machine;
@@ -37,9 +38,9 @@ struct machine_ops {
     enum status (*apply)(struct machine *machine, struct slice command,
                          struct arena *decode, struct arena *answers,
                          struct replica_outcome *out);
-    /* The command after the one that is about to be applied: so that what it reads is on
-     * its way from the memory. NULL where that gains nothing. */
-    void (*expect)(const struct machine *machine, struct slice command);
+    /* What is about to be applied: so that what it reads is on its way from the memory.
+     * Answers how many commands it has looked at. NULL where that gains nothing. */
+    uint32_t (*expect)(const struct machine *machine, struct entry_reader commands);
     void (*entry_end)(struct machine *machine);
 
     /* Bytes of an entry, 0: log_entry_max_bytes. One command may have more. Nobody reads

@@ -221,14 +221,21 @@ static enum status sku_apply(struct machine *machine, struct slice bytes,
     return STATUS_OK;
 }
 
-static void sku_expect(const struct machine *machine, struct slice bytes)
+static uint32_t sku_expect(const struct machine *machine, struct entry_reader commands)
 {
+    uint64_t anchors[INVENTORY_EXPECT_MAX] = {0};
+    struct hash128 request_ids[INVENTORY_EXPECT_MAX] = {0};
     struct command_peek peek;
-    if (command_peek(bytes, &peek) == STATUS_OK) {
-        inventory_expect(
-            CONTAINER_OF(machine, const struct machine_sku, machine)->inventory,
-            peek.anchor, peek.request_id);
+    struct slice bytes;
+    uint32_t count = 0;
+    for (; count < INVENTORY_EXPECT_MAX && entry_next(&commands, &bytes); count++) {
+        if (command_peek(bytes, &peek) == STATUS_OK) {
+            anchors[count] = peek.anchor;
+            request_ids[count] = peek.request_id;
+        }
     }
+    inventory_expect(sku_of_const(machine)->inventory, anchors, request_ids, count);
+    return count;
 }
 
 static void sku_entry_end(struct machine *machine)

@@ -67,13 +67,12 @@ static enum status replica_apply_commands(struct replica *replica,
 {
     const struct replica_entry *known = replica_awaited(replica, entry);
     struct entry_reader reader;
-    struct slice command, next;
+    struct slice command;
+    uint32_t expected = 1; /* the first has nothing to wait behind */
     TRY(entry_open(&reader, entry->payload));
-    bool more = entry_next(&reader, &command);
-    for (uint32_t i = 0; more; i++, command = next) {
-        more = entry_next(&reader, &next);
-        if (more && replica->machine->ops->expect != NULL) {
-            replica->machine->ops->expect(replica->machine, next);
+    for (uint32_t i = 0; entry_next(&reader, &command); i++) {
+        if (i + 1 == expected && replica->machine->ops->expect != NULL) {
+            expected += replica->machine->ops->expect(replica->machine, reader);
         }
         bool awaited = known != NULL && i >= known->own_count;
         struct replica_outcome unwanted;
