@@ -191,7 +191,7 @@ bool replica_is_searched(const struct replica *replica);
 /* What presses on the node. Ticks, releases and expiry go on whatever it says. */
 struct replica_pressure {
     bool disk_full;   /* disk_full_percent is passed */
-    bool store_stall; /* the queue of state writes is full */
+    bool store_stall; /* the queue of state writes is full: no proposals, no appends */
 };
 void replica_set_pressure(struct replica *replica, struct replica_pressure pressure);
 

@@ -548,6 +548,27 @@ static bool raft_admit(struct replica *replica, const struct replica_message *me
            out->from_replica_id == replica->install.from_replica_id;
 }
 
+static void raft_take_message(struct replica *replica, struct moment now,
+                              const struct raft_message *message)
+{
+    struct raft_event event = {.kind = RAFT_EVENT_MESSAGE, .message = message};
+    struct raft_counters before, after;
+    /* What they change would pile up before the store without end. To the leader they were
+     * lost on the way; its heartbeats are still answered. */
+    if (replica->pressure.store_stall && message->kind == RAFT_APPEND &&
+        message->entry_count > 0) {
+        return;
+    }
+    raft_counters(replica->raft, &before);
+    replica_raft_step(replica, now, &event, 1);
+    raft_counters(replica->raft, &after);
+    uint64_t dropped = after.foreign_group + after.wrong_replica + after.stranger +
+                       after.impossible - before.foreign_group - before.wrong_replica -
+                       before.stranger - before.impossible;
+    replica->messages_dropped += dropped;
+    metric_add(METRIC_PEER_MESSAGES_DROPPED, dropped);
+}
+
 void replica_step(struct replica *replica, struct moment now,
                   const struct replica_message *messages, size_t message_count)
 {
@@ -570,16 +591,7 @@ void replica_step(struct replica *replica, struct moment now,
         arena_init(&arena, NULL, 0, 0);
         if (raft_message_decode(peer.bytes, &arena, &message) == STATUS_OK &&
             message.from == peer.from_replica_id) {
-            struct raft_event event = {.kind = RAFT_EVENT_MESSAGE, .message = &message};
-            struct raft_counters before, after;
-            raft_counters(replica->raft, &before);
-            replica_raft_step(replica, now, &event, 1);
-            raft_counters(replica->raft, &after);
-            uint64_t dropped = after.foreign_group + after.wrong_replica +
-                               after.stranger + after.impossible - before.foreign_group -
-                               before.wrong_replica - before.stranger - before.impossible;
-            replica->messages_dropped += dropped;
-            metric_add(METRIC_PEER_MESSAGES_DROPPED, dropped);
+            raft_take_message(replica, now, &message);
         } else {
             replica->messages_dropped++;
             metric_add(METRIC_PEER_MESSAGES_DROPPED, 1);

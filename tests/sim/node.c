@@ -152,10 +152,10 @@ static enum status node_try_seat(struct sim_node *node, unsigned place)
     return status;
 }
 
-static void node_set_pressure(struct sim_node *node)
+static void node_set_pressure(struct sim_node *node, bool store_stall)
 {
-    host_set_pressure(node->host,
-                      (struct replica_pressure){.disk_full = node->disk_full});
+    host_set_pressure(node->host, (struct replica_pressure){.disk_full = node->disk_full,
+                                                            .store_stall = store_stall});
 }
 
 /* As the server does, which opens no replica but these. */
@@ -261,7 +261,7 @@ void node_boot(struct sim_node *node)
     }
     node->up = true;
     node->marked = false;
-    node_set_pressure(node);
+    node_set_pressure(node, false);
     node_plan(node, sim_between(&node->disk_rng, SIM_FLUSH_LEAST_US, SIM_FLUSH_MOST_US),
               SIM_EVENT_NODE_FLUSH, NULL);
     judge_progress(&node->world->history, node);
@@ -545,6 +545,7 @@ static void node_write_state(struct sim_node *node, bool force)
 void node_state_written(struct sim_node *node)
 {
     enum status status = store_write(node->store, &node->state);
+    node_set_pressure(node, status == STATUS_OVERLOADED);
     if (status == STATUS_OVERLOADED) {
         node_plan(node, SIM_STATE_MOST_US, SIM_EVENT_NODE_STATE, NULL);
         return;

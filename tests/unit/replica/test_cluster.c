@@ -57,6 +57,26 @@ TEST(cluster, of_three_members_applies_the_same_everywhere)
     cluster_close(&cluster);
 }
 
+TEST(cluster, a_follower_whose_store_stalls_piles_nothing_up_and_catches_up_later)
+{
+    struct cluster_world cluster;
+    cluster_open(&cluster, 3);
+    stock(&cluster, "A", 1);
+    cluster_expect_same(&cluster, WORLD_SKU_SHARD);
+    unsigned node = follower_of(&cluster, cluster_leader(&cluster, WORLD_SKU_SHARD));
+    struct shard_host *host = cluster.nodes[node].world.host;
+    struct replica_status before = cluster_status(&cluster, node, WORLD_SKU_SHARD);
+    host_set_pressure(host, (struct replica_pressure){.store_stall = true});
+    stock(&cluster, "B", 2);
+    cluster_run_ms(&cluster, 5000);
+    struct replica_status after = cluster_status(&cluster, node, WORLD_SKU_SHARD);
+    EXPECT_EQ(after.applied_index, before.applied_index);
+    EXPECT_EQ(after.leader_replica_id, before.leader_replica_id);
+    host_set_pressure(host, (struct replica_pressure){0});
+    cluster_expect_same(&cluster, WORLD_SKU_SHARD);
+    cluster_close(&cluster);
+}
+
 TEST(cluster, goes_on_without_its_leader_and_loses_nothing_acknowledged)
 {
     struct cluster_world cluster;
