@@ -69,6 +69,9 @@ message_max_bytes: 4194304
 # deadline given to calls that bring none, and the longest honoured (10..3600000 ms)
 deadline_max_ms: 60000
 
+# a call that would wait longer, or a third of its deadline, is OVERLOADED at once; 0: none is (0..3600000 ms)
+call_wait_max_ms: 2000
+
 # time for calls in progress after SIGTERM (0..600000 ms)
 stop_grace_ms: 5000
 

@@ -102,6 +102,7 @@ void rpc_call_arm(struct rpc_seat *seat, struct rpc_binding *binding)
     call->handle = NULL;
     call->payload = NULL;
     call->response = NULL;
+    call->gate = NULL;
     call->ops = 0;
     call->close_armed = false;
     call->close_cancelled = 0;
@@ -167,6 +168,30 @@ static void call_serve_unary(struct rpc_call *call, const ProtobufCMessage *requ
     binding->method->thunk.unary(call, request, binding->handlers, binding->context);
 }
 
+static enum status call_pass_gate(struct rpc_call *call, struct problem *problem)
+{
+    const struct rpc_server *server = call->seat->server;
+    struct rpc_gate *gate = &call->seat->gates[call->binding - server->bindings];
+    const struct rpc_gate_call asking = {
+        .request_bytes = grpc_byte_buffer_length(call->payload),
+        .left_us = call->deadline_us - call->arrived_us,
+        .wait_max_us = (int64_t)server->options.wait_max_ms * RPC_US_PER_MS,
+    };
+    if (asking.wait_max_us == 0 || call->method->kind != RPC_UNARY) {
+        return STATUS_OK;
+    }
+    if (!rpc_gate_enter(gate, call->arrived_us, asking)) {
+        metric_add(METRIC_RPC_SHED, 1);
+        return problem_set(
+            problem, STATUS_OVERLOADED, "",
+            "too many calls wait before this one; nothing was done, send it "
+            "again after a pause");
+    }
+    call->gate = gate;
+    call->request_bytes = asking.request_bytes;
+    return STATUS_OK;
+}
+
 static enum status call_admit(struct rpc_call *call, const ProtobufCMessage **out_request,
                               struct problem *problem)
 {
@@ -193,6 +218,7 @@ static enum status call_admit(struct rpc_call *call, const ProtobufCMessage **ou
     if (call->payload == NULL) {
         return problem_set(problem, STATUS_INVALID, "", "the call carries no message");
     }
+    TRY(call_pass_gate(call, problem));
     status = rpc_bytes_unpack(call->payload, call->binding->method->request, &rules,
                               &call->arena, out_request, problem);
     grpc_byte_buffer_destroy(call->payload);
@@ -294,6 +320,11 @@ void rpc_call_release(struct rpc_call *call)
 {
     list_remove(&call->deadline_node);
     rpc_call_account(call);
+    if (call->gate != NULL) {
+        bool answered = !atomic_load_explicit(&call->cancelled, memory_order_relaxed) &&
+                        status_retry(call->outcome) != STATUS_RETRY_SAME;
+        rpc_gate_leave(call->gate, call->worker->now_us, call->request_bytes, answered);
+    }
     if (call->payload != NULL) {
         grpc_byte_buffer_destroy(call->payload);
         call->payload = NULL;

@@ -18,6 +18,7 @@
 #include <stdlib.h>
 
 #include "proto/rpc/rpc_call.h"
+#include "proto/rpc/rpc_gate.h"
 #include "proto/rpc/rpc_message.h"
 #include "proto/rpc/rpc_server.h"
 #include "proto/rpc/rpc_status.h"
@@ -100,6 +101,7 @@ struct rpc_threads {
 struct rpc_seat {
     struct rpc_worker *worker;
     struct rpc_server *server;
+    struct rpc_gate *gates; /* one for each of the server's bindings */
     size_t live; /* armed requests and calls not yet ended: they need the queue */
     struct rpc_tag stopped;
     bool stopped_seen;
@@ -235,6 +237,8 @@ struct rpc_call {
     grpc_metadata_array metadata;
     grpc_call_details details; /* catch-all only */
     grpc_byte_buffer *payload;
+    struct rpc_gate *gate; /* that has let it in; NULL: none */
+    uint64_t request_bytes;
     grpc_byte_buffer *response;
     int close_cancelled;
     int64_t arrived_us;

@@ -273,6 +273,7 @@ static void server_take_seats(struct rpc_server *server)
         struct rpc_seat *seat = &server->seats[i];
         seat->worker = &threads->workers[i];
         seat->server = server;
+        seat->gates = memory_zalloc(server->binding_count * sizeof *seat->gates);
         seat->stopped.run = seat_stopped;
         seat->live = RPC_SERVER_ARMED_PER_METHOD * (server->binding_count + 1);
         list_init(&seat->node);
@@ -395,6 +396,9 @@ void rpc_server_free(struct rpc_server *server)
     rpc_health_free(server->health);
     rpc_reflection_free(server->reflection);
     free(server->bindings);
+    for (unsigned i = 0; i < server->seat_count; i++) {
+        free(server->seats[i].gates);
+    }
     free(server->seats);
     pthread_cond_destroy(&server->changed);
     pthread_mutex_destroy(&server->lock);

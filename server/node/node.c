@@ -341,6 +341,7 @@ static enum status node_start_server(struct node *node, struct problem *problem)
     options.workers = (unsigned)settings->rpc_workers;
     options.threads = node->threads;
     options.message_max_bytes = (uint32_t)settings->message_max_bytes;
+    options.wait_max_ms = (uint32_t)settings->call_wait_max_ms;
     options.deadline_max_ms = (uint32_t)settings->deadline_max_ms;
     options.items = service_items();
     options.log = service_log_call;

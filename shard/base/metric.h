@@ -17,6 +17,7 @@
 #define METRIC_TABLE(X)                                                                        \
     X(RPC_STARTED,          COUNTER,   "souk_rpc_started_total",           "Calls taken from the wire")               \
     X(RPC_OK,               COUNTER,   "souk_rpc_ok_total",                "Calls answered OK")                       \
+    X(RPC_SHED,             COUNTER,   "souk_rpc_shed_total",              "Calls refused on arrival since they would have waited too long") \
     X(RPC_REFUSED,          COUNTER,   "souk_rpc_refused_total",           "Calls answered with a status other than OK") \
     X(RPC_OPEN,             GAUGE,     "souk_rpc_open",                    "Calls in progress")                       \
     X(RPC_LATENCY,          HISTOGRAM, "souk_rpc_latency_us",              "Microseconds from arrival to answer of unary calls") \

@@ -39,6 +39,7 @@
     N(hash_seed,            0, 0, 1000000000000000000, "",          "chance of a new data folder: the same answers from the same data; others can guess its keys, so for tests alone; 0: drawn") \
     N(message_max_bytes,    4194304, 65536, 67108864, "bytes",      "largest message taken")         \
     N(deadline_max_ms,      60000, 10, 3600000, "ms",               "deadline given to calls that bring none, and the longest honoured") \
+    N(call_wait_max_ms,     2000, 0, 3600000, "ms",                 "a call that would wait longer, or a third of its deadline, is OVERLOADED at once; 0: none is") \
     N(stop_grace_ms,        5000, 0, 600000, "ms",                  "time for calls in progress after SIGTERM") \
     N(batch_max_items,      1000, 1, 100000, "",                    "items in one batch call")       \
     N(hold_lines_max,       200, 1, 10000,  "",                     "lines in one hold")             \
