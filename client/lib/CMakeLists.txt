@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # libsouk: souk_client for our own programs, libsouk.so and libsouk.a for everybody's.
 souk_library(souk_client
-  SOURCES call.c call_catalog.c call_cluster.c call_count.c call_customer.c call_hold.c
+  SOURCES balance.c call.c call_catalog.c call_cluster.c call_count.c call_customer.c call_hold.c
           call_location.c call_outcome.c call_product.c call_recommend.c call_stock.c client.c convert.c
           convert_recommend.c error.c retry.c source_stream.c stream_catalog.c stream_event.c stream_export.c stream_hold.c
           stream_import.c stream_recommend.c stream_stock.c stream_watch.c stream_watch_holds.c timer.c

@@ -14,6 +14,8 @@
 
 enum {
     CALL_MAGIC = 0x43414c4c,
+    CALL_HELD_BACK_MS =
+        500, /* the pause after an attempt that was: about what a node has queued */
     /* A client that waits longer than this for one attempt names no timeout at all. */
     CALL_TIMEOUT_MOST_MS = INT32_MAX,
 };
@@ -179,7 +181,10 @@ static void call_fail(struct call *call, const struct rpc_status *status)
     call->error.attempts = call->attempts;
     if (call->method->mutating) {
         memcpy(call->error.request_id, call->request_id, sizeof call->request_id);
-        call->error.outcome_unknown = call->maybe_applied && call_end_unknown(status);
+        /* Nor does a refusal at the door tell what became of an earlier attempt. */
+        call->error.outcome_unknown =
+            call->maybe_applied &&
+            (call_end_unknown(status) || status->status == STATUS_OVERLOADED);
         if (call->error.outcome_unknown && call->error.reason[0] == '\0') {
             snprintf(call->error.reason, sizeof call->error.reason, "%s",
                      status_name(STATUS_OUTCOME_UNKNOWN));
@@ -194,9 +199,9 @@ static void call_fail(struct call *call, const struct rpc_status *status)
 
 static void call_attempt(void *user);
 
-static void call_answered(void *user, const struct world_answer *answer)
+/* An attempt has ended: so does the call, or another one follows. */
+static void call_go_on(struct call *call, const struct world_answer *answer)
 {
-    struct call *call = user;
     struct retry_attempt attempt = {
         .attempts = call->attempts,
         .attempts_max = call->attempts_max,
@@ -233,6 +238,35 @@ static void call_answered(void *user, const struct world_answer *answer)
                                            call);
 }
 
+static void call_answered(void *user, const struct world_answer *answer)
+{
+    struct call *call = user;
+    enum balance_end end = BALANCE_ANSWERED;
+    if (answer->status.status == STATUS_OVERLOADED) {
+        end = BALANCE_OVERLOADED;
+    } else if (call_end_unknown(&answer->status)) {
+        end = BALANCE_UNAVAILABLE;
+    }
+    client_attempt_end(call->client, call->channel, end);
+    call_go_on(call, answer);
+}
+
+/* As if its node had refused it. On the timer's thread: a callback that starts the next call
+ * would never return if it were called from inside that start. */
+static void call_held_back(void *user)
+{
+    const struct world_answer answer = {
+        .status = {.status = STATUS_OVERLOADED,
+                   .code = status_code(STATUS_OVERLOADED),
+                   .reason = status_name(STATUS_OVERLOADED),
+                   .message =
+                       "not sent: the node is overloaded, and has as many calls of "
+                       "this client as it takes; send fewer at once",
+                   .retry_after_ms = CALL_HELD_BACK_MS},
+        .unsent = true};
+    call_go_on(user, &answer);
+}
+
 static void call_refuse(struct call *call, enum status status, const char *message)
 {
     struct rpc_status refusal = {.status = status,
@@ -266,8 +300,11 @@ static void call_attempt(void *user)
         left_ms = (uint64_t)call->attempt_deadline_ms;
     }
     call->attempts++;
-    call->channel = call->unavailable ? client_channel_after(call->client, call->channel)
-                                      : client_channel(call->client, 0);
+    if (!client_attempt_begin(call->client, call->unavailable, &call->channel)) {
+        call->client->world->operations->alarm(call->client->world, now_us,
+                                               call_held_back, call);
+        return;
+    }
     attempt.channel = call->channel;
     attempt.timeout_ms =
         left_ms > CALL_TIMEOUT_MOST_MS ? CALL_TIMEOUT_MOST_MS : (uint32_t)left_ms;

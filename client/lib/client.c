@@ -27,6 +27,7 @@ struct souk_client *client_new(struct world *world, int64_t deadline_ms,
 {
     struct souk_client *client = memory_zalloc(sizeof *client);
     client->world = world;
+    client->balance.count = world->address_count;
     client->deadline_ms = deadline_ms;
     client->attempts_max = attempts_max;
     pthread_mutex_init(&client->mutex, NULL);
@@ -191,10 +192,12 @@ static unsigned client_turn(struct souk_client *client, unsigned address)
 {
     unsigned addresses = client->world->address_count;
     unsigned per_address = client->world->channel_count / addresses;
-    unsigned turn = per_address == 1 ? 0
-                                     : atomic_fetch_add_explicit(&client->next_channel, 1,
-                                                                 memory_order_relaxed) %
-                                           per_address;
+    unsigned turn =
+        per_address == 1
+            ? 0
+            : atomic_fetch_add_explicit(&client->next_channel[address % addresses], 1,
+                                        memory_order_relaxed) %
+                  per_address;
     return address % addresses + turn * addresses;
 }
 
@@ -205,9 +208,26 @@ unsigned client_channel(struct souk_client *client, unsigned addresses_skipped)
                     addresses_skipped);
 }
 
-unsigned client_channel_after(struct souk_client *client, unsigned channel)
+bool client_attempt_begin(struct souk_client *client, bool onwards, unsigned *channel)
 {
-    return client_turn(client, channel % client->world->address_count + 1);
+    struct balance *balance = &client->balance;
+    uint64_t now_us = client_now(client).monotonic_us;
+    pthread_mutex_lock(&client->mutex);
+    unsigned address =
+        onwards ? (*channel + 1) % balance->count : balance_pick(balance, now_us);
+    bool goes = balance_begin(balance, address, now_us);
+    pthread_mutex_unlock(&client->mutex);
+    *channel = client_turn(client, address);
+    return goes;
+}
+
+void client_attempt_end(struct souk_client *client, unsigned channel,
+                        enum balance_end end)
+{
+    uint64_t now_us = client_now(client).monotonic_us;
+    pthread_mutex_lock(&client->mutex);
+    balance_end(&client->balance, channel % client->balance.count, end, now_us);
+    pthread_mutex_unlock(&client->mutex);
 }
 
 void client_prefer(struct souk_client *client, unsigned channel)

@@ -9,6 +9,7 @@
 #include <stdatomic.h>
 
 #include "client/include/souk/client.h"
+#include "client/lib/balance.h"
 #include "client/lib/world.h"
 #include "shard/base/identifier.h"
 #include "shard/base/rng.h"
@@ -17,14 +18,16 @@ struct souk_client {
     struct world *world;
     int64_t deadline_ms;
     uint32_t attempts_max;
-    atomic_uint next_channel;      /* round robin over the channels of an address */
+    atomic_uint next_channel
+        [SOUK_ADDRESSES_MAX];      /* round robin over the channels of an address */
     atomic_uint preferred_address; /* the one that answered last */
     atomic_bool closing;
 
     pthread_mutex_t mutex;
     pthread_cond_t idle;
-    size_t open_calls; /* under the mutex */
-    struct rng rng;    /* under the mutex */
+    size_t open_calls;      /* under the mutex */
+    struct balance balance; /* under the mutex */
+    struct rng rng;         /* under the mutex */
 };
 
 /* A client over a given world, which it owns; for souk_client_open and for tests. */
@@ -41,11 +44,14 @@ void client_request_id(struct souk_client *client, char out_text[UUID_TEXT_BYTES
 /* An independent stream of chance. */
 uint64_t client_seed(struct souk_client *client);
 
-/* A channel of the preferred address, or of one further on. */
+/* For streams: a channel of the preferred address, or of one further on. */
 unsigned client_channel(struct souk_client *client, unsigned addresses_skipped);
-/* One of the address behind that of this channel: whoever goes on so meets each address once
- * before any of them again, wherever others go meanwhile. */
-unsigned client_channel_after(struct souk_client *client, unsigned channel);
+/* A channel for an attempt of a call, which is open until client_attempt_end; false: it is held
+ * back (balance.h). With `onwards`, one of the address behind that of *channel: whoever goes on
+ * so meets each address once before any of them again, wherever others go meanwhile. */
+bool client_attempt_begin(struct souk_client *client, bool onwards, unsigned *channel);
+void client_attempt_end(struct souk_client *client, unsigned channel,
+                        enum balance_end end);
 /* The address of a channel has answered. */
 void client_prefer(struct souk_client *client, unsigned channel);
 

@@ -7,6 +7,11 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 
+enum {
+    TIMER_STEP_US =
+        4000, /* alarms are put off to the next: thousands a second share few wakes */
+};
+
 struct timer_alarm {
     struct heap_node node;
     uint64_t when_us;
@@ -78,7 +83,7 @@ void timer_set(struct timer *timer, uint64_t when_us, void (*fire)(void *user),
                void *user)
 {
     struct timer_alarm *alarm = memory_zalloc(sizeof *alarm);
-    alarm->when_us = when_us;
+    alarm->when_us = (when_us / TIMER_STEP_US + 1) * TIMER_STEP_US;
     alarm->fire = fire;
     alarm->user = user;
     pthread_mutex_lock(&timer->mutex);
@@ -87,7 +92,9 @@ void timer_set(struct timer *timer, uint64_t when_us, void (*fire)(void *user),
         timer->started = true;
     }
     heap_push(&timer->alarms, &alarm->node);
-    pthread_cond_signal(&timer->changed);
+    if (heap_peek(&timer->alarms) == &alarm->node) {
+        pthread_cond_signal(&timer->changed);
+    }
     pthread_mutex_unlock(&timer->mutex);
 }
 

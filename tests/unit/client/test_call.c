@@ -209,9 +209,9 @@ TEST(call, tries_again_when_one_attempts_own_deadline_passes)
     fake_world_free(world);
 }
 
-TEST(call, goes_to_the_next_address_and_stays_with_the_one_that_answers)
+TEST(call, goes_to_the_next_address_and_leaves_the_unavailable_one_alone)
 {
-    struct fake_world *world = fake_world_new(3);
+    struct fake_world *world = fake_world_new(2);
     struct souk_client *client = fake_client(world, 6);
     struct souk_stock_adjust_request request = {.sku_id = "MUG-RED", .quantity = 1};
     struct heard heard = {0};
@@ -226,6 +226,37 @@ TEST(call, goes_to_the_next_address_and_stays_with_the_one_that_answers)
     EXPECT_EQ(world->attempts[1].channel, 1);
     EXPECT_EQ(world->attempts[2].channel, 1);
     souk_client_close(client);
+    fake_world_free(world);
+}
+
+TEST(call, that_is_held_back_is_not_sent_and_ends_overloaded)
+{
+    struct fake_world *world = fake_world_new(1);
+    struct souk_client *client = fake_client(world, 2);
+    struct souk_stock_adjust_request request = {.sku_id = "MUG-RED", .quantity = 1};
+    struct heard heard = {0};
+    unsigned channel = 0;
+    for (unsigned i = 0; i <= BALANCE_LIMIT_MIN; i++) {
+        EXPECT(client_attempt_begin(client, false, &channel));
+    }
+    client_attempt_end(client, channel, BALANCE_OVERLOADED);
+    souk_stock_adjust_start(client, &request, NULL, hear, &heard);
+    EXPECT_EQ(heard.times, 0);
+    fake_world_run(world);
+    EXPECT_STRING(heard.reason, "OVERLOADED");
+    EXPECT(!heard.outcome_unknown);
+    EXPECT_EQ(world->attempt_count, 0);
+    souk_client_close(client);
+    fake_world_free(world);
+}
+
+TEST(call, that_is_overloaded_after_a_lost_answer_has_an_unknown_outcome)
+{
+    struct fake_world *world = fake_world_new(1);
+    world->script[0] = STATUS_UNREACHABLE;
+    world->script[1] = STATUS_OVERLOADED;
+    world->script_count = 2;
+    EXPECT(adjust(world, 2, NULL, NULL).outcome_unknown);
     fake_world_free(world);
 }
 
