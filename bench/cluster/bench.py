@@ -5,6 +5,7 @@ import etcd_peer
 import kills
 import redis_peer
 import souk_cluster
+import upkeep
 from lib import Case, Peer, reserve
 
 TITLE = "reserve durable on two of three nodes, beside etcd, PostgreSQL and Redis"
@@ -16,17 +17,24 @@ BATCH = 50
 STREAMED = 512
 UPDATES = 500
 KILLS = 50
+IDLE_GROUPS, SHORT_IDLE_GROUPS = 256, 3
+BEHIND, SHORT_BEHIND = 1_000_000, 1_000
 STANDBYS = 2
 ETCD, POSTGRES, REDIS = "etcd 3.6", "PostgreSQL 15, ANY 1 of 2", "Redis 7, AOF and WAIT 1"
 
-GROUPS = ("writes", "kills")
+# Reserves per second of 64 clients on 2 cores, when the bars were set.
+USUAL = {"uniform": {ETCD: 3333, POSTGRES: 3097, REDIS: 5543},
+         "zipf": {ETCD: 1359, POSTGRES: 1904, REDIS: 6050}}
+CASES = {"uniform": "uniform", "zipf": "zipf 0.99"}
+
+GROUPS = ("writes", "kills", "idle", "behind")
 
 STATE = {}
 
 
 def arguments(parser):
     parser.add_argument("--only", choices=GROUPS, action="append",
-                        help="this part alone; kills is left out of what takes long otherwise")
+                        help="this part alone; without it writes, and of a run of a second all")
     parser.add_argument("--kills", type=int, default=KILLS, help=f"{KILLS}; each takes seconds")
 
 
@@ -38,11 +46,23 @@ def kill_cases(context, short):
                  bar="p99_us <= 2000000")]
 
 
+def idle_cases(context, short):
+    count = SHORT_IDLE_GROUPS if short else IDLE_GROUPS
+    cluster = souk_cluster.Cluster(context, 0, sku_shards=count)
+    return [Case(f"{count} idle groups", "core/node", upkeep.idle(cluster), bar="ours <= 0.03")]
+
+
+def behind_cases(context, short):
+    count, keys = (SHORT_BEHIND, SHORT_BEHIND) if short else (BEHIND, KEYS)
+    return [Case(f"a node {count} writes behind", "s",
+                 upkeep.catch_up(souk_cluster.Cluster(context, keys), count))]
+
+
 def start(context):
     short = context.seconds * context.rounds <= SHORT_S
     wanted = context.options.only or (GROUPS if short else ("writes",))
-    return ((write_cases(context, short) if "writes" in wanted else []) +
-            (kill_cases(context, short) if "kills" in wanted else []))
+    makers = {"writes": write_cases, "kills": kill_cases, "idle": idle_cases, "behind": behind_cases}
+    return [case for group in GROUPS if group in wanted for case in makers[group](context, short)]
 
 
 def write_cases(context, short):
@@ -52,27 +72,31 @@ def write_cases(context, short):
     redis = redis_peer.Redis(context, CLIENTS, keys)
     ours = souk_cluster.Cluster(context, keys)
 
-    def peer(name, run, bar=""):
-        return Peer(name, run, bar, "left out of a run of a second" if short else "")
+    sides = {ETCD: etcd, POSTGRES: postgres, REDIS: redis}
+    left_out = "left out of a run of a second" if short else ""
+
+    def single(choice, ratios, why=""):
+        return [Peer(name, sides[name].closed(choice), f"ratio >= {ratio}", why, usual=USUAL[choice][name])
+                for name, ratio in ratios.items()]
+
+    def batched(choice, ratios, *more):
+        return Case(f"{CASES[choice]}, {BATCH} per message", "reserve/s", ours.reserve(CLIENTS, choice, BATCH),
+                    [*(Peer(f"{name}, one per call", of=CASES[choice], of_peer=name, bar=f"ratio >= {ratio}",
+                            usual=USUAL[choice][name]) for name, ratio in ratios.items()), *more])
 
     return [
-        Case("uniform", "reserve/s", ours.reserve(CLIENTS, "uniform"),
-             [Peer(ETCD, etcd.closed("uniform"), bar="ratio >= 4.5"),
-              Peer(POSTGRES, postgres.closed("uniform"), bar="ratio >= 2.8"),
-              Peer(REDIS, redis.closed("uniform"), bar="ratio >= 1.4")]),
-        Case("zipf 0.99", "reserve/s", ours.reserve(CLIENTS, "zipf"),
-             [peer(ETCD, etcd.closed("zipf"), "ratio >= 9"),
-              peer(POSTGRES, postgres.closed("zipf"), "ratio >= 4.5"),
-              peer(REDIS, redis.closed("zipf"), "ratio >= 1.4"),
+        Case(CASES["uniform"], "reserve/s", ours.reserve(CLIENTS, "uniform"),
+             single("uniform", {ETCD: 4.5, POSTGRES: 2.8, REDIS: 1.4})),
+        Case(CASES["zipf"], "reserve/s", ours.reserve(CLIENTS, "zipf"),
+             [*single("zipf", {ETCD: 9, POSTGRES: 4.5, REDIS: 1.4}, left_out),
               Peer("souk, uniform", of="uniform", bar="ratio >= 1")]),
-        Case(f"uniform, {BATCH} per message", "reserve/s", ours.reserve(CLIENTS, "uniform", BATCH),
-             [Peer(f"{ETCD}, one per call", of="uniform", of_peer=ETCD, bar="ratio >= 16"),
-              Peer(f"{POSTGRES}, one per call", of="uniform", of_peer=POSTGRES, bar="ratio >= 12"),
-              peer(f"{POSTGRES}, {BATCH} per call", postgres.closed("uniform", BATCH)),
-              peer(f"{REDIS}, {BATCH} per call", redis.closed("uniform", BATCH))]),
+        batched("uniform", {ETCD: 16, POSTGRES: 12},
+                Peer(f"{ETCD}, as 125,000 to 3,300", of="uniform", of_peer=ETCD, bar="ratio >= 37.9"),
+                *(Peer(f"{name}, {BATCH} per call", sides[name].closed("uniform", BATCH), why=left_out)
+                  for name in (POSTGRES, REDIS))),
+        batched("zipf", {ETCD: 32, POSTGRES: 20}),
         Case(f"StreamHolds, {STREAMED} under way", "reserve/s",
-             ours.reserve(STREAMED, "uniform", options=["--stream"]),
-             [Peer("souk, uniform", of="uniform", bar="ratio >= 1")]),
+             ours.reserve(STREAMED, "uniform", options=["--stream"]), bar="ours >= 20000"),
         Case("update stream", "update/s", ours.updates(UPDATES), bar="ours >= 100000"),
     ]
 

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import time
 
-from lib import Sample, Unavailable
+from lib import Sample, Unavailable, threads
 
 NODES = 3
 SETTLE_S = 60
@@ -19,7 +19,7 @@ TABLES = ("sku", "customer")
 class Cluster:
     """With `keys` SKUs in stock; 0: the caller fills it. `options` are the first node's."""
 
-    def __init__(self, context, keys, *options):
+    def __init__(self, context, keys, *options, sku_shards=NODES):
         self.context, self.keys = context, keys
         self.bin = context.build / "bin"
         for program in ("soukd", "souk", "souk-load", "bench_stock"):
@@ -28,7 +28,8 @@ class Cluster:
         self.processes, self.addresses = [], []
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="souk-", dir=context.folder))
         self.runs = 0
-        self.add("--sku-shards", NODES, *options)
+        self.warmup_s = min(0.5, context.seconds / 4)
+        self.add("--sku-shards", sku_shards, *options)
         joined = self.ask("cluster", "init")["peer_address"]
         for _ in range(1, NODES):
             self.add("--join", joined)
@@ -97,13 +98,24 @@ class Cluster:
         def one(place):
             keys = ["--keys", self.keys] if self.keys else []
             command = [self.bin / program, "--address", self.addresses[place], *keys,
-                       "--seconds", seconds, "--warmup", min(0.5, self.context.seconds / 4),
+                       "--seconds", seconds, "--warmup", self.warmup_s,
                        "--seed", self.runs * NODES + place, "--server", self.processes[place].pid]
             return self.context.run_json([*command, *(argument(place) if callable(argument) else argument
                                                       for argument in arguments)],
                                          timeout_s=seconds + 120)[0]
-        with concurrent.futures.ThreadPoolExecutor(NODES) as threads:
-            return list(threads.map(one, range(NODES)))
+        with concurrent.futures.ThreadPoolExecutor(NODES) as pool:
+            return list(pool.map(one, range(NODES)))
+
+    def by_stage(self, run):
+        """Adds the nodes' CPU per operation by kind of thread, with all that they do afterwards."""
+        def staged(seconds):
+            before = threads.cpu_us(self.processes)
+            sample = run(seconds)
+            threads.await_quiet(self.context, self.processes)
+            sample.extra = threads.per_operation(threads.cpu_us(self.processes) - before,
+                                                 sample.value * (seconds + self.warmup_s))
+            return sample
+        return staged
 
     def reserve(self, clients, choice, batch=1, options=()):
         """So many calls under way, a third of them at each node."""
@@ -115,7 +127,7 @@ class Cluster:
             if failed:
                 raise Unavailable(f"{failed[0]['failed']} reservations failed: {failed[0]['reasons']}")
             return total(seen, "ops_per_s")
-        return run
+        return self.by_stage(run)
 
     def updates(self, batch):
         """A warehouse at each node, all of them with news of all SKUs."""
@@ -126,7 +138,7 @@ class Cluster:
             if refused:
                 raise Unavailable(f"{refused} updates were refused")
             return total(seen, "updates_per_s")
-        return run
+        return self.by_stage(run)
 
 
 def total(seen, key):

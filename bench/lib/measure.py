@@ -8,6 +8,7 @@ from . import Unavailable
 
 LATENCIES = ("p50_us", "p90_us", "p99_us")
 BAR = re.compile(r"^(\w+) (<=|>=) (\d+(?:\.\d+)?)$")
+USUAL_SHARE_MIN = 0.75
 COMPARE = {"<=": operator.le, ">=": operator.ge}
 
 
@@ -83,6 +84,9 @@ def make_row(case, ours, peer, theirs):
     row["met"] = judge(row["bar"], row)
     if row["peer"] is None:
         row["why"] = (peer.why or "it did not run") if peer else (case.why or "no peer")
+    elif row["peer"] < USUAL_SHARE_MIN * peer.usual:
+        row["met"] = None
+        row["why"] = f"below {USUAL_SHARE_MIN:.0%} of its usual {peer.usual:,.0f}, so the bar is not judged"
     return row
 
 

@@ -7,8 +7,8 @@ def figure(value, digits=0):
         return "-"
     if isinstance(value, bool):
         return "yes" if value else "no"
-    if isinstance(value, str):
-        return value
+    if not isinstance(value, (int, float)):
+        return str(value)
     return f"{value:,.{digits}f}" if abs(value) >= 100 or digits else f"{value:.4g}"
 
 
@@ -41,4 +41,7 @@ def render(document):
     lines += [f"  {row['case']}, {row['peer_name'] or 'ours'}: {row['why']}"
               for row in document["rows"]
               if row.get("why") and (row["peer_name"] or row["ours"] is None)]
+    extras = {row["case"]: row["extra"] for row in document["rows"] if row["extra"]}
+    lines += [f"  {case}: " + ", ".join(f"{key} {figure(value)}" for key, value in extra.items())
+              for case, extra in extras.items()]
     return "\n".join(lines)

@@ -1,24 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three soukd with sessions as their evidence, and what an answer costs them, part by part."""
-import os
-import pathlib
 import time
 
-from lib import Sample, Unavailable
+from lib import Sample, Unavailable, threads
 
 import souk_cluster
 import souk_node
 
 CUSTOMER_SHARDS = 4  # a power of two, as virtual buckets are
 SETTLE_S = 2
-# By the names that soukd gives its threads.
-THREADS = (("souk-loop", "loop"), ("souk-search", "search"), ("souk-peers", "peers"),
-           ("souk-rpc", "rpc"))
 STAGES = ("context", "tokens", "search", "rank")
-
-
-def kind_of(name):
-    return next((kind for prefix, kind in THREADS if name.startswith(prefix)), "other")
 
 
 class Scattered(souk_cluster.Cluster):
@@ -38,42 +29,32 @@ class Scattered(souk_cluster.Cluster):
         time.sleep(min(SETTLE_S, context.seconds))
 
     def counted(self):
-        """What all nodes count, summed; and the CPU of their threads by kind."""
+        """What all nodes count, summed."""
         sums = {}
         for node in range(1, souk_cluster.NODES + 1):
             for metric in self.ask("node", node)["metrics"]:
                 name, value = metric["name"], metric["value"]
                 sums[name] = sums.get(name, 0) + value
                 sums[f"{name}.sum"] = sums.get(f"{name}.sum", 0) + value * metric.get("mean_us", 0)
-        for process in self.processes:
-            for task in pathlib.Path("/proc", str(process.pid), "task").iterdir():
-                try:
-                    head, _, tail = (task / "stat").read_text().rpartition(")")
-                except OSError:
-                    continue  # it has ended
-                kind = f"cpu_{kind_of(head.partition('(')[2])}"
-                ticks = sum(int(field) for field in tail.split()[11:13])
-                sums[kind] = sums.get(kind, 0) + ticks * 1e6 / os.sysconf("SC_CLK_TCK")
         return sums
 
-    def parts(self, before, after):
+    def parts(self, before, after, spent):
         """Per answer, warm-up included on both sides of the division."""
         def more(name):
             return after.get(name, 0) - before.get(name, 0)
         answers = max(more("souk_recommendations_total"), 1)
         found = {"frames": more("souk_peer_frames_total") / answers,
                  "forwarded": more("souk_calls_forwarded_total") / answers}
-        found.update((f"cpu_us_{kind}", more(f"cpu_{kind}") / answers)
-                     for kind in [kind for _, kind in THREADS] + ["other"])
+        found.update(threads.per_operation(spent, answers))
         found.update((f"stage_us_{stage}", more(f"souk_recommend_{stage}_us.sum") / answers)
                      for stage in STAGES)
         return {key: round(value, 2) for key, value in found.items()}
 
     def sample(self, seconds, *arguments):
-        before = self.counted()
+        before, cpu = self.counted(), threads.cpu_us(self.processes)
         seen = self.on_all("souk-load", seconds, "--channels", 1, "--mix", "recommend", "--sessions",
                            self.sessions.queries, *arguments)
-        parts = self.parts(before, self.counted())
+        parts = self.parts(before, self.counted(), threads.cpu_us(self.processes) - cpu)
         for one in seen:  # a busy machine may not let one of them answer in a second
             if one["failed"] or (one["ops"] and one["kinds"]["recommend"]["shown_mean"] < 1):
                 raise Unavailable(f"{one['failed']} of {one['ops']} recommendations failed: {one['reasons']}")

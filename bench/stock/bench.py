@@ -6,7 +6,7 @@ import subprocess
 import time
 
 import peers
-from lib import Case, Peer, Sample, Unavailable
+from lib import Case, Peer, Sample, Unavailable, threads
 
 TITLE = "warehouse streams, holds and watches beside them, reads, 10 million levels"
 
@@ -58,6 +58,7 @@ class Node:
                                         timeout_s=seconds + 120)
         if seen["refused"]:
             raise Unavailable(f"{seen['refused']} updates were refused")
+        threads.await_quiet(self.context, [self.process])
         return seen
 
     def updates(self, kind):
@@ -86,6 +87,7 @@ class Node:
                 stream.kill()  # ours, and by now done unless something failed
         if stream.returncode != 0:
             raise Unavailable(f"the updates beside ended with {stream.returncode}")
+        threads.await_quiet(self.context, [self.process])
         sample.extra["updates_per_s"] = json.loads(told)["updates_per_s"]
         return sample
 

@@ -3,7 +3,7 @@
 import json
 import time
 
-from lib import Case, Peer, Sample, Unavailable, no_op, reserve
+from lib import Case, Peer, Sample, Unavailable, no_op, reserve, threads
 
 TITLE = "durable reserve on one node: 64 clients, 100,000 SKUs, PostgreSQL beside it"
 
@@ -55,6 +55,7 @@ class Souk:
             [self.load, "--address", self.address, "--keys", KEYS, "--seconds", seconds,
              "--warmup", WARMUP_S, "--server", self.process.pid, "--seed", self.runs,
              *arguments], timeout_s=seconds + 120)
+        threads.await_quiet(self.context, [self.process])
         if seen["failed"]:
             raise Unavailable(f"{seen['failed']} reservations failed: {seen['reasons']}")
         return Sample(seen["ops_per_s"], seen["cpu_us"], seen["p50_us"], seen["p90_us"],
