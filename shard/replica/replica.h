@@ -53,6 +53,9 @@
 enum {
     /* Appended entries that are not applied yet; further proposals wait. */
     REPLICA_ENTRIES_IN_FLIGHT_MAX = 64,
+    /* In a group, fewer bytes of proposals wait for the entry before them, at most so long. */
+    REPLICA_GATHER_BYTES = 16 << 10,
+    REPLICA_GATHER_US = 5000,
     /* Changed bytes above which a replay writes its state to the store by itself, so that
      * what the first flush has to write stays small however long the log is. */
     REPLICA_REPLAY_DIRTY_BYTES_MAX = 8 << 20,

@@ -413,6 +413,14 @@ static bool replica_tick_on_its_way(const struct replica *replica)
     return replica->tick_index > replica->applied_index;
 }
 
+/* Nagle's rule (RFC 896) for entries: each costs every member messages and a sync whatever its
+ * size, so a small one waits for the one before it; but not for long, as members may be far. */
+static bool replica_gathers(const struct replica *replica)
+{
+    return replica->gather_until_us != 0 && replica->entry_count > 0 && !replica->lone &&
+           replica->waiting_bytes < REPLICA_GATHER_BYTES;
+}
+
 static bool replica_install_only(const struct replica *replica)
 {
     return replica->failed != STATUS_OK || install_freezes(&replica->install);
@@ -450,6 +458,9 @@ void replica_tick(struct replica *replica, struct moment now)
     replica_drop_late_reads(replica, &replica->index_reads, now);
     replica_serve_outcomes(replica, now);
     replica_free_retired(replica);
+    if (replica->gather_until_us <= now.monotonic_us) {
+        replica->gather_until_us = 0;
+    }
     if (replica_install_only(replica)) {
         return;
     }
@@ -515,6 +526,9 @@ uint64_t replica_next_tick_us(const struct replica *replica, struct moment now)
         replica->next_raft_tick_us < next_us) {
         next_us = replica->next_raft_tick_us;
     }
+    if (replica_gathers(replica) && replica->gather_until_us < next_us) {
+        next_us = replica->gather_until_us;
+    }
     uint64_t install_us = install_next_us(&replica->install);
     next_us = install_us < next_us ? install_us : next_us;
     if (replica->sending.stage == SENDING_CUTTING) {
@@ -541,7 +555,7 @@ static bool replica_entry_ready(const struct replica *replica)
 {
     bool waits = replica->next_append != &replica->proposals || replica->tick_due ||
                  !list_empty(&replica->untold_reads);
-    return waits && replica->role == RAFT_LEADER &&
+    return waits && replica->role == RAFT_LEADER && !replica_gathers(replica) &&
            replica->entry_count < REPLICA_ENTRIES_IN_FLIGHT_MAX;
 }
 
@@ -711,6 +725,9 @@ static void replica_append_entry(struct replica *replica, struct moment now)
         replica->tick_index = entry.index;
     }
     replica_note_appended(replica, now, entry.proposed_count);
+    /* What did not fit has waited already. */
+    replica->gather_until_us =
+        replica->waiting_bytes == 0 ? now.monotonic_us + REPLICA_GATHER_US : 0;
 }
 
 /* Raises the feature level once all members are known to support a higher one. */

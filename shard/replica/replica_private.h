@@ -134,6 +134,7 @@ struct replica {
     struct replica_entry entries[REPLICA_ENTRIES_IN_FLIGHT_MAX]; /* a ring */
     size_t entry_first;
     size_t entry_count;
+    uint64_t gather_until_us; /* 0: the next entry waits for none of them */
 
     /* The applied state. */
     uint64_t applied_index;

@@ -77,6 +77,35 @@ TEST(cluster, a_follower_whose_store_stalls_piles_nothing_up_and_catches_up_late
     cluster_close(&cluster);
 }
 
+TEST(cluster, small_proposals_behind_an_entry_share_the_next_and_wait_only_so_long)
+{
+    struct cluster_world cluster;
+    struct world_call calls[3];
+    cluster_open(&cluster, 3);
+    stock(&cluster, "A", 1);
+    unsigned leader = cluster_leader(&cluster, WORLD_SKU_SHARD);
+    struct shard_world *world = &cluster.nodes[leader].world;
+    uint64_t before = cluster_status(&cluster, leader, WORLD_SKU_SHARD).last_index;
+    for (unsigned i = 0; i < 3; i++) { /* no follower hears anything meanwhile */
+        struct inventory_command command = world_adjust(world, "A", 1, 100 + i);
+        world_call_init(&calls[i]);
+        world_call_add_sku(&calls[i], &command);
+        world_propose(world, &calls[i], WORLD_SKU_SHARD);
+        world_run(world);
+        EXPECT_EQ(cluster_status(&cluster, leader, WORLD_SKU_SHARD).last_index,
+                  before + 1);
+    }
+    world_pass_ms(world, REPLICA_GATHER_US / 1000);
+    world_run(world);
+    EXPECT_EQ(cluster_status(&cluster, leader, WORLD_SKU_SHARD).last_index, before + 2);
+    cluster_run_ms(&cluster, 200);
+    EXPECT_EQ(cluster_on_hand(&cluster, "A"), 4);
+    for (unsigned i = 0; i < 3; i++) {
+        world_call_close(&calls[i]);
+    }
+    cluster_close(&cluster);
+}
+
 TEST(cluster, goes_on_without_its_leader_and_loses_nothing_acknowledged)
 {
     struct cluster_world cluster;
