@@ -190,6 +190,20 @@ void replica_free_retired(struct replica *replica);
 
 /* --- The others ----------------------------------------------------------------------- */
 
+static inline struct replica_proposal *replica_proposal_of(struct list *link)
+{
+    return LIST_ENTRY(link, struct replica_proposal, link);
+}
+
+static inline bool replica_past(uint64_t deadline_us, struct moment now)
+{
+    return deadline_us != 0 && now.monotonic_us > deadline_us;
+}
+
+/* Does the next entry wait for more to come? */
+bool replica_gathers(const struct replica *replica);
+/* The log time that an entry would get now. */
+int64_t replica_bounded_ms(const struct replica *replica, struct moment now);
 /* The moment as log time judges it: the clock bounded by those of a quorum. */
 struct moment replica_judged(const struct replica *replica, struct moment now);
 /* Ends every proposal and read that only a leader can decide. */
