@@ -376,6 +376,16 @@ static bool replica_install_only(const struct replica *replica)
     return replica->failed != STATUS_OK || install_freezes(&replica->install);
 }
 
+/* All groups of a node tick at the same moments, so that their heartbeats share frames; nodes at
+ * different ones, far apart by the golden ratio, so that they do not stand for election at once. */
+static uint64_t replica_next_beat_us(const struct replica *replica, struct moment now,
+                                     uint64_t tick_us)
+{
+    uint64_t node_id = replica_node_of(replica, replica->options.replica_id);
+    uint64_t phase_us = node_id * (tick_us * 618 / 1000);
+    return now.monotonic_us + tick_us - (now.monotonic_us + phase_us) % tick_us;
+}
+
 /* The core's own time. A lone member needs none once it leads. */
 static void replica_tick_core(struct replica *replica, struct moment now)
 {
@@ -389,10 +399,8 @@ static void replica_tick_core(struct replica *replica, struct moment now)
         events[count++] = (struct raft_event){.kind = RAFT_EVENT_TICK};
         replica->next_raft_tick_us += tick_us;
     }
-    if (replica->next_raft_tick_us <= now.monotonic_us) {
-        replica->next_raft_tick_us = now.monotonic_us + tick_us; /* it slept */
-    }
     if (count > 0) {
+        replica->next_raft_tick_us = replica_next_beat_us(replica, now, tick_us);
         replica_raft_step(replica, now, events, count);
     }
 }

@@ -369,7 +369,8 @@ TEST(cluster_install, a_leader_that_cannot_read_its_log_for_a_follower_ends)
     cluster_kill(&cluster, behind);
     command = world_sku_upsert(any_world(&cluster), "S1", 2);
     EXPECT_OK(cluster_apply(&cluster, &command, NULL));
-    /* Their cores forget with a restart what they had in memory. */
+    /* Their cores forget with a restart what they had applied, whoever leads then. */
+    EXPECT(cluster_settle(&cluster, WORLD_SKU_SHARD));
     for (unsigned i = 1; i <= 3; i++) {
         if (i != behind) {
             cluster_flush(&cluster, i);
