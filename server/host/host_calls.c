@@ -161,18 +161,18 @@ size_t host_finish(struct shard_host *host)
 
 bool host_take_degrees(struct shard_host *host, struct host_news *out_news)
 {
-    while (host->degrees_next < host->shard_count * RECOMMEND_DEGREES_KINDS) {
-        size_t place = host->degrees_next++;
-        struct replica *replica = host->shards[place / RECOMMEND_DEGREES_KINDS]->replica;
-        enum recommend_degrees kind =
-            (enum recommend_degrees)(place % RECOMMEND_DEGREES_KINDS);
-        if (replica_take_degrees(replica, kind, &out_news->delta)) {
-            out_news->kind = kind;
-            out_news->shard_id = replica_shard_id(replica);
-            return true;
+    while (!list_empty(&host->counting)) {
+        struct host_shard *shard =
+            LIST_ENTRY(host->counting.next, struct host_shard, counting);
+        for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
+            out_news->kind = (enum recommend_degrees)kind;
+            out_news->shard_id = replica_shard_id(shard->replica);
+            if (replica_take_degrees(shard->replica, out_news->kind, &out_news->delta)) {
+                return true;
+            }
         }
+        list_remove(&shard->counting);
     }
-    host->degrees_next = 0;
     return false;
 }
 

@@ -35,6 +35,7 @@ struct shard_host *host_new(const struct settings *settings)
     list_init(&host->flushing);
     list_init(&host->talking);
     list_init(&host->telling);
+    list_init(&host->counting);
     list_init(&host->retired);
     list_init(&host->done);
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
@@ -114,6 +115,9 @@ void host_follow(struct shard_host *host, struct host_shard *shard)
     if (list_empty(&shard->telling)) {
         list_append(&host->telling, &shard->telling);
     }
+    if (list_empty(&shard->counting)) {
+        list_append(&host->counting, &shard->counting);
+    }
     if (host->failed == STATUS_OK) {
         host->failed = replica_failed(shard->replica);
     }
@@ -140,6 +144,7 @@ enum status host_add(struct shard_host *host, struct replica **replica)
     list_init(&shard->flushing);
     list_init(&shard->talking);
     list_init(&shard->telling);
+    list_init(&shard->counting);
     list_init(&shard->retired);
     memory_reserve((void **)&host->shards, &host->shard_capacity, host->shard_count + 1,
                    sizeof(struct host_shard *));
@@ -193,11 +198,11 @@ void host_retire(struct shard_host *host, uint64_t shard_id)
     list_remove(&shard->dirty);
     list_remove(&shard->talking);
     list_remove(&shard->telling);
+    list_remove(&shard->counting);
     while (host->shards[at] != shard) {
         at++;
     }
     host->shards[at] = host->shards[--host->shard_count];
-    host->degrees_next = 0;
     list_append(&host->retired, &shard->retired);
 }
 

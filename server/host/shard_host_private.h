@@ -21,6 +21,7 @@ struct host_shard {
     struct list flushing;  /* in host->flushing while its state is on its way */
     struct list talking;   /* in host->talking while it may have messages */
     struct list telling;   /* in host->telling while it may have parcels */
+    struct list counting;  /* may have news of degrees */
     struct list retired;   /* in host->retired once it takes part in nothing */
     struct replica *replica;
     uint64_t next_tick_us;
@@ -54,11 +55,11 @@ struct shard_host {
     struct list flushing;
     struct list talking;
     struct list telling;
-    struct list retired; /* not in `shards` any more, and not closed yet */
-    struct list done;    /* calls that have ended */
+    struct list counting; /* may have news of degrees */
+    struct list retired;  /* not in `shards` any more, and not closed yet */
+    struct list done;     /* calls that have ended */
     size_t call_count;
     size_t queued_bytes;
-    size_t degrees_next; /* where host_take_degrees goes on: shard by shard, all kinds */
     struct degree_table *degrees[RECOMMEND_DEGREES_KINDS];
     struct trending *trending;
 
