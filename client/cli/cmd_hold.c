@@ -54,8 +54,9 @@ static bool hold_lines(struct cli *cli, size_t first, char *copies[],
             cli_usage(cli, "QTY of '%s' is a whole number from 1, as in MUG-RED:2", word);
             return false;
         }
-        lines[i] =
-            (struct souk_hold_line){line.sku_id, line.location_id, line.quantity, 0};
+        lines[i] = (struct souk_hold_line){.sku_id = line.sku_id,
+                                           .location_id = line.location_id,
+                                           .quantity = line.quantity};
     }
     return true;
 }

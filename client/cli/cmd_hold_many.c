@@ -63,7 +63,9 @@ static const char *hold_lines(struct hold_job *job, const char *field,
             return "lines: SKU[:QTY][@LOCATION], several with blanks between, QTY from 1";
         }
         lines[request->line_count++] =
-            (struct souk_hold_line){line.sku_id, line.location_id, line.quantity, 0};
+            (struct souk_hold_line){.sku_id = line.sku_id,
+                                    .location_id = line.location_id,
+                                    .quantity = line.quantity};
     }
     request->lines = lines;
     return request->line_count == 0 ? "lines: is missing" : NULL;

@@ -332,7 +332,9 @@ static const struct command table_commands[] = {
     {"hold extend", "HOLD [TTL]", 1, 2, "a later expiry, counted from now", NULL,
      "  souk hold extend HOLD --ttl 30m\n  souk hold extend HOLD 30m\n",
      {{"ttl", "DURATION", "as the second argument; one of them must be given"}, OPTION_REQUEST_ID}, cli_hold_extend},
-    {"hold fulfil", "HOLD", 1, 1, "the units of a committed hold have left the shelf", NULL,
+    {"hold fulfil", "HOLD", 1, 1, "the units of a committed hold have left the shelf",
+     "If a line is short, others may leave all the same: souk hold get shows them as fulfilled. The\n"
+     "same command again fulfils the rest, and cancel takes back only that.\n",
      "  souk hold fulfil HOLD\n", {OPTION_REQUEST_ID}, cli_hold_fulfil},
     {"hold cancel", "HOLD", 1, 1, "take a committed hold back", NULL, "  souk hold cancel HOLD\n",
      {OPTION_REQUEST_ID}, cli_hold_cancel},

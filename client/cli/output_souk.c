@@ -255,6 +255,9 @@ json_t *output_hold(const struct souk_hold *hold)
         output_text(line, "location_id", hold->lines[i].location_id);
         output_number(line, "quantity", hold->lines[i].quantity);
         output_number(line, "granted", hold->lines[i].granted);
+        if (hold->lines[i].fulfilled) {
+            json_object_set_new(line, "fulfilled", json_true());
+        }
         json_array_append_new(lines, line);
     }
     json_object_set_new(object, "lines", lines);

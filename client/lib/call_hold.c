@@ -56,6 +56,7 @@ void hold_back(struct arena *arena, const Souk__V1__Hold *hold, struct souk_hold
         lines[i].location_id = hold->lines[i]->location_id;
         lines[i].quantity = hold->lines[i]->quantity;
         lines[i].granted = hold->lines[i]->granted;
+        lines[i].fulfilled = hold->lines[i]->fulfilled;
     }
     out->hold_id = hold->hold_id;
     out->state = (enum souk_hold_state)hold->state;

@@ -11,7 +11,7 @@ WIRE_KNOWS(inventory_location, 128);
 WIRE_KNOWS(inventory_level, 160);
 WIRE_KNOWS(inventory_allotment, 64);
 WIRE_KNOWS(inventory_hold, 120);
-WIRE_KNOWS(inventory_hold_line, 48);
+WIRE_KNOWS(inventory_hold_line, 56);
 WIRE_KNOWS(inventory_alias, 48);
 WIRE_KNOWS(inventory_movement, 456);
 WIRE_KNOWS(inventory_query, 312);
@@ -163,6 +163,7 @@ static void wire_hold(struct wire *wire, struct inventory_hold *hold)
         wire_slice(wire, &lines[i].location_id);
         wire_i64(wire, &lines[i].quantity);
         wire_i64(wire, &lines[i].granted);
+        wire_bool(wire, &lines[i].fulfilled);
     }
     hold->lines = lines;
     wire_bool(wire, &hold->allow_backorder);

@@ -704,6 +704,7 @@ static enum status intake_line(const Souk__V1__HoldLine *line, size_t index,
     }
     out->quantity = line->quantity;
     out->granted = 0;
+    out->fulfilled = false;
     return STATUS_OK;
 }
 

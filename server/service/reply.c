@@ -341,6 +341,7 @@ Souk__V1__Hold *reply_hold(struct reply *reply, const struct inventory_hold *hol
         line->location_id = reply_text(reply, hold->lines[i].location_id);
         line->quantity = hold->lines[i].quantity;
         line->granted = hold->lines[i].granted;
+        line->fulfilled = hold->lines[i].fulfilled;
     }
     message->create_time = reply_time(reply, hold->create_ms);
     message->expire_time = reply_time(reply, hold->expire_ms);

@@ -329,6 +329,8 @@ void hold_home_again(struct inventory *inventory, struct hold_row *hold,
                      int64_t prepare_ms);
 /* Is any of it at this share? */
 bool hold_share_granted(const struct hold_row *hold, const struct hold_share *share);
+/* Have its units left the shelf, as far as the home has heard? */
+bool hold_line_fulfilled(const struct hold_row *hold, const struct hold_line_row *line);
 /* The state has changed: the next version goes to everybody. */
 void hold_home_changed(struct inventory *inventory, struct hold_row *hold);
 bool hold_home_settled(const struct hold_row *hold);

@@ -6,7 +6,8 @@
  *     version, zigzag log_ms, event...
  *     event: kind, flags, be64 anchor, be64 unique, bytes owner, bytes reference,
  *            [bytes channel], zigzag create_ms, expire_ms, end_ms, varint lines, line...
- *     line:  bytes sku_id, bytes location_id, varint quantity, varint granted
+ *     line:  bytes sku_id, bytes location_id, varint quantity, varint granted,
+ *            [u8 fulfilled]
  *
  * Each event has the whole hold, so that it reads the same however late it is asked for.
  */
@@ -17,7 +18,8 @@
 enum {
     HOLD_EVENT_BACKORDER = 1,
     HOLD_EVENT_CHANNEL = 2,
-    HOLD_EVENT_FLAGS = 3,
+    HOLD_EVENT_SOME_LEFT = 4, /* each line says whether it is fulfilled */
+    HOLD_EVENT_FLAGS = 7,
     HOLD_FEED_ROWS_MAX = 8000,          /* passed over for one page */
     HOLD_OPEN_PASSED_MAX = 20000,       /* holds that one page looks at */
     HOLD_PAGE_BYTES_MAX = 2 << 20,      /* about: a page ends behind so many */
@@ -26,6 +28,12 @@ enum {
 };
 
 /* --- Telling ------------------------------------------------------------------------------ */
+
+static bool event_some_left(const struct hold_row *hold)
+{
+    return hold->state == HOLD_STATE_CANCELLED && hold->home != NULL &&
+           hold->home->own_fulfilled;
+}
 
 static void event_put_lines(struct buffer *out, const struct hold_row *hold)
 {
@@ -41,6 +49,9 @@ static void event_put_lines(struct buffer *out, const struct hold_row *hold)
         encode_bytes(out, location_id);
         encode_varint(out, (uint64_t)line->quantity);
         encode_varint(out, (uint64_t)granted);
+        if (event_some_left(hold)) {
+            encode_u8(out, hold_line_fulfilled(hold, line));
+        }
     }
 }
 
@@ -54,7 +65,8 @@ void hold_tell(struct inventory *inventory, const struct hold_row *hold,
     }
     encode_u8(out, (uint8_t)kind);
     encode_u8(out, (uint8_t)((hold->allow_backorder ? HOLD_EVENT_BACKORDER : 0) |
-                             (hold->channel.size > 0 ? HOLD_EVENT_CHANNEL : 0)));
+                             (hold->channel.size > 0 ? HOLD_EVENT_CHANNEL : 0) |
+                             (event_some_left(hold) ? HOLD_EVENT_SOME_LEFT : 0)));
     encode_be64(out, hold->id.anchor);
     encode_be64(out, hold->id.unique);
     encode_bytes(out, hold->owner->id);
@@ -96,8 +108,8 @@ static enum hold_state event_state(enum inventory_hold_event_kind kind)
     return states[kind];
 }
 
-static enum status event_get_lines(struct reader *reader, struct arena *arena,
-                                   struct inventory_hold *hold)
+static enum status event_get_lines(struct reader *reader, uint8_t flags,
+                                   struct arena *arena, struct inventory_hold *hold)
 {
     struct inventory_hold_line *lines;
     uint64_t count = read_varint(reader);
@@ -119,6 +131,9 @@ static enum status event_get_lines(struct reader *reader, struct arena *arena,
         }
         lines[i].quantity = (int64_t)quantity;
         lines[i].granted = (int64_t)granted;
+        lines[i].fulfilled = flags & HOLD_EVENT_SOME_LEFT
+                                 ? read_u8(reader) != 0
+                                 : hold->state == HOLD_STATE_FULFILLED && granted > 0;
     }
     hold->lines = lines;
     hold->line_count = (uint32_t)count;
@@ -154,7 +169,7 @@ enum status hold_events_next(struct hold_events *events, struct arena *arena,
     hold->create_ms = read_zigzag(reader);
     hold->expire_ms = read_zigzag(reader);
     hold->end_ms = read_zigzag(reader);
-    TRY(event_get_lines(reader, arena, hold));
+    TRY(event_get_lines(reader, flags, arena, hold));
     events->next.sub++;
     *out_event = event;
     return STATUS_OK;

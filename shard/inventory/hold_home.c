@@ -474,6 +474,22 @@ static void home_vote(struct inventory *inventory, struct hold_row *hold,
 
 /* --- FULFIL, CANCEL ------------------------------------------------------------------------------ */
 
+bool hold_line_fulfilled(const struct hold_row *hold, const struct hold_line_row *line)
+{
+    const struct hold_share *share;
+    if (line->granted == 0) {
+        return false;
+    }
+    if (hold->state == HOLD_STATE_FULFILLED) {
+        return true;
+    }
+    if (hold->home == NULL || !hold->home->own_fulfilled) {
+        return false;
+    }
+    share = line->remote ? home_share(hold, line->sku->node.hash) : NULL;
+    return share == NULL || share->report == HOLD_REPORT_FULFILLED;
+}
+
 static void home_fulfil(struct inventory *inventory, struct hold_row *hold,
                         struct inventory_outcome *out)
 {
@@ -592,7 +608,10 @@ static void home_ack(struct inventory *inventory, struct hold_row *hold,
         return;
     }
     share->acked = message->version;
-    share->report = (uint8_t)message->report;
+    /* A share that ends reports nothing; what left before a Cancel has to stay known. */
+    if (hold->state != HOLD_STATE_CANCELLED || share->report != HOLD_REPORT_FULFILLED) {
+        share->report = (uint8_t)message->report;
+    }
     hold_dirty(inventory, hold);
     if (home->fulfilling && share->acked == home->version &&
         message->report == HOLD_REPORT_SHORT) {

@@ -246,6 +246,18 @@ static void result_get_lines(struct reader *reader,
     }
 }
 
+/* What has left since is no part of the answer to an earlier step. */
+static void result_before_fulfilment(struct arena *arena, struct inventory_hold *hold)
+{
+    struct inventory_hold_line *lines =
+        arena_copy(arena, hold->lines, hold->line_count * sizeof *lines);
+    hold->lines = lines;
+    hold->line_count = lines != NULL ? hold->line_count : 0;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        lines[i].fulfilled = false;
+    }
+}
+
 static void result_get_hold(const struct inventory *inventory, struct reader *reader,
                             const struct inventory_command *command, struct arena *arena,
                             struct inventory_hold *hold)
@@ -262,6 +274,10 @@ static void result_get_hold(const struct inventory *inventory, struct reader *re
         hold->allow_backorder = command->hold_create.allow_backorder;
     } else if (row != NULL) {
         view_hold(row, arena, hold);
+        if (command->kind == INVENTORY_HOLD_COMMIT ||
+            command->kind == INVENTORY_HOLD_EXTEND) {
+            result_before_fulfilment(arena, hold);
+        }
     }
     hold->hold_id = id;
     hold->state = (enum hold_state)read_u8(reader);

@@ -251,6 +251,7 @@ struct inventory_hold_line {
     struct slice location_id; /* empty in a command: the shard picks where most is */
     int64_t quantity;
     int64_t granted; /* set in answers; below quantity only with BEST_EFFORT */
+    bool fulfilled;  /* set in answers: what was granted has left on_hand */
 };
 
 struct inventory_shortage {

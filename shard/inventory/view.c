@@ -102,6 +102,7 @@ void view_hold_row(const struct hold_row *hold, struct arena *arena,
         }
         lines[i].quantity = row->quantity;
         lines[i].granted = row->granted;
+        lines[i].fulfilled = hold_line_fulfilled(hold, row);
     }
 }
 

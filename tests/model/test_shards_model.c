@@ -249,6 +249,12 @@ static void run_change(struct run *run)
         run->model.holds[number].state != SHARDS_MODEL_EXPIRED) {
         run_fail(run, "a hold's state");
     }
+    for (uint32_t i = 0; outcome->has_hold && i < outcome->hold.line_count; i++) {
+        const struct shards_model_line *line = &run->model.holds[number].lines[i];
+        if (outcome->hold.lines[i].fulfilled != (line->left && line->quantity > 0)) {
+            run_fail(run, "whether a line has left");
+        }
+    }
 }
 
 static void run_commit_part(struct run *run)

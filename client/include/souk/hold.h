@@ -35,6 +35,7 @@ struct souk_hold_line {
     const char *location_id; /* NULL in a request: the server picks, see below */
     int64_t quantity;
     int64_t granted; /* set in answers; behind a partial commit, what was sold of it */
+    bool fulfilled;  /* set in answers: it has left, perhaps though others were short */
 };
 
 struct souk_hold {

@@ -3,6 +3,8 @@
 import time
 
 from world import *
+from cases_cli import souk
+from cases_watch_holds import Watch
 
 
 def change(server, what, hold_id, request_id=None):
@@ -284,3 +286,40 @@ def test_an_open_count_is_read_over_all_shards(world):
              sorted((f"S-{n}", n % 3 - 1) for n in range(30) if n % 3 != 1))
         refused(lambda: server.stock.GetCount(stock_pb2.GetCountRequest(count_id="D")),
                 "NOT_FOUND", field="count_id")
+
+
+def skus_apart(world, count, on_hand):
+    """SKUs of the shared server, each on another shard."""
+    server, by_shard = world.shared, {}
+    for _ in range(200):
+        sku = server.sku(world.name(), on_hand)
+        by_shard[server.catalog.GetSku(catalog_pb2.GetSkuRequest(sku_id=sku)).stamp.shard_id] = sku
+        if len(by_shard) == count:
+            return list(by_shard.values())
+    raise AssertionError(f"fewer than {count} shards")
+
+
+def one_of_each(skus):
+    return [hold_pb2.HoldLine(sku_id=sku, quantity=1) for sku in skus]
+
+
+def test_lines_that_left_though_another_was_short_say_so_to_the_end(world):
+    server = world.shared
+    for end, left in (("Cancel", [True, False, True]), ("Fulfil", [True, True, True])):
+        skus, commit_id = skus_apart(world, 3, on_hand=1), uuid7()
+        hold_id = server.create_hold(None, lines=one_of_each(skus)).hold.hold_id
+        committed = change(server, "Commit", hold_id, commit_id)
+        watch = Watch(server, hold_ids=[hold_id])
+        watch.snapshot()
+        server.set_stock(skus[1], 0)
+        refused(lambda: change(server, "Fulfil", hold_id), "FAILED_PRECONDITION",
+                "INSUFFICIENT_STOCK")
+        shown, _ = souk(server, "hold", "get", hold_id)
+        same([line.get("fulfilled") for line in shown["lines"]], [True, None, True])
+        server.set_stock(skus[1], 1)
+        for hold in (change(server, end, hold_id), watch.changes(1)[0].hold,
+                     server.hold.GetHold(hold_pb2.GetHoldRequest(hold_id=hold_id)).hold):
+            same([line.fulfilled for line in hold.lines], left)
+        same([server.level(sku).on_hand == 0 for sku in skus], left)
+        same(change(server, "Commit", hold_id, commit_id), committed)
+        watch.close()

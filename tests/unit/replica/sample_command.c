@@ -20,8 +20,8 @@ static const struct slice sizes[] = {TEXT("S"), TEXT("M")};
 static const struct inventory_axis axes[] = {{TEXT("size"), sizes, 2},
                                              {TEXT("cut"), sizes, 1}};
 static const struct inventory_hold_line lines[] = {
-    {TEXT("MUG-RED"), TEXT("berlin"), 2, 0},
-    {TEXT("MUG-BLUE"), {NULL, 0}, 1, 0},
+    {TEXT("MUG-RED"), TEXT("berlin"), 2, 0, false},
+    {TEXT("MUG-BLUE"), {NULL, 0}, 1, 0, false},
 };
 static const struct inventory_message_line message_lines[] = {{3, TEXT("berlin"), 2},
                                                               {5, {NULL, 0}, 4}};
