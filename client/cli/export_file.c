@@ -2,7 +2,9 @@
 #include "client/cli/export_file.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -90,8 +92,7 @@ enum status export_file_save(struct export_file *file, struct problem *problem)
     json_t *value;
     enum status status;
     if (fflush(file->out) != 0) {
-        return export_failed(file->path[0] != '\0' ? file->path : "standard output",
-                             problem);
+        return export_failed(file->name, problem);
     }
     if (file->path[0] == '\0') {
         return STATUS_OK;
@@ -173,12 +174,27 @@ static void export_begin(struct export_file *file)
     text_time_format((int64_t)now.tv_sec * 1000, file->begun);
 }
 
+/* Where the whole file is renamed to: behind a link, so that the link stays. False: a pipe,
+ * a device or the like, whose place a rename would take. */
+static bool export_target(const char *path, char out[PATH_MAX])
+{
+    struct stat there;
+    if (lstat(path, &there) != 0 || S_ISREG(there.st_mode)) {
+        strcpy(out, path);
+        return true;
+    }
+    return stat(path, &there) == 0 && S_ISREG(there.st_mode) &&
+           realpath(path, out) != NULL;
+}
+
 enum status export_file_open(struct export_file *file, const char *path, json_t *what,
                              bool anew, struct problem *problem)
 {
     char part[PATH_MAX + 16];
-    *file = (struct export_file){
-        .what = what, .stamps = json_array(), .saved_us = progress_now_us()};
+    *file = (struct export_file){.name = path != NULL ? path : "standard output",
+                                 .what = what,
+                                 .stamps = json_array(),
+                                 .saved_us = progress_now_us()};
     if (path == NULL) {
         file->out = stdout;
         export_begin(file);
@@ -188,7 +204,12 @@ enum status export_file_open(struct export_file *file, const char *path, json_t 
         errno = ENAMETOOLONG;
         return export_failed(path, problem);
     }
-    strcpy(file->path, path);
+    if (!export_target(path, file->path)) {
+        file->path[0] = '\0';
+        export_begin(file);
+        file->out = fopen(path, "we");
+        return file->out != NULL ? STATUS_OK : export_failed(path, problem);
+    }
     export_name(file, ".part", part);
     file->resumed = !anew && export_resume(file, part);
     if (file->resumed) {

@@ -29,7 +29,8 @@ enum {
 
 struct export_file {
     FILE *out;
-    char path[PATH_MAX]; /* "" for standard output, which cannot be gone on with */
+    const char *name;    /* as the caller gave it; borrowed */
+    char path[PATH_MAX]; /* "" for standard output, a pipe, a device: not gone on with */
     json_t *what;   /* kind, format, filters: a file of something else is no beginning */
     json_t *stamps; /* per shard: the first and the last state read */
     uint64_t rows;

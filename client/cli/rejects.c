@@ -3,6 +3,7 @@
 
 #include <csv.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -64,6 +65,17 @@ static const char *rejects_taken(const struct rejects *rejects, const char *path
     return *out_older || empty ? NULL : "there is a file, and not one of refused rows";
 }
 
+/* A rename would take the place of the link itself. */
+static void rejects_follow_link(struct rejects *rejects)
+{
+    struct stat there;
+    char target[PATH_MAX];
+    if (lstat(rejects->path, &there) == 0 && S_ISLNK(there.st_mode) &&
+        realpath(rejects->path, target) != NULL) {
+        snprintf(rejects->path, sizeof rejects->path, "%s", target);
+    }
+}
+
 const char *rejects_open(struct rejects *rejects)
 {
     struct stat there;
@@ -72,7 +84,8 @@ const char *rejects_open(struct rejects *rejects)
     if (taken != NULL) {
         return taken;
     }
-    if (stat(rejects->path, &there) != 0 || S_ISREG(there.st_mode)) {
+    rejects_follow_link(rejects);
+    if (lstat(rejects->path, &there) != 0 || S_ISREG(there.st_mode)) {
         snprintf(rejects->part, sizeof rejects->part, "%s.part", rejects->path);
         taken = rejects_taken(rejects, rejects->part, &part_older);
         if (taken != NULL) {

@@ -272,3 +272,23 @@ def test_events_are_listed_with_tokens_of_their_own(world):
             "INVALID_ARGUMENT", "BAD_TOKEN")
     refused(lambda: server.event.ListEvents(event_pb2.ListEventsRequest(page_size=-1)),
             "INVALID_ARGUMENT", "INVALID")
+
+
+def test_an_export_into_a_pipe_leaves_it_a_pipe(world):
+    pipe = world.work / world.name("pipe")
+    os.mkfifo(pipe)
+    with open(os.open(pipe, os.O_RDONLY | os.O_NONBLOCK), "rb") as reader:
+        souk(world.shared, "export", "locations", str(pipe))
+        assert pipe.is_fifo() and reader.read().startswith(b"location_id,")
+    same(list(world.work.glob(f"{pipe.name}.*")), [])
+
+
+def test_exports_and_refused_rows_go_behind_a_link_and_leave_it(world):
+    for words, code, first in (
+            (("export", "locations"), 0, "location_id,"),
+            (("stock", "stream", "-", "--source", world.name("wms"), "--rejects"), 1, "line,")):
+        link, target = (world.work / world.name("linked") for _ in range(2))
+        target.touch()
+        link.symlink_to(target)
+        souk(world.shared, *words, str(link), code=code, stdin="sku_id,location_id,delta\na,b,0\n")
+        assert link.is_symlink() and target.read_text().startswith(first), words
