@@ -131,6 +131,7 @@ enum command_exit cli_sku_stream(struct cli *cli)
     struct sku_rows *rows = memory_zalloc(sizeof *rows);
     enum command_exit result;
     rows->record.kind = IMPORT_CATALOG;
+    rows->record.changes = true;
     result = stream_job(cli, &kind, rows);
     free(rows);
     return result;

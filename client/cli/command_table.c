@@ -445,7 +445,8 @@ static const struct command table_commands[] = {
      "retired; it is never another SKU's.\n",
      "  souk sku resolve 4006381333931\n  souk sku resolve OLD-7 -o json\n", {{NULL, NULL, NULL}}, cli_sku_resolve},
     {"sku stream", "FILE|-", 1, 1, "the catalogue of another system, each change taken exactly once",
-     "CSV with the columns of souk import catalog; what a file has no column for stays as it is. A column\n"
+     "CSV with the columns of souk import catalog, of which only sku_id is needed. What a file has no\n"
+     "column for stays as it is, and so does a name or a state that a row leaves empty. A column\n"
      "'deleted' with yes deletes the row's SKU. A row's number is its sequence, as in souk stock stream:\n"
      "the same command goes on where it stopped, and as the file grows.\n",
      "  souk sku stream changes.csv --source erp\n"

@@ -71,6 +71,12 @@ int import_record_place(const struct import_record *record, const char *name)
     return -1;
 }
 
+static bool import_left_alone(struct import_record *record, const char *column)
+{
+    return record->changes && import_field(record, column) == NULL &&
+           (strcmp(column, "name") == 0 || strcmp(column, "state") == 0);
+}
+
 /* What a file has no column for stays as it is: pairs of a column and the field it fills. */
 static void import_mask(struct import_record *record, const char *const fields[][2],
                         size_t count)
@@ -82,7 +88,7 @@ static void import_mask(struct import_record *record, const char *const fields[]
         while (strcmp(columns[column], fields[i][0]) != 0) {
             column++;
         }
-        if (record->places[column] >= 0 ||
+        if ((record->places[column] >= 0 && !import_left_alone(record, fields[i][0])) ||
             (record->attribute_count > 0 && strcmp(fields[i][0], "attributes") == 0)) {
             record->mask[record->mask_count++] = fields[i][1];
         }
@@ -229,7 +235,8 @@ static bool import_catalog_row(struct import_record *record)
     }
     sku->state = values[state];
     /* Most likely a slip; but a copy of a SKU without a name says its state. */
-    if (import_field(record, "name") == NULL && import_field(record, "state") == NULL) {
+    if (!record->changes && import_field(record, "name") == NULL &&
+        import_field(record, "state") == NULL) {
         return import_bad(record, "name", "is missing");
     }
     import_catalog_mask(record);
@@ -411,9 +418,9 @@ bool import_record_header(struct import_record *record, const struct csv_row *ro
             return false;
         }
     }
+    unsigned required = record->changes ? 1 : import_kinds[record->kind].required;
     /* A row that names its own columns leaves out what is empty. */
-    for (unsigned i = 0; row->names == NULL && i < import_kinds[record->kind].required;
-         i++) {
+    for (unsigned i = 0; row->names == NULL && i < required; i++) {
         if (record->places[i] < 0) {
             snprintf(record->problem, sizeof record->problem,
                      "the first line names no column '%s'; see souk import %s --help",

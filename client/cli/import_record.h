@@ -31,10 +31,11 @@ enum import_kind {
     IMPORT_KINDS,
 };
 
-/* Zeroed but for arena and kind at first. */
+/* Zeroed but for arena, kind and changes at first. */
 struct import_record {
     struct arena *arena; /* keeps the strings until they are sent */
     enum import_kind kind;
+    bool changes; /* of SKUs that may be there: an empty name or state stays as it is */
     char problem[256]; /* of the header */
     int places[IMPORT_COLUMNS_MAX];
     struct {

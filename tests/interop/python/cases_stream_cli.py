@@ -338,3 +338,18 @@ def test_what_is_no_stream_is_said_so(world):
                              cwd=world.work)
         _, err = process.communicate(text, timeout=30)
         assert process.returncode == code and told in err, (words, process.returncode, err)
+
+
+def test_a_streamed_row_without_name_or_state_leaves_them_as_they_are(world):
+    server = world.shared
+    sku = server.sku(world.name(), name="Mug")
+    for columns, values in (("state", "retired"), ("name,state", ",retired"),
+                            ("name,state", "Mug,"), ("brand", "Acme")):
+        process = start_souk(server, "sku", "stream", "-", "--source", world.name("erp"),
+                             "--rejects", str(world.work / world.name("rejects")),
+                             stdin=subprocess.PIPE)
+        _, err = process.communicate(f"sku_id,{columns}\n{sku},{values}\n", timeout=60)
+        assert process.returncode == 0, err
+        row = server.catalog.GetSku(catalog_pb2.GetSkuRequest(sku_id=sku)).sku
+        same((row.name, row.state), ("Mug", catalog_pb2.SKU_STATE_RETIRED))
+    same(row.brand, "Acme")
