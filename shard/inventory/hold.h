@@ -279,6 +279,9 @@ struct hold_lapsed *hold_lapsed_new(uint32_t line_count);
 /* The home has decided: it is sold, or as it was. */
 void hold_retake_done(struct inventory *inventory, struct hold_row *hold);
 void hold_retake_undone(struct inventory *inventory, struct hold_row *hold);
+/* A refusal's lines, counted as in out->hold, become those of the request if it has any. */
+void hold_retake_renumber(const struct inventory_hold_change *command,
+                          struct inventory_outcome *out);
 
 /* hold_replace.c */
 struct hold_lent;

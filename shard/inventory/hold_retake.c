@@ -54,18 +54,40 @@ static bool retake_gather(const struct inventory *inventory, struct retake *reta
 }
 
 /* The line that a caller knows: of the request, if it named any, else of the hold. */
-static uint32_t retake_line(const struct retake *retake, uint32_t line)
+static uint32_t retake_known(const struct inventory_hold_change *command,
+                             const struct inventory_hold_line *taken, uint32_t place)
 {
-    const struct inventory_hold_line *taken = &retake->lines[line];
-    for (uint32_t i = 0; i < retake->command->line_count; i++) {
-        const struct inventory_hold_line *asked = &retake->command->lines[i];
+    for (uint32_t i = 0; i < command->line_count; i++) {
+        const struct inventory_hold_line *asked = &command->lines[i];
         if (slice_equal(asked->sku_id, taken->sku_id) &&
             (asked->location_id.size == 0 ||
              slice_equal(asked->location_id, taken->location_id))) {
             return i;
         }
     }
-    return retake->places[line];
+    return place;
+}
+
+static uint32_t retake_line(const struct retake *retake, uint32_t line)
+{
+    return retake_known(retake->command, &retake->lines[line], retake->places[line]);
+}
+
+static uint32_t retake_place(const struct inventory_hold_change *command,
+                             const struct inventory_hold *hold, uint32_t place)
+{
+    return place < hold->line_count ? retake_known(command, &hold->lines[place], place)
+                                    : place;
+}
+
+void hold_retake_renumber(const struct inventory_hold_change *command,
+                          struct inventory_outcome *out)
+{
+    for (uint32_t i = 0; i < out->shortage_count; i++) {
+        out->shortages[i].line =
+            retake_place(command, &out->hold, out->shortages[i].line);
+    }
+    out->line = retake_place(command, &out->hold, out->line);
 }
 
 static void retake_refuse(const struct retake *retake, struct inventory_outcome *out)

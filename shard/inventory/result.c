@@ -46,7 +46,8 @@ enum {
     RESULT_COUNT = 2,
     RESULT_PRODUCT = 4,
     RESULT_RETAKEN = 8,
-    RESULT_MORE_FLAGS = 15,
+    RESULT_HOLD_LINES = 16, /* a refusal counts lines as the hold does */
+    RESULT_MORE_FLAGS = 31,
     RESULT_PENDING = 42, /* in the place of a code: OK, and not decided yet */
     /* of a hold's line */
     RESULT_LINE_FULL = 1,     /* granted what was asked */
@@ -157,13 +158,26 @@ static void result_put_hold(struct buffer *out, const struct inventory_command *
     }
 }
 
+/* A late commit that another shard refuses is remembered without its request at hand. */
+static bool result_by_hold_lines(const struct inventory_command *command,
+                                 const struct inventory_outcome *outcome)
+{
+    return command->kind == INVENTORY_HOLD_COMMIT &&
+           command->hold_change.line_count == 0 && !command->hold_change.retake &&
+           (outcome->field == INVENTORY_FIELD_SKU_ID ||
+            outcome->field == INVENTORY_FIELD_LOCATION_ID ||
+            outcome->field == INVENTORY_FIELD_QUANTITY);
+}
+
 void result_encode(struct buffer *out, const struct inventory_command *command,
                    const struct inventory_outcome *outcome)
 {
-    uint8_t more = (uint8_t)((outcome->has_level_to ? RESULT_LEVEL_TO : 0) |
-                             (outcome->has_count ? RESULT_COUNT : 0) |
-                             (outcome->has_product ? RESULT_PRODUCT : 0) |
-                             (outcome->retaken ? RESULT_RETAKEN : 0));
+    uint8_t more =
+        (uint8_t)((outcome->has_level_to ? RESULT_LEVEL_TO : 0) |
+                  (outcome->has_count ? RESULT_COUNT : 0) |
+                  (outcome->has_product ? RESULT_PRODUCT : 0) |
+                  (outcome->retaken ? RESULT_RETAKEN : 0) |
+                  (result_by_hold_lines(command, outcome) ? RESULT_HOLD_LINES : 0));
     uint8_t flags = (uint8_t)((outcome->created ? RESULT_CREATED : 0) |
                               (more != 0 ? RESULT_MORE : 0) |
                               (outcome->has_level ? RESULT_LEVEL : 0) |
@@ -413,6 +427,9 @@ enum status result_decode(const struct inventory *inventory, struct slice result
         return STATUS_CHECKSUM;
     }
     TRY(reader_finish(&reader));
+    if (more & RESULT_HOLD_LINES && command->kind == INVENTORY_HOLD_COMMIT) {
+        hold_retake_renumber(&command->hold_change, out);
+    }
     result_fill_rows(inventory, command, arena, out);
     return STATUS_OK;
 }

@@ -4,6 +4,7 @@ import time
 
 from world import *
 from cases_cli import souk
+from cases_watch import Watch as StockWatch
 from cases_watch_holds import Watch
 
 
@@ -13,10 +14,10 @@ def change(server, what, hold_id, request_id=None):
         request(request_id=request_id or uuid7(), hold_id=hold_id), timeout=CALL_SECONDS).hold
 
 
-def retake(server, hold_id):
+def retake(server, hold_id, lines=()):
     return server.hold.CommitHold(hold_pb2.CommitHoldRequest(
-        request_id=uuid7(), hold_id=hold_id, late_commit=hold_pb2.LATE_COMMIT_RETAKE),
-        timeout=CALL_SECONDS)
+        request_id=uuid7(), hold_id=hold_id, late_commit=hold_pb2.LATE_COMMIT_RETAKE,
+        lines=lines), timeout=CALL_SECONDS)
 
 
 def test_an_expired_hold_is_sold_again(world):
@@ -323,3 +324,23 @@ def test_lines_that_left_though_another_was_short_say_so_to_the_end(world):
         same([server.level(sku).on_hand == 0 for sku in skus], left)
         same(change(server, "Commit", hold_id, commit_id), committed)
         watch.close()
+
+
+def expired_hold(server, skus):
+    """The id of a hold whose units are back on every shard."""
+    watch = StockWatch(server, sku_ids=skus, alerts=[stock_pb2.STOCK_ALERT_HOLD_EXPIRED])
+    watch.snapshot()
+    hold = server.create_hold(None, lines=one_of_each(skus), ttl=duration(1)).hold
+    watch.changes(len(skus))
+    watch.close()
+    return hold.hold_id
+
+
+def test_a_late_commit_of_a_part_is_refused_by_its_own_lines_wherever_they_lie(world):
+    server, skus = world.shared, skus_apart(world, 2, on_hand=1)
+    hold_id = expired_hold(server, skus)
+    server.set_stock(skus[1], 0)
+    for lines, short in (([], "lines[1]"), (one_of_each(skus[::-1]), "lines[0]")):
+        refusal = refused(lambda: retake(server, hold_id, lines), "FAILED_PRECONDITION",
+                          "INSUFFICIENT_STOCK", f"{short}.quantity")
+        same(refusal.metadata[f"{short}.available"], "0")
