@@ -225,10 +225,11 @@ const char *next_sentence(const struct command_line *line, const struct souk_err
 static bool next_is_beyond_hold(const struct command_line *line,
                                 const struct souk_error *error)
 {
+    if (error->code == SOUK_NOT_FOUND) {
+        return next_field_is(next_field(error), "sku_id");
+    }
     return line->argument_count > 1 && command_option(line, "retake") == NULL &&
-           (strcmp(error->reason, "INSUFFICIENT_STOCK") == 0 ||
-            (error->code == SOUK_NOT_FOUND &&
-             next_field_is(next_field(error), "sku_id")));
+           strcmp(error->reason, "INSUFFICIENT_STOCK") == 0;
 }
 
 /* Where the command says more than the reason; NULL: it does not. */

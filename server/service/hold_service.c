@@ -185,20 +185,50 @@ static void hold_commit_done(struct edge_one *one)
     }
 }
 
+/* The line of the hold that a refused commit is about; NULL: it has no such line. */
+static const struct inventory_hold_line *
+hold_line_meant(const struct inventory_hold_change *asked,
+                const struct inventory_outcome *outcome)
+{
+    const struct inventory_hold *hold = &outcome->hold;
+    const struct inventory_hold_line *sold;
+    if (outcome->line >= asked->line_count) {
+        return outcome->line < hold->line_count ? &hold->lines[outcome->line] : NULL;
+    }
+    sold = &asked->lines[outcome->line];
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        if (slice_equal(sold->sku_id, hold->lines[i].sku_id) &&
+            (sold->location_id.size == 0 ||
+             slice_equal(sold->location_id, hold->lines[i].location_id))) {
+            return &hold->lines[i];
+        }
+    }
+    return NULL;
+}
+
 /* A line of a partial commit that the hold does not have is told apart from a hold, or a
  * SKU, that does not exist. */
 static void hold_commit_refused(struct edge_one *one)
 {
     const struct inventory_outcome *outcome = &one->outcome->inventory;
     struct problem problem;
+    const struct inventory_hold_line *line;
     char field[32];
     if (outcome->status != STATUS_NOT_FOUND || outcome->field != INVENTORY_FIELD_SKU_ID) {
         edge_refuse(one);
         return;
     }
     snprintf(field, sizeof field, "lines[%u].sku_id", outcome->line);
-    problem_set(&problem, STATUS_NOT_FOUND, field,
-                "%s: no line of this hold; GetHold lists them", field);
+    line = hold_line_meant(&one->asked->hold_change, outcome);
+    if (line != NULL) {
+        problem_set(&problem, STATUS_NOT_FOUND, field,
+                    "SKU '%.*s' was deleted after the hold had expired; commit other "
+                    "lines by naming them",
+                    (int)line->sku_id.size, (const char *)line->sku_id.data);
+    } else {
+        problem_set(&problem, STATUS_NOT_FOUND, field,
+                    "%s: no line of this hold; GetHold lists them", field);
+    }
     edge_fail_again(&one->edge, &problem, outcome->replayed);
 }
 

@@ -344,3 +344,18 @@ def test_a_late_commit_of_a_part_is_refused_by_its_own_lines_wherever_they_lie(w
         refusal = refused(lambda: retake(server, hold_id, lines), "FAILED_PRECONDITION",
                           "INSUFFICIENT_STOCK", f"{short}.quantity")
         same(refusal.metadata[f"{short}.available"], "0")
+
+
+def test_a_late_commit_names_the_sku_that_was_deleted_meanwhile(world):
+    server = world.shared
+    for gone in (0, 1):  # at the hold's home, and elsewhere
+        skus = skus_apart(world, 2, on_hand=1)
+        hold_id = expired_hold(server, skus)
+        server.set_stock(skus[gone], 0)
+        souk(server, "sku", "delete", skus[gone])
+        for lines, said in (([], f"'{skus[gone]}' was deleted"),
+                            (skus[::-1], f"'{skus[gone]}' was deleted"),
+                            (["other"], "no line of this hold")):
+            _, err = souk(server, "hold", "commit", hold_id, *lines, "--retake", code=1)
+            assert said in err and f"souk hold get {hold_id}" in err, err
+        assert retake(server, hold_id, one_of_each([skus[1 - gone]])).retaken
