@@ -12,7 +12,7 @@ souk_library(souk_service
           recommend_run.c recommend_service.c refusal.c reply.c resolve.c service.c
           sku_write.c slow_log.c source_message.c source_names.c
           source_open.c source_run.c stock_check.c stock_read.c
-          stock_service.c watch_holds.c watch_run.c watch_stock.c
+          stock_service.c time_zone.c watch_holds.c watch_run.c watch_stock.c
   PUBLIC souk_base souk_coordinator souk_host souk_runtime souk_replica souk_rpc
          souk_stubs
   PRIVATE OpenSSL::Crypto)

@@ -7,6 +7,7 @@
 
 #include "server/service/check.h"
 #include "server/service/service_private.h"
+#include "server/service/time_zone.h"
 #include "shard/base/encode.h"
 #include "shard/base/gtin.h"
 #include "shard/base/identifier.h"
@@ -448,26 +449,16 @@ static const struct intake_path intake_location_paths[] = {
     {NULL, 0},
 };
 
-/* Shaped like a name of the tz database (theory.html, "Timezone identifiers"); which names
- * there are changes several times a year, so no list of them is kept here. */
-static enum status intake_time_zone(const char *text, struct slice *out,
+/* One that is not written may be what another machine took, read back: its form is enough. */
+static enum status intake_time_zone(const char *text, bool written, struct slice *out,
                                     struct problem *problem)
 {
-    const char *part = text;
     TRY(check_text("location.time_zone", text, INVENTORY_ID_BYTES_MAX, out, problem));
-    for (const char *at = text; *text != '\0'; at++) {
-        bool letter = (*at >= 'A' && *at <= 'Z') || (*at >= 'a' && *at <= 'z');
-        bool inner = (*at >= '0' && *at <= '9') || *at == '_' || *at == '-' || *at == '+';
-        bool ends = *at == '/' || *at == '\0';
-        if ((ends && at == part) || (!ends && !letter && !(inner && at > part))) {
-            return problem_set(problem, STATUS_INVALID, "location.time_zone",
-                               "location.time_zone: a name of the tz database, like "
-                               "Europe/Berlin");
-        }
-        if (*at == '\0') {
-            break;
-        }
-        part = ends ? at + 1 : part;
+    if (out->size > 0 &&
+        !(written ? time_zone_known(text) : time_zone_well_formed(text))) {
+        return problem_set(problem, STATUS_INVALID, "location.time_zone",
+                           "location.time_zone: a name of the server's tz database, like "
+                           "Europe/Berlin");
     }
     return STATUS_OK;
 }
@@ -517,7 +508,10 @@ enum status intake_location(const Souk__V1__Location *location,
                    &plain->name, problem));
     TRY(check_text("location.address", location->address, INVENTORY_TEXT_BYTES_MAX,
                    &plain->address, problem));
-    TRY(intake_time_zone(location->time_zone, &plain->time_zone, problem));
+    TRY(intake_time_zone(location->time_zone,
+                         mask == NULL ||
+                             (out->update_mask & LOCATION_FIELD_TIME_ZONE) != 0,
+                         &plain->time_zone, problem));
     TRY(intake_channels(location, arena, plain, problem));
     plain->type = (enum location_type)location->type;
     plain->latitude_e7 = location->latitude_e7;

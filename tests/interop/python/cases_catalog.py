@@ -2,6 +2,8 @@
 """The catalogue: locations, and what SKUs are found under."""
 from google.protobuf import field_mask_pb2
 
+from unittest import mock
+
 from world import *
 
 Location = location_pb2.Location
@@ -408,3 +410,20 @@ def test_products_and_what_was_made_of_them_outlive_a_killed_server(world):
     same(list(generate(server, "SHIRT", "", first)), list(made))
     same(len(skus_there(server)), 6)
     server.end()
+
+
+def test_a_time_zone_is_looked_up_where_there_is_a_database(world):
+    zones = world.work / world.name("zones")
+    with mock.patch.dict(os.environ, TZDIR=str(zones)), world.server() as server:
+        put_place(server, location_id="old", time_zone="Europe/Berlinn")
+        (zones / "Europe").mkdir(parents=True)
+        for name in ("UTC", "Europe/Berlin", "localtime"):
+            (zones / name).write_text("TZif2")
+        (zones / "SECURITY").write_text("Please report")
+        for name in ("Europe/Berlinn", "Europe", "localtime", "SECURITY"):
+            refused(lambda: put_place(server, location_id="new", time_zone=name),
+                    "INVALID_ARGUMENT", field="location.time_zone")
+        assert put_place(server, location_id="new", time_zone="Europe/Berlin").created
+        server.location.UpsertLocation(location_pb2.UpsertLocationRequest(
+            request_id=uuid7(), update_mask={"paths": ["name"]},
+            location={"location_id": "old", "name": "Old", "time_zone": "Europe/Berlinn"}))

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Names of the tz database, as this machine has it. Machines differ, so only the edge may ask,
+ * never apply. Reads a few bytes of a file at each call; any thread.
+ */
+#ifndef SOUK_SERVER_SERVICE_TIME_ZONE_H
+#define SOUK_SERVER_SERVICE_TIME_ZONE_H
+
+#include <stdbool.h>
+
+/* Shaped like a name (theory.html, "Timezone identifiers"). No such name leaves a folder. */
+bool time_zone_well_formed(const char *name);
+/* Does the database in $TZDIR, or else in its usual place, have this name? Where it is missing
+ * or cannot be read, every well-formed name counts. */
+bool time_zone_known(const char *name);
+
+#endif
