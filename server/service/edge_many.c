@@ -145,6 +145,14 @@ bool edge_many_read_ok(struct edge_many *many)
         const struct edge_part *part = &many->parts[p];
         enum status status =
             part->call.status == STATUS_OK ? part->answer.status : part->call.status;
+        if (status == STATUS_NOT_FOUND && part->query.kind == REPLICA_QUERY_INVENTORY &&
+            part->query.inventory.locations_known &&
+            part->answer.inventory.missing_count > 0) {
+            refusal_missing(&problem, "location_ids", "location",
+                            part->answer.inventory.missing[0], "UpsertLocation");
+            edge_fail(&many->edge, &problem);
+            return false;
+        }
         if (status != STATUS_OK) {
             edge_fail_status(&many->edge, status);
             return false;

@@ -63,6 +63,7 @@ static enum status check_question_take(struct edge *edge,
     TRY(check_text("channel", request->channel, INVENTORY_ID_BYTES_MAX,
                    &out->demand.channel, problem));
     out->location_ids = locations;
+    out->locations_known = true;
     out->location_count = (uint32_t)request->n_location_ids;
     out->demand.allow_backorder = request->allow_backorder;
     TRY(intake_near(request->near, &near, problem));

@@ -416,3 +416,11 @@ def test_a_wrong_update_mask_names_the_field(world):
             request_id=uuid7(), sku=catalog_pb2.Sku(sku_id="a"),
             update_mask=field_mask_pb2.FieldMask(paths=["colour"]))),
             "INVALID_ARGUMENT", "INVALID", "update_mask")
+
+
+def test_availability_at_an_unknown_location_is_not_found_rather_than_short(world):
+    request = stock_pb2.CheckAvailabilityRequest(
+        lines=[{"sku_id": world.shared.sku(world.name(), 1), "quantity": 1}],
+        location_ids=["annex", "mian"])
+    refusal = refused(lambda: world.shared.stock.CheckAvailability(request), "NOT_FOUND")
+    assert "no location 'mian'" in refusal.message, refusal
