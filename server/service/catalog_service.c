@@ -16,7 +16,8 @@ static void catalog_upserted(struct edge_one *one)
     const struct inventory_outcome *outcome = &one->outcome->inventory;
     struct reply reply = {.arena = one->edge.arena};
     Souk__V1__UpsertSkuResponse response = SOUK__V1__UPSERT_SKU_RESPONSE__INIT;
-    response.sku = reply_sku(&reply, &outcome->sku);
+    response.sku =
+        reply_sku(&reply, outcome->has_sku ? &outcome->sku : &one->asked->sku_upsert.sku);
     response.created = outcome->created;
     response.stamp = reply_stamp(&reply, &one->call.stamp);
     if (reply.failed) {

@@ -28,7 +28,11 @@ static void product_reply(struct edge_one *one, const struct inventory_product *
 
 static void product_upserted(struct edge_one *one)
 {
-    product_reply(one, &one->outcome->inventory.product, true);
+    const struct inventory_outcome *outcome = &one->outcome->inventory;
+    product_reply(one,
+                  outcome->has_product ? &outcome->product
+                                       : &one->asked->product_upsert.product,
+                  true);
 }
 
 /* The product that was asked for is not there, or another than it was. */

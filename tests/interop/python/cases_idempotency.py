@@ -206,3 +206,16 @@ def test_case_31_a_deadline_of_1_ms_leaves_an_outcome_that_a_retry_tells(world):
              for request_id in ids}
     same(len(holds), len(ids))
     same(server.level(sku_id).held, len(ids))
+
+
+def test_an_upsert_repeated_behind_a_deletion_shows_what_was_sent(world):
+    def call(name, request_id, **fields):
+        return getattr(world.shared.catalog, name)(getattr(catalog_pb2, f"{name}Request")(
+            request_id=request_id, **fields), timeout=CALL_SECONDS)
+    for kind, field in (("Sku", "sku"), ("Product", "product")):
+        key, request_id = {f"{field}_id": world.name()}, uuid7()
+        row = {field: dict(key, name="Mug")}
+        call(f"Upsert{kind}", request_id, **row)
+        call(f"Delete{kind}", uuid7(), **key)
+        same(getattr(call(f"Upsert{kind}", request_id, **row), field).name, "Mug")
+        refused(lambda: call(f"Delete{kind}", uuid7(), **key), "NOT_FOUND")
