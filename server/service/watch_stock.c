@@ -240,6 +240,16 @@ struct watched_skus {
     size_t count;
 };
 
+static bool watch_has_sku(const struct watch_part *part, uint64_t hash)
+{
+    for (uint32_t i = 0; i < part->sku_count; i++) {
+        if (part->sku_hashes[i] == hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Those of one shard. */
 static enum status watch_take_skus(struct watch *watch,
                                    const struct watched_skus *watched, unsigned shard,
@@ -260,7 +270,7 @@ static enum status watch_take_skus(struct watch *watch,
         return STATUS_TOO_LARGE;
     }
     for (size_t i = 0; i < watched->count; i++) {
-        if (watched->shards[i] == shard) {
+        if (watched->shards[i] == shard && !watch_has_sku(part, watched->hashes[i])) {
             part->sku_ids[part->sku_count] = watched->ids[i];
             part->sku_hashes[part->sku_count++] = watched->hashes[i];
         }

@@ -316,3 +316,10 @@ def test_a_server_that_stops_sends_its_watchers_elsewhere(world):
     same([on_hand(c) for c in again.changes(1)], [2])
     again.close()
     same(server.end(), 0)
+
+
+def test_a_sku_that_is_named_twice_is_told_once(world):
+    sku = world.shared.sku(world.name(), 5)
+    watch = Watch(world.shared, sku_ids=[sku, sku])
+    same([level.on_hand for level in watch.message().snapshot.levels], [5])
+    watch.close()
