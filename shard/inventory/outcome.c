@@ -72,6 +72,14 @@ void inventory_outcome_problem(const struct inventory_outcome *outcome,
         problem_set(out_problem, outcome->status, path,
                     "the hold has the longest life that the server's hold_ttl_max_s "
                     "allows already; commit it, or create another");
+    } else if (outcome->status == STATUS_CANCELLED) {
+        problem_set(out_problem, outcome->status, path,
+                    "GetOutcome has settled that this request is never applied; use a "
+                    "new request_id");
+    } else if (outcome->status == STATUS_ALREADY_EXISTS &&
+               outcome->field == INVENTORY_FIELD_SKU_ID) {
+        problem_set(out_problem, outcome->status, path,
+                    "this id is taken by another SKU, perhaps as an alias or a GTIN");
     } else if (outcome->status == STATUS_STOCK_COMPARE_FAILED) {
         problem_set(out_problem, outcome->status, path, "on_hand is %" PRId64,
                     outcome->level.buckets[STOCK_BUCKET_ON_HAND]);

@@ -424,3 +424,13 @@ def test_availability_at_an_unknown_location_is_not_found_rather_than_short(worl
         location_ids=["annex", "mian"])
     refusal = refused(lambda: world.shared.stock.CheckAvailability(request), "NOT_FOUND")
     assert "no location 'mian'" in refusal.message, refusal
+
+
+def test_a_settled_request_and_an_id_that_is_an_alias_are_told_why(world):
+    server, alias, request_id = world.shared, world.name("alias"), uuid7()
+    sku = server.sku(world.name(), 1, aliases=[alias])
+    assert "an alias" in refused(lambda: server.sku(alias), "ALREADY_EXISTS").message
+    outcome_pb2_grpc.OutcomeServiceStub(server.channel).GetOutcome(
+        outcome_pb2.GetOutcomeRequest(request_id=request_id, sku_id=sku))
+    refusal = refused(lambda: server.adjust(sku, 1, request_id=request_id), "CANCELLED")
+    assert "GetOutcome" in refusal.message, refusal
