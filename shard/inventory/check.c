@@ -3,16 +3,11 @@
 #include <stdio.h>
 
 #include "shard/base/identifier.h"
+#include "shard/inventory/check_private.h"
 #include "shard/inventory/geo.h"
-#include "shard/inventory/inventory_private.h"
 
-enum {
-    CHECK_NANOS_MAX = 999999999,
-    CHECK_EXPONENT_MAX = 9,
-};
-
-static bool check_refuse(struct check_fault *fault, enum inventory_field field,
-                         const char *path, const char *message)
+bool check_refuse(struct check_fault *fault, enum inventory_field field, const char *path,
+                  const char *message)
 {
     fault->status = STATUS_INVALID;
     fault->field = field;
@@ -48,7 +43,7 @@ static size_t check_utf8_step(const uint8_t *text, size_t left)
     return size;
 }
 
-static bool check_text(struct slice text, size_t bytes_max)
+bool check_utf8(struct slice text, size_t bytes_max)
 {
     if (text.size > bytes_max) {
         return false;
@@ -61,242 +56,6 @@ static bool check_text(struct slice text, size_t bytes_max)
         at += step;
     }
     return true;
-}
-
-static bool check_texts(const struct slice *texts, uint32_t count, uint32_t count_max)
-{
-    if (count > count_max) {
-        return false;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        if (texts[i].size == 0 || !check_text(texts[i], INVENTORY_TEXT_BYTES_MAX)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool check_ids(const struct slice *ids, uint32_t count, uint32_t count_max)
-{
-    if (count > count_max) {
-        return false;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        if (!identifier_valid(ids[i])) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool check_alias(struct slice identifier, struct slice sku_id,
-                        struct check_fault *fault)
-{
-    if (!check_text(identifier, INVENTORY_ID_BYTES_MAX) || identifier.size == 0) {
-        return check_refuse(fault, INVENTORY_FIELD_IDENTIFIER, "identifier", "not an id");
-    }
-    return identifier_valid(sku_id) ||
-           check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
-}
-
-static bool check_attributes(const struct inventory_attribute *attributes, uint32_t count,
-                             uint32_t count_max)
-{
-    if (count > count_max) {
-        return false;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        const struct inventory_attribute *attribute = &attributes[i];
-        if (attribute->name.size == 0 ||
-            !check_text(attribute->name, INVENTORY_ID_BYTES_MAX) ||
-            !check_text(attribute->text, INVENTORY_TEXT_BYTES_MAX) ||
-            attribute->kind < INVENTORY_ATTRIBUTE_TEXT ||
-            attribute->kind > INVENTORY_ATTRIBUTE_FLAG ||
-            (attribute->kind == INVENTORY_ATTRIBUTE_FLAG && attribute->number != 0 &&
-             attribute->number != 1)) {
-            return false;
-        }
-        for (uint32_t j = 0; j < i; j++) {
-            if (slice_equal(attributes[j].name, attribute->name)) {
-                return false;
-            }
-        }
-    }
-    return true;
-}
-
-static bool check_money(const struct inventory_money *money)
-{
-    if (money->currency[0] == '\0') {
-        return money->units == 0 && money->nanos == 0;
-    }
-    for (int i = 0; i < 3; i++) {
-        if (money->currency[i] < 'A' || money->currency[i] > 'Z') {
-            return false;
-        }
-    }
-    return money->currency[3] == '\0' && money->units >= 0 && money->nanos >= 0 &&
-           money->nanos <= CHECK_NANOS_MAX;
-}
-
-static bool check_sku(const struct inventory_sku_upsert *command,
-                      struct check_fault *fault)
-{
-    const struct inventory_sku *sku = &command->sku;
-    uint32_t attributes_max = command->attributes_max < INVENTORY_ATTRIBUTES_MAX
-                                  ? command->attributes_max
-                                  : INVENTORY_ATTRIBUTES_MAX;
-    if (!identifier_valid(sku->sku_id)) {
-        return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku.sku_id", "not an id");
-    }
-    if (sku->product_id.size != 0 && !identifier_valid(sku->product_id)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.product_id", "not an id");
-    }
-    if (!check_text(sku->name, INVENTORY_TEXT_BYTES_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.name",
-                            "not UTF-8, or too long");
-    }
-    if (!check_text(sku->brand, INVENTORY_TEXT_BYTES_MAX) ||
-        !check_text(sku->unit, INVENTORY_ID_BYTES_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.brand",
-                            "brand or unit is not UTF-8, or too long");
-    }
-    if ((unsigned)sku->state > SKU_STATE_RETIRED) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.state", "no such state");
-    }
-    if (!check_attributes(sku->attributes, sku->attribute_count, attributes_max)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.attributes",
-                            "too many, named twice, or malformed");
-    }
-    if (!check_attributes(sku->options, sku->option_count, INVENTORY_OPTIONS_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.options",
-                            "too many, named twice, or malformed");
-    }
-    if (!check_texts(sku->categories, sku->category_count,
-                     INVENTORY_CATEGORY_DEPTH_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.category_path",
-                            "too deep, empty, or not UTF-8");
-    }
-    if (sku->embedding.size % 4 != 0 ||
-        sku->embedding.size > INVENTORY_EMBEDDING_BYTES_MAX) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.embedding",
-                            "no numbers of 4 bytes, or too many");
-    }
-    if (!check_texts(sku->gtins, sku->gtin_count, INVENTORY_GTINS_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.gtins",
-                            "too many, empty, or not UTF-8");
-    }
-    if (!check_ids(sku->aliases, sku->alias_count, INVENTORY_ALIASES_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.aliases",
-                            "too many, or not ids");
-    }
-    if (!check_money(&sku->price) || !check_money(&sku->cost)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.price",
-                            "price and cost need a currency of three capitals, no "
-                            "negative part, and nanos below 10^9");
-    }
-    if (sku->unit_exponent > CHECK_EXPONENT_MAX) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.unit_exponent", "above 9");
-    }
-    if (command->update_mask != SKU_FIELDS_NONE &&
-        (command->update_mask & ~(uint32_t)SKU_FIELDS_ALL) != 0) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
-                            "names an unknown field");
-    }
-    return true;
-}
-
-static bool check_location(const struct inventory_location_upsert *command,
-                           struct check_fault *fault)
-{
-    const struct inventory_location *location = &command->location;
-    if (!identifier_valid(location->location_id)) {
-        return check_refuse(fault, INVENTORY_FIELD_LOCATION_ID, "location.location_id",
-                            "not an id");
-    }
-    if (!check_text(location->name, INVENTORY_TEXT_BYTES_MAX) ||
-        !check_text(location->address, INVENTORY_TEXT_BYTES_MAX) ||
-        !check_text(location->time_zone, INVENTORY_ID_BYTES_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "location.name",
-                            "name, address or time zone is not UTF-8, or too long");
-    }
-    if ((unsigned)location->type > LOCATION_TYPE_TRANSIT) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "location.type",
-                            "no such type");
-    }
-    if (!check_texts(location->channels, location->channel_count,
-                     INVENTORY_CHANNELS_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "location.channels",
-                            "too many, empty, or not UTF-8");
-    }
-    if (!geo_on_globe(
-            (struct geo_point){location->latitude_e7, location->longitude_e7})) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "location.latitude_e7",
-                            "coordinates are off the globe");
-    }
-    if (command->update_mask != LOCATION_FIELDS_NONE &&
-        (command->update_mask & ~(uint32_t)LOCATION_FIELDS_ALL) != 0) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
-                            "names an unknown field");
-    }
-    return true;
-}
-
-static bool check_axes(const struct inventory_product *product)
-{
-    if (product->axis_count > INVENTORY_AXES_MAX) {
-        return false;
-    }
-    for (uint32_t i = 0; i < product->axis_count; i++) {
-        const struct inventory_axis *axis = &product->axes[i];
-        if (axis->name.size == 0 || !check_text(axis->name, INVENTORY_ID_BYTES_MAX) ||
-            axis->value_count == 0 ||
-            !check_texts(axis->values, axis->value_count, INVENTORY_AXIS_VALUES_MAX)) {
-            return false;
-        }
-        for (uint32_t j = 0; j < i; j++) {
-            if (slice_equal(product->axes[j].name, axis->name)) {
-                return false;
-            }
-        }
-    }
-    return true;
-}
-
-static bool check_product(const struct inventory_product_upsert *command,
-                          struct check_fault *fault)
-{
-    const struct inventory_product *product = &command->product;
-    if (!identifier_valid(product->product_id)) {
-        return check_refuse(fault, INVENTORY_FIELD_PRODUCT_ID, "product.product_id",
-                            "not an id");
-    }
-    if (!check_text(product->name, INVENTORY_TEXT_BYTES_MAX) ||
-        !check_text(product->brand, INVENTORY_TEXT_BYTES_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "product.name",
-                            "name or brand is not UTF-8, or too long");
-    }
-    if (!check_texts(product->categories, product->category_count,
-                     INVENTORY_CATEGORY_DEPTH_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "product.category_path",
-                            "too deep, empty, or not UTF-8");
-    }
-    if (!check_axes(product)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "product.axes",
-                            "too many, named twice, or malformed");
-    }
-    if (command->update_mask != PRODUCT_FIELDS_NONE &&
-        (command->update_mask & ~(uint32_t)PRODUCT_FIELDS_ALL) != 0) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
-                            "names an unknown field");
-    }
-    return true;
-}
-
-static bool check_product_id(struct slice product_id, struct check_fault *fault)
-{
-    return identifier_valid(product_id) ||
-           check_refuse(fault, INVENTORY_FIELD_PRODUCT_ID, "product_id", "not an id");
 }
 
 static bool check_stock(struct slice sku_id, struct slice location_id,
@@ -314,7 +73,7 @@ static bool check_stock(struct slice sku_id, struct slice location_id,
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "reason",
                             "not a reason that a caller may give");
     }
-    if (!check_text(reference, INVENTORY_REFERENCE_BYTES_MAX)) {
+    if (!check_utf8(reference, INVENTORY_REFERENCE_BYTES_MAX)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "reference",
                             "not UTF-8, or above 128 bytes");
     }
@@ -396,7 +155,7 @@ static bool check_move(const struct inventory_stock_move *command,
 
 static bool check_channel(struct slice channel)
 {
-    return channel.size != 0 && check_text(channel, INVENTORY_ID_BYTES_MAX);
+    return channel.size != 0 && check_utf8(channel, INVENTORY_ID_BYTES_MAX);
 }
 
 static bool check_allot(const struct inventory_stock_allot *command,
@@ -550,11 +309,11 @@ static bool check_create(const struct inventory_hold_create *command,
         command->mode != HOLD_MODE_BEST_EFFORT) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "mode", "no such mode");
     }
-    if (!check_text(command->owner, INVENTORY_ID_BYTES_MAX)) {
+    if (!check_utf8(command->owner, INVENTORY_ID_BYTES_MAX)) {
         return check_refuse(fault, INVENTORY_FIELD_OWNER, "owner",
                             "not UTF-8, or above 128 bytes");
     }
-    if (!check_text(command->reference, INVENTORY_REFERENCE_BYTES_MAX)) {
+    if (!check_utf8(command->reference, INVENTORY_REFERENCE_BYTES_MAX)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "reference",
                             "not UTF-8, or above 128 bytes");
     }
@@ -629,8 +388,8 @@ static bool check_message(enum inventory_command_kind kind,
         }
     }
     if (prepares && (!identifier_valid(message->sku_id) ||
-                     !check_text(message->reference, INVENTORY_REFERENCE_BYTES_MAX) ||
-                     !check_text(message->channel, INVENTORY_ID_BYTES_MAX))) {
+                     !check_utf8(message->reference, INVENTORY_REFERENCE_BYTES_MAX) ||
+                     !check_utf8(message->channel, INVENTORY_ID_BYTES_MAX))) {
         return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
     }
     return geo_on_globe(message->near) ||

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The parts of check_command. False: refused, and `fault` says why. */
+#ifndef SOUK_SHARD_INVENTORY_CHECK_PRIVATE_H
+#define SOUK_SHARD_INVENTORY_CHECK_PRIVATE_H
+
+#include "shard/inventory/inventory_private.h"
+
+/* check.c */
+bool check_refuse(struct check_fault *fault, enum inventory_field field, const char *path,
+                  const char *message);
+bool check_utf8(struct slice text, size_t bytes_max);
+
+/* check_catalog.c */
+bool check_alias(struct slice identifier, struct slice sku_id, struct check_fault *fault);
+bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *fault);
+bool check_location(const struct inventory_location_upsert *command,
+                    struct check_fault *fault);
+bool check_product(const struct inventory_product_upsert *command,
+                   struct check_fault *fault);
+bool check_product_id(struct slice product_id, struct check_fault *fault);
+
+#endif
