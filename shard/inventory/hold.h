@@ -279,6 +279,9 @@ struct hold_lapsed *hold_lapsed_new(uint32_t line_count);
 /* The home has decided: it is sold, or as it was. */
 void hold_retake_done(struct inventory *inventory, struct hold_row *hold);
 void hold_retake_undone(struct inventory *inventory, struct hold_row *hold);
+/* A refusal's lines, counted as in out->hold, become those of the request if it has any. */
+void hold_retake_renumber(const struct inventory_hold_change *command,
+                          struct inventory_outcome *out);
 
 /* hold_replace.c */
 struct hold_lent;
@@ -329,6 +332,8 @@ void hold_home_again(struct inventory *inventory, struct hold_row *hold,
                      int64_t prepare_ms);
 /* Is any of it at this share? */
 bool hold_share_granted(const struct hold_row *hold, const struct hold_share *share);
+/* Have its units left the shelf, as far as the home has heard? */
+bool hold_line_fulfilled(const struct hold_row *hold, const struct hold_line_row *line);
 /* The state has changed: the next version goes to everybody. */
 void hold_home_changed(struct inventory *inventory, struct hold_row *hold);
 bool hold_home_settled(const struct hold_row *hold);

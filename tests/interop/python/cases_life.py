@@ -3,6 +3,9 @@
 import time
 
 from world import *
+from cases_cli import souk
+from cases_watch import Watch as StockWatch
+from cases_watch_holds import Watch
 
 
 def change(server, what, hold_id, request_id=None):
@@ -11,10 +14,10 @@ def change(server, what, hold_id, request_id=None):
         request(request_id=request_id or uuid7(), hold_id=hold_id), timeout=CALL_SECONDS).hold
 
 
-def retake(server, hold_id):
+def retake(server, hold_id, lines=()):
     return server.hold.CommitHold(hold_pb2.CommitHoldRequest(
-        request_id=uuid7(), hold_id=hold_id, late_commit=hold_pb2.LATE_COMMIT_RETAKE),
-        timeout=CALL_SECONDS)
+        request_id=uuid7(), hold_id=hold_id, late_commit=hold_pb2.LATE_COMMIT_RETAKE,
+        lines=lines), timeout=CALL_SECONDS)
 
 
 def test_an_expired_hold_is_sold_again(world):
@@ -284,3 +287,75 @@ def test_an_open_count_is_read_over_all_shards(world):
              sorted((f"S-{n}", n % 3 - 1) for n in range(30) if n % 3 != 1))
         refused(lambda: server.stock.GetCount(stock_pb2.GetCountRequest(count_id="D")),
                 "NOT_FOUND", field="count_id")
+
+
+def skus_apart(world, count, on_hand):
+    """SKUs of the shared server, each on another shard."""
+    server, by_shard = world.shared, {}
+    for _ in range(200):
+        sku = server.sku(world.name(), on_hand)
+        by_shard[server.catalog.GetSku(catalog_pb2.GetSkuRequest(sku_id=sku)).stamp.shard_id] = sku
+        if len(by_shard) == count:
+            return list(by_shard.values())
+    raise AssertionError(f"fewer than {count} shards")
+
+
+def one_of_each(skus):
+    return [hold_pb2.HoldLine(sku_id=sku, quantity=1) for sku in skus]
+
+
+def test_lines_that_left_though_another_was_short_say_so_to_the_end(world):
+    server = world.shared
+    for end, left in (("Cancel", [True, False, True]), ("Fulfil", [True, True, True])):
+        skus, commit_id = skus_apart(world, 3, on_hand=1), uuid7()
+        hold_id = server.create_hold(None, lines=one_of_each(skus)).hold.hold_id
+        committed = change(server, "Commit", hold_id, commit_id)
+        watch = Watch(server, hold_ids=[hold_id])
+        watch.snapshot()
+        server.set_stock(skus[1], 0)
+        refused(lambda: change(server, "Fulfil", hold_id), "FAILED_PRECONDITION",
+                "INSUFFICIENT_STOCK")
+        shown, _ = souk(server, "hold", "get", hold_id)
+        same([line.get("fulfilled") for line in shown["lines"]], [True, None, True])
+        server.set_stock(skus[1], 1)
+        for hold in (change(server, end, hold_id), watch.changes(1)[0].hold,
+                     server.hold.GetHold(hold_pb2.GetHoldRequest(hold_id=hold_id)).hold):
+            same([line.fulfilled for line in hold.lines], left)
+        same([server.level(sku).on_hand == 0 for sku in skus], left)
+        same(change(server, "Commit", hold_id, commit_id), committed)
+        watch.close()
+
+
+def expired_hold(server, skus):
+    """The id of a hold whose units are back on every shard."""
+    watch = StockWatch(server, sku_ids=skus, alerts=[stock_pb2.STOCK_ALERT_HOLD_EXPIRED])
+    watch.snapshot()
+    hold = server.create_hold(None, lines=one_of_each(skus), ttl=duration(1)).hold
+    watch.changes(len(skus))
+    watch.close()
+    return hold.hold_id
+
+
+def test_a_late_commit_of_a_part_is_refused_by_its_own_lines_wherever_they_lie(world):
+    server, skus = world.shared, skus_apart(world, 2, on_hand=1)
+    hold_id = expired_hold(server, skus)
+    server.set_stock(skus[1], 0)
+    for lines, short in (([], "lines[1]"), (one_of_each(skus[::-1]), "lines[0]")):
+        refusal = refused(lambda: retake(server, hold_id, lines), "FAILED_PRECONDITION",
+                          "INSUFFICIENT_STOCK", f"{short}.quantity")
+        same(refusal.metadata[f"{short}.available"], "0")
+
+
+def test_a_late_commit_names_the_sku_that_was_deleted_meanwhile(world):
+    server = world.shared
+    for gone in (0, 1):  # at the hold's home, and elsewhere
+        skus = skus_apart(world, 2, on_hand=1)
+        hold_id = expired_hold(server, skus)
+        server.set_stock(skus[gone], 0)
+        souk(server, "sku", "delete", skus[gone])
+        for lines, said in (([], f"'{skus[gone]}' was deleted"),
+                            (skus[::-1], f"'{skus[gone]}' was deleted"),
+                            (["other"], "no line of this hold")):
+            _, err = souk(server, "hold", "commit", hold_id, *lines, "--retake", code=1)
+            assert said in err and f"souk hold get {hold_id}" in err, err
+        assert retake(server, hold_id, one_of_each([skus[1 - gone]])).retaken
