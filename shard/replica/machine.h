@@ -78,6 +78,9 @@ struct machine_ops {
                                  struct recommend_query *search);
     bool (*take_degrees)(struct machine *machine, enum recommend_degrees kind,
                          struct degree_delta *out_delta);
+    /* Customer shards; else NULL. */
+    enum replica_erased (*take_erased)(struct machine *machine,
+                                       struct hash128 *out_customer);
 
     void (*collect)(struct machine *machine, struct store_batch *batch);
     void (*flushed)(struct machine *machine, uint64_t index);

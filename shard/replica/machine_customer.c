@@ -25,6 +25,10 @@ struct machine_customer {
     size_t action_capacity;
     struct evidence_place *places; /* of what evidence is told */
     size_t place_capacity;
+    /* For replica_take_erased; no part of the state. */
+    struct hash128 erased[REPLICA_ERASED_MAX];
+    uint32_t erased_count;
+    bool erased_known; /* these are all */
 };
 
 enum {
@@ -132,6 +136,34 @@ static void customer_machine_begin(struct machine *machine,
     customer_entry_begin(customer_of(machine)->shard, position->index, position->log_ms);
 }
 
+static void customer_machine_note_erased(struct machine_customer *customer,
+                                         struct hash128 who)
+{
+    if (customer->erased_count == REPLICA_ERASED_MAX) {
+        customer->erased_known = false;
+    } else {
+        customer->erased[customer->erased_count++] = who;
+    }
+}
+
+static enum replica_erased customer_machine_take_erased(struct machine *machine,
+                                                        struct hash128 *out_customer)
+{
+    struct machine_customer *customer = customer_of(machine);
+    if (!customer->erased_known) {
+        memset(customer->erased, 0, sizeof customer->erased);
+        customer->erased_count = 0;
+        customer->erased_known = true;
+        return REPLICA_ERASED_ANYBODY;
+    }
+    if (customer->erased_count == 0) {
+        return REPLICA_ERASED_NOBODY;
+    }
+    *out_customer = customer->erased[--customer->erased_count];
+    customer->erased[customer->erased_count] = (struct hash128){0};
+    return REPLICA_ERASED_ONE;
+}
+
 static enum status customer_machine_apply(struct machine *machine, struct slice bytes,
                                           struct arena *decode, struct arena *answers,
                                           struct replica_outcome *out)
@@ -149,6 +181,10 @@ static enum status customer_machine_apply(struct machine *machine, struct slice 
         out->customer.status = STATUS_INVALID;
     }
     out->status = out->customer.status;
+    if (out->status == STATUS_OK && command.kind == CUSTOMER_ERASE &&
+        !out->customer.replayed) {
+        customer_machine_note_erased(customer_of(machine), command.erase.customer);
+    }
     return STATUS_OK;
 }
 
@@ -410,6 +446,7 @@ static const struct machine_ops customer_ops = {
     .read = customer_machine_read,
     .evidence = customer_machine_evidence,
     .take_degrees = customer_machine_take_degrees,
+    .take_erased = customer_machine_take_erased,
     .collect = customer_machine_collect,
     .flushed = customer_machine_flushed,
     .dirty_bytes = customer_machine_dirty_bytes,

@@ -412,6 +412,15 @@ bool replica_take_degrees(struct replica *replica, enum recommend_degrees kind,
     return replica->machine->ops->take_degrees(replica->machine, kind, out_delta);
 }
 
+enum replica_erased replica_take_erased(struct replica *replica,
+                                        struct hash128 *out_customer)
+{
+    struct machine *machine = replica->machine;
+    return machine->ops->take_erased != NULL
+               ? machine->ops->take_erased(machine, out_customer)
+               : REPLICA_ERASED_NOBODY;
+}
+
 size_t replica_busy(const struct replica *replica)
 {
     return replica->proposal_count + replica->read_count;

@@ -64,6 +64,8 @@ enum {
     REPLICA_CLOCK_AHEAD_MS = 500,
     /* The highest feature level that this version supports. */
     REPLICA_FEATURE_LEVEL = 1,
+    /* Customers who wait by name for replica_take_erased. */
+    REPLICA_ERASED_MAX = 256,
 };
 
 struct replica;
@@ -258,6 +260,19 @@ struct replica_read *replica_done_read(struct replica *replica);
  */
 MUST_USE bool replica_take_degrees(struct replica *replica, enum recommend_degrees kind,
                                    struct degree_delta *out_delta);
+
+/*
+ * Who was erased since the last call, one at a time: for those who keep something of
+ * customers beside the shard. ANYBODY: that is not known, for the state was loaded or
+ * installed, or more than REPLICA_ERASED_MAX were not taken.
+ */
+enum replica_erased {
+    REPLICA_ERASED_NOBODY,
+    REPLICA_ERASED_ONE,
+    REPLICA_ERASED_ANYBODY,
+};
+enum replica_erased replica_take_erased(struct replica *replica,
+                                        struct hash128 *out_customer);
 
 /* --- State ------------------------------------------------------------------------- */
 

@@ -338,3 +338,35 @@ TEST(erase, goes_on_when_the_disk_is_nearly_full)
     EXPECT_EQ(outcome.erased.events, 1);
     world_close(&world);
 }
+
+static void erase_number(struct shard_world *world, uint64_t number)
+{
+    struct customer_command command = {.kind = CUSTOMER_ERASE,
+                                       .identity = {.kind = CUSTOMER_IDENTITY_REQUEST,
+                                                    .request_id = {number, 3},
+                                                    .request_ms = world->now.wall_ms},
+                                       .erase = {.customer = {number, number}}};
+    command.identity.anchor = customer_hash(command.erase.customer);
+    command.identity.fingerprint = customer_erase_fingerprint(&command.erase);
+    apply(world, &command, NULL);
+}
+
+TEST(erase, a_replica_tells_once_who_was_erased_or_that_it_cannot_tell)
+{
+    struct shard_world world;
+    struct hash128 who;
+    world_open(&world);
+    struct replica *replica = host_replica(world.host, WORLD_CUSTOMER_SHARD);
+    EXPECT_EQ(replica_take_erased(replica, &who), REPLICA_ERASED_ANYBODY);
+    erase_number(&world, 7);
+    erase_number(&world, 7); /* a replay erases nobody */
+    EXPECT_EQ(replica_take_erased(replica, &who), REPLICA_ERASED_ONE);
+    EXPECT_EQ(who.low, 7);
+    EXPECT_EQ(replica_take_erased(replica, &who), REPLICA_ERASED_NOBODY);
+    for (uint64_t i = 0; i <= REPLICA_ERASED_MAX; i++) {
+        erase_number(&world, GONE + i);
+    }
+    EXPECT_EQ(replica_take_erased(replica, &who), REPLICA_ERASED_ANYBODY);
+    EXPECT_EQ(replica_take_erased(replica, &who), REPLICA_ERASED_NOBODY);
+    world_close(&world);
+}
