@@ -505,6 +505,7 @@ void node_stop(struct node *node)
     if (node->runtime != NULL) {
         liveness_stop(node->liveness);
         gauges_stop(node->gauges);
+        service_stop(node->service);
         runtime_stop(node->runtime);
     }
     admin_stop(node->admin);

@@ -78,6 +78,7 @@ struct answer_forget_part {
 struct answer_forget {
     struct answer_memory *memory;
     struct hash128 actor;
+    bool everybody;
     answer_forgotten *done;
     void *user;
     atomic_uint open;
@@ -89,7 +90,11 @@ static void answer_forget_run(struct runtime_task *task, struct moment now)
     struct answer_forget_part *part = CONTAINER_OF(task, struct answer_forget_part, task);
     struct answer_forget *whole = part->whole;
     size_t loop = (size_t)(part - whole->parts);
-    answer_ring_forget(&whole->memory->rings[loop], whole->actor, now.monotonic_us);
+    if (whole->everybody) {
+        answer_ring_forget_everybody(&whole->memory->rings[loop], now.monotonic_us);
+    } else {
+        answer_ring_forget(&whole->memory->rings[loop], whole->actor, now.monotonic_us);
+    }
     if (atomic_fetch_sub_explicit(&whole->open, 1, memory_order_acq_rel) == 1) {
         if (whole->done != NULL) {
             whole->done(whole->user, now);
@@ -98,14 +103,16 @@ static void answer_forget_run(struct runtime_task *task, struct moment now)
     }
 }
 
-void answer_memory_forget(struct answer_memory *memory, struct hash128 actor,
-                          answer_forgotten *done, void *user)
+/* `actor` NULL: everybody. */
+static void answer_forget_post(struct answer_memory *memory, const struct hash128 *actor,
+                               answer_forgotten *done, void *user)
 {
     struct answer_forget *whole =
         memory_zalloc(sizeof *whole + memory->loop_count * sizeof whole->parts[0]);
     unsigned loops = memory->loop_count;
     whole->memory = memory;
-    whole->actor = actor;
+    whole->everybody = actor == NULL;
+    whole->actor = actor != NULL ? *actor : (struct hash128){0};
     whole->done = done;
     whole->user = user;
     atomic_init(&whole->open, loops);
@@ -114,4 +121,15 @@ void answer_memory_forget(struct answer_memory *memory, struct hash128 actor,
         whole->parts[i].task.run = answer_forget_run;
         runtime_post(memory->runtime, i, &whole->parts[i].task);
     }
+}
+
+void answer_memory_forget(struct answer_memory *memory, struct hash128 actor,
+                          answer_forgotten *done, void *user)
+{
+    answer_forget_post(memory, &actor, done, user);
+}
+
+void answer_memory_forget_everybody(struct answer_memory *memory)
+{
+    answer_forget_post(memory, NULL, NULL, NULL);
 }

@@ -32,5 +32,7 @@ bool answer_memory_loop(const struct answer_memory *memory, const struct answer_
 typedef void answer_forgotten(void *user, struct moment now);
 void answer_memory_forget(struct answer_memory *memory, struct hash128 actor,
                           answer_forgotten *done, void *user);
+/* The same for every actor, when it is not known who was erased. */
+void answer_memory_forget_everybody(struct answer_memory *memory);
 
 #endif

@@ -135,7 +135,7 @@ static bool answer_ring_unwanted(const struct answer_ring *ring,
 {
     uint64_t count = ring->forgotten_count < ANSWER_FORGOTTEN_MAX ? ring->forgotten_count
                                                                   : ANSWER_FORGOTTEN_MAX;
-    if (!head->has_actor || ring->forgotten_count == 0) {
+    if (!head->has_actor) {
         return false;
     }
     for (uint64_t i = 0; i < count; i++) {
@@ -145,8 +145,7 @@ static bool answer_ring_unwanted(const struct answer_ring *ring,
             return true;
         }
     }
-    return ring->forgotten_count > ANSWER_FORGOTTEN_MAX &&
-           ring->forgotten_us >= head->start_us;
+    return ring->forgotten_us != 0 && ring->forgotten_us >= head->start_us;
 }
 
 bool answer_ring_keeps(const struct answer_ring *ring)
@@ -189,7 +188,7 @@ const struct answer_head *answer_ring_find(const struct answer_ring *ring,
 void answer_ring_forget(struct answer_ring *ring, struct hash128 actor, uint64_t now_us)
 {
     uint64_t place = ring->forgotten_count++ % ANSWER_FORGOTTEN_MAX;
-    if (ring->forgotten_count > ANSWER_FORGOTTEN_MAX) {
+    if (ring->forgotten[place].at_us > ring->forgotten_us) {
         ring->forgotten_us = ring->forgotten[place].at_us;
     }
     ring->forgotten[place].actor = actor;
@@ -198,6 +197,17 @@ void answer_ring_forget(struct answer_ring *ring, struct hash128 actor, uint64_t
         struct answer_slot *slot = answer_ring_slot(ring, i);
         if (slot->has_actor && slot->actor.high == actor.high &&
             slot->actor.low == actor.low) {
+            answer_ring_clear(ring, slot);
+        }
+    }
+}
+
+void answer_ring_forget_everybody(struct answer_ring *ring, uint64_t now_us)
+{
+    ring->forgotten_us = now_us;
+    for (uint64_t i = ring->oldest; i < ring->next; i++) {
+        struct answer_slot *slot = answer_ring_slot(ring, i);
+        if (slot->has_actor) {
             answer_ring_clear(ring, slot);
         }
     }

@@ -70,7 +70,7 @@ struct answer_ring {
         uint64_t at_us;
     } forgotten[ANSWER_FORGOTTEN_MAX];
     uint64_t forgotten_count; /* ever */
-    uint64_t forgotten_us;    /* of the newest that is not in the list any more */
+    uint64_t forgotten_us;    /* of the newest that is not in the list; 0: none */
 };
 
 void answer_ring_init(struct answer_ring *ring,
@@ -87,6 +87,8 @@ void answer_ring_put(struct answer_ring *ring, struct answer_head *head);
 const struct answer_head *answer_ring_find(const struct answer_ring *ring,
                                            const struct answer_id *id);
 void answer_ring_forget(struct answer_ring *ring, struct hash128 actor, uint64_t now_us);
+/* The same for every actor; answers to nobody stay. */
+void answer_ring_forget_everybody(struct answer_ring *ring, uint64_t now_us);
 /* The oldest that is still here; NULL: none is. */
 const struct answer_head *answer_ring_oldest(const struct answer_ring *ring);
 

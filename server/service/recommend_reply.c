@@ -5,6 +5,7 @@
 
 #include "server/service/answer_memory.h"
 #include "server/service/answer_record.h"
+#include "server/service/erasures.h"
 #include "server/service/service_private.h"
 #include "shard/base/assert.h"
 
@@ -236,7 +237,9 @@ static char *recommend_remember(struct recommend_run *run,
     rng_init(&rng, service_nonce());
     id = answer_ring_name(ring, &rng, run->flow.wall_ms);
     answer_id_format(&id, text);
-    if (answer_ring_keeps(ring) && !reply->failed) {
+    bool erasable = !run->plan.has_actor ||
+                    erasures_heard(run->edge.service->erasures, run->plan.actor);
+    if (erasable && answer_ring_keeps(ring) && !reply->failed) {
         head = answer_record_new(&run->flow, items, count, service_now().monotonic_us);
         head->id = id;
         answer_ring_put(ring, head);

@@ -18,6 +18,7 @@
 #include "server/coordinator/hedge.h"
 #include "server/runtime/system_clock.h"
 #include "server/service/answer_memory.h"
+#include "server/service/erasures.h"
 #include "server/service/service_private.h"
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
@@ -103,12 +104,21 @@ struct service *service_new(const struct service_options *options)
     }
     service->answers =
         answer_memory_new(service->runtime, service->settings, service_nonce());
+    service->erasures = erasures_start(service->runtime, service->map, service->answers);
     return service;
+}
+
+void service_stop(struct service *service)
+{
+    if (service != NULL) {
+        erasures_stop(service->erasures);
+    }
 }
 
 void service_free(struct service *service)
 {
     if (service != NULL) {
+        erasures_free(service->erasures);
         answer_memory_free(service->answers);
         for (unsigned i = 0; i < service->hedge_count; i++) {
             hedge_close(&service->hedges[i]);

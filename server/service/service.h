@@ -47,6 +47,8 @@ struct service_options {
 struct service;
 
 struct service *service_new(const struct service_options *options);
+/* Once nobody calls any more, before runtime_stop. NULL is fine. */
+void service_stop(struct service *service);
 void service_free(struct service *service); /* NULL is fine */
 /* "127.0.0.1:7400", once it is known; before the server starts. Copied. */
 void service_set_address(struct service *service, const char *address);

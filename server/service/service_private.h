@@ -8,6 +8,7 @@
 #include "server/service/slow_log.h"
 
 struct answer_memory;
+struct erasures;
 struct hedge;
 struct rpc_server;
 
@@ -27,6 +28,7 @@ struct service {
     char cluster_id[SERVICE_CLUSTER_ID_BYTES * 2 + 1];
     char address[SERVICE_ADDRESS_BYTES];
     struct answer_memory *answers;
+    struct erasures *erasures;
     struct hedge *hedges; /* one for each loop, which owns it */
     unsigned hedge_count;
     struct slow_log slow_log;

@@ -174,3 +174,17 @@ TEST(answer_ring, however_many_were_forgotten_none_of_them_comes_back)
     EXPECT(ring_knows(&world, id)); /* began after those that only time remembers */
     answer_ring_close(&world.ring);
 }
+
+TEST(answer_ring, forgetting_everybody_spares_answers_to_nobody_and_later_ones)
+{
+    struct ring_world world;
+    ring_open(&world, 10, 10000, 0);
+    struct answer_id personal = ring_give(&world, 1, 10, 100);
+    struct answer_id anonymous = ring_give(&world, 0, 10, 100);
+    answer_ring_forget_everybody(&world.ring, 20);
+    EXPECT(!ring_knows(&world, personal));
+    EXPECT(ring_knows(&world, anonymous));
+    EXPECT(!ring_knows(&world, ring_give(&world, 2, 19, 100)));
+    EXPECT(ring_knows(&world, ring_give(&world, 2, 21, 100)));
+    answer_ring_close(&world.ring);
+}
