@@ -263,9 +263,7 @@ static void wire_outcome(struct wire *wire, struct replica_outcome *outcome)
 
 bool call_bytes_can_go(const struct shard_call *call)
 {
-    return call->kind == SHARD_CALL_PROPOSE || call->kind == SHARD_CALL_TRANSFER ||
-           (call->kind == SHARD_CALL_READ &&
-            call->query->kind != REPLICA_QUERY_DIRECTORY);
+    return call->kind != SHARD_CALL_READ || call->query->kind != REPLICA_QUERY_DIRECTORY;
 }
 
 void call_encode_request(const struct shard_call *call, uint64_t now_us,
@@ -294,6 +292,9 @@ void call_encode_request(const struct shard_call *call, uint64_t now_us,
     }
     case SHARD_CALL_TRANSFER:
         encode_varint(out, call->transfer_to);
+        break;
+    case SHARD_CALL_NODE:
+        encode_bytes(out, call->question);
         break;
     }
 }
@@ -337,6 +338,9 @@ static enum status decode_body(struct wire *wire, uint64_t kind, struct shard_ca
         return decode_query(wire, call);
     case SHARD_CALL_TRANSFER:
         shard_call_init_transfer(call, call->shard_id, read_varint(wire->in));
+        return STATUS_OK;
+    case SHARD_CALL_NODE:
+        shard_call_init_node(call, 0, read_bytes(wire->in));
         return STATUS_OK;
     default:
         return STATUS_VERSION;
@@ -384,7 +388,7 @@ void call_encode_answer(const struct shard_call *call, struct buffer *out)
     struct wire wire = {.out = out};
     enum status status = call->status;
     struct replica_stamp stamp = call->stamp;
-    bool answered = answers_read(call);
+    bool answered = answers_read(call) || call->reply.size > 0;
     encode_u8(out, CALL_BYTES_VERSION);
     wire_status(&wire, &status);
     encode_varint(out, call->leader_replica_id);
@@ -396,7 +400,9 @@ void call_encode_answer(const struct shard_call *call, struct buffer *out)
         wire_outcome(&wire, &call->outcomes[i]);
     }
     wire_bool(&wire, &answered);
-    if (answered) {
+    if (call->reply.size > 0) {
+        encode_bytes(out, call->reply);
+    } else if (answered) {
         wire_answer(&wire, call->query, call->answer);
     }
 }
@@ -415,6 +421,12 @@ static enum status decode_results(struct wire *wire, struct shard_call *call,
         wire_outcome(wire, &call->outcomes[i]);
     }
     wire_bool(wire, &answered);
+    if (answered && call->kind == SHARD_CALL_NODE) {
+        struct slice reply = read_bytes(wire->in);
+        TRY(reader_finish(wire->in));
+        call->reply = reply;
+        return STATUS_OK;
+    }
     if (answered && call->kind != SHARD_CALL_READ) {
         return STATUS_CHECKSUM;
     }

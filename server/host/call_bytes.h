@@ -3,9 +3,9 @@
  * A shard_call on its way to another node and back:
  *
  *     request   version u8 | shard, kind, time left in us (0: no end): varints | the commands,
- *               or the query
+ *               the query, or the question to a node
  *     answer    version u8 | status by name: bytes | leader replica, leader node, appended,
- *               decided: varints | stamp | decided outcomes, or the answer
+ *               decided: varints | stamp | decided outcomes, the answer, or a node's reply
  *
  * The structs of shard/inventory, shard/customer and shard/recommend that a call may carry
  * are described field by field in call_bytes_sku.c and call_bytes_customer.c; a struct that

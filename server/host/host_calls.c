@@ -116,6 +116,8 @@ static enum status host_take(struct shard_host *host, struct host_shard *shard,
             host_end_call(host, call);
         }
         return call->status;
+    case SHARD_CALL_NODE:
+        return STATUS_INVALID;
     }
     UNREACHABLE();
 }

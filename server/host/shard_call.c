@@ -41,6 +41,17 @@ void shard_call_init_transfer(struct shard_call *call, uint64_t shard_id,
     call->transfer_to = replica_id;
 }
 
+void shard_call_init_node(struct shard_call *call, uint64_t node_id,
+                          struct slice question)
+{
+    memset(call, 0, sizeof *call);
+    list_init(&call->link);
+    call->shard_id = DIRECTORY_SHARD_ID;
+    call->kind = SHARD_CALL_NODE;
+    call->at_node = node_id;
+    call->question = question;
+}
+
 size_t shard_call_bytes(const struct shard_call *call)
 {
     size_t bytes = SHARD_CALL_FIXED_BYTES;

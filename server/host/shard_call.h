@@ -41,6 +41,7 @@ enum shard_call_kind {
     SHARD_CALL_PROPOSE,
     SHARD_CALL_READ,
     SHARD_CALL_TRANSFER, /* leadership, to another replica; OK: begun */
+    SHARD_CALL_NODE,     /* no replica is asked, but the desk of node `at_node` */
 };
 
 struct shard_call;
@@ -78,6 +79,10 @@ struct shard_call {
     /* In, TRANSFER: a replica id; 0: whoever is most up to date. */
     uint64_t transfer_to;
 
+    /* In and out, NODE: bytes that only the edges read; a reply may come with any status. */
+    struct slice question;
+    struct slice reply;
+
     /* Out. */
     enum status status;
     struct replica_stamp stamp; /* of the last decided command, or of the state read */
@@ -108,6 +113,13 @@ struct shard_call {
     } travel;
 };
 
+/* Who answers what other nodes ask this one. `serve` is called on any thread; it has `done`
+ * run once, on a loop's. */
+struct shard_call_desk {
+    void (*serve)(void *context, struct shard_call *call);
+    void *context;
+};
+
 /* Fills what both kinds need and clears the rest. `arena`, `commands`, `outcomes` stay
  * the caller's. */
 void shard_call_init_propose(struct shard_call *call, uint64_t shard_id,
@@ -118,6 +130,9 @@ void shard_call_init_read(struct shard_call *call, uint64_t shard_id,
                           struct replica_answer *answer);
 void shard_call_init_transfer(struct shard_call *call, uint64_t shard_id,
                               uint64_t replica_id);
+/* It travels with the calls of the directory's group, which every node has. */
+void shard_call_init_node(struct shard_call *call, uint64_t node_id,
+                          struct slice question);
 /* What the call weighs against proposal_queue_max_bytes. */
 size_t shard_call_bytes(const struct shard_call *call);
 

@@ -184,6 +184,19 @@ static void talk_call_done(struct shard_call *call)
     talk_answer(CONTAINER_OF(call, struct talk_call, call), true);
 }
 
+static enum status talk_submit(struct peers *peers, struct shard_call *call)
+{
+    if (call->kind != SHARD_CALL_NODE) {
+        return runtime_submit(peers->runtime, call);
+    }
+    const struct shard_call_desk *desk = atomic_load(&peers->desk);
+    if (desk == NULL) {
+        return STATUS_UNREACHABLE;
+    }
+    desk->serve(desk->context, call);
+    return STATUS_OK;
+}
+
 static void talk_serve(struct talk *talk, uint64_t id, struct slice bytes)
 {
     struct talk_call *served = memory_zalloc(sizeof *served);
@@ -203,7 +216,7 @@ static void talk_serve(struct talk *talk, uint64_t id, struct slice bytes)
         metric_add(METRIC_CALLS_FROM_ELSEWHERE, 1);
         call->done = talk_call_done;
         call->travel.from_elsewhere = true;
-        status = runtime_submit(talk->peers->runtime, call);
+        status = talk_submit(talk->peers, call);
     }
     if (status != STATUS_OK) {
         call->status = status;

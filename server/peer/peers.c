@@ -345,6 +345,11 @@ static void *peers_run(void *context)
     return NULL;
 }
 
+void peers_set_desk(struct peers *peers, const struct shard_call_desk *desk)
+{
+    atomic_store(&peers->desk, desk);
+}
+
 void peers_start(struct peers *peers, struct runtime *runtime)
 {
     ASSERT(!peers->started);

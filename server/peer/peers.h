@@ -67,6 +67,8 @@ const struct peers_identity *peers_identity(const struct peers *peers);
 /* Borrowed. Its functions are for loops' threads. */
 const struct runtime_network *peers_network(struct peers *peers);
 void peers_start(struct peers *peers, struct runtime *runtime);
+/* Until there is one, questions to this node are UNREACHABLE. Borrowed. */
+void peers_set_desk(struct peers *peers, const struct shard_call_desk *desk);
 void peers_stop(struct peers *peers);
 void peers_free(struct peers *peers); /* NULL is fine */
 

@@ -30,6 +30,7 @@ struct peers {
     struct rpc_threads *threads;
     struct rpc_client *client;
     const struct rpc_tls *tls;
+    _Atomic(const struct shard_call_desk *) desk;
     _Atomic(bool) open; /* between peers_start and peers_stop */
 
     pthread_rwlock_t lock; /* of what follows */

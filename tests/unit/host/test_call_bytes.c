@@ -400,3 +400,19 @@ TEST(call_bytes, what_looks_at_one_replica_stays_here)
     query.kind = REPLICA_QUERY_PROFILE;
     EXPECT(call_bytes_can_go(&call));
 }
+
+TEST(call_bytes, a_question_to_a_node_gets_its_reply_whatever_the_status)
+{
+    struct world world;
+    world_open(&world);
+    shard_call_init_node(&world.call, 2, slice_from_string("why?"));
+    go(&world);
+    EXPECT_EQ(world.served.kind, SHARD_CALL_NODE);
+    EXPECT(slice_equal(world.served.question, world.call.question));
+    world.served.status = STATUS_NOT_FOUND;
+    world.served.reply = slice_from_string("forgotten");
+    come_back(&world);
+    EXPECT_STATUS(world.call.status, STATUS_NOT_FOUND);
+    EXPECT(slice_equal(world.call.reply, world.served.reply));
+    world_close(&world);
+}
