@@ -452,6 +452,11 @@ bool cluster_is_formed(const struct cluster *cluster)
     return cluster->directory.version > 0;
 }
 
+void cluster_set_desk(struct cluster *cluster, const struct shard_call_desk *desk)
+{
+    peers_set_desk(cluster->peers, desk);
+}
+
 bool cluster_connected(struct cluster *cluster, uint64_t node_id)
 {
     return peers_connected(cluster->peers, node_id);

@@ -51,6 +51,8 @@ void cluster_place(const struct cluster *cluster, struct store *store,
 const struct runtime_network *cluster_network(const struct cluster *cluster);
 MUST_USE enum status cluster_run(struct cluster *cluster, struct runtime *runtime,
                                  struct problem *problem);
+/* As peers_set_desk. */
+void cluster_set_desk(struct cluster *cluster, const struct shard_call_desk *desk);
 /* `client_address` is "" while it is not known. */
 MUST_USE enum status cluster_serving(struct cluster *cluster, uint16_t client_port,
                                      uint16_t admin_port, struct problem *problem);

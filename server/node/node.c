@@ -326,6 +326,7 @@ static void node_make_service(struct node *node)
                                       .user = node};
     memcpy(options.cluster_id, identity->cluster_id, sizeof options.cluster_id);
     node->service = service_new(&options);
+    cluster_set_desk(node->cluster, service_desk(node->service));
 }
 
 static enum status node_start_server(struct node *node, struct problem *problem)

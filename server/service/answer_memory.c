@@ -21,7 +21,8 @@ static uint64_t answer_share(int64_t limit, unsigned loops, unsigned loop)
 }
 
 struct answer_memory *answer_memory_new(struct runtime *runtime,
-                                        const struct settings *settings, uint64_t key)
+                                        const struct settings *settings, uint64_t node_id,
+                                        uint64_t key)
 {
     unsigned loops = runtime_loop_count(runtime);
     struct answer_memory *memory =
@@ -35,7 +36,8 @@ struct answer_memory *answer_memory_new(struct runtime *runtime,
             .answers_max = answer_share(settings->answers_kept, loops, i),
             .bytes_max = answer_share(settings->answers_kept_max_bytes, loops, i),
             .key = key,
-            .loop = i};
+            .loop = i,
+            .node_id = node_id};
         answer_ring_init(&memory->rings[i], &options);
     }
     return memory;

@@ -14,7 +14,8 @@ struct answer_memory;
 
 /* Limits are the settings answers_kept and answers_kept_max_bytes, shared by the loops. */
 struct answer_memory *answer_memory_new(struct runtime *runtime,
-                                        const struct settings *settings, uint64_t key);
+                                        const struct settings *settings, uint64_t node_id,
+                                        uint64_t key);
 /* Once no loop runs any more. NULL is fine. */
 void answer_memory_free(struct answer_memory *memory);
 

@@ -9,6 +9,8 @@
 enum {
     ANSWER_LOOP_BITS = 6,
     ANSWER_PLACE_BITS = 26, /* of the sequence number */
+    ANSWER_NODE_SHIFT = 46, /* behind the variant */
+    ANSWER_NODE_MASK = 0xffff,
 };
 _Static_assert(1 << ANSWER_LOOP_BITS == ANSWER_LOOPS_MAX, "a loop fits");
 _Static_assert(1 << ANSWER_PLACE_BITS >= ANSWER_RING_MAX, "a place fits");
@@ -20,6 +22,12 @@ static uint32_t answer_id_place(const struct answer_id *id, uint64_t key)
 {
     uint64_t mask = hash_mix(hash_mix(id->high ^ key) ^ (id->low >> 32));
     return (uint32_t)id->low ^ (uint32_t)mask;
+}
+
+bool answer_id_is_of(const struct answer_id *id, uint64_t node_id)
+{
+    return (id->low >> ANSWER_NODE_SHIFT & ANSWER_NODE_MASK) ==
+           (node_id & ANSWER_NODE_MASK);
 }
 
 unsigned answer_id_loop(const struct answer_id *id, uint64_t key)
@@ -83,7 +91,8 @@ struct answer_id answer_ring_name(const struct answer_ring *ring, struct rng *rn
     uint64_t chance = rng_next(rng);
     uint32_t place = (uint32_t)ring->next << ANSWER_LOOP_BITS | ring->options.loop;
     struct answer_id id = {.high = (uint64_t)wall_ms << 16 | 0x7000 | (chance & 0xfff),
-                           .low = UINT64_C(1) << 63 | (chance >> 34) << 32};
+                           .low = UINT64_C(1) << 63 | (chance >> 50) << 32};
+    id.low |= (ring->options.node_id & ANSWER_NODE_MASK) << ANSWER_NODE_SHIFT;
     id.low |=
         answer_id_place(&(struct answer_id){id.high, id.low | place}, ring->options.key);
     return id;

@@ -3,7 +3,7 @@
  * The answers that one loop remembers, newest last: as many and as large as its limits
  * allow, then the oldest go. An answer's id is a UUIDv7 (RFC 9562) whose last four bytes
  * say, under a key, which loop gave it and where in the ring it lies, so that looking one
- * up costs a comparison and no index.
+ * up costs a comparison and no index. Sixteen bits before them name the node.
  *
  * Answers of an actor that is forgotten go at once, and those that were being worked on
  * then are not taken in afterwards.
@@ -56,6 +56,7 @@ struct answer_ring_options {
     uint64_t bytes_max;
     uint64_t key; /* of the ids */
     unsigned loop;
+    uint64_t node_id;
 };
 
 struct answer_ring {
@@ -95,6 +96,8 @@ const struct answer_head *answer_ring_oldest(const struct answer_ring *ring);
 /* 36 characters and a NUL; and back: false when it is no UUID. */
 void answer_id_format(const struct answer_id *id, char out_text[UUID_TEXT_BYTES + 1]);
 bool answer_id_parse(struct slice text, struct answer_id *out_id);
+/* Does it name that node as the one that gave it? */
+bool answer_id_is_of(const struct answer_id *id, uint64_t node_id);
 /* Which loop gave it, 0 .. ANSWER_LOOPS_MAX - 1; anything for a foreign id. */
 unsigned answer_id_loop(const struct answer_id *id, uint64_t key);
 

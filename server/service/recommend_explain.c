@@ -1,158 +1,101 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * ExplainAnswer: the loop that gave an answer is asked whether it still remembers it, by
- * a task on that loop. Where cut-offs were met, the customer shards then count what those
- * left out, and the loop is asked once more; there the answer is told and packed.
- */
-#include <stdio.h>
-
+/* ExplainAnswer: the id names the node that gave the answer, whose desk (answer_desk.h) is
+ * asked, here or over the peer streams. */
 #include "proto/souk/v1/recommend.grpc-c.h"
-#include "server/service/answer_memory.h"
-#include "server/service/answer_record.h"
+#include "server/service/answer_desk.h"
+#include "server/service/answer_ring.h"
 #include "server/service/recommend_service.h"
 #include "server/service/service_private.h"
 
 struct explain {
     struct edge edge;
+    struct slice id_text;
     struct answer_id id;
-    unsigned loop;
-    struct runtime_task task;
-    struct together_query together;
-    uint64_t *totals;       /* NULL: none are asked for, or a shard did not answer */
-    struct edge_many *many; /* who counts them; NULL: nobody */
+    struct shard_call call; /* to the directory, then to the desk */
+    struct replica_query query;
+    struct replica_answer answer;
 };
 
-/* How long answers are kept is a matter of how many there are. */
-static void explain_forgotten(struct explain *explain, const struct answer_ring *ring,
-                              struct moment now)
+static void explain_refuse(struct explain *explain)
 {
-    const struct settings *settings = explain->edge.service->settings;
-    const struct answer_head *oldest = ring != NULL ? answer_ring_oldest(ring) : NULL;
-    char since[96] = "";
+    const struct shard_call *call = &explain->call;
     struct problem problem;
-    if (oldest != NULL) {
-        snprintf(since, sizeof since, "; the oldest it has is of %lld s ago",
-                 (long long)((now.monotonic_us - oldest->end_us) / 1000000));
+    if (call->reply.size > 0) {
+        problem_set(&problem, call->status, "answer_id", "%.*s", (int)call->reply.size,
+                    (const char *)call->reply.data);
+    } else {
+        problem_set(&problem, call->status, "", "only node %llu knows this answer: %s",
+                    (unsigned long long)call->at_node, status_text(call->status));
     }
-    problem_set(
-        &problem, STATUS_NOT_FOUND, "answer_id",
-        "not given by this node, or forgotten: a node keeps its last %lld answers "
-        "(setting answers_kept) in %lld MiB (answers_kept_max_bytes) until it "
-        "restarts%s",
-        (long long)settings->answers_kept,
-        (long long)(settings->answers_kept_max_bytes >> 20), since);
     edge_fail(&explain->edge, &problem);
 }
 
-static void explain_tell(struct explain *explain, struct moment now)
+static void explain_told(struct shard_call *call)
+{
+    struct explain *explain = CONTAINER_OF(call, struct explain, call);
+    if (call->status != STATUS_OK) {
+        explain_refuse(explain);
+        return;
+    }
+    Souk__V1__ExplainAnswerResponse *response = souk__v1__explain_answer_response__unpack(
+        NULL, call->reply.size, call->reply.data);
+    if (response == NULL) {
+        edge_fail_status(&explain->edge, STATUS_INTERNAL);
+        return;
+    }
+    souk__v1__recommend_service__explain_answer__reply(explain->edge.rpc, response);
+    souk__v1__explain_answer_response__free_unpacked(response, NULL);
+}
+
+static void explain_submit(struct explain *explain, shard_call_done *done)
 {
     struct service *service = explain->edge.service;
-    const struct answer_ring *ring = answer_memory_ring(service->answers, explain->loop);
-    const struct answer_head *head = answer_ring_find(ring, &explain->id);
-    struct reply reply = {.arena = explain->edge.arena};
-    Souk__V1__ExplainAnswerResponse response = SOUK__V1__EXPLAIN_ANSWER_RESPONSE__INIT;
-    if (head == NULL) {
-        explain_forgotten(explain, ring, now);
+    struct shard_call *call = &explain->call;
+    call->arena = explain->edge.arena;
+    call->deadline_us = explain->edge.deadline_us;
+    call->done = done;
+    if (call->kind == SHARD_CALL_NODE && call->at_node == service->options.node_id) {
+        answer_desk_serve(service, call);
         return;
     }
-    answer_record_explain(head, service->map, explain->totals, &reply, &response);
-    if (reply.failed) {
-        edge_fail_memory(&explain->edge);
-        return;
-    }
-    souk__v1__recommend_service__explain_answer__reply(explain->edge.rpc, &response);
-}
-
-/* On the answer's loop again. */
-static void explain_counted(struct runtime_task *task, struct moment now)
-{
-    struct explain *explain = CONTAINER_OF(task, struct explain, task);
-    struct edge_many *many = explain->many;
-    explain_tell(explain, now);
-    edge_many_done(many);
-}
-
-static void explain_add(struct explain *explain, const struct replica_answer *answer)
-{
-    for (uint32_t i = 0; i < answer->count_count; i++) {
-        bool too_many = explain->totals[i] == TOGETHER_TOO_MANY ||
-                        answer->counts[i] == TOGETHER_TOO_MANY;
-        explain->totals[i] =
-            too_many ? TOGETHER_TOO_MANY : explain->totals[i] + answer->counts[i];
+    enum status status = runtime_submit(service->runtime, call);
+    if (status != STATUS_OK) {
+        edge_fail_status(&explain->edge, status);
     }
 }
 
-/* On the thread of the shard that was last. */
-static void explain_add_up(struct edge_many *many)
+/* An id that names no node of the cluster is unknown here as much as anywhere. */
+static void explain_find_node(struct shard_call *call)
 {
-    struct explain *explain = many->user;
-    uint32_t count = explain->together.pair_count;
-    explain->totals = arena_zalloc(explain->edge.arena, count * sizeof *explain->totals);
-    for (unsigned i = 0; i < many->part_count && explain->totals != NULL; i++) {
-        const struct edge_part *part = &many->parts[i];
-        if (part->call.status == STATUS_OK && part->answer.status == STATUS_OK &&
-            part->answer.count_count == count) {
-            explain_add(explain, &part->answer);
-        } else {
-            explain->totals = NULL;
+    struct explain *explain = CONTAINER_OF(call, struct explain, call);
+    uint64_t node_id = explain->edge.service->options.node_id;
+    enum status status = call->status;
+    struct directory directory;
+    directory_init(&directory);
+    if (status == STATUS_OK) {
+        status = directory_decode(explain->answer.directory, &directory);
+    }
+    for (size_t i = 0; status == STATUS_OK && i < directory.node_count; i++) {
+        if (answer_id_is_of(&explain->id, directory.nodes[i].node_id)) {
+            node_id = directory.nodes[i].node_id;
         }
     }
-    explain->task.run = explain_counted;
-    runtime_post(explain->edge.service->runtime, explain->loop, &explain->task);
-}
-
-/* Asks all customer shards. False past the arena's limit: nobody was asked. */
-static bool explain_count(struct explain *explain)
-{
-    const struct shard_map *map = explain->edge.service->map;
-    unsigned shard_count = shard_map_count(map, SHARD_MAP_CUSTOMER);
-    struct arena *arena = explain->edge.arena;
-    unsigned *shards = arena_alloc(arena, shard_count * sizeof *shards);
-    struct edge_many *many = arena_zalloc(arena, sizeof *many);
-    struct fan_groups groups;
-    if (shards == NULL || many == NULL) {
-        return false;
+    directory_close(&directory);
+    if (status != STATUS_OK) {
+        edge_fail_status(&explain->edge, status);
+        return;
     }
-    for (unsigned i = 0; i < shard_count; i++) {
-        shards[i] = i;
-    }
-    many->edge = explain->edge;
-    many->user = explain;
-    if (fan_groups_make(arena, shards, shard_count, shard_count, &groups) != STATUS_OK ||
-        !edge_many_parts(many, &groups, SHARD_MAP_CUSTOMER)) {
-        return false;
-    }
-    for (unsigned i = 0; i < many->part_count; i++) {
-        many->parts[i].query = (struct replica_query){.kind = REPLICA_QUERY_TOGETHER,
-                                                      .together = &explain->together};
-    }
-    explain->many = many;
-    edge_many_submit(many, explain_add_up);
-    return true;
-}
-
-static void explain_run(struct runtime_task *task, struct moment now)
-{
-    struct explain *explain = CONTAINER_OF(task, struct explain, task);
-    struct service *service = explain->edge.service;
-    const struct answer_head *head = answer_ring_find(
-        answer_memory_ring(service->answers, explain->loop), &explain->id);
-    if (head == NULL ||
-        !answer_record_together(head, service->map->hash_seed, explain->edge.arena,
-                                &explain->together) ||
-        explain->together.pair_count == 0 || !explain_count(explain)) {
-        explain_tell(explain, now);
-    }
+    shard_call_init_node(call, node_id, explain->id_text);
+    explain_submit(explain, explain_told);
 }
 
 void recommend_explain(struct rpc_call *rpc,
                        const Souk__V1__ExplainAnswerRequest *request, void *context)
 {
-    struct service *service = context;
     struct edge edge;
     struct explain *explain;
     struct problem problem;
-    if (!edge_begin(&edge, service, rpc)) {
+    if (!edge_begin(&edge, context, rpc)) {
         return;
     }
     explain = arena_zalloc(edge.arena, sizeof *explain);
@@ -161,16 +104,15 @@ void recommend_explain(struct rpc_call *rpc,
         return;
     }
     explain->edge = edge;
-    if (!answer_id_parse(slice_from_string(request->answer_id), &explain->id)) {
+    explain->id_text = slice_from_string(request->answer_id);
+    if (!answer_id_parse(explain->id_text, &explain->id)) {
         problem_set(&problem, STATUS_INVALID, "answer_id",
                     "answer_id: the UUID that the answer carried");
         edge_fail(&explain->edge, &problem);
         return;
     }
-    if (!answer_memory_loop(service->answers, &explain->id, &explain->loop)) {
-        explain_forgotten(explain, NULL, service_now());
-        return;
-    }
-    explain->task.run = explain_run;
-    runtime_post(service->runtime, explain->loop, &explain->task);
+    explain->query.kind = REPLICA_QUERY_DIRECTORY;
+    shard_call_init_read(&explain->call, DIRECTORY_SHARD_ID, &explain->query,
+                         &explain->answer);
+    explain_submit(explain, explain_find_node);
 }

@@ -17,6 +17,7 @@
 #include "proto/souk/v1/stock.pb-c.h"
 #include "server/coordinator/hedge.h"
 #include "server/runtime/system_clock.h"
+#include "server/service/answer_desk.h"
 #include "server/service/answer_memory.h"
 #include "server/service/erasures.h"
 #include "server/service/service_private.h"
@@ -102,9 +103,10 @@ struct service *service_new(const struct service_options *options)
         hedge_init(&service->hedges[i], service->map,
                    (uint32_t)service->settings->hedge_percent);
     }
-    service->answers =
-        answer_memory_new(service->runtime, service->settings, service_nonce());
+    service->answers = answer_memory_new(service->runtime, service->settings,
+                                         options->node_id, service_nonce());
     service->erasures = erasures_start(service->runtime, service->map, service->answers);
+    service->desk = (struct shard_call_desk){answer_desk_serve, service};
     return service;
 }
 
@@ -127,6 +129,11 @@ void service_free(struct service *service)
         pthread_mutex_destroy(&service->slow_log.lock);
     }
     free(service);
+}
+
+const struct shard_call_desk *service_desk(const struct service *service)
+{
+    return &service->desk;
 }
 
 void service_set_address(struct service *service, const char *address)

@@ -55,6 +55,8 @@ void service_set_address(struct service *service, const char *address);
 /* Before the server starts. */
 void service_register(struct service *service, struct rpc_server *server);
 
+/* Answers what the services of other nodes ask this one. */
+const struct shard_call_desk *service_desk(const struct service *service);
 /* For rpc_server_options.items: what the protos promise to refuse one by one. */
 const struct rpc_items *service_items(void);
 /* For rpc_server_options.log: logs slow, cancelled and refused calls. */

@@ -86,7 +86,8 @@ TEST(answer_memory, forgets_an_actor_on_every_loop_before_it_says_so)
     runtime_world_open(&world.runtime, LOOPS, 1, 1);
     runtime_world_start(&world.runtime);
     sem_init(&world.ready, 0, 0);
-    world.memory = answer_memory_new(world.runtime.runtime, &world.runtime.settings, 99);
+    world.memory =
+        answer_memory_new(world.runtime.runtime, &world.runtime.settings, 2, 99);
     for (unsigned i = 0; i < LOOPS; i++) {
         tasks[i] = (struct memory_task){.world = &world, .loop = i, .who = 7};
     }
@@ -97,6 +98,8 @@ TEST(answer_memory, forgets_an_actor_on_every_loop_before_it_says_so)
         for (unsigned k = 0; k < ANSWERS; k++) {
             EXPECT(answer_memory_loop(world.memory, &tasks[i].ids[k], &loop));
             EXPECT_EQ(loop, i);
+            EXPECT(answer_id_is_of(&tasks[i].ids[k], 2));
+            EXPECT(!answer_id_is_of(&tasks[i].ids[k], 3));
         }
     }
     answer_memory_forget(world.memory, (struct hash128){7, 1}, memory_done, &world);
@@ -124,7 +127,8 @@ TEST(answer_memory, shares_its_limits_among_the_loops)
     world.runtime.settings.answers_kept = 100;
     world.runtime.settings.answers_kept_max_bytes = 1000;
     runtime_world_start(&world.runtime);
-    world.memory = answer_memory_new(world.runtime.runtime, &world.runtime.settings, 99);
+    world.memory =
+        answer_memory_new(world.runtime.runtime, &world.runtime.settings, 2, 99);
     for (unsigned i = 0; i < LOOPS; i++) {
         answers += answer_memory_ring(world.memory, i)->options.answers_max;
         bytes += answer_memory_ring(world.memory, i)->options.bytes_max;

@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The cases of answers.sh."""
+import os
+import signal
+import time
+import uuid
+
+from nodes import frozen, given, lead_all, purchases, refusal, run
+
+NODES = FIRST, SECOND, THIRD = given()
+CUSTOMERS = 5  # the shard behind the four of SKUs
+
+
+def answer_to(customer):
+    """Of the third node."""
+    FIRST.RecordEvents(events=purchases(customer, ["MUG"]))
+    answer_id = THIRD.Recommend(placement="buy-again", customer_id=customer).answer_id
+    assert THIRD.ExplainAnswer(answer_id=answer_id).items[0].sku_id == "MUG"
+    return answer_id
+
+
+def is_forgotten(answer_id):
+    return {refusal(node.ExplainAnswer, answer_id=answer_id) for node in NODES} == {"NOT_FOUND"}
+
+
+def an_erasure_at_one_node_holds_at_all_and_spares_others():
+    erased, spared = answer_to("ann"), answer_to("bob")
+    SECOND.EraseCustomer(customer_id="ann")
+    assert is_forgotten(erased)
+    assert THIRD.ExplainAnswer(answer_id=spared).items
+
+
+def every_node_explains_an_answer_alike():
+    answer_id = answer_to("cy")
+    told = [node.ExplainAnswer(answer_id=answer_id) for node in NODES]
+    assert told[0] == told[1] == told[2]
+    assert is_forgotten(str(uuid.uuid4()))
+
+
+def a_node_that_was_frozen_during_an_erasure_does_not_explain():
+    answer_id = answer_to("dee")
+    with frozen(THIRD):
+        FIRST.EraseCustomer(customer_id="dee")
+    assert refusal(THIRD.ExplainAnswer, answer_id=answer_id) == "NOT_FOUND"
+
+
+def a_node_that_hears_no_other_explains_only_answers_to_nobody():
+    personal, anonymous = answer_to("eve"), THIRD.Recommend().answer_id
+    with frozen(FIRST, SECOND):
+        assert THIRD.ExplainAnswer(answer_id=anonymous).items
+        assert refusal(THIRD.ExplainAnswer, answer_id=personal, timeout=0.4)
+    assert THIRD.ExplainAnswer(answer_id=personal).items
+
+
+def a_node_without_the_customers_shard_does_not_explain():
+    answer_id = answer_to("fay")
+    FIRST.RemoveReplica(shard_id=CUSTOMERS, node_id=3)
+    for _ in range(50):
+        if refusal(THIRD.ExplainAnswer, answer_id=answer_id, timeout=1) == "NOT_FOUND":
+            break
+        time.sleep(0.3)
+    assert is_forgotten(answer_id)
+    assert is_forgotten(THIRD.Recommend(customer_id="fay").answer_id)
+
+
+def the_answer_of_a_dead_node_is_unavailable():
+    answer_id = THIRD.Recommend().answer_id
+    os.kill(THIRD.pid, signal.SIGKILL)
+    assert refusal(FIRST.ExplainAnswer, answer_id=answer_id) == "UNAVAILABLE"
+
+
+lead_all(FIRST, 1)
+FIRST.UpsertLocation(location={"location_id": "a"})
+FIRST.UpsertSku(sku={"sku_id": "MUG", "name": "Mug"})
+FIRST.SetStock(sku_id="MUG", location_id="a", on_hand=9)
+run(an_erasure_at_one_node_holds_at_all_and_spares_others)
+run(every_node_explains_an_answer_alike)
+run(a_node_that_was_frozen_during_an_erasure_does_not_explain)
+run(a_node_that_hears_no_other_explains_only_answers_to_nobody)
+run(a_node_without_the_customers_shard_does_not_explain)
+run(the_answer_of_a_dead_node_is_unavailable)
