@@ -1,0 +1,191 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The cases of any_node.sh."""
+import os
+import signal
+from concurrent.futures import ThreadPoolExecutor
+
+from nodes import METHODS, SKUS, called, given, lead_all, lines, once, purchases, refusal, run
+
+
+def the_catalogue_is_kept(node):
+    for place in "ab":
+        assert node.UpsertLocation(location={"location_id": place}).created
+    assert node.GetLocation(location_id="a").location.etag
+    assert len(node.ListLocations().locations) == 2
+    for sku in SKUS:
+        assert node.UpsertSku(sku={"sku_id": sku, "name": sku, "aliases": ["old-" + sku]}).created
+    assert node.GetSku(sku_id="S1").sku.name == "S1"
+    assert len(node.BatchGetSkus(sku_ids=SKUS).skus) == len(node.ListSkus().skus) == len(SKUS)
+    assert node.ResolveIdentifier(identifier="old-S2").sku.sku_id == "S2"
+    assert node.ListIdentifiers().stamps
+    axes = [{"name": "size", "values": ["s", "m"]}]
+    assert node.UpsertProduct(product={"product_id": "P", "name": "P", "axes": axes}).created
+    assert list(node.ListProducts().products) == [node.GetProduct(product_id="P").product]
+    for made in node.GenerateSkus(product_id="P", code_template="P-{size}").skus:
+        node.DeleteSku(sku_id=made.sku.sku_id)
+    node.DeleteProduct(product_id="P")
+
+
+def stock_is_kept(node):
+    for sku in SKUS:
+        assert node.SetStock(sku_id=sku, location_id="a", on_hand=999).level.on_hand == 999
+    batch = node.BatchAdjustStock(requests=[dict(once(), adjustment=one) for one in lines(SKUS)])
+    assert {result.level.on_hand for result in batch.results} == {1000}
+    request = once()
+    node.AdjustStock(**request, adjustment=lines(SKUS)[0])
+    assert node.GetOutcome(**request, sku_id="S0").outcome == 1
+    node.MoveStock(sku_id="S0", from_location_id="a", to_location_id="b", quantity=1)
+    node.AllotStock(sku_id="S1", location_id="a", allotments=[{"channel": "web", "units": 2}])
+    for read in {}, {"session_token": node.token}, {"max_staleness": {"seconds": 5}}:
+        assert node.GetStockLevel(sku_id="S0", location_id="b", read=read).level.on_hand == 1
+        assert len(node.BatchGetStockLevels(sku_ids=SKUS, read=read).levels) == len(SKUS) + 1
+        assert len(node.ListStockLevels(read=read).levels) == len(SKUS) + 1
+        assert node.CheckAvailability(lines=lines(SKUS), read=read).all_available
+        assert len(node.ListMovements(sku_id="S0", read=read).movements) == 4
+    node.StartCount(count_id="c", location_id="a")
+    node.SubmitCount(count_id="c", lines=[{"sku_id": sku, "counted": 900} for sku in SKUS])
+    assert node.GetCount(count_id="c").lines == node.CloseCount(count_id="c").changed == len(SKUS)
+
+
+def holds_live_and_end(node):
+    for skus in SKUS[:1], SKUS:
+        ids = [node.CreateHold(lines=lines(skus), owner="o").hold.hold_id for _ in range(2)]
+        batch = node.BatchCreateHolds(requests=[dict(once(), lines=lines(skus), owner="o")])
+        ids.append(batch.results[0].hold_id)
+        assert set(ids) <= {hold.hold_id for hold in node.ListHolds(owner="o").holds}
+        node.ExtendHold(hold_id=ids[0], ttl={"seconds": 2000})
+        node.CommitHold(hold_id=ids[0])
+        node.FulfilHold(hold_id=ids[0])
+        node.CommitHold(hold_id=ids[1])
+        node.CancelHold(hold_id=ids[1])
+        node.ReleaseHold(hold_id=ids[2])
+        assert [node.GetHold(hold_id=each).hold.state for each in ids] == [3, 6, 4]
+
+
+def customers_come_and_go(node):
+    assert node.UpsertCustomer(customer={"customer_id": "ann"}).created
+    assert node.RecordEvents(events=purchases("ann", SKUS[:3])).stored == 3
+    assert node.GetCustomer(customer_id="ann").customer.event_count == 3
+    assert sum(len(part.events) for part in node.ExportCustomer(customer_id="ann")) == 3
+    assert node.ListEvents().stamps
+    answer = node.Recommend(placement="also-bought", seeds=["S0"], count=2)
+    assert {item.sku_id for item in answer.items} == {"S1", "S2"}
+    assert len(node.ExplainAnswer(answer_id=answer.answer_id).items) == 2
+    assert len(node.RankItems(customer_id="ann", sku_ids=SKUS).items) == len(SKUS)
+    assert node.EraseCustomer(customer_id="ann").proof.events_removed == 3
+
+
+def the_cluster_is_looked_after(node):
+    assert node.GetNodeActivity().node_id == 3
+    assert node.VerifyShard(shard_id=1).agree
+    assert node.AddReplica(shard_id=1, node_id=2).replica_id
+    assert refusal(node.InitCluster) == "ALREADY_EXISTS"
+    assert refusal(node.RemoveNode, node_id=9) == "NOT_FOUND"
+    assert refusal(node.RemoveReplica, shard_id=1, node_id=9) == "NOT_FOUND"
+
+
+def a_token_shows_its_write_on_another_node(writer, reader):
+    for turn in range(10):
+        writer.SetStock(sku_id="S5", location_id="a", on_hand=turn % 2 * 900)
+        answer = reader.Recommend(
+            stock={"mode": "STOCK_MODE_INDEXED"}, read={"session_token": writer.token}
+        )
+        assert ("S5" in [item.sku_id for item in answer.items]) == bool(turn % 2)
+        writer.RecordEvents(events=purchases(f"new{turn}", ["S7"]))
+        answer = reader.Recommend(
+            placement="buy-again", customer_id=f"new{turn}", read={"session_token": writer.token}
+        )
+        assert answer.items[0].sku_id == "S7" and not answer.items[0].reasons[0].fallback
+
+
+class Streams:
+    """One stream of every kind, kept open."""
+
+    def __init__(self, node):
+        self.first = 1
+        self.stock, self.skus = node.StreamStockUpdates(), node.StreamCatalog()
+        self.rows, self.holds = node.ImportRows(), node.StreamHolds()
+        self.events, self.questions = node.StreamEvents(), node.BatchRecommend()
+        self.stock.ask("opened", open={"source_id": "depot", "source_epoch": 1})
+        self.skus.ask("opened", open={"source_id": "office", "source_epoch": 1})
+        self.rows.ask("opened", open={"import_id": "file"})
+        self.stock_watch = node.WatchStock(location_ids=["b"])
+        self.hold_watch = node.WatchHolds(owner="watched")
+        for watch in self.stock_watch, self.hold_watch:
+            next(each for each in watch if each.snapshot.complete)
+
+    def stock_flows(self):
+        name = f"r{self.first}"
+        updates = [dict(sku_id=sku, location_id="b", delta=1, reference=name) for sku in SKUS]
+        ack = self.stock.ask("ack", batch={"first_sequence": self.first, "updates": updates})
+        assert ack.applied + ack.duplicates == len(SKUS), ack
+        unseen = set(SKUS)
+        while unseen:
+            changes = next(self.stock_watch).changes.changes
+            unseen -= {each.movement.sku_id for each in changes if each.movement.reference == name}
+
+    def skus_flow(self):
+        updates = [{"sku": {"sku_id": f"N{sku}", "name": f"n{self.first}"}} for sku in SKUS]
+        ack = self.skus.ask("ack", batch={"first_sequence": self.first, "updates": updates})
+        assert ack.applied + ack.duplicates == len(SKUS), ack
+
+    def rows_flow(self):
+        events = enumerate(purchases("bob", SKUS), self.first)
+        ack = self.rows.ask("ack", batch={"rows": [dict(line=n, event=e) for n, e in events]})
+        assert ack.applied + ack.duplicates == len(SKUS), ack
+
+    def holds_flow(self):
+        request = dict(once(), lines=lines(SKUS), owner="watched")
+        sequence = self.first // len(SKUS) + 1
+        result = self.holds.ask("answers", first_sequence=sequence, requests=[request]).answers[0].result
+        assert result.hold_id, result
+        while all(c.hold.hold_id != result.hold_id for c in next(self.hold_watch).changes.changes):
+            pass
+
+    def events_flow(self):
+        ack = self.events.ask(events=purchases("eve", SKUS))
+        assert ack.stored + ack.duplicates == len(SKUS), ack
+
+    def questions_flow(self):
+        result = self.questions.ask(requests=[{"customer_id": "eve"}]).results[0]
+        assert result.answer.items, result
+
+    def all_flow(self):
+        """All at once, so that each of them meets what has just happened to the cluster."""
+        flows = [self.stock_flows, self.skus_flow, self.rows_flow]
+        flows += [self.holds_flow, self.events_flow, self.questions_flow]
+        with ThreadPoolExecutor(len(flows)) as pool:
+            errors = [each.exception() for each in [pool.submit(flow) for flow in flows]]
+        assert not any(errors), errors
+        self.first += len(SKUS)
+
+
+def streams_and_watches_outlive_their_leaders(node, leader_pid):
+    streams = Streams(node)
+    for leader in 1, 3, 2, 1:
+        lead_all(node, leader)
+        streams.all_flow()
+    os.kill(leader_pid, signal.SIGKILL)
+    streams.all_flow()
+    assert node.GetStockLevel(sku_id="S3", location_id="b").level.on_hand == 5
+
+
+def no_method_was_left_out():
+    assert called == set(METHODS), set(METHODS) - called
+
+
+def main():
+    first, _, third = given()
+    lead_all(third, 1)
+    run(the_catalogue_is_kept, third)
+    run(stock_is_kept, third)
+    run(holds_live_and_end, third)
+    run(customers_come_and_go, third)
+    run(the_cluster_is_looked_after, third)
+    run(a_token_shows_its_write_on_another_node, first, third)
+    run(streams_and_watches_outlive_their_leaders, third, first.pid)
+    run(no_method_was_left_out)
+
+
+if __name__ == "__main__":
+    main()
