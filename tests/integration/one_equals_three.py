@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The cases of one_equals_three.sh."""
+import random
+import time
+
+from nodes import given, refusal, run
+
+*NODES, LONE = given()
+SKUS = [f"S{number}" for number in range(30)]
+# All but "new": the two stores did not get their SKUs in the same millisecond.
+PLACEMENTS = "for-you session also-bought bought-together similar buy-again trending recently-viewed"
+NOW = int(time.time())
+
+
+def fill(node):
+    chance = random.Random(1)
+    node.UpsertLocation(location={"location_id": "a"})
+    for number, sku in enumerate(SKUS):
+        colour = {"name": "colour", "text": f"c{number % 4}"}
+        node.UpsertSku(sku=dict(sku_id=sku, name=sku, brand=f"b{number % 3}", attributes=[colour]))
+        node.SetStock(sku_id=sku, location_id="a", on_hand=number % 5)
+    events = [
+        dict(
+            event_id=f"e{visit}-{step}",
+            customer_id=f"c{visit % 50}",
+            kind=chance.choice(["EVENT_KIND_VIEW", "EVENT_KIND_PURCHASE"]),
+            sku_id=sku,
+            quantity=1,
+            occurred_time={"seconds": NOW - (200 - visit) * 20000 + step},
+        )
+        for visit in range(200)
+        for step, sku in enumerate(chance.sample(SKUS, 4))
+    ]
+    assert node.RecordEvents(events=events).stored == len(events)
+
+
+def share_the_lead():
+    for _ in range(200):
+        astray = [s for s in NODES[0].GetCluster().shards if s.leader_node_id != s.shard_id % 3 + 1]
+        if not astray:
+            return
+        for shard in astray:
+            refusal(NODES[0].TransferLeader, shard_id=shard.shard_id, node_id=shard.shard_id % 3 + 1)
+        time.sleep(0.1)
+    raise AssertionError("the lead is not shared")
+
+
+def settle():
+    """The law holds at equal versions: what is popular, each node takes from its own replicas."""
+    for shard in NODES[0].GetCluster().shards:
+        assert NODES[0].VerifyShard(shard_id=shard.shard_id).agree
+
+
+def shown(node, **question):
+    answer = node.Recommend(count=8, **question)
+    assert answer.coverage.fraction == 1 and answer.items
+    for item in answer.items:
+        item.stock.ClearField("stamp")
+    return list(answer.items)
+
+
+def every_node_shows_the_items_scores_and_reasons_of_the_lone_one():
+    for placement in PLACEMENTS.split():
+        for about in {"customer_id": "c7"}, {"seeds": ["S3"]}, {"session_items": SKUS[4:7]}:
+            expected = shown(LONE, placement=placement, **about)
+            for node in NODES:
+                found = shown(node, placement=placement, **about)
+                assert found == expected, (placement, about, found, expected)
+
+
+fill(LONE)
+fill(NODES[0])
+share_the_lead()
+settle()
+run(every_node_shows_the_items_scores_and_reasons_of_the_lone_one)
