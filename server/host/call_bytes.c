@@ -147,7 +147,9 @@ static void wire_query(struct wire *wire, struct replica_query *query)
     wire_bool(wire, &query->at_leader);
     switch (query->kind) {
     case REPLICA_QUERY_STATUS:
+        break;
     case REPLICA_QUERY_MEMBERS:
+        wire_u64(wire, &query->at_index);
         break;
     case REPLICA_QUERY_INVENTORY:
         wire_inventory_query(wire, &query->inventory);

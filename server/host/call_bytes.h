@@ -21,7 +21,7 @@
 #include "shard/base/buffer.h"
 
 enum {
-    CALL_BYTES_VERSION = 3,
+    CALL_BYTES_VERSION = 4,
     CALL_COMMANDS_MAX = 100000, /* batch_max_items at most */
 };
 

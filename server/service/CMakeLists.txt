@@ -5,7 +5,7 @@ souk_library(souk_service
   SOURCES allot_service.c answer_desk.c answer_memory.c answer_record.c answer_ring.c
           batch.c catalog_service.c
           catalog_stream.c check.c cluster_change.c cluster_service.c cluster_verify.c
-          count_service.c customer_export.c customer_service.c edge.c edge_many.c erasures.c
+          confirm.c count_service.c customer_export.c customer_service.c edge.c edge_many.c erasures.c
           event_batch.c event_list.c event_service.c generate.c hold_batch.c hold_run.c hold_service.c hold_stream.c hold_substitutes.c
           import_message.c import_names.c import_row.c import_service.c intake.c
           intake_customer.c location_copy.c location_service.c ordered_stream.c outcome_service.c product.c

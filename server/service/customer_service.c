@@ -3,6 +3,7 @@
 #include "proto/souk/v1/customer.grpc-c.h"
 #include "server/runtime/barrier.h"
 #include "server/service/answer_memory.h"
+#include "server/service/confirm.h"
 #include "server/service/customer_export.h"
 #include "server/service/intake.h"
 #include "server/service/reply.h"
@@ -127,10 +128,12 @@ static void customer_get_one(struct rpc_call *rpc,
 
 /* --- Erasure ------------------------------------------------------------------------- */
 
-/* What waits until no thread of this node ranks by what was erased, and then until none
- * remembers an answer to whoever was. */
+/* What waits until the replicas have erased, until no thread of this node ranks by what
+ * was erased, and then until none remembers an answer to whoever was. */
 struct customer_erasing {
+    struct confirm confirm;
     struct runtime_barrier barrier;
+    struct runtime_barrier_stop *stops;
     struct edge_one *one;
 };
 
@@ -152,25 +155,30 @@ static Souk__V1__ErasureProof *customer_proof(struct reply *reply,
 {
     const struct customer_erasure *erased = &one->outcome->customer.erased;
     Souk__V1__ErasureProof *proof = reply_alloc(reply, sizeof *proof);
-    Souk__V1__ErasureConfirmation *here = reply_alloc(reply, sizeof *here);
-    Souk__V1__ErasureConfirmation **all = reply_alloc(reply, sizeof *all);
+    const struct confirm *confirm = one->user;
+    Souk__V1__ErasureConfirmation *each =
+        reply_alloc(reply, RAFT_MEMBERS_MAX * sizeof *each);
+    Souk__V1__ErasureConfirmation **all =
+        reply_alloc(reply, RAFT_MEMBERS_MAX * sizeof *all);
     struct replica_stamp stamp = one->call.stamp;
     stamp.log_index = erased->log_index;
     stamp.log_time_ms = erased->log_ms;
-    if (proof == NULL || here == NULL || all == NULL) {
+    if (proof == NULL || each == NULL || all == NULL) {
         return NULL;
     }
     souk__v1__erasure_proof__init(proof);
-    souk__v1__erasure_confirmation__init(here);
     proof->stamp = reply_stamp(reply, &stamp);
     proof->events_removed = erased->events;
     proof->sessions_removed = erased->sessions;
     proof->profile_removed = erased->profile;
-    here->node_id = one->edge.service->options.node_id;
-    here->log_index = erased->log_index;
-    all[0] = here;
+    for (uint32_t i = 0; i < confirm->node_count; i++) {
+        souk__v1__erasure_confirmation__init(&each[i]);
+        each[i].node_id = confirm->node_ids[i];
+        each[i].log_index = erased->log_index;
+        all[i] = &each[i];
+    }
     proof->confirmations = all;
-    proof->n_confirmations = 1;
+    proof->n_confirmations = confirm->node_count;
     return proof;
 }
 
@@ -204,6 +212,14 @@ static void customer_erased_everywhere(struct runtime_barrier *barrier)
                          one);
 }
 
+static void customer_erasure_confirmed(struct confirm *confirm)
+{
+    struct customer_erasing *erasing =
+        CONTAINER_OF(confirm, struct customer_erasing, confirm);
+    runtime_barrier_start(confirm->edge->service->runtime, &erasing->barrier,
+                          erasing->stops, customer_erased_everywhere);
+}
+
 static void customer_erased(struct edge_one *one)
 {
     struct runtime *runtime = one->edge.service->runtime;
@@ -216,7 +232,13 @@ static void customer_erased(struct edge_one *one)
         return;
     }
     erasing->one = one;
-    runtime_barrier_start(runtime, &erasing->barrier, stops, customer_erased_everywhere);
+    erasing->stops = stops;
+    erasing->confirm = (struct confirm){.edge = &one->edge,
+                                        .shard_id = one->call.shard_id,
+                                        .index = one->outcome->customer.erased.log_index,
+                                        .done = customer_erasure_confirmed};
+    one->user = &erasing->confirm;
+    confirm_start(&erasing->confirm);
 }
 
 static enum status customer_erase_encode(struct edge_one *one,

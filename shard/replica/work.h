@@ -136,7 +136,7 @@ struct replica_query {
     bool at_leader; /* STATUS: as its leader sees it; NOT_LEADER anywhere else */
     /* SEARCH, SKU_SEARCH: any replica answers, once it has applied so much. Who asks has it
      * from a quorum (server/coordinator/hedge.h). 0: who leads, after a quorum's word.
-     * MEMBERS, too, of the asker's own replica: to wait until it has come so far. */
+     * MEMBERS, too: to wait until one replica has come so far. */
     uint64_t at_index;
     union {
         struct inventory_query inventory;

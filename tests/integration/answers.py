@@ -40,7 +40,8 @@ def every_node_explains_an_answer_alike():
 def a_node_that_was_frozen_during_an_erasure_does_not_explain():
     answer_id = answer_to("dee")
     with frozen(THIRD):
-        FIRST.EraseCustomer(customer_id="dee")
+        proof = FIRST.EraseCustomer(customer_id="dee").proof
+    assert [each.node_id for each in proof.confirmations] == [1, 2]
     assert refusal(THIRD.ExplainAnswer, answer_id=answer_id) == "NOT_FOUND"
 
 

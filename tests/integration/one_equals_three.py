@@ -68,8 +68,18 @@ def every_node_shows_the_items_scores_and_reasons_of_the_lone_one():
                 assert found == expected, (placement, about, found, expected)
 
 
+def who_was_just_erased_counts_on_no_node():
+    for turn in range(12):
+        LONE.EraseCustomer(customer_id=f"c{turn}")
+        expected = shown(LONE, placement="trending")
+        proof = NODES[turn % 3].EraseCustomer(customer_id=f"c{turn}").proof
+        assert all(shown(node, placement="trending") == expected for node in NODES)
+        assert [each.node_id for each in proof.confirmations] == [1, 2, 3]
+
+
 fill(LONE)
 fill(NODES[0])
 share_the_lead()
 settle()
 run(every_node_shows_the_items_scores_and_reasons_of_the_lone_one)
+run(who_was_just_erased_counts_on_no_node)
