@@ -114,6 +114,27 @@ enum command_exit cli_shard_transfer(struct cli *cli)
     return shard_change(cli, souk_leader_transfer);
 }
 
+/* Silence is no difference: the one is waited out, the other is damage. */
+static void shard_tell_verdict(const struct souk_shard_verify_reply *reply)
+{
+    uint64_t digest = 0;
+    size_t answered = 0;
+    bool differ = false;
+    for (size_t i = 0; i < reply->replica_count; i++) {
+        if (reply->replicas[i].reason[0] == '\0') {
+            differ = differ || (answered > 0 && reply->replicas[i].digest != digest);
+            digest = reply->replicas[i].digest;
+            answered++;
+        }
+    }
+    if (reply->agree || differ) {
+        fputs(differ ? "the replicas do NOT agree" : "all replicas agree", stderr);
+    } else {
+        fprintf(stderr, "only %zu of %zu replicas answered%s", answered,
+                reply->replica_count, answered > 1 ? ", and agree" : "");
+    }
+}
+
 enum command_exit cli_shard_verify(struct cli *cli)
 {
     static const struct output_column columns[] = {
@@ -148,8 +169,8 @@ enum command_exit cli_shard_verify(struct cli *cli)
     output_number(extra, "log_index", (int64_t)reply->log_index);
     json_object_set_new(extra, "agree", json_boolean(reply->agree));
     output_rows(&cli->output, "replicas", columns, rows, extra);
-    fprintf(stderr, "%s at index %llu of shard %llu\n",
-            reply->agree ? "all replicas agree" : "the replicas do NOT agree",
+    shard_tell_verdict(reply);
+    fprintf(stderr, " at index %llu of shard %llu\n",
             (unsigned long long)reply->log_index, (unsigned long long)request.shard_id);
     result = reply->agree ? COMMAND_OK : COMMAND_UNHEALTHY;
     souk_reply_free(reply);

@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# presets: release
+# targets: soukd souk
+# timeout: 120
+# What an operator is told while a node hangs with its connections open.
+. "$(dirname "$0")/cluster.bash"
+cluster_begin "$1"
+cluster_form
+souk_at 2 status > /dev/null || fail "a cluster that is whole is called unhealthy"
+kill -STOP "${node_pid[1]}"
+await "others to lead" 20 others_lead 1
+
+souk_at 2 shard verify 1 > "$folder/verify.out" 2>&1 && fail "verified without one replica"
+grep -q "2 of 3 replicas answered, and agree" "$folder/verify.out" || fail "$(cat "$folder/verify.out")"
+echo "ok - a replica that is silent is not said to differ"
