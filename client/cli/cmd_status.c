@@ -175,6 +175,9 @@ enum command_exit cli_status(struct cli *cli)
     for (size_t i = 0; i < reply->node_count; i++) {
         result = reply->nodes[i].ready ? result : COMMAND_UNHEALTHY;
     }
+    for (size_t i = 0; i < reply->shard_count; i++) {
+        result = reply->shards[i].from_leader ? result : COMMAND_UNHEALTHY;
+    }
     object = json_object();
     output_text(object, "cluster_id", reply->cluster_id);
     status_totals(object, &reply->totals);

@@ -230,6 +230,23 @@ static void cluster_nodes(const struct service *service,
     }
 }
 
+/* A node that hangs keeps its connections; but no leader hears its replicas. */
+static bool cluster_hears(const Souk__V1__GetClusterResponse *response, uint64_t node_id)
+{
+    bool missed = false;
+    for (size_t s = 0; s < response->n_shards; s++) {
+        const Souk__V1__Shard *shard = response->shards[s];
+        for (size_t r = 0; shard->from_leader && r < shard->n_replicas; r++) {
+            const Souk__V1__Replica *replica = shard->replicas[r];
+            if (replica->node_id == node_id && replica->active) {
+                return true;
+            }
+            missed = missed || replica->node_id == node_id;
+        }
+    }
+    return !missed;
+}
+
 /* --- The call ------------------------------------------------------------------------ */
 
 static void cluster_reply(struct edge_many *many, const struct directory *directory)
@@ -256,6 +273,10 @@ static void cluster_reply(struct edge_many *many, const struct directory *direct
     if (reply.failed) {
         edge_fail_memory(&many->edge);
         return;
+    }
+    for (size_t i = 0; i < response.n_nodes; i++) {
+        Souk__V1__Node *node = response.nodes[i];
+        node->ready = node->ready && cluster_hears(&response, node->node_id);
     }
     souk__v1__cluster_service__get_cluster__reply(many->edge.rpc, &response);
 }

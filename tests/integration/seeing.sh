@@ -14,3 +14,8 @@ await "others to lead" 20 others_lead 1
 souk_at 2 shard verify 1 > "$folder/verify.out" 2>&1 && fail "verified without one replica"
 grep -q "2 of 3 replicas answered, and agree" "$folder/verify.out" || fail "$(cat "$folder/verify.out")"
 echo "ok - a replica that is silent is not said to differ"
+
+await "no leader to hear node 1" 20 cluster_is 2 \
+  "not any(r['active'] for s in c['shards'] for r in s['replicas'] if r['node_id'] == 1)"
+cluster_is 2 "not c['nodes'][0]['ready']" > /dev/null || fail "a node that hangs is called ready"
+echo "ok - a node that no leader hears is not ready"
