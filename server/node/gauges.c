@@ -31,6 +31,7 @@ struct gauges {
     unsigned shard;
     uint64_t holds_open;
     int64_t shards_led;
+    int64_t shards_leaderless;
     uint64_t lag;
 };
 
@@ -41,6 +42,7 @@ static void gauges_add(struct gauges *gauges, const struct replica_status *statu
     if (status->kind == REPLICA_SKU) {
         gauges->holds_open += status->inventory.holds_open;
     }
+    gauges->shards_leaderless += status->leader_replica_id == 0;
     if (status->role != RAFT_LEADER) {
         return;
     }
@@ -71,6 +73,7 @@ static void gauges_ask(struct gauges *gauges)
     if (gauges->shard == skus + shard_map_count(gauges->map, SHARD_MAP_CUSTOMER)) {
         metric_gauge_set(METRIC_HOLDS_OPEN, (int64_t)gauges->holds_open);
         metric_gauge_set(METRIC_SHARDS_LED, gauges->shards_led);
+        metric_gauge_set(METRIC_SHARDS_LEADERLESS, gauges->shards_leaderless);
         metric_gauge_set(METRIC_REPLICA_LAG, (int64_t)gauges->lag);
         atomic_store(&gauges->asking, false);
         return;
@@ -113,6 +116,7 @@ static void gauges_tick(struct gauges *gauges, struct moment now)
         gauges->shard = 0;
         gauges->holds_open = 0;
         gauges->shards_led = 0;
+        gauges->shards_leaderless = 0;
         gauges->lag = 0;
         gauges_ask(gauges);
     }

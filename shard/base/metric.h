@@ -42,6 +42,8 @@
     X(CALLS_FORWARDED,      COUNTER,   "souk_calls_forwarded_total",       "Calls sent to the node that leads their shard") \
     X(CALLS_FROM_ELSEWHERE, COUNTER,   "souk_calls_from_elsewhere_total",  "Calls that other nodes sent here")        \
     X(SHARDS_LED,           GAUGE,     "souk_shards_led",                  "Shards of SKUs and customers whose leader is here") \
+    X(SHARDS_LEADERLESS,    GAUGE,     "souk_shards_leaderless",           "Shards of SKUs and customers whose replica here knows no leader") \
+    X(RAFT_TERMS,           COUNTER,   "souk_raft_terms_total",            "New terms that replicas here have seen: elections and transfers") \
     X(REPLICA_LAG,          GAUGE,     "souk_replica_lag_entries",         "Of shards led here: what the replica furthest behind has yet to store") \
     X(HOLDS_OPEN,           GAUGE,     "souk_holds_open",                  "Holds neither ended nor expired")         \
     X(HOLDS_EXPIRED,        COUNTER,   "souk_holds_expired_total",         "Holds that expired by themselves")        \

@@ -436,6 +436,7 @@ static void raft_note_role(struct replica *replica, const struct raft_update *up
     raft_status(replica->raft, &status);
     bool led = replica->role == RAFT_LEADER;
     bool lost = led && (status.role != RAFT_LEADER || status.term != replica->term);
+    metric_add(METRIC_RAFT_TERMS, status.term != replica->term);
     replica->role = status.role;
     replica->term = status.term;
     replica->level_proposed = false;
