@@ -127,11 +127,21 @@ static void watch_post(struct watch_part *part, struct runtime_task *task,
 
 /* --- Going on, from elsewhere ---------------------------------------------------------- */
 
+/* A replica that is cut off, or was removed, stands still while its shard moves. */
+static bool watch_hears_shard(const struct watch_part *part)
+{
+    const struct replica *replica = host_replica(
+        runtime_host(part->watch->service->runtime, part->loop), part->shard_id);
+    return replica != NULL && replica_leader(replica) != 0 &&
+           replica_node_of(replica, replica_id(replica)) != 0;
+}
+
 static void watch_going(struct runtime_task *task, struct moment now)
 {
     struct watch_part *part = CONTAINER_OF(task, struct watch_part, going);
     (void)now;
     atomic_store_explicit(&part->going_posted, false, memory_order_release);
+    part->moved = part->moved || !watch_hears_shard(part);
     watch_pump(part);
     watch_leave(part->watch);
 }
@@ -376,6 +386,7 @@ static void watch_fire(struct runtime_timer *timer, struct moment now)
         (void)watch->kind->send_heartbeat(watch); /* without room, another time */
     }
     pthread_mutex_unlock(&watch->mutex);
+    watch_wake_all(watch); /* those that do not hear their shard ask for it */
     watch_set_timer(watch, now);
 }
 
