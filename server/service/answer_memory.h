@@ -14,7 +14,8 @@ struct answer_memory;
 
 /* Limits are the settings answers_kept and answers_kept_max_bytes, shared by the loops. */
 struct answer_memory *answer_memory_new(struct runtime *runtime,
-                                        const struct settings *settings, uint64_t key);
+                                        const struct settings *settings, uint64_t node_id,
+                                        uint64_t key);
 /* Once no loop runs any more. NULL is fine. */
 void answer_memory_free(struct answer_memory *memory);
 
@@ -32,5 +33,7 @@ bool answer_memory_loop(const struct answer_memory *memory, const struct answer_
 typedef void answer_forgotten(void *user, struct moment now);
 void answer_memory_forget(struct answer_memory *memory, struct hash128 actor,
                           answer_forgotten *done, void *user);
+/* The same for every actor, when it is not known who was erased. */
+void answer_memory_forget_everybody(struct answer_memory *memory);
 
 #endif

@@ -17,7 +17,9 @@
 #include "proto/souk/v1/stock.pb-c.h"
 #include "server/coordinator/hedge.h"
 #include "server/runtime/system_clock.h"
+#include "server/service/answer_desk.h"
 #include "server/service/answer_memory.h"
+#include "server/service/erasures.h"
 #include "server/service/service_private.h"
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
@@ -101,14 +103,24 @@ struct service *service_new(const struct service_options *options)
         hedge_init(&service->hedges[i], service->map,
                    (uint32_t)service->settings->hedge_percent);
     }
-    service->answers =
-        answer_memory_new(service->runtime, service->settings, service_nonce());
+    service->answers = answer_memory_new(service->runtime, service->settings,
+                                         options->node_id, service_nonce());
+    service->erasures = erasures_start(service->runtime, service->map, service->answers);
+    service->desk = (struct shard_call_desk){answer_desk_serve, service};
     return service;
+}
+
+void service_stop(struct service *service)
+{
+    if (service != NULL) {
+        erasures_stop(service->erasures);
+    }
 }
 
 void service_free(struct service *service)
 {
     if (service != NULL) {
+        erasures_free(service->erasures);
         answer_memory_free(service->answers);
         for (unsigned i = 0; i < service->hedge_count; i++) {
             hedge_close(&service->hedges[i]);
@@ -117,6 +129,11 @@ void service_free(struct service *service)
         pthread_mutex_destroy(&service->slow_log.lock);
     }
     free(service);
+}
+
+const struct shard_call_desk *service_desk(const struct service *service)
+{
+    return &service->desk;
 }
 
 void service_set_address(struct service *service, const char *address)

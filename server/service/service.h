@@ -47,12 +47,16 @@ struct service_options {
 struct service;
 
 struct service *service_new(const struct service_options *options);
+/* Once nobody calls any more, before runtime_stop. NULL is fine. */
+void service_stop(struct service *service);
 void service_free(struct service *service); /* NULL is fine */
 /* "127.0.0.1:7400", once it is known; before the server starts. Copied. */
 void service_set_address(struct service *service, const char *address);
 /* Before the server starts. */
 void service_register(struct service *service, struct rpc_server *server);
 
+/* Answers what the services of other nodes ask this one. */
+const struct shard_call_desk *service_desk(const struct service *service);
 /* For rpc_server_options.items: what the protos promise to refuse one by one. */
 const struct rpc_items *service_items(void);
 /* For rpc_server_options.log: logs slow, cancelled and refused calls. */
