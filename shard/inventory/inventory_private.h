@@ -176,7 +176,7 @@ struct request_chunk {
     struct list chunks;
     uint64_t sequence;
     int64_t start_ms; /* log time of its first record */
-    int64_t max_ms;   /* highest request time inside */
+    int64_t due_ms;   /* that, or the highest request time within its span */
     uint32_t count;
     uint32_t part_next; /* row of the next flush */
     struct request_record *first;
@@ -230,8 +230,7 @@ struct inventory {
     struct import_lanes lanes;
     struct source_lanes sources;
     struct map requests;
-    struct list chunks;      /* oldest first */
-    int64_t chunks_least_ms; /* at most the least max_ms of all chunks */
+    struct list chunks; /* oldest first */
     uint64_t chunk_next;
     uint64_t request_bytes;
     int64_t floor_ms;
@@ -391,7 +390,7 @@ void requests_remember(struct inventory *inventory, const struct inventory_ident
                        struct slice result);
 /* Forgets every chunk that is older than the aim. */
 void requests_advance(struct inventory *inventory);
-/* Forgets chunks whose request times lie at or below `floor_ms`, never too young ones. */
+/* Forgets chunks that are due at or below `floor_ms`, never too young ones. */
 void requests_drop(struct inventory *inventory, int64_t floor_ms);
 bool requests_droppable(const struct inventory *inventory, int64_t log_ms,
                         int64_t *out_floor_ms);

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The memory of request ids: chunks of records in the order of the log. A chunk is
- * forgotten whole, and then the floor rises to its highest request time. All of it is a
- * function of the log, except how a chunk is cut into rows (parts), which follows the
- * flushes of this node.
+ * The memory of request ids: chunks of records in the order of the log, forgotten in that
+ * order, so that no attempt outlives the one that replaced it. The floor rises to the highest
+ * request time that is forgotten. Requests of clocks that are ahead cannot be forgotten yet:
+ * they move to the newest chunk. All of it is a function of the log, except how a chunk is cut
+ * into rows (parts), which follows the flushes of this node.
  */
 #include <stdlib.h>
 
@@ -42,7 +43,7 @@ static struct request_chunk *requests_chunk_add(struct inventory *inventory,
     struct request_chunk *chunk = memory_zalloc(sizeof *chunk);
     chunk->sequence = sequence;
     chunk->start_ms = start_ms;
-    chunk->max_ms = INT64_MIN;
+    chunk->due_ms = start_ms;
     list_append(&inventory->chunks, &chunk->chunks);
     return chunk;
 }
@@ -91,11 +92,9 @@ static struct request_record *requests_chunk_append(struct inventory *inventory,
     }
     chunk->last = record;
     chunk->count++;
-    if (record->request_ms > chunk->max_ms) {
-        chunk->max_ms = record->request_ms;
-    }
-    if (chunk->max_ms < inventory->chunks_least_ms) {
-        inventory->chunks_least_ms = chunk->max_ms;
+    if (record->request_ms > chunk->due_ms &&
+        record->request_ms - chunk->start_ms <= REQUEST_CHUNK_SPAN_MS) {
+        chunk->due_ms = record->request_ms;
     }
     return record;
 }
@@ -114,11 +113,24 @@ static struct request_chunk *requests_chunk_open(const struct inventory *invento
                : NULL;
 }
 
-void requests_remember(struct inventory *inventory, const struct inventory_identity *id,
-                       struct slice result)
+static void requests_add(struct inventory *inventory, const struct request_record *values,
+                         uint64_t id_low, struct slice result)
 {
     struct request_chunk *chunk = requests_chunk_open(inventory);
     struct request_record *record;
+    if (chunk == NULL) {
+        chunk = requests_chunk_add(inventory, inventory->chunk_next++, inventory->log_ms);
+    }
+    record = requests_chunk_append(inventory, chunk, values, id_low, result);
+    if (chunk->unwritten == NULL) {
+        chunk->unwritten = record;
+    }
+    inventory->dirty_bytes += sizeof *record + result.size;
+}
+
+void requests_remember(struct inventory *inventory, const struct inventory_identity *id,
+                       struct slice result)
+{
     const struct request_record values = {
         .id_high = id->request_id.high,
         .anchor = id->anchor,
@@ -126,14 +138,7 @@ void requests_remember(struct inventory *inventory, const struct inventory_ident
         .request_ms = id->request_ms,
         .attempt = id->attempt,
     };
-    if (chunk == NULL) {
-        chunk = requests_chunk_add(inventory, inventory->chunk_next++, inventory->log_ms);
-    }
-    record = requests_chunk_append(inventory, chunk, &values, id->request_id.low, result);
-    if (chunk->unwritten == NULL) {
-        chunk->unwritten = record;
-    }
-    inventory->dirty_bytes += sizeof *record + result.size;
+    requests_add(inventory, &values, id->request_id.low, result);
 }
 
 static void requests_chunk_free(struct inventory *inventory, struct request_chunk *chunk)
@@ -162,57 +167,64 @@ void requests_free(struct inventory *inventory)
     }
 }
 
+/* The oldest chunk if its time has come with this floor; else NULL. */
+static struct request_chunk *requests_chunk_due(const struct inventory *inventory,
+                                                int64_t floor_ms)
+{
+    if (list_empty(&inventory->chunks)) {
+        return NULL;
+    }
+    struct request_chunk *chunk =
+        LIST_ENTRY(inventory->chunks.next, struct request_chunk, chunks);
+    return chunk->due_ms <= floor_ms ? chunk : NULL;
+}
+
+static void requests_chunk_forget(struct inventory *inventory,
+                                  struct request_chunk *chunk, int64_t floor_ms)
+{
+    list_remove(&chunk->chunks); /* nothing moves into it */
+    for (const struct request_record *record = chunk->first; record != NULL;
+         record = record->next_in_chunk) {
+        if (record->request_ms <= floor_ms) {
+            if (record->request_ms > inventory->floor_ms) {
+                inventory->floor_ms = record->request_ms;
+            }
+        } else if (!record->replaced) {
+            struct request_record values = *record;
+            values.next_in_chunk = NULL;
+            requests_add(inventory, &values, record->node.hash,
+                         slice_of(record->result, record->result_size));
+        }
+    }
+    inventory->dirty_shard = true;
+    flush_delete_chunk(inventory, chunk);
+    requests_chunk_free(inventory, chunk);
+}
+
 void requests_drop(struct inventory *inventory, int64_t floor_ms)
 {
     int64_t least = inventory->log_ms - INVENTORY_REQUEST_KEEP_LEAST_MS;
-    struct list *node = inventory->chunks.next;
-    if (floor_ms > least) {
-        floor_ms = least;
-    }
-    inventory->chunks_least_ms = INT64_MAX;
-    while (node != &inventory->chunks) {
-        struct request_chunk *chunk = LIST_ENTRY(node, struct request_chunk, chunks);
-        node = node->next;
-        if (chunk->max_ms > floor_ms) {
-            if (chunk->max_ms < inventory->chunks_least_ms) {
-                inventory->chunks_least_ms = chunk->max_ms;
-            }
-            continue;
-        }
-        if (chunk->max_ms > inventory->floor_ms) {
-            inventory->floor_ms = chunk->max_ms;
-        }
-        inventory->dirty_shard = true;
-        flush_delete_chunk(inventory, chunk);
-        requests_chunk_free(inventory, chunk);
+    struct request_chunk *chunk;
+    floor_ms = floor_ms < least ? floor_ms : least;
+    while ((chunk = requests_chunk_due(inventory, floor_ms)) != NULL) {
+        requests_chunk_forget(inventory, chunk, floor_ms);
     }
 }
 
 void requests_advance(struct inventory *inventory)
 {
-    int64_t aim = inventory->log_ms - INVENTORY_REQUEST_KEEP_AIM_MS;
-    if (aim >= inventory->chunks_least_ms) {
-        requests_drop(inventory, aim);
-    }
+    requests_drop(inventory, inventory->log_ms - INVENTORY_REQUEST_KEEP_AIM_MS);
 }
 
 bool requests_droppable(const struct inventory *inventory, int64_t log_ms,
                         int64_t *out_floor_ms)
 {
-    int64_t least_max = INT64_MAX;
-    for (const struct list *node = inventory->chunks.next; node != &inventory->chunks;
-         node = node->next) {
-        const struct request_chunk *chunk =
-            LIST_ENTRY(node, const struct request_chunk, chunks);
-        if (chunk->max_ms < least_max) {
-            least_max = chunk->max_ms;
-        }
+    const struct request_chunk *chunk =
+        requests_chunk_due(inventory, log_ms - INVENTORY_REQUEST_KEEP_LEAST_MS);
+    if (chunk != NULL) {
+        *out_floor_ms = chunk->due_ms;
     }
-    if (least_max > log_ms - INVENTORY_REQUEST_KEEP_LEAST_MS) {
-        return false;
-    }
-    *out_floor_ms = least_max;
-    return true;
+    return chunk != NULL;
 }
 
 struct hash128 requests_tombstone_id(struct inventory_hold_id id, uint64_t sku_hash)

@@ -44,7 +44,6 @@ struct inventory *inventory_new(const struct inventory_options *options)
     source_lanes_init(&inventory->sources);
     map_init(&inventory->requests);
     list_init(&inventory->chunks);
-    inventory->chunks_least_ms = INT64_MAX;
     list_init(&inventory->dirty_skus);
     list_init(&inventory->dirty_levels);
     list_init(&inventory->dirty_holds);

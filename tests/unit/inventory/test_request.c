@@ -180,6 +180,64 @@ TEST(request, full_memory_has_room_for_what_it_would_only_tell_again)
     world_close(&world);
 }
 
+static struct inventory_command adjust_from_tomorrow(struct world *world)
+{
+    struct inventory_command command = world_adjust_command("A", "L1", 1);
+    world_identify(world, &command);
+    command.identity.request_ms += 24 * 60 * 60 * 1000;
+    EXPECT_OK(world_apply(world, command)->status);
+    return command;
+}
+
+TEST(request, of_a_clock_far_ahead_is_kept_and_keeps_no_others_in_memory)
+{
+    static const struct hash128 none = {0, 0};
+    struct world world;
+    struct inventory_command tick;
+    world_open(&world);
+    world.options.request_memory_max_bytes = 200000;
+    world_reload(&world);
+    world_stock(&world, "A", "L1", 10);
+    struct inventory_command ahead = adjust_from_tomorrow(&world);
+    for (unsigned round = 0; round < 3; round++) {
+        int64_t filled_ms = world.now_ms;
+        while (inventory_room(world.inventory, none) == STATUS_OK) {
+            EXPECT_OK(world_adjust(&world, "A", "L1", 1)->status);
+        }
+        world.now_ms += INVENTORY_REQUEST_KEEP_LEAST_MS;
+        EXPECT(inventory_tick_wanted(world.inventory, world.now_ms, &tick));
+        EXPECT_OK(world_apply(&world, tick)->status);
+        EXPECT_OK(inventory_room(world.inventory, none));
+        EXPECT_EQ(inventory_request_floor_ms(world.inventory), filled_ms);
+        world_reload(&world);
+        EXPECT(world_apply(&world, ahead)->replayed);
+    }
+    world_close(&world);
+}
+
+TEST(request, an_attempt_that_was_replaced_does_not_outlive_its_successor)
+{
+    const struct inventory_hold_line line = {.sku_id = S("A"), .quantity = 1};
+    struct inventory_command hold = world_hold_command(&line, 1);
+    struct world world;
+    world_open(&world);
+    world_stock(&world, "A", "L1", 10);
+    hold.hold_create.owner = S("cart");
+    hold.hold_create.owner_holds_max = 1;
+    EXPECT_OK(world_apply(&world, hold)->status);
+    world_identify(&world, &hold);
+    EXPECT_STATUS(world_apply(&world, hold)->status, STATUS_QUOTA);
+    adjust_from_tomorrow(&world); /* beside the refusal */
+    world.now_ms += 60 * 60 * 1000;
+    hold.identity.attempt++;
+    EXPECT_OK(world_apply(&world, hold)->status);
+    world.now_ms += INVENTORY_REQUEST_KEEP_AIM_MS;
+    world_tick(&world);
+    world_reload(&world);
+    EXPECT_STATUS(world_apply(&world, hold)->status, STATUS_REQUEST_ID_EXPIRED);
+    world_close(&world);
+}
+
 TEST(request, a_floor_asked_for_too_early_moves_nothing)
 {
     struct world world;
