@@ -32,7 +32,7 @@ struct rpc_threads;
 struct rpc_tls;
 
 enum {
-    PEERS_VERSION = 1, /* of what nodes say to each other; others are refused */
+    PEERS_VERSION = 2, /* of what nodes say to each other; others are refused */
     PEERS_CLUSTER_ID_BYTES = 16,
     PEERS_TICK_MS = 50,
     PEERS_JOIN_TRY_MS = 5000, /* one try of joining */
