@@ -42,11 +42,12 @@ struct call {
     struct call_waiter *waiter; /* instead of done and context */
 
     uint64_t deadline_us;
+    uint64_t whole_ms; /* from its start to that deadline */
     int64_t attempt_deadline_ms;
     uint32_t attempts;
     uint32_t attempts_max;
     unsigned channel;
-    bool unavailable;   /* the last attempt's address was */
+    bool unavailable;   /* the last attempt's address was, or it was silent */
     bool maybe_applied; /* an attempt went out whose end is not known */
 
     struct rpc_client_call *response_owner;
@@ -105,6 +106,7 @@ static struct call *call_new(struct souk_client *client, const struct call_metho
     call->method = method;
     call->rpc = call_rpc_method(method);
     call->deadline_us = client_now(client).monotonic_us + (uint64_t)deadline_ms * 1000;
+    call->whole_ms = (uint64_t)deadline_ms;
     call->attempt_deadline_ms = options->attempt_deadline_ms;
     call->attempts_max =
         options->attempts_max ? options->attempts_max : client->attempts_max;
@@ -233,7 +235,8 @@ static void call_go_on(struct call *call, const struct world_answer *answer)
         call_fail(call, &answer->status);
         return;
     }
-    call->unavailable = attempt.code == STATUS_CODE_UNAVAILABLE;
+    call->unavailable = attempt.code == STATUS_CODE_UNAVAILABLE ||
+                        attempt.code == STATUS_CODE_DEADLINE_EXCEEDED;
     call->client->world->operations->alarm(call->client->world, start_us, call_attempt,
                                            call);
 }
@@ -276,6 +279,22 @@ static void call_refuse(struct call *call, enum status status, const char *messa
     call_fail(call, &refusal);
 }
 
+/* A node that hangs or is cut off takes all the time it is given, so some is kept for the
+ * others: a half, a quarter and a quarter. Three, because the first may only have waited for
+ * the second; no more, because a cluster that is just slow gets each of them. */
+static uint64_t call_attempt_ms(const struct call *call, uint64_t left_ms)
+{
+    uint64_t most_ms = left_ms;
+    if (call->attempt_deadline_ms > 0) {
+        most_ms = (uint64_t)call->attempt_deadline_ms;
+    } else if (call->client->world->address_count > 1 &&
+               call->attempts < call->attempts_max) {
+        uint64_t quarter_ms = (call->whole_ms + 3) / 4;
+        most_ms = left_ms / 2 > quarter_ms ? left_ms / 2 : quarter_ms;
+    }
+    return most_ms < left_ms ? most_ms : left_ms;
+}
+
 static void call_attempt(void *user)
 {
     struct call *call = user;
@@ -296,10 +315,8 @@ static void call_attempt(void *user)
         call_refuse(call, STATUS_OUTCOME_UNKNOWN, "the deadline passed");
         return;
     }
-    if (call->attempt_deadline_ms > 0 && left_ms > (uint64_t)call->attempt_deadline_ms) {
-        left_ms = (uint64_t)call->attempt_deadline_ms;
-    }
     call->attempts++;
+    left_ms = call_attempt_ms(call, left_ms);
     if (!client_attempt_begin(call->client, call->unavailable, &call->channel)) {
         call->client->world->operations->alarm(call->client->world, now_us,
                                                call_held_back, call);

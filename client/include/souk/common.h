@@ -104,9 +104,11 @@ struct souk_read {
 
 /* Per call; NULL or zeroed means the client's defaults. */
 struct souk_call_options {
-    int64_t deadline_ms;         /* for the call with all its retries */
-    int64_t attempt_deadline_ms; /* for one attempt; 0: whatever is left */
-    uint32_t attempts_max;       /* 1: never retry */
+    int64_t deadline_ms; /* for the call with all its retries */
+    /* For one attempt. 0: whatever is left; with several addresses and attempts to come, half
+     * of that and at least a quarter of deadline_ms, so that another node can be asked. */
+    int64_t attempt_deadline_ms;
+    uint32_t attempts_max; /* 1: never retry */
 };
 
 /* The head of every reply. */

@@ -297,6 +297,27 @@ TEST(call, that_a_server_cancels_as_it_stops_goes_to_the_next_address)
     fake_world_free(world);
 }
 
+TEST(call, leaves_an_address_that_is_silent_for_half_of_the_deadline)
+{
+    struct fake_world *world = fake_world_new(3);
+    world->script[0] = STATUS_OUTCOME_UNKNOWN;
+    world->script_count = 1;
+    world->took_us = 5000000;
+    EXPECT_EQ(adjust(world, 6, NULL, NULL).code, SOUK_OK);
+    EXPECT_EQ(world->attempts[0].timeout_ms, 5000);
+    EXPECT_EQ(world->attempts[1].timeout_ms, 2500);
+    EXPECT_EQ(world->attempts[1].channel, 1);
+    fake_world_free(world);
+}
+
+TEST(call, keeps_no_time_back_for_an_attempt_that_it_may_not_make)
+{
+    struct fake_world *world = fake_world_new(3);
+    EXPECT_EQ(adjust(world, 1, NULL, NULL).code, SOUK_OK);
+    EXPECT_EQ(world->attempts[0].timeout_ms, 10000);
+    fake_world_free(world);
+}
+
 TEST(call, ends_cancelled_when_the_client_closes_during_a_pause)
 {
     struct fake_world *world = fake_world_new(1);
