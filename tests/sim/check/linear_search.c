@@ -430,8 +430,10 @@ static struct linear_config *search_decide(const struct linear_config *config,
 {
     struct linear_config *copy = config_copy(config);
     struct sku_hold *hold = copy->state->holds;
+    /* The holds of a request that is open twice have one name: pass the one decided. */
     while (hold->id.anchor != which->id.anchor || hold->id.unique != which->id.unique ||
-           hold->source != which->source) {
+           hold->source != which->source || hold->low_ms > log_ms ||
+           (hold->ttl_ms == 0 && hold->high_ms <= log_ms)) {
         hold++;
     }
     if (ended) {

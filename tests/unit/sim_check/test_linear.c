@@ -172,3 +172,38 @@ TEST(linear, all_checkers_keep_up_with_a_simulated_world)
     checker_free(checker);
     sample_close(&sample);
 }
+
+/* Each try may have made a hold that has no id yet, and either may have expired. */
+TEST(linear, a_search_ends_though_one_request_is_open_twice)
+{
+    const struct history_call create = {.op = HISTORY_OP_HOLD_CREATE,
+                                        .request = 2,
+                                        .ttl_ms = 1000,
+                                        .lines = {{.quantity = 1}},
+                                        .line_count = 1};
+    const struct history_call calls[] = {
+        {.op = HISTORY_OP_ADJUST,
+         .request = 1,
+         .quantity = 5,
+         .index = 1,
+         .log_ms = 1000},
+        create,
+        create,
+        {.op = HISTORY_OP_READ_LEVEL,
+         .index = 9,
+         .log_ms = 5000,
+         .has_level = true,
+         .buckets = {[HISTORY_ON_HAND] = 5, [HISTORY_HELD] = 3}},
+    };
+    struct history_event events[8];
+    struct check_verdict verdict;
+    for (uint32_t i = 0; i < 8; i++) {
+        enum history_type end = calls[i / 2].index != 0 ? HISTORY_OK : HISTORY_INFO;
+        events[i] = (struct history_event){
+            .type = i % 2 == 0 ? HISTORY_INVOKE : end, .at_us = i, .call = calls[i / 2]};
+        events[i].call.number = 1 + i / 2;
+    }
+    struct checker *checker = sample_check(events, 8, &verdict);
+    EXPECT(sample_found(&verdict, CHECK_LINEARIZABLE));
+    checker_free(checker);
+}
