@@ -27,6 +27,7 @@ enum {
     ROCKS_OPEN_FILES_MAX = 512,
     ROCKS_BACKGROUND_JOBS = 2,
     ROCKS_WRITE_BUFFERS_MAX = 4,
+    ROCKS_LOG_HEADER_LEVEL = 5, /* of InfoLogLevel, which the C API does not name */
     ROCKS_LOG_FILES_KEPT = 2,
     ROCKS_LOG_BYTES_MAX = 1 << 20,
     ROCKS_READAHEAD_BYTES = 256 << 10,
@@ -487,6 +488,9 @@ static void rocks_configure(struct store_rocks *rocks,
     rocksdb_options_set_min_level_to_compress(rocks->options, ROCKS_LEVEL_COMPRESSED);
     rocksdb_options_set_level_compaction_dynamic_level_bytes(rocks->options, 1);
     rocksdb_options_set_bytes_per_sync(rocks->options, 1 << 20);
+    /* RocksDB 7.8 aborts at the second line of its own log that a full disk refuses, before
+     * anybody can say why. What fails reaches us as a status without that log. */
+    rocksdb_options_set_info_log_level(rocks->options, ROCKS_LOG_HEADER_LEVEL);
     rocksdb_options_set_keep_log_file_num(rocks->options, ROCKS_LOG_FILES_KEPT);
     rocksdb_options_set_max_log_file_size(rocks->options, ROCKS_LOG_BYTES_MAX);
     /* A writer of files takes the compression of the last level, whatever theirs will be. */
