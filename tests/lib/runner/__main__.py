@@ -22,11 +22,16 @@ def parse():
     parser.add_argument("names", nargs="*", metavar="NAME")
     parser.add_argument("--quick", action="store_true", help="checks and unit tests, no sanitizers")
     parser.add_argument("--all", action="store_true", help="everything, with long fuzz and soak times")
+    parser.add_argument("--repeat", type=int, default=1, metavar="N",
+                        help="each test N times; SOUK_JOBS + 1 run side by side")
     parser.add_argument("--list", action="store_true", help="names what would run; builds nothing")
     parser.add_argument("--preset", help="build that unit tests and scripts use instead of release")
     parser.add_argument("--strict", action="store_true", help="a skip counts as a failure")
     parser.add_argument("--json", metavar="FILE", help="writes the results there")
-    return parser.parse_args()
+    options = parser.parse_args()
+    if options.repeat < 1:
+        parser.error("--repeat is at least 1")
+    return options
 
 
 def groups_wanted(options):
@@ -94,6 +99,12 @@ def build_all(options, group_names, report):
     return unusable
 
 
+def repeated(found, rounds):
+    if rounds == 1:
+        return found
+    return [dataclasses.replace(job, round=number) for number in range(1, rounds + 1) for job in found]
+
+
 def run_jobs(found, report):
     """First those that share the machine, the longest in front, then one after the other
     those that want it for themselves."""
@@ -105,7 +116,7 @@ def run_jobs(found, report):
         report.finished(job, outcome, done, len(found))
 
     together = [job for job in found if not job.alone]
-    together.sort(key=lambda job: -job.length_s)
+    together.sort(key=lambda job: (job.round, -job.length_s))
     with concurrent.futures.ThreadPoolExecutor(places.SIDE_BY_SIDE) as pool:
         running = {pool.submit(jobs.run, job): job for job in together}
         for future in concurrent.futures.as_completed(running):
@@ -158,7 +169,7 @@ def main():
             print(f"== {group}: not run, {', '.join(sorted(blocked))} did not build")
         else:
             ready += [job for job in found if job.group == group]
-    run_jobs(ready, report)
+    run_jobs(repeated(ready, options.repeat), report)
     lock.close()
     return report.close(options.json)
 

@@ -44,14 +44,19 @@ class Job:
     presets: tuple = ("release",)
     all_only: bool = False  # runs with --all, and when its own name is asked for
     length_s: float = 0.0  # rather too much; the longest start first
+    round: int = 0  # from 1 on when it is repeated: each has its own name and log
     cpu_s: float = 0.0  # what it took of the cores, known when it has ended
 
     @property
+    def round_name(self):
+        return f"{self.name}@{self.round}" if self.round else self.name
+
+    @property
     def full_name(self):
-        return f"{self.group}/{self.name}"
+        return f"{self.group}/{self.round_name}"
 
     def log(self):
-        return places.LOGS / self.group / (self.name.replace("/", "_") + ".log")
+        return places.LOGS / self.group / (self.round_name.replace("/", "_") + ".log")
 
     def reports(self):
         """Where sanitizers write; any file there is a failure."""
