@@ -17,6 +17,10 @@
 
 #define PB(name) Souk__Internal__V1__##name
 
+enum {
+    LINK_ANSWER_SHARE = 4, /* of a long wait: kept for telling that it was in vain */
+};
+
 struct link_lane {
     struct peer_link *link;
     uint32_t number;
@@ -224,14 +228,25 @@ void link_send(struct peer_link *link, const struct host_message *message)
     link_unlock(link);
 }
 
+/* A leader that is silent is looked for anew. A digest takes as long as the state is large,
+ * and nobody else has it: it gets all but the time to tell that it did not come. */
+static uint64_t link_due_us(const struct peer_link *link, const struct shard_call *call,
+                            uint64_t now_us)
+{
+    uint64_t wait_us = (uint64_t)link->options.settings->forward_timeout_ms * 1000;
+    uint64_t due_us = now_us + wait_us;
+    if (call->kind == SHARD_CALL_READ && call->query->kind == REPLICA_QUERY_DIGEST &&
+        call->deadline_us > due_us) {
+        return call->deadline_us - (call->deadline_us - due_us) / LINK_ANSWER_SHARE;
+    }
+    return call->deadline_us != 0 && call->deadline_us < due_us ? call->deadline_us
+                                                                : due_us;
+}
+
 enum status link_forward(struct peer_link *link, struct shard_call *call, uint64_t now_us)
 {
-    uint64_t due_us =
-        now_us + (uint64_t)link->options.settings->forward_timeout_ms * 1000;
+    uint64_t due_us = link_due_us(link, call, now_us);
     enum status status = STATUS_UNREACHABLE;
-    if (call->deadline_us != 0 && call->deadline_us < due_us) {
-        due_us = call->deadline_us;
-    }
     link_lock(link);
     struct link_lane *lane = &link->lanes[PEER_LANE_CALLS];
     if (lane->welcome) {
