@@ -191,6 +191,7 @@ static bool conductor_retreats(struct conductor_loop *self, struct moment now)
         return true;
     }
     if (!runtime_disk_full(conductor->options.runtime)) {
+        self->full_from_us = 0; /* the rest is for a disk that stays full */
         return false;
     }
     if (self->full_from_us == 0 ||
