@@ -6,3 +6,4 @@ set_target_properties(souk_faults PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY
                                                        ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 
 souk_program(sessions SOURCES sessions.c LINKS souk_client)
+souk_program(shoppers SOURCES shop.c shoppers.c LINKS souk_client souk_sim_check)

@@ -2,14 +2,14 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 150
+# parallel: yes
 # A store of one node becomes a cluster with its data in place; every node takes every call;
 # what does not belong is refused with a sentence that helps.
 . "$(dirname "$0")/cluster.bash"
 cluster_begin "$1"
 
-node_start 1
-await "node 1 to answer" 20 node_answers 1
-[ "$(port 1 peer)" = None ] || fail "a store of one node has a peer port"
+node_up 1
+[ "$(port 1 peer)" = null ] || fail "a store of one node has a peer port"
 souk_at 1 location put berlin --name Berlin > /dev/null
 souk_at 1 sku put MUG --name Mug > /dev/null
 souk_at 1 stock set MUG berlin 100 > /dev/null
@@ -18,15 +18,13 @@ souk_at 1 stock set MUG berlin 100 > /dev/null
 grep -q 'cannot start' "$folder/node9.log" || fail "no word on why joining failed"
 souk_at 1 cluster init > "$folder/init.out" 2>&1 || fail "cluster init: $(cat "$folder/init.out")"
 souk_at 1 cluster init > /dev/null 2>&1 || fail "cluster init twice does harm"
-node_start 2 --join "127.0.0.1:$(port 1 peer)"
-await "node 2 to answer" 30 node_answers 2
+node_up 2 --join "$(peer_address 1)"
 mkdir -p "$folder/node3/identity.new" # in the way of the identity, not of the joining
-"$bin/soukd" --dir "$folder/node3" --port 0 --join "127.0.0.1:$(port 2 peer)" > "$folder/node3.log" 2>&1 &&
+"$bin/soukd" --dir "$folder/node3" --port 0 --peer-listen "$loopback" --join "$(peer_address 2)" > "$folder/node3.log" 2>&1 &&
   fail "an identity was written where there is no room for it"
 rmdir "$folder/node3/identity.new"
 cp "$folder/node3/joining" "$folder/joining"
-node_start 3 --join "127.0.0.1:$(port 2 peer)"
-await "node 3 to answer" 30 node_answers 3
+node_up 3 --join "$(peer_address 2)"
 await_settled 3 "1, 2, 3"
 echo "ok - an empty folder joins through any node, learns, and votes"
 
@@ -34,10 +32,9 @@ echo "ok - an empty folder joins through any node, learns, and votes"
 node_kill 3
 rm "$folder/node3/cluster"
 mv "$folder/joining" "$folder/node3/joining"
-"$bin/soukd" --dir "$folder/node3" --port 0 > "$folder/node3.log" 2>&1 && fail "a node that does not know its replicas starts"
+"$bin/soukd" --dir "$folder/node3" --port 0 --peer-listen "$loopback" > "$folder/node3.log" 2>&1 && fail "a node that does not know its replicas starts"
 grep -q -e '--join again' "$folder/node3.log" || fail "no next step for a joining that was not finished"
-node_start 3 --join "127.0.0.1:$(port 2 peer)"
-await "node 3 to answer" 30 node_answers 3
+node_up 3 --join "$(peer_address 2)"
 await_settled 3 "1, 2, 3"
 echo "ok - a node that dies while it joins is the same one when it joins again"
 
@@ -48,7 +45,7 @@ leader=$(leader_of 1 1)
 follower=$((leader % 3 + 1))
 souk_at "$follower" hold create MUG:2 --owner a -o json > "$folder/hold.json" || fail "a hold through a follower"
 souk_at "$leader" stock get MUG berlin -o json | grep -q '"available": 98' || fail "the leader does not know of it"
-hold=$(/usr/bin/python3 -c 'import json, sys; print(json.load(open(sys.argv[1]))["hold_id"])' "$folder/hold.json")
+hold=$(python -c 'import json, sys; print(json.load(open(sys.argv[1]))["hold_id"])' "$folder/hold.json")
 souk_at "$follower" hold commit "$hold" > /dev/null || fail "a commit through a follower"
 souk_at "$follower" hold create MUG:1000 > "$folder/short.out" 2>&1 && fail "more than there is"
 grep -q INSUFFICIENT_STOCK "$folder/short.out" || fail "a shortage through a follower: $(cat "$folder/short.out")"
@@ -64,7 +61,7 @@ node_answers "$follower" || fail "the follower is gone after a stream"
 echo "ok - a follower answers what its leader would"
 
 souk_at "$follower" top -o json --interval 50ms > "$folder/top.json" || fail "top through a follower"
-/usr/bin/python3 - "$folder/top.json" << 'END' || fail "top: $(cat "$folder/top.json")"
+python - "$folder/top.json" << 'END' || fail "top: $(cat "$folder/top.json")"
 import json, sys
 top = json.load(open(sys.argv[1]))
 assert [node["answers"] for node in top["nodes"]] == [True] * 3
@@ -80,10 +77,7 @@ souk_at "$follower" shard status 1 -o json > "$folder/shard.json" || fail "shard
 souk_at "$follower" shard status 77 > "$folder/no.out" 2>&1 && fail "a shard that is not there"
 echo "ok - top, node and shard tell what each node does, through any of them"
 
-for shard in $(shard_ids 1); do
-  souk_at "$follower" shard verify $shard -o json > "$folder/verify.json" 2>&1 || fail "shard verify: $(cat "$folder/verify.json")"
-  [ "$(grep -o '"digest": "' "$folder/verify.json" | wc -l)" = 3 ] || fail "not three digests: $(cat "$folder/verify.json")"
-done
+verified "$follower" $(shard_ids 1)
 echo "ok - the replicas of every shard agree, and say so"
 
 souk_at 1 shard transfer 1 "$follower" > /dev/null || fail "shard transfer"
@@ -95,11 +89,7 @@ grep -q 'cluster status' "$folder/no.out" || fail "no next step: $(cat "$folder/
 echo "ok - leadership goes where it is told"
 
 # Shards 1 to 4 are of SKUs: three nodes lead them, and a cart has lines on all.
-for shard in 1 2 3 4; do
-  souk_at 1 shard transfer $shard $((shard % 3 + 1)) > /dev/null || fail "shard transfer $shard"
-  await "shard $shard to be led by node $((shard % 3 + 1))" 20 cluster_is 1 \
-    "[s['leader_node_id'] for s in c['shards'] if s['shard_id'] == $shard] == [$((shard % 3 + 1))]"
-done
+for shard in 1 2 3 4; do lead $((shard % 3 + 1)) $shard; done
 cart=""
 for item in 1 2 3 4 5 6 7 8 9 10 11 12; do
   souk_at 1 sku put "ITEM-$item" --name Item > /dev/null
@@ -114,7 +104,7 @@ available() { # NODE UNITS: of every item of the cart
 for node in 1 2 3; do
   souk_at $node hold create $cart -o json > "$folder/hold.json" || fail "a cart over all nodes, through node $node"
   await "the cart of node $node" 5 available $((node % 3 + 1)) $((10 - 2 * node))
-  hold=$(/usr/bin/python3 -c 'import json, sys; print(json.load(open(sys.argv[1]))["hold_id"])' "$folder/hold.json")
+  hold=$(python -c 'import json, sys; print(json.load(open(sys.argv[1]))["hold_id"])' "$folder/hold.json")
   souk_at $((node % 3 + 1)) hold commit "$hold" > /dev/null || fail "a commit over all nodes"
   souk_at $node hold fulfil "$hold" > /dev/null || fail "a fulfilment over all nodes"
 done
@@ -128,28 +118,24 @@ echo "ok - a cart is held, sold and refused whole over shards that three nodes l
 node_pid[8]=$!
 await "another store" 20 test -s "$folder/other/ports.json"
 kill "${node_pid[8]}" && wait "${node_pid[8]}" || fail "the other store did not stop"
-"$bin/soukd" --dir "$folder/other" --port 0 --join "127.0.0.1:$(port 1 peer)" > "$folder/other.log" 2>&1 &&
+"$bin/soukd" --dir "$folder/other" --port 0 --join "$(peer_address 1)" > "$folder/other.log" 2>&1 &&
   fail "a store of its own joined"
 grep -q 'empty folder' "$folder/other.log" || fail "no word on the folder"
-"$bin/soukd" --dir "$folder/node9" --port 0 --session-gap-s 77 --join "127.0.0.1:$(port 1 peer)" \
+"$bin/soukd" --dir "$folder/node9" --port 0 --session-gap-s 77 --join "$(peer_address 1)" \
   > "$folder/node9.log" 2>&1 && fail "joined with settings that store otherwise"
 grep -q session_gap_s "$folder/node9.log" || fail "no word on the setting"
-"$bin/soukd" --dir "$folder/node9" --port 0 --peer-listen 10.91.0.1 --join "127.0.0.1:$(port 1 peer)" \
+"$bin/soukd" --dir "$folder/node9" --port 0 --peer-listen 10.91.0.1 --join "$(peer_address 1)" \
   > "$folder/node9.log" 2>&1 && fail "plain text beyond loopback"
 grep -q loopback "$folder/node9.log" || fail "no word on loopback"
 echo "ok - what does not belong is refused"
 
 souk_at 1 cluster remove-node 3 > /dev/null || fail "cluster remove-node 3"
 await_settled 1 "1, 2"
-for shard in $(shard_ids 1); do
-  souk_at 1 shard transfer $shard 2 > /dev/null || fail "shard transfer $shard 2"
-  await "node 2 to lead shard $shard" 20 cluster_is 1 \
-    "[s['leader_node_id'] for s in c['shards'] if s['shard_id'] == $shard] == [2]"
-done
+lead 2 $(shard_ids 1)
 souk_at 1 cluster remove-node 2 > /dev/null || fail "cluster remove-node 2"
 souk_at 1 cluster remove-node 2 > /dev/null || fail "remove-node twice does harm"
 await_settled 1 "1"
-kill "${node_pid[2]}" && wait "${node_pid[2]}" || fail "node 2 did not stop in order"
+node_stop 2
 souk_at 1 stock set MUG berlin 200 > /dev/null || fail "a write with one node left"
 echo "ok - the leader of everything is removed from two nodes, and hands all over first"
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 120
+# parallel: yes
 # The node that leads all customers' histories hangs. Until another one leads, its replicas
 # answer searches in its place: recommendations are as complete as before, and in time.
 . "$(dirname "$0")/cluster.bash"
@@ -19,19 +20,15 @@ for visitor in 1 2 3 4; do
 done
 
 customers=5 # the shard behind the four of SKUs
-led_by() { # SHARD NODE
-  souk_at 1 shard transfer "$1" "$2" > /dev/null 2>&1 || true
-  cluster_is 1 "[s['leader_node_id'] for s in c['shards'] if s['shard_id'] == $1] == [$2]"
-}
-await "node 3 to lead the customers" 20 led_by $customers 3
-for shard in 1 2 3 4 1000000; do await "node 1 to lead shard $shard" 20 led_by $shard 1; done
+lead 3 $customers
+lead 1 1 2 3 4 1000000
 
 # In less time than it takes to elect another leader.
 recommended() { # COUNT: as complete, and with the neighbours' evidence, each time
   local i
   for i in $(seq "$1"); do
     souk_at 1 rec --session HEDGE-A --budget 2500ms -o json > "$folder/rec.json" || fail "a recommendation: $(cat "$folder/rec.json")"
-    /usr/bin/python3 - "$folder/rec.json" <<'PYTHON' || fail "recommendation $i of $1: $(cat "$folder/rec.json")"
+    python - "$folder/rec.json" <<'PYTHON' || fail "recommendation $i of $1: $(cat "$folder/rec.json")"
 import json, sys
 answer = json.load(open(sys.argv[1]))
 near = {item["sku_id"] for item in answer["items"] if any(r["kind"] == "session_neighbours" for r in item["reasons"])}
@@ -41,7 +38,7 @@ PYTHON
 }
 counted() { # METRIC
   souk_at 1 node 1 -o json > "$folder/node.json" || fail "the metrics of node 1"
-  /usr/bin/python3 -c 'import json, sys
+  python -c 'import json, sys
 print(*[m["value"] for m in json.load(open(sys.argv[1]))["metrics"] if m["name"] == sys.argv[2]])' "$folder/node.json" "$1"
 }
 

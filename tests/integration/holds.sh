@@ -3,6 +3,7 @@
 # presets: release
 # targets: soukd souk
 # timeout: 150
+# parallel: yes
 # A stream of carts goes on through the death of the node that it was sent to, and each cart is
 # held once. With one shard down a hold over several holds nothing, and says so in time.
 . "$(dirname "$0")/cluster.bash"
@@ -11,12 +12,11 @@ cluster_form
 skus=24
 carts=3000
 
-python() { /usr/bin/python3 -c "$@"; }
 souk_at 1 location put main > /dev/null
-python 'import json, sys
+python -c 'import json, sys
 for i in range(int(sys.argv[1])): print(json.dumps({"sku_id": f"h{i}", "name": f"h{i}"}))' $skus > "$folder/skus.jsonl"
 souk_at 1 import catalog "$folder/skus.jsonl" > /dev/null 2>&1 || fail "import catalog"
-python 'import json, sys
+python -c 'import json, sys
 for i in range(int(sys.argv[1])): print(json.dumps({"sku_id": f"h{i}", "location_id": "main", "delta": 100000}))' $skus |
   souk_at 2 stock batch - > /dev/null 2>&1 || fail "stock batch"
 
@@ -32,13 +32,13 @@ mkfifo "$folder/carts"
 "$bin/souk" --address "$(addresses)" hold stream "$folder/carts" -o json > "$folder/held.json" 2> "$folder/held.err" &
 streaming=$!
 exec 9> "$folder/carts"
-/usr/bin/python3 "$folder/carts.py" $skus 0 $((carts / 2)) >&9
+python "$folder/carts.py" $skus 0 $((carts / 2)) >&9
 node_kill 1
-/usr/bin/python3 "$folder/carts.py" $skus $((carts / 2)) $carts >&9
+python "$folder/carts.py" $skus $((carts / 2)) $carts >&9
 exec 9>&-
 wait $streaming || { cat "$folder/held.err" >&2; fail "the stream: $(tail -c 600 "$folder/held.json")"; }
 souk_at 2 stock list -o json > "$folder/levels.json" || fail "stock list"
-python 'import json, sys
+python -c 'import json, sys
 carts, held, levels = int(sys.argv[1]), *(json.load(open(name)) for name in sys.argv[2:])
 assert (held["held"], held["refused"]) == (carts, 0), (held["held"], held["refused"])
 assert len({answer["hold_id"] for answer in held["answers"]}) == carts
@@ -49,8 +49,7 @@ grep -q "trying again" "$folder/held.err" || fail "the stream was over before it
 echo "ok - a stream of carts outlives its node, and each is held once"
 
 # Shard 2 lives on node 3 alone, which dies; the others still have their majority.
-node_start 1
-await "node 1 to answer" 30 node_answers 1
+node_up 1
 await_settled 2 "1, 2, 3"
 for node in 1 2; do
   souk_at 3 shard remove-replica 2 $node > /dev/null || fail "shard remove-replica 2 $node"
@@ -59,9 +58,14 @@ for node in 1 2; do
 done
 souk_at 3 stock list -o json > "$folder/before.json" || fail "stock list"
 node_kill 3
-there=() gone=()
+await "the other shards to be led" 20 cluster_is 1 "all(s['from_leader'] for s in c['shards'] if s['shard_id'] != 2)"
+there=() gone=() asking=()
 for ((i = 0; i < skus; i++)); do
-  if souk_at 1 stock get "h$i" main --deadline 3s > /dev/null 2>&1; then there+=("h$i"); else gone+=("h$i"); fi
+  souk_at 1 stock get "h$i" main --deadline 3s > /dev/null 2>&1 &
+  asking+=($!)
+done
+for ((i = 0; i < skus; i++)); do
+  if wait "${asking[i]}"; then there+=("h$i"); else gone+=("h$i"); fi
 done
 [ ${#gone[@]} -gt 0 ] && [ ${#there[@]} -gt 0 ] || fail "no shard is down: ${gone[*]}"
 
@@ -73,10 +77,9 @@ down() { # LINES: refused in time, as UNAVAILABLE
 }
 down "${there[0]}" "${there[1]}" "${gone[0]}"
 down "${gone[0]}" "${there[0]}"
-node_start 3
-await "node 3 to answer" 30 node_answers 3
+node_up 3
 same_as_before() {
-  souk_at 3 stock list -o json > "$folder/after.json" && python 'import json, sys
+  souk_at 3 stock list -o json > "$folder/after.json" && python -c 'import json, sys
 before, after = ({level["sku_id"]: level["held"] for level in json.load(open(name))["levels"]} for name in sys.argv[1:])
 assert before == after, [(sku, before[sku], after[sku]) for sku in before if before[sku] != after[sku]]' \
     "$folder/before.json" "$folder/after.json"

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
-# timeout: 150
+# timeout: 240
+# parallel: yes
 # Three machines that know each other by certificate, each a network of its own on this one:
 # who has none gets nowhere, and a leader that is cut off, wholly or so that it is heard no
 # more, or hears nothing, loses no write and tells nobody what is no longer true.
-. "$(dirname "$0")/cluster.bash"
+. "$(dirname "$0")/shoppers.bash"
 cluster_begin "$1"
 net=souk$$
 
-skip() { echo "$*"; exit 77; }
 hosts_end() {
   cluster_end
   for host in 0 1 2 3 9; do ip netns delete "$net-$host" 2> /dev/null || true; done
@@ -44,8 +44,6 @@ listen_flags() { echo "--listen ${node_host[$1]} --peer-listen 0.0.0.0 --peer-ad
 node_flags() { echo "$(listen_flags "$1") $(tls_flags "$certs" "node$1")"; }
 
 cluster_form
-writers prepare "$(address 2)"
-await_settled 1 "1, 2, 3"
 echo "ok - nodes on several machines form a cluster, by certificates"
 
 refused() { # WORD FLAG...
@@ -69,6 +67,27 @@ $clients_in "$bin/souk" --address "$(peer_address 1)" status > "$folder/plain.ou
 cluster_is 1 "len(c['nodes']) == 3" > /dev/null || fail "somebody got in"
 echo "ok - who has no certificate of the authority gets nowhere"
 
+# The same call with a node's certificate gets through, so it is the role that is refused.
+joins_as() { # CERTIFICATE
+  $clients_in /usr/bin/python3 - "$(peer_address 1)" "$certs" "$1" << 'END'
+import grpc, sys
+address, certs, name = sys.argv[1:]
+files = (open(f"{certs}/{file}", "rb").read() for file in ("authority.pem", name + ".key", name + ".pem"))
+channel = grpc.secure_channel(address, grpc.ssl_channel_credentials(*files), [("grpc.ssl_target_name_override", "peer.souk")])
+try:
+    channel.unary_unary("/souk.internal.v1.PeerService/Join")(b"", timeout=10)
+except grpc.RpcError as error:
+    print(error.code().name, error.details())
+END
+}
+"$bin/souk" cert client "$certs" shop > /dev/null 2>&1 || fail "souk cert client"
+told=$(joins_as shop)
+[[ $told == *"for another role"* ]] || fail "a client on the peer port: $told"
+told=$(joins_as node2)
+[[ $told == *"speaks version"* ]] || fail "a node that asks for nothing on the peer port: $told"
+refused "for another role" $(listen_flags 9) $(tls_flags "$certs" shop)
+echo "ok - case 6: a client's certificate of the same authority is refused on the peer port"
+
 # Packets between the nodes alone; clients reach all of them.
 cut() { # HOST in|out...
   local host=$1 way
@@ -84,25 +103,27 @@ heal() { ip netns exec "$net-$1" nft delete table inet cut; }
 
 cut_leader() {
   cut "$leader" $ways
+  # Longer than a deadline: who began at this node has to be served by another.
+  sleep 5.5 &
+  local lasting=$!
   await "the others to lead" 20 others_lead "$leader"
+  souk_at "$leader" --deadline 1s stock list > "$folder/stale.out" 2>&1 && fail "$name: read from a leader that nobody follows"
+  wait $lasting
+  heal "$leader"
+  rejoined "$leader"
 }
 for ways in "in out" out in; do
-  leader=$(leader_of 1 1)
-  next=$((leader % 3 + 1))
+  leader=$((RANDOM % 3 + 1))
   name=cut-${ways// /-}
-  while_writing "$name" "$(address $next),$(address $((next % 3 + 1)))" cut_leader
-  souk_at "$leader" --deadline 1s stock list > "$folder/stale.out" 2>&1 && fail "$name: read from a leader that nobody follows"
-  heal "$leader"
-  await_settled "$leader" "1, 2, 3"
-  checked "$name" "$leader"
+  lead_stock $leader
+  while_shopping "$name" cut_leader
+  judged "$name" $leader
   echo "ok - the leader is cut off ($ways) under writes: nothing lost, nothing stale"
 done
 
 "$bin/souk" cert node "$certs" node2 --replace > /dev/null 2>&1 || fail "renewing a certificate"
 node_kill 2
-node_start 2
-await "node 2 to answer" 30 node_answers 2
+node_up 2
 await_settled 2 "1, 2, 3"
-souk_at 2 shard verify 1 > "$folder/verify.txt" 2>&1 || fail "replicas differ: $(cat "$folder/verify.txt")"
-writers total "$(address 2)" "$folder"/history.* || fail "a level is not what the history says"
+judged "$name" 2
 echo "ok - a node comes back with a new certificate, and all replicas agree"

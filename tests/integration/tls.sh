@@ -2,10 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 60
+# parallel: yes
 # A node with a certificate serves who trusts its authority and knows it by name; one that asks
 # for certificates serves who shows one of the right authority, in any language.
 . "$(dirname "$0")/cluster.bash"
 cluster_begin "$1"
+loopback=127.0.0.1 # as in the certificate
 certs=$folder/certs
 for dir in "$certs" "$folder/foreign"; do
   "$bin/souk" cert authority "$dir" > /dev/null 2>&1 || fail "souk cert authority"
