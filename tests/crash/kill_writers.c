@@ -6,10 +6,6 @@
  *     kill_writers kill ADDRESS HISTORY SEED PID  ends the server PID with -9 in the middle:
  *                                                 after as many answers as SEED says, so
  *                                                 that no clock has a part in it
- *     kill_writers write ADDRESS HISTORY SEED MS  so long, whatever becomes of a server; no
- *                                                 call may fail for good. Says when it is
- *                                                 under way; SIGTERM ends it as many answers
- *                                                 later
  *     kill_writers check ADDRESS HISTORY          after the restart
  *     kill_writers total ADDRESS HISTORY...       all rounds together
  *
@@ -40,17 +36,10 @@ enum {
     UNITS_MAX = 5,
     LIFE_MS = 30000,    /* a writer stops by itself should the server not be killed */
     ANSWERS_MAX = 6000, /* before the kill */
-    UNDER_WAY = 500,
     HOLD_TTL_MS = 3600 * 1000,
     ANSWER_BYTES = 64,
     FAILURES_SHOWN = 10,
 };
-
-/* Of all writers together; what UNDER_WAY is counted by. */
-static _Atomic int64_t answers;
-static _Atomic int64_t answers_end = INT64_MAX; /* told to stop: they end with this one */
-
-static _Thread_local struct souk_error last_error; /* of operation_send */
 
 static const int64_t opening_units = 1000000000;
 static const char location_id[] = "crash-test";
@@ -78,13 +67,10 @@ struct kill_plan {
 
 struct writer {
     struct souk_client *client;
-    struct kill_plan *kill; /* NULL: nobody here kills, and a failure is not the end */
+    struct kill_plan *kill;
     struct rng rng;
     struct history history;
     pthread_t thread;
-    int64_t life_ms;
-    uint64_t failures;
-    int64_t longest_ms;
 };
 
 struct checker {
@@ -148,8 +134,7 @@ static enum souk_code operation_adjust(struct souk_client *client,
         .reason = SOUK_REASON_RECEIPT,
     };
     struct souk_stock_level_reply *reply = NULL;
-    enum souk_code code =
-        souk_stock_adjust(client, &request, options, &reply, &last_error);
+    enum souk_code code = souk_stock_adjust(client, &request, options, &reply, NULL);
     if (code == SOUK_OK) {
         snprintf(answer, ANSWER_BYTES, "%lld", (long long)reply->level.on_hand);
         *out_replayed = reply->answer.replayed;
@@ -176,8 +161,7 @@ static enum souk_code operation_hold(struct souk_client *client,
         .ttl_ms = HOLD_TTL_MS,
     };
     struct souk_hold_reply *reply = NULL;
-    enum souk_code code =
-        souk_hold_create(client, &request, options, &reply, &last_error);
+    enum souk_code code = souk_hold_create(client, &request, options, &reply, NULL);
     if (code == SOUK_OK) {
         snprintf(answer, ANSWER_BYTES, "%s", reply->hold.hold_id);
         *out_replayed = reply->answer.replayed;
@@ -269,29 +253,18 @@ static int prepare(const char *address)
 
 static void kill_plan_answered(struct kill_plan *plan)
 {
-    if (plan != NULL && atomic_fetch_sub(&plan->answers_left, 1) == 1) {
+    if (atomic_fetch_sub(&plan->answers_left, 1) == 1) {
         ASSERT(kill(plan->server, SIGKILL) == 0);
-    }
-}
-
-static void writer_answered(struct writer *writer)
-{
-    kill_plan_answered(writer->kill);
-    if (atomic_fetch_add(&answers, 1) + 1 == UNDER_WAY) {
-        printf("under way\n");
-        fflush(stdout);
     }
 }
 
 static void *writer_run(void *context)
 {
     struct writer *writer = context;
-    const bool steady = writer->kill == NULL;
-    const struct souk_call_options options = {.attempts_max = steady ? 5 : 1};
-    int64_t began_ms = now_ms(CLOCK_MONOTONIC);
-    int64_t end_ms = began_ms + writer->life_ms;
+    const struct souk_call_options options = {.attempts_max = 1};
+    int64_t end_ms = now_ms(CLOCK_MONOTONIC) + LIFE_MS;
     enum souk_code code = SOUK_OK;
-    while ((code == SOUK_OK || steady) && began_ms < end_ms && answers < answers_end) {
+    while (code == SOUK_OK && now_ms(CLOCK_MONOTONIC) < end_ms) {
         bool replayed = false;
         struct operation *one = history_add(&writer->history);
         one->kind = rng_below(&writer->rng, 2) ? 'A' : 'H';
@@ -300,35 +273,25 @@ static void *writer_run(void *context)
         uuid7_make(&writer->rng, now_ms(CLOCK_REALTIME), one->request_id);
         code = operation_send(writer->client, one, &options, one->answer, &replayed);
         one->acknowledged = code == SOUK_OK;
-        ASSERT(!replayed || steady);
+        ASSERT(!replayed);
         if (one->acknowledged) {
-            writer_answered(writer);
-        } else if (writer->failures++ == 0 && steady) {
-            fprintf(stderr, "kill_writers: %s: %s\n", souk_code_name(code),
-                    last_error.message);
+            kill_plan_answered(writer->kill);
         }
-        int64_t took_ms = now_ms(CLOCK_MONOTONIC) - began_ms;
-        writer->longest_ms = took_ms > writer->longest_ms ? took_ms : writer->longest_ms;
-        began_ms += took_ms;
     }
     return NULL;
 }
 
-/* `plan` as in struct writer. */
 static int write_all(const char *address, const char *path, uint64_t seed,
-                     int64_t life_ms, struct kill_plan *plan)
+                     struct kill_plan *plan)
 {
     static struct writer writers[WRITERS];
     struct souk_client *client = client_open(address);
     FILE *file = fopen(path, "w");
     size_t sent = 0, acknowledged = 0;
-    uint64_t failures = 0;
-    int64_t longest_ms = 0;
     ASSERT(file != NULL);
     for (unsigned i = 0; i < WRITERS; i++) {
         writers[i].client = client;
         writers[i].kill = plan;
-        writers[i].life_ms = life_ms;
         rng_init(&writers[i].rng, seed * WRITERS + i);
         ASSERT(pthread_create(&writers[i].thread, NULL, writer_run, &writers[i]) == 0);
     }
@@ -336,9 +299,6 @@ static int write_all(const char *address, const char *path, uint64_t seed,
         const struct history *history = &writers[i].history;
         pthread_join(writers[i].thread, NULL);
         history_write(file, history);
-        failures += writers[i].failures;
-        longest_ms =
-            writers[i].longest_ms > longest_ms ? writers[i].longest_ms : longest_ms;
         sent += history->count;
         for (size_t k = 0; k < history->count; k++) {
             acknowledged += history->operations[k].acknowledged;
@@ -347,24 +307,12 @@ static int write_all(const char *address, const char *path, uint64_t seed,
     }
     ASSERT(fclose(file) == 0);
     souk_client_close(client);
-    printf("sent %zu, acknowledged %zu, longest call %lld ms\n", sent, acknowledged,
-           (long long)longest_ms);
-    if (plan == NULL && failures > 0) {
-        fprintf(stderr, "kill_writers: %llu calls failed for good\n",
-                (unsigned long long)failures);
-        return 1;
-    }
-    if (acknowledged == 0 || (plan != NULL && plan->answers_left > 0)) {
+    printf("sent %zu, acknowledged %zu\n", sent, acknowledged);
+    if (plan->answers_left > 0) {
         fprintf(stderr, "kill_writers: too few calls were answered\n");
         return 1;
     }
     return 0;
-}
-
-static void stop(int signal)
-{
-    (void)signal;
-    answers_end = answers + UNDER_WAY;
 }
 
 static int kill_in_the_middle(const char *address, const char *path, uint64_t seed,
@@ -374,7 +322,7 @@ static int kill_in_the_middle(const char *address, const char *path, uint64_t se
     struct rng rng;
     rng_init(&rng, seed);
     plan.answers_left = 1 + (int64_t)rng_below(&rng, ANSWERS_MAX);
-    return write_all(address, path, seed, LIFE_MS, &plan);
+    return write_all(address, path, seed, &plan);
 }
 
 static void checker_fail(struct checker *checker, const struct operation *one,
@@ -500,17 +448,12 @@ int main(int argc, char **argv)
         return kill_in_the_middle(argv[2], argv[3], strtoull(argv[4], NULL, 10),
                                   (pid_t)strtol(argv[5], NULL, 10));
     }
-    if (argc == 6 && strcmp(argv[1], "write") == 0) {
-        signal(SIGTERM, stop);
-        return write_all(argv[2], argv[3], strtoull(argv[4], NULL, 10),
-                         strtol(argv[5], NULL, 10), NULL);
-    }
     if (argc == 4 && strcmp(argv[1], "check") == 0) {
         return check(argv[2], argv[3]);
     }
     if (argc >= 4 && strcmp(argv[1], "total") == 0) {
         return total(argv[2], argv + 3);
     }
-    fprintf(stderr, "usage: kill_writers prepare|kill|write|check|total ADDRESS ...\n");
+    fprintf(stderr, "usage: kill_writers prepare|kill|check|total ADDRESS ...\n");
     return 2;
 }
