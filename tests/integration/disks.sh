@@ -105,7 +105,7 @@ echo "ok - a replica with a flipped bit in its log is made anew from the others"
 state_is_damaged() {
   local table
   node_stop 3
-  # In rows that a start reads; other blocks are refused when they are first asked for.
+  # In rows that a start reads; damage elsewhere is not seen before it is asked for.
   table=$(ls "$folder"/node3/state/*.sst | tail -n 1)
   flip "$table" 20
   node_start 3

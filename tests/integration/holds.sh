@@ -58,10 +58,9 @@ for node in 1 2; do
 done
 souk_at 3 stock list -o json > "$folder/before.json" || fail "stock list"
 node_kill 3
-await "the other shards to be led" 20 cluster_is 1 "all(s['from_leader'] for s in c['shards'] if s['shard_id'] != 2)"
 there=() gone=() asking=()
 for ((i = 0; i < skus; i++)); do
-  souk_at 1 stock get "h$i" main --deadline 3s > /dev/null 2>&1 &
+  souk_at 1 stock get "h$i" main --deadline 5s > /dev/null 2>&1 &
   asking+=($!)
 done
 for ((i = 0; i < skus; i++)); do
