@@ -20,7 +20,8 @@ while_shopping() {
   shift
   nodes=$(addresses)
   shoppers_log=$folder/shoppers-$name.log shoppers_heard=0
-  $clients_in "$bin/shoppers" run "$name" "$nodes" $their_seed > "$folder/$name.calls" 2> "$shoppers_log" &
+  $clients_in "$bin/shoppers" run "$name" "$nodes" $their_seed "${SOUK_CALLS_PER_S:-1000}" \
+    > "$folder/$name.calls" 2> "$shoppers_log" &
   shoppers_pid=$!
   await "$name: shoppers to be under way" 30 grep -q "under way" "$shoppers_log"
   "$@"

@@ -3,8 +3,8 @@
  * Shoppers who compete for too few units, whatever befalls the nodes. Their history goes to
  * standard output, for souk-check.
  *
- *     shoppers run NAME ADDRESSES SEED    a third of them begins at each address
- *     shoppers audit NAME ADDRESSES       the end of that history: ledger and levels
+ *     shoppers run NAME ADDRESSES SEED RATE   calls a second; a third begins at each node
+ *     shoppers audit NAME ADDRESSES           the end of that history: ledger and levels
  *
  * `run` fails when a call does after libsouk's own attempts. It says "under way", and then
  * "heard N" to the Nth of these signals:
@@ -28,8 +28,7 @@ enum {
     CLIENTS = 3,
     SHOPPERS = 24,
     AISLES = 4, /* each keeps to the SKUs of one: six at a SKU can still be searched */
-    BEAT_US = SHOPPERS * 1000, /* all call at the same moments, a thousand a second */
-    CALM_TURNS = 15,           /* of each before a fault, and behind it */
+    CALM_TURNS = 15, /* of each before a fault, and behind it */
     PAST_MAX = 256,
     UNITS_MAX = 3,
     HOLD_TTL_MS = 1000,
@@ -45,6 +44,7 @@ struct tally {
 struct crowd {
     struct shop shop;
     struct souk_client *clients[CLIENTS];
+    uint64_t beat_us; /* all call at the same moments, so that they meet */
     pthread_barrier_t under_way;
     atomic_bool closing;
     pthread_mutex_t mutex;
@@ -137,7 +137,7 @@ static struct shop_answer shopper_ask(struct shopper *shopper,
     struct crowd *crowd = shopper->crowd;
     struct shop_answer answer;
     question->call.client = shopper->number;
-    usleep((useconds_t)(BEAT_US - shop_now_us() % BEAT_US));
+    usleep((useconds_t)(crowd->beat_us - shop_now_us() % crowd->beat_us));
     shop_ask(&crowd->shop, crowd->clients[shopper->number % CLIENTS], question, &answer);
     crowd_count(crowd, &answer);
     return answer;
@@ -248,16 +248,18 @@ static bool crowd_run(struct crowd *crowd, const char *addresses, uint64_t seed)
 int main(int argc, char **argv)
 {
     static struct crowd crowd = {.mutex = PTHREAD_MUTEX_INITIALIZER};
-    bool runs = argc == 5 && strcmp(argv[1], "run") == 0, passed = true;
+    bool runs = argc == 6 && strcmp(argv[1], "run") == 0 && atoi(argv[5]) > 0;
+    bool passed = true;
     if (!runs && (argc != 4 || strcmp(argv[1], "audit") != 0)) {
         fprintf(stderr,
-                "usage: shoppers run NAME ADDRESSES SEED | audit NAME ADDRESSES\n");
+                "usage: shoppers run NAME ADDRESSES SEED RATE | audit NAME ADDRESSES\n");
         return 2;
     }
     alarm(LIFE_S);
     crowd.shop.name = argv[2];
     crowd.shop.history = stdout;
     if (runs) {
+        crowd.beat_us = 1 + (uint64_t)(SHOPPERS * 1000000 / atoi(argv[5]));
         passed = crowd_run(&crowd, argv[3], strtoull(argv[4], NULL, 10));
     } else {
         crowd.clients[0] = shop_connect(argv[3]);
