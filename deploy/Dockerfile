@@ -3,10 +3,11 @@
 # A node's data lies in /var/lib/souk; deploy/compose.yaml runs three of them.
 ARG BASE=debian:12
 FROM ${BASE} AS build
-COPY . /souk
+COPY deploy/install-deps /souk/deploy/
 WORKDIR /souk
-RUN deploy/install-deps \
-    && cmake --preset release -DSOUK_TESTS=OFF -DSOUK_BENCH=OFF -DCMAKE_INSTALL_PREFIX=/usr \
+RUN deploy/install-deps --build
+COPY . /souk
+RUN cmake --preset release -DSOUK_TESTS=OFF -DSOUK_BENCH=OFF -DCMAKE_INSTALL_PREFIX=/usr \
     && cmake --build --preset release \
     && DESTDIR=/out cmake --install build/release --strip
 
