@@ -4,7 +4,7 @@
 #     souk --address 127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403 status
 # The image is built from this source, or taken from SOUK_IMAGE. Certificates are made at the
 # first start, in the volume `certs`. Clients speak plain text, so the ports are open on this
-# machine alone.
+# machine alone, unless SOUK_HOST names another of its addresses.
 x-node: &node
   image: ${SOUK_IMAGE:-souk}
   restart: on-failure
@@ -33,7 +33,7 @@ services:
       - --peer-tls-authority=/certs/authority.pem
       - --peer-tls-certificate=/certs/node1.pem
       - --peer-tls-key=/certs/node1.key
-    ports: ["127.0.0.1:7401:7400"]
+    ports: ["${SOUK_HOST:-127.0.0.1}:7401:7400"]
     volumes: ["certs:/certs:ro", "node1:/var/lib/souk"]
     depends_on: {certs: {condition: service_completed_successfully}}
 
@@ -55,7 +55,7 @@ services:
       - --peer-tls-certificate=/certs/node2.pem
       - --peer-tls-key=/certs/node2.key
       - --join=node1:7401
-    ports: ["127.0.0.1:7402:7400"]
+    ports: ["${SOUK_HOST:-127.0.0.1}:7402:7400"]
     volumes: ["certs:/certs:ro", "node2:/var/lib/souk"]
     depends_on: [cluster]
 
@@ -70,7 +70,7 @@ services:
       - --peer-tls-certificate=/certs/node3.pem
       - --peer-tls-key=/certs/node3.key
       - --join=node1:7401
-    ports: ["127.0.0.1:7403:7400"]
+    ports: ["${SOUK_HOST:-127.0.0.1}:7403:7400"]
     volumes: ["certs:/certs:ro", "node3:/var/lib/souk"]
     depends_on: [cluster]
 
