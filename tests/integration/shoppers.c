@@ -3,12 +3,12 @@
  * Shoppers who compete for too few units, whatever befalls the nodes. Their history goes to
  * standard output, for souk-check.
  *
- *     shoppers run NAME ADDRESSES SEED RATE   calls a second; a third begins at each node
+ *     shoppers run NAME ADDRESSES SEED RATE   calls a second, over all nodes
  *     shoppers audit NAME ADDRESSES           the end of that history: ledger and levels
  *
  * `run` fails when a call does after libsouk's own attempts. It says "under way", and then
  * "heard N" to the Nth of these signals:
- *     HUP         all go back to the address they began at
+ *     HUP         nodes that failed are called again
  *     USR1, USR2  between them no node need answer: what fails is asked again
  *     TERM        a few more calls each, and the end
  */
@@ -25,7 +25,6 @@
 #include "tests/integration/shop.h"
 
 enum {
-    CLIENTS = 3,
     SHOPPERS = 24,
     AISLES = 4, /* each keeps to the SKUs of one: six at a SKU can still be searched */
     CALM_TURNS = 15, /* of each before a fault, and behind it */
@@ -43,7 +42,7 @@ struct tally {
 
 struct crowd {
     struct shop shop;
-    struct souk_client *clients[CLIENTS];
+    struct souk_client *client;
     uint64_t beat_us; /* all call at the same moments, so that they meet */
     pthread_barrier_t under_way;
     atomic_bool closing;
@@ -138,7 +137,7 @@ static struct shop_answer shopper_ask(struct shopper *shopper,
     struct shop_answer answer;
     question->call.client = shopper->number;
     usleep((useconds_t)(crowd->beat_us - shop_now_us() % crowd->beat_us));
-    shop_ask(&crowd->shop, crowd->clients[shopper->number % CLIENTS], question, &answer);
+    shop_ask(&crowd->shop, crowd->client, question, &answer);
     crowd_count(crowd, &answer);
     return answer;
 }
@@ -173,12 +172,15 @@ static void *shopper_run(void *context)
     return NULL;
 }
 
-/* A client stays with the node that answered last: a node that is back would have none. */
+/* libsouk keeps away from a node that failed for longer than a test lasts. */
 static void crowd_spread(struct crowd *crowd)
 {
-    for (unsigned i = 0; i < CLIENTS; i++) {
-        client_prefer(crowd->clients[i], i);
+    struct souk_client *client = crowd->client;
+    pthread_mutex_lock(&client->mutex);
+    for (unsigned i = 0; i < client->balance.count; i++) {
+        client->balance.addresses[i].avoid_until_us = 0;
     }
+    pthread_mutex_unlock(&client->mutex);
 }
 
 static void crowd_listen(struct crowd *crowd, const sigset_t *signals)
@@ -227,11 +229,8 @@ static bool crowd_run(struct crowd *crowd, const char *addresses, uint64_t seed)
     sigaddset(&signals, SIGTERM);
     pthread_sigmask(SIG_BLOCK, &signals, NULL);
     pthread_barrier_init(&crowd->under_way, NULL, SHOPPERS + 1);
-    for (unsigned i = 0; i < CLIENTS; i++) {
-        crowd->clients[i] = shop_connect(addresses);
-    }
-    shop_stock(&crowd->shop, crowd->clients[0]);
-    crowd_spread(crowd);
+    crowd->client = shop_connect(addresses);
+    shop_stock(&crowd->shop, crowd->client);
     for (unsigned i = 0; i < SHOPPERS; i++) {
         shoppers[i].crowd = crowd;
         shoppers[i].number = i;
@@ -262,11 +261,9 @@ int main(int argc, char **argv)
         crowd.beat_us = 1 + (uint64_t)(SHOPPERS * 1000000 / atoi(argv[5]));
         passed = crowd_run(&crowd, argv[3], strtoull(argv[4], NULL, 10));
     } else {
-        crowd.clients[0] = shop_connect(argv[3]);
-        shop_audit(&crowd.shop, crowd.clients[0]);
+        crowd.client = shop_connect(argv[3]);
+        shop_audit(&crowd.shop, crowd.client);
     }
-    for (unsigned i = 0; i < CLIENTS; i++) {
-        souk_client_close(crowd.clients[i]);
-    }
+    souk_client_close(crowd.client);
     return fflush(stdout) == 0 && passed ? 0 : 1;
 }
