@@ -33,7 +33,8 @@ souk_fuzz(fuzz_tokens
           ${COORDINATOR}/watch_token.c
   LINKS souk_base)
 souk_fuzz(fuzz_config SOURCES fuzz_config.c LINKS souk_config)
-souk_fuzz(fuzz_intake SOURCES fuzz_intake.c ${SERVICE}/intake.c ${SERVICE}/check.c ${SERVICE}/refusal.c
+souk_fuzz(fuzz_intake SOURCES fuzz_intake.c ${SERVICE}/intake_catalog.c ${SERVICE}/intake_stock.c
+          ${SERVICE}/check.c ${SERVICE}/refusal.c ${SERVICE}/time_zone.c
           LINKS souk_replica souk_rpc souk_stubs)
 souk_fuzz(fuzz_csv
   SOURCES fuzz_csv.c ${CLI}/csv_reader.c ${CLI}/retail_line.c ${CLI}/text.c
