@@ -176,7 +176,7 @@ struct request_chunk {
     struct list chunks;
     uint64_t sequence;
     int64_t start_ms; /* log time of its first record */
-    int64_t due_ms;   /* that, or the highest request time within its span */
+    int64_t due_ms;   /* highest request time inside; start_ms for one behind its span */
     uint32_t count;
     uint32_t part_next; /* row of the next flush */
     struct request_record *first;

@@ -43,7 +43,7 @@ static struct request_chunk *requests_chunk_add(struct inventory *inventory,
     struct request_chunk *chunk = memory_zalloc(sizeof *chunk);
     chunk->sequence = sequence;
     chunk->start_ms = start_ms;
-    chunk->due_ms = start_ms;
+    chunk->due_ms = INT64_MIN;
     list_append(&inventory->chunks, &chunk->chunks);
     return chunk;
 }
@@ -92,10 +92,9 @@ static struct request_record *requests_chunk_append(struct inventory *inventory,
     }
     chunk->last = record;
     chunk->count++;
-    if (record->request_ms > chunk->due_ms &&
-        record->request_ms - chunk->start_ms <= REQUEST_CHUNK_SPAN_MS) {
-        chunk->due_ms = record->request_ms;
-    }
+    bool ahead = (wide)record->request_ms - chunk->start_ms > REQUEST_CHUNK_SPAN_MS;
+    int64_t due_ms = ahead ? chunk->start_ms : record->request_ms;
+    chunk->due_ms = due_ms > chunk->due_ms ? due_ms : chunk->due_ms;
     return record;
 }
 
