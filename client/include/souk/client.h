@@ -33,8 +33,9 @@ struct souk_tls {
 };
 
 struct souk_client_options {
-    /* "HOST:PORT", several separated by commas; a call that finds one unavailable or silent
-     * goes to the next. NULL: 127.0.0.1:7400. */
+    /* "HOST:PORT", several separated by commas. Calls are spread over them, and one that finds
+     * its node unavailable or silent goes to the next. While a node is overloaded, attempts
+     * that it would refuse end OVERLOADED without being sent. NULL: 127.0.0.1:7400. */
     const char *addresses;
     int64_t deadline_ms;           /* 0: SOUK_DEADLINE_DEFAULT_MS */
     uint32_t attempts_max;         /* 0: SOUK_ATTEMPTS_DEFAULT; 1: never retry */
