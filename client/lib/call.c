@@ -258,6 +258,8 @@ static void call_answered(void *user, const struct world_answer *answer)
  * would never return if it were called from inside that start. */
 static void call_held_back(void *user)
 {
+    struct call *call = user;
+    uint64_t again_us = client_now(call->client).monotonic_us + CALL_HELD_BACK_MS * 1000;
     const struct world_answer answer = {
         .status = {.status = STATUS_OVERLOADED,
                    .code = status_code(STATUS_OVERLOADED),
@@ -267,7 +269,12 @@ static void call_held_back(void *user)
                        "this client as it takes; send fewer at once",
                    .retry_after_ms = CALL_HELD_BACK_MS},
         .unsent = true};
-    call_go_on(user, &answer);
+    /* With less than half its time it would take the place of one that can still make it. */
+    if (again_us + call->whole_ms * 1000 / 2 >= call->deadline_us) {
+        call_fail(call, &answer.status);
+    } else {
+        call_go_on(call, &answer);
+    }
 }
 
 static void call_refuse(struct call *call, enum status status, const char *message)

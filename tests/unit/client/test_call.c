@@ -229,10 +229,10 @@ TEST(call, goes_to_the_next_address_and_leaves_the_unavailable_one_alone)
     fake_world_free(world);
 }
 
-TEST(call, that_is_held_back_is_not_sent_and_ends_overloaded)
+TEST(call, that_is_held_back_is_not_sent_and_ends_overloaded_by_half_its_time)
 {
     struct fake_world *world = fake_world_new(1);
-    struct souk_client *client = fake_client(world, 2);
+    struct souk_client *client = fake_client(world, 100);
     struct souk_stock_adjust_request request = {.sku_id = "MUG-RED", .quantity = 1};
     struct heard heard = {0};
     unsigned channel = 0;
@@ -240,10 +240,12 @@ TEST(call, that_is_held_back_is_not_sent_and_ends_overloaded)
         EXPECT(client_attempt_begin(client, false, &channel));
     }
     client_attempt_end(client, channel, BALANCE_OVERLOADED);
-    souk_stock_adjust_start(client, &request, NULL, hear, &heard);
+    souk_stock_adjust_start(
+        client, &request, &(struct souk_call_options){.deadline_ms = 2000}, hear, &heard);
     EXPECT_EQ(heard.times, 0);
     fake_world_run(world);
     EXPECT_STRING(heard.reason, "OVERLOADED");
+    EXPECT_EQ(heard.attempts, 2);
     EXPECT(!heard.outcome_unknown);
     EXPECT_EQ(world->attempt_count, 0);
     souk_client_close(client);
