@@ -58,7 +58,8 @@ def expect(is_so, otherwise):
 
 def storm(batch):
     led = terms()
-    calm = (max(3, SECONDS / 6), "--batch", batch, "--clients", 32)
+    # Together as long as the storm: compactions come in waves, and a short look misses them.
+    calm = (SECONDS / 2, "--batch", batch, "--clients", 32)
     before, _, _ = load(*calm)
     rate = before / batch  # at each of three nodes
     good, sent, memory = load(SECONDS, "--batch", batch, "--rate", rate, "--warmup", DEADLINE_S,

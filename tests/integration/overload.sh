@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
-# timeout: 480
+# timeout: 720
 # all: only
 # Three times as many writes as three nodes take, one by one and fifty to a message, for ten
 # seconds each (--all: two minutes): see overload.py. It wants the machine for itself.
