@@ -2,12 +2,14 @@
 #include "shard/base/map.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 
 enum {
     MAP_BUCKETS_MIN = 16,
+    MAP_SPLITS_PER_INSERT = 4,
     MAP_GROW_AHEAD = 16, /* buckets whose nodes are asked of the memory */
 };
 
@@ -24,9 +26,16 @@ void map_close(struct map *map)
     }
 }
 
+/* How many buckets the map has for this hash: half, until its chain has been split. */
+static size_t map_width(const struct map *map, uint64_t hash)
+{
+    size_t half = map->bucket_count / 2;
+    return (hash & (half - 1)) < map->unsplit ? half : map->bucket_count;
+}
+
 static struct map_node **map_bucket(const struct map *map, uint64_t hash)
 {
-    return &map->buckets[hash & (map->bucket_count - 1)];
+    return &map->buckets[hash & (map_width(map, hash) - 1)];
 }
 
 struct map_node *map_find(const struct map *map, uint64_t hash, map_equal *equal,
@@ -48,37 +57,46 @@ void map_prefetch(const struct map *map, uint64_t hash)
 
 static void map_grow(struct map *map)
 {
-    struct map grown = {0};
-    grown.bucket_count = map->bucket_count ? map->bucket_count * 2 : MAP_BUCKETS_MIN;
-    grown.buckets = memory_zalloc(grown.bucket_count * sizeof(struct map_node *));
-    grown.count = map->count;
-    for (size_t i = 0; i < map->bucket_count; i++) {
-        struct map_node *node = map->buckets[i];
-        const struct map_node *soon = *map_bucket(map, i + MAP_GROW_AHEAD / 2);
-        __builtin_prefetch(*map_bucket(map, i + MAP_GROW_AHEAD));
-        __builtin_prefetch(soon != NULL ? soon->next : NULL);
-        while (node != NULL) {
-            struct map_node *next = node->next;
-            struct map_node **bucket = map_bucket(&grown, node->hash);
-            node->next = *bucket;
-            *bucket = node;
-            node = next;
-        }
+    size_t before = map->bucket_count;
+    ASSERT(map->unsplit == 0);
+    map->bucket_count = before ? before * 2 : MAP_BUCKETS_MIN;
+    map->buckets = memory_realloc(map->buckets, map->bucket_count * sizeof *map->buckets);
+    memset(map->buckets + before, 0, (map->bucket_count - before) * sizeof *map->buckets);
+    map->unsplit = before;
+}
+
+static void map_link(struct map *map, struct map_node *node)
+{
+    struct map_node **bucket = map_bucket(map, node->hash);
+    node->next = *bucket;
+    *bucket = node;
+}
+
+static void map_split(struct map *map)
+{
+    size_t at = --map->unsplit;
+    struct map_node *node = map->buckets[at];
+    if (at >= MAP_GROW_AHEAD) {
+        __builtin_prefetch(map->buckets[at - MAP_GROW_AHEAD]);
     }
-    free(map->buckets);
-    *map = grown;
+    map->buckets[at] = NULL;
+    while (node != NULL) {
+        struct map_node *next = node->next;
+        map_link(map, node);
+        node = next;
+    }
 }
 
 void map_insert(struct map *map, struct map_node *node, uint64_t hash)
 {
-    struct map_node **bucket;
     if (map->count >= map->bucket_count) {
         map_grow(map);
     }
-    bucket = map_bucket(map, hash);
+    for (unsigned i = 0; i < MAP_SPLITS_PER_INSERT && map->unsplit > 0; i++) {
+        map_split(map);
+    }
     node->hash = hash;
-    node->next = *bucket;
-    *bucket = node;
+    map_link(map, node);
     map->count++;
 }
 
@@ -101,7 +119,7 @@ struct map_node *map_next(const struct map *map, const struct map_node *node)
         if (node->next != NULL) {
             return node->next;
         }
-        bucket = (size_t)(node->hash & (map->bucket_count - 1)) + 1;
+        bucket = (size_t)(map_bucket(map, node->hash) - map->buckets) + 1;
     }
     for (; bucket < map->bucket_count; bucket++) {
         if (map->buckets[bucket] != NULL) {
@@ -126,7 +144,7 @@ struct map_node *map_chain(const struct map *map, uint64_t rank, uint64_t *out_n
         *out_next = 0;
         return NULL;
     }
-    unsigned shift = (unsigned)__builtin_clzll(map->bucket_count) + 1;
+    unsigned shift = (unsigned)__builtin_clzll(map_width(map, map_rank(rank))) + 1;
     *out_next = ((rank >> shift) + 1) << shift;
     return *map_bucket(map, map_rank(rank));
 }

@@ -3,6 +3,9 @@
  * An intrusive hash map: nodes live inside the caller's structs, the map owns only its
  * bucket array. Keys are compared by the caller. Walking order depends on hashes and
  * history: nothing that reaches a log, a disk or a reply may follow it unsorted.
+ *
+ * It grows a few chains with each insert (Litwin, "Linear Hashing", VLDB 1980): moving
+ * millions of nodes at once would silence a loop for longer than an election takes.
  */
 #ifndef SOUK_SHARD_BASE_MAP_H
 #define SOUK_SHARD_BASE_MAP_H
@@ -19,6 +22,8 @@ struct map_node {
 struct map {
     struct map_node **buckets;
     size_t bucket_count; /* a power of two, or 0 before the first insert */
+    size_t
+        unsplit; /* the first buckets, that still hold the nodes of their upper twins */
     size_t count;
 };
 
@@ -36,7 +41,7 @@ void map_prefetch(const struct map *map, uint64_t hash);
 void map_insert(struct map *map, struct map_node *node, uint64_t hash);
 /* The node must be present. */
 void map_remove(struct map *map, struct map_node *node);
-/* Walks all nodes: start with NULL. The node last returned may be freed only after the
+/* Walks all nodes, with no insert between: start with NULL. The node last returned may be freed only after the
  * next call, so remove behind the walk. */
 struct map_node *map_next(const struct map *map, const struct map_node *node);
 

@@ -138,3 +138,26 @@ TEST(map, pieces_meet_each_node_once_while_it_grows)
     }
     map_close(&map);
 }
+
+TEST(map, no_insert_moves_more_than_a_few_nodes_and_all_are_found_meanwhile)
+{
+    static struct item items[KEYS * 4], before[KEYS * 4];
+    struct map map;
+    struct rng rng;
+    rng_init(&rng, 3);
+    map_init(&map);
+    for (unsigned count = 0; count < KEYS * 4; count++) {
+        unsigned moved = 0;
+        memcpy(before, items, sizeof items);
+        items[count] = (struct item){.key = count, .inside = true};
+        map_insert(&map, &items[count].node, rng_next(&rng));
+        for (unsigned key = 0; key < count; key++) {
+            moved += items[key].node.next != before[key].node.next;
+            EXPECT(map_find(&map, items[key].node.hash, item_equal, &key) ==
+                   &items[key].node);
+        }
+        EXPECT(moved < 20);
+        check_walk(&map, items, count + 1);
+    }
+    map_close(&map);
+}
