@@ -661,6 +661,10 @@ static void part_state(struct inventory *inventory,
             part_fulfil(inventory, part, &shortages);
         }
     } else {
+        if (part->state == HOLD_STATE_TENTATIVE && message->state != HOLD_STATE_ABORTED) {
+            part_settle(inventory,
+                        part); /* it was HELD, though that word was overtaken */
+        }
         part_end(inventory, part, message, message->state);
         part_ack(inventory, message, message->version, HOLD_REPORT_NONE, &shortages);
         return;
