@@ -13,8 +13,9 @@
 
 struct load {
     struct inventory *inventory;
-    struct arena arena;  /* of one row */
-    struct sku_row *sku; /* the last one seen */
+    struct store_batch holds; /* their rows, until the SKUs of all lines are there */
+    struct arena arena;       /* of one row */
+    struct sku_row *sku;      /* the last one seen */
 };
 
 static enum status load_location(struct load *load, const struct key_state *key,
@@ -441,12 +442,12 @@ static void load_link_replacing(struct inventory *inventory)
 enum load_pass {
     LOAD_SHARD,
     LOAD_STOCK,
-    LOAD_HOLDS,
 };
 
 static enum status load_row(struct load *load, enum load_pass pass,
-                            const struct key_state *key, struct slice value)
+                            const struct key_state *key, const struct store_cursor *row)
 {
+    const struct slice value = row->value;
     switch ((enum row_kind)key->kind) {
     case ROW_LOCATION:
     case ROW_LOCATION_COPY:
@@ -470,9 +471,11 @@ static enum status load_row(struct load *load, enum load_pass pass,
     case ROW_COUNT_LINE:
         return pass == LOAD_STOCK ? load_count_line(load, key, value) : STATUS_OK;
     case ROW_HOLD:
-        return pass == LOAD_HOLDS ? load_hold_link(load, key, value) : STATUS_OK;
     case ROW_HOLD_PART:
-        return pass == LOAD_HOLDS ? load_part(load, key, value) : STATUS_OK;
+        if (pass == LOAD_STOCK) {
+            store_batch_put(&load->holds, row->key, value);
+        }
+        return STATUS_OK;
     }
     return STATUS_VERSION; /* a kind of a later release */
 }
@@ -492,9 +495,8 @@ static enum status load_walk(struct load *load, enum load_pass pass)
     status = store_cursor_open(inventory->options.store, &scan, &cursor);
     for (; status == STATUS_OK && cursor->valid; store_cursor_next(cursor)) {
         struct key_state key;
-        status = key_parse_state(cursor->key, &key)
-                     ? load_row(load, pass, &key, cursor->value)
-                     : STATUS_CHECKSUM;
+        status = key_parse_state(cursor->key, &key) ? load_row(load, pass, &key, cursor)
+                                                    : STATUS_CHECKSUM;
         arena_reset(&load->arena);
     }
     if (status == STATUS_OK) {
@@ -504,6 +506,20 @@ static enum status load_walk(struct load *load, enum load_pass pass)
     buffer_close(&start);
     buffer_close(&end);
     return status;
+}
+
+static enum status load_holds(struct load *load)
+{
+    struct store_change row;
+    struct key_state key;
+    for (size_t at = 0; store_batch_next(&load->holds, &at, &row);) {
+        bool parsed = key_parse_state(row.key, &key);
+        ASSERT(parsed);
+        TRY(key.kind == ROW_HOLD ? load_hold_link(load, &key, row.value)
+                                 : load_part(load, &key, row.value));
+        arena_reset(&load->arena);
+    }
+    return STATUS_OK;
 }
 
 enum status inventory_load(struct inventory *inventory)
@@ -517,8 +533,9 @@ enum status inventory_load(struct inventory *inventory)
         status = load_walk(&load, LOAD_STOCK);
     }
     if (status == STATUS_OK) {
-        status = load_walk(&load, LOAD_HOLDS);
+        status = load_holds(&load);
     }
+    store_batch_close(&load.holds);
     arena_close(&load.arena);
     if (status != STATUS_OK) {
         return status;
