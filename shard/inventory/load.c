@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Start: memory from rows. Three walks over the shard's range: locations and what the shard
+ * Start: memory from rows. Two walks over the shard's range: locations and what the shard
  * remembers as a whole (levels point at locations); SKUs and levels (rows of one hash come
- * in the order of their kinds, so a SKU comes before its levels); holds (they point at
- * levels of any hash).
+ * in the order of their kinds, so a SKU comes before its levels). Holds point at
+ * levels of any hash: their rows are put aside, and come last.
  */
 #include <stdlib.h>
 
