@@ -18,8 +18,9 @@
 enum {
     CALL_PAUSE_FIRST_US = 5 * 1000, /* doubled with each attempt */
     CALL_PAUSE_MAX_US = 200 * 1000,
-    /* A call that nobody waits for by a deadline gives up after so many. */
-    CALL_ATTEMPTS_WITHOUT_DEADLINE = 20,
+    /* A call that nobody waits for by a deadline gives up after so many. A try at a dead
+     * leader counts twice, here and there: they have to outlast two elections, 4 s. */
+    CALL_ATTEMPTS_WITHOUT_DEADLINE = 48,
     CALL_ATTEMPTS_DISK_FULL = 8, /* half a second */
     CALL_MARGIN_US = 2 * 1000,   /* left of the deadline for the way back */
     /* Left of it when no leader is found, at most: who asked hears so before it has given up
