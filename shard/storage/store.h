@@ -28,7 +28,9 @@
 enum {
     STORE_KEY_BYTES_MAX = 4096,
     STORE_VALUE_BYTES_MAX = 16 << 20,
-    STORE_BATCH_BYTES_MAX = 64 << 20, /* write answers TOO_LARGE above */
+    /* write answers TOO_LARGE above, which ends a node. Hosts take no more work long before; but
+     * what a log has taken is applied all the same, and makes several times its size in rows. */
+    STORE_BATCH_BYTES_MAX = 1 << 30,
     STORE_FILE_NAME_BYTES_MAX = 64,
 };
 

@@ -4,8 +4,10 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -91,6 +93,58 @@ TEST(store_rocks, a_batch_that_becomes_a_table_is_not_durable_ahead_of_earlier_o
     EXPECT_OK(store_get_persisted(store, slice_from_string("applied"), &value));
     EXPECT_OK(store_get_persisted(store, apart, &value));
     store_batch_close(&small);
+    buffer_close(&value);
+    store_close(store);
+}
+
+/* Of a replica whose store stalled while it had all the entries that it may have unapplied. */
+TEST(store_rocks, takes_the_rows_of_a_full_log_in_one_batch)
+{
+    static const uint8_t row[1 << 20];
+    char folder[512];
+    uint8_t key[KILL_KEY_BYTES];
+    struct store_batch batch;
+    struct buffer value = {0};
+    snprintf(folder, sizeof folder, "%s/state", test_folder());
+    struct store *store = rocks_open(folder, 0);
+    store_batch_init(&batch);
+    for (uint64_t n = 0; n < 96; n++) {
+        kill_batch_key(key, n);
+        store_batch_put(&batch, slice_of(key, sizeof key), slice_of(row, sizeof row));
+    }
+    EXPECT_OK(store_write(store, &batch));
+    EXPECT_OK(store_get(store, NULL, slice_of(key, sizeof key), &value));
+    EXPECT_EQ(value.size, sizeof row);
+    store_batch_close(&batch);
+    buffer_close(&value);
+    store_close(store);
+}
+
+TEST(store_rocks, a_table_file_that_was_cut_short_is_no_part_of_the_state)
+{
+    char folder[512];
+    const struct store_rocks_options options = {.folder = folder,
+                                                .table_bytes_min = KILL_ROW_BYTES};
+    struct store *store = NULL;
+    struct buffer value = {0};
+    struct rlimit before;
+    snprintf(folder, sizeof folder, "%s/state", test_folder());
+    EXPECT_OK(store_rocks_open(&options, NULL, &store));
+    EXPECT_OK(kill_batch_write(store, 1));
+    signal(SIGXFSZ, SIG_IGN);
+    EXPECT_EQ(getrlimit(RLIMIT_FSIZE, &before), 0);
+    const struct rlimit tight = {.rlim_cur = KILL_ROW_BYTES / 2,
+                                 .rlim_max = before.rlim_max};
+    EXPECT_EQ(setrlimit(RLIMIT_FSIZE, &tight), 0);
+    enum status status = kill_batch_write(store, 2);
+    EXPECT_EQ(setrlimit(RLIMIT_FSIZE, &before), 0);
+    EXPECT_STATUS(status, STATUS_IO);
+    store_close(store);
+
+    EXPECT_OK(store_rocks_open(&options, NULL, &store));
+    EXPECT_OK(store_get(store, NULL, slice_from_string("applied"), &value));
+    EXPECT_EQ(load_be64(value.data), 1);
+    EXPECT_OK(kill_batch_write(store, 2));
     buffer_close(&value);
     store_close(store);
 }
