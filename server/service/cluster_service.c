@@ -150,6 +150,25 @@ static void cluster_counters(const struct replica_status *status, struct reply *
     }
 }
 
+/* Of a shard that no replica answers for, the directory still says where it is to be. */
+static void cluster_planned(const struct directory *directory, uint64_t shard_id,
+                            enum shard_map_table table, struct replica_status *out)
+{
+    size_t first, count = directory_shard_places(directory, shard_id, &first);
+    *out =
+        (struct replica_status){.kind = shard_id == DIRECTORY_SHARD_ID ? REPLICA_DIRECTORY
+                                        : table == SHARD_MAP_SKU       ? REPLICA_SKU
+                                                                 : REPLICA_CUSTOMER};
+    for (size_t i = first; i < first + count && out->members.count < RAFT_MEMBERS_MAX;
+         i++) {
+        const struct directory_place *place = &directory->places[i];
+        if (!place->leaving) {
+            out->members.member[out->members.count++] = (struct raft_member){
+                .replica_id = place->replica_id, .node_id = place->node_id};
+        }
+    }
+}
+
 static Souk__V1__Shard *cluster_shard(const struct edge_many *many, unsigned place,
                                       const struct directory *directory,
                                       struct reply *reply)
@@ -158,9 +177,14 @@ static Souk__V1__Shard *cluster_shard(const struct edge_many *many, unsigned pla
     unsigned shards = cluster_shard_count(service->map);
     bool led = many->parts[place].call.status == STATUS_OK;
     const struct edge_part *part = &many->parts[led ? place : place + shards];
-    const struct replica_status *status = &part->answer.replica;
-    enum shard_map_table table;
+    enum shard_map_table table = SHARD_MAP_SKU;
     const struct shard_range *range = cluster_range(service->map, place, &table);
+    struct replica_status planned;
+    const struct replica_status *status = &part->answer.replica;
+    if (part->call.status != STATUS_OK) {
+        cluster_planned(directory, part->call.shard_id, table, &planned);
+        status = &planned;
+    }
     Souk__V1__Shard *shard = reply_alloc(reply, sizeof *shard);
     if (shard == NULL) {
         return NULL;
@@ -287,10 +311,7 @@ static void cluster_got(struct edge_many *many)
     const struct edge_part *last = &many->parts[2 * shards];
     struct directory directory;
     directory_init(&directory);
-    enum status status = STATUS_OK;
-    for (unsigned p = shards; p <= 2 * shards && status == STATUS_OK; p++) {
-        status = many->parts[p].call.status;
-    }
+    enum status status = last->call.status;
     if (status == STATUS_OK) {
         status = directory_decode(last->answer.directory, &directory);
     }
