@@ -319,6 +319,8 @@ static void cluster_place_one(const struct cluster *cluster, uint64_t stored,
     }
     shard->replica_id = directory_runs(&cluster->directory, shard->shard_id,
                                        cluster->identity.node_id, stored);
+    shard->gone_replica_id =
+        directory_replica_gone(&cluster->directory, stored) ? stored : 0;
     shard->joins = shard->replica_id > DIRECTORY_SHARD_ID;
     shard->dispensable = shard->shard_id != DIRECTORY_SHARD_ID && others > 1;
 }

@@ -23,6 +23,8 @@ enum {
  *    | |            let go    |                                               |
  *    | +--leaving--> PARTING -+                                               |
  *    +------------------------+-----------------------------------------------+
+ *
+ * What the directory knows to be let go is cleared, too, and nothing opened in its place.
  */
 enum newcomers_state {
     NEWCOMERS_IDLE,
@@ -153,6 +155,13 @@ static uint64_t newcomers_here(const struct newcomers *newcomers, uint64_t shard
     return replica != NULL ? replica_id(replica) : 0;
 }
 
+static void newcomers_retire(struct newcomers *newcomers)
+{
+    host_retire(runtime_host(newcomers->runtime, newcomers->loop),
+                newcomers->opening.shard.shard_id);
+    newcomers->state = NEWCOMERS_CLEARING;
+}
+
 /* False: nothing is to be done about it. */
 static bool newcomers_begin(struct newcomers *newcomers,
                             const struct directory *directory,
@@ -184,6 +193,11 @@ static bool newcomers_begin(struct newcomers *newcomers,
         newcomers->leaving = *place;
         newcomers_ask_group(newcomers, place->shard_id, NEWCOMERS_PARTING);
         return true;
+    case PLACEMENT_OWN_DISCARD:
+        newcomers->opening.shard = (struct runtime_shard){
+            .shard_id = place->shard_id, .gone_replica_id = own.replica_id};
+        newcomers_retire(newcomers);
+        return true;
     }
     UNREACHABLE();
 }
@@ -213,20 +227,18 @@ static void newcomers_heard(struct newcomers *newcomers)
         return;
     }
     arena_reset(&newcomers->arena);
-    host_retire(runtime_host(newcomers->runtime, newcomers->loop),
-                opening->shard.shard_id);
-    newcomers->state = NEWCOMERS_CLEARING;
+    newcomers_retire(newcomers);
 }
 
 static void newcomers_opened(struct runtime_opening *opening, enum status status,
                              const struct problem *problem)
 {
     struct newcomers *newcomers = CONTAINER_OF(opening, struct newcomers, opening);
-    if (status == STATUS_OK) {
+    if (status == STATUS_OK && opening->shard.replica_id != 0) {
         log_event(LOG_INFO, "a replica begins to learn",
                   LOG_U64("shard", opening->shard.shard_id),
                   LOG_U64("replica", opening->shard.replica_id));
-    } else {
+    } else if (status != STATUS_OK) {
         log_event(LOG_ERROR, "a replica was not opened",
                   LOG_U64("shard", opening->shard.shard_id),
                   LOG_STRING("why", problem->message), LOG_STATUS(status));

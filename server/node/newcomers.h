@@ -8,8 +8,8 @@
  *     named       the group's leader is asked until it has taken the new one in, and counts
  *                 on no other one of this node
  *     taken in    what was here goes, the new one is opened, learns, and gets a vote
- *     leaving     the group is asked until it does without it; then the directory is told,
- *                 and the next start runs it no more
+ *     leaving     the group is asked until it does without it; then the directory is told
+ *     let go      it is closed, and its rows are deleted
  *
  * What decides is pure (shard/placement/placement_step.h). Lives on its loop's thread.
  */

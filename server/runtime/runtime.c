@@ -4,40 +4,10 @@
 #include <stdlib.h>
 
 #include "server/runtime/failure.h"
-#include "server/runtime/loop.h"
-#include "server/runtime/system_clock.h"
+#include "server/runtime/runtime_private.h"
 #include "shard/base/assert.h"
-#include "shard/base/log.h"
-#include "shard/base/map.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
-
-/* Where a shard lives; never changes after runtime_start. */
-struct runtime_place {
-    struct map_node node; /* by shard id */
-    uint64_t shard_id;
-    enum replica_kind kind;
-    struct key_range range;
-    struct loop *loop;
-    uint64_t damaged_replica_id; /* left out at the start; 0: none */
-};
-
-struct runtime {
-    const struct settings *settings;
-    struct runtime_options options; /* of what is opened later; its shards are gone */
-    struct loop *loops;
-    unsigned loop_count;
-    struct runtime_place *places;
-    size_t place_count;
-    struct map by_shard; /* read by any thread once started */
-    struct log_writer log_writer;
-    struct apply_writer apply_writer;
-    struct search_pool search_pool;
-    size_t queue_share_bytes;              /* proposal_queue_max_bytes, of each loop */
-    const struct runtime_network *network; /* or NULL */
-    _Atomic(bool) draining;
-    _Atomic(size_t) tasks_pending;
-};
 
 static bool runtime_place_equal(const struct map_node *node, const void *key)
 {
@@ -45,8 +15,7 @@ static bool runtime_place_equal(const struct map_node *node, const void *key)
     return CONTAINER_OF(node, struct runtime_place, node)->shard_id == *shard_id;
 }
 
-static struct runtime_place *runtime_find(const struct runtime *runtime,
-                                          uint64_t shard_id)
+struct runtime_place *runtime_find(const struct runtime *runtime, uint64_t shard_id)
 {
     struct map_node *node =
         map_find(&runtime->by_shard, hash_mix(shard_id), runtime_place_equal, &shard_id);
@@ -54,116 +23,6 @@ static struct runtime_place *runtime_find(const struct runtime *runtime,
 }
 
 /* --- Start ------------------------------------------------------------------------- */
-
-static struct replica_options runtime_replica_options(const struct runtime *runtime,
-                                                      const struct runtime_shard *shard)
-{
-    const struct runtime_options *options = &runtime->options;
-    return (struct replica_options){
-        .store = options->store,
-        .log = options->log,
-        .settings = options->settings,
-        .kind = shard->kind,
-        .shard_id = shard->shard_id,
-        .replica_id = shard->replica_id,
-        .range = shard->range,
-        .range_epoch = shard->range_epoch,
-        .hash_seed = options->hash_seed,
-        .cluster_id = options->cluster_id,
-        .node_id = options->node_id,
-        .seed = options->seed,
-        .joins = shard->joins,
-    };
-}
-
-/* Is a damaged log all that keeps a replica from opening, and do others have what it had? */
-static bool runtime_may_miss(const struct runtime *runtime,
-                             const struct runtime_shard *shard, enum status status)
-{
-    struct log_bounds bounds;
-    return status == STATUS_CHECKSUM && shard->dispensable &&
-           log_store_bounds(runtime->options.log, shard->replica_id, &bounds) ==
-               STATUS_OK &&
-           bounds.damaged;
-}
-
-/* NULL: there is none here, or it has to wait for what the others say (runtime_open). */
-static enum status runtime_open_known(struct runtime *runtime,
-                                      const struct runtime_shard *shard,
-                                      struct runtime_place *place,
-                                      struct problem *problem, struct replica **out)
-{
-    const struct replica_options options = runtime_replica_options(runtime, shard);
-    enum status status = STATUS_OK;
-    uint64_t stored = 0;
-    *out = NULL;
-    if (shard->replica_id != 0 && shard->joins) {
-        status = replica_stored_id(options.store, shard->shard_id, &stored);
-    }
-    if (shard->replica_id == 0 || (stored != 0 && stored != shard->replica_id)) {
-        return STATUS_OK;
-    }
-    if (status == STATUS_OK) {
-        status = replica_open(&options, system_clock_now(), problem, out);
-    }
-    if (runtime_may_miss(runtime, shard, status)) {
-        log_event(LOG_ERROR, "a replica is damaged; it is made anew from the others",
-                  LOG_U64("shard", shard->shard_id),
-                  LOG_U64("replica", options.replica_id));
-        place->damaged_replica_id = shard->replica_id;
-        return STATUS_OK;
-    }
-    if (status == STATUS_CHECKSUM && shard->dispensable) {
-        return problem_set(problem, status, "dir",
-                           "shard %llu is damaged on this disk, and other nodes have it: "
-                           "empty the folder, start with --join, then souk cluster "
-                           "remove-node %llu",
-                           (unsigned long long)shard->shard_id,
-                           (unsigned long long)options.node_id);
-    }
-    return status;
-}
-
-static enum status runtime_open_shard(struct runtime *runtime,
-                                      const struct runtime_shard *shard,
-                                      struct problem *problem)
-{
-    struct loop *loop = &runtime->loops[runtime->place_count % runtime->loop_count];
-    struct runtime_place *place = &runtime->places[runtime->place_count];
-    struct replica *opened;
-    if (runtime_find(runtime, shard->shard_id) != NULL) {
-        return problem_set(problem, STATUS_ALREADY_EXISTS, "",
-                           "shard %llu is named twice",
-                           (unsigned long long)shard->shard_id);
-    }
-    TRY(runtime_open_known(runtime, shard, place, problem, &opened));
-    if (opened != NULL) {
-        enum status status = host_add(loop->host, &opened);
-        ASSERT(status == STATUS_OK); /* the first of its shard */
-    }
-    runtime->place_count++;
-    place->shard_id = shard->shard_id;
-    place->kind = shard->kind;
-    place->range = shard->range;
-    place->loop = loop;
-    map_insert(&runtime->by_shard, &place->node, hash_mix(shard->shard_id));
-    return STATUS_OK;
-}
-
-/* Replicas that were removed from this node would hold back the log for ever. */
-static enum status runtime_keep_log(const struct runtime_options *options,
-                                    struct problem *problem)
-{
-    uint64_t *replica_ids = memory_alloc(options->shard_count * sizeof *replica_ids);
-    for (size_t i = 0; i < options->shard_count; i++) {
-        replica_ids[i] = options->shards[i].replica_id;
-    }
-    enum status status = log_store_keep(options->log, replica_ids, options->shard_count);
-    free(replica_ids);
-    return status == STATUS_OK || status == STATUS_DISK_FULL
-               ? STATUS_OK /* or at the next start */
-               : problem_set(problem, status, "dir", "the log cannot be written");
-}
 
 /* What the opened replicas know goes into every table before any thread reads one. */
 static void runtime_first_degrees(struct runtime *runtime)
@@ -272,13 +131,7 @@ enum status runtime_start(const struct runtime_options *options, struct problem 
         runtime->loops[i].network = options->network;
         runtime->loops[i].node_id = options->node_id;
     }
-    enum status status = STATUS_OK;
-    for (size_t i = 0; status == STATUS_OK && i < options->shard_count; i++) {
-        status = runtime_open_shard(runtime, &options->shards[i], problem);
-    }
-    if (status == STATUS_OK) {
-        status = runtime_keep_log(options, problem);
-    }
+    enum status status = runtime_open_all(runtime, options, problem);
     if (status != STATUS_OK) {
         runtime_free(runtime);
         return status;
@@ -305,62 +158,6 @@ void runtime_stop(struct runtime *runtime)
     log_writer_stop(&runtime->log_writer);
     apply_writer_stop(&runtime->apply_writer);
     runtime_free(runtime);
-}
-
-/* --- Replicas that come later --------------------------------------------------------- */
-
-/* On the loop of the shard. */
-static void runtime_opened(struct runtime_task *task, struct moment now)
-{
-    struct runtime_opening *opening = CONTAINER_OF(task, struct runtime_opening, task);
-    struct loop *loop = runtime_find(opening->runtime, opening->shard.shard_id)->loop;
-    (void)now;
-    if (opening->status == STATUS_OK) {
-        opening->status = loop_take_replica(loop, &opening->replica);
-    }
-    replica_close(opening->replica); /* not taken */
-    opening->opened(opening, opening->status, &opening->problem);
-}
-
-/* On the apply writer's thread. */
-static void runtime_run_opening(struct apply_writer_job *job)
-{
-    struct runtime_opening *opening = CONTAINER_OF(job, struct runtime_opening, job);
-    struct runtime *runtime = opening->runtime;
-    const struct runtime_shard *shard = &opening->shard;
-    uint64_t stored = 0;
-    struct loop *loop = runtime_find(runtime, shard->shard_id)->loop;
-    struct replica_options options = runtime_replica_options(runtime, shard);
-    if (replica_stored_id(options.store, shard->shard_id, &stored) == STATUS_OK &&
-        stored != shard->replica_id) {
-        options.replaces_replica_id = stored;
-    }
-    opening->status =
-        replica_open(&options, system_clock_now(), &opening->problem, &opening->replica);
-    apply_writer_restart(&runtime->apply_writer, shard->shard_id);
-    opening->task.run = runtime_opened;
-    loop_post_task(loop, &opening->task);
-    atomic_fetch_sub(&runtime->tasks_pending, 1);
-}
-
-void runtime_open(struct runtime *runtime, struct runtime_opening *opening)
-{
-    const struct runtime_place *place = runtime_find(runtime, opening->shard.shard_id);
-    ASSERT(place != NULL && loop_is_current(place->loop));
-    ASSERT(host_replica(place->loop->host, place->shard_id) == NULL);
-    opening->runtime = runtime;
-    opening->replica = NULL;
-    opening->shard.kind = place->kind;
-    opening->shard.range = place->range;
-    opening->job.run = runtime_run_opening;
-    atomic_fetch_add(&runtime->tasks_pending, 1); /* until its task is posted */
-    apply_writer_post(&runtime->apply_writer, &opening->job);
-}
-
-uint64_t runtime_damaged(const struct runtime *runtime, uint64_t shard_id)
-{
-    const struct runtime_place *place = runtime_find(runtime, shard_id);
-    return place != NULL ? place->damaged_replica_id : 0;
 }
 
 /* --- Hand-over --------------------------------------------------------------------- */

@@ -62,6 +62,7 @@ struct runtime_shard {
     /* Other nodes have all that it has: should its log be damaged, the runtime starts
      * without it, and runtime_damaged tells. */
     bool dispensable;
+    uint64_t gone_replica_id; /* was here, and its group has let it go: discarded first */
 };
 
 /*
@@ -151,7 +152,7 @@ void runtime_deliver(struct runtime *runtime, struct runtime_letters *letters);
  * Opens a replica of a shard that has none here, while everything runs: it may take long,
  * and happens on the apply writer's thread. The memory is the caller's again when `opened`
  * is entered, on the shard's loop; by then the replica is in the host of that loop, or
- * `status` is not OK.
+ * `status` is not OK. With a replica_id of 0 nothing is opened in the place of what is gone.
  */
 struct runtime_opening {
     struct runtime_shard shard; /* kind and range are filled here */

@@ -130,6 +130,12 @@ uint64_t directory_runs(const struct directory *directory, uint64_t shard_id,
     return here != NULL ? here->replica_id : 0;
 }
 
+bool directory_replica_gone(const struct directory *directory, uint64_t replica_id)
+{
+    const struct directory_place *place = directory_find_replica(directory, replica_id);
+    return place != NULL && place->let_go;
+}
+
 /* --- Changing ------------------------------------------------------------------------ */
 
 static void directory_add_place(struct directory *directory,

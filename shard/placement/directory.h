@@ -130,6 +130,8 @@ const struct directory_place *directory_own_place(const struct directory *direct
  */
 uint64_t directory_runs(const struct directory *directory, uint64_t shard_id,
                         uint64_t node_id, uint64_t stored);
+/* Does its group do without this replica for good? Then what it has stored is of no use. */
+bool directory_replica_gone(const struct directory *directory, uint64_t replica_id);
 /* Was this id once a node's of this cluster, and is no longer? */
 bool directory_node_removed(const struct directory *directory, uint64_t node_id);
 

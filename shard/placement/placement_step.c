@@ -147,9 +147,9 @@ struct placement_own placement_own(const struct directory *directory,
     struct placement_own own = {.action = PLACEMENT_OWN_GOOD,
                                 .replica_id = place->replica_id};
     /* The directory's own replica comes and goes with its node. */
-    if (place->leaving && !place->let_go && place->replica_id == here &&
+    if (place->leaving && place->replica_id == here &&
         place->shard_id != DIRECTORY_SHARD_ID) {
-        own.action = PLACEMENT_OWN_PART;
+        own.action = place->let_go ? PLACEMENT_OWN_DISCARD : PLACEMENT_OWN_PART;
         return own;
     }
     if (place->leaving || place->shard_id == DIRECTORY_SHARD_ID ||

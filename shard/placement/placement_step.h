@@ -57,6 +57,7 @@ enum placement_own_action {
     PLACEMENT_OWN_ASK,  /* the directory names the damaged one: it is asked for another */
     PLACEMENT_OWN_OPEN, /* the directory names replica_id, which is not here */
     PLACEMENT_OWN_PART, /* it is to go, and runs until its group does without it */
+    PLACEMENT_OWN_DISCARD, /* its group does */
 };
 
 struct placement_own {

@@ -124,6 +124,9 @@ MUST_USE enum status replica_open(const struct replica_options *options,
 /* Whose state of a shard lies in the store; 0: nobody's. CHECKSUM when that cannot be read. */
 MUST_USE enum status replica_stored_id(struct store *store, uint64_t shard_id,
                                        uint64_t *out_replica_id);
+/* Deletes the rows of a replica that is closed and that its group has let go, durably, and
+ * releases its log. Rows of another replica of the shard stay; may be repeated. Blocks on the store. */
+MUST_USE enum status replica_discard(const struct replica_options *options);
 /* Frees it; what waits inside is dropped without an answer, so finish it before. Accepts
  * NULL. */
 void replica_close(struct replica *replica);

@@ -89,29 +89,6 @@ static enum status open_check_descriptor(struct replica *replica, uint64_t repli
     return STATUS_OK;
 }
 
-enum status replica_stored_id(struct store *store, uint64_t shard_id,
-                              uint64_t *out_replica_id)
-{
-    const struct key_meta parts = {.shard_id = shard_id, .kind = META_DESCRIPTOR};
-    struct meta_descriptor found = {0};
-    struct buffer key, value;
-    buffer_init(&key);
-    buffer_init(&value);
-    key_append_meta(&key, &parts);
-    enum status status = store_get(store, NULL, buffer_slice(&key), &value);
-    if (status == STATUS_OK) {
-        status = meta_descriptor_decode(buffer_slice(&value), &found);
-    } else if (status == STATUS_NOT_FOUND) {
-        status = STATUS_OK;
-    }
-    buffer_close(&key);
-    buffer_close(&value);
-    if (status == STATUS_OK) {
-        *out_replica_id = found.replica_id;
-    }
-    return status;
-}
-
 /* The members that the state has; a folder from before there were members, and a new
  * shard, have those of the options. */
 static enum status open_load_members(struct replica *replica)
@@ -162,19 +139,6 @@ enum status replica_load(struct replica *replica, struct moment now)
     return STATUS_OK;
 }
 
-static enum status open_store_write(struct replica *replica, struct store_batch *batch)
-{
-    enum status status = store_write(replica->options.store, batch);
-    for (unsigned i = 0; status == STATUS_OVERLOADED && i < REPLICA_REPLAY_STALLS_MAX;
-         i++) {
-        status = store_flush(replica->options.store);
-        if (status == STATUS_OK) {
-            status = store_write(replica->options.store, batch);
-        }
-    }
-    return status;
-}
-
 /* --- What an earlier life left undone --------------------------------------------------- */
 
 /* An install that was cut short is repeated. */
@@ -196,31 +160,13 @@ static enum status open_resume_install(struct replica *replica)
     TRY(install_resume(&replica->install, buffer_slice(&replica->payload)));
     store_batch_init(&batch);
     install_collect_state(&replica->install, &batch);
-    status = open_store_write(replica, &batch);
+    status = replica_store_write(replica->options.store, &batch);
     store_batch_close(&batch);
     if (status == STATUS_OK) {
         bool loaded = install_state_written(&replica->install);
         ASSERT(loaded);
     }
     return status;
-}
-
-static void open_delete_rows(struct replica *replica, struct store_batch *batch)
-{
-    struct buffer start, end;
-    buffer_init(&start);
-    buffer_init(&end);
-    key_bounds_range(replica_table(replica->options.kind), replica->options.range, &start,
-                     &end);
-    store_batch_delete_range(batch, buffer_slice(&start), buffer_slice(&end));
-    key_bounds_order(replica->options.shard_id, 0, 0, &start, &end);
-    store_batch_delete_range(batch, buffer_slice(&start), buffer_slice(&end));
-    buffer_close(&start);
-    buffer_close(&end);
-    for (int kind = META_DESCRIPTOR; kind <= META_INSTALL; kind++) {
-        replica_meta_key(replica, (enum meta_kind)kind);
-        store_batch_delete(batch, buffer_slice(&replica->key));
-    }
 }
 
 /* Are the rows those of the dead replica still, or this one's own already? Those of the
@@ -277,7 +223,7 @@ static enum status open_take_place(struct replica *replica)
     const struct replica_options *options = &replica->options;
     struct store_batch batch;
     store_batch_init(&batch);
-    open_delete_rows(replica, &batch);
+    replica_delete_rows(options, &batch);
     replica->feature_level = 1;
     const struct meta_descriptor descriptor = {.shard_id = options->shard_id,
                                                .replica_id = options->replica_id,
@@ -290,7 +236,7 @@ static enum status open_take_place(struct replica *replica)
     replica_meta_key(replica, META_DESCRIPTOR);
     store_batch_put(&batch, buffer_slice(&replica->key), buffer_slice(&replica->value));
     batch.flush = true;
-    enum status status = open_store_write(replica, &batch);
+    enum status status = replica_store_write(replica->options.store, &batch);
     store_batch_close(&batch);
     return status;
 }
@@ -355,7 +301,7 @@ static enum status open_write_state(struct replica *replica, struct moment now)
     struct store_batch batch;
     store_batch_init(&batch);
     uint64_t index = replica_collect_state(replica, &batch);
-    enum status status = open_store_write(replica, &batch);
+    enum status status = replica_store_write(replica->options.store, &batch);
     store_batch_close(&batch);
     if (status == STATUS_OK) {
         replica_state_written(replica, now, index);

@@ -188,6 +188,14 @@ void replica_meta_key(struct replica *replica, enum meta_kind kind);
 /* Frees machines in which nobody searches any more. */
 void replica_free_retired(struct replica *replica);
 
+/* --- replica_stored.c ---------------------------------------------------------------- */
+
+/* On this thread; waits out a stall of the store. */
+enum status replica_store_write(struct store *store, struct store_batch *batch);
+/* All rows of the shard, whosever they are. */
+void replica_delete_rows(const struct replica_options *options,
+                         struct store_batch *batch);
+
 /* --- The others ----------------------------------------------------------------------- */
 
 static inline struct replica_proposal *replica_proposal_of(struct list *link)

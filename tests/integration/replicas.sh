@@ -24,6 +24,7 @@ print(*[r["replica_id"] for s in json.load(sys.stdin)["shards"] if s["shard_id"]
 away_and_back() {
   souk_at 1 shard remove-replica 1 3 > /dev/null || fail "shard remove-replica"
   await "shard 1 to leave node 3" 30 members_are 1 "1, 2"
+  await "node 3 to delete its rows" 30 grep -q 'a replica was discarded' "$folder/node3.log"
   souk_at 2 shard add-replica 1 3 > /dev/null || fail "shard add-replica"
   await "node 3 to vote again" 30 members_are 1 "1, 2, 3"
 }
@@ -54,7 +55,7 @@ echo "ok - a replica that is to go serves until its group can do without it"
 
 [ -n "${SOUK_TEST_LONG:-}" ] || exit 0
 
-# Without one: at first with what is left of the old one, which hears of no leader any more.
+# Without one, before and after a restart.
 souk_at 1 shard remove-replica 2 3 > /dev/null || fail "shard remove-replica"
 await "shard 2 to leave node 3" 30 members_are 2 "1, 2"
 for node in 2 1 2; do lead $node 2; done

@@ -107,6 +107,21 @@ static bool node_seat(struct sim_node *node, unsigned place)
     return true;
 }
 
+/* As the runtime at its start. */
+static enum status node_discard(struct sim_node *node, unsigned place)
+{
+    const struct sim_shard *shard = &node->world->shards[place];
+    const struct replica_options options = {.store = node->store,
+                                            .log = node->log,
+                                            .kind = shard->kind,
+                                            .shard_id = shard->shard_id,
+                                            .replica_id = node->seats[place].opened_id,
+                                            .range = shard->range};
+    return directory_replica_gone(&node->directory, options.replica_id)
+               ? replica_discard(&options)
+               : STATUS_OK;
+}
+
 static enum status node_add_replica(struct sim_node *node, unsigned place)
 {
     const struct sim_shard *shard = &node->world->shards[place];
@@ -190,6 +205,7 @@ static enum status node_open(struct sim_node *node)
     TRY(status == STATUS_NOT_FOUND && node->directory.version == 0 ? STATUS_OK : status);
     node->host = host_new(&world->settings);
     for (unsigned place = 0; place < world->shard_count; place++) {
+        TRY(node_discard(node, place));
         if (node_seat(node, place)) {
             TRY(node_try_seat(node, place));
         }

@@ -182,7 +182,8 @@ TEST(placement_own, the_group_of_one_that_is_to_go_is_asked_until_it_lets_it_go)
     EXPECT_EQ(placement_own(&directory, leaving, 3, 0).action, PLACEMENT_OWN_PART);
     EXPECT_EQ(placement_own(&directory, leaving, 13, 0).action, PLACEMENT_OWN_GOOD);
     leaving->let_go = true;
-    EXPECT_EQ(placement_own(&directory, leaving, 3, 0).action, PLACEMENT_OWN_GOOD);
+    EXPECT_EQ(placement_own(&directory, leaving, 3, 0).action, PLACEMENT_OWN_DISCARD);
+    EXPECT_EQ(placement_own(&directory, leaving, 13, 0).action, PLACEMENT_OWN_GOOD);
 }
 
 TEST(placement_own, for_a_damaged_one_the_directory_is_asked_for_another)

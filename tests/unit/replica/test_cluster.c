@@ -77,6 +77,50 @@ TEST(cluster, a_follower_whose_store_stalls_piles_nothing_up_and_catches_up_late
     cluster_close(&cluster);
 }
 
+static unsigned rows_of(struct store *store, enum key_table table)
+{
+    struct store_cursor *cursor;
+    unsigned count = 0;
+    EXPECT_OK(store_cursor_open(store, &(struct store_scan){0}, &cursor));
+    for (; cursor->valid; store_cursor_next(cursor)) {
+        count += cursor->key.data[0] == table;
+    }
+    store_cursor_close(cursor);
+    return count;
+}
+
+TEST(cluster, a_discarded_replica_leaves_no_rows_and_takes_none_of_another)
+{
+    struct cluster_world cluster;
+    uint64_t stored;
+    cluster_open(&cluster, 3);
+    stock(&cluster, "A", 1);
+    cluster_expect_same(&cluster, WORLD_SKU_SHARD);
+    cluster_expect_same(&cluster, WORLD_CUSTOMER_SHARD);
+    cluster_flush(&cluster, 3);
+    struct shard_world *world = &cluster.nodes[3].world;
+    struct replica_options options = {
+        .store = world->store,
+        .log = world->log,
+        .kind = REPLICA_SKU,
+        .shard_id = WORLD_SKU_SHARD,
+        .replica_id = cluster_replica_id(&cluster, 2, WORLD_SKU_SHARD)};
+    host_retire(world->host, WORLD_SKU_SHARD);
+    EXPECT_OK(replica_discard(&options));
+    EXPECT(rows_of(world->store, KEY_TABLE_SKU) > 0 &&
+           rows_of(world->store, KEY_TABLE_ORDER) > 0);
+
+    options.replica_id = cluster_replica_id(&cluster, 3, WORLD_SKU_SHARD);
+    EXPECT_OK(replica_discard(&options));
+    EXPECT_EQ(rows_of(world->store, KEY_TABLE_SKU), 0);
+    EXPECT_EQ(rows_of(world->store, KEY_TABLE_ORDER), 0);
+    EXPECT_OK(replica_stored_id(world->store, WORLD_SKU_SHARD, &stored));
+    EXPECT_EQ(stored, 0);
+    EXPECT_OK(replica_stored_id(world->store, WORLD_CUSTOMER_SHARD, &stored));
+    EXPECT_EQ(stored, cluster_replica_id(&cluster, 3, WORLD_CUSTOMER_SHARD));
+    cluster_close(&cluster);
+}
+
 TEST(cluster, small_proposals_behind_an_entry_share_the_next_and_wait_only_so_long)
 {
     struct cluster_world cluster;

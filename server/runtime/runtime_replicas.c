@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The replicas of a runtime come and go: at its start, and while it runs. */
+#include <stdlib.h>
+
+#include "server/runtime/failure.h"
+#include "server/runtime/runtime_private.h"
+#include "server/runtime/system_clock.h"
+#include "shard/base/assert.h"
+#include "shard/base/log.h"
+#include "shard/base/memory.h"
+
+static struct replica_options runtime_replica_options(const struct runtime *runtime,
+                                                      const struct runtime_shard *shard)
+{
+    const struct runtime_options *options = &runtime->options;
+    return (struct replica_options){
+        .store = options->store,
+        .log = options->log,
+        .settings = options->settings,
+        .kind = shard->kind,
+        .shard_id = shard->shard_id,
+        .replica_id = shard->replica_id,
+        .range = shard->range,
+        .range_epoch = shard->range_epoch,
+        .hash_seed = options->hash_seed,
+        .cluster_id = options->cluster_id,
+        .node_id = options->node_id,
+        .seed = options->seed,
+        .joins = shard->joins,
+    };
+}
+
+/* What it has stored would outlive every later erasure. */
+static enum status runtime_discard(const struct runtime *runtime,
+                                   const struct runtime_shard *shard,
+                                   struct problem *problem)
+{
+    struct replica_options options = runtime_replica_options(runtime, shard);
+    options.replica_id = shard->gone_replica_id;
+    if (options.replica_id == 0) {
+        return STATUS_OK;
+    }
+    enum status status = replica_discard(&options);
+    if (status != STATUS_OK) {
+        return problem_set(problem, status, "dir",
+                           "what shard %llu has left here cannot be deleted: %s",
+                           (unsigned long long)shard->shard_id, status_text(status));
+    }
+    log_event(LOG_INFO, "a replica was discarded", LOG_U64("shard", shard->shard_id),
+              LOG_U64("replica", options.replica_id));
+    return STATUS_OK;
+}
+
+/* --- At the start --------------------------------------------------------------------- */
+
+/* Is a damaged log all that keeps a replica from opening, and do others have what it had? */
+static bool runtime_may_miss(const struct runtime *runtime,
+                             const struct runtime_shard *shard, enum status status)
+{
+    struct log_bounds bounds;
+    return status == STATUS_CHECKSUM && shard->dispensable &&
+           log_store_bounds(runtime->options.log, shard->replica_id, &bounds) ==
+               STATUS_OK &&
+           bounds.damaged;
+}
+
+/* NULL: there is none here, or it has to wait for what the others say (runtime_open). */
+static enum status runtime_open_known(struct runtime *runtime,
+                                      const struct runtime_shard *shard,
+                                      struct runtime_place *place,
+                                      struct problem *problem, struct replica **out)
+{
+    const struct replica_options options = runtime_replica_options(runtime, shard);
+    enum status status = STATUS_OK;
+    uint64_t stored = 0;
+    *out = NULL;
+    if (shard->replica_id != 0 && shard->joins) {
+        status = replica_stored_id(options.store, shard->shard_id, &stored);
+    }
+    if (shard->replica_id == 0 || (stored != 0 && stored != shard->replica_id)) {
+        return STATUS_OK;
+    }
+    if (status == STATUS_OK) {
+        status = replica_open(&options, system_clock_now(), problem, out);
+    }
+    if (runtime_may_miss(runtime, shard, status)) {
+        log_event(LOG_ERROR, "a replica is damaged; it is made anew from the others",
+                  LOG_U64("shard", shard->shard_id),
+                  LOG_U64("replica", options.replica_id));
+        place->damaged_replica_id = shard->replica_id;
+        return STATUS_OK;
+    }
+    if (status == STATUS_CHECKSUM && shard->dispensable) {
+        return problem_set(problem, status, "dir",
+                           "shard %llu is damaged on this disk, and other nodes have it: "
+                           "empty the folder, start with --join, then souk cluster "
+                           "remove-node %llu",
+                           (unsigned long long)shard->shard_id,
+                           (unsigned long long)options.node_id);
+    }
+    return status;
+}
+
+static enum status runtime_open_shard(struct runtime *runtime,
+                                      const struct runtime_shard *shard,
+                                      struct problem *problem)
+{
+    struct loop *loop = &runtime->loops[runtime->place_count % runtime->loop_count];
+    struct runtime_place *place = &runtime->places[runtime->place_count];
+    struct replica *opened;
+    if (runtime_find(runtime, shard->shard_id) != NULL) {
+        return problem_set(problem, STATUS_ALREADY_EXISTS, "",
+                           "shard %llu is named twice",
+                           (unsigned long long)shard->shard_id);
+    }
+    TRY(runtime_discard(runtime, shard, problem));
+    TRY(runtime_open_known(runtime, shard, place, problem, &opened));
+    if (opened != NULL) {
+        enum status status = host_add(loop->host, &opened);
+        ASSERT(status == STATUS_OK); /* the first of its shard */
+    }
+    runtime->place_count++;
+    place->shard_id = shard->shard_id;
+    place->kind = shard->kind;
+    place->range = shard->range;
+    place->loop = loop;
+    map_insert(&runtime->by_shard, &place->node, hash_mix(shard->shard_id));
+    return STATUS_OK;
+}
+
+/* Replicas that were removed from this node would hold back the log for ever. */
+static enum status runtime_keep_log(const struct runtime_options *options,
+                                    struct problem *problem)
+{
+    uint64_t *replica_ids = memory_alloc(options->shard_count * sizeof *replica_ids);
+    for (size_t i = 0; i < options->shard_count; i++) {
+        replica_ids[i] = options->shards[i].replica_id;
+    }
+    enum status status = log_store_keep(options->log, replica_ids, options->shard_count);
+    free(replica_ids);
+    return status == STATUS_OK || status == STATUS_DISK_FULL
+               ? STATUS_OK /* or at the next start */
+               : problem_set(problem, status, "dir", "the log cannot be written");
+}
+
+enum status runtime_open_all(struct runtime *runtime,
+                             const struct runtime_options *options,
+                             struct problem *problem)
+{
+    for (size_t i = 0; i < options->shard_count; i++) {
+        TRY(runtime_open_shard(runtime, &options->shards[i], problem));
+    }
+    return runtime_keep_log(options, problem);
+}
+
+/* --- Replicas that come later --------------------------------------------------------- */
+
+/* On the loop of the shard. */
+static void runtime_opened(struct runtime_task *task, struct moment now)
+{
+    struct runtime_opening *opening = CONTAINER_OF(task, struct runtime_opening, task);
+    struct loop *loop = runtime_find(opening->runtime, opening->shard.shard_id)->loop;
+    (void)now;
+    if (opening->replica != NULL) {
+        opening->status = loop_take_replica(loop, &opening->replica);
+    }
+    replica_close(opening->replica); /* not taken */
+    opening->opened(opening, opening->status, &opening->problem);
+}
+
+/* On the apply writer's thread. */
+static void runtime_run_opening(struct apply_writer_job *job)
+{
+    struct runtime_opening *opening = CONTAINER_OF(job, struct runtime_opening, job);
+    struct runtime *runtime = opening->runtime;
+    const struct runtime_shard *shard = &opening->shard;
+    uint64_t stored = 0;
+    struct loop *loop = runtime_find(runtime, shard->shard_id)->loop;
+    struct replica_options options = runtime_replica_options(runtime, shard);
+    if (replica_stored_id(options.store, shard->shard_id, &stored) == STATUS_OK &&
+        stored != shard->replica_id) {
+        options.replaces_replica_id = stored;
+    }
+    opening->status = runtime_discard(runtime, shard, &opening->problem);
+    if (opening->status != STATUS_OK) {
+        runtime_fail("state", opening->problem.message, opening->status);
+    }
+    if (shard->replica_id != 0) {
+        opening->status = replica_open(&options, system_clock_now(), &opening->problem,
+                                       &opening->replica);
+    }
+    apply_writer_restart(&runtime->apply_writer, shard->shard_id);
+    opening->task.run = runtime_opened;
+    loop_post_task(loop, &opening->task);
+    atomic_fetch_sub(&runtime->tasks_pending, 1);
+}
+
+/* No answer is to lean on what a replica had counted that is here no more. */
+static void runtime_forget_degrees(struct runtime *runtime,
+                                   const struct runtime_place *place)
+{
+    for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
+        struct host_news nothing = {.kind = (enum recommend_degrees)kind,
+                                    .shard_id = place->shard_id,
+                                    .delta = {.whole = true}};
+        runtime_publish_degrees(runtime, place->loop, &nothing);
+    }
+}
+
+void runtime_open(struct runtime *runtime, struct runtime_opening *opening)
+{
+    const struct runtime_place *place = runtime_find(runtime, opening->shard.shard_id);
+    ASSERT(place != NULL && loop_is_current(place->loop));
+    ASSERT(host_replica(place->loop->host, place->shard_id) == NULL);
+    runtime_forget_degrees(runtime, place);
+    opening->runtime = runtime;
+    opening->replica = NULL;
+    opening->shard.kind = place->kind;
+    opening->shard.range = place->range;
+    opening->job.run = runtime_run_opening;
+    atomic_fetch_add(&runtime->tasks_pending, 1); /* until its task is posted */
+    apply_writer_post(&runtime->apply_writer, &opening->job);
+}
+
+uint64_t runtime_damaged(const struct runtime *runtime, uint64_t shard_id)
+{
+    const struct runtime_place *place = runtime_find(runtime, shard_id);
+    return place != NULL ? place->damaged_replica_id : 0;
+}

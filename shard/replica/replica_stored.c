@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a replica that does not run has in store and log: whose it is, and taking it away. */
+#include "shard/replica/replica_private.h"
+
+enum status replica_stored_id(struct store *store, uint64_t shard_id,
+                              uint64_t *out_replica_id)
+{
+    const struct key_meta parts = {.shard_id = shard_id, .kind = META_DESCRIPTOR};
+    struct meta_descriptor found = {0};
+    struct buffer key, value;
+    buffer_init(&key);
+    buffer_init(&value);
+    key_append_meta(&key, &parts);
+    enum status status = store_get(store, NULL, buffer_slice(&key), &value);
+    if (status == STATUS_OK) {
+        status = meta_descriptor_decode(buffer_slice(&value), &found);
+    } else if (status == STATUS_NOT_FOUND) {
+        status = STATUS_OK;
+    }
+    buffer_close(&key);
+    buffer_close(&value);
+    if (status == STATUS_OK) {
+        *out_replica_id = found.replica_id;
+    }
+    return status;
+}
+
+enum status replica_store_write(struct store *store, struct store_batch *batch)
+{
+    enum status status = store_write(store, batch);
+    for (unsigned i = 0; status == STATUS_OVERLOADED && i < REPLICA_REPLAY_STALLS_MAX;
+         i++) {
+        status = store_flush(store);
+        if (status == STATUS_OK) {
+            status = store_write(store, batch);
+        }
+    }
+    return status;
+}
+
+void replica_delete_rows(const struct replica_options *options, struct store_batch *batch)
+{
+    struct buffer start, end;
+    buffer_init(&start);
+    buffer_init(&end);
+    key_bounds_range(replica_table(options->kind), options->range, &start, &end);
+    store_batch_delete_range(batch, buffer_slice(&start), buffer_slice(&end));
+    key_bounds_order(options->shard_id, 0, 0, &start, &end);
+    store_batch_delete_range(batch, buffer_slice(&start), buffer_slice(&end));
+    for (int kind = META_DESCRIPTOR; kind <= META_INSTALL; kind++) {
+        const struct key_meta key = {.shard_id = options->shard_id,
+                                     .kind = (uint8_t)kind};
+        buffer_clear(&start);
+        key_append_meta(&start, &key);
+        store_batch_delete(batch, buffer_slice(&start));
+    }
+    buffer_close(&start);
+    buffer_close(&end);
+}
+
+struct stored_discard {
+    uint64_t replica_id;
+    struct store_batch batch;
+};
+
+/* Chunks of a snapshot that it was fetching. */
+static bool stored_visit_file(void *context, struct slice name)
+{
+    struct stored_discard *discard = context;
+    struct hash128 checksum;
+    if (snapshot_name_read(discard->replica_id, name, &checksum)) {
+        store_batch_file_delete(&discard->batch, name);
+    }
+    return true;
+}
+
+enum status replica_discard(const struct replica_options *options)
+{
+    struct stored_discard discard = {.replica_id = options->replica_id};
+    struct log_bounds bounds;
+    uint64_t stored = 0;
+    TRY(replica_stored_id(options->store, options->shard_id, &stored));
+    store_batch_init(&discard.batch);
+    enum status status = store_file_list(options->store, stored_visit_file, &discard);
+    if (stored == options->replica_id) {
+        replica_delete_rows(options, &discard.batch);
+    }
+    discard.batch.flush = true;
+    if (status == STATUS_OK && discard.batch.change_count > 0) {
+        status = replica_store_write(options->store, &discard.batch);
+    }
+    store_batch_close(&discard.batch);
+    if (status == STATUS_OK &&
+        log_store_bounds(options->log, options->replica_id, &bounds) == STATUS_OK) {
+        log_store_release(options->log, options->replica_id, bounds.last_index);
+    }
+    return status;
+}
