@@ -243,7 +243,7 @@ answers_kept_max_bytes: 67108864
 # threads that run long searches; 0: every search runs on its shard loop (0..64)
 search_workers: 1
 
-# share of a recommendation's searches that may be asked of another replica, too, when their node is late; 0: none (0..100 %)
+# share of a recommendation's searches that may be asked of another replica, too, when their node is late (all questions, when it is silent); 0: none (0..100 %)
 hedge_percent: 5
 
 # estimated work of a search from which on a search worker runs it (0..1000000000 postings)

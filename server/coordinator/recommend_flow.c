@@ -165,11 +165,23 @@ static void recommend_note_unranked(struct recommend_flow *flow)
     }
 }
 
+/* Weights and trends count all customers, whoever was searched. */
+static void recommend_note_lacking(struct recommend_flow *flow)
+{
+    const struct coverage_range stale = {.outcome = COVERAGE_STALE};
+    for (uint64_t left = flow->tables.lacking; left != 0; left &= left - 1) {
+        coverage_ask(&flow->coverage, SHARD_MAP_CUSTOMER);
+        coverage_note(&flow->coverage, SHARD_MAP_CUSTOMER,
+                      (unsigned)__builtin_ctzll(left), &stale);
+    }
+}
+
 static void recommend_done(struct recommend_flow *flow, bool late)
 {
     if (late && flow->rounds_ranked == 0) {
         recommend_note_unranked(flow);
     }
+    recommend_note_lacking(flow);
     flow->status = coverage_fraction(&flow->coverage) < flow->plan.min_coverage
                        ? STATUS_COVERAGE_BELOW_MINIMUM
                        : STATUS_OK;

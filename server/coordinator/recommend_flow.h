@@ -133,6 +133,7 @@ struct recommend_reply {
     uint64_t range_epoch;
     uint64_t applied_index;
     int64_t log_time_ms;
+    bool by_follower;
     const struct customer_context *context;              /* CONTEXT */
     const struct customer_actions *actions;              /* CONTEXT; NULL: none */
     const struct recommend_tokens *tokens;               /* TOKENS, as asked */
@@ -215,6 +216,8 @@ struct recommend_tables {
     struct degree_table *degrees[RECOMMEND_DEGREES_KINDS]; /* TOKENS may be NULL; PLACES
                                                               * where no plan names any */
     struct trending *trending;
+    uint64_t
+        lacking; /* a bit for each customer shard, by its place, that they do not follow */
 };
 
 struct recommend_candidate {

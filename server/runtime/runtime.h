@@ -168,6 +168,10 @@ struct runtime_opening {
 };
 /* On the loop of the shard. */
 void runtime_open(struct runtime *runtime, struct runtime_opening *opening);
+/* On a loop: notes how its replicas stand. */
+void runtime_survey(struct runtime *runtime, unsigned loop);
+/* Any thread: as of the last survey; OUTSIDE where there is no replica. */
+enum replica_standing runtime_standing(const struct runtime *runtime, uint64_t shard_id);
 /* The replica of this shard that was found damaged at the start, and left out; 0: none. */
 uint64_t runtime_damaged(const struct runtime *runtime, uint64_t shard_id);
 

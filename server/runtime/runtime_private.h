@@ -6,14 +6,15 @@
 #include "server/runtime/loop.h"
 #include "shard/base/map.h"
 
-/* Where a shard lives; never changes after runtime_start. */
+/* Where a shard lives; but for its standing, never changes after runtime_start. */
 struct runtime_place {
     struct map_node node; /* by shard id */
     uint64_t shard_id;
     enum replica_kind kind;
     struct key_range range;
     struct loop *loop;
-    uint64_t damaged_replica_id; /* left out at the start; 0: none */
+    uint64_t damaged_replica_id;             /* left out at the start; 0: none */
+    _Atomic(enum replica_standing) standing; /* written by its loop */
 };
 
 struct runtime {

@@ -51,6 +51,33 @@ static enum status runtime_discard(const struct runtime *runtime,
     return STATUS_OK;
 }
 
+/* --- How they stand ------------------------------------------------------------------- */
+
+static void runtime_note_standing(struct runtime_place *place)
+{
+    const struct replica *replica = host_replica(place->loop->host, place->shard_id);
+    atomic_store_explicit(&place->standing,
+                          replica != NULL ? replica_standing(replica) : REPLICA_OUTSIDE,
+                          memory_order_relaxed);
+}
+
+void runtime_survey(struct runtime *runtime, unsigned loop)
+{
+    ASSERT(runtime_on_loop(runtime, loop));
+    for (size_t i = 0; i < runtime->place_count; i++) {
+        if (runtime->places[i].loop == &runtime->loops[loop]) {
+            runtime_note_standing(&runtime->places[i]);
+        }
+    }
+}
+
+enum replica_standing runtime_standing(const struct runtime *runtime, uint64_t shard_id)
+{
+    const struct runtime_place *place = runtime_find(runtime, shard_id);
+    return place != NULL ? atomic_load_explicit(&place->standing, memory_order_relaxed)
+                         : REPLICA_OUTSIDE;
+}
+
 /* --- At the start --------------------------------------------------------------------- */
 
 /* Is a damaged log all that keeps a replica from opening, and do others have what it had? */
@@ -124,6 +151,7 @@ static enum status runtime_open_shard(struct runtime *runtime,
     place->kind = shard->kind;
     place->range = shard->range;
     place->loop = loop;
+    runtime_note_standing(place);
     map_insert(&runtime->by_shard, &place->node, hash_mix(shard->shard_id));
     return STATUS_OK;
 }

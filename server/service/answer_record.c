@@ -25,6 +25,7 @@ struct answer_item {
     char *sku_id;
     char *name;
     bool has_stock;
+    bool by_leader;
     int64_t available;
     struct replica_stamp stamp;
     struct inventory_money price;
@@ -143,6 +144,7 @@ static void answer_take_item(struct answer_block *block, struct answer_item *out
                                              : stamp->log_time->seconds * 1000 +
                                                    stamp->log_time->nanos / 1000000;
         out->available = item->stock->available;
+        out->by_leader = stamp->leader;
         out->stamp = (struct replica_stamp){stamp->shard_id, stamp->range_epoch,
                                             stamp->log_index, ms};
     }
@@ -378,6 +380,9 @@ static Souk__V1__RecommendedItem *answer_tell_item(const struct answer_item *ite
         souk__v1__item_stock__init(out->stock);
         out->stock->available = item->available;
         out->stock->stamp = reply_stamp(reply, &item->stamp);
+        if (out->stock->stamp != NULL) {
+            out->stock->stamp->leader = item->by_leader;
+        }
     }
     return out;
 }

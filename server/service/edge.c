@@ -12,7 +12,6 @@
 #include "shard/inventory/command.h"
 #include "shard/replica/command.h"
 
-#define EDGE_SESSION_KEY  "souk-session-bin"
 #define EDGE_REPLAYED_KEY "souk-replayed"
 
 /* --- Answers ----------------------------------------------------------------------- */
@@ -238,8 +237,7 @@ enum status edge_read_options(struct edge *edge, const Souk__V1__ReadOptions *re
     if (read == NULL) {
         return STATUS_OK;
     }
-    /* One node is always the leader, so every read is strong; a staleness that the caller
-     * would accept is checked all the same. */
+    /* Every read is strong; a staleness that the caller would accept is checked all the same. */
     if (read->consistency_case == SOUK__V1__READ_OPTIONS__CONSISTENCY_MAX_STALENESS &&
         (read->max_staleness->seconds != 0 || read->max_staleness->nanos != 0)) {
         return check_duration("read.max_staleness", read->max_staleness, INT64_MAX / 2,

@@ -28,6 +28,8 @@
 #include "server/service/refusal.h"
 #include "shard/inventory/command.h"
 
+#define EDGE_SESSION_KEY "souk-session-bin"
+
 struct service;
 
 enum {

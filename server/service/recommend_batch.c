@@ -34,6 +34,7 @@ struct batch_stream {
     struct ordered_stream ordered;
     struct service *service;
     uint64_t deadline_us;
+    bool bears_token; /* in its header */
 };
 
 struct batch_message;
@@ -227,6 +228,7 @@ static struct batch_run *batch_run_new(struct batch_wave *wave, struct batch_ite
                                         .deadline_us = message->stream->deadline_us,
                                         .seen = item->seen},
                                .plan = item->plan,
+                               .stream_bears_token = message->stream->bears_token,
                                .location_ids = item->location_ids,
                                .location_count = item->location_count,
                                .demand = item->demand,
@@ -378,6 +380,8 @@ void recommend_batch_open(struct rpc_stream *rpc, void *context)
     struct batch_stream *stream = memory_zalloc(sizeof *stream);
     unsigned window = (unsigned)service->settings->stream_credit_max;
     stream->service = service;
+    stream->bears_token =
+        rpc_call_metadata(rpc_stream_call(rpc), EDGE_SESSION_KEY).size > 0;
     stream->deadline_us = (uint64_t)rpc_call_deadline_us(rpc_stream_call(rpc));
     ordered_stream_open(&stream->ordered, rpc, &ops,
                         window < BATCH_WINDOW_MAX ? window : BATCH_WINDOW_MAX);

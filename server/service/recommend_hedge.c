@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A search whose node is late, asked of another replica of the shard. That one may know less
+ * A question whose node is late, asked of another replica of the shard. That one may know less
  * than the late one, so all replicas are asked at first how far their logs go: a majority's
  * answer says from which index on no answer is older than the leader's would have been
- * (server/host/quorum_index.h). The search waits for that index where it is asked.
+ * (server/host/quorum_index.h). The question waits for that index where it is asked: in vain, if
+ * a leader fell silent before it told of its last commit, until there is another one.
  *
- *     the replica here tells the members --> all others are asked --> a majority --> the search
+ *     the replica here tells the members --> all others are asked --> a majority --> asked again
  *
  * On the home loop of its run. Whatever fails is the end of it: the late node may answer yet.
  */
 #include "server/host/quorum_index.h"
 #include "server/service/recommend_run_private.h"
 #include "server/service/service_private.h"
-#include "shard/base/metric.h"
 
 struct hedge_look {
     struct recommend_hedge *hedge;
@@ -79,11 +79,13 @@ static bool hedge_heard(const struct hedge_look *look)
     return look->call.status == STATUS_OK && look->answer.replica.replica_id != 0;
 }
 
-/* The one that has applied most; this node's of equal ones; not the late one's. */
+/* The one that has applied most; this node's of equal ones; not the late one's. Only a
+ * search is worth the way to another node. */
 static const struct hedge_look *hedge_choose(const struct recommend_hedge *hedge)
 {
     const struct hedge_look *best = NULL;
-    for (uint32_t i = 0; i <= hedge->other_count; i++) {
+    uint32_t others = hedge->late->ask->kind == RECOMMEND_SEARCH ? hedge->other_count : 0;
+    for (uint32_t i = 0; i <= others; i++) {
         const struct hedge_look *look = i == 0 ? &hedge->here : &hedge->others[i - 1];
         if (hedge_heard(look) && look->node_id != hedge->late_node &&
             (best == NULL ||
@@ -113,7 +115,6 @@ static void hedge_look_on(struct recommend_hedge *hedge, struct moment now)
     if (best != NULL && quorum_index(heard, count, &index) &&
         recommend_run_ask_again(hedge->late, best->node_id, index)) {
         hedge->over = true;
-        metric_add(METRIC_SEARCHES_HEDGED, 1);
     } else if (hedge->open == 0) {
         hedge_end(hedge, now);
     }
@@ -154,7 +155,7 @@ static void hedge_here_back(struct runtime_task *task, struct moment now)
         return;
     }
     hedge->late_node = hedge_leader_node(&here->answer.replica);
-    hedge->others = arena_zalloc(run->edge.arena, members->count * sizeof *hedge->others);
+    hedge->others = arena_zalloc(&run->hedges, members->count * sizeof *hedge->others);
     for (uint32_t i = 0; i < members->count && hedge->others != NULL; i++) {
         if (members->member[i].node_id != here->node_id) {
             hedge_ask(hedge, &hedge->others[hedge->other_count++],
@@ -165,10 +166,27 @@ static void hedge_here_back(struct runtime_task *task, struct moment now)
     recommend_run_go_on(run, now);
 }
 
-void recommend_hedge_begin(struct recommend_question *late, struct moment now)
+/* Stock that need not be verified may be as this node knows it; but not for the bearer of a
+ * session token, and consent never is. */
+static bool hedge_any_copy_will_do(const struct recommend_question *late)
 {
     const struct recommend_run *run = late->run;
-    struct recommend_hedge *hedge = arena_zalloc(run->edge.arena, sizeof *hedge);
+    return late->ask->table == SHARD_MAP_SKU &&
+           run->plan.stock != RECOMMEND_STOCK_VERIFIED && run->edge.seen == NULL &&
+           !run->stream_bears_token &&
+           runtime_standing(run->edge.service->runtime, late->call.shard_id) ==
+               REPLICA_ORPHANED;
+}
+
+void recommend_hedge_begin(struct recommend_question *late, struct moment now)
+{
+    struct recommend_run *run = late->run;
+    if (hedge_any_copy_will_do(late)) {
+        late->hedged =
+            recommend_run_ask_again(late, run->edge.service->options.node_id, 1);
+        return;
+    }
+    struct recommend_hedge *hedge = arena_zalloc(&run->hedges, sizeof *hedge);
     if (hedge == NULL) {
         return;
     }

@@ -154,6 +154,9 @@ static void recommend_item_stock(const struct recommend_flow *flow,
     souk__v1__item_stock__init(stock);
     stock->available = shown->stock->available;
     stock->stamp = reply_stamp(reply, &stamp);
+    if (stock->stamp != NULL) {
+        stock->stamp->leader = !shown->reply->by_follower;
+    }
     message->stock = stock;
     message->sku_id = reply_text(reply, shown->stock->sku->sku_id);
     message->name = reply_text(reply, shown->stock->sku->name);

@@ -8,6 +8,10 @@
 
 enum {
     RECOMMEND_ANSWER_BYTES_MAX = 32 << 20, /* of one shard */
+    RECOMMEND_HEDGES_BYTES_MAX = 1
+                                 << 20, /* of one run; above, no other replica is asked */
+    RECOMMEND_LOOK_US =
+        20000, /* so often a question that waits looks whether its shard is led */
 };
 
 static void recommend_run_pump(struct recommend_run *run, struct moment now);
@@ -24,6 +28,7 @@ static void recommend_run_leave(struct recommend_run *run)
         arena_close(&question->arena);
         question = older;
     }
+    arena_close(&run->hedges);
     run->leave(run);
 }
 
@@ -66,7 +71,7 @@ static void recommend_question_reply(const struct recommend_question *question,
     }
 }
 
-/* --- Late searches ------------------------------------------------------------------- */
+/* --- Late questions ------------------------------------------------------------------ */
 
 static struct hedge *recommend_run_hedge(const struct recommend_run *run)
 {
@@ -112,6 +117,30 @@ void recommend_run_unhedged(struct recommend_question *late, struct moment now)
     }
 }
 
+static bool recommend_question_orphaned(const struct recommend_question *question)
+{
+    return recommend_run_hedge(question->run)->percent > 0 &&
+           runtime_standing(question->run->edge.service->runtime,
+                            question->call.shard_id) == REPLICA_ORPHANED;
+}
+
+/* A leader that is slow keeps its work but for a share of the searches. One that is silent does
+ * none, so nothing is done twice if all of it goes elsewhere. */
+static bool recommend_question_hedges(const struct recommend_question *question)
+{
+    return recommend_question_orphaned(question) ||
+           (question->ask->kind == RECOMMEND_SEARCH &&
+            hedge_take(recommend_run_hedge(question->run)));
+}
+
+static void recommend_question_look_at(struct recommend_question *question,
+                                       uint64_t at_us)
+{
+    struct recommend_run *run = question->run;
+    question->hedge_us = at_us;
+    run->hedge_us = at_us < run->hedge_us ? at_us : run->hedge_us;
+}
+
 /* Asks elsewhere for what is late; the next time to look. */
 static void recommend_run_look_late(struct recommend_run *run, struct moment now)
 {
@@ -122,13 +151,12 @@ static void recommend_run_look_late(struct recommend_run *run, struct moment now
             continue;
         }
         if (question->hedge_us > now.monotonic_us) {
-            run->hedge_us =
-                question->hedge_us < run->hedge_us ? question->hedge_us : run->hedge_us;
-            continue;
-        }
-        question->hedge_us = 0;
-        if (hedge_take(recommend_run_hedge(run))) {
+            recommend_question_look_at(question, question->hedge_us);
+        } else if (recommend_question_hedges(question)) {
+            question->hedge_us = 0;
             recommend_hedge_begin(question, now);
+        } else {
+            recommend_question_look_at(question, now.monotonic_us + RECOMMEND_LOOK_US);
         }
     }
 }
@@ -142,7 +170,8 @@ static void recommend_run_take(struct recommend_question *question, struct momen
                                                                         : call->status,
                                     .range_epoch = call->stamp.range_epoch,
                                     .applied_index = call->stamp.log_index,
-                                    .log_time_ms = call->stamp.log_time_ms};
+                                    .log_time_ms = call->stamp.log_time_ms,
+                                    .by_follower = question->late != NULL};
     run->asks_open--;
     if (!recommend_question_end(question, reply.status)) {
         recommend_run_leave(run);
@@ -301,11 +330,14 @@ static void recommend_run_send(struct recommend_run *run, const struct recommend
     if (status != STATUS_OK) {
         const struct recommend_reply refused = {.status = status};
         recommend_flow_answer(&run->flow, ask, &refused, now);
-    } else if (ask->kind == RECOMMEND_SEARCH) {
-        question->hedge_us = now.monotonic_us + hedge_after_us(recommend_run_hedge(run),
-                                                               ask->table, ask->shard);
-        run->hedge_us =
-            question->hedge_us < run->hedge_us ? question->hedge_us : run->hedge_us;
+    } else if (recommend_question_orphaned(question)) {
+        recommend_question_look_at(question, now.monotonic_us);
+    } else {
+        uint64_t wait_us =
+            ask->kind == RECOMMEND_SEARCH
+                ? hedge_after_us(recommend_run_hedge(run), ask->table, ask->shard)
+                : RECOMMEND_LOOK_US;
+        recommend_question_look_at(question, now.monotonic_us + wait_us);
     }
 }
 
@@ -319,6 +351,7 @@ bool recommend_run_ask_again(struct recommend_question *late, uint64_t node_id,
     question->late = late;
     question->query.at_index = index;
     question->call.at_node = node_id;
+    metric_add(METRIC_SEARCHES_HEDGED, 1);
     return recommend_question_submit(question) == STATUS_OK;
 }
 
@@ -394,11 +427,28 @@ void recommend_run_go_on(struct recommend_run *run, struct moment now)
     recommend_run_leave(run);
 }
 
+/* Degrees come from the replicas of this node alone. */
+static uint64_t recommend_shards_lacking(const struct service *service)
+{
+    uint64_t lacking = 0;
+    _Static_assert(SHARD_MAP_VIRTUAL_BUCKETS <= 64, "a bit for each customer shard");
+    for (unsigned i = 0; i < shard_map_count(service->map, SHARD_MAP_CUSTOMER); i++) {
+        uint64_t shard_id =
+            shard_map_range(service->map, SHARD_MAP_CUSTOMER, i)->shard_id;
+        lacking |=
+            (uint64_t)(runtime_standing(service->runtime, shard_id) == REPLICA_OUTSIDE)
+            << i;
+    }
+    return lacking;
+}
+
 static void recommend_run_begin(struct runtime_task *task, struct moment now)
 {
     struct recommend_run *run = CONTAINER_OF(task, struct recommend_run, start);
     struct runtime *runtime = run->edge.service->runtime;
-    struct recommend_tables tables = {.trending = runtime_trending(runtime, run->home)};
+    struct recommend_tables tables = {.trending = runtime_trending(runtime, run->home),
+                                      .lacking =
+                                          recommend_shards_lacking(run->edge.service)};
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         tables.degrees[kind] =
             runtime_degrees(runtime, run->home, (enum recommend_degrees)kind);
@@ -410,6 +460,7 @@ static void recommend_run_begin(struct runtime_task *task, struct moment now)
                           now.monotonic_us);
         }
         run->hedge_us = UINT64_MAX;
+        arena_init(&run->hedges, NULL, 0, RECOMMEND_HEDGES_BYTES_MAX);
         recommend_flow_start(&run->flow, &run->plan, &tables, run->edge.arena, now);
         recommend_run_pump(run, now);
         recommend_run_leave(run);

@@ -15,6 +15,7 @@ struct recommend_run {
     struct edge edge; /* rpc is NULL inside a batch */
     const void *request;
     struct recommend_plan plan;
+    bool stream_bears_token; /* of a batch; the request's own is in `edge` */
     /* Which units count, for RANK. */
     struct slice *location_ids;
     uint32_t location_count;
@@ -31,8 +32,9 @@ struct recommend_run {
     struct recommend_flow flow;
     struct runtime_task start;
     struct runtime_timer timer;
-    uint64_t hedge_us;  /* when the next search is late */
-    unsigned asks_open; /* home loop only */
+    uint64_t hedge_us;   /* when the next question is late */
+    struct arena hedges; /* apart: a batch has no room for those of all its runs */
+    unsigned asks_open;  /* home loop only */
     bool finished;
     struct recommend_question *questions; /* all that were asked, newest first */
 };

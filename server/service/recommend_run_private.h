@@ -17,7 +17,7 @@ struct recommend_question {
     struct replica_answer answer;
     bool ended;
     enum status failed; /* how it ended; OK: it has not, or with an answer */
-    /* Of a search: when another replica is asked, too; 0: not, or not any more. */
+    /* When to look whether another replica is to be asked, too; 0: not any more. */
     uint64_t hedge_us;
     bool hedged;                     /* another replica is being found, or asked */
     struct recommend_question *late; /* of one that asks it: who was late; else NULL */

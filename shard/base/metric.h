@@ -61,7 +61,7 @@
     X(RECOMMEND_PARTIAL,    COUNTER,   "souk_recommendations_partial_total", "Recommendations answered with coverage below 1") \
     X(SEARCHES_HANDED_OVER, COUNTER,   "souk_searches_handed_over_total",  "Searches run by a search worker, not on their loop") \
     X(SEARCHES_SHED,        COUNTER,   "souk_searches_shed_total",         "Searches refused because the search workers were busy") \
-    X(SEARCHES_HEDGED,      COUNTER,   "souk_searches_hedged_total",       "Searches whose node was late, asked of another replica") \
+    X(SEARCHES_HEDGED,      COUNTER,   "souk_searches_hedged_total",       "Questions of recommendations whose node was late or silent, asked of another replica") \
     X(SEARCHES_HEDGED_FIRST, COUNTER,  "souk_searches_hedged_first_total", "Of them, those where the other replica answered first")
 /* clang-format on */
 

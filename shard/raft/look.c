@@ -39,6 +39,7 @@ void raft_status(const struct raft *raft, struct raft_status *out_status)
         .vote = raft->vote,
         .leader_id = raft->leader_id,
         .transfer_target = raft->transfer_target,
+        .silent_ticks = raft->role == RAFT_LEADER ? 0 : raft->election_elapsed,
         .commit = raft->commit,
         .applied = raft->applied,
         .log_first = raft->log.base_index + 1,

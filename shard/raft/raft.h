@@ -383,6 +383,7 @@ struct raft_status {
     uint64_t vote;
     uint64_t leader_id;       /* 0 = not known */
     uint64_t transfer_target; /* 0 = none */
+    uint32_t silent_ticks;    /* since a follower heard from that leader */
     uint64_t commit;
     uint64_t applied; /* as reported */
     uint64_t log_first;

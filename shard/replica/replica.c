@@ -322,6 +322,21 @@ uint64_t replica_id(const struct replica *replica)
     return replica->options.replica_id;
 }
 
+enum replica_standing replica_standing(const struct replica *replica)
+{
+    struct raft_status core;
+    if (replica_leads(replica)) {
+        return REPLICA_IN_TOUCH;
+    }
+    if (raft_members_find(&replica->members, replica->options.replica_id) == NULL) {
+        return REPLICA_OUTSIDE;
+    }
+    raft_status(replica->raft, &core);
+    return core.leader_id == 0 || core.silent_ticks >= REPLICA_SILENT_TICKS
+               ? REPLICA_ORPHANED
+               : REPLICA_IN_TOUCH;
+}
+
 uint64_t replica_leader(const struct replica *replica)
 {
     struct raft_status core;

@@ -59,6 +59,7 @@ enum {
     /* Changed bytes above which a replay writes its state to the store by itself, so that
      * what the first flush has to write stays small however long the log is. */
     REPLICA_REPLAY_DIRTY_BYTES_MAX = 8 << 20,
+    REPLICA_SILENT_TICKS = 2, /* a heartbeat is missing */
     /* Flushes of a store that stalls during the replay before it counts as broken. */
     REPLICA_REPLAY_STALLS_MAX = 100,
     /* When nothing is due, a replica asks to be ticked again after this long. */
@@ -311,6 +312,13 @@ MUST_USE enum status replica_persisted_index(struct store *store, uint64_t shard
 uint64_t replica_shard_id(const struct replica *replica);
 uint64_t replica_id(const struct replica *replica);
 uint64_t replica_leader(const struct replica *replica); /* its id; 0: not known */
+/* How a replica stands to its group; a hint, on which no answer's truth may rest. */
+enum replica_standing {
+    REPLICA_IN_TOUCH, /* it leads, or hears who does */
+    REPLICA_ORPHANED, /* it knows no leader, or has not heard it for REPLICA_SILENT_TICKS */
+    REPLICA_OUTSIDE, /* it is no member, or has not learnt so far yet */
+};
+enum replica_standing replica_standing(const struct replica *replica);
 /* The node of a replica among the newest members; 0: it is none of them. */
 uint64_t replica_node_of(const struct replica *replica, uint64_t replica_id);
 /* No other member at all: what is asked here is answered here. */

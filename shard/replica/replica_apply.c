@@ -194,6 +194,19 @@ void replica_serve_digests(struct replica *replica)
     }
 }
 
+/* A follower's log time stands still between entries, so its own clock judges. One that is wrong
+ * leaves the read to the leader, or counts a hold too long: never more is shown than there is. */
+static bool replica_read_takes_tick(struct replica *replica, struct moment now,
+                                    const struct replica_read *read)
+{
+    int64_t at_ms =
+        now.wall_ms > replica->applied_log_ms ? now.wall_ms : replica->applied_log_ms;
+    enum machine_due due = replica->machine->ops->query_due(
+        replica->machine, read->query, at_ms, false, &replica->scratch);
+    arena_reset(&replica->scratch);
+    return due != MACHINE_DUE_NOTHING;
+}
+
 /* While a snapshot takes the place of the state there is nothing to read. */
 void replica_serve_indexed(struct replica *replica, struct moment now)
 {
@@ -202,8 +215,13 @@ void replica_serve_indexed(struct replica *replica, struct moment now)
          link = next) {
         struct replica_read *read = LIST_ENTRY(link, struct replica_read, link);
         next = link->next;
-        if (read->wait_index <= replica->applied_index) {
-            list_remove(link);
+        if (read->wait_index > replica->applied_index) {
+            continue;
+        }
+        list_remove(link);
+        if (replica_read_takes_tick(replica, now, read)) {
+            replica_end_read(replica, read, STATUS_NOT_LEADER);
+        } else {
             replica_serve_read(replica, now, read);
         }
     }

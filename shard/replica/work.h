@@ -134,9 +134,9 @@ struct replica_tokens_query {
 struct replica_query {
     enum replica_query_kind kind;
     bool at_leader; /* STATUS: as its leader sees it; NOT_LEADER anywhere else */
-    /* SEARCH, SKU_SEARCH: any replica answers, once it has applied so much. Who asks has it
-     * from a quorum (server/coordinator/hedge.h). 0: who leads, after a quorum's word.
-     * MEMBERS, too: to wait until one replica has come so far. */
+    /* Any replica answers, once it has applied so much (server/host/quorum_index.h); NOT_LEADER
+     * if a hold has to expire first. 0: who leads, after a quorum's word. To other nodes it
+     * travels with SEARCH, SKU_SEARCH and MEMBERS alone. */
     uint64_t at_index;
     union {
         struct inventory_query inventory;

@@ -5,7 +5,8 @@ import signal
 import time
 import uuid
 
-from nodes import frozen, given, lead_all, purchases, refusal, run
+from nodes import frozen, given, lead_all, purchases, refusal, run, until
+from souk.v1.common_pb2 import COVERAGE_OUTCOME_STALE
 
 NODES = FIRST, SECOND, THIRD = given()
 CUSTOMERS = 5  # the shard behind the four of SKUs
@@ -64,6 +65,24 @@ def a_node_without_the_customers_shard_does_not_explain():
     assert is_forgotten(THIRD.Recommend(customer_id="fay").answer_id)
 
 
+def it_forgets_what_was_popular_and_says_so():
+    def evidence(node):
+        items = node.Recommend(placement="trending").items
+        return sum(reason.evidence_count for item in items for reason in item.reasons)
+
+    until(lambda: evidence(THIRD) == 0)
+    assert evidence(FIRST) > 0 and FIRST.Recommend().coverage.fraction == 1
+    stale = [each.shard_id for each in THIRD.Recommend().coverage.ranges if each.outcome == COVERAGE_OUTCOME_STALE]
+    assert stale == [CUSTOMERS]
+
+
+def a_shard_that_nobody_answers_for_is_told_with_its_nodes():
+    with frozen(FIRST, SECOND):
+        (shard,) = [each for each in THIRD.GetCluster().shards if each.shard_id == CUSTOMERS]
+    assert not shard.from_leader
+    assert [(each.node_id, each.active) for each in shard.replicas] == [(1, False), (2, False)]
+
+
 def the_answer_of_a_dead_node_is_unavailable():
     answer_id = THIRD.Recommend().answer_id
     os.kill(THIRD.pid, signal.SIGKILL)
@@ -79,4 +98,6 @@ run(every_node_explains_an_answer_alike)
 run(a_node_that_was_frozen_during_an_erasure_does_not_explain)
 run(a_node_that_hears_no_other_explains_only_answers_to_nobody)
 run(a_node_without_the_customers_shard_does_not_explain)
+run(it_forgets_what_was_popular_and_says_so)
+run(a_shard_that_nobody_answers_for_is_told_with_its_nodes)
 run(the_answer_of_a_dead_node_is_unavailable)

@@ -76,6 +76,14 @@ def refusal(call, **fields):
     return None
 
 
+def until(seen):
+    for _ in range(200):
+        if seen():
+            return
+        time.sleep(0.1)
+    raise AssertionError("waited in vain")
+
+
 def lead_all(node, leader):
     for _ in range(200):
         others = [s for s in node.GetCluster().shards if s.leader_node_id != leader]

@@ -276,6 +276,22 @@ TEST(recommend_flow, too_little_coverage_fails_only_when_asked_to)
     world_close(&world);
 }
 
+TEST(recommend_flow, a_range_that_the_degrees_lack_is_stale)
+{
+    struct world world;
+    struct recommend_flow flow;
+    uint64_t session[5];
+    world_init(&world, &(struct world_options){.customer_shards = 4, .sku_shards = 2});
+    world.tables.lacking = 1 << 2;
+    struct recommend_plan plan = world_plan(&world, session, 3);
+    plan.min_coverage = 0.8;
+    world_ask(&world, &plan, &flow);
+    EXPECT_STATUS(flow.status, STATUS_COVERAGE_BELOW_MINIMUM);
+    EXPECT_EQ(flow.coverage.ranges[SHARD_MAP_CUSTOMER][1].outcome, COVERAGE_COMPLETE);
+    EXPECT_EQ(flow.coverage.ranges[SHARD_MAP_CUSTOMER][2].outcome, COVERAGE_STALE);
+    world_close(&world);
+}
+
 TEST(recommend_flow, the_grace_waits_for_a_late_shard_once)
 {
     struct world world;

@@ -299,6 +299,60 @@ TEST(cluster, any_replica_answers_a_search_but_only_from_the_index_on_that_it_na
     cluster_close(&cluster);
 }
 
+TEST(cluster, a_follower_knows_long_before_an_election_that_its_leader_is_silent)
+{
+    struct cluster_world cluster;
+    cluster_open(&cluster, 3);
+    unsigned leader = cluster_await_leader(&cluster, WORLD_SKU_SHARD);
+    const struct replica *follower =
+        cluster_replica(&cluster, follower_of(&cluster, leader), WORLD_SKU_SHARD);
+    cluster_run_ms(&cluster, 500);
+    for (unsigned i = 0; i < 100; i++) {
+        cluster_step(&cluster);
+        EXPECT_EQ(replica_standing(follower), REPLICA_IN_TOUCH);
+    }
+    cluster_isolate(&cluster, leader, true);
+    cluster_run_ms(&cluster, 250);
+    EXPECT_EQ(replica_standing(follower), REPLICA_ORPHANED);
+    cluster_run_ms(&cluster, 5000);
+    EXPECT_EQ(replica_standing(follower), REPLICA_IN_TOUCH);
+    EXPECT_EQ(replica_standing(
+                  cluster_replica(&cluster, cluster_add(&cluster), WORLD_SKU_SHARD)),
+              REPLICA_OUTSIDE);
+    cluster_close(&cluster);
+}
+
+TEST(cluster, a_follower_verifies_no_stock_of_which_a_hold_is_due)
+{
+    struct cluster_world cluster;
+    struct world_call call;
+    const struct inventory_hold_line line = {.sku_id = slice_from_string("A"),
+                                             .location_id = slice_from_string("L"),
+                                             .quantity = 1};
+    cluster_open(&cluster, 3);
+    stock(&cluster, "A", 7);
+    struct inventory_command hold = world_hold(any_world(&cluster), &line, 2000, 100);
+    EXPECT_OK(cluster_apply(&cluster, &hold, NULL));
+    EXPECT(cluster_settle(&cluster, WORLD_SKU_SHARD));
+    unsigned follower = follower_of(&cluster, cluster_leader(&cluster, WORLD_SKU_SHARD));
+    cluster_isolate(&cluster, follower, true);
+    world_call_init(&call);
+    call.query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
+                                        .at_index = 1,
+                                        .inventory = {.kind = INVENTORY_QUERY_LEVEL,
+                                                      .sku_ids = &line.sku_id,
+                                                      .sku_count = 1,
+                                                      .location_ids = &line.location_id,
+                                                      .location_count = 1}};
+    EXPECT(cluster_call(&cluster, follower, &call, WORLD_SKU_SHARD, 0));
+    EXPECT_OK(call.call.status);
+    cluster_run_ms(&cluster, 2500);
+    EXPECT(cluster_call(&cluster, follower, &call, WORLD_SKU_SHARD, 0));
+    EXPECT_STATUS(call.call.status, STATUS_NOT_LEADER);
+    world_call_close(&call);
+    cluster_close(&cluster);
+}
+
 TEST(cluster, who_belongs_to_a_group_is_told_by_its_quorum_not_by_one_who_led)
 {
     struct cluster_world cluster;
