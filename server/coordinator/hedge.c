@@ -43,7 +43,7 @@ uint64_t hedge_after_us(struct hedge *hedge, enum shard_map_table table, unsigne
 {
     uint64_t node_id = hedge->nodes_of[table][shard];
     const struct hedge_node *node = node_id != 0 ? hedge_find(hedge, node_id) : NULL;
-    hedge->earned += hedge->percent;
+    hedge->earned += (int32_t)hedge->percent;
     if (hedge->earned > HEDGE_BURST * HEDGE_WHOLE) {
         hedge->earned = HEDGE_BURST * HEDGE_WHOLE;
     }
@@ -100,4 +100,12 @@ bool hedge_take(struct hedge *hedge)
     }
     hedge->earned -= HEDGE_WHOLE;
     return true;
+}
+
+void hedge_in_vain(struct hedge *hedge)
+{
+    hedge->earned -= HEDGE_VAIN_COST * HEDGE_WHOLE;
+    if (hedge->earned < -HEDGE_BURST * HEDGE_WHOLE) {
+        hedge->earned = -HEDGE_BURST * HEDGE_WHOLE;
+    }
 }

@@ -8,6 +8,7 @@
  *     hedge_after_us    for each search that is sent; its node is who answered for the shard last
  *     hedge_heard       for each answer
  *     hedge_take        before another replica is asked; false: not this one
+ *     hedge_in_vain     when the late node was first all the same
  *
  * Pure: times are arguments. Owned by one loop.
  */
@@ -26,6 +27,7 @@ enum {
     HEDGE_LEARN_US = 20000, /* until there are so many */
     HEDGE_LEAST_US = 2000,  /* asking again takes as long by itself */
     HEDGE_BURST = 64,       /* searches asked again at once, after a time without */
+    HEDGE_VAIN_COST = 16,   /* further shares that one takes which did not help */
 };
 
 struct hedge_node {
@@ -36,8 +38,8 @@ struct hedge_node {
 };
 
 struct hedge {
-    uint32_t percent;                     /* of all searches that may be asked again */
-    uint32_t earned;                      /* hundredths of one */
+    uint32_t percent; /* of all searches that may be asked again */
+    int32_t earned;   /* hundredths of one; within HEDGE_BURST to either side */
     uint64_t *nodes_of[SHARD_MAP_TABLES]; /* by place in the map: who answered last */
     struct hedge_node nodes[HEDGE_NODES_MAX];
 };
@@ -49,5 +51,7 @@ uint64_t hedge_after_us(struct hedge *hedge, enum shard_map_table table, unsigne
 void hedge_heard(struct hedge *hedge, enum shard_map_table table, unsigned shard,
                  uint64_t node_id, uint64_t took_us);
 bool hedge_take(struct hedge *hedge);
+/* Where all nodes are busy the other replica is no sooner, and asking it is only more work. */
+void hedge_in_vain(struct hedge *hedge);
 
 #endif

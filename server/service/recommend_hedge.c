@@ -96,6 +96,12 @@ static const struct hedge_look *hedge_choose(const struct recommend_hedge *hedge
     return best;
 }
 
+static bool hedge_is_needless(const struct recommend_hedge *hedge)
+{
+    const struct recommend_question *late = hedge->late;
+    return late->run->finished || (late->ended && late->failed == STATUS_OK);
+}
+
 /* As soon as a majority has told how far it is. */
 static void hedge_look_on(struct recommend_hedge *hedge, struct moment now)
 {
@@ -103,6 +109,10 @@ static void hedge_look_on(struct recommend_hedge *hedge, struct moment now)
     uint32_t count = 0;
     uint64_t index;
     if (hedge->over) {
+        return;
+    }
+    if (hedge_is_needless(hedge)) {
+        hedge_end(hedge, now);
         return;
     }
     heard[count++] = &hedge->here.answer.replica;
@@ -148,8 +158,7 @@ static void hedge_here_back(struct runtime_task *task, struct moment now)
     hedge->open--;
     run->asks_open--;
     arena_close(&here->arena);
-    /* Nothing is to be done for a run that is over, nor without a replica here. */
-    if (run->finished || !hedge_heard(here) || members->count < 2) {
+    if (hedge_is_needless(hedge) || !hedge_heard(here) || members->count < 2) {
         hedge_end(hedge, now);
         recommend_run_go_on(run, now);
         return;

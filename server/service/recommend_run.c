@@ -101,6 +101,9 @@ static bool recommend_question_end(struct recommend_question *question,
     question->failed = status;
     question->hedge_us = 0;
     if (late == NULL) {
+        if (status == STATUS_OK && question->hedged) {
+            hedge_in_vain(recommend_run_hedge(question->run));
+        }
         return status == STATUS_OK || !question->hedged;
     }
     late->hedged = false;

@@ -77,6 +77,23 @@ TEST(hedge, no_more_than_their_share_of_searches_is_asked_again)
     world_close(&map, &hedge);
 }
 
+TEST(hedge, where_it_never_helps_it_is_tried_seldom_but_not_given_up)
+{
+    struct shard_map map;
+    struct hedge hedge;
+    unsigned taken = 0;
+    world_open(&map, &hedge, 5);
+    for (unsigned i = 0; i < 100000; i++) {
+        (void)hedge_after_us(&hedge, SHARD_MAP_SKU, 0);
+        if (hedge_take(&hedge)) {
+            hedge_in_vain(&hedge);
+            taken++;
+        }
+    }
+    EXPECT(taken > 250 && taken < 350);
+    world_close(&map, &hedge);
+}
+
 TEST(hedge, more_nodes_than_it_knows_push_out_the_least_heard)
 {
     struct shard_map map;
