@@ -268,11 +268,14 @@ static bool search_place_matters(const struct linear_search *search,
     const struct history_call *asked = &next->asked;
     bool timed = next->told.index != 0 && !next->told.replayed;
     const struct sku_hold *hold;
-    if (asked->op == HISTORY_OP_ADJUST && !next->told.has_level) {
-        /* of a count: it does not tell, and there may be too little behind it */
-        return search_touches(config, open) >> asked->location & 1;
+    if (asked->op == HISTORY_OP_ADJUST && !next->told.has_level &&
+        (search_touches(config, open) >> asked->location & 1)) {
+        return true; /* of a count: it does not tell, and there may be too little behind it */
     }
     switch ((unsigned)open->op) {
+    case HISTORY_OP_ALLOT: /* what the channel takes behind it is taken of it */
+        return asked->op == HISTORY_OP_HOLD_CREATE && asked->channel &&
+               (search_lines(asked) >> open->location & 1);
     case HISTORY_OP_ADJUST: /* before a move that has to be before a set */
         return places >> open->location & 1;
     case HISTORY_OP_SET: /* what leaves or comes before it is overwritten */
