@@ -79,9 +79,11 @@ enum status replica_discard(const struct replica_options *options)
     struct stored_discard discard = {.replica_id = options->replica_id};
     struct log_bounds bounds;
     uint64_t stored = 0;
-    TRY(replica_stored_id(options->store, options->shard_id, &stored));
+    enum status status = replica_stored_id(options->store, options->shard_id, &stored);
+    /* Rows whose owner cannot be read are left to whoever opens the shard here next. */
+    TRY(status == STATUS_CHECKSUM ? STATUS_OK : status);
     store_batch_init(&discard.batch);
-    enum status status = store_file_list(options->store, stored_visit_file, &discard);
+    status = store_file_list(options->store, stored_visit_file, &discard);
     if (stored == options->replica_id) {
         replica_delete_rows(options, &discard.batch);
     }
