@@ -176,12 +176,26 @@ static void recommend_note_lacking(struct recommend_flow *flow)
     }
 }
 
+/* Noted last, so that the shard is searched all the same. */
+static void recommend_note_unheard_actor(struct recommend_flow *flow)
+{
+    const struct coverage_range partial = {.outcome = COVERAGE_PARTIAL};
+    if (flow->personal == RECOMMEND_PERSONAL_LATE) {
+        coverage_ask(&flow->coverage, SHARD_MAP_CUSTOMER);
+        coverage_note(&flow->coverage, SHARD_MAP_CUSTOMER,
+                      shard_map_find(flow->plan.map, SHARD_MAP_CUSTOMER,
+                                     customer_hash(flow->plan.actor)),
+                      &partial);
+    }
+}
+
 static void recommend_done(struct recommend_flow *flow, bool late)
 {
     if (late && flow->rounds_ranked == 0) {
         recommend_note_unranked(flow);
     }
     recommend_note_lacking(flow);
+    recommend_note_unheard_actor(flow);
     flow->status = coverage_fraction(&flow->coverage) < flow->plan.min_coverage
                        ? STATUS_COVERAGE_BELOW_MINIMUM
                        : STATUS_OK;

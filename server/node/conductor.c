@@ -228,7 +228,7 @@ static void conductor_tick(struct runtime_timer *timer, struct moment now)
     struct shard_host *host = runtime_host(conductor->options.runtime, self->loop);
     uint64_t version = conductor_version(conductor);
     size_t leads = 0;
-    runtime_survey(conductor->options.runtime, self->loop);
+    runtime_survey(conductor->options.runtime, self->loop, now);
     conductor_count_all(self, host);
     for (size_t i = 0; i < host_replica_count(host); i++) {
         const struct replica *replica = host_replica_at(host, i);

@@ -40,6 +40,7 @@
 #include "shard/storage/key.h"
 
 enum {
+    RUNTIME_ORPHANED_TICKS_MAX = 50, /* of Raft: several elections */
     RUNTIME_EXIT_FAILED = 74,
     RUNTIME_SHARDS_MAX = 1089, /* the largest settings, and the directory */
 };
@@ -169,8 +170,9 @@ struct runtime_opening {
 /* On the loop of the shard. */
 void runtime_open(struct runtime *runtime, struct runtime_opening *opening);
 /* On a loop: notes how its replicas stand. */
-void runtime_survey(struct runtime *runtime, unsigned loop);
-/* Any thread: as of the last survey; OUTSIDE where there is no replica. */
+void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now);
+/* Any thread: as of the last survey; OUTSIDE also where there is no replica, or one that has heard no
+ * leader yet, or none for RUNTIME_ORPHANED_TICKS_MAX: its group may have gone on without it. */
 enum replica_standing runtime_standing(const struct runtime *runtime, uint64_t shard_id);
 /* The replica of this shard that was found damaged at the start, and left out; 0: none. */
 uint64_t runtime_damaged(const struct runtime *runtime, uint64_t shard_id);

@@ -15,6 +15,7 @@ struct runtime_place {
     struct loop *loop;
     uint64_t damaged_replica_id;             /* left out at the start; 0: none */
     _Atomic(enum replica_standing) standing; /* written by its loop */
+    uint64_t trusted_until_us;               /* without a leader; its loop's */
 };
 
 struct runtime {

@@ -53,20 +53,26 @@ static enum status runtime_discard(const struct runtime *runtime,
 
 /* --- How they stand ------------------------------------------------------------------- */
 
-static void runtime_note_standing(struct runtime_place *place)
+static void runtime_note_standing(struct runtime_place *place, struct moment now)
 {
     const struct replica *replica = host_replica(place->loop->host, place->shard_id);
-    atomic_store_explicit(&place->standing,
-                          replica != NULL ? replica_standing(replica) : REPLICA_OUTSIDE,
-                          memory_order_relaxed);
+    enum replica_standing standing =
+        replica != NULL ? replica_standing(replica) : REPLICA_OUTSIDE;
+    uint64_t tick_us = (uint64_t)place->loop->settings->raft_tick_ms * 1000;
+    if (standing == REPLICA_IN_TOUCH) {
+        place->trusted_until_us = now.monotonic_us + RUNTIME_ORPHANED_TICKS_MAX * tick_us;
+    } else if (now.monotonic_us > place->trusted_until_us) {
+        standing = REPLICA_OUTSIDE;
+    }
+    atomic_store_explicit(&place->standing, standing, memory_order_relaxed);
 }
 
-void runtime_survey(struct runtime *runtime, unsigned loop)
+void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now)
 {
     ASSERT(runtime_on_loop(runtime, loop));
     for (size_t i = 0; i < runtime->place_count; i++) {
         if (runtime->places[i].loop == &runtime->loops[loop]) {
-            runtime_note_standing(&runtime->places[i]);
+            runtime_note_standing(&runtime->places[i], now);
         }
     }
 }
@@ -151,7 +157,7 @@ static enum status runtime_open_shard(struct runtime *runtime,
     place->kind = shard->kind;
     place->range = shard->range;
     place->loop = loop;
-    runtime_note_standing(place);
+    runtime_note_standing(place, system_clock_now());
     map_insert(&runtime->by_shard, &place->node, hash_mix(shard->shard_id));
     return STATUS_OK;
 }

@@ -47,6 +47,7 @@ struct batch_item {
     uint32_t location_count;
     struct inventory_demand demand;
     struct session_token *seen;
+    bool wants_fresh;
     Souk__V1__RecommendResponse answer;
 };
 
@@ -221,19 +222,19 @@ static struct batch_run *batch_run_new(struct batch_wave *wave, struct batch_ite
     }
     mine->wave = wave;
     mine->item = item;
-    mine->run =
-        (struct recommend_run){.edge = {.service = message->stream->service,
-                                        .arena = &wave->scratch,
-                                        .request_id = "",
-                                        .deadline_us = message->stream->deadline_us,
-                                        .seen = item->seen},
-                               .plan = item->plan,
-                               .stream_bears_token = message->stream->bears_token,
-                               .location_ids = item->location_ids,
-                               .location_count = item->location_count,
-                               .demand = item->demand,
-                               .finish = batch_run_finish,
-                               .leave = batch_run_leave};
+    mine->run = (struct recommend_run){
+        .edge = {.service = message->stream->service,
+                 .arena = &wave->scratch,
+                 .request_id = "",
+                 .deadline_us = message->stream->deadline_us,
+                 .seen = item->seen},
+        .plan = item->plan,
+        .wants_fresh = item->wants_fresh || message->stream->bears_token,
+        .location_ids = item->location_ids,
+        .location_count = item->location_count,
+        .demand = item->demand,
+        .finish = batch_run_finish,
+        .leave = batch_run_leave};
     mine->run.plan.soft_us += late_us;
     mine->run.plan.grace_us += late_us;
     return mine;
@@ -320,6 +321,7 @@ static void batch_intake(struct batch_message *message, struct recommend_run *ru
     item->location_ids = run->location_ids;
     item->location_count = run->location_count;
     item->demand = run->demand;
+    item->wants_fresh = run->wants_fresh;
     item->seen = run->edge.seen;
 }
 

@@ -182,7 +182,7 @@ static bool hedge_any_copy_will_do(const struct recommend_question *late)
     const struct recommend_run *run = late->run;
     return late->ask->table == SHARD_MAP_SKU &&
            run->plan.stock != RECOMMEND_STOCK_VERIFIED && run->edge.seen == NULL &&
-           !run->stream_bears_token &&
+           !run->wants_fresh &&
            runtime_standing(run->edge.service->runtime, late->call.shard_id) ==
                REPLICA_ORPHANED;
 }

@@ -346,6 +346,9 @@ static enum status recommend_common(struct recommend_run *run,
     recommend_chance(&run->plan);
     TRY(recommend_stock(run, common->stock, problem));
     TRY(recommend_budget(run, common->budget, problem));
+    run->wants_fresh =
+        common->read != NULL &&
+        common->read->consistency_case == SOUK__V1__READ_OPTIONS__CONSISTENCY_STRONG;
     return edge_read_options(&run->edge, common->read, problem);
 }
 

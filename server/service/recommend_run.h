@@ -15,7 +15,7 @@ struct recommend_run {
     struct edge edge; /* rpc is NULL inside a batch */
     const void *request;
     struct recommend_plan plan;
-    bool stream_bears_token; /* of a batch; the request's own is in `edge` */
+    bool wants_fresh; /* it says `strong`, or its stream bears a session token */
     /* Which units count, for RANK. */
     struct slice *location_ids;
     uint32_t location_count;

@@ -20,6 +20,10 @@ def answer_to(customer):
     return answer_id
 
 
+def stale(answer):
+    return [each.shard_id for each in answer.coverage.ranges if each.outcome == COVERAGE_OUTCOME_STALE]
+
+
 def is_forgotten(answer_id):
     return {refusal(node.ExplainAnswer, answer_id=answer_id) for node in NODES} == {"NOT_FOUND"}
 
@@ -54,6 +58,17 @@ def a_node_that_hears_no_other_explains_only_answers_to_nobody():
     assert THIRD.ExplainAnswer(answer_id=personal).items
 
 
+def a_node_cut_off_for_long_says_stale_and_shows_not_even_indexed_stock():
+    def ask():
+        return THIRD.Recommend(stock={"mode": "STOCK_MODE_INDEXED"}, budget={"soft": {"nanos": 300_000_000}})
+
+    with frozen(FIRST, SECOND):
+        until(lambda: stale(ask()))
+        until(lambda: not ask().items)
+    until(lambda: ask().coverage.fraction == 1)
+    lead_all(FIRST, 1)
+
+
 def a_node_without_the_customers_shard_does_not_explain():
     answer_id = answer_to("fay")
     FIRST.RemoveReplica(shard_id=CUSTOMERS, node_id=3)
@@ -71,9 +86,8 @@ def it_forgets_what_was_popular_and_says_so():
         return sum(reason.evidence_count for item in items for reason in item.reasons)
 
     until(lambda: evidence(THIRD) == 0)
-    assert evidence(FIRST) > 0 and FIRST.Recommend().coverage.fraction == 1
-    stale = [each.shard_id for each in THIRD.Recommend().coverage.ranges if each.outcome == COVERAGE_OUTCOME_STALE]
-    assert stale == [CUSTOMERS]
+    until(lambda: evidence(FIRST) > 0 and FIRST.Recommend().coverage.fraction == 1)
+    until(lambda: stale(THIRD.Recommend()) == [CUSTOMERS])
 
 
 def a_shard_that_nobody_answers_for_is_told_with_its_nodes():
@@ -97,6 +111,7 @@ run(an_erasure_at_one_node_holds_at_all_and_spares_others)
 run(every_node_explains_an_answer_alike)
 run(a_node_that_was_frozen_during_an_erasure_does_not_explain)
 run(a_node_that_hears_no_other_explains_only_answers_to_nobody)
+run(a_node_cut_off_for_long_says_stale_and_shows_not_even_indexed_stock)
 run(a_node_without_the_customers_shard_does_not_explain)
 run(it_forgets_what_was_popular_and_says_so)
 run(a_shard_that_nobody_answers_for_is_told_with_its_nodes)

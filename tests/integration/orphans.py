@@ -39,7 +39,9 @@ def what_the_leader_sold_last_is_not_shown_as_verified_nor_to_its_buyer():
 def a_node_alone_shows_indexed_stock_and_nothing_personal_or_verified():
     with frozen(FIRST, THIRD):
         until(lambda: shown(ask(**HASTY, **INDEXED)))
-        assert not ask(**HASTY, **INDEXED).consent_used
+        impersonal = ask(**HASTY, **INDEXED)
+        assert not impersonal.consent_used and impersonal.coverage.fraction < 1
+        assert not ask(**HASTY, **INDEXED, read={"strong": True}).items
         verified = ask(**HASTY)
         assert not verified.items and verified.coverage.fraction == 0
 
