@@ -2,6 +2,7 @@
 #include "server/node/cluster.h"
 
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,6 +34,8 @@ struct cluster {
     uint16_t peer_port; /* bound, or that of the last time; 0: none */
     uint16_t client_port;
     uint16_t admin_port;
+    _Atomic(struct rpc_server *) clients; /* NULL: none are served yet */
+    _Atomic(bool) removed;
     bool talking; /* peers_start was called */
     bool behind;  /* a directory was heard that found no room; the directory's loop's */
 };
@@ -129,6 +132,14 @@ static bool cluster_waits_for(enum status status)
            status == STATUS_QUORUM_LOST || status == STATUS_OUTCOME_UNKNOWN;
 }
 
+/* Signals are blocked, and nobody waits for them before the node runs. */
+static bool cluster_told_to_stop(void)
+{
+    sigset_t pending;
+    return sigpending(&pending) == 0 &&
+           (sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1);
+}
+
 /* Once for a folder: who asks again is the same. */
 static enum status cluster_draw_nonce(const char *dir, struct hash128 *out_nonce,
                                       struct problem *problem)
@@ -182,6 +193,10 @@ enum status cluster_join(struct cluster *cluster, struct folder_identity *out_id
             log_event(LOG_INFO, "waiting to join", LOG_STRING("address", settings->join),
                       LOG_STRING("why", problem->message));
             nanosleep(&pause, NULL);
+        }
+        if (cluster_told_to_stop()) {
+            return problem_set(problem, STATUS_CANCELLED, "join",
+                               "stopped by a signal while waiting to join");
         }
         status = peers_join(&joining, &cluster->identity, &cluster->directory, problem);
     }
@@ -355,6 +370,34 @@ static void cluster_talk(struct cluster *cluster)
     }
 }
 
+/* A removed node hears of no sale and no erasure any more. It still serves its peers, whose
+ * groups may need its vote to let it go. */
+static void cluster_heed_removal(struct cluster *cluster,
+                                 const struct directory *directory)
+{
+    if (directory_node_removed(directory, cluster->identity.node_id) &&
+        !atomic_exchange(&cluster->removed, true)) {
+        log_event(
+            LOG_WARN, "this node was removed and serves no clients",
+            LOG_STRING("next", "once no shard lists it, stop it and delete its folder"));
+    }
+    struct rpc_server *clients = atomic_load(&cluster->clients);
+    if (clients != NULL && atomic_load(&cluster->removed)) {
+        rpc_server_drain(clients);
+    }
+}
+
+void cluster_guard(struct cluster *cluster, struct rpc_server *clients)
+{
+    atomic_store(&cluster->clients, clients);
+    cluster_heed_removal(cluster, &cluster->directory);
+}
+
+bool cluster_is_removed(const struct cluster *cluster)
+{
+    return atomic_load(&cluster->removed);
+}
+
 /* On a loop's thread. Without the file the node would not know at its next start which
  * replicas are its own: until there is room for it the old directory holds, and a disk that
  * fails stops the node. */
@@ -376,6 +419,7 @@ static bool cluster_changed(void *context, const struct directory *directory)
         runtime_give_up("cluster", "the file cluster was not written", status);
     }
     cluster->behind = false;
+    cluster_heed_removal(cluster, directory);
     peers_set_directory(cluster->peers, directory);
     log_event(LOG_INFO, "the cluster has changed", LOG_U64("version", directory->version),
               LOG_U64("nodes", directory->node_count));

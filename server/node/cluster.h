@@ -65,6 +65,10 @@ void cluster_free(struct cluster *cluster); /* NULL is fine */
  * cluster; where others will reach this node, and clients. */
 MUST_USE enum status cluster_begin(struct cluster *cluster, char *out_peer_address,
                                    size_t size, struct problem *problem);
+/* `clients`, which outlives the runtime, is drained once this node is removed from its cluster. */
+struct rpc_server;
+void cluster_guard(struct cluster *cluster, struct rpc_server *clients);
+bool cluster_is_removed(const struct cluster *cluster); /* any thread */
 /* Is this a node of a cluster? For the main thread, at the start. */
 bool cluster_is_formed(const struct cluster *cluster);
 bool cluster_connected(struct cluster *cluster, uint64_t node_id);

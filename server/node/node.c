@@ -288,7 +288,7 @@ static enum status node_start_runtime(struct node *node, struct problem *problem
 static bool node_is_ready(void *user)
 {
     const struct node *node = user;
-    return atomic_load(&node->ready);
+    return atomic_load(&node->ready) && !cluster_is_removed(node->cluster);
 }
 
 static bool node_is_live(void *user)
@@ -381,6 +381,7 @@ static enum status node_start_doors(struct node *node, struct problem *problem)
     TRY(admin_start(&admin, problem, &node->admin));
     node_make_service(node);
     TRY(node_start_server(node, problem));
+    cluster_guard(node->cluster, node->server);
     TRY(cluster_serving(node->cluster, rpc_server_port(node->server),
                         admin_port(node->admin), problem));
     atomic_store(&node->ready, true);

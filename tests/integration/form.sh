@@ -129,8 +129,16 @@ grep -q session_gap_s "$folder/node9.log" || fail "no word on the setting"
 grep -q loopback "$folder/node9.log" || fail "no word on loopback"
 echo "ok - what does not belong is refused"
 
+node_start 7 --join "$loopback:1"
+await "node 7 to try again" 20 grep 'waiting to join' "$folder/node7.log"
+kill "${node_pid[7]}"
+await "node 7 to stop" 10 grep 'stopped by a signal' "$folder/node7.log"
+echo "ok - a node that waits to join heeds a signal"
+
 souk_at 1 cluster remove-node 3 > /dev/null || fail "cluster remove-node 3"
 await_settled 1 "1, 2"
+refuses() { souk_at "$1" location list 2>&1 | grep DRAINING; }
+await "the removed node to refuse clients" 20 refuses 3
 lead 2 $(shard_ids 1)
 souk_at 1 cluster remove-node 2 > /dev/null || fail "cluster remove-node 2"
 souk_at 1 cluster remove-node 2 > /dev/null || fail "remove-node twice does harm"
