@@ -8,6 +8,8 @@
 
 enum {
     REC_COUNT_DEFAULT = 10,
+    REC_ASIDE_MS =
+        1000, /* for what only words an answer better: it is shown without, too */
 };
 _Static_assert(REC_IDS_MAX <= CLI_LIST_MAX, "a list holds all ids of a question");
 
@@ -71,6 +73,8 @@ bool rec_actor_option(struct cli *cli, const char **customer, const char **visit
 
 /* --- Answers ----------------------------------------------------------------------- */
 
+static const struct souk_call_options rec_aside = {.deadline_ms = REC_ASIDE_MS};
+
 /* Distinct SKUs that the best reasons mention. */
 static size_t rec_mentioned(const struct souk_recommended_item *const *items,
                             size_t count, const char *out_ids[REC_ITEMS_MAX])
@@ -101,8 +105,8 @@ void rec_names_read(struct cli *cli, const struct souk_recommended_item *const *
     out->names.sku_ids = out->ids;
     out->names.names = out->texts;
     /* Without names, ids do. */
-    if (request.sku_id_count == 0 ||
-        souk_sku_batch_get(cli->client, &request, NULL, &out->reply, NULL) != SOUK_OK) {
+    if (request.sku_id_count == 0 || souk_sku_batch_get(cli->client, &request, &rec_aside,
+                                                        &out->reply, NULL) != SOUK_OK) {
         return;
     }
     for (size_t i = 0; i < out->reply->sku_count && i < REC_ITEMS_MAX; i++) {
@@ -190,7 +194,7 @@ static bool rec_explain(struct cli *cli, const struct souk_recommend_request *re
     if (!asked && !(named && rec_all_fallback(reply))) {
         return true;
     }
-    return souk_recommend_explain(cli->client, &ask, NULL, out_why,
+    return souk_recommend_explain(cli->client, &ask, asked ? NULL : &rec_aside, out_why,
                                   asked ? &cli->error : NULL) == SOUK_OK ||
            !asked;
 }
@@ -198,6 +202,12 @@ static bool rec_explain(struct cli *cli, const struct souk_recommend_request *re
 /* How to go on: from nothing at all, or to the reasons. */
 static void rec_say_next(struct cli *cli, const struct souk_recommend_reply *reply)
 {
+    if (reply->coverage < 1) {
+        fprintf(stderr,
+                "incomplete: coverage %.0f%%; try: a longer --budget, another node, or "
+                "souk status\n",
+                reply->coverage * 100);
+    }
     if (reply->item_count == 0) {
         fprintf(stderr, "nothing to show; try: the same with --explain, which says what "
                         "was left out and why\n");

@@ -85,7 +85,9 @@ static void status_replicas(json_t *object, const struct souk_shard *shard)
                 snprintf(members + used, sizeof members - used, "%s%llu%s%s",
                          i > 0 ? " " : "", (unsigned long long)replica->node_id,
                          replica->role == SOUK_REPLICA_ROLE_LEARNER ? "(learns)" : "",
-                         replica->active ? "" : "(silent)");
+                         replica->active      ? ""
+                         : shard->from_leader ? "(silent)"
+                                              : "(?)");
             used += length > 0 ? (size_t)length : 0;
         }
     }

@@ -193,6 +193,10 @@ static const char *next_by_code(const struct souk_error *error, const char *path
                "--tls-key, "
                "too, if it asks for a certificate";
     }
+    if (strcmp(error->reason, "QUORUM_LOST") == 0) {
+        return "souk status   shows which nodes are silent; a shard needs most of its "
+               "own";
+    }
     if (error->code == SOUK_UNAVAILABLE) {
         return "souk demo   starts a node; or point --address (SOUK_ADDRESS) at one";
     }
