@@ -376,7 +376,8 @@ static void orders_look(struct sim_world *world)
         return;
     }
     unsigned first = (unsigned)rng_below(&world->members_rng, world->node_count);
-    for (unsigned i = 0; i < world->node_count; i++) {
+    /* A removed node that still took itself for the leader may be ended on the way. */
+    for (unsigned i = 0; i < world->node_count && directory.leader->up; i++) {
         if (order_node(&directory, &world->nodes[(first + i) % world->node_count])) {
             return;
         }
