@@ -8,10 +8,10 @@
 
 enum {
     RECOMMEND_ANSWER_BYTES_MAX = 32 << 20, /* of one shard */
-    RECOMMEND_HEDGES_BYTES_MAX = 1
-                                 << 20, /* of one run; above, no other replica is asked */
-    RECOMMEND_LOOK_US =
-        20000, /* so often a question that waits looks whether its shard is led */
+    /* Of one run; above, no other replica is asked. */
+    RECOMMEND_HEDGES_BYTES_MAX = 1 << 20,
+    /* So often a question that waits looks whether its shard is led. */
+    RECOMMEND_LOOK_US = 20000,
 };
 
 static void recommend_run_pump(struct recommend_run *run, struct moment now);
