@@ -5,6 +5,7 @@
 #include "server/runtime/failure.h"
 #include "server/runtime/runtime_private.h"
 #include "server/runtime/system_clock.h"
+#include "server/runtime/thread.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
@@ -215,7 +216,10 @@ static void runtime_run_opening(struct apply_writer_job *job)
         stored != shard->replica_id) {
         options.replaces_replica_id = stored;
     }
-    opening->status = runtime_discard(runtime, shard, &opening->problem);
+    while ((opening->status = runtime_discard(runtime, shard, &opening->problem)) ==
+           STATUS_OVERLOADED) {
+        (void)thread_wait(&runtime->apply_writer.wake, APPLY_WRITER_RETRY_MS);
+    }
     if (opening->status != STATUS_OK) {
         runtime_fail("state", opening->problem.message, opening->status);
     }
