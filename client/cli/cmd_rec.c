@@ -8,8 +8,7 @@
 
 enum {
     REC_COUNT_DEFAULT = 10,
-    REC_ASIDE_MS =
-        1000, /* for what only words an answer better: it is shown without, too */
+    REC_ASIDE_MS = 1000, /* for names and wording: an answer is shown without, too */
 };
 _Static_assert(REC_IDS_MAX <= CLI_LIST_MAX, "a list holds all ids of a question");
 

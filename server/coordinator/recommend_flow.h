@@ -216,8 +216,7 @@ struct recommend_tables {
     struct degree_table *degrees[RECOMMEND_DEGREES_KINDS]; /* TOKENS may be NULL; PLACES
                                                               * where no plan names any */
     struct trending *trending;
-    uint64_t
-        lacking; /* a bit for each customer shard, by its place, that they do not follow */
+    uint64_t lacking; /* customer shards that they do not follow: a bit per place */
 };
 
 struct recommend_candidate {
