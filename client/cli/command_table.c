@@ -156,8 +156,7 @@ static const struct command table_commands[] = {
      "  souk shard add-replica 1 3\n", {{NULL, NULL, NULL}}, cli_shard_add_replica},
     {"shard remove-replica", "SHARD NODE", 2, 2, "take a shard off a node",
      "The replica serves until the others can do without it; then the node deletes its rows, and passes\n"
-     "calls on. Without a customer shard it does not know what is popular: its recommendations are incomplete.\n"
-     "A node that died within the last two seconds still counts among the others, and the shard then waits for it.\n",
+     "calls on. Without a customer shard it does not know what is popular: its recommendations are incomplete.\n",
      "  souk shard remove-replica 1 3\n", {{NULL, NULL, NULL}}, cli_shard_remove_replica},
     {"shard verify", "SHARD", 1, 1, "compare the replicas of a shard, at one index of its log, while it works",
      "Exit 0: all answered, and all alike; 3: not so. Each replica walks its whole state once.\n",

@@ -73,7 +73,7 @@ void tend_see(const struct replica_status *status, struct placement_group *out)
 }
 
 struct placement_step tend_next(const struct replica *replica,
-                                const struct directory *directory,
+                                const struct directory *directory, uint64_t learnt_us,
                                 const struct tend_counted *counted, bool retreats)
 {
     struct replica_status status;
@@ -85,8 +85,13 @@ struct placement_step tend_next(const struct replica *replica,
     tend_see(&status, &group);
     group.retreats = retreats;
     for (uint32_t i = 0; i < group.member_count; i++) {
-        uint64_t node_id = group.members[i].node_id;
-        group.members[i].counted =
+        struct placement_member *member = &group.members[i];
+        uint64_t node_id = member->node_id;
+        if (member->voter && member->replica_id != status.replica_id &&
+            !replica_heard_since(replica, member->replica_id, learnt_us)) {
+            member->active = false;
+        }
+        member->counted =
             group.shard_id == DIRECTORY_SHARD_ID &&
             directory_node_removed(directory, node_id) &&
             (counted->version < directory->version || tend_counts(counted, node_id));

@@ -32,10 +32,14 @@ void tend_count(const struct shard_host *host, const struct directory *directory
 
 /* A group as the one who leads it sees it. */
 void tend_see(const struct replica_status *status, struct placement_group *out_group);
-/* The next change of the replica's group; NOTHING unless it leads. `counted`: of all hosts
- * of the node. `retreats`: somebody else is to lead, for this node stops or has no room. */
+/*
+ * The next change of the replica's group; NOTHING unless it leads. `learnt_us`: when the
+ * node got this directory (monotonic); only a voter that has answered since is relied on,
+ * so nobody who was dead before the change was asked for. `counted`: of all hosts of the
+ * node. `retreats`: somebody else is to lead, for this node stops or has no room.
+ */
 struct placement_step tend_next(const struct replica *replica,
-                                const struct directory *directory,
+                                const struct directory *directory, uint64_t learnt_us,
                                 const struct tend_counted *counted, bool retreats);
 /* Does a group, as REPLICA_QUERY_MEMBERS told of it, do without that replica for good? Only what
  * is applied holds: a change on its way may be undone. */

@@ -37,6 +37,7 @@ struct conductor {
     _Atomic(bool) stopping;
     pthread_mutex_t lock; /* of what follows */
     struct directory directory;
+    uint64_t learnt_us;          /* when the directory changed last */
     struct tend_counted counted; /* of all loops */
     char peer_address[DIRECTORY_ADDRESS_BYTES_MAX + 1];
     char client_address[DIRECTORY_ADDRESS_BYTES_MAX + 1];
@@ -73,6 +74,7 @@ static void conductor_read_done(struct shard_call *call)
         if (newer && conductor->options.changed(conductor->options.context, &fresh)) {
             ASSERT(pthread_mutex_lock(&conductor->lock) == 0);
             directory_copy(&conductor->directory, &fresh);
+            conductor->learnt_us = system_clock_monotonic_us();
             pthread_mutex_unlock(&conductor->lock);
         }
     }
@@ -211,7 +213,8 @@ static void conductor_tend(struct conductor_loop *self, struct shard_host *host,
     bool retreats = conductor_retreats(self, now);
     ASSERT(pthread_mutex_lock(&conductor->lock) == 0);
     struct placement_step step =
-        tend_next(replica, &conductor->directory, &conductor->counted, retreats);
+        tend_next(replica, &conductor->directory, conductor->learnt_us,
+                  &conductor->counted, retreats);
     pthread_mutex_unlock(&conductor->lock);
     if (step.action != PLACEMENT_NOTHING &&
         tend_take(host, now, shard_id, &step) == STATUS_OK) {

@@ -17,7 +17,7 @@ struct placement_member {
     uint64_t replica_id;
     uint64_t node_id;
     bool voter;
-    bool active;    /* heard from in one or two election timeouts; the leader itself is */
+    bool active;    /* known to answer; the leader itself is */
     bool caught_up; /* lags by little enough to vote, or to lead */
     bool counted;   /* other groups count on its node still: it goes from them first */
 };

@@ -344,6 +344,19 @@ uint64_t replica_leader(const struct replica *replica)
     return core.leader_id;
 }
 
+bool replica_heard_since(const struct replica *replica, uint64_t voter_id,
+                         uint64_t since_us)
+{
+    struct raft_clock_sample answers[RAFT_VOTERS_MAX];
+    uint32_t count = raft_clock_samples(replica->raft, answers);
+    for (uint32_t i = 0; i < count; i++) {
+        if (answers[i].replica_id == voter_id) {
+            return answers[i].sampled_us > since_us;
+        }
+    }
+    return false;
+}
+
 uint64_t replica_node_of(const struct replica *replica, uint64_t replica_id)
 {
     const struct raft_member *member =

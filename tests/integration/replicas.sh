@@ -20,6 +20,10 @@ import json, sys
 print(*[r["replica_id"] for s in json.load(sys.stdin)["shards"] if s["shard_id"] == int(sys.argv[1])
         for r in s["replicas"] if r["node_id"] == int(sys.argv[2])])' "$1" "$2"
 }
+node_2_is_missed() {
+  cluster_is 1 "[r['active'] for s in c['shards'] if s['shard_id'] == 1 and s['from_leader']
+    for r in s['replicas'] if r['node_id'] == 2] == [False]"
+}
 
 away_and_back() {
   souk_at 1 shard remove-replica 1 3 > /dev/null || fail "shard remove-replica"
@@ -37,8 +41,7 @@ echo "ok - a node gets another replica of a shard without a restart"
 # Of three voters one is down: the group needs the one that is to go, and it comes back.
 before=$(replica_of 1 3)
 node_kill 2
-await "shard 1 to be led, and node 2 to be missed" 30 cluster_is 1 "[r['active'] for s in c['shards']
-  if s['shard_id'] == 1 and s['from_leader'] for r in s['replicas'] if r['node_id'] == 2] == [False]"
+await "shard 1 to be led, and node 2 to be missed" 30 node_2_is_missed
 souk_at 1 shard remove-replica 1 3 > /dev/null || fail "shard remove-replica"
 await "node 3 to hear of it" 20 cluster_is 3 "[r['leaving'] for s in c['shards'] if s['shard_id'] == 1
   for r in s['replicas'] if r['node_id'] == 3] == [True]"
@@ -52,6 +55,19 @@ souk_at 1 shard add-replica 1 3 > /dev/null || fail "shard add-replica"
 await "node 3 to vote again" 30 members_are 1 "1, 2, 3"
 judged leaving 3
 echo "ok - a replica that is to go serves until its group can do without it"
+
+# Nobody has missed the dead one yet, and no election gives anybody the time to.
+# shellcheck disable=SC2046
+lead 1 $(shard_ids 1)
+node_kill 2
+souk_at 1 shard remove-replica 1 3 > /dev/null || fail "shard remove-replica"
+await "shard 1 to be led, and node 2 to be missed" 30 node_2_is_missed
+members_are 1 "1, 3" > /dev/null || fail "shard 1 let go of a voter that it needs"
+node_up 2
+await "shard 1 to leave node 3" 30 members_are 1 "1, 2"
+souk_at 1 shard add-replica 1 3 > /dev/null || fail "shard add-replica"
+await "node 3 to vote again" 30 members_are 1 "1, 2, 3"
+echo "ok - a removal right after a death does not count on the dead"
 
 [ -n "${SOUK_TEST_LONG:-}" ] || exit 0
 

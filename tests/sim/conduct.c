@@ -91,6 +91,7 @@ static void homes_learn(struct sim_world *world, const struct directory *directo
 enum status conduct_remember(struct sim_node *node)
 {
     uint16_t port;
+    node->learnt_us = 0;
     return roster_read(crash_files_system(node->files), SIM_FOLDER, &port,
                        &node->directory);
 }
@@ -102,6 +103,7 @@ enum status conduct_write(struct sim_node *node, const struct directory *directo
     TRY(roster_write(fs, SIM_FOLDER, 0, directory));
     judge_directory(&node->world->history, node, directory);
     directory_copy(&node->directory, directory);
+    node->learnt_us = node_now(node).monotonic_us;
     homes_learn(node->world, directory);
     return STATUS_OK;
 }
@@ -263,7 +265,7 @@ static void conduct_tend(struct sim_node *node)
             tend_count(node->host, &node->directory, &counted);
         }
         struct placement_step step =
-            tend_next(replica, &node->directory, &counted, false);
+            tend_next(replica, &node->directory, node->learnt_us, &counted, false);
         if (step.action != PLACEMENT_NOTHING &&
             tend_take(node->host, node_now(node), shard_id, &step) == STATUS_OK) {
             world->members_busy = true;

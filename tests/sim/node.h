@@ -102,6 +102,7 @@ struct sim_node {
     uint64_t node_id;           /* its name in the cluster; 0: it is in none, and down */
     unsigned joins;             /* names that it had before */
     struct directory directory; /* as it remembers it; version 0: it is alone */
+    uint64_t learnt_us;         /* when that changed last, in this life */
     struct buffer heard;        /* a newer one, not written down yet */
     bool asking;                /* for it */
     bool parting;               /* a group, whether it does without a replica here */
