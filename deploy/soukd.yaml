@@ -120,7 +120,7 @@ log_segment_bytes: 67108864
 # commands of one turn in one log entry (4096..16777216 bytes)
 log_entry_max_bytes: 1048576
 
-# heartbeats of a shard of several members; without one for 10 to 20 of these a new leader is elected (1..10000 ms)
+# heartbeats of a shard of several members; without one for 11 to 15 of these a new leader is elected (1..10000 ms)
 raft_tick_ms: 100
 
 # pace at which one replica asks for the parts of a snapshot (65536..17179869184 bytes/s)

@@ -56,7 +56,7 @@
     N(persist_interval_ms,  30000, 1, 3600000, "ms",               "longest time changes lie in RocksDB's memory only: so much a restart replays from the log") \
     N(log_segment_bytes,    67108864, 1048576, 1073741824, "bytes", "size of one log segment file")  \
     N(log_entry_max_bytes,  1048576, 4096, 16777216, "bytes",       "commands of one turn in one log entry") \
-    N(raft_tick_ms,         100, 1, 10000,  "ms",                   "heartbeats of a shard of several members; without one for 10 to 20 of these a new leader is elected") \
+    N(raft_tick_ms,         100, 1, 10000,  "ms",                   "heartbeats of a shard of several members; without one for 11 to 15 of these a new leader is elected") \
     N(snapshot_bytes_per_s, 67108864, 65536, 17179869184, "bytes/s", "pace at which one replica asks for the parts of a snapshot") \
     N(peer_queue_max_bytes, 16777216, 1048576, 1073741824, "bytes", "messages of replicas waiting for one node; above, they are dropped and sent again later") \
     N(peer_requests_max_bytes, 16777216, 1048576, 1073741824, "bytes", "calls waiting for one node before OVERLOADED") \

@@ -246,8 +246,10 @@ void raft_set_term(struct raft *raft, uint64_t term, uint64_t vote)
 void raft_restart_timer(struct raft *raft)
 {
     raft->election_elapsed = 0;
-    raft->election_timeout = raft->limits.election_ticks +
-                             (uint32_t)rng_below(&raft->rng, raft->limits.election_ticks);
+    /* Not the least itself: a voter whose ticks come later still believes in the leader
+     * then, and refuses. */
+    uint32_t least = raft->limits.election_ticks;
+    raft->election_timeout = least + 1 + (uint32_t)rng_below(&raft->rng, least / 2);
 }
 
 bool raft_term_durable(const struct raft *raft)

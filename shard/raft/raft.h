@@ -52,7 +52,7 @@ enum {
 /* --- Opening ----------------------------------------------------------------------- */
 
 struct raft_limits {
-    uint32_t election_ticks;     /* least election timeout; drawn from [n, 2n) */
+    uint32_t election_ticks;     /* a leader is believed in; timeouts are in (n, 1.5 n] */
     uint32_t heartbeat_ticks;    /* a leader is heard from so often */
     uint32_t snapshot_ticks;     /* a snapshot not reported on is asked for again */
     uint32_t in_flight_messages; /* appends per follower */

@@ -27,13 +27,17 @@ TEST(election, begins_with_pre_votes_and_a_no_op_of_the_new_term)
     world_free(world);
 }
 
-TEST(election, a_timeout_begins_it)
+TEST(election, begins_after_eleven_to_fifteen_silent_ticks)
 {
-    struct world *world = world_new(1, 3, 0, NULL);
-    world_tick(world, 1, 20);
-    EXPECT_EQ(world_status(world, 1).role, RAFT_PRE_CANDIDATE);
-    EXPECT_EQ(world_status(world, 1).term, 0);
-    world_free(world);
+    for (uint64_t seed = 1; seed <= 40; seed++) {
+        struct world *world = world_new(seed, 3, 0, NULL);
+        world_tick(world, 1, 10);
+        EXPECT_EQ(world_status(world, 1).role, RAFT_FOLLOWER);
+        world_tick(world, 1, 5);
+        EXPECT_EQ(world_status(world, 1).role, RAFT_PRE_CANDIDATE);
+        EXPECT_EQ(world_status(world, 1).term, 0);
+        world_free(world);
+    }
 }
 
 TEST(election, neither_request_nor_grant_leaves_before_it_is_on_the_disk)
@@ -147,7 +151,7 @@ TEST(election, one_that_was_cut_off_does_not_raise_the_term)
     world_settle(world);
     world_note(world, "3 asked in vain, and is back");
     world_cut(world, 3, false);
-    world_tick(world, 3, 20);
+    world_tick(world, 3, 10);
     world_settle(world);
     world_tick(world, 1, 1);
     world_settle(world);
