@@ -298,6 +298,16 @@ static void transfer_submit(struct cluster_change *change, shard_call_done *done
     }
 }
 
+static bool transfer_is_silent(const struct replica_status *leader, uint64_t replica_id)
+{
+    for (uint32_t i = 0; i < leader->follower_count; i++) {
+        if (leader->followers[i].replica_id == replica_id) {
+            return !leader->followers[i].active;
+        }
+    }
+    return false;
+}
+
 /* The leader's members say which replica lives on the node. */
 static void transfer_asked(struct shard_call *call)
 {
@@ -316,6 +326,16 @@ static void transfer_asked(struct shard_call *call)
     }
     if (replica_id == 0 && change->node_id != 0) {
         change_refuse(change, STATUS_NOT_FOUND);
+        return;
+    }
+    /* Trying is not harmless: the shard takes no write until the leader gives up. */
+    if (transfer_is_silent(&change->answer.replica, replica_id)) {
+        struct problem problem;
+        problem_set(&problem, STATUS_NOT_FOUND, "node_id",
+                    "the shard's leader hears nothing of node %llu; souk cluster status "
+                    "shows who is silent",
+                    (unsigned long long)change->node_id);
+        edge_fail(&change->edge, &problem);
         return;
     }
     shard_call_init_transfer(&change->call, change->shard_id, replica_id);

@@ -135,6 +135,15 @@ kill "${node_pid[7]}"
 await "node 7 to stop" 10 grep 'stopped by a signal' "$folder/node7.log"
 echo "ok - a node that waits to join heeds a signal"
 
+lead 1 1
+node_stop 3
+await "node 3 to be missed" 20 cluster_is 1 "'3(silent)' in c['shards'][0]['members']"
+souk_at 1 shard transfer 1 3 > "$folder/no.out" 2>&1 && fail "a lead goes to a silent node"
+grep -q 'hears nothing of node 3' "$folder/no.out" || fail "no word on why: $(cat "$folder/no.out")"
+node_up 3
+await_settled 1 "1, 2, 3"
+echo "ok - no lead is handed to a silent node"
+
 souk_at 1 cluster remove-node 3 > /dev/null || fail "cluster remove-node 3"
 await_settled 1 "1, 2"
 refuses() { souk_at "$1" location list 2>&1 | grep DRAINING; }
