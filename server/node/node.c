@@ -285,10 +285,12 @@ static enum status node_start_runtime(struct node *node, struct problem *problem
 
 /* --- Doors ------------------------------------------------------------------------- */
 
+/* Every node has a replica of the directory: who hears no leader there is in a minority. */
 static bool node_is_ready(void *user)
 {
     const struct node *node = user;
-    return atomic_load(&node->ready) && !cluster_is_removed(node->cluster);
+    return atomic_load(&node->ready) && !cluster_is_removed(node->cluster) &&
+           runtime_standing(node->runtime, DIRECTORY_SHARD_ID) != REPLICA_OUTSIDE;
 }
 
 static bool node_is_live(void *user)

@@ -59,7 +59,7 @@ await() {
   done
 }
 
-port() { # NODE client|peer
+port() { # NODE client|peer|admin
   [[ $(< "$folder/node$1/ports.json") =~ \"$2\":\ ([0-9]+|null) ]] && echo "${BASH_REMATCH[1]}"
 }
 

@@ -140,9 +140,23 @@ node_stop 3
 await "node 3 to be missed" 20 cluster_is 1 "'3(silent)' in c['shards'][0]['members']"
 souk_at 1 shard transfer 1 3 > "$folder/no.out" 2>&1 && fail "a lead goes to a silent node"
 grep -q 'hears nothing of node 3' "$folder/no.out" || fail "no word on why: $(cat "$folder/no.out")"
+echo "ok - no lead is handed to a silent node"
+
+readiness_is() { # NODE CODE
+  python -c '
+import http.client, sys
+door = http.client.HTTPConnection("127.0.0.1", int(sys.argv[1]))
+door.request("GET", "/health/ready")
+sys.exit(door.getresponse().status != int(sys.argv[2]))' "$(port "$1" admin)" "$2"
+}
+readiness_is 1 200 || fail "two of three are not ready"
+node_kill 2
+await "node 1 to know that it is alone" 30 readiness_is 1 503
+node_up 2
+await "node 1 to be ready again" 30 readiness_is 1 200
 node_up 3
 await_settled 1 "1, 2, 3"
-echo "ok - no lead is handed to a silent node"
+echo "ok - a node is ready only while it is in touch with a majority"
 
 souk_at 1 cluster remove-node 3 > /dev/null || fail "cluster remove-node 3"
 await_settled 1 "1, 2"
