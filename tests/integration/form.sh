@@ -168,6 +168,7 @@ souk_at 1 cluster remove-node 2 > /dev/null || fail "remove-node twice does harm
 await_settled 1 "1"
 node_stop 2
 souk_at 1 stock set MUG berlin 200 > /dev/null || fail "a write with one node left"
+! grep -q 'does without its replica' "$folder/node3.log" || fail "a removed node goes on taking leave"
 echo "ok - the leader of everything is removed from two nodes, and hands all over first"
 
 for node in 1 3; do kill "${node_pid[$node]}"; done
