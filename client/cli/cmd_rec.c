@@ -198,15 +198,20 @@ static bool rec_explain(struct cli *cli, const struct souk_recommend_request *re
            !asked;
 }
 
-/* How to go on: from nothing at all, or to the reasons. */
-static void rec_say_next(struct cli *cli, const struct souk_recommend_reply *reply)
+void rec_say_coverage(double coverage)
 {
-    if (reply->coverage < 1) {
+    if (coverage < 1) {
         fprintf(stderr,
                 "incomplete: coverage %.0f%%; try: a longer --budget, another node, or "
                 "souk status\n",
-                reply->coverage * 100);
+                coverage * 100);
     }
+}
+
+/* How to go on: from nothing at all, or to the reasons. */
+static void rec_say_next(struct cli *cli, const struct souk_recommend_reply *reply)
+{
+    rec_say_coverage(reply->coverage);
     if (reply->item_count == 0) {
         fprintf(stderr, "nothing to show; try: the same with --explain, which says what "
                         "was left out and why\n");

@@ -106,6 +106,7 @@ static void rec_rank_show(struct cli *cli, const struct souk_recommend_rank_repl
     output_text(extra, "answer_id", reply->answer_id);
     json_object_set_new(extra, "coverage", json_real(reply->coverage));
     output_rows(&cli->output, "items", columns, rows, extra);
+    rec_say_coverage(reply->coverage);
     rec_say_why(cli, reply->answer_id);
     rec_names_free(named);
     free(named);

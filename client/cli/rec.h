@@ -37,6 +37,8 @@ void rec_show(struct cli *cli, const struct souk_recommended_item *items, size_t
               const char *instead, json_t *extra);
 /* The column of what is available: with --backorder that is not all in stock. */
 const char *rec_stock_title(struct cli *cli);
+/* Warns, on stderr, of an answer that not every shard had a part in. */
+void rec_say_coverage(double coverage);
 /* Under a table, how to ask why the answer is as it is. */
 void rec_say_why(struct cli *cli, const char *answer_id);
 /* An explanation under a table, or as the last line of -o jsonl; in -o json it is part of

@@ -152,6 +152,10 @@ sys.exit(door.getresponse().status != int(sys.argv[2]))' "$(port "$1" admin)" "$
 readiness_is 1 200 || fail "two of three are not ready"
 node_kill 2
 await "node 1 to know that it is alone" 30 readiness_is 1 503
+for words in "C-1" "rank MUG --customer C-1"; do
+  souk_at 1 rec $words > "$folder/rec.out" 2>&1 || true
+  grep -q '^incomplete: coverage' "$folder/rec.out" || fail "rec $words at a node alone: $(cat "$folder/rec.out")"
+done
 node_up 2
 await "node 1 to be ready again" 30 readiness_is 1 200
 node_up 3
