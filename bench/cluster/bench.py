@@ -19,6 +19,7 @@ UPDATES = 500
 KILLS = 50
 IDLE_GROUPS, SHORT_IDLE_GROUPS = 256, 3
 BEHIND, SHORT_BEHIND = 1_000_000, 1_000
+BEHIND_SHARDS = 48  # a batch makes an entry on each that it touches: a million in minutes
 STANDBYS = 2
 ETCD, POSTGRES, REDIS = "etcd 3.6", "PostgreSQL 15, ANY 1 of 2", "Redis 7, AOF and WAIT 1"
 
@@ -54,8 +55,10 @@ def idle_cases(context, short):
 
 def behind_cases(context, short):
     count, keys = (SHORT_BEHIND, SHORT_BEHIND) if short else (BEHIND, KEYS)
-    return [Case(f"a node {count} writes behind", "s",
-                 upkeep.catch_up(souk_cluster.Cluster(context, keys), count))]
+    shards = {"writes": souk_cluster.NODES, "entries": souk_cluster.NODES if short else BEHIND_SHARDS}
+    return [Case(f"a node {count} {unit} behind", "s",
+                 upkeep.catch_up(souk_cluster.Cluster(context, keys, sku_shards=shards[unit]), count, unit))
+            for unit in shards]
 
 
 def start(context):

@@ -7,6 +7,7 @@ from lib import Sample, Unavailable, threads
 import souk_cluster
 
 BATCH = 50
+CLIENTS = {"writes": 16, "entries": 2}
 LOADS_MAX = 600
 
 
@@ -19,28 +20,30 @@ def entries(cluster):
     return sum(shard["applied_index"] for shard in cluster.ask("status")["shards"])
 
 
-def write(cluster, count):
-    """At least so many adjustments through the first node; how many they were."""
-    written = 0
+def write(cluster, count, unit):
+    """Adjustments through the first node until they are `count` "writes" or "entries"; both numbers.
+    Callers who come together share an entry, so entries come soonest of few."""
+    before = entries(cluster)
+    done = {"writes": 0, "entries": 0}
     for _ in range(LOADS_MAX):
         cluster.runs += 1
-        written += cluster.context.run_json(
+        done["writes"] += cluster.context.run_json(
             [cluster.bin / "souk-load", "--address", cluster.addresses[0], "--keys", cluster.keys,
-             "--mix", "adjust", "--batch", BATCH, "--clients", 16, "--seconds", 1, "--warmup", 0,
+             "--mix", "adjust", "--batch", BATCH, "--clients", CLIENTS[unit], "--seconds", 1, "--warmup", 0,
              "--seed", cluster.runs * souk_cluster.NODES])[0]["ops"]
-        if written >= count:
-            return written
-    raise Unavailable(f"two nodes took {written} writes in {LOADS_MAX} s")
+        done["entries"] = entries(cluster) - before
+        if done[unit] >= count:
+            return done
+    raise Unavailable(f"two nodes took {done[unit]} {unit} in {LOADS_MAX} s")
 
 
-def catch_up(cluster, count):
-    """From the start of a node that has missed `count` writes until no leader sees it lag."""
+def catch_up(cluster, count, unit):
+    """From the start of a node that has missed so much until no leader sees it lag."""
     def run(_seconds):
         last = souk_cluster.NODES - 1
-        before = entries(cluster)
         cluster.processes[last].terminate()
         cluster.processes[last].wait()
-        extra = {"writes": write(cluster, count), "entries": entries(cluster) - before}
+        extra = write(cluster, count, unit)
         begun = time.monotonic()
         cluster.restart(last)
         cluster.wait_until("the node has caught up", cluster.is_whole)
