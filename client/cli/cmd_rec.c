@@ -221,7 +221,7 @@ static void rec_say_next(struct cli *cli, const struct souk_recommend_reply *rep
 }
 
 /* The item at hand is left out as a matter of course: so nobody asked for that, and it is
- * shown before nothing is. */
+ * shown before nothing is. An incomplete answer does not say that there is nothing. */
 static enum souk_code rec_answer(struct cli *cli,
                                  const struct souk_recommend_request *request,
                                  struct souk_recommend_reply **out_reply)
@@ -229,8 +229,8 @@ static enum souk_code rec_answer(struct cli *cli,
     struct souk_recommend_request again = *request;
     enum souk_code code =
         souk_recommend(cli->client, request, NULL, out_reply, &cli->error);
-    if (code != SOUK_OK || (*out_reply)->item_count > 0 || !request->exclude_current ||
-        cli_switch(cli, "exclude-current")) {
+    if (code != SOUK_OK || (*out_reply)->item_count > 0 || (*out_reply)->coverage < 1 ||
+        !request->exclude_current || cli_switch(cli, "exclude-current")) {
         return code;
     }
     souk_reply_free(*out_reply);
