@@ -72,7 +72,15 @@ bool rec_actor_option(struct cli *cli, const char **customer, const char **visit
 
 /* --- Answers ----------------------------------------------------------------------- */
 
-static const struct souk_call_options rec_aside = {.deadline_ms = REC_ASIDE_MS};
+/* Who gives an answer a budget does not wait longer for its wording. */
+static struct souk_call_options rec_aside(struct cli *cli)
+{
+    int64_t budget_ms = 0;
+    bool hurried = cli_option_duration(cli, "budget", &budget_ms) && budget_ms > 0 &&
+                   budget_ms < REC_ASIDE_MS;
+    return (struct souk_call_options){.deadline_ms =
+                                          hurried ? (uint32_t)budget_ms : REC_ASIDE_MS};
+}
 
 /* Distinct SKUs that the best reasons mention. */
 static size_t rec_mentioned(const struct souk_recommended_item *const *items,
@@ -99,13 +107,14 @@ void rec_names_read(struct cli *cli, const struct souk_recommended_item *const *
                     size_t count, struct rec_named *out)
 {
     struct souk_sku_batch_get_request request = {.sku_ids = out->wanted};
+    const struct souk_call_options aside = rec_aside(cli);
     memset(out, 0, sizeof *out);
     request.sku_id_count = rec_mentioned(items, count, out->wanted);
     out->names.sku_ids = out->ids;
     out->names.names = out->texts;
     /* Without names, ids do. */
-    if (request.sku_id_count == 0 || souk_sku_batch_get(cli->client, &request, &rec_aside,
-                                                        &out->reply, NULL) != SOUK_OK) {
+    if (request.sku_id_count == 0 ||
+        souk_sku_batch_get(cli->client, &request, &aside, &out->reply, NULL) != SOUK_OK) {
         return;
     }
     for (size_t i = 0; i < out->reply->sku_count && i < REC_ITEMS_MAX; i++) {
@@ -187,13 +196,14 @@ static bool rec_explain(struct cli *cli, const struct souk_recommend_request *re
                         struct souk_recommend_explain_reply **out_why)
 {
     const struct souk_recommend_explain_request ask = {.answer_id = reply->answer_id};
+    const struct souk_call_options aside = rec_aside(cli);
     bool named = request->customer_id != NULL || request->visitor_id != NULL;
     bool asked = cli_switch(cli, "explain");
     *out_why = NULL;
     if (!asked && !(named && rec_all_fallback(reply))) {
         return true;
     }
-    return souk_recommend_explain(cli->client, &ask, asked ? NULL : &rec_aside, out_why,
+    return souk_recommend_explain(cli->client, &ask, asked ? NULL : &aside, out_why,
                                   asked ? &cli->error : NULL) == SOUK_OK ||
            !asked;
 }
