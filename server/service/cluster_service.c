@@ -101,6 +101,8 @@ static Souk__V1__Replica *cluster_replica(const struct replica_status *status,
     } else if (follower != NULL) {
         replica->active = follower->active;
         replica->durable_index = follower->match;
+    } else {
+        return replica; /* only a leader knows how far others are */
     }
     if (status->last_index > replica->durable_index) {
         replica->lag = status->last_index - replica->durable_index;
@@ -254,8 +256,10 @@ static void cluster_nodes(const struct service *service,
     }
 }
 
-/* A node that hangs keeps its connections; but no leader hears its replicas. */
-static bool cluster_hears(const Souk__V1__GetClusterResponse *response, uint64_t node_id)
+/* A node that hangs keeps its connections; but no leader hears its replicas. Where no
+ * leader speaks of a node, it is `presumed`. */
+static bool cluster_hears(const Souk__V1__GetClusterResponse *response, uint64_t node_id,
+                          bool presumed)
 {
     bool missed = false;
     for (size_t s = 0; s < response->n_shards; s++) {
@@ -268,7 +272,7 @@ static bool cluster_hears(const Souk__V1__GetClusterResponse *response, uint64_t
             missed = missed || replica->node_id == node_id;
         }
     }
-    return !missed;
+    return presumed && !missed;
 }
 
 /* --- The call ------------------------------------------------------------------------ */
@@ -300,7 +304,8 @@ static void cluster_reply(struct edge_many *many, const struct directory *direct
     }
     for (size_t i = 0; i < response.n_nodes; i++) {
         Souk__V1__Node *node = response.nodes[i];
-        node->ready = node->ready && cluster_hears(&response, node->node_id);
+        bool is_self = node->node_id == service->options.node_id;
+        node->ready = node->ready && cluster_hears(&response, node->node_id, is_self);
     }
     souk__v1__cluster_service__get_cluster__reply(many->edge.rpc, &response);
 }

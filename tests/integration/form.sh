@@ -150,13 +150,15 @@ door.request("GET", "/health/ready")
 sys.exit(door.getresponse().status != int(sys.argv[2]))' "$(port "$1" admin)" "$2"
 }
 readiness_is 1 200 || fail "two of three are not ready"
-node_kill 2
+kill -STOP "${node_pid[2]}"
 await "node 1 to know that it is alone" 30 readiness_is 1 503
 for words in "C-1" "rank MUG --customer C-1"; do
   souk_at 1 rec $words > "$folder/rec.out" 2>&1 || true
   grep -q '^incomplete: coverage' "$folder/rec.out" || fail "rec $words at a node alone: $(cat "$folder/rec.out")"
 done
-node_up 2
+cluster_is 1 "not any(n['ready'] for n in c['nodes']) and c['shards'][0]['lag'] == 0" > "$folder/alone.out" ||
+  fail "a node alone tells what it cannot know: $(cat "$folder/alone.out")"
+kill -CONT "${node_pid[2]}"
 await "node 1 to be ready again" 30 readiness_is 1 200
 node_up 3
 await_settled 1 "1, 2, 3"
