@@ -8,6 +8,19 @@
 
 #define PB(name) Souk__Internal__V1__##name
 
+/* What the transport's own words leave to be guessed. */
+static const char *join_hint(const struct peers_joining *joining, enum status status,
+                             const char *why)
+{
+    if (status == STATUS_UNIMPLEMENTED) {
+        return "; --join takes the address that souk status shows under PEER";
+    }
+    if (joining->tls == NULL && strstr(why, "Socket closed") != NULL) {
+        return "; if that node speaks TLS, this one needs --peer-tls-certificate, too";
+    }
+    return "";
+}
+
 static enum status join_take(const PB(JoinResponse) * response,
                              const struct peers_joining *joining,
                              struct peers_identity *out_identity,
@@ -65,9 +78,10 @@ enum status peers_join(const struct peers_joining *joining,
     if (status == STATUS_OK) {
         status = join_take(response, joining, out_identity, out_directory, problem);
     } else {
-        const struct rpc_status *why = rpc_client_call_status(call);
-        problem_set(problem, status, "join", "%.100s: %.300s", joining->address,
-                    why->message != NULL ? why->message : status_text(status));
+        const char *why = rpc_client_call_status(call)->message;
+        why = why != NULL ? why : status_text(status);
+        problem_set(problem, status, "join", "%.100s: %.300s%s", joining->address, why,
+                    join_hint(joining, status, why));
     }
     rpc_client_call_unref(call);
     rpc_channel_close(channel);

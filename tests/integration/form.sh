@@ -15,7 +15,7 @@ souk_at 1 sku put MUG --name Mug > /dev/null
 souk_at 1 stock set MUG berlin 100 > /dev/null
 "$bin/soukd" --dir "$folder/node9" --port 0 --join "$(address 1)" > "$folder/node9.log" 2>&1 &&
   fail "joined through a client port"
-grep -q 'cannot start' "$folder/node9.log" || fail "no word on why joining failed"
+grep -q 'cannot start.*under PEER' "$folder/node9.log" || fail "no word on why joining failed"
 souk_at 1 cluster init > "$folder/init.out" 2>&1 || fail "cluster init: $(cat "$folder/init.out")"
 souk_at 1 cluster init > /dev/null 2>&1 || fail "cluster init twice does harm"
 node_up 2 --join "$(peer_address 1)"
