@@ -189,7 +189,11 @@ static void desk_catch_up(struct desk *desk, const struct answer_head *head)
     if (!desk_is_member(desk, &desk->answer.replica.members)) {
         /* A replica that was removed hears of no erasure any more. */
         answer_memory_forget(desk->service->answers, head->actor, NULL, NULL);
-        runtime_post(desk->service->runtime, desk->loop, &desk->task); /* finds it gone */
+        desk->asked->reply =
+            slice_from_string("not kept: its node has no replica of the customer's "
+                              "shard, and would not hear "
+                              "of an erasure; ask another node for a new one");
+        desk_end(desk, STATUS_NOT_FOUND);
         return;
     }
     desk->query.at_index = desk->call.stamp.log_index;
