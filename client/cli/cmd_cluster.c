@@ -95,6 +95,10 @@ static enum command_exit shard_change(struct cli *cli, cluster_replica_call *cha
         output_number(object, "replica_id", (int64_t)reply->replica_id);
     }
     output_object(&cli->output, object);
+    if (cli->output.format == OUTPUT_TABLE) {
+        fprintf(stderr, "begun; souk shard status %llu shows how far it is\n",
+                (unsigned long long)request.shard_id);
+    }
     souk_reply_free(reply);
     return COMMAND_OK;
 }
@@ -127,8 +131,10 @@ static void shard_tell_verdict(const struct souk_shard_verify_reply *reply)
             answered++;
         }
     }
-    if (reply->agree || differ) {
-        fputs(differ ? "the replicas do NOT agree" : "all replicas agree", stderr);
+    if (differ) {
+        fputs("the replicas do NOT agree", stderr);
+    } else if (reply->agree) {
+        fprintf(stderr, "all replicas (%zu) agree", reply->replica_count);
     } else {
         fprintf(stderr, "only %zu of %zu replicas answered%s", answered,
                 reply->replica_count, answered > 1 ? ", and agree" : "");

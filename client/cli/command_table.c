@@ -149,7 +149,7 @@ static const struct command table_commands[] = {
      "the leader does not answer.\n",
      "  souk shard status 1\n", {{NULL, NULL, NULL}}, cli_shard_status},
     {"shard transfer", "SHARD [NODE]", 1, 2, "hand the lead of a shard to another node",
-     "Without NODE, to the one that is most up to date. Begun when this ends; souk shard status shows it.\n",
+     "Without NODE, to the one that is most up to date.\n",
      "  souk shard transfer 1 2\n", {{NULL, NULL, NULL}}, cli_shard_transfer},
     {"shard add-replica", "SHARD NODE", 2, 2, "let a node hold a shard",
      "It learns first, and votes once it has caught up; souk cluster status shows how far it is.\n",
