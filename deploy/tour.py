@@ -17,6 +17,7 @@ import tour_cluster
 from tour_node import POLL_S, Node, StepFailed, check, moment, stop_all
 
 IMPORT_LIMIT_S = 900
+AWAY_S = 10  # of a node that is killed after the walk
 EXPIRY_TTL_S = 2
 EXPIRY_LIMIT_S = 20
 TREND_LIMIT_S = 5
@@ -474,23 +475,36 @@ class Tour:
         self.say(f"   souk rec --placement trending --location {self.place} --count 5")
         self.say(f"   souk hold create {self.seed}:2 --owner me --ttl 1m")
         self.say("   souk status")
+        self.say(f"   curl 127.0.0.1:{self.node.port('admin')}/metrics     (or /health/ready)")
+        self.say(f"   kill -9 {self.nodes[-1].process.pid}     (a node; it is back in {AWAY_S} s)")
         return 0
 
 
 def stay(nodes):
-    """Until Ctrl-C, which is the way out and no failure."""
+    """Until Ctrl-C, which is the way out and no failure. A node that somebody kills or stops
+    comes back, as under a supervisor; one that fails ends the demo."""
+    back_at = {}
     try:
         print("\nThe store stays up until Ctrl-C.", flush=True)
-        while all(node.process.poll() is None for node in nodes):
+        while True:
+            for node in nodes:
+                code = node.process.poll()
+                if code is None:
+                    continue
+                if code not in (0, -signal.SIGKILL):
+                    print(f"demo: soukd ended with {code}\n{node.log_end()}", file=sys.stderr)
+                    return 1
+                if node not in back_at:
+                    back_at[node] = time.monotonic() + AWAY_S
+                    print(f"{node.address} is down; it starts again in {AWAY_S} s.", flush=True)
+                elif time.monotonic() > back_at[node]:
+                    del back_at[node]
+                    node.launch(node.address.rpartition(":")[2])
+                    print(f"{node.address} starts again, as process {node.process.pid}.", flush=True)
             time.sleep(0.5)
     except KeyboardInterrupt:
         print("\ndemo: stopping", file=sys.stderr)
         return 0
-    for node in nodes:
-        if node.process.poll() is not None:
-            print(f"demo: soukd ended with {node.process.returncode}\n{node.log_end()}",
-                  file=sys.stderr)
-    return 1
 
 
 def interrupted(number, _frame):

@@ -100,9 +100,9 @@ class Node:
     def _die_with_the_tour():
         ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
 
-    def _ports(self):
+    def port(self, kind):
         with contextlib.suppress(OSError, ValueError):
-            return json.loads((self.data / "ports.json").read_text())["client"]
+            return json.loads((self.data / "ports.json").read_text())[kind]
         return None
 
     def start(self, *flags):
@@ -139,7 +139,7 @@ class Node:
         while time.monotonic() < deadline:
             check(self.process.poll() is None,
                   f"soukd ended with {self.process.returncode}: {self.log_end()}")
-            port = self._ports()
+            port = self.port("client")
             if port:
                 self.address = f"127.0.0.1:{port}"
                 if self.is_ready():

@@ -54,6 +54,15 @@ last=$(sed -n 's/.*SOUK_ADDRESS=\([0-9.:]*\)[ ,].*/\1/p' "$work/out")
 "$build/bin/souk" --address "$last" status > "$work/status" 2>&1 ||
     fail "nobody serves the address that the demo tells: $(cat "$work/status" "$work/out")"
 [ "$first" = "$last" ] || fail "the demo told $first first, and is at $last"
+
+# Who kills a node, as the demo suggests, keeps the store, and gets the node back.
+kill -9 "$(sed -n 's/^ *kill -9 \([0-9]*\) .*/\1/p' "$work/out")"
+is_back() { grep -q 'starts again, as' "$work/out" && "$build/bin/souk" --address "$last" status > "$work/status" 2>&1; }
+for _ in $(seq 400); do
+    is_back && break
+    sleep 0.1
+done
+is_back || fail "a killed node is not back: $(cat "$work/status" "$work/out")"
 kill -INT "$tour"
 code=0
 wait "$tour" || code=$?
