@@ -11,7 +11,8 @@ BUYERS = 4
 BUYING_S = 4.0
 KILL_AFTER_S = 1.0
 SKU_TABLE, CUSTOMER_TABLE = "sku", "customer"
-ANSWER_LIMIT_S = 10
+BUDGET = "100ms"
+ANSWER_LIMIT_S = 5  # of the whole command, on a machine that may be busy
 
 
 def shards(through):
@@ -74,6 +75,7 @@ def step_any_node(tour):
     seen = [node.souk.ask("stock", "get", sku, place)["held"] for node in tour.nodes]
     check(seen == [1] * len(tour.nodes), f"held, as the nodes tell it: {seen}")
     tour.holds.append(hold["hold_id"])
+    tour.say("   Every node says at once that the unit is held.")
 
 
 def buy(tour, line, until):
@@ -115,20 +117,23 @@ def step_node_hangs(tour):
     leads, follows = leader_of(tour, CUSTOMER_TABLE)
     leads.process.send_signal(signal.SIGSTOP)
     tour.say(f"   $ kill -STOP {leads.process.pid}     (it leads the customers)")
-    tour.show("rec --session", tour.seed, "--count 5")
-    deadline, asked, slowest = time.monotonic() + SETTLE_LIMIT_S, 0, 0.0
-    while True:
+    words = ("rec", "--session", tour.seed, "--count", 5, "--budget", BUDGET)
+    tour.show("--address", follows.address, *words)
+    frozen, coverage, slowest = time.monotonic(), None, 0.0
+    while coverage != 1:
         begun = time.monotonic()
-        answer = follows.souk.ask("rec", "--session", tour.seed, "--count", 5)
-        slowest, asked = max(slowest, time.monotonic() - begun), asked + 1
-        check(answer["items"], "nothing is recommended while a node hangs")
-        if answer["coverage"] == 1.0 and not answer["items"][0]["reasons"][0]["fallback"]:
-            break
-        tour.say(f"     coverage {answer['coverage']:.0%}")
-        check(time.monotonic() < deadline, "the others did not take over")
+        check(begun - frozen < SETTLE_LIMIT_S, "the others did not take over")
+        answer = follows.souk.ask(*words)
+        slowest = max(slowest, time.monotonic() - begun)
+        items = answer["items"]
+        check(all(item["sku_id"] != tour.seed for item in items), "an item is recommended for itself")
+        if answer["coverage"] != coverage:
+            coverage = answer["coverage"]
+            tour.say(f"     asked after {begun - frozen:.1f} s: {len(items)} items, coverage {coverage:.0%}")
+    check(items and not items[0]["reasons"][0]["fallback"], f"called whole, and is not: {items}")
     check(slowest < ANSWER_LIMIT_S, f"an answer took {slowest:.1f} s")
-    tour.say(f"   Whole again after {asked} answer{'s' if asked > 1 else ''}; the slowest took "
-             f"{slowest:.1f} s.")
+    tour.say(f"   The slowest command took {slowest:.2f} s, with its start and the items' names.")
+    tour.say(f"   $ kill -CONT {leads.process.pid}")
     leads.process.send_signal(signal.SIGCONT)
     wait_until_whole(follows, len(tour.nodes))
 
@@ -136,7 +141,7 @@ def step_node_hangs(tour):
 def step_verify(tour):
     """The replicas are compared, byte for byte"""
     for shard in shards(tour.node):
-        tour.show("shard verify", shard["shard_id"])
+        tour.show("shard verify", shard["shard_id"], f"    ({shard['table']})")
         tour.souk.ask("shard", "verify", shard["shard_id"])
     tour.say("   All alike.")
 
