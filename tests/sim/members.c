@@ -126,6 +126,7 @@ static void node_free_name(struct sim_node *node)
 {
     node->node_id = 0;
     node->lost = false;
+    node->ends_us = 0;
     node->joins++;
     directory_close(&node->directory);
     directory_init(&node->directory);
@@ -278,7 +279,6 @@ static void node_end(struct sim_node *node)
     if (node->ends_us == 0 || node->ends_us > world->now_us) {
         return;
     }
-    node->ends_us = 0;
     node_free_name(node);
     node_die(node, SIM_DEATH_KILL);
     node_empty(node, true, true);
