@@ -371,7 +371,8 @@ static bool search_expire(struct linear_config *config, int64_t until_ms)
     return sku_model_time(state, first->high_ms, &unsure);
 }
 
-/* What lacks units may have waited until holds ended that are over when `next` comes. */
+/* What lacks units may have waited until holds ended that are over when `next` comes; of
+ * one that is answered again, that is no later than the answer. */
 static void search_opens_later(struct linear_search *search,
                                const struct linear_config *config,
                                const struct linear_op *next, uint64_t first_end,
@@ -532,9 +533,7 @@ static void search_try(struct linear_search *search, const struct linear_config 
     could = timed ? search_at(search, config, i, first_end)
                   : search_any_time(search, config, i);
     search_opens(search, config, &config->open, op, first_end, could);
-    if (timed) {
-        search_opens_later(search, config, op, first_end, could);
-    }
+    search_opens_later(search, config, op, first_end, could);
 }
 
 static void search_end(struct linear_search *search, const struct linear_config *config)
