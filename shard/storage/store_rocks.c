@@ -320,17 +320,21 @@ static bool rocks_batch_make(const struct store_batch *batch, size_t *position,
     }
 }
 
+/* Only the first step may be refused. Later ones wait: the batch's own files may be what
+ * stalls the store, and would do so again each time that it was begun anew. */
 static enum status rocks_write_memtable(struct store_rocks *rocks,
                                         const struct store_batch *batch)
 {
     size_t position = 0;
     bool file = true;
+    const rocksdb_writeoptions_t *options = rocks->write;
     while (file) {
         struct store_change change;
         rocksdb_writebatch_t *writes = rocksdb_writebatch_create();
         char *error = NULL;
         file = rocks_batch_make(batch, &position, writes, &change);
-        rocksdb_write(rocks->db, rocks->write, writes, &error);
+        rocksdb_write(rocks->db, options, writes, &error);
+        options = rocks->write_waiting;
         rocksdb_writebatch_destroy(writes);
         TRY(store_rocks_take(error));
         if (file) {
@@ -415,6 +419,7 @@ static void rocks_close(struct store *store)
         rocksdb_close(rocks->db);
     }
     rocksdb_writeoptions_destroy(rocks->write);
+    rocksdb_writeoptions_destroy(rocks->write_waiting);
     rocksdb_readoptions_destroy(rocks->read);
     rocksdb_readoptions_destroy(rocks->read_persisted);
     rocksdb_flushoptions_destroy(rocks->flush);
@@ -500,6 +505,8 @@ static void rocks_configure(struct store_rocks *rocks,
     rocks->write = rocksdb_writeoptions_create();
     rocksdb_writeoptions_disable_WAL(rocks->write, 1);
     rocksdb_writeoptions_set_no_slowdown(rocks->write, 1);
+    rocks->write_waiting = rocksdb_writeoptions_create();
+    rocksdb_writeoptions_disable_WAL(rocks->write_waiting, 1);
     rocks->read = rocks_read_options();
     rocks->read_persisted = rocks_read_options();
     rocksdb_readoptions_set_read_tier(rocks->read_persisted, ROCKS_TIER_PERSISTED);

@@ -13,7 +13,8 @@ struct store_rocks {
     rocksdb_options_t *options;
     rocksdb_options_t *level0_options; /* of a batch as a table file */
     rocksdb_cache_t *cache;
-    rocksdb_writeoptions_t *write;
+    rocksdb_writeoptions_t *write; /* refuses in a stall */
+    rocksdb_writeoptions_t *write_waiting;
     rocksdb_readoptions_t *read;
     rocksdb_readoptions_t *read_persisted;
     rocksdb_flushoptions_t *flush;

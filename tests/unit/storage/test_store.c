@@ -337,6 +337,30 @@ CONTRACT(a_prepared_file_is_listed_and_not_seen_until_it_is_ingested)
     store_batch_close(&batch);
 }
 
+/* Many replicas install at once, and make files faster than they are merged. Refused halfway
+ * and begun anew, such a batch would never end. */
+CONTRACT(a_batch_is_not_refused_for_a_stall_of_its_own_making)
+{
+    struct store_batch batch;
+    struct buffer rows;
+    buffer_init(&rows);
+    for (unsigned i = 0; i < 10000; i++) {
+        char key[16];
+        snprintf(key, sizeof key, "b%05u", i);
+        store_rows_add(&rows, text(key), text("file"));
+    }
+    store_batch_init(&batch);
+    store_batch_file_put(&batch, text("one"), buffer_slice(&rows));
+    for (unsigned i = 0; i < 80; i++) {
+        store_batch_put(&batch, text("b00001"), text("old"));
+        store_batch_file_ingest(&batch, text("one"));
+    }
+    EXPECT_OK(store_write(store, &batch));
+    EXPECT(has(store, NULL, "b00001", "file"));
+    store_batch_close(&batch);
+    buffer_close(&rows);
+}
+
 /* The install of a snapshot, whole and then once more, as after a crash in it. */
 CONTRACT(ranges_deleted_and_files_ingested_by_one_batch_may_be_written_again)
 {
