@@ -205,7 +205,8 @@ static inline void store_cursor_close(struct store_cursor *cursor)
 /*
  * All changes or none (but see stepwise). OVERLOADED: the store is stalled and nothing was
  * written, the batch may be written again later; a stepwise one has to be. Any other
- * failure (IO, CHECKSUM, DISK_FULL) is final: the process must end.
+ * failure (IO, CHECKSUM, DISK_FULL) is final: the process must end. Past its first step, a
+ * stepwise batch may block until a stall is over.
  */
 static inline MUST_USE enum status store_write(struct store *store,
                                                const struct store_batch *batch)
