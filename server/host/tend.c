@@ -87,9 +87,11 @@ struct placement_step tend_next(const struct replica *replica,
     for (uint32_t i = 0; i < group.member_count; i++) {
         struct placement_member *member = &group.members[i];
         uint64_t node_id = member->node_id;
-        if (member->voter && member->replica_id != status.replica_id &&
-            !replica_heard_since(replica, member->replica_id, learnt_us)) {
-            member->active = false;
+        if (member->replica_id != status.replica_id) {
+            member->active &=
+                member->voter
+                    ? replica_heard_since(replica, member->replica_id, learnt_us)
+                    : replica_hears(replica, member->replica_id);
         }
         member->counted =
             group.shard_id == DIRECTORY_SHARD_ID &&

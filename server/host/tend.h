@@ -35,8 +35,9 @@ void tend_see(const struct replica_status *status, struct placement_group *out_g
 /*
  * The next change of the replica's group; NOTHING unless it leads. `learnt_us`: when the
  * node got this directory (monotonic); only a voter that has answered since is relied on,
- * so nobody who was dead before the change was asked for. `counted`: of all hosts of the
- * node. `retreats`: somebody else is to lead, for this node stops or has no room.
+ * so nobody who was dead before the change was asked for; a learner gets a vote only while it
+ * answers. `counted`: of all hosts of the node. `retreats`: somebody else is to lead, for this
+ * node stops or has no room.
  */
 struct placement_step tend_next(const struct replica *replica,
                                 const struct directory *directory, uint64_t learnt_us,

@@ -91,6 +91,16 @@ uint32_t raft_followers(const struct raft *raft,
     return raft->progress_count;
 }
 
+uint64_t raft_heard_us(const struct raft *raft, uint64_t replica_id)
+{
+    for (uint32_t i = 0; i < raft->progress_count; i++) {
+        if (raft->progress[i].replica_id == replica_id) {
+            return raft->progress[i].sampled_us;
+        }
+    }
+    return 0;
+}
+
 uint32_t raft_clock_samples(const struct raft *raft,
                             struct raft_clock_sample out_samples[RAFT_VOTERS_MAX])
 {

@@ -423,6 +423,9 @@ struct raft_follower {
 uint32_t raft_followers(const struct raft *raft,
                         struct raft_follower out_followers[RAFT_MEMBERS_MAX]);
 
+/* When a follower answered this leader last (monotonic); 0: not in this term. */
+uint64_t raft_heard_us(const struct raft *raft, uint64_t replica_id);
+
 /* A voter's clock as heard in this term: wall_ms less this leader's monotonic
  * milliseconds, when the reply arrived. */
 struct raft_clock_sample {

@@ -344,17 +344,18 @@ uint64_t replica_leader(const struct replica *replica)
     return core.leader_id;
 }
 
-bool replica_heard_since(const struct replica *replica, uint64_t voter_id,
+bool replica_heard_since(const struct replica *replica, uint64_t follower_id,
                          uint64_t since_us)
 {
-    struct raft_clock_sample answers[RAFT_VOTERS_MAX];
-    uint32_t count = raft_clock_samples(replica->raft, answers);
-    for (uint32_t i = 0; i < count; i++) {
-        if (answers[i].replica_id == voter_id) {
-            return answers[i].sampled_us > since_us;
-        }
-    }
-    return false;
+    return raft_heard_us(replica->raft, follower_id) > since_us;
+}
+
+bool replica_hears(const struct replica *replica, uint64_t follower_id)
+{
+    uint64_t tick_us = (uint64_t)replica->options.settings->raft_tick_ms * 1000;
+    uint64_t heard_us = raft_heard_us(replica->raft, follower_id);
+    return heard_us != 0 &&
+           heard_us + REPLICA_SILENT_TICKS * tick_us >= replica->next_raft_tick_us;
 }
 
 uint64_t replica_node_of(const struct replica *replica, uint64_t replica_id)

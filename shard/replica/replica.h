@@ -319,9 +319,11 @@ enum replica_standing {
     REPLICA_OUTSIDE, /* it is no member, or has not learnt so far yet */
 };
 enum replica_standing replica_standing(const struct replica *replica);
-/* Has that voter answered this leader, in this term, later than `since_us` (monotonic)? */
-bool replica_heard_since(const struct replica *replica, uint64_t voter_id,
+/* Has that follower answered this leader, in this term, later than `since_us` (monotonic)? */
+bool replica_heard_since(const struct replica *replica, uint64_t follower_id,
                          uint64_t since_us);
+/* And within the last REPLICA_SILENT_TICKS? */
+bool replica_hears(const struct replica *replica, uint64_t follower_id);
 /* The node of a replica among the newest members; 0: it is none of them. */
 uint64_t replica_node_of(const struct replica *replica, uint64_t replica_id);
 /* No other member at all: what is asked here is answered here. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Several members of a shard: what they agree on, and what a leader that fell may say. */
+#include "server/host/tend.h"
 #include "shard/replica/peer.h"
 #include "tests/lib/cluster_world.h"
 #include "tests/lib/test.h"
@@ -319,6 +320,31 @@ TEST(cluster, a_follower_knows_long_before_an_election_that_its_leader_is_silent
     EXPECT_EQ(replica_standing(
                   cluster_replica(&cluster, cluster_add(&cluster), WORLD_SKU_SHARD)),
               REPLICA_OUTSIDE);
+    cluster_close(&cluster);
+}
+
+static enum placement_action tended(const struct replica *leader)
+{
+    static const struct directory empty;
+    return tend_next(leader, &empty, 0, &(struct tend_counted){0}, false).action;
+}
+
+TEST(cluster, a_learner_that_has_missed_a_heartbeat_gets_no_vote)
+{
+    struct cluster_world cluster;
+    cluster_open(&cluster, 3);
+    unsigned leader = cluster_await_leader(&cluster, WORLD_SKU_SHARD);
+    unsigned learner = follower_of(&cluster, leader);
+    const struct replica *leads = cluster_replica(&cluster, leader, WORLD_SKU_SHARD);
+    EXPECT_OK(cluster_change(&cluster, WORLD_SKU_SHARD, RAFT_DEMOTE, learner));
+    cluster_run_ms(&cluster, 500);
+    for (unsigned i = 0; i < 100; i++) {
+        cluster_step(&cluster);
+        EXPECT_EQ(tended(leads), PLACEMENT_PROMOTE);
+    }
+    cluster_isolate(&cluster, learner, true);
+    cluster_run_ms(&cluster, 250);
+    EXPECT_EQ(tended(leads), PLACEMENT_NOTHING);
     cluster_close(&cluster);
 }
 
