@@ -598,6 +598,21 @@ static bool strike_move(struct sim_world *world, unsigned place,
     return true;
 }
 
+/* Are the sound voters a quorum, even if the doomed learners get their votes first? No leader
+ * can know that a disk is about to be found damaged. */
+static bool members_outlive_doomed(const struct sim_world *world, unsigned place,
+                                   struct raft_members members)
+{
+    for (uint32_t i = 0; i < members.count; i++) {
+        struct raft_member *member = &members.member[i];
+        if (!atlas_sound(&world->nodes[home_of_replica(world, member->replica_id)],
+                         place)) {
+            member->role = RAFT_VOTER;
+        }
+    }
+    return members_sound(world, place, &members, NULL) >= raft_members_quorum(&members);
+}
+
 /* By an operator's own hand, to, or of, the target's replica; a leader that cannot now says
  * so, and that is it. Who was demoted is let vote again by who tends the group. */
 static bool strike_ask(struct sim_world *world, unsigned place,
@@ -618,7 +633,7 @@ static bool strike_ask(struct sim_world *world, unsigned place,
         status = host_transfer(group.leader->host, now, group.shard_id, seat->replica_id);
     } else if (!group_shrinks(&group) &&
                raft_members_change(&group.members, &change, &after) == STATUS_OK &&
-               members_sound(world, place, &after, NULL) >= raft_members_quorum(&after)) {
+               members_outlive_doomed(world, place, after)) {
         status = host_change_members(group.leader->host, now, group.shard_id, &change);
         world->untended_until_us[place] = world->now_us + fault->length_us;
         world->members_busy = true;
