@@ -190,9 +190,6 @@ static bool newcomers_begin(struct newcomers *newcomers,
         newcomers_ask_group(newcomers, place->shard_id, NEWCOMERS_ASKING);
         return true;
     case PLACEMENT_OWN_PART:
-        if (directory_node_removed(directory, newcomers->node_id)) {
-            return false; /* it would never hear the answer, and its whole folder goes */
-        }
         newcomers->leaving = *place;
         newcomers_ask_group(newcomers, place->shard_id, NEWCOMERS_PARTING);
         return true;

@@ -149,7 +149,12 @@ struct placement_own placement_own(const struct directory *directory,
     /* The directory's own replica comes and goes with its node. */
     if (place->leaving && place->replica_id == here &&
         place->shard_id != DIRECTORY_SHARD_ID) {
-        own.action = place->let_go ? PLACEMENT_OWN_DISCARD : PLACEMENT_OWN_PART;
+        /* A removed node would never hear the answer, and its whole folder goes. */
+        if (place->let_go) {
+            own.action = PLACEMENT_OWN_DISCARD;
+        } else if (!directory_node_removed(directory, place->node_id)) {
+            own.action = PLACEMENT_OWN_PART;
+        }
         return own;
     }
     if (place->leaving || place->shard_id == DIRECTORY_SHARD_ID ||

@@ -186,6 +186,15 @@ TEST(placement_own, the_group_of_one_that_is_to_go_is_asked_until_it_lets_it_go)
     EXPECT_EQ(placement_own(&directory, leaving, 13, 0).action, PLACEMENT_OWN_GOOD);
 }
 
+TEST(placement_own, a_removed_node_says_no_farewell)
+{
+    struct directory directory = directory_with_successor();
+    directory.next_node_id = 4;
+    directory.node_count = 2;
+    EXPECT_EQ(placement_own(&directory, &directory.places[2], 3, 0).action,
+              PLACEMENT_OWN_GOOD);
+}
+
 TEST(placement_own, for_a_damaged_one_the_directory_is_asked_for_another)
 {
     struct directory directory = directory_with_successor();
