@@ -38,7 +38,7 @@ struct peer_link {
     pthread_mutex_t lock;
     pthread_cond_t ended;
     char address[DIRECTORY_ADDRESS_BYTES_MAX + 1];
-    bool moved; /* the channel leads to an older address */
+    bool stale; /* the channel is to be replaced, once it has no streams */
     bool closing;
     bool told_connected;
     bool told_refused;
@@ -151,18 +151,31 @@ void link_close(struct peer_link *link)
     link_unlock(link);
 }
 
+static void link_forget_failures(struct peer_link *link)
+{
+    for (uint32_t i = 0; i < PEER_LANES; i++) {
+        link->lanes[i].retry_us = 0;
+        link->lanes[i].failures = 0;
+    }
+}
+
 void link_set_address(struct peer_link *link, const char *address)
 {
     link_lock(link);
     if (strcmp(link->address, address) != 0) {
         snprintf(link->address, sizeof link->address, "%s", address);
-        link->moved = true;
+        link->stale = true;
         link_cut(link);
-        for (uint32_t i = 0; i < PEER_LANES; i++) {
-            link->lanes[i].retry_us = 0;
-            link->lanes[i].failures = 0;
-        }
+        link_forget_failures(link);
     }
+    link_unlock(link);
+}
+
+void link_hurry(struct peer_link *link)
+{
+    link_lock(link);
+    link->stale |= link_all_closed(link); /* a channel has pauses of its own */
+    link_forget_failures(link);
     link_unlock(link);
 }
 
@@ -425,13 +438,13 @@ static void lane_open(struct link_lane *lane)
 static bool link_open_channel(struct peer_link *link)
 {
     struct rpc_channel_options options;
-    if (link->address[0] == '\0' || (link->moved && !link_all_closed(link))) {
+    if (link->address[0] == '\0' || (link->stale && !link_all_closed(link))) {
         return false;
     }
-    if (link->moved) {
+    if (link->stale) {
         rpc_channel_close(link->channel);
         link->channel = NULL;
-        link->moved = false;
+        link->stale = false;
     }
     if (link->channel == NULL) {
         rpc_channel_options_init(&options);

@@ -419,6 +419,7 @@ static void peers_heard_of(struct peers *peers, const struct peers_greeting *gre
             size_t at = peers_meet(peers, greeting->from_node_id);
             if (at < PEERS_LINKS_MAX) {
                 link_set_address(peers->links[at], greeting->peer_address);
+                link_hurry(peers->links[at]);
             }
         }
         if (!met) {

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/peer/peers.h"
 
-#include "proto/rpc/rpc_threads.h"
+#include <sched.h>
+#include <stdio.h>
+
+#include "proto/rpc/rpc_server.h"
 #include "server/peer/peers_private.h"
 #include "tests/lib/test.h"
 
@@ -182,5 +185,44 @@ TEST(peers, who_has_stopped_meets_nobody_any_more)
     peers_stop(world.peers);
     join(&world, 2); /* the runtime goes on for a while */
     EXPECT_EQ(world.peers->link_count, 1);
+    world_close(&world);
+}
+
+static void count_call(const struct rpc_call_record *record, void *user)
+{
+    (void)record;
+    atomic_fetch_add((_Atomic(unsigned) *)user, 1);
+}
+
+/* The server refuses every stream, and time stands still: no pause would ever end. */
+TEST(link, that_is_hurried_tries_again_without_a_pause)
+{
+    struct world world;
+    struct rpc_server_options options;
+    struct problem problem;
+    _Atomic(unsigned) streams = 0;
+    char address[32];
+    world_open(&world);
+    rpc_server_options_init(&options);
+    options.log = count_call;
+    options.log_user = &streams;
+    struct rpc_server *server = rpc_server_new(&options);
+    EXPECT_OK(rpc_server_start(server, &problem));
+    snprintf(address, sizeof address, "127.0.0.1:%u", rpc_server_port(server));
+    struct peer_link *link =
+        link_new(&(struct link_options){.settings = &world.settings,
+                                        .identity = &world.peers->identity,
+                                        .client = world.peers->client,
+                                        .node_id = 2});
+    link_set_address(link, address);
+    while (atomic_load(&streams) < 3 * PEER_LANES) {
+        link_hurry(link);
+        link_tick(link, 1);
+        sched_yield();
+    }
+    EXPECT(!link_connected(link));
+    link_close(link);
+    link_free(link);
+    rpc_server_free(server);
     world_close(&world);
 }
