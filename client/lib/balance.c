@@ -31,11 +31,15 @@ unsigned balance_pick(struct balance *balance, uint64_t now_us)
 
 bool balance_begin(struct balance *balance, unsigned address, uint64_t now_us)
 {
-    if (balance_is_full(&balance->addresses[address], now_us)) {
-        return false;
+    struct balance_address *at = &balance->addresses[address];
+    if (!balance_is_full(at, now_us)) {
+        at->open++;
+        return true;
     }
-    balance->addresses[address].open++;
-    return true;
+    if (at->limit >= BALANCE_CROWD) {
+        at->limit_until_us = now_us + BALANCE_LIMIT_US;
+    }
+    return false;
 }
 
 static void balance_lower(struct balance_address *address, uint64_t now_us)
@@ -53,8 +57,10 @@ void balance_end(struct balance *balance, unsigned address, enum balance_end end
     struct balance_address *at = &balance->addresses[address];
     ASSERT(at->open > 0);
     at->open--;
-    at->avoid_until_us = end == BALANCE_UNAVAILABLE ? now_us + BALANCE_AVOID_US : 0;
-    if (end == BALANCE_OVERLOADED) {
+    bool avoided = end == BALANCE_UNAVAILABLE || end == BALANCE_SILENT;
+    at->avoid_until_us = avoided ? now_us + BALANCE_AVOID_US : 0;
+    if (end == BALANCE_OVERLOADED ||
+        (end == BALANCE_SILENT && at->open >= BALANCE_CROWD)) {
         balance_lower(at, now_us);
     } else if (end == BALANCE_ANSWERED && ++at->answers == BALANCE_ANSWERS_PER_STEP) {
         at->answers = 0;

@@ -10,6 +10,9 @@
  * of open attempts, which every refusal for overload lowers and answers slowly raise, until one
  * attempt in BALANCE_ANSWERS_PER_STEP is refused there. The others fail here, for next to nothing
  * (client-side throttling: Beyer et al., "Site Reliability Engineering", 2016, chapter 21).
+ *
+ * A node that is swamped does not even refuse in time, and stays so while all is sent to it. So
+ * in a crowd silence counts as a refusal, and a limit does not lapse while a crowd presses on it.
  */
 #ifndef SOUK_CLIENT_LIB_BALANCE_H
 #define SOUK_CLIENT_LIB_BALANCE_H
@@ -22,6 +25,7 @@
 enum {
     BALANCE_AVOID_US = 10 * 1000 * 1000,
     BALANCE_LIMIT_MIN = 16, /* so many may always be open */
+    BALANCE_CROWD = 512,    /* attempts open at one address */
     BALANCE_ANSWERS_PER_STEP = 16,
     BALANCE_LIMIT_US = 5 * 1000 * 1000, /* a limit holds so long after the last refusal */
 };
@@ -29,7 +33,8 @@ enum {
 enum balance_end {
     BALANCE_ANSWERED, /* whatever the answer */
     BALANCE_OVERLOADED,
-    BALANCE_UNAVAILABLE, /* or silent until the attempt's deadline */
+    BALANCE_UNAVAILABLE,
+    BALANCE_SILENT, /* until the attempt's deadline */
 };
 
 struct balance {

@@ -247,6 +247,8 @@ static void call_answered(void *user, const struct world_answer *answer)
     enum balance_end end = BALANCE_ANSWERED;
     if (answer->status.status == STATUS_OVERLOADED) {
         end = BALANCE_OVERLOADED;
+    } else if (answer->status.code == STATUS_CODE_DEADLINE_EXCEEDED) {
+        end = BALANCE_SILENT;
     } else if (call_end_unknown(&answer->status)) {
         end = BALANCE_UNAVAILABLE;
     }

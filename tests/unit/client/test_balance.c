@@ -67,3 +67,44 @@ TEST(balance, a_few_attempts_always_go_and_all_once_refusals_are_past)
     EXPECT(!balance_begin(&balance, 0, BALANCE_LIMIT_US - 1));
     EXPECT(balance_begin(&balance, 0, BALANCE_LIMIT_US));
 }
+
+static unsigned fill(struct balance *balance, unsigned most, uint64_t now_us)
+{
+    unsigned sent = 0;
+    while (sent < most && balance_begin(balance, 0, now_us)) {
+        sent++;
+    }
+    return sent;
+}
+
+static void end_all(struct balance *balance, enum balance_end end, uint64_t now_us)
+{
+    while (balance->addresses[0].open > 0) {
+        balance_end(balance, 0, end, now_us);
+    }
+}
+
+TEST(balance, a_node_too_busy_to_refuse_is_held_back_for_as_long_as_the_crowd_presses)
+{
+    struct balance balance = {.count = 1};
+    uint64_t now_us = 0;
+    EXPECT_EQ(fill(&balance, 10000, now_us), 10000);
+    for (; now_us < 4 * BALANCE_LIMIT_US; now_us += BALANCE_LIMIT_US / 2) {
+        end_all(&balance, BALANCE_SILENT, now_us);
+        EXPECT_EQ(fill(&balance, 10000, now_us), BALANCE_CROWD);
+    }
+    end_all(&balance, BALANCE_ANSWERED, now_us);
+    EXPECT_EQ(fill(&balance, 10000, now_us),
+              BALANCE_CROWD + BALANCE_CROWD / BALANCE_ANSWERS_PER_STEP);
+    EXPECT_EQ(fill(&balance, 10000, now_us + BALANCE_LIMIT_US), 10000);
+}
+
+TEST(balance, neither_a_few_late_attempts_nor_a_lost_connection_hold_anything_back)
+{
+    struct balance balance = {.count = 1};
+    fill(&balance, BALANCE_CROWD, 0);
+    end_all(&balance, BALANCE_SILENT, 0);
+    EXPECT_EQ(fill(&balance, 10000, 0), 10000);
+    end_all(&balance, BALANCE_UNAVAILABLE, 0);
+    EXPECT_EQ(fill(&balance, 10000, 0), 10000);
+}
