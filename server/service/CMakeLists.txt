@@ -8,7 +8,7 @@ souk_library(souk_service
           confirm.c count_service.c customer_export.c customer_service.c edge.c edge_many.c erasures.c
           event_batch.c event_list.c event_service.c generate.c hold_batch.c hold_run.c hold_service.c hold_stream.c hold_substitutes.c
           import_message.c import_names.c import_row.c import_service.c intake_catalog.c
-          intake_customer.c intake_stock.c location_copy.c location_service.c ordered_stream.c outcome_service.c product.c
+          intake_customer.c intake_stock.c location_copy.c location_service.c log_limit.c ordered_stream.c outcome_service.c product.c
           recommend_batch.c recommend_explain.c recommend_hedge.c recommend_intake.c recommend_reply.c
           recommend_run.c recommend_service.c refusal.c reply.c resolve.c service.c
           sku_write.c slow_log.c source_message.c source_names.c

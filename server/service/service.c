@@ -96,7 +96,7 @@ struct service *service_new(const struct service_options *options)
         snprintf(service->cluster_id + 2 * i, 3, "%02x", options->cluster_id[i]);
     }
     service_make_secret(service);
-    slow_log_init(&service->slow_log);
+    log_limit_init(&service->slow_log);
     service->hedge_count = runtime_loop_count(service->runtime);
     service->hedges = memory_zalloc(service->hedge_count * sizeof *service->hedges);
     for (unsigned i = 0; i < service->hedge_count; i++) {

@@ -32,7 +32,7 @@ struct service {
     struct shard_call_desk desk;
     struct hedge *hedges; /* one for each loop, which owns it */
     unsigned hedge_count;
-    struct slow_log slow_log;
+    struct log_limit slow_log;
     _Atomic unsigned next_loop; /* recommendations take loops in turn */
 };
 

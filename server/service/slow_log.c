@@ -7,7 +7,6 @@
 #include "shard/base/metric.h"
 
 enum {
-    SECOND_US = 1000 * 1000,
     MILLISECOND_US = 1000,
     /* version "-" trace-id "-" parent-id "-" trace-flags, all in hexadecimal */
     TRACE_ID_AT = 3,
@@ -16,32 +15,6 @@ enum {
     TRACE_FLAGS_AT = TRACE_PARENT_AT + TRACE_PARENT_BYTES + 1,
     TRACE_BYTES = TRACE_FLAGS_AT + 2,
 };
-
-void slow_log_init(struct slow_log *log)
-{
-    *log = (struct slow_log){0};
-    pthread_mutex_init(&log->lock, NULL);
-}
-
-bool slow_log_admit(struct slow_log *log, uint64_t now_us, uint64_t *out_left_out)
-{
-    bool admitted;
-    pthread_mutex_lock(&log->lock);
-    if (now_us >= log->second_us + SECOND_US) {
-        log->second_us = now_us;
-        log->lines = 0;
-    }
-    admitted = log->lines < SLOW_LOG_LINES_PER_SECOND;
-    if (admitted) {
-        *out_left_out = log->left_out;
-        log->left_out = 0;
-        log->lines++;
-    } else {
-        log->left_out++;
-    }
-    pthread_mutex_unlock(&log->lock);
-    return admitted;
-}
 
 /* --- Trace Context --------------------------------------------------------------------- */
 
@@ -140,7 +113,7 @@ size_t slow_log_fields(const struct rpc_call_record *record, struct slice trace_
     return count;
 }
 
-void slow_log_call(struct slow_log *log, const struct rpc_call_record *record,
+void slow_log_call(struct log_limit *limit, const struct rpc_call_record *record,
                    int64_t slow_call_ms)
 {
     struct log_field fields[SLOW_LOG_FIELDS_MAX];
@@ -151,7 +124,7 @@ void slow_log_call(struct slow_log *log, const struct rpc_call_record *record,
         return;
     }
     metric_add(METRIC_SLOW_CALLS, 1);
-    if (log_enabled(LOG_WARN) && slow_log_admit(log, record->ended_us, &left_out)) {
+    if (log_enabled(LOG_WARN) && log_limit_admit(limit, record->ended_us, &left_out)) {
         struct slice trace_id = trace_id_of(rpc_record_header(record, "traceparent"));
         log_write(LOG_WARN, "slow call", fields,
                   slow_log_fields(record, trace_id, left_out, fields));

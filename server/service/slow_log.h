@@ -1,35 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The line that a slow call leaves in the log: what it was, whose it was (request id, trace
- * id) and what its stages took. At most SLOW_LOG_LINES_PER_SECOND of them, and the next one
+ * id) and what its stages took. At most LOG_LIMIT_LINES_PER_SECOND of them, and the next one
  * says how many were left out. Written by rpc workers, when the answer has been sent.
  */
 #ifndef SOUK_SERVER_SERVICE_SLOW_LOG_H
 #define SOUK_SERVER_SERVICE_SLOW_LOG_H
 
-#include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "proto/rpc/rpc_server.h"
+#include "server/service/log_limit.h"
 #include "shard/base/log.h"
 
 enum {
-    SLOW_LOG_LINES_PER_SECOND = 10,
     SLOW_LOG_FIELDS_MAX = 8 + TIMELINE_STAGES + TIMELINE_STEPS_MAX,
     TRACE_ID_BYTES = 32,
 };
-
-struct slow_log {
-    pthread_mutex_t lock; /* of the rest */
-    uint64_t second_us;   /* when the second began that `lines` were written in */
-    uint32_t lines;
-    uint64_t left_out; /* since the last line */
-};
-
-void slow_log_init(struct slow_log *log);
-/* True: the line may be written, and says how many before it were not. */
-bool slow_log_admit(struct slow_log *log, uint64_t now_us, uint64_t *out_left_out);
 
 /* The trace id of a W3C `traceparent` header (Trace Context, 3.2.2), borrowed from it; of one
  * that is malformed {NULL, 0}. */
@@ -39,7 +26,7 @@ struct slice trace_id_of(struct slice traceparent);
 size_t slow_log_fields(const struct rpc_call_record *record, struct slice trace_id,
                        uint64_t left_out, struct log_field out[SLOW_LOG_FIELDS_MAX]);
 /* The whole: for unary calls that took at least so long; 0: none. */
-void slow_log_call(struct slow_log *log, const struct rpc_call_record *record,
+void slow_log_call(struct log_limit *limit, const struct rpc_call_record *record,
                    int64_t slow_call_ms);
 
 #endif

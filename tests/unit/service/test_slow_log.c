@@ -36,20 +36,20 @@ TEST(slow_log, ignores_a_malformed_traceparent_header)
     EXPECT(is_trace("00-4bf92f3577b34da6a3ce929d0e0e473\"-00f067aa0ba902b7-01", ""));
 }
 
-TEST(slow_log, writes_so_many_lines_a_second_and_counts_the_rest)
+TEST(log_limit, writes_so_many_lines_a_second_and_counts_the_rest)
 {
-    struct slow_log log;
+    struct log_limit log;
     uint64_t left_out = 99;
-    slow_log_init(&log);
-    for (unsigned i = 0; i < SLOW_LOG_LINES_PER_SECOND; i++) {
-        EXPECT(slow_log_admit(&log, 5000000 + i, &left_out));
+    log_limit_init(&log);
+    for (unsigned i = 0; i < LOG_LIMIT_LINES_PER_SECOND; i++) {
+        EXPECT(log_limit_admit(&log, 5000000 + i, &left_out));
         EXPECT_EQ(left_out, 0);
     }
-    EXPECT(!slow_log_admit(&log, 5000100, &left_out));
-    EXPECT(!slow_log_admit(&log, 5999999, &left_out));
-    EXPECT(slow_log_admit(&log, 6000000, &left_out));
+    EXPECT(!log_limit_admit(&log, 5000100, &left_out));
+    EXPECT(!log_limit_admit(&log, 5999999, &left_out));
+    EXPECT(log_limit_admit(&log, 6000000, &left_out));
     EXPECT_EQ(left_out, 2);
-    EXPECT(slow_log_admit(&log, 6000001, &left_out));
+    EXPECT(log_limit_admit(&log, 6000001, &left_out));
     EXPECT_EQ(left_out, 0);
     pthread_mutex_destroy(&log.lock);
 }
