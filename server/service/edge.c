@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "server/runtime/system_clock.h"
 #include "server/service/service_private.h"
 #include "shard/base/assert.h"
 #include "shard/base/identifier.h"
@@ -21,15 +22,20 @@ static void edge_log(const struct edge *edge, enum status status, const char *fi
 {
     enum status_code code = status_code(status);
     enum log_level level = LOG_INFO;
+    uint64_t left_out = 0;
     if (code == STATUS_CODE_INTERNAL || code == STATUS_CODE_DATA_LOSS) {
         level = LOG_ERROR;
     } else if (status == STATUS_INSUFFICIENT_STOCK) {
         level = LOG_DEBUG; /* a shop's daily answer, thousands a second in a rush */
+    } else if (status_retry(status) == STATUS_RETRY_SAME &&
+               !log_limit_admit(&edge->service->retry_log, system_clock_monotonic_us(),
+                                &left_out)) {
+        return;
     }
     log_event(level, "call refused",
               LOG_STRING("method", rpc_call_method(edge->rpc)->path), LOG_STATUS(status),
               LOG_STRING("request_id", edge->request_id), LOG_STRING("field", field),
-              LOG_STRING("why", message));
+              LOG_STRING("why", message), LOG_U64("left_out", left_out));
 }
 
 void edge_fail(struct edge *edge, const struct problem *problem)

@@ -11,6 +11,11 @@ void log_limit_init(struct log_limit *limit)
     pthread_mutex_init(&limit->lock, NULL);
 }
 
+void log_limit_close(struct log_limit *limit)
+{
+    pthread_mutex_destroy(&limit->lock);
+}
+
 bool log_limit_admit(struct log_limit *limit, uint64_t now_us, uint64_t *out_left_out)
 {
     bool admitted;

@@ -22,6 +22,7 @@ struct log_limit {
 };
 
 void log_limit_init(struct log_limit *limit);
+void log_limit_close(struct log_limit *limit);
 /* True: the line may be written, and says how many before it were not. Time is monotonic. */
 bool log_limit_admit(struct log_limit *limit, uint64_t now_us, uint64_t *out_left_out);
 

@@ -97,6 +97,8 @@ struct service *service_new(const struct service_options *options)
     }
     service_make_secret(service);
     log_limit_init(&service->slow_log);
+    log_limit_init(&service->given_up_log);
+    log_limit_init(&service->retry_log);
     service->hedge_count = runtime_loop_count(service->runtime);
     service->hedges = memory_zalloc(service->hedge_count * sizeof *service->hedges);
     for (unsigned i = 0; i < service->hedge_count; i++) {
@@ -126,7 +128,9 @@ void service_free(struct service *service)
             hedge_close(&service->hedges[i]);
         }
         free(service->hedges);
-        pthread_mutex_destroy(&service->slow_log.lock);
+        log_limit_close(&service->slow_log);
+        log_limit_close(&service->given_up_log);
+        log_limit_close(&service->retry_log);
     }
     free(service);
 }
@@ -177,9 +181,12 @@ void service_log_call(const struct rpc_call_record *record, void *user)
     struct service *service = user;
     slow_log_call(&service->slow_log, record, service->settings->slow_call_ms);
     if (record->cancelled) {
-        log_event(LOG_INFO, "call given up by its caller",
-                  LOG_STRING("method", record->path),
-                  LOG_U64("took_us", record->took_us));
+        uint64_t left_out;
+        if (log_limit_admit(&service->given_up_log, record->ended_us, &left_out)) {
+            log_event(LOG_INFO, "call given up by its caller",
+                      LOG_STRING("method", record->path),
+                      LOG_U64("took_us", record->took_us), LOG_U64("left_out", left_out));
+        }
     } else if (record->status != STATUS_OK) {
         log_event(LOG_DEBUG, "call ended", LOG_STRING("method", record->path),
                   LOG_STATUS(record->status), LOG_STRING("why", record->message),

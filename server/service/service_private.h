@@ -33,6 +33,8 @@ struct service {
     struct hedge *hedges; /* one for each loop, which owns it */
     unsigned hedge_count;
     struct log_limit slow_log;
+    struct log_limit given_up_log;
+    struct log_limit retry_log; /* refusals that say "try again" */
     _Atomic unsigned next_loop; /* recommendations take loops in turn */
 };
 

@@ -51,7 +51,7 @@ TEST(log_limit, writes_so_many_lines_a_second_and_counts_the_rest)
     EXPECT_EQ(left_out, 2);
     EXPECT(log_limit_admit(&log, 6000001, &left_out));
     EXPECT_EQ(left_out, 0);
-    pthread_mutex_destroy(&log.lock);
+    log_limit_close(&log);
 }
 
 static void format(const struct rpc_call_record *record, const char *trace_id,
