@@ -16,6 +16,7 @@ enum {
     CALL_MAGIC = 0x43414c4c,
     CALL_HELD_BACK_MS =
         500, /* the pause after an attempt that was: about what a node has queued */
+    CALL_BUDGET_SLACK_MS = 250, /* for connecting, and the way there and back */
     /* A client that waits longer than this for one attempt names no timeout at all. */
     CALL_TIMEOUT_MOST_MS = INT32_MAX,
 };
@@ -44,6 +45,7 @@ struct call {
     uint64_t deadline_us;
     uint64_t whole_ms; /* from its start to that deadline */
     int64_t attempt_deadline_ms;
+    uint64_t due_ms; /* a sound node answers within so long; 0: not known */
     uint32_t attempts;
     uint32_t attempts_max;
     unsigned channel;
@@ -80,6 +82,11 @@ const char *call_request_id(struct call *call, const char *given)
         snprintf(call->request_id, sizeof call->request_id, "%s", given);
     }
     return given;
+}
+
+void call_set_budget(struct call *call, int64_t budget_ms)
+{
+    call->due_ms = budget_ms > 0 ? (uint64_t)budget_ms + CALL_BUDGET_SLACK_MS : 0;
 }
 
 static const struct rpc_method *call_rpc_method(const struct call_method *method)
@@ -300,6 +307,9 @@ static uint64_t call_attempt_ms(const struct call *call, uint64_t left_ms)
                call->attempts < call->attempts_max) {
         uint64_t quarter_ms = (call->whole_ms + 3) / 4;
         most_ms = left_ms / 2 > quarter_ms ? left_ms / 2 : quarter_ms;
+        if (call->attempts == 1 && call->due_ms > 0 && call->due_ms < most_ms) {
+            most_ms = call->due_ms;
+        }
     }
     return most_ms < left_ms ? most_ms : left_ms;
 }

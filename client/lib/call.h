@@ -41,6 +41,8 @@ struct call_method {
 struct arena *call_arena(struct call *call);
 /* The caller's request id, or a fresh one; noted for errors. */
 const char *call_request_id(struct call *call, const char *given);
+/* For encoders: the server was told to answer within so long; 0: it was not. */
+void call_set_budget(struct call *call, int64_t budget_ms);
 
 void call_start(struct souk_client *client, const struct call_method *method,
                 const void *request, const struct souk_call_options *options,

@@ -7,7 +7,9 @@
 
 static ProtobufCMessage *recommend_encode(struct call *call, const void *request)
 {
-    return &convert_recommend(call_arena(call), request)->base;
+    const struct souk_recommend_request *in = request;
+    call_set_budget(call, in->budget_soft_ms);
+    return &convert_recommend(call_arena(call), in)->base;
 }
 
 static void recommend_decode(struct call *call, const ProtobufCMessage *response,
@@ -21,7 +23,9 @@ CALL_DEFINE(recommend, souk__v1__recommend_service__service, "Recommend", false,
 
 static ProtobufCMessage *recommend_rank_encode(struct call *call, const void *request)
 {
-    return &convert_rank(call_arena(call), request)->base;
+    const struct souk_recommend_rank_request *in = request;
+    call_set_budget(call, in->budget_soft_ms);
+    return &convert_rank(call_arena(call), in)->base;
 }
 
 static void recommend_rank_decode(struct call *call, const ProtobufCMessage *response,

@@ -106,7 +106,8 @@ struct souk_read {
 struct souk_call_options {
     int64_t deadline_ms; /* for the call with all its retries */
     /* For one attempt. 0: whatever is left; with several addresses and attempts to come, half
-     * of that and at least a quarter of deadline_ms, so that another node can be asked. */
+     * of that and at least a quarter of deadline_ms, so that another node can be asked. A
+     * recommendation with a budget leaves its first address soon after that is over. */
     int64_t attempt_deadline_ms;
     uint32_t attempts_max; /* 1: never retry */
 };

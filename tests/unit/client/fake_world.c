@@ -53,7 +53,9 @@ static void fake_unary(struct world *world, const struct world_attempt *attempt)
     Souk__V1__StockLevel level;
     struct world_answer answer = {.replayed = fake->replayed, .response = &response.base};
     ASSERT(number < FAKE_ATTEMPTS_MAX);
-    snprintf(noted->request_id, sizeof noted->request_id, "%s", request->request_id);
+    if (attempt->request->descriptor == &souk__v1__adjust_stock_request__descriptor) {
+        snprintf(noted->request_id, sizeof noted->request_id, "%s", request->request_id);
+    }
     noted->timeout_ms = attempt->timeout_ms;
     noted->channel = attempt->channel;
     noted->at_us = fake->now.monotonic_us;

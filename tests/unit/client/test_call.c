@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "client/include/souk/recommend.h"
 #include "client/include/souk/stock.h"
 #include "client/lib/client.h"
 #include "shard/base/identifier.h"
@@ -309,6 +310,31 @@ TEST(call, leaves_an_address_that_is_silent_for_half_of_the_deadline)
     EXPECT_EQ(world->attempts[0].timeout_ms, 5000);
     EXPECT_EQ(world->attempts[1].timeout_ms, 2500);
     EXPECT_EQ(world->attempts[1].channel, 1);
+    fake_world_free(world);
+}
+
+static void hear_recommended(void *context, const struct souk_recommend_reply *reply,
+                             const struct souk_error *error)
+{
+    *(enum souk_code *)context = reply != NULL ? SOUK_OK : error->code;
+}
+
+TEST(call, with_a_budget_leaves_its_first_address_soon_after_that_is_over)
+{
+    struct fake_world *world = fake_world_new(3);
+    struct souk_client *client = fake_client(world, 6);
+    const struct souk_recommend_request request = {.budget_soft_ms = 100};
+    enum souk_code code = SOUK_OK;
+    world->script[0] = STATUS_OUTCOME_UNKNOWN;
+    world->script[1] = STATUS_NOT_FOUND;
+    world->script_count = 2;
+    souk_recommend_start(client, &request, NULL, hear_recommended, &code);
+    fake_world_run(world);
+    EXPECT_EQ(code, SOUK_NOT_FOUND);
+    EXPECT_EQ(world->attempts[0].timeout_ms, 350);
+    EXPECT_EQ(world->attempts[1].channel, 1);
+    EXPECT(world->attempts[1].timeout_ms > 2500); /* the cluster may just be slow */
+    souk_client_close(client);
     fake_world_free(world);
 }
 
