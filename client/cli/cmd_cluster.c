@@ -2,6 +2,7 @@
 /* souk cluster and souk shard: what changes who holds what. */
 #include <errno.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "client/cli/cli.h"
 
@@ -48,6 +49,68 @@ enum command_exit cli_cluster_init(struct cli *cli)
     return COMMAND_OK;
 }
 
+/* What it would mean to a shard to do without that node; NULL: nothing to warn of. */
+static const char *removal_risk(const struct souk_shard *shard, uint64_t node_id)
+{
+    unsigned others = 0, heard = 0;
+    bool works = false;
+    for (size_t i = 0; shard->from_leader && i < shard->replica_count; i++) {
+        const struct souk_replica *replica = &shard->replicas[i];
+        if (replica->role == SOUK_REPLICA_ROLE_LEARNER || replica->leaving) {
+            continue;
+        }
+        if (replica->node_id == node_id) {
+            works = replica->active;
+        } else {
+            others++;
+            heard += replica->active;
+        }
+    }
+    if (!works || others == 0) {
+        return NULL; /* the last replica is the server's to refuse */
+    }
+    if (heard <= others / 2) {
+        return "needs it for a majority, since another node is silent";
+    }
+    return others == 1 ? "would be left with a single copy" : NULL;
+}
+
+/* A slip of the finger is not undone. `shard_id` 0: all. COMMAND_OK: go on. */
+static enum command_exit removal_asked(struct cli *cli, uint64_t shard_id,
+                                       uint64_t node_id)
+{
+    const struct souk_cluster_get_request request = {0};
+    struct souk_cluster_get_reply *reply = NULL;
+    char warning[192] = "";
+    if (cli_switch(cli, "yes")) {
+        return COMMAND_OK;
+    }
+    if (souk_cluster_get(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
+        return cli_failed(cli);
+    }
+    for (size_t i = 0; i < reply->shard_count && warning[0] == '\0'; i++) {
+        const struct souk_shard *shard = &reply->shards[i];
+        const char *risk = removal_risk(shard, node_id);
+        if (risk != NULL && (shard_id == 0 || shard_id == shard->shard_id)) {
+            snprintf(warning, sizeof warning, "node %llu works, and shard %llu %s",
+                     (unsigned long long)node_id, (unsigned long long)shard->shard_id,
+                     risk);
+        }
+    }
+    souk_reply_free(reply);
+    if (warning[0] == '\0') {
+        return COMMAND_OK;
+    }
+    if (isatty(STDIN_FILENO) != 1) {
+        return cli_usage(cli, "nothing was removed: %s; --yes removes it all the same",
+                         warning);
+    }
+    fprintf(stderr, "%s\n", warning);
+    return cli_confirms(stdin, stderr, "Remove it all the same?")
+               ? COMMAND_OK
+               : cli_problem(cli, "nothing was removed");
+}
+
 enum command_exit cli_cluster_remove_node(struct cli *cli)
 {
     struct souk_node_remove_request request;
@@ -55,6 +118,10 @@ enum command_exit cli_cluster_remove_node(struct cli *cli)
     json_t *object;
     if (!cluster_number(cli, 0, "NODE", &request.node_id) || cli_client(cli) == NULL) {
         return COMMAND_USAGE;
+    }
+    enum command_exit asked = removal_asked(cli, 0, request.node_id);
+    if (asked != COMMAND_OK) {
+        return asked;
     }
     if (souk_node_remove(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
         return cli_failed(cli);
@@ -110,7 +177,13 @@ enum command_exit cli_shard_add_replica(struct cli *cli)
 
 enum command_exit cli_shard_remove_replica(struct cli *cli)
 {
-    return shard_change(cli, souk_replica_remove);
+    uint64_t shard_id, node_id;
+    if (!cluster_number(cli, 0, "SHARD", &shard_id) ||
+        !cluster_number(cli, 1, "NODE", &node_id) || cli_client(cli) == NULL) {
+        return COMMAND_USAGE;
+    }
+    enum command_exit asked = removal_asked(cli, shard_id, node_id);
+    return asked != COMMAND_OK ? asked : shard_change(cli, souk_replica_remove);
 }
 
 enum command_exit cli_shard_transfer(struct cli *cli)

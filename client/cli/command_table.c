@@ -119,7 +119,7 @@ static const struct command table_commands[] = {
     {"cluster remove-node", "NODE", 1, 1, "a node is gone for good: its replicas leave their shards",
      "They leave once the others are a quorum without them. A node whose folder was lost comes back as\n"
      "a new one: join with an empty folder, then remove the old one.\n",
-     "  souk cluster remove-node 3\n", {{NULL, NULL, NULL}}, cli_cluster_remove_node},
+     "  souk cluster remove-node 3\n", {{"yes", NULL, "do not ask, even if one copy or no majority is left"}}, cli_cluster_remove_node},
 
     {"cert", "", 0, 0, "certificates, by which nodes on several machines know each other", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"cert authority", "DIR", 1, 1, "make an authority that signs the certificates of a cluster's nodes",
@@ -157,7 +157,7 @@ static const struct command table_commands[] = {
     {"shard remove-replica", "SHARD NODE", 2, 2, "take a shard off a node",
      "The replica serves until the others can do without it; then the node deletes its rows, and passes\n"
      "calls on. Without a customer shard it does not know what is popular: its recommendations are incomplete.\n",
-     "  souk shard remove-replica 1 3\n", {{NULL, NULL, NULL}}, cli_shard_remove_replica},
+     "  souk shard remove-replica 1 3\n", {{"yes", NULL, "do not ask, even if one copy or no majority is left"}}, cli_shard_remove_replica},
     {"shard verify", "SHARD", 1, 1, "compare the replicas of a shard, at one index of its log, while it works",
      "Exit 0: all answered, and all alike; 3: not so. Each replica walks its whole state once.\n",
      "  souk shard verify 1\n", {{NULL, NULL, NULL}}, cli_shard_verify},

@@ -138,9 +138,14 @@ echo "ok - a node that waits to join heeds a signal"
 lead 1 1
 node_stop 3
 await "node 3 to be missed" 20 cluster_is 1 "'3(silent)' in c['shards'][0]['members']"
-souk_at 1 shard transfer 1 3 > "$folder/no.out" 2>&1 && fail "a lead goes to a silent node"
-grep -q 'hears nothing of node 3' "$folder/no.out" || fail "no word on why: $(cat "$folder/no.out")"
+is_refused() { # WHY WORD...
+  souk_at 1 "${@:2}" < /dev/null > "$folder/no.out" 2>&1 && fail "${*:2} succeeds"
+  grep -q "$1" "$folder/no.out" || fail "${*:2}: no word on why: $(cat "$folder/no.out")"
+}
+is_refused 'hears nothing of node 3' shard transfer 1 3
 echo "ok - no lead is handed to a silent node"
+is_refused 'needs it for a majority' cluster remove-node 2
+echo "ok - the wrong node is not removed unasked"
 
 readiness_is() { # NODE CODE
   python -c '
@@ -169,8 +174,9 @@ await_settled 1 "1, 2"
 refuses() { souk_at "$1" location list 2>&1 | grep DRAINING; }
 await "the removed node to refuse clients" 20 refuses 3
 lead 2 $(shard_ids 1)
-souk_at 1 cluster remove-node 2 > /dev/null || fail "cluster remove-node 2"
-souk_at 1 cluster remove-node 2 > /dev/null || fail "remove-node twice does harm"
+is_refused 'single copy' shard remove-replica 1 2
+souk_at 1 cluster remove-node 2 --yes > /dev/null || fail "cluster remove-node 2"
+souk_at 1 cluster remove-node 2 --yes > /dev/null || fail "remove-node twice does harm"
 await_settled 1 "1"
 node_stop 2
 souk_at 1 stock set MUG berlin 200 > /dev/null || fail "a write with one node left"

@@ -52,7 +52,7 @@ echo "ok - a stream of carts outlives its node, and each is held once"
 node_up 1
 await_settled 2 "1, 2, 3"
 for node in 1 2; do
-  souk_at 3 shard remove-replica 2 $node > /dev/null || fail "shard remove-replica 2 $node"
+  souk_at 3 shard remove-replica 2 $node --yes > /dev/null || fail "shard remove-replica 2 $node"
   await "shard 2 to leave node $node" 30 cluster_is 3 "[[r['node_id'] for r in s['replicas'] if r['node_id'] == $node]
     for s in c['shards'] if s['shard_id'] == 2] == [[]]"
 done

@@ -42,7 +42,7 @@ echo "ok - a node gets another replica of a shard without a restart"
 before=$(replica_of 1 3)
 node_kill 2
 await "shard 1 to be led, and node 2 to be missed" 30 node_2_is_missed
-souk_at 1 shard remove-replica 1 3 > /dev/null || fail "shard remove-replica"
+souk_at 1 shard remove-replica 1 3 --yes > /dev/null || fail "shard remove-replica"
 await "node 3 to hear of it" 20 cluster_is 3 "[r['leaving'] for s in c['shards'] if s['shard_id'] == 1
   for r in s['replicas'] if r['node_id'] == 3] == [True]"
 node_kill 3
@@ -60,7 +60,7 @@ echo "ok - a replica that is to go serves until its group can do without it"
 # shellcheck disable=SC2046
 lead 1 $(shard_ids 1)
 node_kill 2
-souk_at 1 shard remove-replica 1 3 > /dev/null || fail "shard remove-replica"
+souk_at 1 shard remove-replica 1 3 --yes > /dev/null || fail "shard remove-replica"
 await "shard 1 to be led, and node 2 to be missed" 30 node_2_is_missed
 members_are 1 "1, 3" > /dev/null || fail "shard 1 let go of a voter that it needs"
 node_up 2
