@@ -359,7 +359,7 @@ static void node_show(struct cli *cli, const char *address,
 }
 
 /* Asks the node itself, by the address that it has told the cluster. */
-static enum command_exit node_ask(struct cli *cli, const char *address)
+static enum command_exit node_ask(struct cli *cli, uint64_t node_id, const char *address)
 {
     const struct souk_client_options options = {
         .addresses = address, .deadline_ms = cli->deadline_ms, .tls = cli_tls(cli)};
@@ -369,7 +369,16 @@ static enum command_exit node_ask(struct cli *cli, const char *address)
     enum command_exit result = COMMAND_OK;
     if (souk_client_open(&options, &client, &cli->error) != SOUK_OK ||
         souk_node_activity(client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
+        const char *given = cli->address;
+        cli->address = address; /* the one to blame */
         result = cli_failed(cli);
+        cli->address = given;
+    } else if (reply->node_id != node_id) {
+        result = cli_problem(cli,
+                             "node %llu has taken the address %s; if the old one is gone "
+                             "for good: souk cluster remove-node %llu",
+                             (unsigned long long)reply->node_id, address,
+                             (unsigned long long)node_id);
     } else {
         node_show(cli, address, reply);
     }
@@ -399,8 +408,9 @@ enum command_exit cli_node(struct cli *cli)
                              (unsigned long long)node_id);
     } else {
         /* A lone node is asked by the way it was reached, whatever it calls itself. */
-        result = node_ask(cli, reply->node_count == 1 ? cli->address
-                                                      : reply->nodes[at].address);
+        result =
+            node_ask(cli, node_id,
+                     reply->node_count == 1 ? cli->address : reply->nodes[at].address);
     }
     souk_reply_free(reply);
     return result;

@@ -47,7 +47,7 @@ static void top_answered(void *context, const struct souk_node_activity_reply *r
     struct top *top = way->top;
     (void)error;
     pthread_mutex_lock(&top->lock);
-    if (reply != NULL) {
+    if (reply != NULL && reply->node_id == way->node->node_id) { /* not its successor */
         top_sample_take(&way->node->now, reply);
     }
     top->waiting--;

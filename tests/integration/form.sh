@@ -144,6 +144,7 @@ is_refused() { # WHY WORD...
 }
 is_refused 'hears nothing of node 3' shard transfer 1 3
 echo "ok - no lead is handed to a silent node"
+is_refused "address: $loopback:${node_port[3]}," node 3
 is_refused 'needs it for a majority' cluster remove-node 2
 echo "ok - the wrong node is not removed unasked"
 

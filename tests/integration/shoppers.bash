@@ -38,7 +38,9 @@ rejoined() { # NODE
 
 replace_node_3() {
   rm -rf "$folder/node3"
+  node_port[4]=${node_port[3]}
   node_up 4 --join "$(peer_address 1)"
+  souk_at 1 node 3 2>&1 | grep -q 'node 4 has taken' || fail "node 4 passes for node 3"
   souk_at 1 cluster remove-node 3 > /dev/null || fail "cluster remove-node"
   await_settled 4 "1, 2, 4" $lag_under_load
 }
