@@ -82,9 +82,10 @@ static void status_replicas(json_t *object, const struct souk_shard *shard)
         lag = replica->lag > lag ? replica->lag : lag;
         if (used < sizeof members) {
             int length =
-                snprintf(members + used, sizeof members - used, "%s%llu%s%s",
+                snprintf(members + used, sizeof members - used, "%s%llu%s%s%s",
                          i > 0 ? " " : "", (unsigned long long)replica->node_id,
                          replica->role == SOUK_REPLICA_ROLE_LEARNER ? "(learns)" : "",
+                         replica->leaving ? "(leaves)" : "",
                          replica->active      ? ""
                          : shard->from_leader ? "(silent)"
                                               : "(?)");
@@ -177,8 +178,9 @@ enum command_exit cli_status(struct cli *cli)
     for (size_t i = 0; i < reply->node_count; i++) {
         result = reply->nodes[i].ready ? result : COMMAND_UNHEALTHY;
     }
+    size_t unled = 0;
     for (size_t i = 0; i < reply->shard_count; i++) {
-        result = reply->shards[i].from_leader ? result : COMMAND_UNHEALTHY;
+        unled += !reply->shards[i].from_leader;
     }
     object = json_object();
     output_text(object, "cluster_id", reply->cluster_id);
@@ -191,8 +193,17 @@ enum command_exit cli_status(struct cli *cli)
         json_object_set_new(object, "shards", status_shards(reply));
         output_object(&cli->output, object);
     }
+    if (unled > 0 && cli->output.format == OUTPUT_TABLE) {
+        fflush(cli->output.data);
+        fprintf(stderr,
+                "no leader answered for %zu of %zu shards: their figures, and the "
+                "totals, may be old or missing.\n"
+                "An election takes two seconds; if this lasts, most of their nodes are "
+                "out of reach.\n",
+                unled, reply->shard_count);
+    }
     souk_reply_free(reply);
-    return result;
+    return unled > 0 ? COMMAND_UNHEALTHY : result;
 }
 
 enum command_exit cli_version(struct cli *cli)

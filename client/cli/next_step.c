@@ -130,7 +130,7 @@ static const char *next_by_reason(const char *reason)
         {"OVERLOADED", "try again in a moment; nothing was applied"},
         {"BAD_FILTER", "souk rec --help   shows what a filter looks like"},
         {"COVERAGE_BELOW_MINIMUM", "souk status   shows which shard is late"},
-        {"DRAINING", "the node is stopping: --address of another, or wait"},
+        {"DRAINING", "the node is stopping, or was removed: --address of another"},
     };
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         if (strcmp(reason, steps[i].reason) == 0) {

@@ -158,6 +158,7 @@ sys.exit(door.getresponse().status != int(sys.argv[2]))' "$(port "$1" admin)" "$
 readiness_is 1 200 || fail "two of three are not ready"
 kill -STOP "${node_pid[2]}"
 await "node 1 to know that it is alone" 30 readiness_is 1 503
+is_refused 'no leader answered' status
 for words in "C-1" "rank MUG --customer C-1"; do
   souk_at 1 rec $words > "$folder/rec.out" 2>&1 || true
   grep -q '^incomplete: coverage' "$folder/rec.out" || fail "rec $words at a node alone: $(cat "$folder/rec.out")"
