@@ -18,6 +18,9 @@ static const char *join_hint(const struct peers_joining *joining, enum status st
     if (joining->tls == NULL && strstr(why, "Socket closed") != NULL) {
         return "; if that node speaks TLS, this one needs --peer-tls-certificate, too";
     }
+    if (strstr(why, "Connection refused") != NULL) {
+        return "; a node opens its peer port at souk cluster init";
+    }
     return "";
 }
 

@@ -130,7 +130,7 @@ grep -q loopback "$folder/node9.log" || fail "no word on loopback"
 echo "ok - what does not belong is refused"
 
 node_start 7 --join "$loopback:1"
-await "node 7 to try again" 20 grep 'waiting to join' "$folder/node7.log"
+await "node 7 to try again" 20 grep 'waiting to join.*souk cluster init' "$folder/node7.log"
 kill "${node_pid[7]}"
 await "node 7 to stop" 10 grep 'stopped by a signal' "$folder/node7.log"
 echo "ok - a node that waits to join heeds a signal"
