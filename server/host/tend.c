@@ -101,6 +101,15 @@ struct placement_step tend_next(const struct replica *replica,
     return placement_next(directory, &group);
 }
 
+bool tend_claims(const struct replica *replica, const struct directory *directory)
+{
+    uint64_t leads = replica_node_of(replica, replica_leader(replica));
+    uint64_t here = replica_node_of(replica, replica_id(replica));
+    return directory_node_removed(directory, leads) &&
+           directory_find_node(directory, here) != NULL &&
+           replica_standing(replica) == REPLICA_IN_TOUCH;
+}
+
 bool tend_let_go(const struct replica_status *group, uint64_t replica_id)
 {
     return group->members.count > 0 && group->members.version == group->members_applied &&

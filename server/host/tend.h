@@ -11,8 +11,9 @@
 #include "shard/placement/placement_step.h"
 
 enum {
-    TEND_LAG_MAX = 1000,   /* entries behind, of who may lead or vote */
-    TEND_COUNTED_MAX = 64, /* nodes removed, and not gone yet */
+    TEND_LAG_MAX = 1000,             /* entries behind, of who may lead or vote */
+    TEND_COUNTED_MAX = 64,           /* nodes removed, and not gone yet */
+    TEND_CLAIM_US = 3 * 1000 * 1000, /* from one round of tend_claims to the next */
 };
 
 /*
@@ -42,6 +43,12 @@ void tend_see(const struct replica_status *status, struct placement_group *out_g
 struct placement_step tend_next(const struct replica *replica,
                                 const struct directory *directory, uint64_t learnt_us,
                                 const struct tend_counted *counted, bool retreats);
+/*
+ * Is this follower to ask its leader for the lead? Only a leader changes members, and one on a
+ * removed node may never hear that it is to go: the directory's group does not wait for a shard
+ * that its own leader has no replica of.
+ */
+bool tend_claims(const struct replica *replica, const struct directory *directory);
 /* Does a group, as REPLICA_QUERY_MEMBERS told of it, do without that replica for good? Only what
  * is applied holds: a change on its way may be undone. */
 bool tend_let_go(const struct replica_status *group, uint64_t replica_id);

@@ -25,6 +25,7 @@ struct conductor_loop {
     struct runtime_timer timer;
     struct tend_counted counted; /* of this loop's groups; the lock's */
     struct newcomers *newcomers;
+    uint64_t claim_us;       /* when leads are claimed next */
     uint64_t full_from_us;   /* when handing over for want of room began last */
     _Atomic(size_t) leads;   /* groups that others could lead, at the last tick */
     _Atomic(bool) retreated; /* a tick has seen that the node stops */
@@ -224,6 +225,42 @@ static void conductor_tend(struct conductor_loop *self, struct shard_host *host,
     }
 }
 
+/* Over before the next round, which asks again if it was in vain. */
+struct conductor_claim {
+    struct shard_call call;
+    struct arena arena;
+};
+
+static void conductor_claimed(struct shard_call *call)
+{
+    struct conductor_claim *claim = CONTAINER_OF(call, struct conductor_claim, call);
+    arena_close(&claim->arena);
+    free(claim);
+}
+
+static void conductor_claim(struct conductor *conductor, struct moment now,
+                            const struct replica *replica)
+{
+    ASSERT(pthread_mutex_lock(&conductor->lock) == 0);
+    bool claims = tend_claims(replica, &conductor->directory);
+    pthread_mutex_unlock(&conductor->lock);
+    if (!claims) {
+        return;
+    }
+    log_event(LOG_INFO, "a removed node is asked for the lead",
+              LOG_U64("shard", replica_shard_id(replica)));
+    struct conductor_claim *claim = memory_zalloc(sizeof *claim);
+    arena_init(&claim->arena, NULL, 0, 0);
+    shard_call_init_transfer(&claim->call, replica_shard_id(replica),
+                             replica_id(replica));
+    claim->call.arena = &claim->arena;
+    claim->call.deadline_us = now.monotonic_us + TEND_CLAIM_US / 2;
+    claim->call.done = conductor_claimed;
+    if (runtime_submit(conductor->options.runtime, &claim->call) != STATUS_OK) {
+        conductor_claimed(&claim->call);
+    }
+}
+
 static void conductor_tick(struct runtime_timer *timer, struct moment now)
 {
     struct conductor_loop *self = CONTAINER_OF(timer, struct conductor_loop, timer);
@@ -246,6 +283,12 @@ static void conductor_tick(struct runtime_timer *timer, struct moment now)
         if (version > 0 && replica_leader(replica) == replica_id(replica)) {
             conductor_tend(self, host, now, replica);
             leads += !replica_is_single(replica);
+        }
+    }
+    if (now.monotonic_us >= self->claim_us && !atomic_load(&conductor->stopping)) {
+        self->claim_us = now.monotonic_us + TEND_CLAIM_US;
+        for (size_t i = 0; i < host_replica_count(host); i++) {
+            conductor_claim(conductor, now, host_replica_at(host, i));
         }
     }
     atomic_store(&self->leads, leads);

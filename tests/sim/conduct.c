@@ -91,7 +91,7 @@ static void homes_learn(struct sim_world *world, const struct directory *directo
 enum status conduct_remember(struct sim_node *node)
 {
     uint16_t port;
-    node->learnt_us = 0;
+    node->learnt_us = node->claim_us = 0;
     return roster_read(crash_files_system(node->files), SIM_FOLDER, &port,
                        &node->directory);
 }
@@ -275,6 +275,25 @@ static void conduct_tend(struct sim_node *node)
     }
 }
 
+static void conduct_claim(struct sim_node *node)
+{
+    uint64_t now_us = node_now(node).monotonic_us;
+    if (now_us < node->claim_us) {
+        return;
+    }
+    node->claim_us = now_us + TEND_CLAIM_US;
+    for (size_t i = 0; i < host_replica_count(node->host); i++) {
+        const struct replica *replica = host_replica_at(node->host, i);
+        struct node_call *call;
+        if (tend_claims(replica, &node->directory) &&
+            (call = node_call_take(node)) != NULL) {
+            shard_call_init_transfer(&call->call, replica_shard_id(replica),
+                                     replica_id(replica));
+            conduct_send(call, SIM_REQUEST_CLAIM, 0);
+        }
+    }
+}
+
 /* The server opens and closes replicas at its start. */
 static void conduct_plan_restart(struct sim_node *node)
 {
@@ -305,6 +324,7 @@ void conduct_tick(struct sim_node *node)
     conduct_ask(node);
     if (node->directory.version > 0) {
         conduct_tend(node);
+        conduct_claim(node);
     }
     for (unsigned place = 0; !node->parting && place < node->world->shard_count;
          place++) {

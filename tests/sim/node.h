@@ -103,6 +103,7 @@ struct sim_node {
     unsigned joins;             /* names that it had before */
     struct directory directory; /* as it remembers it; version 0: it is alone */
     uint64_t learnt_us;         /* when that changed last, in this life */
+    uint64_t claim_us;          /* when leads are claimed next */
     struct buffer heard;        /* a newer one, not written down yet */
     bool asking;                /* for it */
     bool parting;               /* a group, whether it does without a replica here */

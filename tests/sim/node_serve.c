@@ -219,6 +219,8 @@ void node_call_ended(struct node_call *call)
                                                      : slice_of(NULL, 0));
     } else if (call->request.kind == SIM_REQUEST_MEMBERS) {
         conduct_part(node, call);
+    } else if (call->request.kind == SIM_REQUEST_CLAIM) {
+        /* The next round sees what came of it. */
     } else if (base->travel.from_elsewhere) {
         node_travel_answer(call);
     } else {
