@@ -258,6 +258,13 @@ static bool search_ends_a_hold(const struct linear_config *config, int64_t log_m
     return false;
 }
 
+static bool search_takes_overdrawn(const struct linear_config *config,
+                                   const struct history_call *asked)
+{
+    return asked->op == HISTORY_OP_HOLD_CREATE && asked->channel &&
+           sku_model_overdrawn(config->state);
+}
+
 /* `next` is possible here. Will the state behind it be another one if the open operation
  * happened first, and would its answer not have told? */
 static bool search_place_matters(const struct linear_search *search,
@@ -285,11 +292,15 @@ static bool search_place_matters(const struct linear_search *search,
         return asked->op == HISTORY_OP_SET &&
                (search_touches(config, open) >> asked->location & 1);
     case HISTORY_OP_HOLD_CREATE: /* it took what there was, and now there will be more */
-        return open->best_effort &&
-               sku_model_short(config->state, search->piece->sku, open) &&
+        return (search_takes_overdrawn(config, open) ||
+                (open->best_effort &&
+                 sku_model_short(config->state, search->piece->sku, open))) &&
                (asked->op == HISTORY_OP_HOLD_RELEASE ||
                 asked->op == HISTORY_OP_HOLD_CANCEL || asked->op == HISTORY_OP_MOVE ||
                 search_ends_a_hold(config, timed ? next->told.log_ms : INT64_MAX));
+    case HISTORY_OP_HOLD_RELEASE:
+    case HISTORY_OP_HOLD_CANCEL:
+        return search_takes_overdrawn(config, asked);
     case HISTORY_OP_HOLD_EXTEND:
     case HISTORY_OP_HOLD_COMMIT: /* or else the hold expires */
         hold = sku_model_hold(config->state, open->hold);
@@ -333,7 +344,7 @@ static void search_opens(struct linear_search *search, const struct linear_confi
     }
 }
 
-/* Those that would get less here than they ask for, or nothing. */
+/* Those that would get less here than they ask for, or nothing; or count otherwise later. */
 static bool search_short(const struct linear_search *search,
                          const struct linear_config *config, uint64_t first_end,
                          struct linear_bits *out_short)
@@ -343,7 +354,8 @@ static bool search_short(const struct linear_search *search,
     memset(out_short, 0, sizeof *out_short);
     for (unsigned i = 0; (op = search_next_open(search, config, first_end, &i)) != NULL;
          i++) {
-        if (sku_model_short(config->state, search->piece->sku, &op->asked)) {
+        if (sku_model_short(config->state, search->piece->sku, &op->asked) ||
+            search_takes_overdrawn(config, &op->asked)) {
             linear_bit_set(out_short, i);
             any = true;
         }

@@ -449,6 +449,20 @@ bool sku_model_short(const struct sku_state *state, uint32_t sku,
     return false;
 }
 
+bool sku_model_overdrawn(const struct sku_state *state)
+{
+    for (unsigned i = 0; i < CHECK_LOCATIONS_MAX; i++) {
+        int64_t held = 0;
+        for (uint64_t k = 0; state->allotted[i] > 0 && k < state->hold_count; k++) {
+            held += state->holds[k].channel ? state->holds[k].granted[i] : 0;
+        }
+        if (held > state->taken[i]) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool model_open_create(struct sku_state *state, const struct history_call *asked,
                               uint32_t sku, int64_t since_ms)
 {

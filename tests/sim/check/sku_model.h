@@ -50,6 +50,9 @@ bool sku_model_open(struct sku_state *state, uint32_t sku,
 /* Would a creation or a move get less here than it asks for, or nothing? */
 bool sku_model_short(const struct sku_state *state, uint32_t sku,
                      const struct history_call *asked);
+/* Do the channel's holds have more than it has taken, being older than its allotment? What they
+ * give back then stops at 0, so it matters whether the channel takes before or after. */
+bool sku_model_overdrawn(const struct sku_state *state);
 /* Log time moves on: ends what is due. False: `out_unsure` may or may not be due. */
 bool sku_model_time(struct sku_state *state, int64_t log_ms, size_t *out_unsure);
 /* A maker is answered late: its hold has a name now. */
