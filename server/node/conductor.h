@@ -3,7 +3,8 @@
  * Keeps a running node in step with the directory: it follows the directory group's
  * replica here and tells the peers and <dir>/cluster, it announces where this node is
  * reached, and for each group that this node leads it asks for the next change of members
- * (server/host/tend.h). Deciding is pure and elsewhere; this is timers.
+ * (server/host/tend.h); of a group that a removed node leads, for the lead.
+ * Deciding is pure and elsewhere; this is timers.
  *
  * Lives on the loops: one timer on each. Started after the runtime, freed after it.
  */
