@@ -77,6 +77,13 @@ function(souk_library name)
                                 PRIVATE souk_warnings ${ARG_PRIVATE})
 endfunction()
 
+# souk_sources(VARIABLE): the C files of this directory and its modules, less main.c.
+function(souk_sources variable)
+  file(GLOB_RECURSE found CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.c)
+  list(REMOVE_ITEM found main.c)
+  set(${variable} ${found} PARENT_SCOPE)
+endfunction()
+
 # souk_program(NAME SOURCES ... LINKS ...): an executable in <build>/bin.
 function(souk_program name)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINKS" ${ARGN})

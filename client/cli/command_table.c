@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/cli.h"
-#include "client/cli/rec.h"
+#include "client/cli/commands/rec.h"
+#include "client/cli/core/cli.h"
 
 /* How a write is repeated by hand. */
 #define OPTION_REQUEST_ID                                                                \

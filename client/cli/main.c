@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "client/cli/cli.h"
+#include "client/cli/core/cli.h"
 
 enum {
     MAIN_MESSAGE_BYTES = 512,

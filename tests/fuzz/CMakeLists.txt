@@ -33,15 +33,15 @@ souk_fuzz(fuzz_tokens
           ${COORDINATOR}/watch_token.c
   LINKS souk_base)
 souk_fuzz(fuzz_config SOURCES fuzz_config.c LINKS souk_config)
-souk_fuzz(fuzz_intake SOURCES fuzz_intake.c ${SERVICE}/intake_catalog.c ${SERVICE}/intake_stock.c
-          ${SERVICE}/check.c ${SERVICE}/refusal.c ${SERVICE}/time_zone.c
+souk_fuzz(fuzz_intake SOURCES fuzz_intake.c ${SERVICE}/convert/intake_catalog.c ${SERVICE}/convert/intake_stock.c
+          ${SERVICE}/convert/check.c ${SERVICE}/convert/refusal.c ${SERVICE}/convert/time_zone.c
           LINKS souk_replica souk_rpc souk_stubs)
 souk_fuzz(fuzz_csv
-  SOURCES fuzz_csv.c ${CLI}/csv_reader.c ${CLI}/retail_line.c ${CLI}/text.c
+  SOURCES fuzz_csv.c ${CLI}/formats/csv_reader.c ${CLI}/datasets/retail_line.c ${CLI}/core/text.c
   LINKS souk_base ${CSV_LIBRARY})
 souk_fuzz(fuzz_sets
-  SOURCES fuzz_sets.c ${CLI}/json_members.c ${CLI}/line_reader.c ${CLI}/set_plan.c
-          ${CLI}/set_reader.c ${CLI}/text.c
+  SOURCES fuzz_sets.c ${CLI}/formats/json_members.c ${CLI}/formats/line_reader.c ${CLI}/datasets/set_plan.c
+          ${CLI}/datasets/set_reader.c ${CLI}/core/text.c
   LINKS souk_base PkgConfig::JANSSON)
 if(SOUK_FUZZ)
   target_include_directories(fuzz_csv PRIVATE ${CMAKE_SOURCE_DIR}/client/include)

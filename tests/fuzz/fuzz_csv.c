@@ -3,8 +3,8 @@
  * Any bytes as a file to import. Lines only grow, no row is wider than promised, and it
  * makes no difference in which pieces the file comes; rows are tried as retail lines.
  */
-#include "client/cli/csv_reader.h"
-#include "client/cli/import_retail.h"
+#include "client/cli/datasets/import_retail.h"
+#include "client/cli/formats/csv_reader.h"
 #include "shard/base/assert.h"
 #include "shard/base/hash.h"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "shard/base/assert.h"
-#include "shard/inventory/filter.h"
+#include "shard/inventory/query/filter.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

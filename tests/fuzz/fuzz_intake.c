@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Requests as they come from the wire: decoded, checked, made into commands and encoded. */
-#include "server/service/intake.h"
+#include "server/service/convert/intake.h"
 
 #include "proto/rpc/rpc_message.h"
-#include "server/service/check.h"
-#include "server/service/service_private.h"
+#include "server/service/call/service_private.h"
+#include "server/service/convert/check.h"
 #include "shard/base/assert.h"
 #include "shard/replica/command.h"
 

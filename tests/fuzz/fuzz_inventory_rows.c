@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "shard/inventory/inventory_private.h"
-#include "shard/inventory/rows.h"
+#include "shard/inventory/state/rows.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,8 +4,8 @@
  * becomes an event has ids that the API takes, and it makes no difference in which pieces
  * the file comes.
  */
-#include "client/cli/set_plan.h"
-#include "client/cli/set_reader.h"
+#include "client/cli/datasets/set_plan.h"
+#include "client/cli/datasets/set_reader.h"
 #include "shard/base/assert.h"
 #include "shard/base/hash.h"
 

@@ -18,7 +18,8 @@ for name in clang clang-14 clang-15 clang-16 clang-17 clang-18 clang-19; do
   fi
 done
 
-sources=("$top"/shard/inventory/*.c "$top"/shard/base/*.c "$top/shard/storage/key.c"
+sources=("$top"/shard/inventory/*.c "$top"/shard/inventory/*/*.c
+    "$top"/shard/base/*.c "$top/shard/storage/key.c"
          "$top/shard/storage/store_batch.c" "$top/tests/lib/memory_store.c"
          "$top/tests/model/apply_bytes.c")
 

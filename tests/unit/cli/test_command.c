@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/cli.h"
-#include "client/cli/command.h"
+#include "client/cli/core/cli.h"
+#include "client/cli/core/command.h"
 #include "tests/lib/test.h"
 
 static char message[512];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <string.h>
 
-#include "client/cli/cli.h"
+#include "client/cli/core/cli.h"
 #include "tests/lib/test.h"
 
 static bool confirms(const char *typed, char *talk, size_t talk_size)

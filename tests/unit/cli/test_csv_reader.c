@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/csv_reader.h"
+#include "client/cli/formats/csv_reader.h"
 
 #include "shard/base/buffer.h"
 #include "tests/lib/test.h"

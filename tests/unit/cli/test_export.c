@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <unistd.h>
 
-#include "client/cli/export_file.h"
-#include "client/cli/export_rows.h"
-#include "client/cli/json_rows.h"
+#include "client/cli/export/export_file.h"
+#include "client/cli/export/export_rows.h"
+#include "client/cli/formats/json_rows.h"
 #include "tests/lib/test.h"
 
 static const char *const columns[] = {"sku_id", "category", "gtins", "attributes", NULL};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/ledger_audit.h"
+#include "client/cli/commands/ledger_audit.h"
 
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <string.h>
 
-#include "client/cli/next_step.h"
+#include "client/cli/core/next_step.h"
 #include "tests/lib/test.h"
 
 static char step[NEXT_STEP_BYTES];

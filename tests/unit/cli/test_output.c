@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/output.h"
+#include "client/cli/core/output.h"
 #include "tests/lib/test.h"
 
 static const struct output_column columns[] = {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/progress.h"
+#include "client/cli/core/progress.h"
 #include "tests/lib/test.h"
 
 TEST(progress, shows_rate_and_time_left)

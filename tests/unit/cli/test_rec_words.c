@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/rec_words.h"
+#include "client/cli/commands/rec_words.h"
 
 #include "tests/lib/test.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/rejects.h"
+#include "client/cli/import/rejects.h"
 
 #include <errno.h>
 #include <stdlib.h>

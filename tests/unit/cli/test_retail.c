@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/import_retail.h"
+#include "client/cli/datasets/import_retail.h"
 #include "tests/lib/test.h"
 
 static const char *const header_fields[] = {"InvoiceNo",  "StockCode",   "Description",

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/row_file.h"
+#include "client/cli/import/row_file.h"
 #include "tests/lib/test.h"
 
 static const char *const columns[] = {"sku", "quantity", "note"};

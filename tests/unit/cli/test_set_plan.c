@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/set_plan.h"
+#include "client/cli/datasets/set_plan.h"
 #include "tests/lib/test.h"
 
 static struct set_plan plan_of(uint64_t last_line)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/json_members.h"
-#include "client/cli/line_reader.h"
-#include "client/cli/set_reader.h"
+#include "client/cli/datasets/set_reader.h"
+#include "client/cli/formats/json_members.h"
+#include "client/cli/formats/line_reader.h"
 #include "shard/base/buffer.h"
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <unistd.h>
 
-#include "client/cli/import_file.h"
+#include "client/cli/import/import_file.h"
 #include "tests/lib/test.h"
 
 enum {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/csv_reader.h"
-#include "client/cli/store.h"
-#include "client/cli/text.h"
+#include "client/cli/core/text.h"
+#include "client/cli/datasets/store.h"
+#include "client/cli/formats/csv_reader.h"
 #include "shard/base/hash.h"
 #include "tests/lib/test.h"
 

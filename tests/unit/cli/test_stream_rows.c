@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/stream_rows.h"
+#include "client/cli/import/stream_rows.h"
 #include "tests/lib/test.h"
 
 static const char *const header[] = {"time",     "sku_id", "delta",  "location_id",

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/text.h"
+#include "client/cli/core/text.h"
 #include "tests/lib/test.h"
 
 TEST(text, reads_whole_numbers_with_a_sign)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/top_view.h"
+#include "client/cli/commands/top_view.h"
 
 #include <stdlib.h>
 #include <string.h>

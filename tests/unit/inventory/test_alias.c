@@ -2,7 +2,7 @@
 /* Aliases and GTINs at the shard that owns their hash. */
 #include "shard/base/encode.h"
 #include "shard/inventory/inventory_private.h"
-#include "shard/inventory/rows.h"
+#include "shard/inventory/state/rows.h"
 #include "tests/lib/test.h"
 #include "tests/unit/inventory/world.h"
 

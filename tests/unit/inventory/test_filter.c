@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The filter language: what it says of one mug, and where it says that a text is wrong. */
-#include "shard/inventory/filter.h"
+#include "shard/inventory/query/filter.h"
 #include "tests/lib/test.h"
 
 #define TEXT(text_)                                                                      \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Products, and SKUs that are made only where none is. */
 #include "shard/inventory/inventory_private.h"
-#include "shard/inventory/rows.h"
+#include "shard/inventory/state/rows.h"
 #include "tests/lib/test.h"
 #include "tests/unit/inventory/world.h"
 

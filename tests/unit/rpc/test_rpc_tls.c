@@ -5,7 +5,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "client/cli/authority.h"
+#include "client/cli/commands/authority.h"
 #include "tests/lib/test.h"
 #include "tests/unit/rpc/echo_world.h"
 

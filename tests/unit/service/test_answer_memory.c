@@ -3,7 +3,7 @@
  * everywhere before it is said so. */
 #include <semaphore.h>
 
-#include "server/service/answer_memory.h"
+#include "server/service/explain/answer_memory.h"
 #include "shard/base/memory.h"
 #include "tests/lib/test.h"
 #include "tests/unit/runtime/runtime_world.h"

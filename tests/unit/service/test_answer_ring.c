@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/answer_ring.h"
+#include "server/service/explain/answer_ring.h"
 
 #include "shard/base/memory.h"
 #include "tests/lib/test.h"

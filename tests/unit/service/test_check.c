@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/check.h"
+#include "server/service/convert/check.h"
 
 #include "tests/lib/test.h"
 

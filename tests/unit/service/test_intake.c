@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/intake.h"
+#include "server/service/convert/intake.h"
 
-#include "server/service/reply.h"
+#include "server/service/convert/reply.h"
 #include "tests/lib/test.h"
 
 struct intake_world {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/refusal.h"
+#include "server/service/convert/refusal.h"
 
 #include "tests/lib/test.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/slow_log.h"
+#include "server/service/call/slow_log.h"
 
 #include <string.h>
 

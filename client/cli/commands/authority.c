@@ -1,0 +1,310 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/commands/authority.h"
+
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <openssl/ec.h>
+#include <openssl/err.h>
+#include <openssl/evp.h>
+#include <openssl/pem.h>
+#include <openssl/rand.h>
+#include <openssl/x509v3.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define AUTHORITY_FILE_NAME "authority"
+
+struct authority {
+    X509 *certificate;
+    EVP_PKEY *key;
+};
+
+static bool authority_fail(struct authority_issue *issue, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+static bool authority_fail(struct authority_issue *issue, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(issue->why, sizeof issue->why, format, arguments);
+    va_end(arguments);
+    ERR_clear_error();
+    return false;
+}
+
+/* --- Certificates ---------------------------------------------------------------------- */
+
+static bool authority_extend(X509 *certificate, X509 *issuer, int kind, const char *value)
+{
+    X509V3_CTX context;
+    X509V3_set_ctx(&context, issuer, certificate, NULL, NULL, 0);
+    X509_EXTENSION *extension = X509V3_EXT_conf_nid(NULL, &context, kind, value);
+    bool added = extension != NULL && X509_add_ext(certificate, extension, -1) == 1;
+    X509_EXTENSION_free(extension);
+    return added;
+}
+
+static bool authority_number(X509 *certificate)
+{
+    uint8_t random[16];
+    BIGNUM *number = NULL;
+    if (RAND_bytes(random, sizeof random) != 1) {
+        return false;
+    }
+    random[0] &= 0x7f; /* positive */
+    random[0] |= 0x40;
+    number = BN_bin2bn(random, sizeof random, NULL);
+    bool set = number != NULL &&
+               BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate)) != NULL;
+    BN_free(number);
+    return set;
+}
+
+static bool authority_times(X509 *certificate, const struct authority_issue *issue)
+{
+    return ASN1_TIME_set(X509_getm_notBefore(certificate), (time_t)issue->valid_from_s) !=
+               NULL &&
+           ASN1_TIME_set(X509_getm_notAfter(certificate), (time_t)issue->valid_until_s) !=
+               NULL;
+}
+
+static bool authority_subject(X509 *certificate, const char *name)
+{
+    X509_NAME *subject = X509_get_subject_name(certificate);
+    return X509_NAME_add_entry_by_txt(subject, "O", MBSTRING_ASC,
+                                      (const unsigned char *)"Souk", -1, -1, 0) == 1 &&
+           X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8,
+                                      (const unsigned char *)name, -1, -1, 0) == 1;
+}
+
+static bool authority_is_host(const char *host, size_t size)
+{
+    for (size_t i = 0; i < size; i++) {
+        if (!isalnum((unsigned char)host[i]) && strchr(".-:*", host[i]) == NULL) {
+            return false;
+        }
+    }
+    return size > 0;
+}
+
+/* "DNS:peer.souk,DNS:shop.example,IP:10.0.0.1"; empty: there are none. */
+static bool authority_names(const struct authority_issue *issue, char *out, size_t size)
+{
+    unsigned char address[sizeof(struct in6_addr)];
+    const char *host = issue->hosts != NULL ? issue->hosts : "";
+    size_t used = (size_t)snprintf(out, size, "%s%s", issue->role != NULL ? "DNS:" : "",
+                                   issue->role != NULL ? issue->role : "");
+    while (*host != '\0') {
+        char one[256];
+        size_t length = strcspn(host, ",");
+        if (!authority_is_host(host, length) || length >= sizeof one) {
+            return false;
+        }
+        snprintf(one, sizeof one, "%.*s", (int)length, host);
+        bool is_address = inet_pton(AF_INET, one, address) == 1 ||
+                          inet_pton(AF_INET6, one, address) == 1;
+        used += (size_t)snprintf(out + used, size - used, "%s%s:%s", used > 0 ? "," : "",
+                                 is_address ? "IP" : "DNS", one);
+        if (used >= size) {
+            return false;
+        }
+        host += length + (host[length] == ',');
+    }
+    return true;
+}
+
+static bool authority_describe_leaf(X509 *certificate, X509 *issuer, const char *names)
+{
+    return authority_extend(certificate, issuer, NID_basic_constraints,
+                            "critical,CA:FALSE") &&
+           authority_extend(certificate, issuer, NID_key_usage,
+                            "critical,digitalSignature") &&
+           authority_extend(certificate, issuer, NID_ext_key_usage,
+                            "serverAuth,clientAuth") &&
+           authority_extend(certificate, issuer, NID_authority_key_identifier,
+                            "keyid:always") &&
+           (names[0] == '\0' ||
+            authority_extend(certificate, issuer, NID_subject_alt_name, names));
+}
+
+static bool authority_describe_root(X509 *certificate)
+{
+    return authority_extend(certificate, certificate, NID_basic_constraints,
+                            "critical,CA:TRUE,pathlen:0") &&
+           authority_extend(certificate, certificate, NID_key_usage,
+                            "critical,keyCertSign,cRLSign");
+}
+
+/* `by` NULL: signs itself. */
+static bool authority_make(struct authority_issue *issue, const struct authority *by,
+                           struct authority *out_made)
+{
+    X509 *certificate = X509_new();
+    EVP_PKEY *key = EVP_EC_gen("P-256");
+    X509 *issuer = by != NULL ? by->certificate : certificate;
+    char names[AUTHORITY_HOSTS_BYTES_MAX];
+    if (!authority_names(issue, names, sizeof names)) {
+        X509_free(certificate);
+        EVP_PKEY_free(key);
+        return authority_fail(issue, "'%.300s' are no host names and addresses",
+                              issue->hosts);
+    }
+    bool made =
+        certificate != NULL && key != NULL && X509_set_version(certificate, 2) &&
+        authority_number(certificate) && authority_times(certificate, issue) &&
+        authority_subject(certificate, issue->name) &&
+        X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) &&
+        X509_set_pubkey(certificate, key) &&
+        authority_extend(certificate, issuer, NID_subject_key_identifier, "hash") &&
+        (by != NULL ? authority_describe_leaf(certificate, issuer, names)
+                    : authority_describe_root(certificate)) &&
+        X509_sign(certificate, by != NULL ? by->key : key, EVP_sha256()) > 0;
+    if (!made) {
+        X509_free(certificate);
+        EVP_PKEY_free(key);
+        return authority_fail(issue, "OpenSSL made no certificate: %s",
+                              ERR_reason_error_string(ERR_peek_last_error()));
+    }
+    *out_made = (struct authority){certificate, key};
+    return true;
+}
+
+static void authority_close(struct authority *authority)
+{
+    X509_free(authority->certificate);
+    EVP_PKEY_free(authority->key);
+}
+
+/* --- Files ----------------------------------------------------------------------------- */
+
+static bool authority_paths(struct authority_issue *issue, const char *name)
+{
+    int certificate = snprintf(issue->certificate, sizeof issue->certificate, "%s/%s.pem",
+                               issue->dir, name);
+    int key = snprintf(issue->key, sizeof issue->key, "%s/%s.key", issue->dir, name);
+    return (certificate >= 0 && (size_t)certificate < sizeof issue->certificate &&
+            key >= 0 && (size_t)key < sizeof issue->key) ||
+           authority_fail(issue, "the folder's name is too long");
+}
+
+/* Written beside; authority_keep moves it into place. */
+static bool authority_write(struct authority_issue *issue, const char *path, mode_t mode,
+                            const struct authority *made, bool secret)
+{
+    char part[AUTHORITY_PATH_BYTES + 8];
+    snprintf(part, sizeof part, "%s.part", path);
+    (void)unlink(part);
+    int fd = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    FILE *file = fd >= 0 ? fdopen(fd, "w") : NULL;
+    if (file == NULL) {
+        int reason = errno;
+        if (fd >= 0) {
+            close(fd);
+        }
+        return authority_fail(issue, "%.300s cannot be written: %s", part,
+                              strerror(reason));
+    }
+    int written = secret
+                      ? PEM_write_PrivateKey(file, made->key, NULL, NULL, 0, NULL, NULL)
+                      : PEM_write_X509(file, made->certificate);
+    bool kept = written == 1 && fflush(file) == 0 && fsync(fd) == 0;
+    kept = fclose(file) == 0 && kept;
+    if (!kept) {
+        int reason = errno;
+        (void)unlink(part);
+        return authority_fail(issue, "%.300s cannot be written: %s", path,
+                              strerror(reason));
+    }
+    return true;
+}
+
+static bool authority_place(struct authority_issue *issue, const char *path)
+{
+    char part[AUTHORITY_PATH_BYTES + 8];
+    snprintf(part, sizeof part, "%s.part", path);
+    return rename(part, path) == 0 ||
+           authority_fail(issue, "%.300s cannot be written: %s", path, strerror(errno));
+}
+
+/* Both are whole on the disk before either takes the place of an old one: a node that reads
+ * them again must not find the key of another certificate because the disk was full. */
+static bool authority_keep(struct authority_issue *issue, const struct authority *made)
+{
+    if (!issue->replace &&
+        (access(issue->certificate, F_OK) == 0 || access(issue->key, F_OK) == 0)) {
+        return authority_fail(issue, "%.300s is there already", issue->certificate);
+    }
+    return authority_write(issue, issue->key, 0600, made, true) &&
+           authority_write(issue, issue->certificate, 0644, made, false) &&
+           authority_place(issue, issue->key) &&
+           authority_place(issue, issue->certificate);
+}
+
+static bool authority_load(struct authority_issue *issue, struct authority *out_authority)
+{
+    static char no_password[] = "";
+    *out_authority = (struct authority){0};
+    if (!authority_paths(issue, AUTHORITY_FILE_NAME)) {
+        return false;
+    }
+    FILE *certificate = fopen(issue->certificate, "re");
+    FILE *key = fopen(issue->key, "re");
+    if (certificate != NULL && key != NULL) {
+        out_authority->certificate = PEM_read_X509(certificate, NULL, NULL, NULL);
+        out_authority->key = PEM_read_PrivateKey(key, NULL, NULL, no_password);
+    }
+    if (certificate != NULL) {
+        fclose(certificate);
+    }
+    if (key != NULL) {
+        fclose(key);
+    }
+    if (out_authority->certificate == NULL || out_authority->key == NULL) {
+        authority_close(out_authority);
+        return authority_fail(issue, "%.300s has no authority.pem with its authority.key",
+                              issue->dir);
+    }
+    return true;
+}
+
+bool authority_create(struct authority_issue *issue)
+{
+    struct authority made;
+    if (mkdir(issue->dir, 0700) != 0 && errno != EEXIST) {
+        return authority_fail(issue, "%.300s cannot be made: %s", issue->dir,
+                              strerror(errno));
+    }
+    if (!authority_paths(issue, AUTHORITY_FILE_NAME) ||
+        !authority_make(issue, NULL, &made)) {
+        return false;
+    }
+    bool kept = authority_keep(issue, &made);
+    authority_close(&made);
+    return kept;
+}
+
+bool authority_sign(struct authority_issue *issue)
+{
+    struct authority authority, made;
+    if (strcmp(issue->name, AUTHORITY_FILE_NAME) == 0) {
+        return authority_fail(issue,
+                              "authority is the name of the authority's own files");
+    }
+    if (!authority_load(issue, &authority)) {
+        return false;
+    }
+    bool kept =
+        authority_paths(issue, issue->name) && authority_make(issue, &authority, &made);
+    if (kept) {
+        kept = authority_keep(issue, &made);
+        authority_close(&made);
+    }
+    authority_close(&authority);
+    return kept;
+}

@@ -1,0 +1,444 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* souk export: lists, page by page, as files that import takes again. */
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cli/core/cli.h"
+#include "client/cli/core/progress.h"
+#include "client/cli/core/text.h"
+#include "client/cli/export/export_file.h"
+#include "client/cli/export/export_rows.h"
+
+struct export_job;
+
+struct export_kind {
+    const char *name;
+    const char *columns[EXPORT_COLUMNS_MAX];
+    /* Writes the page behind job->file.token and counts it; false: cli->error says why,
+     * or job->problem. */
+    bool (*page)(struct export_job *job);
+    uint64_t (*total)(const struct souk_totals *totals);
+};
+
+struct export_job {
+    struct cli *cli;
+    const struct export_kind *kind;
+    enum export_format format;
+    struct export_file file;
+    struct problem problem; /* of the file */
+    struct progress progress;
+    struct souk_movement_list_request movements; /* ledger: what is wanted */
+    int64_t promised;                            /* units of levels that holds have */
+};
+
+/* --- Pages ------------------------------------------------------------------------------ */
+
+static void export_put(struct export_job *job, json_t *row)
+{
+    export_row(job->file.out, job->format, job->kind->columns, row);
+}
+
+/* Frees the reply. */
+static bool export_paged(struct export_job *job, uint64_t rows,
+                         const struct souk_stamp *stamps, size_t stamp_count,
+                         const char *next_token, void *reply)
+{
+    enum status status = export_file_page(&job->file, rows, stamps, stamp_count,
+                                          next_token, &job->problem);
+    souk_reply_free(reply);
+    return status == STATUS_OK;
+}
+
+static bool export_locations(struct export_job *job)
+{
+    const struct souk_location_list_request request = {.page_size = CLI_PAGE_ROWS,
+                                                       .page_token = job->file.token};
+    struct souk_location_list_reply *reply = NULL;
+    if (souk_location_list(job->cli->client, &request, NULL, &reply, &job->cli->error) !=
+        SOUK_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < reply->location_count; i++) {
+        export_put(job, export_location(&reply->locations[i]));
+    }
+    return export_paged(job, reply->location_count, reply->stamps, reply->stamp_count,
+                        reply->next_page_token, reply);
+}
+
+static bool export_products(struct export_job *job)
+{
+    const struct souk_product_list_request request = {.page_size = CLI_PAGE_ROWS,
+                                                      .page_token = job->file.token};
+    struct souk_product_list_reply *reply = NULL;
+    if (souk_product_list(job->cli->client, &request, NULL, &reply, &job->cli->error) !=
+        SOUK_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < reply->product_count; i++) {
+        export_put(job, export_product(&reply->products[i]));
+    }
+    return export_paged(job, reply->product_count, reply->stamps, reply->stamp_count,
+                        reply->next_page_token, reply);
+}
+
+static bool export_identifiers(struct export_job *job)
+{
+    const struct souk_identifier_list_request request = {.page_size = CLI_PAGE_ROWS,
+                                                         .page_token = job->file.token};
+    struct souk_identifier_list_reply *reply = NULL;
+    if (souk_identifier_list(job->cli->client, &request, NULL, &reply,
+                             &job->cli->error) != SOUK_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < reply->identifier_count; i++) {
+        export_put(job, export_identifier(&reply->identifiers[i]));
+    }
+    return export_paged(job, reply->identifier_count, reply->stamps, reply->stamp_count,
+                        reply->next_page_token, reply);
+}
+
+static bool export_catalog(struct export_job *job)
+{
+    const struct souk_sku_list_request request = {.page_size = CLI_PAGE_ROWS,
+                                                  .page_token = job->file.token};
+    struct souk_sku_list_reply *reply = NULL;
+    if (souk_sku_list(job->cli->client, &request, NULL, &reply, &job->cli->error) !=
+        SOUK_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < reply->sku_count; i++) {
+        export_put(job, export_sku(&reply->skus[i]));
+    }
+    return export_paged(job, reply->sku_count, reply->stamps, reply->stamp_count,
+                        reply->next_page_token, reply);
+}
+
+/* Levels, or what is allotted of them. */
+static bool export_levels(struct export_job *job, bool allotments)
+{
+    uint64_t rows = 0;
+    const struct souk_stock_list_request request = {.page_size = CLI_PAGE_ROWS,
+                                                    .page_token = job->file.token};
+    struct souk_stock_list_reply *reply = NULL;
+    if (souk_stock_list(job->cli->client, &request, NULL, &reply, &job->cli->error) !=
+        SOUK_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < reply->level_count; i++) {
+        const struct souk_stock_level *level = &reply->levels[i];
+        for (size_t a = 0; allotments && a < level->allotment_count; a++, rows++) {
+            export_put(job, export_allotment(level, &level->allotments[a]));
+        }
+        if (!allotments) {
+            export_put(job, export_level(level));
+            job->promised += level->held + level->committed > 0;
+            rows++;
+        }
+    }
+    return export_paged(job, rows, reply->stamps, reply->stamp_count,
+                        reply->next_page_token, reply);
+}
+
+static bool export_stock(struct export_job *job)
+{
+    return export_levels(job, false);
+}
+
+static bool export_allotments(struct export_job *job)
+{
+    return export_levels(job, true);
+}
+
+static bool export_events(struct export_job *job)
+{
+    const struct souk_event_list_request request = {.page_size = CLI_PAGE_ROWS,
+                                                    .page_token = job->file.token};
+    struct souk_event_list_reply *reply = NULL;
+    if (souk_event_list(job->cli->client, &request, NULL, &reply, &job->cli->error) !=
+        SOUK_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < reply->event_count; i++) {
+        export_put(job, export_event(&reply->events[i]));
+    }
+    return export_paged(job, reply->event_count, reply->stamps, reply->stamp_count,
+                        reply->next_page_token, reply);
+}
+
+static bool export_ledger(struct export_job *job)
+{
+    struct souk_movement_list_reply *reply = NULL;
+    uint64_t rows = 0;
+    job->movements.page_size = CLI_PAGE_ROWS;
+    job->movements.page_token = job->file.token;
+    if (souk_movement_list(job->cli->client, &job->movements, NULL, &reply,
+                           &job->cli->error) != SOUK_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < reply->movement_count; i++) {
+        const struct souk_movement *movement = &reply->movements[i];
+        export_put(job, export_movement(movement, false));
+        rows++;
+        if (movement->to_location_id[0] != '\0') {
+            export_put(job, export_movement(movement, true));
+            rows++;
+        }
+    }
+    return export_paged(job, rows, reply->stamps, reply->stamp_count,
+                        reply->next_page_token, reply);
+}
+
+/* --- Kinds ------------------------------------------------------------------------------ */
+
+static uint64_t export_total_skus(const struct souk_totals *totals)
+{
+    return totals->skus;
+}
+
+static uint64_t export_total_levels(const struct souk_totals *totals)
+{
+    return totals->levels;
+}
+
+static uint64_t export_total_events(const struct souk_totals *totals)
+{
+    return totals->events;
+}
+
+static uint64_t export_total_movements(const struct souk_totals *totals)
+{
+    return totals->movements;
+}
+
+static const struct export_kind export_kinds[] = {
+    {"locations",
+     {"location_id", "name", "type", "address", "time_zone", "latitude", "longitude",
+      "channels"},
+     export_locations,
+     NULL},
+    {"products",
+     {"product_id", "name", "brand", "category", "axes"},
+     export_products,
+     NULL},
+    {"identifiers", {"identifier", "sku_id"}, export_identifiers, NULL},
+    {"allotments",
+     {"sku_id", "location_id", "channel", "allotted", "taken", "sold"},
+     export_allotments,
+     NULL},
+    {"catalog",
+     {"sku_id", "name", "state", "product_id", "brand", "category", "price", "currency",
+      "cost", "cost_currency", "unit", "unit_exponent", "gtins", "aliases", "attributes",
+      "options", "embedding"},
+     export_catalog,
+     export_total_skus},
+    {"stock",
+     {"sku_id", "location_id", "on_hand", "damaged", "quality_control", "incoming",
+      "safety_stock", "backorder_limit", "held", "committed", "available"},
+     export_stock,
+     export_total_levels},
+    {"events",
+     {"time", "kind", "sku_id", "customer_id", "visitor_id", "session_id", "quantity",
+      "price", "currency", "detail", "location_id", "event_id"},
+     export_events,
+     export_total_events},
+    {"ledger",
+     {"time",
+      "sku_id",
+      "location_id",
+      "other_location_id",
+      "reason",
+      "reference",
+      "hold_id",
+      "on_hand",
+      "on_hand_change",
+      "held",
+      "held_change",
+      "committed",
+      "committed_change",
+      "damaged",
+      "damaged_change",
+      "quality_control",
+      "quality_control_change",
+      "incoming",
+      "incoming_change",
+      "safety_stock",
+      "safety_stock_change",
+      "backorder_limit",
+      "backorder_limit_change",
+      "shard_id",
+      "log_index",
+      "log_sub"},
+     export_ledger,
+     export_total_movements},
+};
+
+static const struct export_kind *export_kind_of(const char *name)
+{
+    const struct export_kind *kind = export_kinds;
+    while (strcmp(kind->name, name) != 0) {
+        kind++;
+    }
+    return kind;
+}
+
+/* --- The command ------------------------------------------------------------------------ */
+
+static bool export_format_wanted(struct export_job *job, const char *path)
+{
+    const char *name = cli_option(job->cli, "format");
+    const char *dot = path != NULL ? strrchr(path, '.') : NULL;
+    if (name == NULL) {
+        bool lines =
+            dot != NULL && (strcmp(dot, ".jsonl") == 0 || strcmp(dot, ".ndjson") == 0);
+        job->format = lines ? EXPORT_JSONL : EXPORT_CSV;
+        return true;
+    }
+    if (strcmp(name, "csv") != 0 && strcmp(name, "jsonl") != 0) {
+        cli_usage(job->cli, "--format is csv or jsonl, not '%s'", name);
+        return false;
+    }
+    job->format = name[0] == 'j' ? EXPORT_JSONL : EXPORT_CSV;
+    return true;
+}
+
+/* What the file is a list of; so a run of another list never goes on with it. */
+static json_t *export_what(const struct export_job *job)
+{
+    static const char *const filters[] = {"since", "until", "location", "reference"};
+    json_t *what = json_object();
+    output_text(what, "kind", job->kind->name);
+    output_text(what, "format", job->format == EXPORT_JSONL ? "jsonl" : "csv");
+    for (size_t i = 0; i < sizeof filters / sizeof filters[0]; i++) {
+        output_text(what, filters[i], cli_option(job->cli, filters[i]));
+    }
+    return what;
+}
+
+static uint64_t export_size(const struct export_job *job)
+{
+    const struct souk_cluster_get_request request = {.reserved = 0};
+    struct souk_cluster_get_reply *reply = NULL;
+    struct souk_error error = SOUK_ERROR_INIT;
+    uint64_t rows = 0; /* not known: the bar is full at once, no more */
+    if (job->kind->total != NULL &&
+        souk_cluster_get(job->cli->client, &request, NULL, &reply, &error) == SOUK_OK) {
+        rows = job->kind->total(&reply->totals);
+        souk_reply_free(reply);
+    }
+    souk_error_clear(&error);
+    return rows;
+}
+
+static bool export_pages(struct export_job *job)
+{
+    bool fine = true;
+    if (job->format == EXPORT_CSV && !job->file.resumed) {
+        export_header(job->file.out, job->kind->columns);
+    }
+    while (fine && !job->file.ended && !cli_interrupted()) {
+        fine = job->kind->page(job);
+        progress_update(&job->progress, job->file.rows, progress_now_us());
+    }
+    return fine;
+}
+
+/* The file keeps what it has. */
+static enum command_exit export_stopped(struct export_job *job, bool fine)
+{
+    struct problem problem;
+    bool file_failed = !fine && job->problem.status != STATUS_OK;
+    bool saved = !file_failed && export_file_save(&job->file, &problem) == STATUS_OK;
+    if (job->file.path[0] != '\0' && saved) {
+        fprintf(stderr,
+                "souk: %llu rows are written; run the same command again to go on behind "
+                "them\n",
+                (unsigned long long)job->file.rows);
+    }
+    if (file_failed) {
+        return cli_problem(job->cli, "%s", job->problem.message);
+    }
+    if (fine) {
+        (void)cli_problem(job->cli, "interrupted");
+        return (enum command_exit)130;
+    }
+    if (strcmp(job->cli->error.reason, "BAD_TOKEN") == 0 && job->file.resumed) {
+        fprintf(stderr, "souk: %s.part is of another cluster; --restart begins anew\n",
+                job->file.path);
+    }
+    return cli_failed(job->cli);
+}
+
+static void export_say(const struct export_job *job)
+{
+    fprintf(stderr, "%llu rows%s%s\n", (unsigned long long)job->file.rows,
+            job->file.path[0] != '\0' ? " in " : "", job->file.path);
+    if (job->promised > 0) {
+        fprintf(stderr,
+                "%lld levels have units that are held or committed. Holds are not in the "
+                "file: where it is imported, those units are for sale\n",
+                (long long)job->promised);
+    }
+}
+
+static enum command_exit export_run(struct export_job *job)
+{
+    bool fine;
+    if (job->file.resumed) {
+        fprintf(stderr, "going on behind %llu rows of %s; --restart begins anew\n",
+                (unsigned long long)job->file.rows, job->file.begun);
+    }
+    progress_init(&job->progress, stderr, isatty(STDERR_FILENO) == 1);
+    progress_begin(&job->progress, job->kind->name, export_size(job), progress_now_us());
+    fine = export_pages(job);
+    if (!fine || !job->file.ended) {
+        return export_stopped(job, fine);
+    }
+    progress_end(&job->progress, job->file.rows, progress_now_us());
+    if (export_file_complete(&job->file, &job->problem) != STATUS_OK) {
+        return cli_problem(job->cli, "%s", job->problem.message);
+    }
+    export_say(job);
+    if (job->file.path[0] != '\0') {
+        output_object(&job->cli->output, export_file_summary(&job->file));
+    }
+    return COMMAND_OK;
+}
+
+static bool export_time(struct cli *cli, const char *name, int64_t *out_ms)
+{
+    const char *text = cli_option(cli, name);
+    if (text != NULL && !text_time_ms(text, out_ms)) {
+        cli_usage(cli, "--%s is UTC like 2026-11-30 or 2026-11-30T08:26:00Z, not '%s'",
+                  name, text);
+        return false;
+    }
+    return true;
+}
+
+enum command_exit cli_export(struct cli *cli)
+{
+    const char *path =
+        strcmp(cli_argument(cli, 0), "-") == 0 ? NULL : cli_argument(cli, 0);
+    struct export_job job = {.cli = cli,
+                             .kind =
+                                 export_kind_of(strchr(cli->line.command->path, ' ') + 1),
+                             .movements = {.location_id = cli_option(cli, "location"),
+                                           .reference = cli_option(cli, "reference")}};
+    enum command_exit result;
+    if (!export_format_wanted(&job, path) ||
+        !export_time(cli, "since", &job.movements.start_time_ms) ||
+        !export_time(cli, "until", &job.movements.end_time_ms) ||
+        cli_client(cli) == NULL) {
+        return COMMAND_USAGE;
+    }
+    cli_catch_interrupts(); /* before there is a file that would be left without its note */
+    if (export_file_open(&job.file, path, export_what(&job), cli_switch(cli, "restart"),
+                         &job.problem) != STATUS_OK) {
+        result = cli_problem(cli, "%s", job.problem.message);
+    } else {
+        job.problem.status = STATUS_OK;
+        result = export_run(&job);
+    }
+    export_file_close(&job.file);
+    return result;
+}

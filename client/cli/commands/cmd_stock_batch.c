@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* souk stock batch: an adjustment for each row, up to 1,000 in a call. */
+#include <stdlib.h>
+
+#include "client/cli/commands/many.h"
+#include "client/cli/import/stream_rows.h"
+#include "shard/base/assert.h"
+#include "shard/base/memory.h"
+
+enum batch_column {
+    BATCH_DELTA = 2, /* behind the two ids */
+    BATCH_REQUEST_ID = 7,
+    BATCH_REQUEST_TIME,
+    BATCH_COLUMNS,
+};
+
+/* Up to `time` those that stream_rows reads. */
+static const char *const batch_columns[BATCH_COLUMNS] = {
+    "sku_id",    "location_id", "delta",      "bucket",      "reason",
+    "reference", "time",        "request_id", "request_time"};
+
+struct batch_job {
+    struct many many;
+    struct stream_rows rows;
+    struct souk_stock_adjust_request requests[SOUK_BATCH_MAX];
+    uint64_t numbers[SOUK_BATCH_MAX]; /* their rows */
+    size_t count;
+    struct arena arena; /* of the requests */
+};
+
+static void batch_answered(struct batch_job *job, size_t index,
+                           const struct souk_stock_batch_adjust_result *result)
+{
+    json_t *answer = json_object();
+    output_text(answer, "sku_id", job->requests[index].sku_id);
+    output_text(answer, "location_id", job->requests[index].location_id);
+    output_number(answer, "on_hand", result->level.on_hand);
+    output_number(answer, "available", result->level.available);
+    many_answered(&job->many, job->numbers[index], &result->status, result->replayed,
+                  answer);
+}
+
+static bool batch_flush(struct batch_job *job)
+{
+    const struct souk_stock_batch_adjust_request request = {job->requests, job->count};
+    struct souk_stock_batch_adjust_reply *reply = NULL;
+    struct cli *cli = job->many.view.cli;
+    if (job->count == 0) {
+        return true;
+    }
+    if (souk_stock_batch_adjust(cli->client, &request, NULL, &reply, &cli->error) !=
+        SOUK_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < reply->result_count; i++) {
+        batch_answered(job, i, &reply->results[i]);
+    }
+    souk_reply_free(reply);
+    job->count = 0;
+    arena_reset(&job->arena);
+    return true;
+}
+
+/* NULL, or what is wrong with the row. */
+static const char *batch_request(struct batch_job *job, const char *const *fields,
+                                 struct souk_stock_adjust_request *out)
+{
+    const struct csv_row row = {.fields = fields, .count = BATCH_REQUEST_ID};
+    const char *request_id = fields[BATCH_REQUEST_ID];
+    struct souk_stock_update update;
+    if (!stream_rows_update(&job->rows, &row, &job->arena, &update)) {
+        return job->rows.message;
+    }
+    *out = (struct souk_stock_adjust_request){
+        .request_id =
+            request_id[0] != '\0' ? arena_string(&job->arena, request_id) : NULL,
+        .sku_id = update.sku_id,
+        .location_id = update.location_id,
+        .quantity = update.quantity,
+        .bucket = update.bucket,
+        .reason = update.reason,
+        .reference = update.reference,
+        .occurred_time_ms = update.occurred_time_ms,
+    };
+    return many_request_time(request_id, fields[BATCH_REQUEST_TIME],
+                             &out->request_time_ms)
+               ? NULL
+               : "request_time: a time in UTC like 2026-05-01T08:26:00Z";
+}
+
+static bool batch_row(void *context, uint64_t number, const char *const *fields)
+{
+    struct batch_job *job = context;
+    const char *why = batch_request(job, fields, &job->requests[job->count]);
+    if (why != NULL) {
+        many_bad(&job->many, number, why);
+        return true;
+    }
+    job->many.rows++;
+    job->numbers[job->count++] = number;
+    return job->count < SOUK_BATCH_MAX || batch_flush(job);
+}
+
+static bool batch_bad(void *context, uint64_t number, const char *reason)
+{
+    struct batch_job *job = context;
+    many_bad(&job->many, number, reason);
+    return true;
+}
+
+static void batch_title(void)
+{
+    printf("%8s  %-24s  %-16s  %10s  %10s  %s\n", "ROW", "SKU", "LOCATION", "ON HAND",
+           "AVAILABLE", "REFUSED");
+}
+
+static void batch_line(const json_t *answer)
+{
+    const char *sku_id = json_string_value(json_object_get(answer, "sku_id"));
+    const char *location_id = json_string_value(json_object_get(answer, "location_id"));
+    long long row = json_integer_value(json_object_get(answer, "row"));
+    if (sku_id == NULL) {
+        printf("%8lld  %-24s  %-16s  %10s  %10s  %s\n", row, "", "", "", "",
+               many_refusal(answer));
+        return;
+    }
+    printf("%8lld  %-24s  %-16s  %10lld  %10lld\n", row, sku_id,
+           location_id != NULL ? location_id : "",
+           (long long)json_integer_value(json_object_get(answer, "on_hand")),
+           (long long)json_integer_value(json_object_get(answer, "available")));
+}
+
+static enum command_exit batch_run(struct batch_job *job)
+{
+    const struct row_file file = {
+        .columns = batch_columns,
+        .column_count = BATCH_COLUMNS,
+        .required = BATCH_DELTA + 1,
+        .row = batch_row,
+        .bad = batch_bad,
+        .context = job,
+    };
+    const struct csv_row names = {.fields = batch_columns, .count = BATCH_REQUEST_ID};
+    struct problem problem;
+    enum status status = stream_rows_header(&job->rows, &names, &problem);
+    ASSERT(status == STATUS_OK); /* they are its own */
+    status = row_file_read(job->many.path, &file, &problem);
+    if (job->many.view.cli->error.code == SOUK_OK) {
+        (void)batch_flush(job); /* what it may say is in cli->error */
+    }
+    return many_end(&job->many, status, &problem);
+}
+
+enum command_exit cli_stock_batch(struct cli *cli)
+{
+    struct batch_job *job = memory_zalloc(sizeof *job);
+    enum command_exit result = COMMAND_USAGE;
+    job->many.view =
+        (struct watch_view){.cli = cli, .title = batch_title, .line = batch_line};
+    job->many.done_word = "adjusted";
+    arena_init(&job->arena, NULL, 0, 0);
+    if (many_open(&job->many)) {
+        result = batch_run(job);
+    }
+    many_close(&job->many);
+    arena_close(&job->arena);
+    free(job);
+    return result;
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* souk stock stream. */
+#include "client/cli/import/stream_job.h"
+#include "client/cli/import/stream_rows.h"
+
+static enum status stock_header(void *rows, const struct csv_row *row,
+                                struct problem *problem)
+{
+    return stream_rows_header(rows, row, problem);
+}
+
+static bool stock_convert(void *rows, const struct csv_row *row, struct arena *arena,
+                          void *out_update, char message[STREAM_MESSAGE_BYTES])
+{
+    struct stream_rows *ours = rows;
+    bool good = stream_rows_update(ours, row, arena, out_update);
+    snprintf(message, STREAM_MESSAGE_BYTES, "%s", good ? "" : ours->message);
+    return good;
+}
+
+static enum souk_code stock_open(struct souk_client *client,
+                                 const struct souk_stock_stream_options *options,
+                                 void **out_stream, uint64_t *out_last,
+                                 struct souk_error *out_error)
+{
+    struct souk_stock_stream *stream = NULL;
+    enum souk_code code =
+        souk_stock_stream_open(client, options, &stream, out_last, out_error);
+    *out_stream = stream;
+    return code;
+}
+
+static enum souk_code stock_send(void *stream, const void *updates, size_t count,
+                                 struct souk_error *out_error)
+{
+    return souk_stock_stream_send(stream, updates, count, out_error);
+}
+
+static enum souk_code stock_barrier(void *stream, uint64_t mark,
+                                    struct souk_error *out_error)
+{
+    return souk_stock_stream_barrier(stream, mark, out_error);
+}
+
+static uint64_t stock_mark(const void *stream, uint64_t *out_sequence)
+{
+    return souk_stock_stream_mark(stream, out_sequence);
+}
+
+static void stock_close(void *stream)
+{
+    souk_stock_stream_close(stream);
+}
+
+enum command_exit cli_stock_stream(struct cli *cli)
+{
+    static const struct stream_kind kind = {
+        .update_size = sizeof(struct souk_stock_update),
+        .mark_at = offsetof(struct souk_stock_update, mark),
+        .header = stock_header,
+        .convert = stock_convert,
+        .open = stock_open,
+        .send = stock_send,
+        .barrier = stock_barrier,
+        .mark = stock_mark,
+        .close = stock_close,
+    };
+    struct stream_rows rows = {.header_seen = false};
+    return stream_job(cli, &kind, &rows);
+}

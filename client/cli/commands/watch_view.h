@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What all watches of the command line share: events shown as they come, up to --limit, and
+ * on the way out the command that goes on from there.
+ *
+ *     watch_view_open      options and client; false: said what is wrong
+ *     watch_view_show, watch_view_part     as messages come
+ *     watch_view_end       what the command exits with;  watch_view_close
+ *
+ * Callbacks of the library come one at a time, on its own thread.
+ */
+#ifndef SOUK_CLIENT_CLI_WATCH_VIEW_H
+#define SOUK_CLIENT_CLI_WATCH_VIEW_H
+
+#include "client/cli/core/cli.h"
+#include "shard/base/buffer.h"
+
+struct watch_view {
+    struct cli *cli;
+    void (*title)(void); /* of the table */
+    void (*line)(const json_t *event);
+    int64_t left;        /* changes to be shown */
+    json_t *events;      /* of -o json */
+    struct buffer token; /* behind the last message that was shown whole */
+    size_t repeated;     /* changes shown of one that --limit cut */
+    bool titled;
+};
+
+/* `cli`, `title` and `line` are set. To be closed in any case. */
+bool watch_view_open(struct watch_view *view);
+void watch_view_close(struct watch_view *view);
+
+void watch_view_show(struct watch_view *view, json_t *event); /* takes the reference */
+/* A message is over, of whose changes so many were shown. False: the watch is to end. */
+bool watch_view_part(struct watch_view *view, size_t shown, size_t count,
+                     const char *resume_token);
+/* For souk_*_watch: does it go on after a pause? */
+bool watch_view_pause(void *context);
+enum command_exit watch_view_end(struct watch_view *view, enum souk_code code);
+
+#endif

@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/export/export_rows.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/core/output.h"
+#include "client/cli/core/text.h"
+
+enum {
+    /* Nine digits tell any two floats apart. */
+    EXPORT_JSON_FLAGS = JSON_COMPACT | JSON_REAL_PRECISION(9),
+};
+
+/* --- Rows ------------------------------------------------------------------------------- */
+
+static void export_texts(json_t *row, const char *key, const char *const *texts,
+                         size_t count)
+{
+    json_t *list;
+    if (count == 0) {
+        return;
+    }
+    list = json_array();
+    for (size_t i = 0; i < count; i++) {
+        json_array_append_new(list, json_string(texts[i]));
+    }
+    json_object_set_new(row, key, list);
+}
+
+static void export_degrees(json_t *row, const char *key, int32_t e7)
+{
+    char text[32];
+    int64_t positive = e7 < 0 ? -(int64_t)e7 : e7;
+    snprintf(text, sizeof text, "%s%lld.%07lld", e7 < 0 ? "-" : "",
+             (long long)(positive / 10000000), (long long)(positive % 10000000));
+    output_text(row, key, text);
+}
+
+json_t *export_location(const struct souk_location *location)
+{
+    static const char *const types[] = {"unspecified", "warehouse", "store", "supplier",
+                                        "transit"};
+    json_t *row = json_object();
+    output_text(row, "location_id", location->location_id);
+    output_text(row, "name", location->name);
+    output_text(row, "type", (unsigned)location->type < 5 ? types[location->type] : "");
+    output_text(row, "address", location->address);
+    output_text(row, "time_zone", location->time_zone);
+    if (location->latitude_e7 != 0 || location->longitude_e7 != 0) {
+        export_degrees(row, "latitude", location->latitude_e7);
+        export_degrees(row, "longitude", location->longitude_e7);
+    }
+    export_texts(row, "channels", location->channels, location->channel_count);
+    return row;
+}
+
+json_t *export_product(const struct souk_product *product)
+{
+    json_t *row = json_object(), *whole = output_product(product);
+    output_text(row, "product_id", product->product_id);
+    output_text(row, "name", product->name);
+    output_text(row, "brand", product->brand);
+    export_texts(row, "category", product->category_path, product->category_count);
+    if (product->axis_count > 0) {
+        json_object_set(row, "axes", json_object_get(whole, "axes"));
+    }
+    json_decref(whole);
+    return row;
+}
+
+json_t *export_identifier(const struct souk_identifier *identifier)
+{
+    json_t *row = json_object();
+    output_text(row, "identifier", identifier->identifier);
+    output_text(row, "sku_id", identifier->sku_id);
+    return row;
+}
+
+json_t *export_allotment(const struct souk_stock_level *level,
+                         const struct souk_stock_allotment *allotment)
+{
+    json_t *row = json_object();
+    char allotted[TEXT_ALLOTTED_BYTES];
+    text_show_allotted(allotment->units, allotment->share, allotted);
+    output_text(row, "sku_id", level->sku_id);
+    output_text(row, "location_id", level->location_id);
+    output_text(row, "channel", allotment->channel);
+    output_text(row, "allotted", allotted);
+    output_number(row, "taken", allotment->taken);
+    output_number(row, "sold", allotment->sold);
+    return row;
+}
+
+json_t *export_sku(const struct souk_sku *sku)
+{
+    static const char *const same[] = {
+        "sku_id",        "name",      "state",      "brand",
+        "price",         "currency",  "product_id", "unit",
+        "unit_exponent", "gtins",     "aliases",    "attributes",
+        "options",       "embedding", "cost",       "cost_currency"};
+    json_t *row = json_object(), *whole = output_sku(sku);
+    for (size_t i = 0; i < sizeof same / sizeof same[0]; i++) {
+        json_t *value = json_object_get(whole, same[i]);
+        if (value != NULL) {
+            json_object_set(row, same[i], value);
+        }
+    }
+    export_texts(row, "category", sku->category_path, sku->category_count);
+    json_decref(whole);
+    return row;
+}
+
+json_t *export_level(const struct souk_stock_level *level)
+{
+    json_t *row = json_object();
+    output_text(row, "sku_id", level->sku_id);
+    output_text(row, "location_id", level->location_id);
+    for (size_t i = 0; i < OUTPUT_BUCKETS; i++) {
+        output_number(row, output_buckets[i].name, output_bucket_units(level, i));
+    }
+    output_number(row, "available", level->available);
+    return row;
+}
+
+json_t *export_event(const struct souk_event *event)
+{
+    json_t *row = json_object();
+    output_text(row, "kind", output_event_name(event->kind));
+    output_text(row, "sku_id", event->sku_id);
+    output_text(row, "customer_id", event->customer_id);
+    output_text(row, "visitor_id", event->visitor_id);
+    output_text(row, "event_id", event->event_id);
+    output_text(row, "session_id", event->session_id);
+    if (event->quantity > 0) {
+        output_number(row, "quantity", event->quantity);
+    }
+    output_money(row, "price", &event->price);
+    output_time(row, "time", event->occurred_time_ms);
+    output_text(row, "detail", event->detail);
+    output_text(row, "location_id", event->location_id);
+    return row;
+}
+
+json_t *export_movement(const struct souk_movement *movement, bool other)
+{
+    const struct souk_stock_level *before =
+        other ? &movement->to_before : &movement->before;
+    const struct souk_stock_level *after = other ? &movement->to_after : &movement->after;
+    json_t *row = json_object();
+    output_time(row, "time", movement->log_time_ms);
+    output_text(row, "sku_id", movement->sku_id);
+    output_text(row, "location_id",
+                other ? movement->to_location_id : movement->location_id);
+    output_text(row, "other_location_id",
+                other ? movement->location_id : movement->to_location_id);
+    output_text(row, "reason", output_reason_name(movement->reason));
+    output_text(row, "reference", movement->reference);
+    output_text(row, "hold_id", movement->hold_id);
+    for (size_t i = 0; i < OUTPUT_BUCKETS; i++) {
+        int64_t units = output_bucket_units(after, i);
+        char change[32];
+        snprintf(change, sizeof change, "%s_change", output_buckets[i].name);
+        output_number(row, output_buckets[i].name, units);
+        output_number(row, change, units - output_bucket_units(before, i));
+    }
+    output_number(row, "shard_id", (int64_t)movement->shard_id);
+    output_number(row, "log_index", (int64_t)movement->log_index);
+    output_number(row, "log_sub", movement->log_sub);
+    return row;
+}
+
+/* --- Lines ------------------------------------------------------------------------------ */
+
+/* RFC 4180; blanks at either end are kept by quotes, too. */
+static void export_field(FILE *out, const char *text)
+{
+    size_t size = strlen(text);
+    bool plain = strpbrk(text, ",\"\r\n") == NULL &&
+                 (size == 0 || (text[0] != ' ' && text[size - 1] != ' '));
+    if (plain) {
+        fputs(text, out);
+        return;
+    }
+    fputc('"', out);
+    for (; *text != '\0'; text++) {
+        if (*text == '"') {
+            fputc('"', out);
+        }
+        fputc(*text, out);
+    }
+    fputc('"', out);
+}
+
+/* A list as people write it, unless an item holds what would stand between them. */
+static bool export_joined(FILE *out, const json_t *list, char between)
+{
+    char text[EXPORT_COLUMNS_MAX * 256] = "";
+    size_t size = 0;
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *item = json_string_value(json_array_get(list, i));
+        size_t more = item != NULL ? strlen(item) : 0;
+        if (more == 0 || strchr(item, between) != NULL || (i == 0 && item[0] == '[') ||
+            size + more + 2 > sizeof text) {
+            return false;
+        }
+        if (i > 0) {
+            text[size++] = between;
+        }
+        memcpy(text + size, item, more + 1);
+        size += more;
+    }
+    export_field(out, text);
+    return true;
+}
+
+static void export_cell(FILE *out, const char *column, const json_t *value)
+{
+    char *text;
+    if (value == NULL) {
+        return;
+    }
+    if (json_is_string(value)) {
+        export_field(out, json_string_value(value));
+        return;
+    }
+    if (json_is_array(value) &&
+        export_joined(out, value, strcmp(column, "category") == 0 ? '/' : ';')) {
+        return;
+    }
+    text = json_dumps(value, EXPORT_JSON_FLAGS | JSON_ENCODE_ANY);
+    export_field(out, text != NULL ? text : "");
+    free(text);
+}
+
+void export_header(FILE *out, const char *const *columns)
+{
+    for (size_t i = 0; columns[i] != NULL; i++) {
+        fprintf(out, "%s%s", i > 0 ? "," : "", columns[i]);
+    }
+    fputc('\n', out);
+}
+
+void export_row(FILE *out, enum export_format format, const char *const *columns,
+                json_t *row)
+{
+    if (format == EXPORT_JSONL) {
+        json_dumpf(row, out, EXPORT_JSON_FLAGS);
+    } else {
+        for (size_t i = 0; columns[i] != NULL; i++) {
+            if (i > 0) {
+                fputc(',', out);
+            }
+            export_cell(out, columns[i], json_object_get(row, columns[i]));
+        }
+    }
+    fputc('\n', out);
+    json_decref(row);
+}

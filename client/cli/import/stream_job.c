@@ -1,0 +1,562 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/import/stream_job.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "client/cli/core/progress.h"
+#include "client/cli/core/text.h"
+#include "client/cli/import/rejects.h"
+#include "client/cli/import/stream_text.h"
+#include "shard/base/hash.h"
+#include "shard/base/memory.h"
+
+enum {
+    STREAM_BLOCK_BYTES = 256 * 1024,
+    STREAM_LINGER_MS = 20,  /* more may come for the batch at hand */
+    STREAM_FOLLOW_MS = 200, /* between two looks at the end of a file */
+    STREAM_BATCH_DEFAULT = 500,
+    STREAM_BATCH_STOPPING = 50, /* with --stop-on-error: its rows are taken one by one */
+    STREAM_REJECTS_COLUMNS = 3, /* line,reason,message */
+};
+
+/* A row that is wrong as it stands: refused by the server, too, but here we know why. */
+struct stream_bad_row {
+    uint64_t sequence;
+    char message[STREAM_MESSAGE_BYTES];
+};
+
+struct stream_job {
+    struct cli *cli;
+    const struct stream_kind *kind;
+    void *rows; /* the kind's */
+    const char *path;
+    int fd;
+    bool follow;
+    bool cut; /* the last line has no end yet, and was not taken */
+    bool stop_on_error;
+    int64_t batch;
+    void *stream; /* likewise */
+    bool header_seen;
+    size_t skip; /* columns at the front that are no row's: of a file of refused rows */
+    uint64_t count; /* rows read */
+    uint64_t last;  /* the server had them before */
+    uint64_t sent;
+    struct buffer text;     /* of the row at hand */
+    uint64_t hash;          /* of all rows read */
+    uint64_t mark;          /* of all rows that were taken */
+    uint64_t server_mark;   /* what the server knows the first `server_marked` rows by */
+    uint64_t server_marked; /* 0: nothing */
+    /* A batch of them; or all from the first on that the server may lack to the last that it
+     * knows a mark of: nothing is sent before these rows are known to be the same. */
+    void *updates;
+    size_t update_count, update_capacity;
+    struct arena arena; /* of the updates at hand */
+    struct problem problem;
+    struct progress progress;
+    uint64_t start_us;
+
+    pthread_mutex_t mutex; /* of what follows: acks come on the library's thread */
+    uint64_t through;
+    uint64_t applied;
+    uint64_t duplicates;
+    uint64_t superseded;
+    uint64_t skipped;
+    uint64_t refused;
+    struct stream_bad_row *bad;
+    size_t bad_first, bad_count, bad_capacity;
+    struct stream_texts texts; /* of rows that are not answered */
+    struct rejects rejects;
+    bool outage_told;
+};
+
+/* --- Acks, on the library's thread ------------------------------------------------------ */
+
+static void stream_reject(struct stream_job *job,
+                          const struct souk_stock_failure *failure)
+{
+    const char *row = stream_texts_find(&job->texts, failure->sequence);
+    char advice[TEXT_ADVICE_BYTES];
+    while (job->bad_first < job->bad_count &&
+           job->bad[job->bad_first].sequence < failure->sequence) {
+        job->bad_first++;
+    }
+    if (job->bad_first < job->bad_count &&
+        job->bad[job->bad_first].sequence == failure->sequence) {
+        rejects_add(&job->rejects, failure->sequence, "INVALID",
+                    job->bad[job->bad_first].message, row);
+        return;
+    }
+    text_advice(failure->status.message, advice);
+    rejects_add(&job->rejects, failure->sequence, failure->status.reason, advice, row);
+}
+
+static void stream_acked(void *context, const struct souk_stock_ack *ack)
+{
+    struct stream_job *job = context;
+    pthread_mutex_lock(&job->mutex);
+    job->outage_told = false;
+    job->through = ack->through_sequence;
+    job->applied += ack->applied;
+    job->duplicates += ack->duplicates;
+    job->superseded += ack->superseded;
+    job->skipped += ack->skipped;
+    job->refused += ack->failure_count;
+    for (size_t i = 0; i < ack->failure_count; i++) {
+        stream_reject(job, &ack->failures[i]);
+    }
+    stream_texts_forget(&job->texts, ack->through_sequence);
+    pthread_mutex_unlock(&job->mutex);
+}
+
+static void stream_lost(void *context, const struct souk_error *error)
+{
+    struct stream_job *job = context;
+    pthread_mutex_lock(&job->mutex);
+    if (!job->outage_told) {
+        fprintf(stderr, "souk: the connection is lost (%s); trying again\n",
+                error->message);
+    }
+    job->outage_told = true;
+    pthread_mutex_unlock(&job->mutex);
+}
+
+static uint64_t stream_through(struct stream_job *job)
+{
+    uint64_t through;
+    pthread_mutex_lock(&job->mutex);
+    through = job->through > job->last ? job->through : job->last;
+    pthread_mutex_unlock(&job->mutex);
+    return through;
+}
+
+/* --- Rows ------------------------------------------------------------------------------- */
+
+static bool stream_flush(struct stream_job *job)
+{
+    enum souk_code code = SOUK_OK;
+    if (job->count < job->server_marked) {
+        return true; /* it is not known yet whether these are the source's rows */
+    }
+    for (size_t at = 0, count; at < job->update_count && code == SOUK_OK; at += count) {
+        size_t left = job->update_count - at;
+        count = left < (size_t)job->batch ? left : (size_t)job->batch;
+        code = job->kind->send(job->stream,
+                               (char *)job->updates + at * job->kind->update_size, count,
+                               &job->cli->error);
+        job->sent += count;
+    }
+    job->update_count = 0;
+    arena_reset(&job->arena);
+    progress_update(&job->progress, stream_through(job), progress_now_us());
+    return code == SOUK_OK;
+}
+
+/* Where the row at hand goes. */
+static void *stream_place(struct stream_job *job)
+{
+    memory_reserve(&job->updates, &job->update_capacity, job->update_count + 1,
+                   job->kind->update_size);
+    return (char *)job->updates + job->update_count * job->kind->update_size;
+}
+
+/* The update at stream_place is the next one. */
+static bool stream_add(struct stream_job *job)
+{
+    pthread_mutex_lock(&job->mutex);
+    stream_texts_add(&job->texts, &job->text);
+    pthread_mutex_unlock(&job->mutex);
+    memcpy((char *)stream_place(job) + job->kind->mark_at, &job->hash, sizeof job->hash);
+    job->update_count++;
+    job->mark = job->hash;
+    return job->update_count < (size_t)job->batch || stream_flush(job);
+}
+
+/* Its place in the count goes to the server as an update that is refused. */
+static bool stream_add_bad(struct stream_job *job, const char *message)
+{
+    struct stream_bad_row *bad;
+    void *rows;
+    if (job->stop_on_error) {
+        problem_set(&job->problem, STATUS_INVALID, "", "row %llu: %s",
+                    (unsigned long long)job->count, message);
+        return false;
+    }
+    pthread_mutex_lock(&job->mutex);
+    rows = job->bad;
+    memory_reserve(&rows, &job->bad_capacity, job->bad_count + 1, sizeof *job->bad);
+    job->bad = rows;
+    bad = &job->bad[job->bad_count++];
+    bad->sequence = job->count;
+    snprintf(bad->message, sizeof bad->message, "%s", message);
+    pthread_mutex_unlock(&job->mutex);
+    memset(stream_place(job), 0, job->kind->update_size);
+    return stream_add(job);
+}
+
+/* The next row has come, and its text. True: it is to be sent. Else the server has it; false
+ * in *out_fine: it has another one in its place. */
+static bool stream_counts(struct stream_job *job, bool *out_fine)
+{
+    job->count++;
+    job->hash = hash64(buffer_slice(&job->text), job->hash);
+    *out_fine = true;
+    if (job->count == job->server_marked && job->hash != job->server_mark) {
+        problem_set(
+            &job->problem, STATUS_INVALID, "",
+            "its first %llu rows are not those that were taken from this source: it "
+            "is another file, or was changed. Nothing of it was sent. A file of its "
+            "own needs a --source of its own; --epoch with a higher number takes all "
+            "rows anew, also those taken before",
+            (unsigned long long)job->count);
+        job->update_count = 0;
+        *out_fine = false;
+        return false;
+    }
+    if (job->count <= job->last) {
+        job->mark = job->hash;
+        return false;
+    }
+    return true;
+}
+
+/* A file of refused rows that was mended has three columns of ours at the front. */
+static bool stream_header(struct stream_job *job, const struct csv_row *row)
+{
+    static const char *const ours[STREAM_REJECTS_COLUMNS] = {"line", "reason", "message"};
+    struct csv_row rest = *row;
+    while (job->skip < STREAM_REJECTS_COLUMNS && job->skip < row->count &&
+           strcmp(row->fields[job->skip], ours[job->skip]) == 0) {
+        job->skip++;
+    }
+    job->skip = job->skip == STREAM_REJECTS_COLUMNS ? job->skip : 0;
+    job->header_seen = true;
+    rest.fields += job->skip;
+    rest.count -= job->skip;
+    stream_text_write(&job->text, rest.fields, rest.count);
+    job->hash = hash64(buffer_slice(&job->text), 0);
+    rejects_columns(&job->rejects, (const char *)job->text.data);
+    return job->kind->header(job->rows, &rest, &job->problem) == STATUS_OK;
+}
+
+static bool stream_row(void *context, const struct csv_row *row)
+{
+    struct stream_job *job = context;
+    char message[STREAM_MESSAGE_BYTES];
+    struct csv_row rest = *row;
+    bool fine;
+    if (!job->header_seen) {
+        return stream_header(job, row);
+    }
+    rest.fields += job->skip < row->count ? job->skip : row->count;
+    rest.count -= job->skip < row->count ? job->skip : row->count;
+    stream_text_write(&job->text, rest.fields, rest.count);
+    if (!stream_counts(job, &fine) || !fine) {
+        return fine;
+    }
+    if (!job->kind->convert(job->rows, &rest, &job->arena, stream_place(job), message)) {
+        return stream_add_bad(job, message);
+    }
+    return stream_add(job);
+}
+
+static bool stream_bad(void *context, uint64_t line, const char *reason)
+{
+    struct stream_job *job = context;
+    bool fine;
+    (void)line;
+    if (!job->header_seen) {
+        problem_set(&job->problem, STATUS_INVALID, "", "the first line: %s", reason);
+        return false;
+    }
+    stream_text_write(&job->text, NULL, 0); /* it is not known what it holds */
+    if (!stream_counts(job, &fine) || !fine) {
+        return fine;
+    }
+    return stream_add_bad(job, reason);
+}
+
+/* --- Reading ---------------------------------------------------------------------------- */
+
+/* More bytes; 0 at the end, -1 with errno when it cannot be read or was interrupted. Before
+ * it waits, what is at hand is sent. */
+static ssize_t stream_read(struct stream_job *job, uint8_t *block)
+{
+    struct pollfd ready = {.fd = job->fd, .events = POLLIN};
+    if (poll(&ready, 1, STREAM_LINGER_MS) == 0 && !stream_flush(job)) {
+        errno = 0;
+        return -1;
+    }
+    for (;;) {
+        ssize_t size = read(job->fd, block, STREAM_BLOCK_BYTES);
+        if (size != 0 || !job->follow) {
+            return size;
+        }
+        if (!stream_flush(job)) {
+            errno = 0;
+            return -1;
+        }
+        if (cli_interrupted() || poll(NULL, 0, STREAM_FOLLOW_MS) < 0) {
+            errno = EINTR;
+            return -1;
+        }
+    }
+}
+
+/* False: the stream, the file or a row ended it. */
+static bool stream_all(struct stream_job *job)
+{
+    const struct csv_callbacks callbacks = {
+        .row = stream_row, .bad = stream_bad, .context = job};
+    struct csv_reader *reader = csv_reader_new(&callbacks);
+    uint8_t *block = memory_alloc(STREAM_BLOCK_BYTES);
+    enum status status = STATUS_OK;
+    ssize_t size = 1;
+    while (status == STATUS_OK && !cli_interrupted() &&
+           (size = stream_read(job, block)) > 0) {
+        status = csv_reader_feed(reader, slice_of(block, (size_t)size));
+    }
+    if (size < 0 && errno != EINTR && errno != 0) {
+        problem_set(&job->problem, STATUS_IO, "", "%s", strerror(errno));
+    } else if (status == STATUS_OK && size == 0) {
+        job->cut = csv_reader_cut(reader);
+        status = job->cut ? STATUS_OK : csv_reader_finish(reader);
+    }
+    csv_reader_free(reader);
+    free(block);
+    return status == STATUS_OK &&
+           (size == 0 || (size < 0 && errno == EINTR) || cli_interrupted());
+}
+
+/* Lines of a plain file below its first one, for the progress bar; 0: not known. */
+static uint64_t stream_count_rows(int fd)
+{
+    uint8_t *block;
+    uint64_t lines = 0;
+    ssize_t size;
+    struct stat info;
+    if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) {
+        return 0;
+    }
+    block = memory_alloc(STREAM_BLOCK_BYTES);
+    while ((size = read(fd, block, STREAM_BLOCK_BYTES)) > 0) {
+        for (ssize_t i = 0; i < size; i++) {
+            lines += block[i] == '\n';
+        }
+    }
+    free(block);
+    return lseek(fd, 0, SEEK_SET) == 0 && lines > 0 ? lines - 1 : 0;
+}
+
+/* --- The command ------------------------------------------------------------------------ */
+
+static bool stream_on_missing(struct cli *cli, enum souk_on_missing *out)
+{
+    static const char *const names[] = {"refuse", "skip", "create"};
+    const char *name = cli_option(cli, "on-missing");
+    for (unsigned i = 0; name != NULL && i < 3; i++) {
+        if (strcmp(names[i], name) == 0) {
+            *out = (enum souk_on_missing)(SOUK_ON_MISSING_REFUSE + i);
+            return true;
+        }
+    }
+    if (name != NULL) {
+        cli_usage(cli, "--on-missing is refuse, skip or create, not '%s'", name);
+    }
+    return name == NULL;
+}
+
+static bool stream_options(struct stream_job *job,
+                           struct souk_stock_stream_options *options)
+{
+    struct cli *cli = job->cli;
+    int64_t epoch = 1;
+    options->source_id = cli_option(cli, "source");
+    if (options->source_id == NULL) {
+        cli_usage(cli, "--source names the system that counts these rows, "
+                       "as in --source wms-berlin");
+        return false;
+    }
+    job->follow = cli_switch(cli, "follow");
+    job->stop_on_error = cli_switch(cli, "stop-on-error");
+    job->batch = job->stop_on_error ? STREAM_BATCH_STOPPING : STREAM_BATCH_DEFAULT;
+    if (!cli_option_number(cli, "epoch", 1, INT64_MAX, &epoch) ||
+        !cli_option_number(cli, "batch", 1, SOUK_BATCH_MAX, &job->batch) ||
+        !cli_option_duration(cli, "outage", &options->outage_max_ms) ||
+        !stream_on_missing(cli, &options->on_missing)) {
+        return false;
+    }
+    options->source_epoch = (uint64_t)epoch;
+    options->stop_on_failure = job->stop_on_error;
+    options->on_ack = stream_acked;
+    options->on_retry = stream_lost;
+    options->context = job;
+    return true;
+}
+
+static json_t *stream_summary(struct stream_job *job, bool whole)
+{
+    json_t *summary = json_object();
+    double seconds = (double)(progress_now_us() - job->start_us) / 1e6;
+    output_text(summary, "file", job->path);
+    output_text(summary, "source", cli_option(job->cli, "source"));
+    output_number(summary, "through", (int64_t)stream_through(job));
+    output_number(summary, "known_before", (int64_t)job->last);
+    output_number(summary, "sent", (int64_t)job->sent);
+    output_number(summary, "applied", (int64_t)job->applied);
+    output_number(summary, "duplicates", (int64_t)job->duplicates);
+    output_number(summary, "superseded", (int64_t)job->superseded);
+    output_number(summary, "skipped", (int64_t)job->skipped);
+    output_number(summary, "refused", (int64_t)job->refused);
+    json_object_set_new(summary, "complete", json_boolean(whole));
+    json_object_set_new(summary, "seconds", json_real(seconds));
+    output_number(summary, "updates_per_s",
+                  seconds > 0 ? (int64_t)((double)job->sent / seconds) : 0);
+    return summary;
+}
+
+static void stream_say(struct stream_job *job, bool whole)
+{
+    uint64_t through = stream_through(job);
+    if (job->cut) {
+        fprintf(stderr,
+                "souk: the last line of %s has no end, so more of it may come: it is not "
+                "taken. If it is whole, end it with a line feed\n",
+                job->path);
+    }
+    if (job->problem.status == STATUS_OK && !whole) {
+        fprintf(stderr,
+                "souk: row %llu and all before it are taken; the same command goes on "
+                "behind it\n",
+                (unsigned long long)through);
+    } else if (whole && job->sent == 0 && job->last > 0) {
+        fprintf(stderr, "nothing new: all of %s had been taken before\n", job->path);
+    }
+    if (job->refused > 0) {
+        fprintf(stderr,
+                "souk: %llu rows were refused; they are in %s. Mended there, that file "
+                "can be "
+                "streamed with a --source of its own\n",
+                (unsigned long long)job->refused, job->rejects.path);
+    }
+}
+
+/* Fewer rows than were taken: they began anew, and none of them would be sent. */
+static bool stream_short(struct stream_job *job)
+{
+    uint64_t taken = job->last > job->server_marked ? job->last : job->server_marked;
+    bool less = job->count < taken && !job->follow && !cli_interrupted();
+    if (less) {
+        job->update_count = 0;
+        problem_set(
+            &job->problem, STATUS_INVALID, "",
+            "it has %llu rows, and %llu were taken from this source before: it is "
+            "another file, or begins anew. Nothing of it was sent. A file of its own "
+            "needs a --source of its own; --epoch with a higher number takes all rows "
+            "anew",
+            (unsigned long long)job->count, (unsigned long long)taken);
+    }
+    return less;
+}
+
+static enum command_exit stream_end(struct stream_job *job, bool read)
+{
+    enum souk_code code = job->cli->error.code;
+    enum command_exit result = COMMAND_OK;
+    bool whole;
+    read = read && !stream_short(job);
+    if (code == SOUK_OK &&
+        (!stream_flush(job) ||
+         job->kind->barrier(
+             job->stream,
+             read && job->count >= job->last && job->update_count == 0 ? job->mark : 0,
+             &job->cli->error) != SOUK_OK)) {
+        code = job->cli->error.code;
+    }
+    whole = code == SOUK_OK && read && !job->cut && (!cli_interrupted() || job->follow);
+    progress_end(&job->progress, stream_through(job), progress_now_us());
+    (void)rejects_close(&job->rejects, whole && job->last == 0);
+    stream_say(job, whole);
+    if (code != SOUK_OK) {
+        return cli_failed(job->cli);
+    }
+    if (!read) {
+        return cli_problem(job->cli, "%s: %s", job->path, job->problem.message);
+    }
+    output_object(&job->cli->output, stream_summary(job, whole));
+    result = !whole || job->refused > 0 ? COMMAND_FAILED : COMMAND_OK;
+    return result;
+}
+
+static enum command_exit stream_run(struct stream_job *job,
+                                    const struct souk_stock_stream_options *options)
+{
+    enum command_exit result;
+    const char *failed = rejects_open(&job->rejects);
+    if (failed != NULL) {
+        return cli_usage(job->cli,
+                         "no file for refused rows: %s: %s; name another with "
+                         "--rejects",
+                         job->rejects.path, failed);
+    }
+    if (job->kind->open(job->cli->client, options, &job->stream, &job->last,
+                        &job->cli->error) != SOUK_OK) {
+        (void)rejects_close(&job->rejects, false);
+        return cli_failed(job->cli);
+    }
+    if (job->last > 0) {
+        fprintf(stderr, "%s is known up to row %llu; going on behind it\n",
+                options->source_id, (unsigned long long)job->last);
+    }
+    job->server_mark = job->kind->mark(job->stream, &job->server_marked);
+    job->texts.first = job->last + 1;
+    cli_catch_interrupts();
+    job->start_us = progress_now_us();
+    progress_init(&job->progress, stderr, isatty(STDERR_FILENO) == 1);
+    progress_begin(&job->progress, "stream", stream_count_rows(job->fd), job->start_us);
+    result = stream_end(job, stream_all(job));
+    job->kind->close(job->stream);
+    return result;
+}
+
+enum command_exit stream_job(struct cli *cli, const struct stream_kind *kind, void *rows)
+{
+    struct stream_job *job = memory_zalloc(sizeof *job);
+    struct souk_stock_stream_options options = {.source_id = NULL};
+    enum command_exit result = COMMAND_USAGE;
+    bool input;
+    job->cli = cli;
+    job->kind = kind;
+    job->rows = rows;
+    job->path = cli_argument(cli, 0);
+    input = strcmp(job->path, "-") == 0;
+    pthread_mutex_init(&job->mutex, NULL);
+    arena_init(&job->arena, NULL, 0, 0);
+    if (stream_options(job, &options) && cli_client(cli) != NULL) {
+        job->fd = input ? STDIN_FILENO : open(job->path, O_RDONLY | O_CLOEXEC);
+        rejects_init(&job->rejects, cli_option(cli, "rejects"),
+                     input ? options.source_id : job->path);
+        if (job->fd < 0) {
+            result = cli_problem(cli, "%s: %s", job->path, strerror(errno));
+        } else {
+            result = stream_run(job, &options);
+        }
+    }
+    if (job->fd > STDIN_FILENO) {
+        close(job->fd);
+    }
+    arena_close(&job->arena);
+    pthread_mutex_destroy(&job->mutex);
+    stream_texts_close(&job->texts);
+    buffer_close(&job->text);
+    free(job->updates);
+    free(job->bad);
+    free(job);
+    return result;
+}

@@ -1,0 +1,520 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* SKUs, products and locations. */
+#include "server/service/convert/intake.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "server/service/call/service_private.h"
+#include "server/service/convert/check.h"
+#include "server/service/convert/intake_private.h"
+#include "server/service/convert/time_zone.h"
+#include "shard/base/encode.h"
+#include "shard/base/gtin.h"
+#include "shard/base/identifier.h"
+
+enum {
+    INTAKE_NAME_BYTES_MAX = 128, /* of an attribute */
+};
+
+/* --- SKUs -------------------------------------------------------------------------- */
+
+/* A path that an update_mask may name, and the bits it stands for. */
+struct intake_path {
+    const char *path;
+    uint32_t field;
+};
+
+/* `none` when the mask names nothing that can be written. */
+static enum status intake_mask(const Google__Protobuf__FieldMask *mask,
+                               const struct intake_path *known, uint32_t none,
+                               uint32_t *out_mask, struct problem *problem)
+{
+    *out_mask = 0;
+    for (size_t i = 0; i < mask->n_paths; i++) {
+        const struct intake_path *path = known;
+        while (path->path != NULL && strcmp(path->path, mask->paths[i]) != 0) {
+            path++;
+        }
+        if (path->path == NULL) {
+            return problem_set(problem, STATUS_INVALID, "update_mask",
+                               "update_mask: '%.40s' is not a field that can be written",
+                               mask->paths[i]);
+        }
+        *out_mask |= path->field;
+    }
+    if (*out_mask == 0) {
+        *out_mask = none; /* 0 would be taken for no mask */
+    }
+    return STATUS_OK;
+}
+
+static const struct intake_path intake_sku_paths[] = {
+    {"product_id", SKU_FIELD_PRODUCT_ID},
+    {"name", SKU_FIELD_NAME},
+    {"state", SKU_FIELD_STATE},
+    {"attributes", SKU_FIELD_ATTRIBUTES},
+    {"category_path", SKU_FIELD_CATEGORIES},
+    {"brand", SKU_FIELD_BRAND},
+    {"price", SKU_FIELD_PRICE},
+    {"cost", SKU_FIELD_COST},
+    {"unit", SKU_FIELD_UNIT},
+    {"unit_exponent", SKU_FIELD_UNIT_EXPONENT},
+    {"options", SKU_FIELD_OPTIONS},
+    {"gtins", SKU_FIELD_GTINS},
+    {"aliases", SKU_FIELD_ALIASES},
+    {"embedding", SKU_FIELD_EMBEDDING},
+    {"sku_id", 0}, /* names the row; written by no update */
+    {"*", SKU_FIELDS_ALL},
+    {NULL, 0},
+};
+
+static enum status intake_attribute(const Souk__V1__Attribute *attribute,
+                                    const char *field, struct inventory_attribute *out,
+                                    struct problem *problem)
+{
+    *out = (struct inventory_attribute){.kind = INVENTORY_ATTRIBUTE_TEXT};
+    TRY(check_text(field, attribute->name, INTAKE_NAME_BYTES_MAX, &out->name, problem));
+    if (out->name.size == 0) {
+        return problem_set(problem, STATUS_INVALID, field, "%s: needs a name", field);
+    }
+    switch (attribute->value_case) {
+    case SOUK__V1__ATTRIBUTE__VALUE_TEXT:
+        return check_text(field, attribute->text, INVENTORY_TEXT_BYTES_MAX, &out->text,
+                          problem);
+    case SOUK__V1__ATTRIBUTE__VALUE_NUMBER:
+        out->kind = INVENTORY_ATTRIBUTE_NUMBER;
+        out->number = attribute->number;
+        return STATUS_OK;
+    case SOUK__V1__ATTRIBUTE__VALUE_FLAG:
+        out->kind = INVENTORY_ATTRIBUTE_FLAG;
+        out->number = attribute->flag ? 1 : 0;
+        return STATUS_OK;
+    case SOUK__V1__ATTRIBUTE__VALUE__NOT_SET:
+        break;
+    }
+    return problem_set(problem, STATUS_INVALID, field,
+                       "%s: needs a text, a number or a flag", field);
+}
+
+/* How a repeated field is called, and what it may hold. */
+struct intake_rules {
+    const char *field;
+    size_t count_max;
+    size_t bytes_max; /* of one text */
+};
+
+struct intake_attributes {
+    const struct inventory_attribute *items;
+    uint32_t count;
+};
+
+static enum status intake_attributes(Souk__V1__Attribute **attributes, size_t count,
+                                     const struct intake_rules *rules,
+                                     struct arena *arena, struct intake_attributes *out,
+                                     struct problem *problem)
+{
+    struct inventory_attribute *items;
+    char field[INTAKE_FIELD_BYTES];
+    TRY(check_count(rules->field, count, 0, rules->count_max, problem));
+    items = arena_alloc(arena, (count + 1) * sizeof *items);
+    if (items == NULL) {
+        return intake_memory(problem);
+    }
+    for (size_t i = 0; i < count; i++) {
+        snprintf(field, sizeof field, "%s[%zu]", rules->field, i);
+        TRY(intake_attribute(attributes[i], field, &items[i], problem));
+        for (size_t j = 0; j < i; j++) {
+            if (slice_equal(items[j].name, items[i].name)) {
+                return problem_set(problem, STATUS_INVALID, field,
+                                   "%s: this name stands at %zu already", field, j);
+            }
+        }
+    }
+    *out = (struct intake_attributes){.items = items, .count = (uint32_t)count};
+    return STATUS_OK;
+}
+
+struct intake_texts {
+    const struct slice *items;
+    uint32_t count;
+};
+
+static enum status intake_texts(char **texts, size_t count,
+                                const struct intake_rules *rules, struct arena *arena,
+                                struct intake_texts *out, struct problem *problem)
+{
+    struct slice *items;
+    char field[INTAKE_FIELD_BYTES];
+    TRY(check_count(rules->field, count, 0, rules->count_max, problem));
+    items = arena_alloc(arena, (count + 1) * sizeof *items);
+    if (items == NULL) {
+        return intake_memory(problem);
+    }
+    for (size_t i = 0; i < count; i++) {
+        snprintf(field, sizeof field, "%s[%zu]", rules->field, i);
+        TRY(check_text(field, texts[i], rules->bytes_max, &items[i], problem));
+        if (items[i].size == 0) {
+            return problem_set(problem, STATUS_INVALID, field, "%s: empty", field);
+        }
+    }
+    *out = (struct intake_texts){.items = items, .count = (uint32_t)count};
+    return STATUS_OK;
+}
+
+static enum status intake_money(const char *field, const Souk__V1__Money *money,
+                                struct inventory_money *out, struct problem *problem)
+{
+    struct check_money checked;
+    TRY(check_money(field, money, false, &checked, problem));
+    memcpy(out->currency, checked.currency, sizeof out->currency);
+    out->units = checked.units;
+    out->nanos = checked.nanos;
+    return STATUS_OK;
+}
+
+static enum status intake_sku_lists(const Souk__V1__Sku *sku, size_t attributes_max,
+                                    struct arena *arena, struct inventory_sku *out,
+                                    struct problem *problem)
+{
+    const struct intake_rules attribute_rules = {"sku.attributes", attributes_max, 0};
+    const struct intake_rules option_rules = {"sku.options", INVENTORY_OPTIONS_MAX, 0};
+    const struct intake_rules category_rules = {
+        "sku.category_path", INVENTORY_CATEGORY_DEPTH_MAX, INVENTORY_TEXT_BYTES_MAX};
+    const struct intake_rules gtin_rules = {"sku.gtins", INVENTORY_GTINS_MAX,
+                                            INVENTORY_ID_BYTES_MAX};
+    const struct intake_rules alias_rules = {"sku.aliases", INVENTORY_ALIASES_MAX,
+                                             INVENTORY_ID_BYTES_MAX};
+    struct intake_attributes attributes, options;
+    struct intake_texts categories, gtins, aliases;
+    TRY(intake_attributes(sku->attributes, sku->n_attributes, &attribute_rules, arena,
+                          &attributes, problem));
+    TRY(intake_attributes(sku->options, sku->n_options, &option_rules, arena, &options,
+                          problem));
+    TRY(intake_texts(sku->category_path, sku->n_category_path, &category_rules, arena,
+                     &categories, problem));
+    TRY(intake_texts(sku->gtins, sku->n_gtins, &gtin_rules, arena, &gtins, problem));
+    TRY(intake_texts(sku->aliases, sku->n_aliases, &alias_rules, arena, &aliases,
+                     problem));
+    out->attributes = attributes.items;
+    out->attribute_count = attributes.count;
+    out->options = options.items;
+    out->option_count = options.count;
+    out->categories = categories.items;
+    out->category_count = categories.count;
+    out->gtins = gtins.items;
+    out->gtin_count = gtins.count;
+    out->aliases = aliases.items;
+    out->alias_count = aliases.count;
+    return STATUS_OK;
+}
+
+/* Digits whose last one is another than the check digit get told which it would be. */
+static enum status intake_gtin(struct slice gtin, const char *field,
+                               struct problem *problem)
+{
+    char right[2] = "?";
+    struct slice digits = slice_of(gtin.data, gtin.size - 1);
+    if (gtin_valid(gtin)) {
+        return STATUS_OK;
+    }
+    for (int digit = '0'; digit <= '9' && right[0] == '?'; digit++) {
+        char tried[GTIN_DIGITS_MAX];
+        if (gtin.size <= GTIN_DIGITS_MAX) {
+            memcpy(tried, digits.data, digits.size);
+            tried[digits.size] = (char)digit;
+            right[0] = gtin_valid(slice_of(tried, gtin.size)) ? (char)digit : '?';
+        }
+    }
+    return problem_set(problem, STATUS_INVALID, field,
+                       right[0] == '?' ? "%s: a GTIN is 8, 12, 13 or 14 digits%s"
+                                       : "%s: the check digit is wrong; it would be %s",
+                       field, right[0] == '?' ? "" : right);
+}
+
+/* What a SKU is to be found under: lawful, none its own id, none named twice, whatever the
+ * length that a GTIN is written in. */
+static enum status intake_identifiers(const struct inventory_sku *sku,
+                                      struct arena *arena, struct problem *problem)
+{
+    const uint32_t count = sku->gtin_count + sku->alias_count;
+    struct slice *seen = arena_alloc(arena, (count + 1) * sizeof *seen);
+    char field[INTAKE_FIELD_BYTES];
+    if (seen == NULL) {
+        return intake_memory(problem);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        bool gtin = i < sku->gtin_count;
+        uint32_t place = gtin ? i : i - sku->gtin_count;
+        struct slice text = gtin ? sku->gtins[place] : sku->aliases[place];
+        snprintf(field, sizeof field, "sku.%s[%u]", gtin ? "gtins" : "aliases", place);
+        if (gtin) {
+            TRY(intake_gtin(text, field, problem));
+        } else if (!identifier_valid(text)) {
+            return problem_set(problem, STATUS_INVALID, field,
+                               "%s: an alias is 1-128 of A-Z a-z 0-9 . _ ~ : -", field);
+        }
+        seen[i] = inventory_identifier_canonical(text, arena);
+        if (!gtin && slice_equal(text, sku->sku_id)) {
+            return problem_set(problem, STATUS_INVALID, field,
+                               "%s: this is the SKU's own id", field);
+        }
+        for (uint32_t j = 0; j < i; j++) {
+            if (slice_equal(seen[j], seen[i])) {
+                return problem_set(problem, STATUS_INVALID, field,
+                                   "%s: the same identifier stands before it", field);
+            }
+        }
+    }
+    return STATUS_OK;
+}
+
+/* As bytes, the same whatever machine this is. */
+static enum status intake_embedding(const Souk__V1__Sku *sku, struct arena *arena,
+                                    struct slice *out, struct problem *problem)
+{
+    size_t size = sku->n_embedding * 4;
+    uint8_t *bytes;
+    TRY(check_count("sku.embedding", sku->n_embedding, 0,
+                    INVENTORY_EMBEDDING_BYTES_MAX / 4, problem));
+    bytes = arena_alloc(arena, size + 1);
+    if (bytes == NULL) {
+        return intake_memory(problem);
+    }
+    for (size_t i = 0; i < sku->n_embedding; i++) {
+        uint32_t bits;
+        memcpy(&bits, &sku->embedding[i], sizeof bits);
+        if (!isfinite(sku->embedding[i])) {
+            return problem_set(problem, STATUS_INVALID, "sku.embedding",
+                               "sku.embedding[%zu]: not a finite number", i);
+        }
+        store_le32(bytes + 4 * i, bits);
+    }
+    *out = slice_of(bytes, size);
+    return STATUS_OK;
+}
+
+enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMask *mask,
+                       const struct settings *settings, struct arena *arena,
+                       struct inventory_sku_upsert *out, struct problem *problem)
+{
+    struct inventory_sku *plain = &out->sku;
+    *out = (struct inventory_sku_upsert){
+        .attributes_max = (uint32_t)settings->attributes_max, .keeps_promises = true};
+    if (sku == NULL) {
+        return problem_set(problem, STATUS_INVALID, "sku", "sku: missing");
+    }
+    out->update_mask = SKU_FIELDS_ALL;
+    if (mask != NULL) {
+        TRY(intake_mask(mask, intake_sku_paths, SKU_FIELDS_NONE, &out->update_mask,
+                        problem));
+    }
+    TRY(check_id("sku.sku_id", sku->sku_id, &plain->sku_id, problem));
+    TRY(check_id_or_empty("sku.product_id", sku->product_id, &plain->product_id,
+                          problem));
+    TRY(check_text("sku.name", sku->name, INVENTORY_TEXT_BYTES_MAX, &plain->name,
+                   problem));
+    TRY(check_text("sku.brand", sku->brand, INVENTORY_TEXT_BYTES_MAX, &plain->brand,
+                   problem));
+    TRY(check_text("sku.unit", sku->unit, INVENTORY_ID_BYTES_MAX, &plain->unit, problem));
+    plain->state = (enum sku_state)sku->state;
+    plain->unit_exponent = sku->unit_exponent;
+    TRY(intake_money("sku.price", sku->price, &plain->price, problem));
+    TRY(intake_money("sku.cost", sku->cost, &plain->cost, problem));
+    TRY(intake_sku_lists(sku, out->attributes_max, arena, plain, problem));
+    TRY(intake_embedding(sku, arena, &plain->embedding, problem));
+    TRY(intake_identifiers(plain, arena, problem));
+    if (inventory_etag_parse(slice_from_string(sku->etag), &out->etag) != STATUS_OK) {
+        return problem_set(problem, STATUS_ETAG_MISMATCH, "sku.etag", "%s",
+                           status_text(STATUS_ETAG_MISMATCH));
+    }
+    return STATUS_OK;
+}
+
+/* --- Products ---------------------------------------------------------------------- */
+
+static const struct intake_path intake_product_paths[] = {
+    {"name", PRODUCT_FIELD_NAME},
+    {"category_path", PRODUCT_FIELD_CATEGORIES},
+    {"brand", PRODUCT_FIELD_BRAND},
+    {"axes", PRODUCT_FIELD_AXES},
+    {"product_id", 0},
+    {"*", PRODUCT_FIELDS_ALL},
+    {NULL, 0},
+};
+
+static enum status intake_axis(const Souk__V1__OptionAxis *message, const char *field,
+                               struct arena *arena, struct inventory_axis *out,
+                               struct problem *problem)
+{
+    const struct intake_rules rules = {field, INVENTORY_AXIS_VALUES_MAX,
+                                       INVENTORY_ID_BYTES_MAX};
+    struct intake_texts values;
+    TRY(check_text(field, message->name, INTAKE_NAME_BYTES_MAX, &out->name, problem));
+    if (out->name.size == 0 || message->n_values == 0) {
+        return problem_set(problem, STATUS_INVALID, field,
+                           "%s: needs a name and at least one value", field);
+    }
+    TRY(intake_texts(message->values, message->n_values, &rules, arena, &values,
+                     problem));
+    for (uint32_t i = 0; i < values.count; i++) {
+        for (uint32_t j = 0; j < i; j++) {
+            if (slice_equal(values.items[i], values.items[j])) {
+                return problem_set(problem, STATUS_INVALID, field,
+                                   "%s: value %u stands at %u already", field, i, j);
+            }
+        }
+    }
+    out->values = values.items;
+    out->value_count = values.count;
+    return STATUS_OK;
+}
+
+static enum status intake_axes(const Souk__V1__Product *product, struct arena *arena,
+                               struct inventory_product *out, struct problem *problem)
+{
+    struct inventory_axis *axes =
+        arena_zalloc(arena, (product->n_axes + 1) * sizeof *axes);
+    char field[INTAKE_FIELD_BYTES];
+    TRY(check_count("product.axes", product->n_axes, 0, INVENTORY_AXES_MAX, problem));
+    if (axes == NULL) {
+        return intake_memory(problem);
+    }
+    for (size_t i = 0; i < product->n_axes; i++) {
+        snprintf(field, sizeof field, "product.axes[%zu]", i);
+        TRY(intake_axis(product->axes[i], field, arena, &axes[i], problem));
+        for (size_t j = 0; j < i; j++) {
+            if (slice_equal(axes[j].name, axes[i].name)) {
+                return problem_set(problem, STATUS_INVALID, field,
+                                   "%s: this name stands at %zu already", field, j);
+            }
+        }
+    }
+    out->axes = axes;
+    out->axis_count = (uint32_t)product->n_axes;
+    return STATUS_OK;
+}
+
+enum status intake_product(const Souk__V1__Product *product,
+                           const Google__Protobuf__FieldMask *mask, struct arena *arena,
+                           struct inventory_product_upsert *out, struct problem *problem)
+{
+    const struct intake_rules category_rules = {
+        "product.category_path", INVENTORY_CATEGORY_DEPTH_MAX, INVENTORY_TEXT_BYTES_MAX};
+    struct inventory_product *plain = &out->product;
+    struct intake_texts categories;
+    *out = (struct inventory_product_upsert){.update_mask = PRODUCT_FIELDS_ALL};
+    if (product == NULL) {
+        return problem_set(problem, STATUS_INVALID, "product", "product: missing");
+    }
+    if (mask != NULL) {
+        TRY(intake_mask(mask, intake_product_paths, PRODUCT_FIELDS_NONE,
+                        &out->update_mask, problem));
+    }
+    TRY(check_id("product.product_id", product->product_id, &plain->product_id, problem));
+    TRY(check_text("product.name", product->name, INVENTORY_TEXT_BYTES_MAX, &plain->name,
+                   problem));
+    TRY(check_text("product.brand", product->brand, INVENTORY_TEXT_BYTES_MAX,
+                   &plain->brand, problem));
+    TRY(intake_texts(product->category_path, product->n_category_path, &category_rules,
+                     arena, &categories, problem));
+    plain->categories = categories.items;
+    plain->category_count = categories.count;
+    TRY(intake_axes(product, arena, plain, problem));
+    if (inventory_etag_parse(slice_from_string(product->etag), &out->etag) != STATUS_OK) {
+        return problem_set(problem, STATUS_ETAG_MISMATCH, "product.etag", "%s",
+                           status_text(STATUS_ETAG_MISMATCH));
+    }
+    return STATUS_OK;
+}
+
+/* --- Locations --------------------------------------------------------------------- */
+
+static const struct intake_path intake_location_paths[] = {
+    {"name", LOCATION_FIELD_NAME},
+    {"type", LOCATION_FIELD_TYPE},
+    {"address", LOCATION_FIELD_ADDRESS},
+    {"latitude_e7", LOCATION_FIELD_COORDINATES},
+    {"longitude_e7", LOCATION_FIELD_COORDINATES},
+    {"time_zone", LOCATION_FIELD_TIME_ZONE},
+    {"channels", LOCATION_FIELD_CHANNELS},
+    {"location_id", 0},
+    {"*", LOCATION_FIELDS_ALL},
+    {NULL, 0},
+};
+
+/* One that is not written may be what another machine took, read back: its form is enough. */
+static enum status intake_time_zone(const char *text, bool written, struct slice *out,
+                                    struct problem *problem)
+{
+    TRY(check_text("location.time_zone", text, INVENTORY_ID_BYTES_MAX, out, problem));
+    if (out->size > 0 &&
+        !(written ? time_zone_known(text) : time_zone_well_formed(text))) {
+        return problem_set(problem, STATUS_INVALID, "location.time_zone",
+                           "location.time_zone: a name of the server's tz database, like "
+                           "Europe/Berlin");
+    }
+    return STATUS_OK;
+}
+
+static enum status intake_channels(const Souk__V1__Location *location,
+                                   struct arena *arena, struct inventory_location *out,
+                                   struct problem *problem)
+{
+    const struct intake_rules rules = {"location.channels", INVENTORY_CHANNELS_MAX,
+                                       INVENTORY_ID_BYTES_MAX};
+    struct intake_texts channels;
+    char field[INTAKE_FIELD_BYTES];
+    TRY(intake_texts(location->channels, location->n_channels, &rules, arena, &channels,
+                     problem));
+    for (uint32_t i = 0; i < channels.count; i++) {
+        snprintf(field, sizeof field, "%s[%u]", rules.field, i);
+        TRY(check_id(field, location->channels[i], NULL, problem));
+        for (uint32_t j = 0; j < i; j++) {
+            if (slice_equal(channels.items[i], channels.items[j])) {
+                return problem_set(problem, STATUS_INVALID, field,
+                                   "%s: this channel stands at %u already", field, j);
+            }
+        }
+    }
+    out->channels = channels.items;
+    out->channel_count = channels.count;
+    return STATUS_OK;
+}
+
+enum status intake_location(const Souk__V1__Location *location,
+                            const Google__Protobuf__FieldMask *mask, struct arena *arena,
+                            struct inventory_location_upsert *out,
+                            struct problem *problem)
+{
+    struct inventory_location *plain = &out->location;
+    *out = (struct inventory_location_upsert){0};
+    if (location == NULL) {
+        return problem_set(problem, STATUS_INVALID, "location", "location: missing");
+    }
+    if (mask != NULL) {
+        TRY(intake_mask(mask, intake_location_paths, LOCATION_FIELDS_NONE,
+                        &out->update_mask, problem));
+    }
+    TRY(check_id("location.location_id", location->location_id, &plain->location_id,
+                 problem));
+    TRY(check_text("location.name", location->name, INVENTORY_TEXT_BYTES_MAX,
+                   &plain->name, problem));
+    TRY(check_text("location.address", location->address, INVENTORY_TEXT_BYTES_MAX,
+                   &plain->address, problem));
+    TRY(intake_time_zone(location->time_zone,
+                         mask == NULL ||
+                             (out->update_mask & LOCATION_FIELD_TIME_ZONE) != 0,
+                         &plain->time_zone, problem));
+    TRY(intake_channels(location, arena, plain, problem));
+    plain->type = (enum location_type)location->type;
+    plain->latitude_e7 = location->latitude_e7;
+    plain->longitude_e7 = location->longitude_e7;
+    if (inventory_etag_parse(slice_from_string(location->etag), &out->etag) !=
+        STATUS_OK) {
+        return problem_set(problem, STATUS_ETAG_MISMATCH, "location.etag", "%s",
+                           status_text(STATUS_ETAG_MISMATCH));
+    }
+    return STATUS_OK;
+}

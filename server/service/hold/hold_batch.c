@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/hold/hold_many.h"
+
+#include "proto/rpc/rpc_message.h"
+#include "proto/souk/v1/hold.grpc-c.h"
+#include "server/service/call/service_private.h"
+#include "server/service/convert/intake.h"
+#include "server/service/hold/hold_run.h"
+
+/* --- What all that make holds share -------------------------------------------------- */
+
+enum status hold_intake(struct edge *edge, const Souk__V1__CreateHoldRequest *request,
+                        struct inventory_command *out, struct problem *problem)
+{
+    const struct service *service = edge->service;
+    *out = (struct inventory_command){.kind = INVENTORY_HOLD_CREATE};
+    TRY(rpc_message_fault(&request->base, problem));
+    TRY(edge_identity(edge, request->request_id, request->request_time, &out->identity,
+                      problem));
+    return intake_hold(request, service->settings, edge->arena, &out->hold_create,
+                       problem);
+}
+
+void hold_result(struct reply *reply, const Souk__V1__CreateHoldRequest *request,
+                 const struct batch_item *item, Souk__V1__BatchCreateHoldsResult *out)
+{
+    const struct inventory_outcome *outcome =
+        item->outcome != NULL ? &item->outcome->inventory : NULL;
+    struct refusal_names names;
+    struct problem problem;
+    souk__v1__batch_create_holds_result__init(out);
+    refusal_names_of_hold(request, outcome != NULL ? outcome->line : 0, &names);
+    if (batch_item_problem(item, &names, &problem) != STATUS_OK || outcome == NULL) {
+        out->status = reply_item_status(reply, &problem);
+    } else {
+        out->status = reply_item_ok(reply);
+        out->hold_id = reply_hold_id(reply, outcome->hold.hold_id);
+        out->expire_time = reply_time(reply, outcome->hold.expire_ms);
+    }
+    out->replayed = outcome != NULL && outcome->replayed;
+}
+
+/* --- BatchCreateHolds ------------------------------------------------------------------ */
+
+/* Items that other shards have a part in go on, each by itself, once all are proposed. */
+struct hold_batch {
+    struct edge_many *many;
+    struct batch *batch;
+    struct inventory_command *commands; /* of every item */
+    unsigned *shards;
+    struct hold_batch_run {
+        struct hold_batch *holds;
+        struct batch_item *item;
+        struct arena arena; /* runs lie on several threads */
+        struct hold_run run;
+    } * runs;
+    uint32_t run_count;
+    _Atomic uint32_t open;
+};
+
+enum {
+    HOLD_BATCH_ARENA_BYTES_MAX = 4 << 20, /* of one item that goes on */
+};
+
+static void hold_batch_reply(struct edge_many *many)
+{
+    const Souk__V1__BatchCreateHoldsRequest *request = many->request;
+    const struct hold_batch *holds = many->user;
+    struct batch *batch = holds->batch;
+    struct reply reply = {.arena = many->edge.arena};
+    Souk__V1__BatchCreateHoldsResponse response =
+        SOUK__V1__BATCH_CREATE_HOLDS_RESPONSE__INIT;
+    Souk__V1__BatchCreateHoldsResult *results =
+        reply_alloc(&reply, batch->count * sizeof *results);
+    response.results = reply_alloc(&reply, batch->count * sizeof *response.results);
+    for (uint32_t i = 0; i < batch->count && !reply.failed; i++) {
+        hold_result(&reply, request->requests[i], &batch->items[i], &results[i]);
+        response.results[response.n_results++] = &results[i];
+    }
+    if (reply.failed) {
+        edge_fail_memory(&many->edge);
+    } else {
+        edge_many_trailers(many);
+        souk__v1__hold_service__batch_create_holds__reply(many->edge.rpc, &response);
+    }
+    for (uint32_t i = 0; i < holds->run_count; i++) {
+        arena_close(&holds->runs[i].arena);
+    }
+    edge_many_done(many);
+}
+
+static void hold_batch_over(struct hold_batch *holds)
+{
+    if (atomic_fetch_sub_explicit(&holds->open, 1, memory_order_acq_rel) != 1) {
+        return;
+    }
+    hold_batch_reply(holds->many);
+}
+
+static void hold_batch_ended(struct hold_run *run)
+{
+    struct hold_batch_run *one = run->user;
+    one->item->outcome = run->status == STATUS_OK ? &run->outcome : NULL;
+    one->item->status = run->status == STATUS_OK ? run->outcome.status : run->status;
+    hold_batch_over(one->holds);
+}
+
+static bool hold_goes_on(const struct batch_item *item)
+{
+    return item->outcome != NULL &&
+           (item->outcome->inventory.pending || item->status == STATUS_STOCK_CONTENDED ||
+            item->status == STATUS_QUORUM_LOST);
+}
+
+/* For those only that go on: a run is large, and most batches need none. */
+static struct hold_batch_run *hold_runs_alloc(struct arena *arena,
+                                              const struct batch *batch)
+{
+    size_t count = 1;
+    for (uint32_t i = 0; i < batch->count; i++) {
+        count += hold_goes_on(&batch->items[i]);
+    }
+    return arena_zalloc(arena, count * sizeof(struct hold_batch_run));
+}
+
+static void hold_batch_proposed(struct edge_many *many)
+{
+    struct hold_batch *holds = many->user;
+    struct batch *batch = holds->batch;
+    struct service *service = many->edge.service;
+    batch_collect(batch);
+    holds->runs = hold_runs_alloc(many->edge.arena, batch);
+    for (uint32_t i = 0; holds->runs != NULL && i < batch->count; i++) {
+        struct hold_batch_run *one = &holds->runs[holds->run_count];
+        if (!hold_goes_on(&batch->items[i])) {
+            continue;
+        }
+        one->holds = holds;
+        one->item = &batch->items[i];
+        arena_init(&one->arena, NULL, 0, HOLD_BATCH_ARENA_BYTES_MAX);
+        hold_run_init(
+            &one->run, service, &one->arena, many->edge.deadline_us,
+            shard_map_range(service->map, SHARD_MAP_SKU, holds->shards[i])->shard_id,
+            &holds->commands[i]);
+        one->run.timeline = rpc_call_timeline(many->edge.rpc);
+        one->run.finish = hold_batch_ended;
+        one->run.user = one;
+        holds->run_count++;
+    }
+    /* One more than there are, so that it cannot end while they are being started. */
+    atomic_init(&holds->open, holds->run_count + 1);
+    for (uint32_t i = 0; i < holds->run_count; i++) {
+        struct hold_batch_run *one = &holds->runs[i];
+        if (!hold_run_resume(&one->run, &one->item->outcome->inventory)) {
+            hold_batch_over(holds);
+        }
+    }
+    hold_batch_over(holds);
+}
+
+static bool hold_batch_new(struct hold_batch **out, struct edge_many *many,
+                           struct batch *batch)
+{
+    struct hold_batch *holds = arena_zalloc(many->edge.arena, sizeof *holds);
+    if (holds == NULL) {
+        return false;
+    }
+    holds->many = many;
+    holds->batch = batch;
+    holds->commands =
+        arena_zalloc(many->edge.arena, batch->count * sizeof *holds->commands);
+    holds->shards = arena_zalloc(many->edge.arena, batch->count * sizeof *holds->shards);
+    *out = holds;
+    return holds->commands != NULL && holds->shards != NULL;
+}
+
+void hold_batch_create(struct rpc_call *rpc,
+                       const Souk__V1__BatchCreateHoldsRequest *request, void *context)
+{
+    struct edge_many *many = edge_many_new(context, rpc, request);
+    struct batch *batch;
+    struct hold_batch *holds;
+    struct problem problem;
+    if (many == NULL) {
+        return;
+    }
+    if (batch_begin(&batch, many, request->n_requests, &problem) != STATUS_OK) {
+        edge_fail(&many->edge, &problem);
+        return;
+    }
+    if (!hold_batch_new(&holds, many, batch)) {
+        edge_fail_memory(&many->edge);
+        return;
+    }
+    for (uint32_t i = 0; i < batch->count; i++) {
+        struct inventory_command *command = &holds->commands[i];
+        struct slice bytes;
+        if (hold_intake(&many->edge, request->requests[i], command, &problem) !=
+                STATUS_OK ||
+            edge_encode_sku(&many->edge, command, &bytes, &holds->shards[i], &problem) !=
+                STATUS_OK) {
+            batch_refuse(batch, i, &problem);
+        } else {
+            batch_take(batch, i, bytes, holds->shards[i]);
+        }
+    }
+    many->edge.request_id = "";
+    many->user = holds;
+    batch_submit(batch, hold_batch_proposed);
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Holds that come many at a time: in a batch, or on a stream. */
+#ifndef SOUK_SERVER_SERVICE_HOLD_MANY_H
+#define SOUK_SERVER_SERVICE_HOLD_MANY_H
+
+#include "proto/rpc/rpc_stream.h"
+#include "proto/souk/v1/hold.pb-c.h"
+#include "server/service/call/batch.h"
+#include "server/service/convert/reply.h"
+
+/* A request as the command it is; its identity lacks the anchor. */
+MUST_USE enum status hold_intake(struct edge *edge,
+                                 const Souk__V1__CreateHoldRequest *request,
+                                 struct inventory_command *out, struct problem *problem);
+/* How one of many ended, for its caller. */
+void hold_result(struct reply *reply, const Souk__V1__CreateHoldRequest *request,
+                 const struct batch_item *item, Souk__V1__BatchCreateHoldsResult *out);
+
+/* BatchCreateHolds. */
+void hold_batch_create(struct rpc_call *rpc,
+                       const Souk__V1__BatchCreateHoldsRequest *request, void *context);
+
+/* StreamHolds. */
+void hold_stream_open(struct rpc_stream *rpc, void *context);
+void hold_stream_message(struct rpc_stream *rpc,
+                         const Souk__V1__StreamHoldsRequest *request, void *user);
+void hold_stream_half_close(struct rpc_stream *rpc, void *user);
+void hold_stream_writable(struct rpc_stream *rpc, void *user);
+void hold_stream_draining(struct rpc_stream *rpc, void *user);
+void hold_stream_malformed(struct rpc_stream *rpc, const struct problem *problem,
+                           void *user);
+void hold_stream_done(struct rpc_stream *rpc, const struct rpc_status *status,
+                      void *user);
+
+#endif

@@ -1,0 +1,420 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* souk.v1.HoldService. */
+#include <stdio.h>
+
+#include "proto/souk/v1/hold.grpc-c.h"
+#include "server/service/call/service_private.h"
+#include "server/service/convert/intake.h"
+#include "server/service/convert/reply.h"
+#include "server/service/hold/hold_many.h"
+#include "server/service/hold/hold_run.h"
+#include "server/service/hold/hold_substitutes.h"
+#include "server/service/watch/watch_run.h"
+
+/* --- On the way ---------------------------------------------------------------------- */
+
+struct hold_one {
+    struct edge_one *one;
+    struct hold_run run;
+};
+
+static void hold_one_ended(struct hold_run *run)
+{
+    struct edge_one *one = run->user;
+    one->call.kind = run->call.kind;
+    one->call.appended_count = run->call.appended_count;
+    one->call.stamp = run->call.stamp;
+    one->call.status = run->status;
+    one->outcome = &run->outcome;
+    edge_command_ended(one);
+}
+
+/* edge_propose_sku, with what follows it. */
+static void hold_propose(struct edge_one *one, struct inventory_command *command,
+                         edge_finish *finish)
+{
+    struct edge *edge = &one->edge;
+    struct hold_one *held = arena_alloc(edge->arena, sizeof *held);
+    struct problem problem;
+    unsigned shard;
+    one->finish = finish;
+    if (held == NULL) {
+        edge_fail_memory(edge);
+        return;
+    }
+    if (edge_address_sku(edge, command, &shard, &problem) != STATUS_OK) {
+        edge_fail(edge, &problem);
+        return;
+    }
+    held->one = one;
+    hold_run_init(&held->run, edge->service, edge->arena, edge->deadline_us,
+                  shard_map_range(edge->service->map, SHARD_MAP_SKU, shard)->shard_id,
+                  command);
+    held->run.timeline = rpc_call_timeline(edge->rpc);
+    held->run.finish = hold_one_ended;
+    held->run.user = one;
+    one->asked = &held->run.command;
+    one->user = held;
+    hold_run_start(&held->run);
+}
+
+/* --- Creating ---------------------------------------------------------------------- */
+
+static void hold_created(struct edge_one *one)
+{
+    const struct inventory_outcome *outcome = &one->outcome->inventory;
+    struct reply reply = {.arena = one->edge.arena};
+    Souk__V1__CreateHoldResponse response = SOUK__V1__CREATE_HOLD_RESPONSE__INIT;
+    response.hold = reply_hold(&reply, &outcome->hold);
+    response.stamp = reply_stamp(&reply, &one->call.stamp);
+    if (reply.failed) {
+        edge_fail_memory(&one->edge);
+        return;
+    }
+    edge_trailers(&one->edge, &one->call.stamp, 1, outcome->replayed);
+    souk__v1__hold_service__create_hold__reply(one->edge.rpc, &response);
+}
+
+static void hold_create(struct rpc_call *rpc, const Souk__V1__CreateHoldRequest *request,
+                        void *context)
+{
+    struct edge_one *one = edge_one_new(context, rpc, request);
+    struct inventory_command command;
+    struct problem problem;
+    if (one == NULL) {
+        return;
+    }
+    if (hold_intake(&one->edge, request, &command, &problem) != STATUS_OK ||
+        hold_substitutes_check(request, &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+        return;
+    }
+    one->refused = request->substitutes > 0 ? hold_substitutes_refuse : NULL;
+    hold_propose(one, &command, hold_created);
+}
+
+/* --- Changing ---------------------------------------------------------------------- */
+
+/* What the five changes have in common; the responses differ in their type alone. */
+static struct edge_one *hold_change_begin(struct rpc_call *rpc, struct service *service,
+                                          struct inventory_command *command,
+                                          const char *request_id,
+                                          const Google__Protobuf__Timestamp *request_time,
+                                          const char *hold_id)
+{
+    struct edge_one *one = edge_one_new(service, rpc, NULL);
+    struct slice id;
+    struct problem problem;
+    if (one == NULL) {
+        return NULL;
+    }
+    if (edge_identity(&one->edge, request_id, request_time, &command->identity,
+                      &problem) != STATUS_OK ||
+        check_id("hold_id", hold_id, &id, &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+        return NULL;
+    }
+    if (inventory_hold_id_parse(id, &command->hold_change.hold_id) != STATUS_OK) {
+        refusal_missing(&problem, "hold_id", "hold", id, NULL);
+        edge_fail(&one->edge, &problem);
+        return NULL;
+    }
+    one->named = id;
+    return one;
+}
+
+static Souk__V1__Hold *hold_changed(struct edge_one *one, Souk__V1__ReadStamp **out_stamp)
+{
+    const struct inventory_outcome *outcome = &one->outcome->inventory;
+    struct reply reply = {.arena = one->edge.arena};
+    Souk__V1__Hold *hold = reply_hold(&reply, &outcome->hold);
+    *out_stamp = reply_stamp(&reply, &one->call.stamp);
+    if (reply.failed) {
+        edge_fail_memory(&one->edge);
+        return NULL;
+    }
+    edge_trailers(&one->edge, &one->call.stamp, 1, outcome->replayed);
+    return hold;
+}
+
+#define HOLD_CHANGE(name, Name, NAME)                                                    \
+    static void hold_##name##_done(struct edge_one *one)                                 \
+    {                                                                                    \
+        Souk__V1__##Name##HoldResponse response =                                        \
+            SOUK__V1__##NAME##_HOLD_RESPONSE__INIT;                                      \
+        const struct hold_one *held = one->user;                                         \
+        response.hold = hold_changed(one, &response.stamp);                              \
+        response.pending_shards = (uint64_t *)(uintptr_t)held->run.pending_shards;       \
+        response.n_pending_shards = held->run.pending_count;                             \
+        if (response.hold != NULL) {                                                     \
+            souk__v1__hold_service__##name##_hold__reply(one->edge.rpc, &response);      \
+        }                                                                                \
+    }
+
+#define HOLD_CHANGE_HANDLER(name, Name, kind_)                                           \
+    static void hold_##name(struct rpc_call *rpc,                                        \
+                            const Souk__V1__##Name##HoldRequest *request, void *context) \
+    {                                                                                    \
+        struct inventory_command command = {.kind = kind_};                              \
+        struct edge_one *one =                                                           \
+            hold_change_begin(rpc, context, &command, request->request_id,               \
+                              request->request_time, request->hold_id);                  \
+        if (one != NULL) {                                                               \
+            hold_propose(one, &command, hold_##name##_done);                             \
+        }                                                                                \
+    }
+
+HOLD_CHANGE(extend, Extend, EXTEND)
+HOLD_CHANGE(release, Release, RELEASE)
+HOLD_CHANGE(fulfil, Fulfil, FULFIL)
+HOLD_CHANGE(cancel, Cancel, CANCEL)
+HOLD_CHANGE_HANDLER(release, Release, INVENTORY_HOLD_RELEASE)
+HOLD_CHANGE_HANDLER(fulfil, Fulfil, INVENTORY_HOLD_FULFIL)
+HOLD_CHANGE_HANDLER(cancel, Cancel, INVENTORY_HOLD_CANCEL)
+
+static void hold_commit_done(struct edge_one *one)
+{
+    Souk__V1__CommitHoldResponse response = SOUK__V1__COMMIT_HOLD_RESPONSE__INIT;
+    const struct hold_one *held = one->user;
+    response.hold = hold_changed(one, &response.stamp);
+    response.pending_shards = (uint64_t *)(uintptr_t)held->run.pending_shards;
+    response.n_pending_shards = held->run.pending_count;
+    response.retaken = one->outcome->inventory.retaken;
+    if (response.hold != NULL) {
+        souk__v1__hold_service__commit_hold__reply(one->edge.rpc, &response);
+    }
+}
+
+/* The line of the hold that a refused commit is about; NULL: it has no such line. */
+static const struct inventory_hold_line *
+hold_line_meant(const struct inventory_hold_change *asked,
+                const struct inventory_outcome *outcome)
+{
+    const struct inventory_hold *hold = &outcome->hold;
+    const struct inventory_hold_line *sold;
+    if (outcome->line >= asked->line_count) {
+        return outcome->line < hold->line_count ? &hold->lines[outcome->line] : NULL;
+    }
+    sold = &asked->lines[outcome->line];
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        if (slice_equal(sold->sku_id, hold->lines[i].sku_id) &&
+            (sold->location_id.size == 0 ||
+             slice_equal(sold->location_id, hold->lines[i].location_id))) {
+            return &hold->lines[i];
+        }
+    }
+    return NULL;
+}
+
+/* A line of a partial commit that the hold does not have is told apart from a hold, or a
+ * SKU, that does not exist. */
+static void hold_commit_refused(struct edge_one *one)
+{
+    const struct inventory_outcome *outcome = &one->outcome->inventory;
+    struct problem problem;
+    const struct inventory_hold_line *line;
+    char field[32];
+    if (outcome->status != STATUS_NOT_FOUND || outcome->field != INVENTORY_FIELD_SKU_ID) {
+        edge_refuse(one);
+        return;
+    }
+    snprintf(field, sizeof field, "lines[%u].sku_id", outcome->line);
+    line = hold_line_meant(&one->asked->hold_change, outcome);
+    if (line != NULL) {
+        problem_set(&problem, STATUS_NOT_FOUND, field,
+                    "SKU '%.*s' was deleted after the hold had expired; commit other "
+                    "lines by naming them",
+                    (int)line->sku_id.size, (const char *)line->sku_id.data);
+    } else {
+        problem_set(&problem, STATUS_NOT_FOUND, field,
+                    "%s: no line of this hold; GetHold lists them", field);
+    }
+    edge_fail_again(&one->edge, &problem, outcome->replayed);
+}
+
+static void hold_commit(struct rpc_call *rpc, const Souk__V1__CommitHoldRequest *request,
+                        void *context)
+{
+    struct service *service = context;
+    struct inventory_command command = {.kind = INVENTORY_HOLD_COMMIT};
+    struct inventory_hold_change *change = &command.hold_change;
+    struct edge_one *one = hold_change_begin(rpc, service, &command, request->request_id,
+                                             request->request_time, request->hold_id);
+    struct problem problem;
+    if (one == NULL) {
+        return;
+    }
+    if (check_count("lines", request->n_lines, 0,
+                    (size_t)service->settings->hold_lines_max, &problem) != STATUS_OK ||
+        intake_hold_lines(request->lines, request->n_lines, one->edge.arena,
+                          &change->lines, &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+        return;
+    }
+    change->line_count = (uint32_t)request->n_lines;
+    change->retake = request->late_commit == SOUK__V1__LATE_COMMIT__LATE_COMMIT_RETAKE;
+    change->prepare_ms = service->settings->hold_prepare_ms;
+    change->whole = true;
+    one->refused = hold_commit_refused;
+    hold_propose(one, &command, hold_commit_done);
+}
+
+static void hold_extend(struct rpc_call *rpc, const Souk__V1__ExtendHoldRequest *request,
+                        void *context)
+{
+    struct service *service = context;
+    struct inventory_command command = {.kind = INVENTORY_HOLD_EXTEND};
+    struct inventory_hold_change *change = &command.hold_change;
+    struct edge_one *one = hold_change_begin(rpc, service, &command, request->request_id,
+                                             request->request_time, request->hold_id);
+    struct problem problem;
+    if (one == NULL) {
+        return;
+    }
+    change->life_max_ms = service->settings->hold_ttl_max_s * 1000;
+    change->ttl_ms = service->settings->hold_ttl_default_s * 1000;
+    if (change->ttl_ms > change->life_max_ms) {
+        change->ttl_ms = change->life_max_ms;
+    }
+    if (request->ttl != NULL) {
+        change->ttl_kind = HOLD_TTL_DURATION;
+        if (check_ttl("ttl", request->ttl, change->life_max_ms, &change->ttl_ms,
+                      &problem) != STATUS_OK) {
+            edge_fail(&one->edge, &problem);
+            return;
+        }
+    }
+    hold_propose(one, &command, hold_extend_done);
+}
+
+/* --- Reading ----------------------------------------------------------------------- */
+
+static void hold_got(struct edge_one *one)
+{
+    struct reply reply = {.arena = one->edge.arena};
+    Souk__V1__GetHoldResponse response = SOUK__V1__GET_HOLD_RESPONSE__INIT;
+    if (one->answer.inventory.hold_count > 0) {
+        response.hold = reply_hold(&reply, &one->answer.inventory.holds[0]);
+    }
+    response.stamp = reply_stamp(&reply, &one->call.stamp);
+    if (reply.failed) {
+        edge_fail_memory(&one->edge);
+        return;
+    }
+    edge_trailers(&one->edge, &one->call.stamp, 1, false);
+    souk__v1__hold_service__get_hold__reply(one->edge.rpc, &response);
+}
+
+static void hold_get(struct rpc_call *rpc, const Souk__V1__GetHoldRequest *request,
+                     void *context)
+{
+    struct edge_one *one = edge_one_new(context, rpc, request);
+    struct inventory_hold_id hold_id;
+    struct slice id;
+    struct problem problem;
+    if (one == NULL) {
+        return;
+    }
+    if (check_id("hold_id", request->hold_id, &id, &problem) != STATUS_OK ||
+        edge_read_options(&one->edge, request->read, &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+        return;
+    }
+    if (inventory_hold_id_parse(id, &hold_id) != STATUS_OK) {
+        refusal_missing(&problem, "hold_id", "hold", id, NULL);
+        edge_fail(&one->edge, &problem);
+        return;
+    }
+    one->named = id;
+    one->query = (struct replica_query){
+        .kind = REPLICA_QUERY_INVENTORY,
+        .inventory = {.kind = INVENTORY_QUERY_HOLD, .hold_id = hold_id}};
+    edge_ask(one, SHARD_MAP_SKU, hold_id.anchor, hold_got);
+}
+
+static uint32_t hold_count(const struct inventory_answer *answer)
+{
+    return answer->hold_count;
+}
+
+static void hold_listed(struct edge_list *list)
+{
+    struct reply reply = {.arena = list->edge.arena};
+    Souk__V1__ListHoldsResponse response = SOUK__V1__LIST_HOLDS_RESPONSE__INIT;
+    response.holds = reply_alloc(&reply, (list->item_count + 1) * sizeof *response.holds);
+    response.stamps = edge_list_stamps(list, &reply, &response.n_stamps);
+    response.next_page_token = edge_list_token(list, &reply);
+    for (const struct edge_page *page = list->first; page != NULL && !reply.failed;
+         page = page->next) {
+        for (uint32_t i = 0; i < page->answer.hold_count; i++) {
+            response.holds[response.n_holds++] =
+                reply_hold(&reply, &page->answer.holds[i]);
+        }
+    }
+    if (reply.failed) {
+        edge_fail_memory(&list->edge);
+        return;
+    }
+    edge_list_trailers(list);
+    souk__v1__hold_service__list_holds__reply(list->edge.rpc, &response);
+}
+
+static void hold_list(struct rpc_call *rpc, const Souk__V1__ListHoldsRequest *request,
+                      void *context)
+{
+    struct service *service = context;
+    struct edge_list *list = edge_list_new(service, rpc, request);
+    struct slice owner;
+    struct problem problem;
+    if (list == NULL) {
+        return;
+    }
+    if (check_text("owner", request->owner, INVENTORY_ID_BYTES_MAX, &owner, &problem) !=
+        STATUS_OK) {
+        edge_fail(&list->edge, &problem);
+        return;
+    }
+    if (owner.size == 0) {
+        problem_set(&problem, STATUS_INVALID, "owner", "owner: whose holds to list");
+        edge_fail(&list->edge, &problem);
+        return;
+    }
+    list->query = (struct replica_query){
+        .kind = REPLICA_QUERY_INVENTORY,
+        .inventory = {.kind = INVENTORY_QUERY_HOLD_LIST, .owner = owner}};
+    edge_list_start(list, &(struct edge_listing){
+                              .list = PAGE_LIST_HOLDS,
+                              .fingerprint = hash64(owner, service->map->hash_seed),
+                              .page_size = request->page_size,
+                              .page_token = request->page_token,
+                              .read = request->read,
+                              .count = hold_count,
+                              .finish = hold_listed});
+}
+
+void hold_service_register(struct service *service, struct rpc_server *server)
+{
+    static const struct souk__v1__hold_service__handlers handlers = {
+        .create_hold = hold_create,
+        .batch_create_holds = hold_batch_create,
+        .get_hold = hold_get,
+        .list_holds = hold_list,
+        .extend_hold = hold_extend,
+        .commit_hold = hold_commit,
+        .release_hold = hold_release,
+        .fulfil_hold = hold_fulfil,
+        .cancel_hold = hold_cancel,
+        .stream_holds = {.open = hold_stream_open,
+                         .message = hold_stream_message,
+                         .events = {.half_close = hold_stream_half_close,
+                                    .writable = hold_stream_writable,
+                                    .draining = hold_stream_draining,
+                                    .malformed = hold_stream_malformed,
+                                    .done = hold_stream_done}},
+        .watch_holds = {.open = watch_holds_open,
+                        .events = {.writable = watch_run_writable,
+                                   .draining = watch_run_draining,
+                                   .done = watch_run_done}},
+    };
+    souk__v1__hold_service__register(server, &handlers, service);
+}

@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/ingest/import_row.h"
+
+#include "proto/rpc/rpc_message.h"
+#include "server/service/call/service_private.h"
+#include "server/service/convert/check.h"
+#include "server/service/convert/intake.h"
+#include "server/service/ingest/import_names.h"
+#include "server/service/stock/allot_service.h"
+#include "shard/replica/command.h"
+
+/* Buckets beside on_hand: those that are set. */
+static enum status import_take_buckets(const Souk__V1__ImportStock *stock,
+                                       struct inventory_stock_set *out,
+                                       struct problem *problem)
+{
+    const struct {
+        enum stock_bucket bucket;
+        bool set;
+        int64_t value;
+        const char *field;
+    } buckets[] = {
+        {STOCK_BUCKET_ON_HAND, true, stock->on_hand, "stock.on_hand"},
+        {STOCK_BUCKET_DAMAGED, stock->damaged_change_case != 0, stock->damaged,
+         "stock.damaged"},
+        {STOCK_BUCKET_QUALITY_CONTROL, stock->quality_control_change_case != 0,
+         stock->quality_control, "stock.quality_control"},
+        {STOCK_BUCKET_INCOMING, stock->incoming_change_case != 0, stock->incoming,
+         "stock.incoming"},
+        {STOCK_BUCKET_SAFETY_STOCK, stock->safety_stock_change_case != 0,
+         stock->safety_stock, "stock.safety_stock"},
+        {STOCK_BUCKET_BACKORDER_LIMIT, stock->backorder_limit_change_case != 0,
+         stock->backorder_limit, "stock.backorder_limit"},
+    };
+    for (size_t i = 0; i < sizeof buckets / sizeof buckets[0]; i++) {
+        if (buckets[i].set && buckets[i].value < 0) {
+            return problem_set(problem, STATUS_INVALID, buckets[i].field,
+                               "%s: not below 0", buckets[i].field);
+        }
+        if (buckets[i].set) {
+            out->mask |= 1u << buckets[i].bucket;
+            out->buckets[buckets[i].bucket] = buckets[i].value;
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status import_take_stock(const Souk__V1__ImportStock *stock,
+                                     struct inventory_stock_set *out,
+                                     struct problem *problem)
+{
+    *out = (struct inventory_stock_set){.reason = STOCK_REASON_IMPORT};
+    TRY(check_id("stock.sku_id", stock->sku_id, &out->sku_id, problem));
+    TRY(check_id("stock.location_id", stock->location_id, &out->location_id, problem));
+    TRY(check_text("stock.reference", stock->reference, INVENTORY_REFERENCE_BYTES_MAX,
+                   &out->reference, problem));
+    return import_take_buckets(stock, out, problem);
+}
+
+static enum status import_take_allotment(const Souk__V1__ImportAllotment *row,
+                                         struct arena *arena,
+                                         struct inventory_stock_allot *out,
+                                         struct problem *problem)
+{
+    struct inventory_allotment *allotment = arena_zalloc(arena, sizeof *allotment);
+    TRY(check_id("allotment.sku_id", row->sku_id, &out->sku_id, problem));
+    TRY(check_id("allotment.location_id", row->location_id, &out->location_id, problem));
+    if (row->allotment == NULL || allotment == NULL) {
+        return problem_set(problem, STATUS_INVALID, "allotment.allotment",
+                           "allotment.allotment: missing");
+    }
+    TRY(allot_take(row->allotment, "allotment.allotment", allotment, problem));
+    allotment->taken = row->allotment->taken;
+    allotment->sold = row->allotment->sold;
+    out->allotments = allotment;
+    out->allotment_count = 1;
+    return STATUS_OK;
+}
+
+static enum status import_take_identifier(const Souk__V1__Identifier *row,
+                                          struct arena *arena,
+                                          struct inventory_alias_reserve *out,
+                                          struct problem *problem)
+{
+    struct slice identifier;
+    TRY(check_id("identifier.identifier", row->identifier, &identifier, problem));
+    TRY(check_id("identifier.sku_id", row->sku_id, &out->sku_id, problem));
+    out->identifier = inventory_identifier_canonical(identifier, arena);
+    out->bound = true;
+    return STATUS_OK;
+}
+
+static enum status import_take_customer(struct import_message *message,
+                                        const Souk__V1__ImportRow *row,
+                                        struct import_row *out, struct problem *problem)
+{
+    struct customer_upsert *upsert = &out->customer.upsert;
+    out->table = SHARD_MAP_CUSTOMER;
+    out->customer.kind = CUSTOMER_UPSERT;
+    TRY(intake_customer(message->service, row->customer, message->arena, upsert,
+                        problem));
+    TRY(customer_upsert_check(upsert, problem));
+    out->hash = customer_hash(upsert->customer);
+    out->customer.identity = (struct customer_identity){
+        .kind = CUSTOMER_IDENTITY_IMPORT,
+        .import_id = message->import_id,
+        .line = row->line,
+        .imports_max = (uint32_t)message->service->settings->imports_max,
+        .imports_refused_max = (uint32_t)message->service->settings->imports_refused_max};
+    return STATUS_OK;
+}
+
+static enum status import_take_sku(struct import_message *message,
+                                   const Souk__V1__ImportRow *row,
+                                   struct inventory_sku_upsert *out,
+                                   struct problem *problem)
+{
+    const struct service *service = message->service;
+    TRY(intake_sku(row->sku, row->update_mask, service->settings, message->arena, out,
+                   problem));
+    return import_names_claim(service, message->arena, out)
+               ? STATUS_OK
+               : problem_set(problem, STATUS_TOO_LARGE, "sku", "%s",
+                             status_text(STATUS_TOO_LARGE));
+}
+
+/* What the record asks of a SKU shard. */
+static enum status import_take_command(struct import_message *message,
+                                       const Souk__V1__ImportRow *row,
+                                       struct inventory_command *out,
+                                       struct problem *problem)
+{
+    switch ((int)row->record_case) {
+    case SOUK__V1__IMPORT_ROW__RECORD_LOCATION:
+        out->kind = INVENTORY_LOCATION_UPSERT;
+        return intake_location(row->location, row->update_mask, message->arena,
+                               &out->location_upsert, problem);
+    case SOUK__V1__IMPORT_ROW__RECORD_SKU:
+        out->kind = INVENTORY_SKU_UPSERT;
+        return import_take_sku(message, row, &out->sku_upsert, problem);
+    case SOUK__V1__IMPORT_ROW__RECORD_PRODUCT:
+        out->kind = INVENTORY_PRODUCT_UPSERT;
+        return intake_product(row->product, row->update_mask, message->arena,
+                              &out->product_upsert, problem);
+    case SOUK__V1__IMPORT_ROW__RECORD_ALLOTMENT:
+        out->kind = INVENTORY_STOCK_ALLOT;
+        return import_take_allotment(row->allotment, message->arena, &out->stock_allot,
+                                     problem);
+    case SOUK__V1__IMPORT_ROW__RECORD_IDENTIFIER:
+        out->kind = INVENTORY_ALIAS_RESERVE;
+        return import_take_identifier(row->identifier, message->arena,
+                                      &out->alias_reserve, problem);
+    default:
+        out->kind = INVENTORY_STOCK_SET;
+        return import_take_stock(row->stock, &out->stock_set, problem);
+    }
+}
+
+static enum status import_take_sku_row(struct import_message *message,
+                                       const Souk__V1__ImportRow *row,
+                                       struct import_row *out, struct problem *problem)
+{
+    struct inventory_command *command = &out->sku;
+    const struct service *service = message->service;
+    out->table = SHARD_MAP_SKU;
+    out->is_location = row->record_case == SOUK__V1__IMPORT_ROW__RECORD_LOCATION;
+    TRY(import_take_command(message, row, command, problem));
+    TRY(inventory_command_check(command, problem));
+    command->identity = (struct inventory_identity){
+        .kind = INVENTORY_IDENTITY_IMPORT,
+        .anchor = inventory_command_anchor(command, service->map->hash_seed),
+        .fingerprint = inventory_command_fingerprint(command),
+        .import_id = message->import_id,
+        .line = row->line,
+        .imports_max = (uint32_t)service->settings->imports_max,
+        .imports_refused_max = (uint32_t)service->settings->imports_refused_max};
+    out->hash = command->identity.anchor;
+    return STATUS_OK;
+}
+
+enum status import_row_take(struct import_message *message,
+                            const Souk__V1__ImportRow *row, struct import_row *out,
+                            struct problem *problem)
+{
+    *out = (struct import_row){.is_event = false};
+    TRY(rpc_message_fault(&row->base, problem));
+    if (row->update_mask != NULL &&
+        row->record_case != SOUK__V1__IMPORT_ROW__RECORD_SKU &&
+        row->record_case != SOUK__V1__IMPORT_ROW__RECORD_PRODUCT &&
+        row->record_case != SOUK__V1__IMPORT_ROW__RECORD_LOCATION) {
+        return problem_set(
+            problem, STATUS_INVALID, "update_mask",
+            "update_mask: only for a row with a sku, a product or a location");
+    }
+    switch (row->record_case) {
+    case SOUK__V1__IMPORT_ROW__RECORD_LOCATION:
+    case SOUK__V1__IMPORT_ROW__RECORD_SKU:
+    case SOUK__V1__IMPORT_ROW__RECORD_STOCK:
+    case SOUK__V1__IMPORT_ROW__RECORD_PRODUCT:
+    case SOUK__V1__IMPORT_ROW__RECORD_ALLOTMENT:
+    case SOUK__V1__IMPORT_ROW__RECORD_IDENTIFIER:
+        return import_take_sku_row(message, row, out, problem);
+    case SOUK__V1__IMPORT_ROW__RECORD_CUSTOMER:
+        return import_take_customer(message, row, out, problem);
+    case SOUK__V1__IMPORT_ROW__RECORD_EVENT:
+        out->is_event = true;
+        out->table = SHARD_MAP_CUSTOMER;
+        TRY(intake_event(message->service, row->event, row->line, service_now().wall_ms,
+                         &out->event, problem));
+        out->hash = customer_hash(out->event.customer);
+        return STATUS_OK;
+    case SOUK__V1__IMPORT_ROW__RECORD__NOT_SET:
+        break;
+    }
+    return problem_set(problem, STATUS_INVALID, "record", "a row without a record");
+}
+
+void import_row_chain(struct import_row *row, uint64_t previous)
+{
+    row->event.prev_line = previous;
+    row->customer.identity.prev_line = previous;
+    row->sku.identity.prev_line = previous;
+}
+
+enum status import_row_encode(const struct import_row *row, struct arena *arena,
+                              struct slice *out_bytes)
+{
+    return row->table == SHARD_MAP_SKU
+               ? command_encode_sku(&row->sku, arena, out_bytes)
+               : command_encode_customer(&row->customer, arena, out_bytes);
+}
+
+/* --- Copies of locations ----------------------------------------------------------- */
+
+static const struct inventory_outcome *
+import_location_outcome(const struct import_message *message, uint32_t row,
+                        unsigned *out_home)
+{
+    unsigned skus = shard_map_count(message->service->map, SHARD_MAP_SKU);
+    for (unsigned p = 0; p < skus; p++) {
+        const struct import_part *part = &message->parts[p];
+        uint32_t i = 0;
+        for (const struct import_command *command = part->first; command != NULL;
+             command = command->next, i++) {
+            if (command->rows[0] == row) {
+                *out_home = p;
+                return &part->outcomes[i].inventory;
+            }
+        }
+    }
+    return NULL;
+}
+
+bool import_copies_fill(struct import_message *message, struct import_part *copies,
+                        unsigned count)
+{
+    struct arena *arena = message->arena;
+    for (unsigned p = 0; p < count; p++) {
+        struct import_part *part = &copies[p];
+        size_t room = message->location_count + 1u;
+        part->message = message;
+        part->call.shard_id = message->parts[p].call.shard_id;
+        part->bytes = arena_alloc(arena, room * sizeof *part->bytes);
+        part->outcomes = arena_alloc(arena, room * sizeof *part->outcomes);
+        if (part->bytes == NULL || part->outcomes == NULL) {
+            return false;
+        }
+    }
+    for (uint32_t i = 0; i < message->location_count; i++) {
+        unsigned home = 0;
+        const struct inventory_outcome *outcome =
+            import_location_outcome(message, message->locations[i], &home);
+        struct inventory_command command = {.kind = INVENTORY_LOCATION_COPY};
+        struct slice bytes;
+        if (outcome == NULL || outcome->status != STATUS_OK || !outcome->has_location) {
+            continue;
+        }
+        command.location_upsert.location = outcome->location;
+        if (command_encode_sku(&command, arena, &bytes) != STATUS_OK) {
+            return false;
+        }
+        for (unsigned p = 0; p < count; p++) {
+            if (p != home) {
+                copies[p].bytes[copies[p].command_count++] = bytes;
+            }
+        }
+    }
+    return true;
+}

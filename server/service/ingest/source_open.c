@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The opening of a stream: at the source's home, which gives it an incarnation, then on all
+ * other shards. */
+#include "server/service/call/service_private.h"
+#include "server/service/ingest/source_run_private.h"
+#include "shard/base/assert.h"
+#include "shard/replica/command.h"
+
+static void source_opened(struct source_run *run, struct moment now)
+{
+    Souk__V1__StreamStockUpdatesResponse response =
+        SOUK__V1__STREAM_STOCK_UPDATES_RESPONSE__INIT;
+    Souk__V1__StockStreamOpened opened = SOUK__V1__STOCK_STREAM_OPENED__INIT;
+    enum status status;
+    run->opened = true;
+    opened.last_sequence = run->flow.through;
+    opened.credit = run->window;
+    opened.mark = run->mark;
+    opened.marked_sequence = run->marked;
+    response.message_case = SOUK__V1__STREAM_STOCK_UPDATES_RESPONSE__MESSAGE_OPENED;
+    response.opened = &opened;
+    status = run->kind->send(run->stream, &response);
+    if (status != STATUS_OK) {
+        return; /* the first message of a stream has room: it has ended */
+    }
+    run->intake.next = run->flow.through + 1;
+    atomic_store_explicit(&run->intake.logged, run->flow.logged, memory_order_relaxed);
+    if (run->half_closed) {
+        source_flow_half_close(&run->flow);
+    }
+    if (run->drained) {
+        source_flow_drain(&run->flow);
+    }
+    for (unsigned i = 0; i < run->window; i++) {
+        rpc_stream_resume(run->stream);
+    }
+    source_pump(run, now);
+}
+
+void source_ask_submit(struct source_run *run, struct source_ask *ask, uint64_t shard_id,
+                       const struct inventory_command *command, shard_call_done *done)
+{
+    enum status status;
+    ask->run = run;
+    arena_reset(&ask->arena);
+    status = command_encode_sku(command, &ask->arena, &ask->command);
+    ASSERT(status == STATUS_OK); /* the arena has no limit */
+    shard_call_init_propose(&ask->call, shard_id, &ask->command, 1, &ask->outcome);
+    ask->call.arena = &ask->arena; /* what another node answers is unpacked there */
+    ask->call.done = done;
+    run->calls++;
+    status = runtime_submit(run->service->runtime, &ask->call);
+    if (status != STATUS_OK) {
+        ask->call.status = status;
+        done(&ask->call);
+    }
+}
+
+enum status source_ask_status(const struct source_ask *ask)
+{
+    return ask->call.status != STATUS_OK ? ask->call.status : ask->outcome.status;
+}
+
+static void source_open_failed(struct source_run *run, enum status status)
+{
+    if (run->open_problem.status != STATUS_OK) {
+        return;
+    }
+    if (status == STATUS_QUANTITY_LIMIT) {
+        problem_set(
+            &run->open_problem, status, "open.source_id",
+            "as many sources are known as setting sources_max allows; use a known "
+            "source_id, or raise the setting");
+    } else {
+        problem_set(&run->open_problem, status,
+                    status == STATUS_SOURCE_SUPERSEDED ? "open.source_epoch" : "", "%s",
+                    status_text(status));
+    }
+}
+
+static void source_open_back(struct runtime_task *task, struct moment now);
+
+static void source_open_done(struct shard_call *call)
+{
+    struct source_ask *ask = CONTAINER_OF(call, struct source_ask, call);
+    ask->back.run = source_open_back;
+    runtime_post(ask->run->service->runtime, ask->run->home, &ask->back);
+}
+
+static void source_open_shard(struct source_run *run, unsigned shard)
+{
+    const struct inventory_command command = {
+        .kind = INVENTORY_SOURCE_OPEN,
+        .source_open = {.source = run->intake.source,
+                        .home_hash = run->home_hash,
+                        .sources_max = (uint32_t)run->service->settings->sources_max}};
+    run->asks_open++;
+    source_ask_submit(run, &run->asks[shard],
+                      shard_map_range(run->service->map, SHARD_MAP_SKU, shard)->shard_id,
+                      &command, source_open_done);
+}
+
+/* The home has given an incarnation: all others have to know it before anything goes on, so
+ * that nothing of an older stream is taken any more. */
+static void source_open_others(struct source_run *run, const struct source_ask *home)
+{
+    run->intake.source.incarnation = home->outcome.inventory.source.incarnation;
+    run->flow.logged = home->outcome.inventory.source.through;
+    run->flow.through = run->acked > run->flow.logged ? run->acked : run->flow.logged;
+    for (unsigned s = 0; s < run->flow.options.shard_count; s++) {
+        if (s != run->home_shard) {
+            source_open_shard(run, s);
+        }
+    }
+}
+
+/* Every shard knows a mark of what it has taken: the newest counts, since what was taken by one
+ * is taken, whatever the home has heard of it. */
+static void source_open_mark(struct source_run *run,
+                             const struct inventory_source_outcome *lane)
+{
+    if (lane->mark != 0 && lane->marked >= run->marked) {
+        run->mark = lane->mark;
+        run->marked = lane->marked;
+    }
+}
+
+static void source_open_back(struct runtime_task *task, struct moment now)
+{
+    struct source_ask *ask = CONTAINER_OF(task, struct source_ask, back);
+    struct source_run *run = ask->run;
+    bool first = run->intake.source.incarnation == 0;
+    enum status status = source_ask_status(ask);
+    run->calls--;
+    run->asks_open--;
+    if (status != STATUS_OK) {
+        source_open_failed(run, status);
+    } else {
+        source_open_mark(run, &ask->outcome.inventory.source);
+        if (first && !run->gone) {
+            source_open_others(run, ask);
+        }
+    }
+    if (run->asks_open == 0 && !run->gone) {
+        if (run->open_problem.status != STATUS_OK) {
+            source_finish(run, &run->open_problem);
+        } else {
+            source_opened(run, now);
+        }
+    }
+    source_leave(run);
+}
+
+void source_begin(struct runtime_task *task, struct moment now)
+{
+    struct source_run *run = CONTAINER_OF(task, struct source_run, opening);
+    run->heard_us = now.monotonic_us;
+    run->begun = true;
+    if (!run->gone && !run->finished) {
+        source_open_shard(run, run->home_shard);
+    }
+}

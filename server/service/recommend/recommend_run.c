@@ -1,0 +1,484 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/recommend/recommend_run_private.h"
+
+#include "server/coordinator/hedge.h"
+#include "server/service/call/service_private.h"
+#include "shard/base/assert.h"
+#include "shard/base/metric.h"
+
+enum {
+    RECOMMEND_ANSWER_BYTES_MAX = 32 << 20, /* of one shard */
+    /* Of one run; above, no other replica is asked. */
+    RECOMMEND_HEDGES_BYTES_MAX = 1 << 20,
+    /* So often a question that waits looks whether its shard is led. */
+    RECOMMEND_LOOK_US = 20000,
+};
+
+static void recommend_run_pump(struct recommend_run *run, struct moment now);
+
+/* The answers' memory goes when nobody will write to it any more. */
+static void recommend_run_leave(struct recommend_run *run)
+{
+    struct recommend_question *question = run->questions;
+    if (!run->finished || run->asks_open > 0) {
+        return;
+    }
+    while (question != NULL) {
+        struct recommend_question *older = question->older;
+        arena_close(&question->arena);
+        question = older;
+    }
+    arena_close(&run->hedges);
+    run->leave(run);
+}
+
+/* What an OK answer holds, for the flow. */
+static void recommend_question_reply(const struct recommend_question *question,
+                                     struct recommend_reply *reply)
+{
+    const struct replica_answer *answer = &question->answer;
+    const struct recommend_ask *ask = question->ask;
+    switch (ask->kind) {
+    case RECOMMEND_CONTEXT:
+        reply->context = &answer->context;
+        reply->actions = &answer->actions;
+        break;
+    case RECOMMEND_TOKENS:
+        reply->tokens = answer->tokens;
+        reply->tokens_count = ask->sku_hash_count;
+        break;
+    case RECOMMEND_SEARCH:
+        if (ask->table == SHARD_MAP_CUSTOMER) {
+            reply->customer = answer->customer_found;
+        } else {
+            reply->sku = answer->sku_found;
+        }
+        break;
+    case RECOMMEND_RANK:
+        reply->availabilities = answer->inventory.availabilities;
+        reply->availability_count = answer->inventory.availability_count;
+        break;
+    case RECOMMEND_CATALOGUE:
+        reply->skus = answer->inventory.skus;
+        reply->sku_count = answer->inventory.sku_count;
+        reply->looked = answer->inventory.looked;
+        reply->next_page_token = answer->inventory.next_page_token;
+        break;
+    case RECOMMEND_MERGE:
+    case RECOMMEND_DONE:
+    case RECOMMEND_STATES:
+        UNREACHABLE();
+    }
+}
+
+/* --- Late questions ------------------------------------------------------------------ */
+
+static struct hedge *recommend_run_hedge(const struct recommend_run *run)
+{
+    return &run->edge.service->hedges[run->home];
+}
+
+/* How long the node took that leads the shard. */
+static void recommend_question_heard(const struct recommend_question *question,
+                                     struct moment now)
+{
+    const struct recommend_ask *ask = question->ask;
+    uint64_t node_id = question->call.travel.sent_to;
+    if (ask->kind == RECOMMEND_SEARCH && question->late == NULL) {
+        hedge_heard(recommend_run_hedge(question->run), ask->table, ask->shard,
+                    node_id != 0 ? node_id : question->run->edge.service->options.node_id,
+                    now.monotonic_us - ask->asked_us);
+    }
+}
+
+/* Is the flow to hear of it? While the same is asked of two replicas, the first answer
+ * counts, and the last failure. */
+static bool recommend_question_end(struct recommend_question *question,
+                                   enum status status)
+{
+    struct recommend_question *late = question->late;
+    question->ended = true;
+    question->failed = status;
+    question->hedge_us = 0;
+    if (late == NULL) {
+        if (status == STATUS_OK && question->hedged) {
+            hedge_in_vain(recommend_run_hedge(question->run));
+        }
+        return status == STATUS_OK || !question->hedged;
+    }
+    late->hedged = false;
+    metric_add(METRIC_SEARCHES_HEDGED_FIRST, status == STATUS_OK && !late->ended);
+    return status == STATUS_OK || late->failed != STATUS_OK;
+}
+
+void recommend_run_unhedged(struct recommend_question *late, struct moment now)
+{
+    const struct recommend_reply reply = {.status = late->failed};
+    late->hedged = false;
+    if (late->failed != STATUS_OK && !late->run->finished) {
+        recommend_flow_answer(&late->run->flow, late->ask, &reply, now);
+    }
+}
+
+static bool recommend_question_orphaned(const struct recommend_question *question)
+{
+    return recommend_run_hedge(question->run)->percent > 0 &&
+           runtime_standing(question->run->edge.service->runtime,
+                            question->call.shard_id) == REPLICA_ORPHANED;
+}
+
+/* A leader that is slow keeps its work but for a share of the searches. One that is silent does
+ * none, so nothing is done twice if all of it goes elsewhere. */
+static bool recommend_question_hedges(const struct recommend_question *question)
+{
+    return recommend_question_orphaned(question) ||
+           (question->ask->kind == RECOMMEND_SEARCH &&
+            hedge_take(recommend_run_hedge(question->run)));
+}
+
+static void recommend_question_look_at(struct recommend_question *question,
+                                       uint64_t at_us)
+{
+    struct recommend_run *run = question->run;
+    question->hedge_us = at_us;
+    run->hedge_us = at_us < run->hedge_us ? at_us : run->hedge_us;
+}
+
+/* Asks elsewhere for what is late; the next time to look. */
+static void recommend_run_look_late(struct recommend_run *run, struct moment now)
+{
+    run->hedge_us = UINT64_MAX;
+    for (struct recommend_question *question = run->questions; question != NULL;
+         question = question->older) {
+        if (question->hedge_us == 0 || question->ask->round != run->flow.round) {
+            continue;
+        }
+        if (question->hedge_us > now.monotonic_us) {
+            recommend_question_look_at(question, question->hedge_us);
+        } else if (recommend_question_hedges(question)) {
+            question->hedge_us = 0;
+            recommend_hedge_begin(question, now);
+        } else {
+            recommend_question_look_at(question, now.monotonic_us + RECOMMEND_LOOK_US);
+        }
+    }
+}
+
+static void recommend_run_take(struct recommend_question *question, struct moment now)
+{
+    struct recommend_run *run = question->run;
+    const struct replica_answer *answer = &question->answer;
+    const struct shard_call *call = &question->call;
+    struct recommend_reply reply = {.status = call->status == STATUS_OK ? answer->status
+                                                                        : call->status,
+                                    .range_epoch = call->stamp.range_epoch,
+                                    .applied_index = call->stamp.log_index,
+                                    .log_time_ms = call->stamp.log_time_ms,
+                                    .by_follower = question->late != NULL};
+    run->asks_open--;
+    if (!recommend_question_end(question, reply.status)) {
+        recommend_run_leave(run);
+        return;
+    }
+    if (reply.status == STATUS_OK) {
+        recommend_question_heard(question, now);
+        if (question->ask->kind == RECOMMEND_RANK &&
+            answer->inventory.missing_count > 0) {
+            run->location_missing = answer->inventory.missing[0];
+        }
+        recommend_question_reply(question, &reply);
+    }
+    if (!run->finished) {
+        recommend_flow_answer(&run->flow, question->ask, &reply, now);
+        recommend_run_pump(run, now);
+    }
+    recommend_run_leave(run);
+}
+
+static void recommend_question_back(struct runtime_task *task, struct moment now)
+{
+    recommend_run_take(CONTAINER_OF(task, struct recommend_question, back), now);
+}
+
+/* On the shard's loop. Always by way of a task, so that a run is never entered twice. */
+static void recommend_question_done(struct shard_call *call)
+{
+    struct recommend_question *question =
+        CONTAINER_OF(call, struct recommend_question, call);
+    question->back.run = recommend_question_back;
+    runtime_post(question->run->edge.service->runtime, question->run->home,
+                 &question->back);
+}
+
+static struct replica_query recommend_context_query(const struct recommend_run *run,
+                                                    const struct recommend_ask *ask)
+{
+    bool actions = ask->actions != RECOMMEND_ACTIONS_NONE;
+    return (struct replica_query){
+        .kind = REPLICA_QUERY_CONTEXT,
+        .customer = {.customer = run->plan.actor,
+                     .clicks_max = RECOMMEND_FLOW_CLICKS_MAX,
+                     .actions_max = actions ? HISTORIES_ACTIONS_MAX : 0,
+                     .actions_without_clicks =
+                         ask->actions == RECOMMEND_ACTIONS_WITHOUT_CLICKS}};
+}
+
+static void recommend_question_fill(struct recommend_question *question)
+{
+    const struct recommend_run *run = question->run;
+    const struct recommend_ask *ask = question->ask;
+    struct replica_query *query = &question->query;
+    *query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY};
+    switch (ask->kind) {
+    case RECOMMEND_CONTEXT:
+        *query = recommend_context_query(run, ask);
+        break;
+    case RECOMMEND_TOKENS:
+        query->kind = REPLICA_QUERY_TOKENS;
+        query->tokens = (struct replica_tokens_query){
+            .sku_hashes = ask->sku_hashes, .sku_hash_count = ask->sku_hash_count};
+        break;
+    case RECOMMEND_SEARCH:
+        if (ask->table == SHARD_MAP_CUSTOMER) {
+            query->kind = REPLICA_QUERY_SEARCH;
+            query->customer_search = ask->customer_search;
+        } else {
+            query->kind = REPLICA_QUERY_SKU_SEARCH;
+            query->sku_search = ask->sku_search;
+        }
+        break;
+    case RECOMMEND_RANK:
+        query->inventory =
+            (struct inventory_query){.kind = INVENTORY_QUERY_AVAILABILITY,
+                                     .sku_hashes = ask->sku_hashes,
+                                     .sku_hash_count = ask->sku_hash_count,
+                                     .location_ids = run->location_ids,
+                                     .location_count = run->location_count,
+                                     .demand = run->demand,
+                                     .as_known = ask->stock != RECOMMEND_STOCK_VERIFIED};
+        break;
+    case RECOMMEND_CATALOGUE:
+        query->inventory =
+            (struct inventory_query){.kind = INVENTORY_QUERY_SKU_LIST,
+                                     .location_ids = run->location_ids,
+                                     .location_count = run->location_count,
+                                     .demand = run->demand,
+                                     .sellable = ask->stock != RECOMMEND_STOCK_NONE,
+                                     .filter = run->plan.filter_text,
+                                     .look_max = ask->look_max,
+                                     .page_size = RECOMMEND_FLOW_CATALOGUE_PAGE,
+                                     .page_token = ask->page_token};
+        break;
+    case RECOMMEND_MERGE:
+    case RECOMMEND_DONE:
+    case RECOMMEND_STATES:
+        UNREACHABLE();
+    }
+}
+
+/* Where a shard's answer goes. In a batch, small ones of a shard on the home loop share the
+ * scratch memory of all runs; the others have memory of their own. */
+static struct arena *recommend_question_arena(struct recommend_question *question)
+{
+    struct recommend_run *run = question->run;
+    bool small = question->ask->kind == RECOMMEND_CONTEXT ||
+                 question->ask->kind == RECOMMEND_TOKENS ||
+                 question->ask->kind == RECOMMEND_RANK;
+    unsigned loop;
+    if (run->edge.rpc == NULL && small &&
+        runtime_loop_of(run->edge.service->runtime, question->call.shard_id, &loop) &&
+        loop == run->home) {
+        return run->edge.arena;
+    }
+    return &question->arena;
+}
+
+static struct recommend_question *recommend_question_new(struct recommend_run *run,
+                                                         const struct recommend_ask *ask)
+{
+    const struct service *service = run->edge.service;
+    struct recommend_question *question = arena_zalloc(run->edge.arena, sizeof *question);
+    if (question != NULL) {
+        question->run = run;
+        question->ask = ask;
+        recommend_question_fill(question);
+        arena_init(&question->arena, NULL, 0, RECOMMEND_ANSWER_BYTES_MAX);
+        shard_call_init_read(
+            &question->call,
+            shard_map_range(service->map, ask->table, ask->shard)->shard_id,
+            &question->query, &question->answer);
+        question->call.deadline_us = ask->deadline_us;
+        question->call.arena = recommend_question_arena(question);
+        question->call.done = recommend_question_done;
+    }
+    return question;
+}
+
+static enum status recommend_question_submit(struct recommend_question *question)
+{
+    struct recommend_run *run = question->run;
+    TRY(runtime_submit(run->edge.service->runtime, &question->call));
+    question->older = run->questions;
+    run->questions = question;
+    run->asks_open++;
+    return STATUS_OK;
+}
+
+static void recommend_run_send(struct recommend_run *run, const struct recommend_ask *ask,
+                               struct moment now)
+{
+    struct recommend_question *question = recommend_question_new(run, ask);
+    enum status status =
+        question != NULL ? recommend_question_submit(question) : STATUS_TOO_LARGE;
+    if (status != STATUS_OK) {
+        const struct recommend_reply refused = {.status = status};
+        recommend_flow_answer(&run->flow, ask, &refused, now);
+    } else if (recommend_question_orphaned(question)) {
+        recommend_question_look_at(question, now.monotonic_us);
+    } else {
+        uint64_t wait_us =
+            ask->kind == RECOMMEND_SEARCH
+                ? hedge_after_us(recommend_run_hedge(run), ask->table, ask->shard)
+                : RECOMMEND_LOOK_US;
+        recommend_question_look_at(question, now.monotonic_us + wait_us);
+    }
+}
+
+bool recommend_run_ask_again(struct recommend_question *late, uint64_t node_id,
+                             uint64_t index)
+{
+    struct recommend_question *question = recommend_question_new(late->run, late->ask);
+    if (question == NULL) {
+        return false;
+    }
+    question->late = late;
+    question->query.at_index = index;
+    question->call.at_node = node_id;
+    metric_add(METRIC_SEARCHES_HEDGED, 1);
+    return recommend_question_submit(question) == STATUS_OK;
+}
+
+/* Into the metrics, and into what a slow call tells. */
+static void recommend_run_note_stages(const struct recommend_run *run)
+{
+    static const struct {
+        enum recommend_state state;
+        enum metric metric;
+    } shown[] = {{RECOMMEND_CONTEXT, METRIC_RECOMMEND_CONTEXT},
+                 {RECOMMEND_TOKENS, METRIC_RECOMMEND_TOKENS},
+                 {RECOMMEND_SEARCH, METRIC_RECOMMEND_SEARCH},
+                 {RECOMMEND_RANK, METRIC_RECOMMEND_RANK}};
+    const struct recommend_stage_report *stages = run->flow.stages;
+    for (size_t i = 0; i < sizeof shown / sizeof shown[0]; i++) {
+        if (stages[shown[i].state].rounds > 0) {
+            metric_observe_us(shown[i].metric, stages[shown[i].state].elapsed_us);
+        }
+    }
+    for (unsigned state = 0; run->edge.rpc != NULL && state < RECOMMEND_STATES; state++) {
+        timeline_set_step(rpc_call_timeline(run->edge.rpc), state,
+                          stages[state].elapsed_us);
+    }
+}
+
+static void recommend_run_finish(struct recommend_run *run, struct moment now)
+{
+    struct service *service = run->edge.service;
+    const struct recommend_flow *flow = &run->flow;
+    runtime_timer_clear(service->runtime, run->home, &run->timer);
+    run->finished = true;
+    recommend_run_note_stages(run);
+    metric_add(METRIC_RECOMMENDATIONS, 1);
+    metric_observe_us(METRIC_RECOMMEND_LATENCY, now.monotonic_us - flow->start_us);
+    if (coverage_fraction(&flow->coverage) < 1.0) {
+        metric_add(METRIC_RECOMMEND_PARTIAL, 1);
+    }
+    run->finish(run);
+}
+
+static void recommend_run_fire(struct runtime_timer *timer, struct moment now)
+{
+    struct recommend_run *run = CONTAINER_OF(timer, struct recommend_run, timer);
+    recommend_flow_tick(&run->flow, now);
+    recommend_run_pump(run, now);
+    recommend_run_leave(run);
+}
+
+static void recommend_run_pump(struct recommend_run *run, struct moment now)
+{
+    const struct recommend_ask *ask;
+    while ((ask = recommend_flow_next(&run->flow)) != NULL) {
+        recommend_run_send(run, ask, now);
+    }
+    if (recommend_flow_done(&run->flow)) {
+        recommend_run_finish(run, now);
+        return;
+    }
+    if (now.monotonic_us >= run->hedge_us) {
+        recommend_run_look_late(run, now);
+    }
+    uint64_t due_us = recommend_flow_due(&run->flow);
+    run->timer.fire = recommend_run_fire;
+    runtime_timer_set(run->edge.service->runtime, run->home, &run->timer,
+                      run->hedge_us < due_us ? run->hedge_us : due_us);
+}
+
+void recommend_run_go_on(struct recommend_run *run, struct moment now)
+{
+    if (!run->finished) {
+        recommend_run_pump(run, now);
+    }
+    recommend_run_leave(run);
+}
+
+/* Degrees come from the replicas of this node alone. */
+static uint64_t recommend_shards_lacking(const struct service *service)
+{
+    uint64_t lacking = 0;
+    _Static_assert(SHARD_MAP_VIRTUAL_BUCKETS <= 64, "a bit for each customer shard");
+    for (unsigned i = 0; i < shard_map_count(service->map, SHARD_MAP_CUSTOMER); i++) {
+        uint64_t shard_id =
+            shard_map_range(service->map, SHARD_MAP_CUSTOMER, i)->shard_id;
+        lacking |=
+            (uint64_t)(runtime_standing(service->runtime, shard_id) == REPLICA_OUTSIDE)
+            << i;
+    }
+    return lacking;
+}
+
+static void recommend_run_begin(struct runtime_task *task, struct moment now)
+{
+    struct recommend_run *run = CONTAINER_OF(task, struct recommend_run, start);
+    struct runtime *runtime = run->edge.service->runtime;
+    struct recommend_tables tables = {.trending = runtime_trending(runtime, run->home),
+                                      .lacking =
+                                          recommend_shards_lacking(run->edge.service)};
+    for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
+        tables.degrees[kind] =
+            runtime_degrees(runtime, run->home, (enum recommend_degrees)kind);
+    }
+    while (run != NULL) {
+        struct recommend_run *next = run->next;
+        if (run->edge.rpc != NULL) {
+            timeline_mark(rpc_call_timeline(run->edge.rpc), TIMELINE_SHARD,
+                          now.monotonic_us);
+        }
+        run->hedge_us = UINT64_MAX;
+        arena_init(&run->hedges, NULL, 0, RECOMMEND_HEDGES_BYTES_MAX);
+        recommend_flow_start(&run->flow, &run->plan, &tables, run->edge.arena, now);
+        recommend_run_pump(run, now);
+        recommend_run_leave(run);
+        run = next;
+    }
+}
+
+void recommend_run_start(struct recommend_run *first)
+{
+    struct service *service = first->edge.service;
+    unsigned turn =
+        atomic_fetch_add_explicit(&service->next_loop, 1, memory_order_relaxed);
+    for (struct recommend_run *run = first; run != NULL; run = run->next) {
+        run->home = turn % runtime_loop_count(service->runtime);
+    }
+    first->start.run = recommend_run_begin;
+    runtime_post(service->runtime, first->home, &first->start);
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a run and its hedges share; stays in this folder. */
+#ifndef SOUK_SERVER_SERVICE_RECOMMEND_RUN_PRIVATE_H
+#define SOUK_SERVER_SERVICE_RECOMMEND_RUN_PRIVATE_H
+
+#include "server/service/recommend/recommend_run.h"
+
+/* One ask on its way. */
+struct recommend_question {
+    struct recommend_question *older;
+    struct recommend_run *run;
+    const struct recommend_ask *ask;
+    struct shard_call call;
+    struct runtime_task back;
+    struct arena arena; /* the shard's loop may be another thread than ours */
+    struct replica_query query;
+    struct replica_answer answer;
+    bool ended;
+    enum status failed; /* how it ended; OK: it has not, or with an answer */
+    /* When to look whether another replica is to be asked, too; 0: not any more. */
+    uint64_t hedge_us;
+    bool hedged;                     /* another replica is being found, or asked */
+    struct recommend_question *late; /* of one that asks it: who was late; else NULL */
+};
+
+/* Asks the same again of another node's replica, which answers from that index on. False: it
+ * could not be sent. */
+bool recommend_run_ask_again(struct recommend_question *late, uint64_t node_id,
+                             uint64_t index);
+/* No other replica could be asked: if the question has failed by now, the flow is told. */
+void recommend_run_unhedged(struct recommend_question *late, struct moment now);
+/* After something that a run waited for is back: what comes next. The run may be gone. */
+void recommend_run_go_on(struct recommend_run *run, struct moment now);
+
+/* recommend_hedge.c: finds out from which index on a replica may answer, and which is to. */
+void recommend_hedge_begin(struct recommend_question *late, struct moment now);
+
+#endif

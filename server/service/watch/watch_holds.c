@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A watch of holds: what is asked of their homes, and what the watcher is told. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/souk/v1/hold.grpc-c.h"
+#include "server/service/convert/check.h"
+#include "server/service/watch/watch_private.h"
+
+enum {
+    WATCH_HOLDS_MAX = 1000,
+    WATCH_PAGE_HOLDS = 200,
+    WATCH_TOKEN_OF_HOLDS = 0x686f6c64,
+};
+
+/* --- Asking ---------------------------------------------------------------------------- */
+
+static void holds_ask(const struct watch_part *part, struct inventory_query *query)
+{
+    const struct watch *watch = part->watch;
+    *query = (struct inventory_query){.kind = INVENTORY_QUERY_HOLD_OPEN,
+                                      .hold_ids = part->hold_ids,
+                                      .hold_id_count = part->hold_id_count,
+                                      .owner = watch->owner,
+                                      .page_size = WATCH_PAGE_HOLDS};
+    if (part->phase == WATCH_SNAPSHOT) {
+        query->page_token = buffer_slice(&part->list_next);
+    } else {
+        query->kind = INVENTORY_QUERY_HOLD_FEED;
+        query->from = part->next;
+        query->keep_ms = watch->service->settings->watch_keep_s * 1000;
+    }
+}
+
+static bool holds_snapshot_over(struct watch_part *part)
+{
+    return part->list_next.size == 0;
+}
+
+/* --- Messages -------------------------------------------------------------------------- */
+
+static enum status holds_send(struct watch *watch, Souk__V1__WatchHoldsResponse *message,
+                              struct reply *reply)
+{
+    if (watch->finished || reply->failed) {
+        return STATUS_CANCELLED;
+    }
+    message->resume_token = watch_token(watch, reply->arena);
+    return watch_sent(watch,
+                      souk__v1__hold_service__watch_holds__send(watch->stream, message));
+}
+
+static enum status holds_send_snapshot(struct watch *watch, struct watch_part *part)
+{
+    const struct inventory_answer *answer = &part->answer.inventory;
+    struct reply reply = {.arena = &part->arena};
+    Souk__V1__WatchHoldsResponse message = SOUK__V1__WATCH_HOLDS_RESPONSE__INIT;
+    Souk__V1__HoldSnapshot snapshot = SOUK__V1__HOLD_SNAPSHOT__INIT;
+    if (answer->hold_count == 0) {
+        return STATUS_OK;
+    }
+    snapshot.holds = reply_alloc(&reply, answer->hold_count * sizeof *snapshot.holds);
+    for (uint32_t i = 0; i < answer->hold_count && !reply.failed; i++) {
+        snapshot.holds[snapshot.n_holds++] = reply_hold(&reply, &answer->holds[i]);
+    }
+    snapshot.stamp = reply_stamp(&reply, &part->call.stamp);
+    message.message_case = SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_SNAPSHOT;
+    message.snapshot = &snapshot;
+    return holds_send(watch, &message, &reply);
+}
+
+static Souk__V1__HoldChange *holds_change(struct reply *reply,
+                                          const struct inventory_hold_event *event)
+{
+    Souk__V1__HoldChange *change = reply_alloc(reply, sizeof *change);
+    if (change != NULL) {
+        souk__v1__hold_change__init(change);
+        change->kind = (Souk__V1__HoldChangeKind)event->kind;
+        change->hold = reply_hold(reply, &event->hold);
+        change->log_time = reply_time(reply, event->log_ms);
+        change->shard_id = event->position.shard_id;
+        change->log_index = event->position.index;
+        change->log_sub = event->position.sub;
+    }
+    return change;
+}
+
+static enum status holds_send_changes(struct watch *watch, struct watch_part *part)
+{
+    const struct inventory_answer *answer = &part->answer.inventory;
+    struct reply reply = {.arena = &part->arena};
+    Souk__V1__WatchHoldsResponse message = SOUK__V1__WATCH_HOLDS_RESPONSE__INIT;
+    Souk__V1__HoldChanges changes = SOUK__V1__HOLD_CHANGES__INIT;
+    if (answer->hold_event_count == 0) {
+        return STATUS_OK;
+    }
+    changes.changes =
+        reply_alloc(&reply, answer->hold_event_count * sizeof *changes.changes);
+    for (uint32_t i = 0; i < answer->hold_event_count && !reply.failed; i++) {
+        changes.changes[changes.n_changes++] =
+            holds_change(&reply, &answer->hold_events[i]);
+    }
+    message.message_case = SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_CHANGES;
+    message.changes = &changes;
+    return holds_send(watch, &message, &reply);
+}
+
+static enum status holds_send_heartbeat(struct watch *watch)
+{
+    Souk__V1__WatchHoldsResponse message = SOUK__V1__WATCH_HOLDS_RESPONSE__INIT;
+    Souk__V1__HoldHeartbeat heartbeat = SOUK__V1__HOLD_HEARTBEAT__INIT;
+    struct arena arena;
+    struct reply reply = {.arena = &arena};
+    enum status status;
+    arena_init(&arena, NULL, 0, 0);
+    message.message_case = SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_HEARTBEAT;
+    message.heartbeat = &heartbeat;
+    status = holds_send(watch, &message, &reply);
+    arena_close(&arena);
+    return status;
+}
+
+static enum status holds_send_complete(struct watch *watch)
+{
+    Souk__V1__WatchHoldsResponse message = SOUK__V1__WATCH_HOLDS_RESPONSE__INIT;
+    Souk__V1__HoldSnapshot snapshot = SOUK__V1__HOLD_SNAPSHOT__INIT;
+    struct arena arena;
+    struct reply reply = {.arena = &arena};
+    enum status status;
+    arena_init(&arena, NULL, 0, 0);
+    snapshot.complete = true;
+    message.message_case = SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_SNAPSHOT;
+    message.snapshot = &snapshot;
+    status = holds_send(watch, &message, &reply);
+    arena_close(&arena);
+    return status;
+}
+
+/* --- Opening --------------------------------------------------------------------------- */
+
+static int holds_by_id(const void *a, const void *b)
+{
+    const struct inventory_hold_id *x = a, *y = b;
+    if (x->anchor != y->anchor) {
+        return x->anchor < y->anchor ? -1 : 1;
+    }
+    return (x->unique > y->unique) - (x->unique < y->unique);
+}
+
+/* Ascending by anchor, so that those of a shard stand together. */
+static enum status holds_take_ids(const Souk__V1__WatchHoldsRequest *request,
+                                  struct arena *arena, struct inventory_hold_id **out_ids,
+                                  struct problem *problem)
+{
+    struct inventory_hold_id *ids = NULL;
+    TRY(check_count("hold_ids", request->n_hold_ids, 0, WATCH_HOLDS_MAX, problem));
+    ids = arena_alloc(arena, (request->n_hold_ids + 1) * sizeof *ids);
+    if (ids == NULL) {
+        return problem_set(problem, STATUS_TOO_LARGE, "hold_ids", "%s",
+                           status_text(STATUS_TOO_LARGE));
+    }
+    for (size_t i = 0; i < request->n_hold_ids; i++) {
+        const struct check_place place = {"hold_ids", i, ""};
+        struct slice id;
+        TRY(check_id_at(place, request->hold_ids[i], &id, problem));
+        if (inventory_hold_id_parse(id, &ids[i]) != STATUS_OK) {
+            char field[32];
+            snprintf(field, sizeof field, "hold_ids[%zu]", i);
+            return problem_set(problem, STATUS_INVALID, field,
+                               "%s: no hold has such an id; use one that CreateHold gave",
+                               field);
+        }
+    }
+    qsort(ids, request->n_hold_ids, sizeof *ids, holds_by_id);
+    *out_ids = ids;
+    return STATUS_OK;
+}
+
+/* A part for each shard that is home to one of the holds; for all when none is named. */
+static void holds_make_parts(struct watch *watch, struct inventory_hold_id *ids,
+                             size_t count)
+{
+    const struct shard_map *map = watch->service->map;
+    size_t next = 0;
+    watch_parts_init(watch);
+    for (unsigned s = 0; s < shard_map_count(map, SHARD_MAP_SKU); s++) {
+        size_t first = next;
+        while (next < count &&
+               shard_map_find(map, SHARD_MAP_SKU, ids[next].anchor) == s) {
+            next++;
+        }
+        if (count == 0 || next > first) {
+            struct watch_part *part = watch_part_add(watch, s);
+            part->hold_ids = ids + first;
+            part->hold_id_count = (uint32_t)(next - first);
+        }
+    }
+}
+
+static enum status holds_take_request(struct watch *watch,
+                                      const Souk__V1__WatchHoldsRequest *request,
+                                      struct problem *problem)
+{
+    struct arena *arena = rpc_call_arena(rpc_stream_call(watch->stream));
+    struct inventory_hold_id *ids = NULL;
+    TRY(holds_take_ids(request, arena, &ids, problem));
+    TRY(check_text("owner", request->owner, INVENTORY_ID_BYTES_MAX, &watch->owner,
+                   problem));
+    watch->changes_only = request->changes_only;
+    holds_make_parts(watch, ids, request->n_hold_ids);
+    return watch_take_token(watch, request->resume_token, problem);
+}
+
+void watch_holds_open(struct rpc_stream *stream,
+                      const Souk__V1__WatchHoldsRequest *request, void *context)
+{
+    static const struct watch_kind kind = {
+        .token_salt = WATCH_TOKEN_OF_HOLDS,
+        .ask = holds_ask,
+        .send_snapshot = holds_send_snapshot,
+        .snapshot_over = holds_snapshot_over,
+        .send_changes = holds_send_changes,
+        .send_complete = holds_send_complete,
+        .send_heartbeat = holds_send_heartbeat,
+    };
+    struct watch *watch = watch_new(&kind, context, stream);
+    struct problem problem;
+    watch_start(watch, holds_take_request(watch, request, &problem), &problem);
+}

@@ -1,0 +1,570 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/watch/watch_run.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "server/coordinator/watch_token.h"
+#include "server/service/convert/refusal.h"
+#include "server/service/watch/watch_private.h"
+#include "shard/base/assert.h"
+#include "shard/base/log.h"
+#include "shard/base/memory.h"
+#include "shard/base/metric.h"
+
+enum {
+    WATCH_DETAIL_BYTES_MAX = 2048, /* a longer token does not fit into a status */
+};
+
+static void watch_pump(struct watch_part *part);
+
+/* --- Ending ---------------------------------------------------------------------------- */
+
+static void watch_free(struct watch *watch)
+{
+    for (unsigned p = 0; p < watch->part_count; p++) {
+        arena_close(&watch->parts[p].arena);
+        buffer_close(&watch->parts[p].list_next);
+    }
+    pthread_mutex_destroy(&watch->mutex);
+    rpc_stream_unref(watch->stream);
+    metric_gauge_add(METRIC_WATCHES_OPEN, -1);
+    free(watch->places);
+    free(watch->parts);
+    free(watch);
+}
+
+static void watch_leave(struct watch *watch)
+{
+    bool last;
+    pthread_mutex_lock(&watch->mutex);
+    last = --watch->refs == 0;
+    pthread_mutex_unlock(&watch->mutex);
+    if (last) {
+        watch_free(watch);
+    }
+}
+
+static uint64_t watch_token_cluster(const struct watch *watch)
+{
+    return watch->service->incarnation ^ watch->kind->token_salt;
+}
+
+char *watch_token(struct watch *watch, struct arena *arena)
+{
+    static char none[] = "";
+    char *token = watch->parts_unready == 0
+                      ? watch_token_make(watch_token_cluster(watch), watch->places,
+                                         watch->part_count, arena)
+                      : NULL;
+    return token != NULL ? token : none;
+}
+
+/* Ends the stream; with the token, once there is one. */
+static void watch_end(struct watch *watch, const struct problem *problem, const char *key)
+{
+    struct rpc_status status;
+    struct rpc_violation violation;
+    struct rpc_detail detail = {.key = key};
+    struct arena arena;
+    if (watch->finished) {
+        return;
+    }
+    watch->finished = true;
+    log_event(LOG_INFO, "watch ended", LOG_STATUS(problem->status),
+              LOG_STRING("why", problem->message));
+    arena_init(&arena, NULL, 0, 0);
+    rpc_status_from_problem(problem, &status, &violation);
+    detail.value = watch_token(watch, &arena);
+    if (detail.value[0] != '\0' && strlen(detail.value) <= WATCH_DETAIL_BYTES_MAX) {
+        status.details = &detail;
+        status.detail_count = 1;
+    }
+    rpc_stream_finish_status(watch->stream, &status);
+    arena_close(&arena);
+}
+
+static void watch_finish(struct watch *watch, const struct problem *problem)
+{
+    watch_end(watch, problem, "resume_token");
+}
+
+/* With the oldest token that this part knows. */
+static void watch_finish_compacted(struct watch *watch, const struct watch_part *part)
+{
+    struct problem problem;
+    problem_set(&problem, STATUS_RESUME_POINT_COMPACTED, "resume_token",
+                "older than setting watch_keep_s lets a watch go back; go on from "
+                "oldest_token, or begin with a snapshot");
+    watch->places[part->place] = part->answer.inventory.next;
+    watch_end(watch, &problem, "oldest_token");
+}
+
+static void watch_fail(struct watch *watch, enum status status)
+{
+    struct problem problem;
+    problem_set(&problem, status, "", "%s", status_text(status));
+    pthread_mutex_lock(&watch->mutex);
+    watch_finish(watch, &problem);
+    pthread_mutex_unlock(&watch->mutex);
+}
+
+static bool watch_is_over(struct watch *watch)
+{
+    bool over;
+    pthread_mutex_lock(&watch->mutex);
+    over = watch->finished;
+    pthread_mutex_unlock(&watch->mutex);
+    return over;
+}
+
+static void watch_post(struct watch_part *part, struct runtime_task *task,
+                       void (*run)(struct runtime_task *task, struct moment now))
+{
+    task->run = run;
+    runtime_post(part->watch->service->runtime, part->loop, task);
+}
+
+/* --- Going on, from elsewhere ---------------------------------------------------------- */
+
+/* A replica that is cut off, or was removed, stands still while its shard moves. */
+static bool watch_hears_shard(const struct watch_part *part)
+{
+    const struct replica *replica = host_replica(
+        runtime_host(part->watch->service->runtime, part->loop), part->shard_id);
+    return replica != NULL && replica_leader(replica) != 0 &&
+           replica_node_of(replica, replica_id(replica)) != 0;
+}
+
+static void watch_going(struct runtime_task *task, struct moment now)
+{
+    struct watch_part *part = CONTAINER_OF(task, struct watch_part, going);
+    (void)now;
+    atomic_store_explicit(&part->going_posted, false, memory_order_release);
+    part->moved = part->moved || !watch_hears_shard(part);
+    watch_pump(part);
+    watch_leave(part->watch);
+}
+
+/* The task has a reference of its own: it may come behind the part's end. */
+static void watch_wake(struct watch_part *part)
+{
+    if (!atomic_exchange_explicit(&part->going_posted, true, memory_order_acq_rel)) {
+        pthread_mutex_lock(&part->watch->mutex);
+        part->watch->refs++;
+        pthread_mutex_unlock(&part->watch->mutex);
+        watch_post(part, &part->going, watch_going);
+    }
+}
+
+static void watch_wake_all(struct watch *watch)
+{
+    for (unsigned p = 0; p < watch->part_count; p++) {
+        watch_wake(&watch->parts[p]);
+    }
+}
+
+/* --- Sending --------------------------------------------------------------------------- */
+
+enum status watch_sent(struct watch *watch, enum status status)
+{
+    if (status == STATUS_OK) {
+        watch->sent_us = service_now().monotonic_us;
+        watch->blocked_us = 0;
+    } else if (status == STATUS_OVERLOADED && watch->blocked_us == 0) {
+        watch->blocked_us = service_now().monotonic_us;
+    }
+    return status;
+}
+
+/* All parts are ready: from here on there is a token. */
+static enum status watch_send_ready(struct watch *watch)
+{
+    return watch->changes_only ? watch->kind->send_heartbeat(watch)
+                               : watch->kind->send_complete(watch);
+}
+
+/* The token that goes with them is that of the place behind them. */
+static enum status watch_send_changes(struct watch *watch, struct watch_part *part,
+                                      struct ledger_position next)
+{
+    struct ledger_position before = watch->places[part->place];
+    enum status status;
+    watch->places[part->place] = next;
+    status = watch->kind->send_changes(watch, part);
+    if (status != STATUS_OK) {
+        watch->places[part->place] = before;
+    }
+    return status;
+}
+
+/* --- What the shard said --------------------------------------------------------------- */
+
+/* Of a part that has its place: the last one makes the watch go on. */
+static void watch_ready(struct watch_part *part, struct ledger_position next)
+{
+    struct watch *watch = part->watch;
+    part->phase = WATCH_CHANGES;
+    part->next = next;
+    part->moved = true;
+    watch->places[part->place] = next;
+    watch->parts_unready--;
+    part->owes_ready = watch->parts_unready == 0;
+}
+
+static enum status watch_take_snapshot(struct watch_part *part)
+{
+    TRY(part->watch->kind->send_snapshot(part->watch, part));
+    if (part->first_index == 0) {
+        part->first_index = part->call.stamp.log_index + 1;
+    }
+    buffer_clear(&part->list_next);
+    buffer_append_slice(&part->list_next, part->answer.inventory.next_page_token);
+    if (part->watch->kind->snapshot_over(part)) {
+        watch_ready(part, (struct ledger_position){part->shard_id, part->first_index, 0});
+    }
+    return STATUS_OK;
+}
+
+static enum status watch_take_changes(struct watch_part *part)
+{
+    struct ledger_position end = {part->shard_id, part->call.stamp.log_index + 1, 0};
+    struct ledger_position next = part->answer.inventory.next;
+    bool more = next.index != 0;
+    enum status status;
+    if (part->next.index > end.index) {
+        struct problem problem;
+        problem_set(&problem, STATUS_BAD_TOKEN, "resume_token",
+                    "ahead of what this cluster has; begin with a snapshot");
+        watch_finish(part->watch, &problem);
+        return STATUS_CANCELLED;
+    }
+    next = more ? next : end;
+    status = watch_send_changes(part->watch, part, next);
+    if (status == STATUS_OK) {
+        part->next = next;
+        part->moved = part->moved || more;
+    }
+    return status;
+}
+
+/* Under the mutex. False: it has to wait for room. */
+static bool watch_take(struct watch_part *part)
+{
+    enum status status = STATUS_OK;
+    if (part->phase == WATCH_SNAPSHOT) {
+        status = watch_take_snapshot(part);
+    } else if (part->phase == WATCH_TAIL) {
+        watch_ready(part, (struct ledger_position){part->shard_id,
+                                                   part->call.stamp.log_index + 1, 0});
+    } else {
+        status = watch_take_changes(part);
+    }
+    if (status == STATUS_OVERLOADED) {
+        part->moved = true; /* the same page again */
+        return false;
+    }
+    return status == STATUS_OK;
+}
+
+static void watch_answered(struct shard_call *call)
+{
+    struct watch_part *part = CONTAINER_OF(call, struct watch_part, call);
+    struct watch *watch = part->watch;
+    enum status status = call->status != STATUS_OK ? call->status : part->answer.status;
+    bool go_on = false;
+    part->busy = false;
+    if (part->stopped) {
+        watch_leave(watch);
+        return;
+    }
+    pthread_mutex_lock(&watch->mutex);
+    if (status == STATUS_OK) {
+        go_on = watch_take(part);
+    } else if (status == STATUS_RESUME_POINT_COMPACTED) {
+        watch_finish_compacted(watch, part);
+    } else {
+        const struct inventory_answer *answer = &part->answer.inventory;
+        struct problem problem;
+        problem_set(&problem, status, "", "%s", status_text(status));
+        if (status == STATUS_NOT_FOUND && answer->missing_count > 0) {
+            (void)refusal_missing(&problem, "location_ids", "location",
+                                  answer->missing[0], "UpsertLocation");
+        }
+        watch_finish(watch, &problem);
+    }
+    pthread_mutex_unlock(&watch->mutex);
+    if (go_on) {
+        watch_pump(part);
+    }
+}
+
+/* --- Asking ---------------------------------------------------------------------------- */
+
+static void watch_query(struct watch_part *part)
+{
+    part->query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY};
+    part->watch->kind->ask(part, &part->query.inventory);
+    if (part->phase == WATCH_TAIL) {
+        part->query.inventory.from.index =
+            UINT64_MAX - 1; /* the state's stamp alone is wanted */
+    }
+}
+
+/* False: not yet. Tells the watcher that all parts are ready, if that is this one's turn. */
+static bool watch_may_ask(struct watch_part *part)
+{
+    struct watch *watch = part->watch;
+    bool may, told = false;
+    pthread_mutex_lock(&watch->mutex);
+    if (part->owes_ready && watch_send_ready(watch) == STATUS_OK) {
+        part->owes_ready = false;
+        told = true;
+    }
+    may = !watch->finished && !part->owes_ready && watch->blocked_us == 0 &&
+          (part->phase != WATCH_CHANGES || (watch->parts_unready == 0 && part->moved));
+    pthread_mutex_unlock(&watch->mutex);
+    if (told) {
+        watch_wake_all(watch);
+    }
+    return may;
+}
+
+static void watch_pump(struct watch_part *part)
+{
+    struct watch *watch = part->watch;
+    enum status status;
+    if (part->busy || part->stopped || !watch_may_ask(part)) {
+        return;
+    }
+    part->busy = true;
+    part->moved = false;
+    arena_reset(&part->arena);
+    watch_query(part);
+    shard_call_init_read(&part->call, part->shard_id, &part->query, &part->answer);
+    part->call.arena = &part->arena;
+    part->call.done = watch_answered;
+    status = runtime_submit(watch->service->runtime, &part->call);
+    if (status != STATUS_OK) {
+        part->busy = false;
+        watch_fail(watch, status);
+    }
+}
+
+static void watch_moved(struct runtime_watcher *watcher, struct moment now)
+{
+    struct watch_part *part = CONTAINER_OF(watcher, struct watch_part, watcher);
+    (void)now;
+    part->moved = true;
+    if (part->phase == WATCH_CHANGES) {
+        watch_pump(part);
+    }
+}
+
+/* --- Time ------------------------------------------------------------------------------ */
+
+static void watch_set_timer(struct watch *watch, struct moment now);
+
+static void watch_fire(struct runtime_timer *timer, struct moment now)
+{
+    struct watch *watch = CONTAINER_OF(timer, struct watch, timer);
+    const struct settings *settings = watch->service->settings;
+    bool slow;
+    pthread_mutex_lock(&watch->mutex);
+    slow = watch->blocked_us != 0 &&
+           now.monotonic_us - watch->blocked_us >
+               (uint64_t)settings->watch_slow_max_ms * UINT64_C(1000);
+    if (slow && !watch->finished) {
+        struct problem problem;
+        problem_set(&problem, STATUS_WATCH_TOO_SLOW, "", "%s",
+                    status_text(STATUS_WATCH_TOO_SLOW));
+        metric_add(METRIC_WATCHES_SLOW, 1);
+        watch_finish(watch, &problem);
+    } else if (watch->parts_unready == 0 && watch->blocked_us == 0 &&
+               now.monotonic_us - watch->sent_us >=
+                   (uint64_t)settings->watch_heartbeat_ms * UINT64_C(1000)) {
+        (void)watch->kind->send_heartbeat(watch); /* without room, another time */
+    }
+    pthread_mutex_unlock(&watch->mutex);
+    watch_wake_all(watch); /* those that do not hear their shard ask for it */
+    watch_set_timer(watch, now);
+}
+
+static void watch_set_timer(struct watch *watch, struct moment now)
+{
+    const struct settings *settings = watch->service->settings;
+    int64_t pause_ms = settings->watch_heartbeat_ms;
+    if (pause_ms > settings->watch_slow_max_ms) {
+        pause_ms = settings->watch_slow_max_ms;
+    }
+    if (!watch_is_over(watch)) {
+        watch->timer.fire = watch_fire;
+        runtime_timer_set(watch->service->runtime, watch->parts[0].loop, &watch->timer,
+                          now.monotonic_us + (uint64_t)pause_ms * UINT64_C(1000) / 2);
+    }
+}
+
+/* --- Opening --------------------------------------------------------------------------- */
+
+static void watch_starting(struct runtime_task *task, struct moment now)
+{
+    struct watch_part *part = CONTAINER_OF(task, struct watch_part, starting);
+    struct watch *watch = part->watch;
+    part->watcher.shard_id = part->shard_id;
+    part->watcher.moved = watch_moved;
+    part->moved = true;
+    runtime_watch(watch->service->runtime, part->loop, &part->watcher);
+    if (part->place == 0) {
+        watch_set_timer(watch, now);
+    }
+    watch_pump(part);
+}
+
+struct watch *watch_new(const struct watch_kind *kind, struct service *service,
+                        struct rpc_stream *stream)
+{
+    struct watch *watch = memory_zalloc(sizeof *watch);
+    watch->kind = kind;
+    watch->service = service;
+    watch->stream = rpc_stream_ref(stream);
+    watch->refs = 1;
+    watch->sent_us = service_now().monotonic_us;
+    pthread_mutex_init(&watch->mutex, NULL);
+    metric_gauge_add(METRIC_WATCHES_OPEN, 1);
+    rpc_stream_set_user(stream, watch);
+    return watch;
+}
+
+void watch_parts_init(struct watch *watch)
+{
+    unsigned count = shard_map_count(watch->service->map, SHARD_MAP_SKU);
+    watch->parts = memory_zalloc(count * sizeof *watch->parts);
+    watch->places = memory_zalloc(count * sizeof *watch->places);
+}
+
+struct watch_part *watch_part_add(struct watch *watch, unsigned shard)
+{
+    struct watch_part *part = &watch->parts[watch->part_count];
+    part->watch = watch;
+    part->place = watch->part_count++;
+    part->shard_id = shard_map_range(watch->service->map, SHARD_MAP_SKU, shard)->shard_id;
+    arena_init(&part->arena, NULL, 0, 0);
+    buffer_init(&part->list_next);
+    return part;
+}
+
+enum status watch_take_token(struct watch *watch, const char *token,
+                             struct problem *problem)
+{
+    struct arena *arena = rpc_call_arena(rpc_stream_call(watch->stream));
+    const struct ledger_position *places;
+    unsigned count;
+    watch->parts_unready = watch->part_count;
+    for (unsigned p = 0; p < watch->part_count; p++) {
+        watch->parts[p].phase = watch->changes_only ? WATCH_TAIL : WATCH_SNAPSHOT;
+    }
+    if (token[0] == '\0') {
+        return STATUS_OK;
+    }
+    TRY(watch_token_read(token, watch_token_cluster(watch), arena, &places, &count,
+                         problem));
+    for (unsigned p = 0; p < watch->part_count; p++) {
+        struct watch_part *part = &watch->parts[p];
+        unsigned at = 0;
+        while (at < count && places[at].shard_id != part->shard_id) {
+            at++;
+        }
+        if (at == count) {
+            return problem_set(problem, STATUS_BAD_TOKEN, "resume_token",
+                               "it does not cover all that is asked for; go on with "
+                               "the same, or with less");
+        }
+        part->phase = WATCH_CHANGES;
+        part->next = watch->places[p] = places[at];
+    }
+    watch->parts_unready = 0;
+    return STATUS_OK;
+}
+
+static bool watch_find_loops(struct watch *watch)
+{
+    for (unsigned p = 0; p < watch->part_count; p++) {
+        struct watch_part *part = &watch->parts[p];
+        if (!runtime_loop_of(watch->service->runtime, part->shard_id, &part->loop)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void watch_start(struct watch *watch, enum status status, const struct problem *problem)
+{
+    if (status != STATUS_OK) {
+        watch->parts_unready = 1; /* there is no token to tell */
+        watch->finished = true;
+        rpc_stream_finish(watch->stream, problem);
+        return;
+    }
+    if (!watch_find_loops(watch)) {
+        watch_fail(watch, STATUS_NOT_LEADER);
+        return;
+    }
+    watch->refs += watch->part_count;
+    for (unsigned p = 0; p < watch->part_count; p++) {
+        watch_post(&watch->parts[p], &watch->parts[p].starting, watch_starting);
+    }
+}
+
+/* --- What happens to the stream -------------------------------------------------------- */
+
+void watch_run_writable(struct rpc_stream *stream, void *user)
+{
+    struct watch *watch = user;
+    bool started;
+    (void)stream;
+    pthread_mutex_lock(&watch->mutex);
+    watch->blocked_us = 0;
+    started = watch->refs > 1;
+    pthread_mutex_unlock(&watch->mutex);
+    if (started) {
+        watch_wake_all(watch);
+    }
+}
+
+void watch_run_draining(struct rpc_stream *stream, void *user)
+{
+    (void)stream;
+    watch_fail(user, STATUS_DRAINING);
+}
+
+static void watch_stopping(struct runtime_task *task, struct moment now)
+{
+    struct watch_part *part = CONTAINER_OF(task, struct watch_part, stopping);
+    struct watch *watch = part->watch;
+    (void)now;
+    part->stopped = true;
+    runtime_unwatch(&part->watcher);
+    if (part->place == 0) {
+        runtime_timer_clear(watch->service->runtime, part->loop, &watch->timer);
+    }
+    if (!part->busy) {
+        watch_leave(watch);
+    }
+}
+
+void watch_run_done(struct rpc_stream *stream, const struct rpc_status *status,
+                    void *user)
+{
+    struct watch *watch = user;
+    bool started;
+    (void)stream;
+    (void)status;
+    pthread_mutex_lock(&watch->mutex);
+    watch->finished = true;
+    started = watch->refs > 1;
+    pthread_mutex_unlock(&watch->mutex);
+    for (unsigned p = 0; started && p < watch->part_count; p++) {
+        watch_post(&watch->parts[p], &watch->parts[p].stopping, watch_stopping);
+    }
+    watch_leave(watch);
+}

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/service.h"
+
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "proto/rpc/rpc_message.h"
+#include "proto/rpc/rpc_server.h"
+#include "proto/souk/v1/event.pb-c.h"
+#include "proto/souk/v1/hold.pb-c.h"
+#include "proto/souk/v1/import.pb-c.h"
+#include "proto/souk/v1/recommend.pb-c.h"
+#include "proto/souk/v1/stock.pb-c.h"
+#include "server/coordinator/hedge.h"
+#include "server/runtime/system_clock.h"
+#include "server/service/call/service_private.h"
+#include "server/service/explain/answer_desk.h"
+#include "server/service/explain/answer_memory.h"
+#include "server/service/explain/erasures.h"
+#include "shard/base/assert.h"
+#include "shard/base/encode.h"
+#include "shard/base/identifier.h"
+#include "shard/base/log.h"
+#include "shard/base/memory.h"
+
+enum {
+    SERVICE_NONCES = 32, /* drawn from the system at once, per thread */
+    SERVICE_DIGEST_BYTES = 32,
+};
+
+/* --- Secrets ----------------------------------------------------------------------- */
+
+/* The cluster's secret is its random hash seed and id, stretched to a key. */
+static void service_make_secret(struct service *service)
+{
+    uint8_t material[SERVICE_CLUSTER_ID_BYTES + 8];
+    unsigned size = SERVICE_SECRET_BYTES;
+    static const char label[] = "souk pseudonym v1";
+    memcpy(material, service->options.cluster_id, SERVICE_CLUSTER_ID_BYTES);
+    store_be64(material + SERVICE_CLUSTER_ID_BYTES, service->map->hash_seed);
+    if (HMAC(EVP_sha256(), material, sizeof material, (const uint8_t *)label,
+             sizeof label - 1, service->secret, &size) == NULL) {
+        UNREACHABLE();
+    }
+}
+
+struct hash128 service_pseudonym(const struct service *service, enum service_actor kind,
+                                 struct slice id)
+{
+    uint8_t text[IDENTIFIER_BYTES_MAX + 1];
+    uint8_t digest[SERVICE_DIGEST_BYTES];
+    unsigned size = sizeof digest;
+    ASSERT(id.size <= IDENTIFIER_BYTES_MAX);
+    text[0] = (uint8_t)kind;
+    memcpy(text + 1, id.data, id.size);
+    if (HMAC(EVP_sha256(), service->secret, SERVICE_SECRET_BYTES, text, id.size + 1,
+             digest, &size) == NULL) {
+        UNREACHABLE();
+    }
+    return (struct hash128){.high = load_be64(digest), .low = load_be64(digest + 8)};
+}
+
+uint64_t service_nonce(void)
+{
+    static _Thread_local uint64_t nonces[SERVICE_NONCES];
+    static _Thread_local unsigned left;
+    if (left == 0) {
+        ssize_t size = getrandom(nonces, sizeof nonces, 0);
+        ASSERT(size == (ssize_t)sizeof nonces);
+        left = SERVICE_NONCES;
+    }
+    return nonces[--left];
+}
+
+struct moment service_now(void)
+{
+    return system_clock_now();
+}
+
+/* --- Life -------------------------------------------------------------------------- */
+
+struct service *service_new(const struct service_options *options)
+{
+    struct service *service = memory_zalloc(sizeof *service);
+    service->options = *options;
+    service->settings = options->settings;
+    service->map = options->map;
+    service->runtime = options->runtime;
+    service->incarnation =
+        hash64(slice_of(options->cluster_id, SERVICE_CLUSTER_ID_BYTES), 0);
+    for (unsigned i = 0; i < SERVICE_CLUSTER_ID_BYTES; i++) {
+        snprintf(service->cluster_id + 2 * i, 3, "%02x", options->cluster_id[i]);
+    }
+    service_make_secret(service);
+    log_limit_init(&service->slow_log);
+    log_limit_init(&service->given_up_log);
+    log_limit_init(&service->retry_log);
+    service->hedge_count = runtime_loop_count(service->runtime);
+    service->hedges = memory_zalloc(service->hedge_count * sizeof *service->hedges);
+    for (unsigned i = 0; i < service->hedge_count; i++) {
+        hedge_init(&service->hedges[i], service->map,
+                   (uint32_t)service->settings->hedge_percent);
+    }
+    service->answers = answer_memory_new(service->runtime, service->settings,
+                                         options->node_id, service_nonce());
+    service->erasures = erasures_start(service->runtime, service->map, service->answers);
+    service->desk = (struct shard_call_desk){answer_desk_serve, service};
+    return service;
+}
+
+void service_stop(struct service *service)
+{
+    if (service != NULL) {
+        erasures_stop(service->erasures);
+    }
+}
+
+void service_free(struct service *service)
+{
+    if (service != NULL) {
+        erasures_free(service->erasures);
+        answer_memory_free(service->answers);
+        for (unsigned i = 0; i < service->hedge_count; i++) {
+            hedge_close(&service->hedges[i]);
+        }
+        free(service->hedges);
+        log_limit_close(&service->slow_log);
+        log_limit_close(&service->given_up_log);
+        log_limit_close(&service->retry_log);
+    }
+    free(service);
+}
+
+const struct shard_call_desk *service_desk(const struct service *service)
+{
+    return &service->desk;
+}
+
+void service_set_address(struct service *service, const char *address)
+{
+    snprintf(service->address, sizeof service->address, "%s", address);
+}
+
+void service_register(struct service *service, struct rpc_server *server)
+{
+    service->server = server;
+    catalog_service_register(service, server);
+    location_service_register(service, server);
+    stock_service_register(service, server);
+    hold_service_register(service, server);
+    outcome_service_register(service, server);
+    customer_service_register(service, server);
+    event_service_register(service, server);
+    recommend_service_register(service, server);
+    import_service_register(service, server);
+    cluster_service_register(service, server);
+}
+
+const struct rpc_items *service_items(void)
+{
+    static const struct rpc_items items[] = {
+        {&souk__v1__batch_adjust_stock_request__descriptor, "requests"},
+        {&souk__v1__batch_create_holds_request__descriptor, "requests"},
+        {&souk__v1__batch_recommend_request__descriptor, "requests"},
+        {&souk__v1__import_batch__descriptor, "rows"},
+        {&souk__v1__record_events_request__descriptor, "events"},
+        {&souk__v1__stock_update_batch__descriptor, "updates"},
+        {&souk__v1__stream_events_request__descriptor, "events"},
+        {&souk__v1__stream_holds_request__descriptor, "requests"},
+        {NULL, NULL},
+    };
+    return items;
+}
+
+void service_log_call(const struct rpc_call_record *record, void *user)
+{
+    struct service *service = user;
+    slow_log_call(&service->slow_log, record, service->settings->slow_call_ms);
+    if (record->cancelled) {
+        uint64_t left_out;
+        if (log_limit_admit(&service->given_up_log, record->ended_us, &left_out)) {
+            log_event(LOG_INFO, "call given up by its caller",
+                      LOG_STRING("method", record->path),
+                      LOG_U64("took_us", record->took_us), LOG_U64("left_out", left_out));
+        }
+    } else if (record->status != STATUS_OK) {
+        log_event(LOG_DEBUG, "call ended", LOG_STRING("method", record->path),
+                  LOG_STATUS(record->status), LOG_STRING("why", record->message),
+                  LOG_U64("took_us", record->took_us));
+    }
+}

@@ -1,0 +1,544 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Queries: pure functions of the applied log. */
+#include "shard/inventory/inventory_private.h"
+#include "shard/inventory/query/filter.h"
+
+uint32_t read_page_size(const struct inventory_query *query)
+{
+    if (query->page_size == 0) {
+        return INVENTORY_PAGE_SIZE_DEFAULT;
+    }
+    return query->page_size < INVENTORY_PAGE_SIZE_MAX ? query->page_size
+                                                      : INVENTORY_PAGE_SIZE_MAX;
+}
+
+static enum status read_page_init(struct read_page *page,
+                                  const struct inventory *inventory,
+                                  const struct inventory_query *query,
+                                  struct arena *arena, struct inventory_answer *out)
+{
+    *page = (struct read_page){.inventory = inventory,
+                               .query = query,
+                               .arena = arena,
+                               .out = out,
+                               .size = read_page_size(query),
+                               .bytes_before = arena->used_bytes};
+    if (query->page_token.size == 0) {
+        return STATUS_OK;
+    }
+    return token_decode(inventory, query->page_token, query->kind, &page->token);
+}
+
+bool read_page_full(const struct read_page *page, uint32_t count)
+{
+    return count == page->size ||
+           (count > 0 &&
+            page->arena->used_bytes - page->bytes_before > READ_ANSWER_BYTES_MAX);
+}
+
+void *read_page_items(const struct read_page *page, size_t held, size_t item_size)
+{
+    size_t count = held < page->size ? held + 1 : page->size;
+    return arena_zalloc(page->arena, count * item_size);
+}
+
+void read_page_end(struct read_page *page, const struct page_token *next)
+{
+    page->out->next_page_token = token_encode(page->inventory, page->arena, next);
+}
+
+struct table_node *read_page_start(const struct read_page *page,
+                                   const struct table *table)
+{
+    struct table_node *node;
+    if (page->query->page_token.size == 0) {
+        return table_next(table, NULL);
+    }
+    node = table_seek(table, page->token.first, page->token.id);
+    return node;
+}
+
+/* --- Catalogue ---------------------------------------------------------------------------- */
+
+static enum status read_sku(const struct inventory *inventory,
+                            const struct inventory_query *query, struct arena *arena,
+                            struct inventory_answer *out)
+{
+    struct inventory_sku *skus =
+        arena_zalloc(arena, (query->sku_count + 1) * sizeof *skus);
+    struct slice *missing = arena_zalloc(arena, (query->sku_count + 1) * sizeof *missing);
+    struct slice *taken = arena_zalloc(arena, (query->sku_count + 1) * sizeof *taken);
+    size_t bytes_before = arena->used_bytes;
+    if (skus == NULL || missing == NULL || taken == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    out->skus = skus;
+    out->missing = missing;
+    out->taken = taken;
+    for (uint32_t i = 0; i < query->sku_count; i++) {
+        const struct sku_row *row = state_sku_find(inventory, query->sku_ids[i]);
+        if (row == NULL && query->kind == INVENTORY_QUERY_CODES &&
+            alias_find(inventory, query->sku_ids[i]) != NULL) {
+            taken[out->taken_count++] = arena_slice(arena, query->sku_ids[i]);
+        } else if (row == NULL) {
+            missing[out->missing_count++] = arena_slice(arena, query->sku_ids[i]);
+        } else {
+            TRY(view_sku(row, arena, &skus[out->sku_count++]));
+        }
+        if (arena->used_bytes - bytes_before > READ_ANSWER_BYTES_MAX) {
+            return STATUS_TOO_LARGE;
+        }
+    }
+    return query->kind == INVENTORY_QUERY_SKU && out->sku_count == 0 ? STATUS_NOT_FOUND
+                                                                     : STATUS_OK;
+}
+
+/* Nothing found is an answer: the caller may ask under another form. */
+static enum status read_identifier(const struct inventory *inventory,
+                                   const struct inventory_query *query,
+                                   struct arena *arena, struct inventory_answer *out)
+{
+    const struct sku_row *sku = state_sku_find(inventory, query->identifier);
+    const struct alias_row *alias = alias_find(inventory, query->identifier);
+    struct inventory_sku *skus = arena_zalloc(arena, sizeof *skus);
+    if (skus == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    out->skus = skus;
+    if (sku != NULL) {
+        TRY(view_sku(sku, arena, skus));
+        out->sku_count = 1;
+    }
+    if (alias != NULL) {
+        out->alias = view_alias(alias);
+        out->alias.identifier = arena_slice(arena, out->alias.identifier);
+        out->alias.sku_id = arena_slice(arena, out->alias.sku_id);
+        out->has_alias = true;
+    }
+    return STATUS_OK;
+}
+
+static bool read_is_sellable(const struct inventory_query *query,
+                             const struct sku_row *sku)
+{
+    const struct inventory_demand *demand = &query->demand;
+    for (uint32_t i = 0; i < sku->level_count && sku->state == SKU_STATE_ACTIVE; i++) {
+        const struct level_row *level = sku->levels[i];
+        if (read_location_wanted(query, level) &&
+            read_channel_served(level->location->view, demand->channel) &&
+            level_room(level, demand->channel, demand->allow_backorder) >=
+                (demand->quantity > 0 ? demand->quantity : 1)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum status read_sku_list(struct read_page *page)
+{
+    const struct inventory_query *query = page->query;
+    struct inventory_sku *skus =
+        read_page_items(page, page->inventory->skus.count, sizeof *skus);
+    struct table_node *node = read_page_start(page, &page->inventory->skus);
+    const struct filter *filter = NULL;
+    struct problem problem;
+    uint32_t count = 0, looked = 0;
+    if (skus == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    TRY(filter_parse(query->filter, page->arena, &filter, &problem));
+    for (; node != NULL && !read_page_full(page, count) &&
+           (query->look_max == 0 || looked < query->look_max);
+         node = table_next(&page->inventory->skus, node)) {
+        const struct sku_row *sku = CONTAINER_OF(node, struct sku_row, node);
+        looked++;
+        if (query->sellable && !read_is_sellable(query, sku)) {
+            continue;
+        }
+        TRY(view_sku(sku, page->arena, &skus[count]));
+        count += filter_match(filter, &skus[count]) ? 1 : 0;
+    }
+    page->out->looked = looked;
+    if (node != NULL) {
+        read_page_end(page, &(struct page_token){.kind = page->query->kind,
+                                                 .first = node->hash,
+                                                 .id = node->id});
+    }
+    page->out->skus = skus;
+    page->out->sku_count = count;
+    return STATUS_OK;
+}
+
+static enum status read_product(const struct inventory *inventory,
+                                const struct inventory_query *query, struct arena *arena,
+                                struct inventory_answer *out)
+{
+    struct inventory_product *product = arena_zalloc(arena, sizeof *product);
+    const struct product_row *row = product_find(inventory, query->product_id);
+    if (row == NULL) {
+        return STATUS_NOT_FOUND;
+    }
+    if (product == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    out->products = product;
+    out->product_count = 1;
+    return view_product(row, arena, product);
+}
+
+static enum status read_product_list(struct read_page *page)
+{
+    struct inventory_product *products =
+        read_page_items(page, page->inventory->products.count, sizeof *products);
+    struct table_node *node = read_page_start(page, &page->inventory->products);
+    uint32_t count = 0;
+    if (products == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (; node != NULL && !read_page_full(page, count);
+         node = table_next(&page->inventory->products, node)) {
+        TRY(view_product(CONTAINER_OF(node, struct product_row, node), page->arena,
+                         &products[count++]));
+    }
+    if (node != NULL) {
+        read_page_end(page, &(struct page_token){.kind = page->query->kind,
+                                                 .first = node->hash,
+                                                 .id = node->id});
+    }
+    page->out->products = products;
+    page->out->product_count = count;
+    return STATUS_OK;
+}
+
+static enum status read_alias_list(struct read_page *page)
+{
+    struct inventory_alias *aliases =
+        read_page_items(page, page->inventory->aliases.count, sizeof *aliases);
+    struct table_node *node = read_page_start(page, &page->inventory->aliases);
+    uint32_t count = 0;
+    if (aliases == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (; node != NULL && !read_page_full(page, count);
+         node = table_next(&page->inventory->aliases, node)) {
+        const struct alias_row *row = CONTAINER_OF(node, struct alias_row, node);
+        if (row->state == INVENTORY_ALIAS_BOUND) {
+            aliases[count] = view_alias(row);
+            aliases[count].identifier = arena_slice(page->arena, row->node.id);
+            aliases[count++].sku_id = arena_slice(page->arena, row->sku_id);
+        }
+    }
+    if (node != NULL) {
+        read_page_end(page, &(struct page_token){.kind = page->query->kind,
+                                                 .first = node->hash,
+                                                 .id = node->id});
+    }
+    page->out->aliases = aliases;
+    page->out->alias_count = count;
+    return STATUS_OK;
+}
+
+static enum status read_location(const struct inventory *inventory,
+                                 const struct inventory_query *query, struct arena *arena,
+                                 struct inventory_answer *out)
+{
+    struct inventory_location *location = arena_zalloc(arena, sizeof *location);
+    const struct location_row *row =
+        query->location_count > 0 ? state_location_find(inventory, query->location_ids[0])
+                                  : NULL;
+    if (row == NULL) {
+        out->missing_location = true;
+        return STATUS_NOT_FOUND;
+    }
+    if (location == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    view_location(row, arena, location);
+    out->locations = location;
+    out->location_count = 1;
+    return STATUS_OK;
+}
+
+static enum status read_location_list(struct read_page *page)
+{
+    struct inventory_location *locations =
+        read_page_items(page, page->inventory->locations.count, sizeof *locations);
+    struct table_node *node = read_page_start(page, &page->inventory->locations);
+    uint32_t count = 0;
+    if (locations == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (; node != NULL && !read_page_full(page, count);
+         node = table_next(&page->inventory->locations, node)) {
+        const struct location_row *row = CONTAINER_OF(node, struct location_row, node);
+        if (!row->copy || !page->query->homes_only) {
+            view_location(row, page->arena, &locations[count++]);
+        }
+    }
+    if (node != NULL) {
+        read_page_end(page, &(struct page_token){.kind = page->query->kind,
+                                                 .first = node->hash,
+                                                 .id = node->id});
+    }
+    page->out->locations = locations;
+    page->out->location_count = count;
+    return STATUS_OK;
+}
+
+/* --- Holds, counters --------------------------------------------------------------------------- */
+
+static enum status read_hold(const struct inventory *inventory,
+                             const struct inventory_query *query, struct arena *arena,
+                             struct inventory_answer *out)
+{
+    const struct hold_row *hold = state_hold_find(inventory, query->hold_id);
+    struct inventory_hold *view = arena_zalloc(arena, sizeof *view);
+    if (hold == NULL || state_hold_hidden(hold) ||
+        (query->owner.size != 0 && !slice_equal(query->owner, hold->owner->id))) {
+        return STATUS_NOT_FOUND;
+    }
+    if (view == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    view_hold(hold, arena, view);
+    out->holds = view;
+    out->hold_count = 1;
+    return STATUS_OK;
+}
+
+/* The token holds the sequence of the next hold. */
+static enum status read_hold_list(struct read_page *page)
+{
+    struct inventory_hold *holds =
+        read_page_items(page, page->inventory->holds.count, sizeof *holds);
+    const struct owner_row *owner = state_owner_find(page->inventory, page->query->owner);
+    uint32_t count = 0;
+    if (holds == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    page->out->holds = holds;
+    if (owner == NULL) {
+        return STATUS_OK;
+    }
+    for (const struct list *node = owner->holds.next; node != &owner->holds;
+         node = node->next) {
+        const struct hold_row *hold = LIST_ENTRY(node, const struct hold_row, owned);
+        if (hold->sequence < page->token.first || state_hold_hidden(hold)) {
+            continue;
+        }
+        if (read_page_full(page, count)) {
+            read_page_end(page, &(struct page_token){.kind = page->query->kind,
+                                                     .first = hold->sequence});
+            break;
+        }
+        view_hold(hold, page->arena, &holds[count++]);
+    }
+    page->out->hold_count = count;
+    return STATUS_OK;
+}
+
+/* --- What became of a request ------------------------------------------------------------------ */
+
+/* The record of the hold that the outcome waits for; NULL: for none. */
+static const struct hold_row *read_awaited(const struct inventory *inventory,
+                                           const struct inventory_query *query,
+                                           const struct inventory_outcome *outcome)
+{
+    const struct hold_row *hold =
+        outcome->has_hold ? state_hold_find(inventory, outcome->hold.hold_id) : NULL;
+    bool decides = query->asked->kind == INVENTORY_HOLD_CREATE && !outcome->pending;
+    return hold != NULL && !decides && !hold_home_settled(hold) ? hold : NULL;
+}
+
+static enum status read_outcome(const struct inventory *inventory,
+                                const struct inventory_query *query, struct arena *arena,
+                                struct inventory_answer *out)
+{
+    const struct inventory_identity *identity = &query->asked->identity;
+    const struct request_record *record = requests_find(inventory, identity->request_id);
+    struct inventory_outcome *outcome = arena_zalloc(arena, sizeof *outcome);
+    const struct hold_row *hold;
+    uint64_t *hashes;
+    if (outcome == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    if (record == NULL) {
+        return STATUS_NOT_FOUND;
+    }
+    TRY(result_decode(inventory, slice_of(record->result, record->result_size),
+                      query->asked, arena, outcome));
+    outcome->replayed = true;
+    out->outcome = outcome;
+    hold = read_awaited(inventory, query, outcome);
+    if (hold == NULL) {
+        return STATUS_OK;
+    }
+    hashes = arena_alloc(arena, (hold->home->share_count + 1) * sizeof *hashes);
+    for (uint32_t i = 0; hashes != NULL && i < hold->home->share_count; i++) {
+        if (hold->home->shares[i].acked < hold->home->version) {
+            hashes[out->pending_count++] = hold->home->shares[i].sku_hash;
+        }
+    }
+    out->pending_hashes = hashes;
+    return STATUS_OK;
+}
+
+bool inventory_outcome_ripe(const struct inventory *inventory,
+                            const struct inventory_query *query)
+{
+    struct inventory_answer answer = {.status = STATUS_OK};
+    struct arena arena;
+    bool ripe;
+    arena_init(&arena, NULL, 0, 0);
+    ripe = read_outcome(inventory, query, &arena, &answer) != STATUS_OK ||
+           (!answer.outcome->pending &&
+            read_awaited(inventory, query, answer.outcome) == NULL);
+    arena_close(&arena);
+    return ripe;
+}
+
+static void read_counters(const struct inventory *inventory,
+                          struct inventory_counters *out)
+{
+    *out = (struct inventory_counters){
+        .skus = inventory->skus.count,
+        .locations = inventory->locations.count,
+        .levels = inventory->level_count,
+        .units_on_hand = level_clip(inventory->units_on_hand),
+        .holds_open = inventory->holds_open,
+        .holds_expired = inventory->holds_expired,
+        .holds_unsettled = inventory->outbox.count + inventory->parts_undecided,
+        .movements = inventory->movement_count,
+        .requests = inventory->requests.count,
+        .request_bytes = inventory->request_bytes,
+        .imports = inventory->lanes.lanes.count,
+        .imports_refused = inventory->lanes.refused_count,
+        .memory_bytes = inventory->row_bytes + inventory->request_bytes,
+    };
+}
+
+static enum status read_list(const struct inventory *inventory,
+                             const struct inventory_query *query, struct arena *arena,
+                             struct inventory_answer *out)
+{
+    struct read_page page;
+    TRY(read_page_init(&page, inventory, query, arena, out));
+    if (query->kind == INVENTORY_QUERY_SKU_LIST) {
+        return read_sku_list(&page);
+    }
+    if (query->kind == INVENTORY_QUERY_PRODUCT_LIST) {
+        return read_product_list(&page);
+    }
+    if (query->kind == INVENTORY_QUERY_ALIAS_LIST) {
+        return read_alias_list(&page);
+    }
+    if (query->kind == INVENTORY_QUERY_LOCATION_LIST) {
+        return read_location_list(&page);
+    }
+    if (query->kind == INVENTORY_QUERY_LEVEL_LIST) {
+        return read_level_list(&page);
+    }
+    return read_hold_list(&page);
+}
+
+/* The first of the locations that is not there. */
+static enum status read_locations_known(const struct inventory *inventory,
+                                        const struct inventory_query *query,
+                                        struct arena *arena, struct inventory_answer *out)
+{
+    for (uint32_t i = 0; i < query->location_count; i++) {
+        if (state_location_find(inventory, query->location_ids[i]) == NULL) {
+            struct slice *missing = arena_alloc(arena, sizeof *missing);
+            if (missing == NULL) {
+                return STATUS_TOO_LARGE;
+            }
+            *missing = arena_slice(arena, query->location_ids[i]);
+            out->missing = missing;
+            out->missing_count = 1;
+            out->missing_location = true;
+            return STATUS_NOT_FOUND;
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status read_answer(const struct inventory *inventory,
+                               const struct inventory_query *query, struct arena *arena,
+                               struct inventory_answer *out)
+{
+    if (query->sku_count > INVENTORY_QUERY_IDS_MAX ||
+        query->sku_hash_count > INVENTORY_QUERY_IDS_MAX ||
+        query->location_count > INVENTORY_QUERY_IDS_MAX ||
+        query->hold_id_count > INVENTORY_QUERY_IDS_MAX) {
+        return STATUS_INVALID;
+    }
+    if (query->locations_known) {
+        TRY(read_locations_known(inventory, query, arena, out));
+    }
+    switch (query->kind) {
+    case INVENTORY_QUERY_SKU:
+    case INVENTORY_QUERY_SKU_BATCH:
+    case INVENTORY_QUERY_CODES:
+        return read_sku(inventory, query, arena, out);
+    case INVENTORY_QUERY_IDENTIFIER:
+        return read_identifier(inventory, query, arena, out);
+    case INVENTORY_QUERY_LOCATION:
+        return read_location(inventory, query, arena, out);
+    case INVENTORY_QUERY_PRODUCT:
+        return read_product(inventory, query, arena, out);
+    case INVENTORY_QUERY_SKU_LIST:
+    case INVENTORY_QUERY_PRODUCT_LIST:
+    case INVENTORY_QUERY_ALIAS_LIST:
+    case INVENTORY_QUERY_LOCATION_LIST:
+    case INVENTORY_QUERY_LEVEL_LIST:
+    case INVENTORY_QUERY_HOLD_LIST:
+        return read_list(inventory, query, arena, out);
+    case INVENTORY_QUERY_LEVEL:
+        return read_level(inventory, query, arena, out);
+    case INVENTORY_QUERY_LEVEL_BATCH:
+        return read_level_batch(inventory, query, arena, out);
+    case INVENTORY_QUERY_AVAILABILITY:
+        return read_availability(inventory, query, arena, out);
+    case INVENTORY_QUERY_CHECK:
+        return read_check(inventory, query, arena, out);
+    case INVENTORY_QUERY_HOLD:
+        return read_hold(inventory, query, arena, out);
+    case INVENTORY_QUERY_MOVEMENTS:
+        return read_movements(inventory, query, arena, out);
+    case INVENTORY_QUERY_LEDGER:
+        return read_ledger(inventory, query, arena, out);
+    case INVENTORY_QUERY_FEED:
+        return read_feed(inventory, query, arena, out);
+    case INVENTORY_QUERY_HOLD_FEED:
+        return read_hold_feed(inventory, query, arena, out);
+    case INVENTORY_QUERY_HOLD_OPEN:
+        return read_hold_open(inventory, query, arena, out);
+    case INVENTORY_QUERY_OUTCOME:
+        return read_outcome(inventory, query, arena, out);
+    case INVENTORY_QUERY_COUNT:
+        return count_read(inventory, query, arena, out);
+    case INVENTORY_QUERY_COUNTERS:
+        read_counters(inventory, &out->counters);
+        return STATUS_OK;
+    }
+    return STATUS_INVALID;
+}
+
+enum status inventory_read(const struct inventory *inventory,
+                           const struct inventory_query *query, struct arena *arena,
+                           struct inventory_answer *out)
+{
+    *out = (struct inventory_answer){.status = STATUS_OK};
+    out->status = read_answer(inventory, query, arena, out);
+    return out->status;
+}
+
+int64_t inventory_log_ms(const struct inventory *inventory)
+{
+    return inventory->log_ms;
+}
+
+int64_t inventory_request_floor_ms(const struct inventory *inventory)
+{
+    return inventory->floor_ms;
+}
