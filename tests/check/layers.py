@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Refuses an include, or a link in CMake, that tests/check/layers.txt does not allow."""
+import graphlib
 import re
 
 import common
@@ -10,6 +11,8 @@ LIBRARY = re.compile(r"souk_library\((\w+)(.*?)\)", re.DOTALL)
 OURS = ("shard/", "server/", "client/", "proto/", "bench/", "tests/")
 # Libraries of generated code, by the word that stands for them in the table.
 GENERATED = {"souk_proto": "messages", "souk_stubs": "stubs", "souk_standard_stubs": "stubs"}
+# Directories that are divided into modules.
+MODULAR = ("shard/inventory", "server/service", "client/cli")
 PLAIN_LIBRARIES = {"souk_options", "souk_warnings"}
 
 
@@ -24,6 +27,11 @@ def parse_table(text):
             closed = rest.split()
         else:
             allowed[folder] = rest.split()
+    for folder in sorted(allowed):
+        parent = folder.rpartition("/")[0]
+        if parent in MODULAR:
+            inherited = [item for item in allowed[parent] if not item.startswith(parent + "/")]
+            allowed[folder] += [parent] + inherited
     return allowed, closed
 
 
@@ -58,6 +66,9 @@ def include_problem(folder, include, allowed, closed):
     owner = folder_of(target, allowed)
     if target.startswith("tests/"):
         return f"{folder} includes a test header"
+    parent = (owner or "").rpartition("/")[0]
+    if parent in MODULAR and not folder.startswith(parent):
+        owner = parent  # From outside, a directory and its modules are one library.
     if owner == folder or (owner and owner in allowed[folder]):
         return ""
     return f"{folder} may not include {target} ({owner or 'a folder outside the table'})"
@@ -113,14 +124,36 @@ def link_violations(tree, allowed):
     return found
 
 
+def cycle_violations(tree):
+    """Modules that the table allows to depend on each other."""
+    path = "tests/check/layers.txt"
+    if path not in tree.sources(".txt"):
+        return []
+    allowed, _ = parse_table(tree.read(path))
+    modules = {folder: items for folder, items in allowed.items()
+               if folder.rpartition("/")[0] in MODULAR}
+    try:
+        graphlib.TopologicalSorter(modules).prepare()
+    except graphlib.CycleError as error:
+        return [f"{path}: modules form a cycle: {' -> '.join(error.args[1])}"]
+    return []
+
+
 def violations(tree):
-    return include_violations(tree, ALLOWED, CLOSED) + link_violations(tree, ALLOWED)
+    return (include_violations(tree, ALLOWED, CLOSED) + link_violations(tree, ALLOWED)
+            + cycle_violations(tree))
 
 
 PLANTED = {
     "upwards": ({"shard/base/x.c": '#include "shard/storage/store.h"\n'},
                 "shard/base/x.c:1: shard/base may not include shard/storage/store.h"),
     "sideways": ({"shard/inventory/x.c": '\n#include "shard/customer/x.h"\n'}, "x.c:2:"),
+    "between modules": ({"server/service/convert/x.c": '#include "server/service/call/edge.h"\n'},
+                        "server/service/convert may not include"),
+    "parent to module": ({"shard/inventory/x.c": '#include "shard/inventory/state/rows.h"\n'},
+                         "shard/inventory may not include"),
+    "a cycle": ({"tests/check/layers.txt": "client/cli:\nclient/cli/a: client/cli/b\n"
+                                           "client/cli/b: client/cli/a\n"}, "cycle"),
     "rocksdb elsewhere": ({"shard/replica/x.c": "#include <rocksdb/c.h>\n"}, "not open"),
     "grpc elsewhere": ({"server/service/x.c": "#include <grpc/grpc.h>\n"}, "not open"),
     "uv elsewhere": ({"server/coordinator/x.c": "# include <uv.h>\n"}, "not open"),

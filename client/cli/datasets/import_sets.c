@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "client/cli/core/text.h"
+#include "client/cli/datasets/set_file.h"
 #include "client/cli/datasets/set_skus.h"
-#include "client/cli/import/import_file.h"
 #include "client/cli/import/import_job.h"
 
 enum {

@@ -3,7 +3,6 @@
 #ifndef SOUK_CLIENT_CLI_IMPORT_FILE_H
 #define SOUK_CLIENT_CLI_IMPORT_FILE_H
 
-#include "client/cli/datasets/set_reader.h"
 #include "client/cli/formats/csv_reader.h"
 #include "client/cli/formats/source.h"
 
@@ -14,10 +13,5 @@
 MUST_USE enum status import_file_read(const char *path,
                                       const struct csv_callbacks *callbacks,
                                       char *out_digest, struct problem *problem);
-/* The same for a set; `*format` becomes what was found. INVALID as set_reader_feed. */
-MUST_USE enum status import_file_read_set(const char *path, enum set_format *format,
-                                          bool detect,
-                                          const struct set_callbacks *callbacks,
-                                          char *out_digest, struct problem *problem);
 
 #endif

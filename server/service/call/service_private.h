@@ -5,38 +5,7 @@
 
 #include "server/service/call/edge.h"
 #include "server/service/call/slow_log.h"
-#include "server/service/service.h"
-
-struct answer_memory;
-struct erasures;
-struct hedge;
-struct rpc_server;
-
-enum {
-    SERVICE_ADDRESS_BYTES = 128,
-    SERVICE_SECRET_BYTES = 32,
-};
-
-struct service {
-    struct service_options options;
-    const struct settings *settings;
-    const struct shard_map *map;
-    struct runtime *runtime;
-    const struct rpc_server *server;      /* that serves this */
-    uint64_t incarnation;                 /* of the cluster, for tokens */
-    uint8_t secret[SERVICE_SECRET_BYTES]; /* of pseudonyms */
-    char cluster_id[SERVICE_CLUSTER_ID_BYTES * 2 + 1];
-    char address[SERVICE_ADDRESS_BYTES];
-    struct answer_memory *answers;
-    struct erasures *erasures;
-    struct shard_call_desk desk;
-    struct hedge *hedges; /* one for each loop, which owns it */
-    unsigned hedge_count;
-    struct log_limit slow_log;
-    struct log_limit given_up_log;
-    struct log_limit retry_log; /* refusals that say "try again" */
-    _Atomic unsigned next_loop; /* recommendations take loops in turn */
-};
+#include "server/service/service_state.h"
 
 void catalog_service_register(struct service *service, struct rpc_server *server);
 void location_service_register(struct service *service, struct rpc_server *server);
@@ -48,17 +17,5 @@ void event_service_register(struct service *service, struct rpc_server *server);
 void recommend_service_register(struct service *service, struct rpc_server *server);
 void import_service_register(struct service *service, struct rpc_server *server);
 void cluster_service_register(struct service *service, struct rpc_server *server);
-
-/* 128 bits of HMAC-SHA-256 of a customer's or visitor's id under the cluster's secret;
- * the two kinds never meet. */
-enum service_actor {
-    SERVICE_ACTOR_CUSTOMER = 'c',
-    SERVICE_ACTOR_VISITOR = 'v',
-};
-struct hash128 service_pseudonym(const struct service *service, enum service_actor kind,
-                                 struct slice id);
-/* 64 bits nobody can foresee. */
-uint64_t service_nonce(void);
-struct moment service_now(void);
 
 #endif

@@ -71,4 +71,8 @@ MUST_USE enum status intake_event(const struct service *service,
                                   int64_t now_ms, struct customer_event *out,
                                   struct problem *problem);
 
+/* One as it is set; `path` is the field's, for refusals. */
+MUST_USE enum status allot_take(const Souk__V1__StockAllotment *from, const char *path,
+                                struct inventory_allotment *out, struct problem *problem);
+
 #endif

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "server/service/call/service_private.h"
 #include "server/service/convert/check.h"
 #include "server/service/convert/intake_private.h"
 #include "server/service/convert/time_zone.h"
+#include "server/service/service_state.h"
 #include "shard/base/encode.h"
 #include "shard/base/gtin.h"
 #include "shard/base/identifier.h"

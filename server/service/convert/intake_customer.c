@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "server/service/call/service_private.h"
 #include "server/service/convert/check.h"
 #include "server/service/convert/intake.h"
+#include "server/service/service_state.h"
 #include "shard/base/identifier.h"
 
 enum {

@@ -5,9 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "server/service/call/service_private.h"
 #include "server/service/convert/check.h"
 #include "server/service/convert/intake_private.h"
+#include "server/service/convert/refusal.h"
+#include "server/service/service_state.h"
 #include "shard/base/identifier.h"
 
 /* --- Stock ------------------------------------------------------------------------- */
@@ -280,5 +281,20 @@ enum status intake_hold(const Souk__V1__CreateHoldRequest *request,
     out->prepare_ms = settings->hold_prepare_ms;
     out->best_effort_spans = true;
     out->uncountable_is_short = true;
+    return STATUS_OK;
+}
+
+enum status allot_take(const Souk__V1__StockAllotment *from, const char *path,
+                       struct inventory_allotment *out, struct problem *problem)
+{
+    char channel[64];
+    snprintf(channel, sizeof channel, "%s.channel", path);
+    TRY(check_text(channel, from->channel, INVENTORY_ID_BYTES_MAX, &out->channel,
+                   problem));
+    if (from->amount_case == SOUK__V1__STOCK_ALLOTMENT__AMOUNT_UNITS) {
+        out->units = from->units;
+    } else if (from->amount_case == SOUK__V1__STOCK_ALLOTMENT__AMOUNT_SHARE) {
+        out->share = from->share;
+    }
     return STATUS_OK;
 }

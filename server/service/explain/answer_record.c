@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "server/service/recommend/recommend_reply.h"
+#include "server/service/convert/reply_coverage.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 

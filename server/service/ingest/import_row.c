@@ -6,7 +6,6 @@
 #include "server/service/convert/check.h"
 #include "server/service/convert/intake.h"
 #include "server/service/ingest/import_names.h"
-#include "server/service/stock/allot_service.h"
 #include "shard/replica/command.h"
 
 /* Buckets beside on_hand: those that are set. */

@@ -7,7 +7,7 @@
 #define SOUK_SERVER_SERVICE_RECOMMEND_REPLY_H
 
 #include "proto/souk/v1/recommend.pb-c.h"
-#include "server/service/convert/reply.h"
+#include "server/service/convert/reply_coverage.h"
 #include "server/service/recommend/recommend_run.h"
 
 /* Whether there is an answer: OK, or why there is none. */
@@ -19,11 +19,6 @@ void recommend_reply_answer(struct recommend_run *run, struct reply *reply,
                             Souk__V1__RecommendResponse *answer);
 void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
                           Souk__V1__RankItemsResponse *answer);
-/* Parts of an answer, for those who tell it again. */
-Souk__V1__Coverage *recommend_reply_coverage(struct reply *reply,
-                                             const struct coverage *coverage,
-                                             int64_t wall_ms);
-char **recommend_reply_consent(bool used, size_t *out_count);
 /* What was read counts as seen. */
 void recommend_trailers(struct recommend_run *run);
 

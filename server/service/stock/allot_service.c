@@ -9,21 +9,6 @@
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
 
-enum status allot_take(const Souk__V1__StockAllotment *from, const char *path,
-                       struct inventory_allotment *out, struct problem *problem)
-{
-    char channel[64];
-    snprintf(channel, sizeof channel, "%s.channel", path);
-    TRY(check_text(channel, from->channel, INVENTORY_ID_BYTES_MAX, &out->channel,
-                   problem));
-    if (from->amount_case == SOUK__V1__STOCK_ALLOTMENT__AMOUNT_UNITS) {
-        out->units = from->units;
-    } else if (from->amount_case == SOUK__V1__STOCK_ALLOTMENT__AMOUNT_SHARE) {
-        out->share = from->share;
-    }
-    return STATUS_OK;
-}
-
 static enum status allot_intake(struct edge *edge,
                                 const Souk__V1__AllotStockRequest *request,
                                 struct inventory_command *out, struct problem *problem)

@@ -8,10 +8,6 @@
 
 struct rpc_call;
 
-/* One as it is set; `path` is the field's, for refusals. */
-MUST_USE enum status allot_take(const Souk__V1__StockAllotment *from, const char *path,
-                                struct inventory_allotment *out, struct problem *problem);
-
 void allot_stock(struct rpc_call *rpc, const Souk__V1__AllotStockRequest *request,
                  void *context);
 

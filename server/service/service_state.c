@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/service_state.h"
+
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "server/runtime/system_clock.h"
+#include "shard/base/assert.h"
+#include "shard/base/encode.h"
+#include "shard/base/identifier.h"
+
+enum {
+    SERVICE_NONCES = 32, /* drawn from the system at once, per thread */
+    SERVICE_DIGEST_BYTES = 32,
+};
+
+/* The cluster's secret is its random hash seed and id, stretched to a key. */
+void service_make_secret(struct service *service)
+{
+    uint8_t material[SERVICE_CLUSTER_ID_BYTES + 8];
+    unsigned size = SERVICE_SECRET_BYTES;
+    static const char label[] = "souk pseudonym v1";
+    memcpy(material, service->options.cluster_id, SERVICE_CLUSTER_ID_BYTES);
+    store_be64(material + SERVICE_CLUSTER_ID_BYTES, service->map->hash_seed);
+    if (HMAC(EVP_sha256(), material, sizeof material, (const uint8_t *)label,
+             sizeof label - 1, service->secret, &size) == NULL) {
+        UNREACHABLE();
+    }
+}
+
+struct hash128 service_pseudonym(const struct service *service, enum service_actor kind,
+                                 struct slice id)
+{
+    uint8_t text[IDENTIFIER_BYTES_MAX + 1];
+    uint8_t digest[SERVICE_DIGEST_BYTES];
+    unsigned size = sizeof digest;
+    ASSERT(id.size <= IDENTIFIER_BYTES_MAX);
+    text[0] = (uint8_t)kind;
+    memcpy(text + 1, id.data, id.size);
+    if (HMAC(EVP_sha256(), service->secret, SERVICE_SECRET_BYTES, text, id.size + 1,
+             digest, &size) == NULL) {
+        UNREACHABLE();
+    }
+    return (struct hash128){.high = load_be64(digest), .low = load_be64(digest + 8)};
+}
+
+uint64_t service_nonce(void)
+{
+    static _Thread_local uint64_t nonces[SERVICE_NONCES];
+    static _Thread_local unsigned left;
+    if (left == 0) {
+        ssize_t size = getrandom(nonces, sizeof nonces, 0);
+        ASSERT(size == (ssize_t)sizeof nonces);
+        left = SERVICE_NONCES;
+    }
+    return nonces[--left];
+}
+
+struct moment service_now(void)
+{
+    return system_clock_now();
+}
