@@ -67,6 +67,7 @@ struct apply_position {
     uint64_t index;
     uint64_t term;
     int64_t log_ms; /* never below the entry before it; a lower one counts as equal */
+    uint32_t feature_level; /* of the shard, before this entry (feature_level.h) */
 };
 
 struct inventory *inventory_new(const struct inventory_options *options);

@@ -153,6 +153,7 @@ enum status replica_apply_entry(struct replica *replica, const struct log_entry 
     TRY(replica_entry_time(replica, entry, &log_time_ms));
     log_time_ms = MUTANT(expiry_by_own_clock) ? replica->clock.previous_ms : log_time_ms;
     struct apply_position position = {
+        .feature_level = replica->feature_level,
         .index = entry->index,
         .term = entry->term,
         .log_ms =
