@@ -1,265 +1,265 @@
 # Settings of a Souk node; see soukd --help.
 
-# data folder; made if missing (text)
+# Data directory; created if missing (text)
 dir: "/var/lib/souk"
 
-# address of the client port (text)
+# Address on which the client (gRPC) port listens (text)
 listen: "127.0.0.1"
 
-# client port; 0 lets the system choose and writes <dir>/ports.json (0..65535)
+# Client port; 0 picks a free port and records it in <dir>/ports.json (0..65535)
 port: 7400
 
-# PEM file of this node's certificate for its clients, see souk cert; empty: plain text; read again every minute (text)
+# PEM certificate presented to clients (see souk cert), reloaded every minute; empty: plaintext (text)
 tls_certificate: ""
 
-# PEM file of its private key (text)
+# PEM private key of tls_certificate (text)
 tls_key: ""
 
-# PEM file of who signs clients' certificates: only who shows one is served; empty: nobody has to (text)
+# PEM CA certificate for mutual TLS: clients must present a certificate signed by it; empty: no client authentication (text)
 tls_client_authority: ""
 
-# HTTP port for /metrics, /health/live and /health/ready, loopback only; 0 lets the system choose (0..65535)
+# HTTP port for /metrics, /health/live and /health/ready, loopback only; 0 picks a free port (0..65535)
 admin_port: 0
 
-# address of the peer port; other than loopback, it needs peer_tls_* (text)
+# Address on which the peer port listens; a non-loopback address requires the peer_tls_* settings (text)
 peer_listen: "127.0.0.1"
 
-# address or host name under which other nodes reach it; empty: peer_listen (text)
+# Address or host name at which other nodes reach this node; empty: peer_listen (text)
 peer_advertise: ""
 
-# PEM file of who signs the nodes' certificates; empty: plain text, on loopback only (text)
+# PEM CA certificate that signs node certificates; empty: plaintext, on loopback only (text)
 peer_tls_authority: ""
 
-# PEM file of this node's certificate, see souk cert; read again every minute (text)
+# PEM certificate presented to other nodes (see souk cert), reloaded every minute (text)
 peer_tls_certificate: ""
 
-# PEM file of its private key (text)
+# PEM private key of peer_tls_certificate (text)
 peer_tls_key: ""
 
-# port for the other nodes of a cluster; 0: the last one, or one that the system chooses (0..65535)
+# Port for traffic between nodes; 0 reuses the previous port or picks a free one (0..65535)
 peer_port: 0
 
-# peer address of a node of the cluster that an empty data folder joins (text)
+# Peer address of any cluster member; a node with an empty data directory joins that cluster (text)
 join: ""
 
-# least level written (debug|info|warn|error)
+# Lowest severity that is logged (debug|info|warn|error)
 log_level: "info"
 
-# form of the log lines (logfmt|json)
+# Format of log lines (logfmt|json)
 log_format: "logfmt"
 
-# threads that decode and validate calls (1..64)
+# Threads that decode and validate requests (1..64)
 rpc_workers: 1
 
-# threads that own replicas (1..64)
+# Event-loop threads that run shard replicas (1..64)
 shard_loops: 1
 
-# SKU shards of a new data folder (1..1024)
+# Number of SKU shards; applies when a data directory is created (1..1024)
 sku_shards: 4
 
-# customer shards of a new data folder; with fewer than 64 virtual_buckets one that divides them (1..64)
+# Number of customer shards; applies when a data directory is created. If virtual_buckets is below 64, this must divide it (1..64)
 customer_shards: 1
 
-# chance of a new data folder: the same answers from the same data; others can guess its keys, so for tests alone; 0: drawn (0..1000000000000000000)
+# Hash seed of a new data directory; 0 picks a random one. A fixed seed makes results reproducible and keys guessable, so use it only in tests (0..1000000000000000000)
 hash_seed: 0
 
-# largest message taken (65536..67108864 bytes)
+# Largest request message accepted (65536..67108864 bytes)
 message_max_bytes: 4194304
 
-# deadline given to calls that bring none, and the longest honoured (10..3600000 ms)
+# Deadline of requests that set none, and the longest deadline honoured (10..3600000 ms)
 deadline_max_ms: 60000
 
-# a call that would wait longer, or a third of its deadline, is OVERLOADED at once; 0: none is (0..3600000 ms)
+# Load shedding: a request expected to queue longer than this, or than a third of its deadline, fails at once with OVERLOADED; 0 disables shedding (0..3600000 ms)
 call_wait_max_ms: 2000
 
-# time for calls in progress after SIGTERM (0..600000 ms)
+# Time that in-flight requests get to finish after SIGTERM (0..600000 ms)
 stop_grace_ms: 5000
 
-# items in one batch call (1..100000)
+# Maximum items in one batch request (1..100000)
 batch_max_items: 1000
 
-# lines in one hold (1..10000)
+# Maximum lines in one hold (reservation) (1..10000)
 hold_lines_max: 200
 
-# longest life of a hold, extensions included (1..2592000 s)
+# Maximum lifetime of a hold, including extensions (1..2592000 s)
 hold_ttl_max_s: 86400
 
-# a hold over several shards that is not decided by then holds nothing (100..60000 ms)
+# Prepare timeout of a cross-shard hold; a hold still undecided by then reserves nothing (100..60000 ms)
 hold_prepare_ms: 2000
 
-# life of a hold that names none (1..86400 s)
+# TTL of a hold whose request sets none (1..86400 s)
 hold_ttl_default_s: 900
 
-# open holds of one owner, in each SKU shard (1..10000000)
+# Maximum open holds per hold owner in each SKU shard (1..10000000)
 owner_holds_max: 10000
 
-# open holds without an owner, in each SKU shard (1..1000000000)
+# Maximum open holds without an owner in each SKU shard (1..1000000000)
 unowned_holds_max: 5000000
 
-# attributes of one SKU (0..1024)
+# Maximum attributes per SKU (0..1024)
 attributes_max: 64
 
-# proposals waiting on one loop before OVERLOADED (65536..1073741824 bytes)
+# Size of the proposal queue of each shard loop; when it is full, writes fail with OVERLOADED (65536..1073741824 bytes)
 proposal_queue_max_bytes: 16777216
 
-# state writes waiting for RocksDB before OVERLOADED (1048576..1073741824 bytes)
+# Size of the queue of state writes waiting for RocksDB; when it is full, writes fail with OVERLOADED (1048576..1073741824 bytes)
 apply_queue_max_bytes: 67108864
 
-# remembered outcomes of one shard, about 150 bytes each: those of a day, or as many as fit; the writes of 20 minutes have to (1048576..68719476736 bytes)
+# Memory per shard for the idempotency window, about 150 bytes per write. The window is 24 hours, or shorter if this fills; it must fit 20 minutes of writes (1048576..68719476736 bytes)
 request_id_memory_max_bytes: 1073741824
 
-# longest time a change stays out of RocksDB (the log has it) (1..60000 ms)
+# Longest time before an applied change is written to RocksDB; the Raft log already holds it durably (1..60000 ms)
 flush_interval_ms: 2000
 
-# longest time changes lie in RocksDB's memory only: so much a restart replays from the log (1..3600000 ms)
+# Longest time before RocksDB's memtable is flushed to disk; bounds how much of the log a restart replays (1..3600000 ms)
 persist_interval_ms: 30000
 
-# size of one log segment file (1048576..1073741824 bytes)
+# Size of one log segment file (1048576..1073741824 bytes)
 log_segment_bytes: 67108864
 
-# commands of one turn in one log entry (4096..16777216 bytes)
+# Maximum size of the commands batched into one Raft log entry (4096..16777216 bytes)
 log_entry_max_bytes: 1048576
 
-# heartbeats of a shard of several members; without one for 11 to 15 of these a new leader is elected (1..10000 ms)
+# Raft heartbeat interval; followers start an election after 11 to 15 intervals without a heartbeat (1..10000 ms)
 raft_tick_ms: 100
 
-# pace at which one replica asks for the parts of a snapshot (65536..17179869184 bytes/s)
+# Rate limit of one replica's snapshot download (65536..17179869184 bytes/s)
 snapshot_bytes_per_s: 67108864
 
-# messages of replicas waiting for one node; above, they are dropped and sent again later (1048576..1073741824 bytes)
+# Size of the queue of Raft messages to each peer; excess messages are dropped and retransmitted (1048576..1073741824 bytes)
 peer_queue_max_bytes: 16777216
 
-# calls waiting for one node before OVERLOADED (1048576..1073741824 bytes)
+# Size of the queue of requests forwarded to each peer; when it is full, requests fail with OVERLOADED (1048576..1073741824 bytes)
 peer_requests_max_bytes: 16777216
 
-# time for a call that was sent to its leader, before it is looked for anew (10..60000 ms)
+# Time to wait for a request forwarded to a shard leader before looking up the leader again (10..60000 ms)
 forward_timeout_ms: 2000
 
-# events in one call (1..100000)
+# Maximum events in one request (1..100000)
 event_batch_max: 1000
 
-# unanswered messages on one client stream (1..65536)
+# Maximum unacknowledged messages on one client stream (1..65536)
 stream_credit_max: 64
 
-# holds under way on one client stream; with so many, its next message waits unread (1..65536)
+# Maximum in-flight holds on one StreamHolds stream; at the limit the server stops reading the stream (1..65536)
 stream_holds_max: 1024
 
-# silence after which a stream of stock, SKUs or holds that is owed nothing is closed (1..86400 s)
+# Idle time after which a stock, SKU or hold stream with no pending responses ends with STREAM_IDLE (1..86400 s)
 stream_idle_max_s: 900
 
-# how far back a watch may go on from; 0: as far as the ledger (0..315360000 s)
+# Maximum age of a watch resume token; 0: as old as the ledger (0..315360000 s)
 watch_keep_s: 604800
 
-# silence on a watch after which its token is told (10..600000 ms)
+# Idle time after which a watch sends a heartbeat with a fresh resume token (10..600000 ms)
 watch_heartbeat_ms: 5000
 
-# a watcher that makes no room for so long is sent away (10..600000 ms)
+# Time a watch may be blocked by a slow client before it ends with WATCH_TOO_SLOW (10..600000 ms)
 watch_slow_max_ms: 10000
 
-# warehouse systems that stream their movements (1..1000000)
+# Maximum number of stream sources (warehouse systems) (1..1000000)
 sources_max: 1024
 
-# imports whose rows are remembered (1..1000000)
+# Maximum number of imports tracked for deduplication (1..1000000)
 imports_max: 10000
 
-# refused rows of imports that one shard remembers, so that they are taken once their cause is gone (1..1000000000 rows)
+# Maximum rejected import rows that one shard tracks so that a rerun can apply them (1..1000000000 rows)
 imports_refused_max: 4000000
 
-# m: sessions considered, over all buckets (1..100000 sessions)
+# Session kNN: candidate sessions sampled (m), across all buckets (1..100000 sessions)
 neighbours_candidates: 1500
 
-# k: sessions that vote, over all buckets (1..100000 sessions)
+# Session kNN: nearest sessions that vote (k), across all buckets (1..100000 sessions)
 neighbours_kept: 300
 
-# L: newest clicks of a session that are looked at (1..9 clicks)
+# Session kNN: most recent clicks of the query session that are used (L) (1..9 clicks)
 neighbours_clicks: 9
 
-# actions that make two customers alike: purchases; carts and wishes, too; or views and clicks, too (purchases|intents|all)
+# Events that link two customers in the item-customer-item walk. purchases: purchases only; intents: also cart adds and wishlists; all: also views and clicks (purchases|intents|all)
 walk_kinds: "purchases"
 
-# m of the walk: customers visited per seed, over all buckets (1..100000 customers)
+# Walk: customers visited per seed item (m), across all buckets (1..100000 customers)
 walk_customers: 2000
 
-# N of the walk: items that one seed speaks for (1..1000 items)
+# Walk: candidate items kept per seed item (N) (1..1000 items)
 walk_nearest: 1000
 
-# 4a of the walk: how little a long history counts (0..4 quarters)
+# Walk: exponent that discounts customers with long histories, in quarters (4a) (0..4 quarters)
 walk_power_quarters: 1
 
-# 100b of the walk: how little a popular item counts (0..100 hundredths)
+# Walk: exponent that discounts popular items, in hundredths (100b) (0..100 hundredths)
 walk_power_hundredths: 15
 
-# how soon an item follows another to count as taken next: baskets, or single actions (1..8 steps)
+# Walk: baskets or single events after a seed item within which another item counts as bought next (1..8 steps)
 walk_then_window: 3
 
-# newest items of a customer's history that are walked from (1..64 items)
+# Walk: most recent items of a customer's history that are used as seeds (1..64 items)
 walk_seeds: 20
 
-# of each customer shard: what walks found, kept until what they read changes (0..17179869184 bytes)
+# Size of each customer shard's cache of walk results; an entry is invalidated when its inputs change (0..17179869184 bytes)
 walk_kept_max_bytes: 67108864
 
-# what an item walked from counts, of the newer one before it (1..100 %)
+# Walk: weight of each seed item relative to the next newer one (1..100 %)
 walk_seed_decay_percent: 100
 
-# the same, for what was taken with it or next (1..100 %)
+# Bought-together walk: weight of each seed item relative to the next newer one (1..100 %)
 walk_then_seed_decay_percent: 100
 
-# purchases of one such stretch are one basket (1..8760 hours)
+# Buy again: purchases within one period of this length form one basket (1..8760 hours)
 buy_again_basket_hours: 24
 
-# baskets of one group, which age together (1..1000 baskets)
+# Buy again: baskets per decay group (1..1000 baskets)
 buy_again_group: 7
 
-# what a basket keeps per newer one of its group (1..100 %)
+# Buy again: weight of a basket relative to the next newer basket of its group (1..100 %)
 buy_again_within_percent: 95
 
-# what a group keeps per newer one (1..100 %)
+# Buy again: weight of a group relative to the next newer group (1..100 %)
 buy_again_across_percent: 90
 
-# added to an item whose repeat interval is nearly over (0..1000 %)
+# Buy again: score boost for an item whose usual repurchase interval has nearly elapsed (0..1000 %)
 buy_again_due_percent: 50
 
-# an attribute that more SKUs have is weighed, but brings none by itself (1..1000000 SKUs)
+# Similar items: an attribute value shared by more SKUs than this adds to scores but generates no candidates (1..1000000 SKUs)
 content_reach: 5000
 
-# a SKU is new for so long (1..3650 days)
+# Time for which a SKU counts as a new arrival (1..3650 days)
 arrivals_days: 30
 
-# of new items shown: drawn from all that are new, not the newest (0..100 %)
+# Share of new-arrival results picked at random from all new SKUs instead of newest first (0..100 %)
 arrivals_explored_percent: 10
 
-# V: parts in which evidence is cut; a power of two, and no customer shard may split one (1..64)
+# Partitions of recommendation evidence (V); must be a power of two, and each must lie within one customer shard (1..64)
 virtual_buckets: 64
 
-# overrides of placements: name=source:weight,.../fallback:weight;... (text)
+# Overrides the candidate sources of recommendation placements: name=source:weight,.../fallback:weight;... (text)
 placements: ""
 
-# newest answers that ExplainAnswer can still explain; 0: none (0..1000000 answers)
+# Most recent recommendation responses that a node keeps for ExplainAnswer; 0 keeps none (0..1000000 answers)
 answers_kept: 10000
 
-# what they may take; the oldest go first (0..17179869184 bytes)
+# Memory for the responses kept for ExplainAnswer; the oldest are evicted first (0..17179869184 bytes)
 answers_kept_max_bytes: 67108864
 
-# threads that run long searches; 0: every search runs on its shard loop (0..64)
+# Threads for expensive recommendation searches; 0 runs every search on its shard loop (0..64)
 search_workers: 1
 
-# share of a recommendation's searches that may be asked of another replica, too, when their node is late (all questions, when it is silent); 0: none (0..100 %)
+# Share of recommendation searches that may be hedged to a second replica when a node is slow (all are when it is unresponsive); 0 disables hedging (0..100 %)
 hedge_percent: 5
 
-# estimated work of a search from which on a search worker runs it (0..1000000000 postings)
+# Estimated cost at which a search moves from the shard loop to a search worker (0..1000000000 postings)
 search_hand_over_postings: 4000
 
-# sessions of one virtual bucket (of 64) that are evidence: the newest (1..100000000 sessions)
+# Most recent sessions per virtual bucket (of 64) that are used as recommendation evidence (1..100000000 sessions)
 bucket_sessions_max: 1000000
 
-# items of a session beyond which it is no evidence (1..10000)
+# Sessions with more items than this are not used as recommendation evidence (1..10000)
 session_items_max: 200
 
-# pause that ends a session (1..86400 s)
+# Inactivity that ends a session whose events have no session_id (1..86400 s)
 session_gap_s: 1800
 
-# unary calls that take longer are logged, with what each stage took; 0: none (0..3600000 ms)
+# Unary requests slower than this are logged with per-stage timings; 0 disables the slow log (0..3600000 ms)
 slow_call_ms: 1000
 
-# use of the disk above which new work is refused (10..100 %)
+# Disk usage above which new writes fail with DISK_FULL (10..100 %)
 disk_full_percent: 90

@@ -32,15 +32,15 @@ static void config_print_range(const struct setting_info *info, char *out, size_
 void config_print_help(struct buffer *out)
 {
     char line[1024], range[256];
-    config_say(
-        out,
-        "soukd: a node of a Souk store.\n\n"
-        "    soukd --dir DIR [--port N] [--config FILE] [--SETTING VALUE ...]\n\n"
-        "  --config FILE     settings as YAML, one 'name: value' per line; flags win\n"
-        "  --print-config    print the settings in effect as such a file, and exit\n"
-        "  --version         print the version, and exit\n"
-        "  --help            print this, and exit\n\n"
-        "Settings:\n");
+    config_say(out,
+               "soukd: run a Souk node.\n\n"
+               "    soukd --dir DIR [--port N] [--config FILE] [--SETTING VALUE ...]\n\n"
+               "  --config FILE     settings as YAML, one 'name: value' per line; flags "
+               "override it\n"
+               "  --print-config    print the effective settings as YAML and exit\n"
+               "  --version         print the version and exit\n"
+               "  --help            print this help and exit\n\n"
+               "Settings:\n");
     for (unsigned i = 0; i < setting_count(); i++) {
         const struct setting_info *info = setting_info(i);
         char flag[64];
@@ -54,9 +54,9 @@ void config_print_help(struct buffer *out)
                  info->default_text[0] ? info->default_text : "none");
         config_say(out, line);
     }
-    config_say(out,
-               "\nSIGTERM or SIGINT stops it in order; a second one stops it at once.\n"
-               "Ports in use stand in DIR/ports.json.\n");
+    config_say(
+        out, "\nSIGTERM or SIGINT shuts down gracefully; a second signal exits at once.\n"
+             "The ports in use are recorded in DIR/ports.json.\n");
 }
 
 /* A plain YAML double-quoted scalar. */

@@ -15,54 +15,54 @@
 
 /* clang-format off */
 #define METRIC_TABLE(X)                                                                        \
-    X(RPC_STARTED,          COUNTER,   "souk_rpc_started_total",           "Calls taken from the wire")               \
-    X(RPC_OK,               COUNTER,   "souk_rpc_ok_total",                "Calls answered OK")                       \
-    X(RPC_SHED,             COUNTER,   "souk_rpc_shed_total",              "Calls refused on arrival since they would have waited too long") \
-    X(RPC_REFUSED,          COUNTER,   "souk_rpc_refused_total",           "Calls answered with a status other than OK") \
-    X(RPC_OPEN,             GAUGE,     "souk_rpc_open",                    "Calls in progress")                       \
-    X(RPC_LATENCY,          HISTOGRAM, "souk_rpc_latency_us",              "Microseconds from arrival to answer of unary calls") \
-    X(MEMORY,               GAUGE,     "souk_memory_resident_bytes",       "Memory of the process that is in use")    \
-    X(SLOW_CALLS,           COUNTER,   "souk_rpc_slow_total",             "Unary calls that took longer than slow_call_ms") \
-    X(LOG_BATCHES,          COUNTER,   "souk_log_batches_total",           "Batches synced to the log")               \
-    X(LOG_BYTES,            COUNTER,   "souk_log_bytes_total",             "Bytes written to the log")                \
-    X(LOG_SYNC_LATENCY,     HISTOGRAM, "souk_log_sync_latency_us",         "Microseconds of one write and sync of the log") \
-    X(ENTRIES_APPLIED,      COUNTER,   "souk_entries_applied_total",       "Log entries applied")                     \
-    X(COMMANDS_APPLIED,     COUNTER,   "souk_commands_applied_total",      "Commands applied")                        \
-    X(COMMANDS_REPLAYED,    COUNTER,   "souk_commands_replayed_total",     "Commands answered from the memory of request ids") \
-    X(PROPOSALS_OVERLOADED, COUNTER,   "souk_proposals_overloaded_total",  "Proposals refused because a queue was full") \
-    X(FLUSHES,              COUNTER,   "souk_flushes_total",               "State batches written")                   \
-    X(FLUSH_LATENCY,        HISTOGRAM, "souk_flush_latency_us",            "Microseconds of one state batch")         \
-    X(PEER_MESSAGES_DROPPED, COUNTER,  "souk_peer_messages_dropped_total", "Messages of other replicas that were damaged, foreign, or of a removed or unknown one") \
-    X(PROPOSALS_DROPPED,    COUNTER,   "souk_proposals_dropped_total",     "Proposals whose entries were in the log of a leader that lost its place") \
-    X(SNAPSHOTS_INSTALLED,  COUNTER,   "souk_snapshots_installed_total",   "Snapshots of a shard taken over from another replica") \
-    X(SNAPSHOTS_FAILED,     COUNTER,   "souk_snapshots_failed_total",      "Snapshots that could not be made or read for another replica") \
-    X(PEER_FRAMES,          COUNTER,   "souk_peer_frames_total",           "Frames sent to other nodes")              \
-    X(PEER_BYTES,           COUNTER,   "souk_peer_bytes_total",            "Bytes in frames sent to other nodes")     \
-    X(PEER_MESSAGES_SHED,   COUNTER,   "souk_peer_messages_shed_total",    "Messages to other nodes dropped because the queue was full, or the node not known or not connected") \
-    X(PEERS_CONNECTED,      GAUGE,     "souk_peers_connected",             "Other nodes that are connected")          \
-    X(CALLS_FORWARDED,      COUNTER,   "souk_calls_forwarded_total",       "Calls sent to the node that leads their shard") \
-    X(CALLS_FROM_ELSEWHERE, COUNTER,   "souk_calls_from_elsewhere_total",  "Calls that other nodes sent here")        \
-    X(SHARDS_LED,           GAUGE,     "souk_shards_led",                  "Shards of SKUs and customers whose leader is here") \
-    X(SHARDS_LEADERLESS,    GAUGE,     "souk_shards_leaderless",           "Shards of SKUs and customers whose replica here knows no leader") \
-    X(RAFT_TERMS,           COUNTER,   "souk_raft_terms_total",            "New terms that replicas here have seen: elections and transfers") \
-    X(REPLICA_LAG,          GAUGE,     "souk_replica_lag_entries",         "Of shards led here: what the replica furthest behind has yet to store") \
-    X(HOLDS_OPEN,           GAUGE,     "souk_holds_open",                  "Holds neither ended nor expired")         \
-    X(HOLDS_EXPIRED,        COUNTER,   "souk_holds_expired_total",         "Holds that expired by themselves")        \
-    X(STOCK_UPDATES,        COUNTER,   "souk_stock_updates_total",         "Updates of stock streams applied, known ones not counted") \
-    X(WATCHES_OPEN,         GAUGE,     "souk_watches_open",                "Open watches of stock")                  \
-    X(WATCHES_SLOW,         COUNTER,   "souk_watches_slow_total",          "Watchers sent away because they read too slowly") \
-    X(EVENTS_STORED,        COUNTER,   "souk_events_stored_total",         "Customer events stored, duplicates not counted") \
-    X(RECOMMENDATIONS,      COUNTER,   "souk_recommendations_total",       "Recommendations answered")                \
-    X(RECOMMEND_LATENCY,    HISTOGRAM, "souk_recommend_latency_us",        "Microseconds of one recommendation")      \
-    X(RECOMMEND_CONTEXT,    HISTOGRAM, "souk_recommend_context_us",        "Of it, reading consent, session and history") \
-    X(RECOMMEND_TOKENS,     HISTOGRAM, "souk_recommend_tokens_us",         "Of it, reading attributes of what it starts from") \
-    X(RECOMMEND_SEARCH,     HISTOGRAM, "souk_recommend_search_us",         "Of it, searching evidence on all shards") \
-    X(RECOMMEND_RANK,       HISTOGRAM, "souk_recommend_rank_us",           "Of it, merging, and checking stock") \
-    X(RECOMMEND_PARTIAL,    COUNTER,   "souk_recommendations_partial_total", "Recommendations answered with coverage below 1") \
-    X(SEARCHES_HANDED_OVER, COUNTER,   "souk_searches_handed_over_total",  "Searches run by a search worker, not on their loop") \
-    X(SEARCHES_SHED,        COUNTER,   "souk_searches_shed_total",         "Searches refused because the search workers were busy") \
-    X(SEARCHES_HEDGED,      COUNTER,   "souk_searches_hedged_total",       "Questions of recommendations whose node was late or silent, asked of another replica") \
-    X(SEARCHES_HEDGED_FIRST, COUNTER,  "souk_searches_hedged_first_total", "Of them, those where the other replica answered first")
+    X(RPC_STARTED,          COUNTER,   "souk_rpc_started_total",           "RPCs received") \
+    X(RPC_OK,               COUNTER,   "souk_rpc_ok_total",                "RPCs that completed with status OK") \
+    X(RPC_SHED,             COUNTER,   "souk_rpc_shed_total",              "RPCs rejected on arrival by load shedding") \
+    X(RPC_REFUSED,          COUNTER,   "souk_rpc_refused_total",           "RPCs that completed with a status other than OK") \
+    X(RPC_OPEN,             GAUGE,     "souk_rpc_open",                    "RPCs in flight") \
+    X(RPC_LATENCY,          HISTOGRAM, "souk_rpc_latency_us",              "Latency of unary RPCs from arrival to response, in microseconds") \
+    X(MEMORY,               GAUGE,     "souk_memory_resident_bytes",       "Resident memory of the process, in bytes") \
+    X(SLOW_CALLS,           COUNTER,   "souk_rpc_slow_total",             "Unary RPCs that took longer than slow_call_ms") \
+    X(LOG_BATCHES,          COUNTER,   "souk_log_batches_total",           "Batches written and synced to the Raft log") \
+    X(LOG_BYTES,            COUNTER,   "souk_log_bytes_total",             "Bytes written to the Raft log") \
+    X(LOG_SYNC_LATENCY,     HISTOGRAM, "souk_log_sync_latency_us",         "Time to write and sync one Raft log batch, in microseconds") \
+    X(ENTRIES_APPLIED,      COUNTER,   "souk_entries_applied_total",       "Raft log entries applied") \
+    X(COMMANDS_APPLIED,     COUNTER,   "souk_commands_applied_total",      "Commands applied; one log entry can hold many") \
+    X(COMMANDS_REPLAYED,    COUNTER,   "souk_commands_replayed_total",     "Retried commands that returned their original result from the idempotency window") \
+    X(PROPOSALS_OVERLOADED, COUNTER,   "souk_proposals_overloaded_total",  "Raft proposals rejected because a queue was full") \
+    X(FLUSHES,              COUNTER,   "souk_flushes_total",               "State batches written to RocksDB") \
+    X(FLUSH_LATENCY,        HISTOGRAM, "souk_flush_latency_us",            "Time to write one state batch to RocksDB, in microseconds") \
+    X(PEER_MESSAGES_DROPPED, COUNTER,  "souk_peer_messages_dropped_total", "Incoming Raft messages dropped as corrupt, misaddressed, or from a removed or unknown replica") \
+    X(PROPOSALS_DROPPED,    COUNTER,   "souk_proposals_dropped_total",     "Raft proposals still uncommitted when their leader lost leadership") \
+    X(SNAPSHOTS_INSTALLED,  COUNTER,   "souk_snapshots_installed_total",   "Shard snapshots installed from another replica") \
+    X(SNAPSHOTS_FAILED,     COUNTER,   "souk_snapshots_failed_total",      "Shard snapshots that could not be created or read for another replica") \
+    X(PEER_FRAMES,          COUNTER,   "souk_peer_frames_total",           "Frames sent to other nodes") \
+    X(PEER_BYTES,           COUNTER,   "souk_peer_bytes_total",            "Bytes sent to other nodes") \
+    X(PEER_MESSAGES_SHED,   COUNTER,   "souk_peer_messages_shed_total",    "Outgoing peer messages dropped because the queue was full or the node was unknown or disconnected") \
+    X(PEERS_CONNECTED,      GAUGE,     "souk_peers_connected",             "Other nodes currently connected") \
+    X(CALLS_FORWARDED,      COUNTER,   "souk_calls_forwarded_total",       "Shard requests forwarded to the shard's leader on another node") \
+    X(CALLS_FROM_ELSEWHERE, COUNTER,   "souk_calls_from_elsewhere_total",  "Shard requests received from other nodes") \
+    X(SHARDS_LED,           GAUGE,     "souk_shards_led",                  "SKU and customer shards led by this node") \
+    X(SHARDS_LEADERLESS,    GAUGE,     "souk_shards_leaderless",           "SKU and customer shards whose local replica knows no leader") \
+    X(RAFT_TERMS,           COUNTER,   "souk_raft_terms_total",            "New Raft terms seen by local replicas, from elections and leadership transfers") \
+    X(REPLICA_LAG,          GAUGE,     "souk_replica_lag_entries",         "Largest follower lag among the shards led by this node, in log entries") \
+    X(HOLDS_OPEN,           GAUGE,     "souk_holds_open",                  "Holds (reservations) that have neither ended nor expired") \
+    X(HOLDS_EXPIRED,        COUNTER,   "souk_holds_expired_total",         "Holds that expired at the end of their TTL") \
+    X(STOCK_UPDATES,        COUNTER,   "souk_stock_updates_total",         "Stock stream updates applied, excluding duplicates") \
+    X(WATCHES_OPEN,         GAUGE,     "souk_watches_open",                "Open stock and hold watches") \
+    X(WATCHES_SLOW,         COUNTER,   "souk_watches_slow_total",          "Watches ended with WATCH_TOO_SLOW because the client read too slowly") \
+    X(EVENTS_STORED,        COUNTER,   "souk_events_stored_total",         "Customer events stored, excluding duplicates") \
+    X(RECOMMENDATIONS,      COUNTER,   "souk_recommendations_total",       "Recommendation requests served") \
+    X(RECOMMEND_LATENCY,    HISTOGRAM, "souk_recommend_latency_us",        "Latency of a recommendation, in microseconds") \
+    X(RECOMMEND_CONTEXT,    HISTOGRAM, "souk_recommend_context_us",        "Time a recommendation spent reading consent, session and history, in microseconds") \
+    X(RECOMMEND_TOKENS,     HISTOGRAM, "souk_recommend_tokens_us",         "Time a recommendation spent reading the attributes of its seed SKUs, in microseconds") \
+    X(RECOMMEND_SEARCH,     HISTOGRAM, "souk_recommend_search_us",         "Time a recommendation spent searching all shards for candidates, in microseconds") \
+    X(RECOMMEND_RANK,       HISTOGRAM, "souk_recommend_rank_us",           "Time a recommendation spent merging candidates and checking stock, in microseconds") \
+    X(RECOMMEND_PARTIAL,    COUNTER,   "souk_recommendations_partial_total", "Recommendations served with coverage below 1") \
+    X(SEARCHES_HANDED_OVER, COUNTER,   "souk_searches_handed_over_total",  "Recommendation searches run on a search worker instead of the shard loop") \
+    X(SEARCHES_SHED,        COUNTER,   "souk_searches_shed_total",         "Recommendation searches rejected because the search workers were busy") \
+    X(SEARCHES_HEDGED,      COUNTER,   "souk_searches_hedged_total",       "Recommendation subrequests hedged to another replica because a node was slow or unresponsive") \
+    X(SEARCHES_HEDGED_FIRST, COUNTER,  "souk_searches_hedged_first_total", "Hedged recommendation subrequests for which the other replica responded first")
 /* clang-format on */
 
 enum {

@@ -16,94 +16,94 @@
 
 /* clang-format off */
 #define SETTING_TABLE(N, S)                                                                          \
-    S(dir,                  "",             "",                     "data folder; made if missing")  \
-    S(listen,               "127.0.0.1",    "",                     "address of the client port")    \
-    N(port,                 7400, 0, 65535, "",                     "client port; 0 lets the system choose and writes <dir>/ports.json") \
-    S(tls_certificate,      "",             "",                     "PEM file of this node's certificate for its clients, see souk cert; empty: plain text; read again every minute") \
-    S(tls_key,              "",             "",                     "PEM file of its private key")   \
-    S(tls_client_authority, "",             "",                     "PEM file of who signs clients' certificates: only who shows one is served; empty: nobody has to") \
-    N(admin_port,           0, 0, 65535,    "",                     "HTTP port for /metrics, /health/live and /health/ready, loopback only; 0 lets the system choose") \
-    S(peer_listen,          "127.0.0.1",    "",                     "address of the peer port; other than loopback, it needs peer_tls_*") \
-    S(peer_advertise,       "",             "",                     "address or host name under which other nodes reach it; empty: peer_listen") \
-    S(peer_tls_authority,   "",             "",                     "PEM file of who signs the nodes' certificates; empty: plain text, on loopback only") \
-    S(peer_tls_certificate, "",             "",                     "PEM file of this node's certificate, see souk cert; read again every minute") \
-    S(peer_tls_key,         "",             "",                     "PEM file of its private key") \
-    N(peer_port,            0, 0, 65535,    "",                     "port for the other nodes of a cluster; 0: the last one, or one that the system chooses") \
-    S(join,                 "",             "",                     "peer address of a node of the cluster that an empty data folder joins") \
-    S(log_level,            "info",         "debug|info|warn|error", "least level written")          \
-    S(log_format,           "logfmt",       "logfmt|json",          "form of the log lines")         \
-    N(rpc_workers,          1, 1, 64,       "",                     "threads that decode and validate calls") \
-    N(shard_loops,          1, 1, 64,       "",                     "threads that own replicas")     \
-    N(sku_shards,           4, 1, 1024,     "",                     "SKU shards of a new data folder") \
-    N(customer_shards,      1, 1, 64,       "",                     "customer shards of a new data folder; with fewer than 64 virtual_buckets one that divides them") \
-    N(hash_seed,            0, 0, 1000000000000000000, "",          "chance of a new data folder: the same answers from the same data; others can guess its keys, so for tests alone; 0: drawn") \
-    N(message_max_bytes,    4194304, 65536, 67108864, "bytes",      "largest message taken")         \
-    N(deadline_max_ms,      60000, 10, 3600000, "ms",               "deadline given to calls that bring none, and the longest honoured") \
-    N(call_wait_max_ms,     2000, 0, 3600000, "ms",                 "a call that would wait longer, or a third of its deadline, is OVERLOADED at once; 0: none is") \
-    N(stop_grace_ms,        5000, 0, 600000, "ms",                  "time for calls in progress after SIGTERM") \
-    N(batch_max_items,      1000, 1, 100000, "",                    "items in one batch call")       \
-    N(hold_lines_max,       200, 1, 10000,  "",                     "lines in one hold")             \
-    N(hold_ttl_max_s,       86400, 1, 2592000, "s",                 "longest life of a hold, extensions included") \
-    N(hold_prepare_ms,      2000, 100, 60000, "ms",                "a hold over several shards that is not decided by then holds nothing") \
-    N(hold_ttl_default_s,   900, 1, 86400,  "s",                    "life of a hold that names none") \
-    N(owner_holds_max,      10000, 1, 10000000, "",                 "open holds of one owner, in each SKU shard") \
-    N(unowned_holds_max,    5000000, 1, 1000000000, "",             "open holds without an owner, in each SKU shard") \
-    N(attributes_max,       64, 0, 1024,    "",                     "attributes of one SKU")         \
-    N(proposal_queue_max_bytes, 16777216, 65536, 1073741824, "bytes", "proposals waiting on one loop before OVERLOADED") \
-    N(apply_queue_max_bytes, 67108864, 1048576, 1073741824, "bytes", "state writes waiting for RocksDB before OVERLOADED") \
-    N(request_id_memory_max_bytes, 1073741824, 1048576, 68719476736, "bytes", "remembered outcomes of one shard, about 150 bytes each: those of a day, or as many as fit; the writes of 20 minutes have to") \
-    N(flush_interval_ms,   2000, 1, 60000,  "ms",                   "longest time a change stays out of RocksDB (the log has it)") \
-    N(persist_interval_ms,  30000, 1, 3600000, "ms",               "longest time changes lie in RocksDB's memory only: so much a restart replays from the log") \
-    N(log_segment_bytes,    67108864, 1048576, 1073741824, "bytes", "size of one log segment file")  \
-    N(log_entry_max_bytes,  1048576, 4096, 16777216, "bytes",       "commands of one turn in one log entry") \
-    N(raft_tick_ms,         100, 1, 10000,  "ms",                   "heartbeats of a shard of several members; without one for 11 to 15 of these a new leader is elected") \
-    N(snapshot_bytes_per_s, 67108864, 65536, 17179869184, "bytes/s", "pace at which one replica asks for the parts of a snapshot") \
-    N(peer_queue_max_bytes, 16777216, 1048576, 1073741824, "bytes", "messages of replicas waiting for one node; above, they are dropped and sent again later") \
-    N(peer_requests_max_bytes, 16777216, 1048576, 1073741824, "bytes", "calls waiting for one node before OVERLOADED") \
-    N(forward_timeout_ms,   2000, 10, 60000, "ms",                  "time for a call that was sent to its leader, before it is looked for anew") \
-    N(event_batch_max,      1000, 1, 100000, "",                    "events in one call")            \
-    N(stream_credit_max,    64, 1, 65536,   "",                     "unanswered messages on one client stream") \
-    N(stream_holds_max,     1024, 1, 65536, "",                     "holds under way on one client stream; with so many, its next message waits unread") \
-    N(stream_idle_max_s,    900, 1, 86400, "s",                     "silence after which a stream of stock, SKUs or holds that is owed nothing is closed") \
-    N(watch_keep_s,         604800, 0, 315360000, "s",              "how far back a watch may go on from; 0: as far as the ledger") \
-    N(watch_heartbeat_ms,   5000, 10, 600000, "ms",                 "silence on a watch after which its token is told") \
-    N(watch_slow_max_ms,    10000, 10, 600000, "ms",                "a watcher that makes no room for so long is sent away") \
-    N(sources_max,          1024, 1, 1000000, "",                   "warehouse systems that stream their movements") \
-    N(imports_max,          10000, 1, 1000000, "",                  "imports whose rows are remembered") \
-    N(imports_refused_max,  4000000, 1, 1000000000, "rows",         "refused rows of imports that one shard remembers, so that they are taken once their cause is gone") \
-    N(neighbours_candidates, 1500, 1, 100000, "sessions",           "m: sessions considered, over all buckets") \
-    N(neighbours_kept,      300, 1, 100000, "sessions",             "k: sessions that vote, over all buckets") \
-    N(neighbours_clicks,    9, 1, 9,        "clicks",               "L: newest clicks of a session that are looked at") \
-    S(walk_kinds,           "purchases",    "purchases|intents|all", "actions that make two customers alike: purchases; carts and wishes, too; or views and clicks, too") \
-    N(walk_customers,       2000, 1, 100000, "customers",           "m of the walk: customers visited per seed, over all buckets") \
-    N(walk_nearest,         1000, 1, 1000,  "items",                "N of the walk: items that one seed speaks for") \
-    N(walk_power_quarters,  1, 0, 4,        "quarters",             "4a of the walk: how little a long history counts") \
-    N(walk_power_hundredths, 15, 0, 100,    "hundredths",           "100b of the walk: how little a popular item counts") \
-    N(walk_then_window,     3, 1, 8,        "steps",                "how soon an item follows another to count as taken next: baskets, or single actions") \
-    N(walk_seeds,           20, 1, 64,      "items",                "newest items of a customer's history that are walked from") \
-    N(walk_kept_max_bytes,  67108864, 0, 17179869184, "bytes",      "of each customer shard: what walks found, kept until what they read changes") \
-    N(walk_seed_decay_percent, 100, 1, 100, "%",                    "what an item walked from counts, of the newer one before it") \
-    N(walk_then_seed_decay_percent, 100, 1, 100, "%",               "the same, for what was taken with it or next") \
-    N(buy_again_basket_hours, 24, 1, 8760,  "hours",                "purchases of one such stretch are one basket") \
-    N(buy_again_group,      7, 1, 1000,     "baskets",              "baskets of one group, which age together") \
-    N(buy_again_within_percent, 95, 1, 100, "%",                    "what a basket keeps per newer one of its group") \
-    N(buy_again_across_percent, 90, 1, 100, "%",                    "what a group keeps per newer one") \
-    N(buy_again_due_percent, 50, 0, 1000,    "%",                    "added to an item whose repeat interval is nearly over") \
-    N(content_reach,        5000, 1, 1000000, "SKUs",               "an attribute that more SKUs have is weighed, but brings none by itself") \
-    N(arrivals_days,        30, 1, 3650,    "days",                 "a SKU is new for so long")       \
-    N(arrivals_explored_percent, 10, 0, 100, "%",                   "of new items shown: drawn from all that are new, not the newest") \
-    N(virtual_buckets,      64, 1, 64,      "",                     "V: parts in which evidence is cut; a power of two, and no customer shard may split one") \
-    S(placements,           "",             "",                     "overrides of placements: name=source:weight,.../fallback:weight;...") \
-    N(answers_kept,         10000, 0, 1000000, "answers",           "newest answers that ExplainAnswer can still explain; 0: none") \
-    N(answers_kept_max_bytes, 67108864, 0, 17179869184, "bytes",    "what they may take; the oldest go first") \
-    N(search_workers,       1, 0, 64,       "",                     "threads that run long searches; 0: every search runs on its shard loop") \
-    N(hedge_percent,        5, 0, 100,      "%",                    "share of a recommendation's searches that may be asked of another replica, too, when their node is late (all questions, when it is silent); 0: none") \
-    N(search_hand_over_postings, 4000, 0, 1000000000, "postings",   "estimated work of a search from which on a search worker runs it") \
-    N(bucket_sessions_max,  1000000, 1, 100000000, "sessions",      "sessions of one virtual bucket (of 64) that are evidence: the newest") \
-    N(session_items_max,    200, 1, 10000,  "",                     "items of a session beyond which it is no evidence") \
-    N(session_gap_s,        1800, 1, 86400, "s",                    "pause that ends a session")     \
-    N(slow_call_ms,         1000, 0, 3600000, "ms",                 "unary calls that take longer are logged, with what each stage took; 0: none") \
-    N(disk_full_percent,    90, 10, 100,    "%",                    "use of the disk above which new work is refused")
+    S(dir,                  "",             "",                     "Data directory; created if missing") \
+    S(listen,               "127.0.0.1",    "",                     "Address on which the client (gRPC) port listens") \
+    N(port,                 7400, 0, 65535, "",                     "Client port; 0 picks a free port and records it in <dir>/ports.json") \
+    S(tls_certificate,      "",             "",                     "PEM certificate presented to clients (see souk cert), reloaded every minute; empty: plaintext") \
+    S(tls_key,              "",             "",                     "PEM private key of tls_certificate") \
+    S(tls_client_authority, "",             "",                     "PEM CA certificate for mutual TLS: clients must present a certificate signed by it; empty: no client authentication") \
+    N(admin_port,           0, 0, 65535,    "",                     "HTTP port for /metrics, /health/live and /health/ready, loopback only; 0 picks a free port") \
+    S(peer_listen,          "127.0.0.1",    "",                     "Address on which the peer port listens; a non-loopback address requires the peer_tls_* settings") \
+    S(peer_advertise,       "",             "",                     "Address or host name at which other nodes reach this node; empty: peer_listen") \
+    S(peer_tls_authority,   "",             "",                     "PEM CA certificate that signs node certificates; empty: plaintext, on loopback only") \
+    S(peer_tls_certificate, "",             "",                     "PEM certificate presented to other nodes (see souk cert), reloaded every minute") \
+    S(peer_tls_key,         "",             "",                     "PEM private key of peer_tls_certificate") \
+    N(peer_port,            0, 0, 65535,    "",                     "Port for traffic between nodes; 0 reuses the previous port or picks a free one") \
+    S(join,                 "",             "",                     "Peer address of any cluster member; a node with an empty data directory joins that cluster") \
+    S(log_level,            "info",         "debug|info|warn|error", "Lowest severity that is logged") \
+    S(log_format,           "logfmt",       "logfmt|json",          "Format of log lines") \
+    N(rpc_workers,          1, 1, 64,       "",                     "Threads that decode and validate requests") \
+    N(shard_loops,          1, 1, 64,       "",                     "Event-loop threads that run shard replicas") \
+    N(sku_shards,           4, 1, 1024,     "",                     "Number of SKU shards; applies when a data directory is created") \
+    N(customer_shards,      1, 1, 64,       "",                     "Number of customer shards; applies when a data directory is created. If virtual_buckets is below 64, this must divide it") \
+    N(hash_seed,            0, 0, 1000000000000000000, "",          "Hash seed of a new data directory; 0 picks a random one. A fixed seed makes results reproducible and keys guessable, so use it only in tests") \
+    N(message_max_bytes,    4194304, 65536, 67108864, "bytes",      "Largest request message accepted") \
+    N(deadline_max_ms,      60000, 10, 3600000, "ms",               "Deadline of requests that set none, and the longest deadline honoured") \
+    N(call_wait_max_ms,     2000, 0, 3600000, "ms",                 "Load shedding: a request expected to queue longer than this, or than a third of its deadline, fails at once with OVERLOADED; 0 disables shedding") \
+    N(stop_grace_ms,        5000, 0, 600000, "ms",                  "Time that in-flight requests get to finish after SIGTERM") \
+    N(batch_max_items,      1000, 1, 100000, "",                    "Maximum items in one batch request") \
+    N(hold_lines_max,       200, 1, 10000,  "",                     "Maximum lines in one hold (reservation)") \
+    N(hold_ttl_max_s,       86400, 1, 2592000, "s",                 "Maximum lifetime of a hold, including extensions") \
+    N(hold_prepare_ms,      2000, 100, 60000, "ms",                "Prepare timeout of a cross-shard hold; a hold still undecided by then reserves nothing") \
+    N(hold_ttl_default_s,   900, 1, 86400,  "s",                    "TTL of a hold whose request sets none") \
+    N(owner_holds_max,      10000, 1, 10000000, "",                 "Maximum open holds per hold owner in each SKU shard") \
+    N(unowned_holds_max,    5000000, 1, 1000000000, "",             "Maximum open holds without an owner in each SKU shard") \
+    N(attributes_max,       64, 0, 1024,    "",                     "Maximum attributes per SKU") \
+    N(proposal_queue_max_bytes, 16777216, 65536, 1073741824, "bytes", "Size of the proposal queue of each shard loop; when it is full, writes fail with OVERLOADED") \
+    N(apply_queue_max_bytes, 67108864, 1048576, 1073741824, "bytes", "Size of the queue of state writes waiting for RocksDB; when it is full, writes fail with OVERLOADED") \
+    N(request_id_memory_max_bytes, 1073741824, 1048576, 68719476736, "bytes", "Memory per shard for the idempotency window, about 150 bytes per write. The window is 24 hours, or shorter if this fills; it must fit 20 minutes of writes") \
+    N(flush_interval_ms,   2000, 1, 60000,  "ms",                   "Longest time before an applied change is written to RocksDB; the Raft log already holds it durably") \
+    N(persist_interval_ms,  30000, 1, 3600000, "ms",               "Longest time before RocksDB's memtable is flushed to disk; bounds how much of the log a restart replays") \
+    N(log_segment_bytes,    67108864, 1048576, 1073741824, "bytes", "Size of one log segment file") \
+    N(log_entry_max_bytes,  1048576, 4096, 16777216, "bytes",       "Maximum size of the commands batched into one Raft log entry") \
+    N(raft_tick_ms,         100, 1, 10000,  "ms",                   "Raft heartbeat interval; followers start an election after 11 to 15 intervals without a heartbeat") \
+    N(snapshot_bytes_per_s, 67108864, 65536, 17179869184, "bytes/s", "Rate limit of one replica's snapshot download") \
+    N(peer_queue_max_bytes, 16777216, 1048576, 1073741824, "bytes", "Size of the queue of Raft messages to each peer; excess messages are dropped and retransmitted") \
+    N(peer_requests_max_bytes, 16777216, 1048576, 1073741824, "bytes", "Size of the queue of requests forwarded to each peer; when it is full, requests fail with OVERLOADED") \
+    N(forward_timeout_ms,   2000, 10, 60000, "ms",                  "Time to wait for a request forwarded to a shard leader before looking up the leader again") \
+    N(event_batch_max,      1000, 1, 100000, "",                    "Maximum events in one request") \
+    N(stream_credit_max,    64, 1, 65536,   "",                     "Maximum unacknowledged messages on one client stream") \
+    N(stream_holds_max,     1024, 1, 65536, "",                     "Maximum in-flight holds on one StreamHolds stream; at the limit the server stops reading the stream") \
+    N(stream_idle_max_s,    900, 1, 86400, "s",                     "Idle time after which a stock, SKU or hold stream with no pending responses ends with STREAM_IDLE") \
+    N(watch_keep_s,         604800, 0, 315360000, "s",              "Maximum age of a watch resume token; 0: as old as the ledger") \
+    N(watch_heartbeat_ms,   5000, 10, 600000, "ms",                 "Idle time after which a watch sends a heartbeat with a fresh resume token") \
+    N(watch_slow_max_ms,    10000, 10, 600000, "ms",                "Time a watch may be blocked by a slow client before it ends with WATCH_TOO_SLOW") \
+    N(sources_max,          1024, 1, 1000000, "",                   "Maximum number of stream sources (warehouse systems)") \
+    N(imports_max,          10000, 1, 1000000, "",                  "Maximum number of imports tracked for deduplication") \
+    N(imports_refused_max,  4000000, 1, 1000000000, "rows",         "Maximum rejected import rows that one shard tracks so that a rerun can apply them") \
+    N(neighbours_candidates, 1500, 1, 100000, "sessions",           "Session kNN: candidate sessions sampled (m), across all buckets") \
+    N(neighbours_kept,      300, 1, 100000, "sessions",             "Session kNN: nearest sessions that vote (k), across all buckets") \
+    N(neighbours_clicks,    9, 1, 9,        "clicks",               "Session kNN: most recent clicks of the query session that are used (L)") \
+    S(walk_kinds,           "purchases",    "purchases|intents|all", "Events that link two customers in the item-customer-item walk. purchases: purchases only; intents: also cart adds and wishlists; all: also views and clicks") \
+    N(walk_customers,       2000, 1, 100000, "customers",           "Walk: customers visited per seed item (m), across all buckets") \
+    N(walk_nearest,         1000, 1, 1000,  "items",                "Walk: candidate items kept per seed item (N)") \
+    N(walk_power_quarters,  1, 0, 4,        "quarters",             "Walk: exponent that discounts customers with long histories, in quarters (4a)") \
+    N(walk_power_hundredths, 15, 0, 100,    "hundredths",           "Walk: exponent that discounts popular items, in hundredths (100b)") \
+    N(walk_then_window,     3, 1, 8,        "steps",                "Walk: baskets or single events after a seed item within which another item counts as bought next") \
+    N(walk_seeds,           20, 1, 64,      "items",                "Walk: most recent items of a customer's history that are used as seeds") \
+    N(walk_kept_max_bytes,  67108864, 0, 17179869184, "bytes",      "Size of each customer shard's cache of walk results; an entry is invalidated when its inputs change") \
+    N(walk_seed_decay_percent, 100, 1, 100, "%",                    "Walk: weight of each seed item relative to the next newer one") \
+    N(walk_then_seed_decay_percent, 100, 1, 100, "%",               "Bought-together walk: weight of each seed item relative to the next newer one") \
+    N(buy_again_basket_hours, 24, 1, 8760,  "hours",                "Buy again: purchases within one period of this length form one basket") \
+    N(buy_again_group,      7, 1, 1000,     "baskets",              "Buy again: baskets per decay group") \
+    N(buy_again_within_percent, 95, 1, 100, "%",                    "Buy again: weight of a basket relative to the next newer basket of its group") \
+    N(buy_again_across_percent, 90, 1, 100, "%",                    "Buy again: weight of a group relative to the next newer group") \
+    N(buy_again_due_percent, 50, 0, 1000,    "%",                    "Buy again: score boost for an item whose usual repurchase interval has nearly elapsed") \
+    N(content_reach,        5000, 1, 1000000, "SKUs",               "Similar items: an attribute value shared by more SKUs than this adds to scores but generates no candidates") \
+    N(arrivals_days,        30, 1, 3650,    "days",                 "Time for which a SKU counts as a new arrival") \
+    N(arrivals_explored_percent, 10, 0, 100, "%",                   "Share of new-arrival results picked at random from all new SKUs instead of newest first") \
+    N(virtual_buckets,      64, 1, 64,      "",                     "Partitions of recommendation evidence (V); must be a power of two, and each must lie within one customer shard") \
+    S(placements,           "",             "",                     "Overrides the candidate sources of recommendation placements: name=source:weight,.../fallback:weight;...") \
+    N(answers_kept,         10000, 0, 1000000, "answers",           "Most recent recommendation responses that a node keeps for ExplainAnswer; 0 keeps none") \
+    N(answers_kept_max_bytes, 67108864, 0, 17179869184, "bytes",    "Memory for the responses kept for ExplainAnswer; the oldest are evicted first") \
+    N(search_workers,       1, 0, 64,       "",                     "Threads for expensive recommendation searches; 0 runs every search on its shard loop") \
+    N(hedge_percent,        5, 0, 100,      "%",                    "Share of recommendation searches that may be hedged to a second replica when a node is slow (all are when it is unresponsive); 0 disables hedging") \
+    N(search_hand_over_postings, 4000, 0, 1000000000, "postings",   "Estimated cost at which a search moves from the shard loop to a search worker") \
+    N(bucket_sessions_max,  1000000, 1, 100000000, "sessions",      "Most recent sessions per virtual bucket (of 64) that are used as recommendation evidence") \
+    N(session_items_max,    200, 1, 10000,  "",                     "Sessions with more items than this are not used as recommendation evidence") \
+    N(session_gap_s,        1800, 1, 86400, "s",                    "Inactivity that ends a session whose events have no session_id") \
+    N(slow_call_ms,         1000, 0, 3600000, "ms",                 "Unary requests slower than this are logged with per-stage timings; 0 disables the slow log") \
+    N(disk_full_percent,    90, 10, 100,    "%",                    "Disk usage above which new writes fail with DISK_FULL")
 /* clang-format on */
 
 enum {

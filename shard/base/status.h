@@ -42,58 +42,58 @@ enum status_retry {
 
 /* clang-format off */
 #define STATUS_TABLE(X)                                                                          \
-    X(OK,                     OK,                  NEVER,  "done")                               \
-    X(CANCELLED,              CANCELLED,           NEVER,  "the caller gave up")                 \
-    X(INVALID,                INVALID_ARGUMENT,    NEVER,  "a field is malformed; see the field violations") \
-    X(REQUEST_ID_REQUIRED,    INVALID_ARGUMENT,    NEVER,  "a mutating call carries a request_id: a UUIDv7, or 1-64 characters with request_time") \
-    X(REQUEST_ID_REUSED,      INVALID_ARGUMENT,    NEVER,  "this request_id was used for another payload; use a new one") \
-    X(REQUEST_ID_EXPIRED,     INVALID_ARGUMENT,    NEVER,  "this request_id is older than what is remembered; it was not applied now: see whether it was then, and use a new one") \
-    X(BAD_FILTER,             INVALID_ARGUMENT,    NEVER,  "the filter does not parse")          \
-    X(BAD_TOKEN,              INVALID_ARGUMENT,    NEVER,  "the token was not issued by this cluster for this call; begin without one") \
-    X(NOT_FOUND,              NOT_FOUND,           NEVER,  "no such thing")                      \
-    X(ALREADY_EXISTS,         ALREADY_EXISTS,      NEVER,  "there is one already")               \
-    X(UNAUTHENTICATED,        UNAUTHENTICATED,     NEVER,  "the caller did not identify itself") \
-    X(PERMISSION_DENIED,      PERMISSION_DENIED,   NEVER,  "the caller's role does not allow this") \
-    X(INSUFFICIENT_STOCK,     FAILED_PRECONDITION, NEVER,  "fewer units are available than requested; see the lines") \
+    X(OK,                     OK,                  NEVER,  "success") \
+    X(CANCELLED,              CANCELLED,           NEVER,  "the caller cancelled the request") \
+    X(INVALID,                INVALID_ARGUMENT,    NEVER,  "a field is invalid; see the field violations") \
+    X(REQUEST_ID_REQUIRED,    INVALID_ARGUMENT,    NEVER,  "a write requires a request_id (idempotency key): a UUIDv7, or 1-64 characters together with request_time") \
+    X(REQUEST_ID_REUSED,      INVALID_ARGUMENT,    NEVER,  "this request_id was already used with a different payload; use a new one") \
+    X(REQUEST_ID_EXPIRED,     INVALID_ARGUMENT,    NEVER,  "this request_id is older than the idempotency window and was not applied now; check whether an earlier attempt was, then use a new one") \
+    X(BAD_FILTER,             INVALID_ARGUMENT,    NEVER,  "the filter has a syntax error") \
+    X(BAD_TOKEN,              INVALID_ARGUMENT,    NEVER,  "the token was not issued by this cluster for this request; start again without a token") \
+    X(NOT_FOUND,              NOT_FOUND,           NEVER,  "the resource does not exist") \
+    X(ALREADY_EXISTS,         ALREADY_EXISTS,      NEVER,  "the resource already exists") \
+    X(UNAUTHENTICATED,        UNAUTHENTICATED,     NEVER,  "the caller is not authenticated") \
+    X(PERMISSION_DENIED,      PERMISSION_DENIED,   NEVER,  "the caller is not permitted to do this") \
+    X(INSUFFICIENT_STOCK,     FAILED_PRECONDITION, NEVER,  "fewer units are available than requested; the error details list the short lines") \
     X(HOLD_EXPIRED,           FAILED_PRECONDITION, NEVER,  "the hold has expired; create a new one") \
-    X(HOLD_ALREADY_COMMITTED, FAILED_PRECONDITION, NEVER,  "the hold is committed, so it does not expire any more; cancel it to have its units back") \
+    X(HOLD_ALREADY_COMMITTED, FAILED_PRECONDITION, NEVER,  "the hold is committed and no longer expires; cancel it to return its units to stock") \
     X(HOLD_ALREADY_RELEASED,  FAILED_PRECONDITION, NEVER,  "the hold was released; create a new one") \
-    X(HOLD_NOT_COMMITTED,     FAILED_PRECONDITION, NEVER,  "the hold is not committed: commit it before it is fulfilled, or release it") \
-    X(HOLD_ALREADY_FULFILLED, FAILED_PRECONDITION, NEVER,  "the hold is fulfilled; its units have left, and what comes back is adjusted with reason RETURN") \
+    X(HOLD_NOT_COMMITTED,     FAILED_PRECONDITION, NEVER,  "the hold is not committed; commit it first, or release it") \
+    X(HOLD_ALREADY_FULFILLED, FAILED_PRECONDITION, NEVER,  "the hold is fulfilled and its units have shipped; record a return as a stock adjustment with reason RETURN") \
     X(HOLD_ALREADY_CANCELLED, FAILED_PRECONDITION, NEVER,  "the hold was cancelled; create a new one") \
-    X(SKU_NOT_ACTIVE,         FAILED_PRECONDITION, NEVER,  "the SKU is a draft or retired; only an ACTIVE one is sold: set its state") \
+    X(SKU_NOT_ACTIVE,         FAILED_PRECONDITION, NEVER,  "the SKU is a draft or retired; set its state to ACTIVE to sell it") \
     X(SKU_IN_USE,             FAILED_PRECONDITION, NEVER,  "the SKU still has stock or open holds; retire it instead") \
-    X(SEQUENCE_GAP,           FAILED_PRECONDITION, REREAD, "an earlier item is missing; resume after the sequence named") \
+    X(SEQUENCE_GAP,           FAILED_PRECONDITION, REREAD, "an earlier sequence number is missing; the message says where to resume") \
     X(CONSENT_MISSING,        FAILED_PRECONDITION, NEVER,  "the customer did not consent to this purpose") \
-    X(QUANTITY_LIMIT,         FAILED_PRECONDITION, NEVER,  "a limit on quantity or number is reached; it is named in the message") \
-    X(ETAG_MISMATCH,          ABORTED,             REREAD, "it changed since it was read; read it again") \
-    X(STOCK_COMPARE_FAILED,   ABORTED,             REREAD, "the level is not what was expected; its current value is in the message") \
-    X(STOCK_CONTENDED,        ABORTED,             SAME,   "undecided holds touch these units; try again") \
-    X(SOURCE_SUPERSEDED,      ABORTED,             NEVER,  "another stream of this source, or a newer source_epoch, has taken over") \
-    X(QUANTITY_OVERFLOW,      OUT_OF_RANGE,        NEVER,  "the quantity would pass what a level can hold") \
-    X(RESUME_POINT_COMPACTED, OUT_OF_RANGE,        NEVER,  "the history before this point is gone; start from a snapshot") \
-    X(UNIMPLEMENTED,          UNIMPLEMENTED,       NEVER,  "this server has no such method")     \
-    X(MULTI_SHARD_HOLD,       UNIMPLEMENTED,       NEVER,  "a command of an earlier release asks for a hold over several shards; ask again") \
-    X(INTERNAL,               INTERNAL,            NEVER,  "a defect of the server; report it with the request id") \
-    X(NOT_LEADER,             UNAVAILABLE,         SAME,   "this replica does not lead the shard") \
-    X(EPOCH_CHANGED,          UNAVAILABLE,         SAME,   "the shard's range has changed")      \
-    X(QUORUM_LOST,            UNAVAILABLE,         SAME,   "most nodes of the shard cannot be reached; try again with the same request_id once they are back")            \
-    X(SHARD_MOVING,           UNAVAILABLE,         SAME,   "the shard is being moved")           \
-    X(COVERAGE_BELOW_MINIMUM, UNAVAILABLE,         SAME,   "fewer shards answered in time than min_coverage asks for") \
-    X(DRAINING,               UNAVAILABLE,         SAME,   "the server is stopping; go to another node") \
-    X(STREAM_IDLE,            UNAVAILABLE,         SAME,   "nothing came on this stream for too long; open it again when there is something") \
-    X(UNREACHABLE,            UNAVAILABLE,         SAME,   "no server answers at this address")  \
-    X(OVERLOADED,             RESOURCE_EXHAUSTED,  SAME,   "a queue is full; retry after the delay in RetryInfo") \
-    X(QUOTA,                  RESOURCE_EXHAUSTED,  SAME,   "a limit of this caller is reached; it is named in the message") \
-    X(TOO_LARGE,              RESOURCE_EXHAUSTED,  NEVER,  "the message is larger than the limit") \
-    X(WATCH_TOO_SLOW,         RESOURCE_EXHAUSTED,  SAME,   "changes were read more slowly than they happened; go on from the token") \
-    X(DISK_FULL,              RESOURCE_EXHAUSTED,  SAME,   "the disk of this node is nearly full; new work is refused") \
-    X(OUTCOME_UNKNOWN,        DEADLINE_EXCEEDED,   SAME,   "the deadline passed; the same request_id tells what happened") \
-    X(CHECKSUM,               DATA_LOSS,           NEVER,  "stored data is damaged")             \
-    X(VERSION,                DATA_LOSS,           NEVER,  "stored data was written by a version that this one cannot read") \
-    X(FOLDER_IN_USE,          FAILED_PRECONDITION, NEVER,  "another process has this data folder open") \
-    X(IO,                     INTERNAL,            NEVER,  "the disk or a file failed")          \
-    X(REQUEST_MEMORY_FULL,    RESOURCE_EXHAUSTED,  SAME,   "the memory of request ids is full, and has to keep those of the last 10 minutes; raise the setting request_id_memory_max_bytes, or write less")
+    X(QUANTITY_LIMIT,         FAILED_PRECONDITION, NEVER,  "a quantity or count limit is reached; the message names it") \
+    X(ETAG_MISMATCH,          ABORTED,             REREAD, "the resource changed since it was read; read it again") \
+    X(STOCK_COMPARE_FAILED,   ABORTED,             REREAD, "the stock level differs from the expected value; the message gives the current value") \
+    X(STOCK_CONTENDED,        ABORTED,             SAME,   "concurrent undecided holds claim the same units; retry") \
+    X(SOURCE_SUPERSEDED,      ABORTED,             NEVER,  "a newer stream or a higher source_epoch has taken over this source") \
+    X(QUANTITY_OVERFLOW,      OUT_OF_RANGE,        NEVER,  "the quantity would exceed the maximum of a stock level") \
+    X(RESUME_POINT_COMPACTED, OUT_OF_RANGE,        NEVER,  "the history before this resume token was discarded; start again from a snapshot") \
+    X(UNIMPLEMENTED,          UNIMPLEMENTED,       NEVER,  "this server does not implement the method") \
+    X(MULTI_SHARD_HOLD,       UNIMPLEMENTED,       NEVER,  "a cross-shard hold was requested in the command format of an earlier release; send the request again") \
+    X(INTERNAL,               INTERNAL,            NEVER,  "internal server error; report it with the request id") \
+    X(NOT_LEADER,             UNAVAILABLE,         SAME,   "this replica is not the shard's leader") \
+    X(EPOCH_CHANGED,          UNAVAILABLE,         SAME,   "the shard's key range has changed") \
+    X(QUORUM_LOST,            UNAVAILABLE,         SAME,   "a majority of the shard's replicas is unreachable; retry with the same request_id when they are back") \
+    X(SHARD_MOVING,           UNAVAILABLE,         SAME,   "a membership or leadership change of the shard is in progress") \
+    X(COVERAGE_BELOW_MINIMUM, UNAVAILABLE,         SAME,   "fewer shards responded in time than min_coverage requires") \
+    X(DRAINING,               UNAVAILABLE,         SAME,   "the server is shutting down; retry on another node") \
+    X(STREAM_IDLE,            UNAVAILABLE,         SAME,   "the stream was idle for too long; reopen it when there is more to send") \
+    X(UNREACHABLE,            UNAVAILABLE,         SAME,   "no server responds at this address") \
+    X(OVERLOADED,             RESOURCE_EXHAUSTED,  SAME,   "the server is overloaded; retry after the delay in RetryInfo") \
+    X(QUOTA,                  RESOURCE_EXHAUSTED,  SAME,   "a per-caller limit is reached; the message names it") \
+    X(TOO_LARGE,              RESOURCE_EXHAUSTED,  NEVER,  "the message exceeds the size limit") \
+    X(WATCH_TOO_SLOW,         RESOURCE_EXHAUSTED,  SAME,   "the client read changes too slowly; resume from the token") \
+    X(DISK_FULL,              RESOURCE_EXHAUSTED,  SAME,   "this node's disk is nearly full, so it rejects new writes") \
+    X(OUTCOME_UNKNOWN,        DEADLINE_EXCEEDED,   SAME,   "the deadline passed and the write may have been applied; retry with the same request_id to get its result") \
+    X(CHECKSUM,               DATA_LOSS,           NEVER,  "stored data is corrupt") \
+    X(VERSION,                DATA_LOSS,           NEVER,  "stored data has a format that this version cannot read") \
+    X(FOLDER_IN_USE,          FAILED_PRECONDITION, NEVER,  "another process has this data directory open") \
+    X(IO,                     INTERNAL,            NEVER,  "a disk or file operation failed") \
+    X(REQUEST_MEMORY_FULL,    RESOURCE_EXHAUSTED,  SAME,   "the idempotency window is full and cannot drop request ids of the last 10 minutes; raise request_id_memory_max_bytes or write more slowly")
 /* clang-format on */
 
 enum status {

@@ -12,7 +12,7 @@ import tempfile
 
 import common
 
-PAGE = "server/REFERENCE.md"
+PAGE = "docs/reference.md"
 HEADERS = ["shard/base/setting.h", "shard/base/metric.h", "shard/base/status.h"]
 PROGRAM = r"""
 #include <stdio.h>
@@ -32,9 +32,9 @@ int main(void)
     return 0;
 }
 """
-RETRY = {"NEVER": "no", "REREAD": "read again, then decide", "SAME": "same request_id, after a pause"}
+RETRY = {"NEVER": "no", "REREAD": "after re-reading", "SAME": "same request_id, with backoff"}
 INTRODUCTION = """<!-- Generated from the tables in shard/base; tests/check/docs.py --write renews it. -->
-# Reference: settings, metrics, statuses
+# Reference: settings, metrics and errors
 """
 
 
@@ -70,18 +70,18 @@ def setting_line(row):
 def page_of(tree):
     rows = rows_of(tree)
     lines = [INTRODUCTION, "## Settings", "",
-             "A flag of `soukd` (`--log-level`) and a key of its YAML file (`log_level`).", ""]
-    lines += table(["setting", "default", "allowed", "what it does"],
+             "Each setting is a `soukd` flag (`--log-level`) and a key of its YAML file (`log_level`).", ""]
+    lines += table(["setting", "default", "allowed", "description"],
                    [setting_line(row) for row in rows if row[0] in "NS"])
     lines += ["", "## Metrics", "", "Served as Prometheus text by `/metrics` on the admin port. "
               "Histograms count microseconds.", ""]
     lines += table(["metric", "kind", "meaning"],
                    [[f"`{row[1]}`", row[2].lower(), row[3]] for row in rows if row[0] == "M"])
-    lines += ["", "## Statuses", "", "The reason in `google.rpc.ErrorInfo` (domain `souk.dev`), "
-              "the gRPC code it travels with, and whether to try again. Two refusals are gRPC's own "
+    lines += ["", "## Errors", "", "The reason in `google.rpc.ErrorInfo` (domain `souk.dev`), "
+              "its gRPC code, and whether to retry. Two errors come from gRPC itself "
               "and have no reason: RESOURCE_EXHAUSTED for a message of more than four times "
               "`message_max_bytes`, UNIMPLEMENTED for a compressed one.", ""]
-    lines += table(["reason", "gRPC code", "try again", "meaning"],
+    lines += table(["reason", "gRPC code", "retry", "meaning"],
                    [[f"`{row[1]}`", row[2], RETRY[row[3]], row[4]] for row in rows if row[0] == "T"])
     return "\n".join(lines) + "\n"
 
