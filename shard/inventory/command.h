@@ -12,51 +12,15 @@
 #define SOUK_SHARD_INVENTORY_COMMAND_H
 
 #include "shard/base/hash.h"
+#include "shard/inventory/command_table.h"
 #include "shard/inventory/geo.h"
 #include "shard/inventory/types.h"
 #include "shard/storage/key.h"
 
 enum inventory_command_kind {
-    INVENTORY_SKU_UPSERT = 1,
-    INVENTORY_SKU_DELETE = 2,
-    INVENTORY_LOCATION_UPSERT = 3, /* at the shard that owns hash(location_id) */
-    INVENTORY_LOCATION_COPY =
-        4, /* at all other SKU shards; takes a higher version only */
-    INVENTORY_STOCK_ADJUST = 5,
-    INVENTORY_STOCK_SET = 6,
-    INVENTORY_HOLD_CREATE = 7,
-    INVENTORY_HOLD_EXTEND = 8,
-    INVENTORY_HOLD_COMMIT = 9,
-    INVENTORY_HOLD_RELEASE = 10,
-    INVENTORY_HOLD_FULFIL = 11,
-    INVENTORY_HOLD_CANCEL = 12,
-    INVENTORY_TICK = 13,         /* by the leader; carries no identity */
-    INVENTORY_REQUEST_SEAL = 14, /* GetOutcome: an unknown request becomes CANCELLED */
-    INVENTORY_STOCK_MOVE = 40,   /* within one SKU */
-    INVENTORY_COUNT_START = 41,  /* at every SKU shard; its anchor is given */
-    INVENTORY_COUNT_SUBMIT = 42, /* at the shards that own the SKUs counted */
-    INVENTORY_COUNT_CLOSE = 43,  /* at every SKU shard; its anchor is given */
-    INVENTORY_STOCK_ALLOT = 44,  /* what of a level is kept for channels */
-    /* What shards tell each other of a hold over several of them (hold_message); they
-     * carry no identity but the anchor, which is the key that they go to. */
-    INVENTORY_HOLD_PREPARE = 60,  /* to a line: be TENTATIVE */
-    INVENTORY_HOLD_VOTE = 61,     /* to the home: it is, or why not */
-    INVENTORY_HOLD_STATE = 62,    /* to a line: the whole state to be in */
-    INVENTORY_HOLD_ACK = 63,      /* to the home: this version is applied */
-    INVENTORY_HOLD_QUESTION = 64, /* to the home: what became of it? */
-    /* At the shard that owns the hash of the identifier; by the server, without identity:
-     * repeating them changes nothing. */
-    INVENTORY_ALIAS_RESERVE = 70, /* before the SKU is written with it */
-    INVENTORY_ALIAS_SETTLE = 71,  /* after: it was, or was refused */
-    INVENTORY_PRODUCT_UPSERT = 72,
-    INVENTORY_PRODUCT_DELETE = 73,
-    INVENTORY_PRODUCT_GENERATE =
-        74, /* notes that SKUs are made of it, and from which form
-                                      * of it; the SKUs are commands of their own */
-    /* Streams of warehouse systems: no identity, their lanes make them exactly once. */
-    INVENTORY_SOURCE_OPEN = 80,    /* first at the source's home, then everywhere else */
-    INVENTORY_SOURCE_UPDATE = 81,  /* a batch, cut for this shard */
-    INVENTORY_SOURCE_THROUGH = 82, /* at the home: every shard has decided up to here */
+#define COMMAND_KIND(kind, number, ...) kind = (number),
+    INVENTORY_COMMANDS(COMMAND_KIND)
+#undef COMMAND_KIND
 };
 
 /* What makes a command exactly-once. */
@@ -475,6 +439,7 @@ struct inventory_command {
         struct inventory_hold_create hold_create;
         struct inventory_hold_change hold_change; /* all five */
         struct inventory_tick tick;
+        uint8_t request_seal; /* unused: the identity is all that it has */
         struct inventory_source_open source_open;
         struct inventory_source_update source_update;
         struct inventory_source_through source_through;

@@ -201,6 +201,7 @@ struct apply_context {
     bool open;             /* between entry_begin and entry_end */
     uint32_t movement_sub; /* of the next movement */
     uint32_t etag_count;   /* etags minted in this entry */
+    enum inventory_command_kind kind;
     struct hash128 request_id;
     const struct inventory_identity *identity; /* of the request; NULL: none */
     struct ledger_block *block;                /* NULL until there is something for it */

@@ -25,11 +25,55 @@ const struct slice *command_slice_array(const ProtobufCBinaryData *items, size_t
 /* NULL only past the arena's limit, and for 0 items something that is not NULL. */
 void *command_array(struct arena *arena, size_t count, size_t item_size);
 
-/* command_source.c: the three commands of streams, into messages of the arena and back. */
-enum status command_encode_source(const struct inventory_command *in,
-                                  PB(SkuCommand) * out, struct arena *arena);
-enum status command_decode_source(const PB(SkuCommand) * in, struct arena *arena,
-                                  struct inventory_command *out);
+/* Every message that one command may need, so that nothing but arrays is allocated. */
+struct sku_draft {
+    PB(SkuCommand) command;
+    PB(CommandIdentity) identity;
+    PB(Hash128) id;
+    PB(CommandMoney) price;
+    PB(CommandMoney) cost;
+    PB(CommandHoldId) hold_id;
+    union {
+        PB(SkuUpsert) sku_upsert;
+        PB(SkuDelete) sku_delete;
+        PB(LocationUpsert) location_upsert;
+        PB(StockAdjust) stock_adjust;
+        PB(StockSet) stock_set;
+        PB(StockMove) stock_move;
+        PB(StockAllot) stock_allot;
+        PB(CountStart) count_start;
+        PB(CountSubmit) count_submit;
+        PB(CountClose) count_close;
+        PB(HoldCreate) hold_create;
+        PB(HoldChange) hold_change;
+        PB(Tick) tick;
+        PB(RequestSeal) request_seal;
+        PB(HoldMessage) hold_message;
+        PB(AliasReserve) alias_reserve;
+        PB(AliasSettle) alias_settle;
+        PB(ProductUpsert) product_upsert;
+        PB(ProductDelete) product_delete;
+        PB(ProductGenerate) product_generate;
+    };
+    int64_t buckets[STOCK_BUCKET_COUNT];
+};
+
+/* command_source.c: the three commands of streams. */
+enum status encode_source_open(struct sku_draft *draft,
+                               const struct inventory_source_open *in,
+                               struct arena *arena);
+enum status decode_source_open(const PB(SourceOpen) * in, struct arena *arena,
+                               struct inventory_source_open *out);
+enum status encode_source_update(struct sku_draft *draft,
+                                 const struct inventory_source_update *in,
+                                 struct arena *arena);
+enum status decode_source_update(const PB(SourceUpdate) * in, struct arena *arena,
+                                 struct inventory_source_update *out);
+enum status encode_source_through(struct sku_draft *draft,
+                                  const struct inventory_source_through *in,
+                                  struct arena *arena);
+enum status decode_source_through(const PB(SourceThrough) * in, struct arena *arena,
+                                  struct inventory_source_through *out);
 
 /* Version byte and message; TOO_LARGE past the arena's limit. */
 enum status command_pack(const ProtobufCMessage *message, struct arena *arena,

@@ -153,8 +153,9 @@ static enum status decode_product_upsert(const PB(ProductUpsert) * in,
     return STATUS_OK;
 }
 
-static enum status decode_location(const PB(LocationUpsert) * in, struct arena *arena,
-                                   struct inventory_location_upsert *out)
+static enum status decode_location_upsert(const PB(LocationUpsert) * in,
+                                          struct arena *arena,
+                                          struct inventory_location_upsert *out)
 {
     struct inventory_location *location = &out->location;
     TRY(decode_slices(in->channels, in->n_channels, INVENTORY_CHANNELS_MAX, arena,
@@ -176,9 +177,10 @@ static enum status decode_location(const PB(LocationUpsert) * in, struct arena *
     return STATUS_OK;
 }
 
-static void decode_stock_adjust(const PB(StockAdjust) * in,
-                                struct inventory_stock_adjust *out)
+static enum status decode_stock_adjust(const PB(StockAdjust) * in, struct arena *arena,
+                                       struct inventory_stock_adjust *out)
 {
+    (void)arena;
     out->sku_id = command_slice(in->sku_id);
     out->location_id = command_slice(in->location_id);
     out->bucket = (enum stock_bucket)in->bucket;
@@ -186,11 +188,13 @@ static void decode_stock_adjust(const PB(StockAdjust) * in,
     out->reason = (enum stock_reason)in->reason;
     out->reference = command_slice(in->reference);
     out->etag = in->etag;
+    return STATUS_OK;
 }
 
-static enum status decode_stock_set(const PB(StockSet) * in,
+static enum status decode_stock_set(const PB(StockSet) * in, struct arena *arena,
                                     struct inventory_stock_set *out)
 {
+    (void)arena;
     if (in->n_buckets > STOCK_BUCKET_COUNT) {
         return STATUS_TOO_LARGE;
     }
@@ -208,8 +212,10 @@ static enum status decode_stock_set(const PB(StockSet) * in,
     return STATUS_OK;
 }
 
-static void decode_stock_move(const PB(StockMove) * in, struct inventory_stock_move *out)
+static enum status decode_stock_move(const PB(StockMove) * in, struct arena *arena,
+                                     struct inventory_stock_move *out)
 {
+    (void)arena;
     out->sku_id = command_slice(in->sku_id);
     out->location_id = command_slice(in->location_id);
     out->bucket = (enum stock_bucket)in->bucket;
@@ -218,6 +224,7 @@ static void decode_stock_move(const PB(StockMove) * in, struct inventory_stock_m
     out->quantity = in->quantity;
     out->reason = (enum stock_reason)in->reason;
     out->reference = command_slice(in->reference);
+    return STATUS_OK;
 }
 
 static enum status decode_stock_allot(const PB(StockAllot) * in, struct arena *arena,
@@ -449,111 +456,96 @@ static enum status decode_tick(const PB(Tick) * in, struct arena *arena,
     return STATUS_OK;
 }
 
-/* Of what belongs to the catalogue. */
-static enum status decode_catalogue(const PB(SkuCommand) * in, struct arena *arena,
-                                    struct inventory_command *out)
+static enum status decode_sku_delete(const PB(SkuDelete) * in, struct arena *arena,
+                                     struct inventory_sku_delete *out)
 {
-    switch ((unsigned)out->kind) {
-    case INVENTORY_SKU_UPSERT:
-        return decode_sku_upsert(in->sku_upsert, arena, &out->sku_upsert);
-    case INVENTORY_SKU_DELETE:
-        out->sku_delete.sku_id = command_slice(in->sku_delete->sku_id);
-        out->sku_delete.etag = in->sku_delete->etag;
-        return STATUS_OK;
-    case INVENTORY_LOCATION_UPSERT:
-    case INVENTORY_LOCATION_COPY:
-        return decode_location(in->location_upsert, arena, &out->location_upsert);
-    case INVENTORY_ALIAS_RESERVE:
-        out->alias_reserve = (struct inventory_alias_reserve){
-            .identifier = command_slice(in->alias_reserve->identifier),
-            .sku_id = command_slice(in->alias_reserve->sku_id),
-            .by = in->alias_reserve->by,
-            .bound = in->alias_reserve->bound != 0};
-        return STATUS_OK;
-    case INVENTORY_ALIAS_SETTLE:
-        out->alias_settle = (struct inventory_alias_settle){
-            .identifier = command_slice(in->alias_settle->identifier),
-            .sku_id = command_slice(in->alias_settle->sku_id),
-            .by = in->alias_settle->by,
-            .bound = in->alias_settle->bound != 0};
-        return STATUS_OK;
-    case INVENTORY_PRODUCT_UPSERT:
-        return decode_product_upsert(in->product_upsert, arena, &out->product_upsert);
-    case INVENTORY_PRODUCT_DELETE:
-        out->product_delete = (struct inventory_product_delete){
-            .product_id = command_slice(in->product_delete->product_id),
-            .etag = in->product_delete->etag};
-        return STATUS_OK;
-    case INVENTORY_PRODUCT_GENERATE:
-        out->product_generate = (struct inventory_product_generate){
-            .product_id = command_slice(in->product_generate->product_id),
-            .payload = in->product_generate->payload};
-        return STATUS_OK;
-    default:
-        return STATUS_VERSION;
-    }
+    (void)arena;
+    out->sku_id = command_slice(in->sku_id);
+    out->etag = in->etag;
+    return STATUS_OK;
+}
+
+static enum status decode_alias_reserve(const PB(AliasReserve) * in, struct arena *arena,
+                                        struct inventory_alias_reserve *out)
+{
+    (void)arena;
+    out->identifier = command_slice(in->identifier);
+    out->sku_id = command_slice(in->sku_id);
+    out->by = in->by;
+    out->bound = in->bound;
+    return STATUS_OK;
+}
+
+static enum status decode_alias_settle(const PB(AliasSettle) * in, struct arena *arena,
+                                       struct inventory_alias_settle *out)
+{
+    (void)arena;
+    out->identifier = command_slice(in->identifier);
+    out->sku_id = command_slice(in->sku_id);
+    out->by = in->by;
+    out->bound = in->bound;
+    return STATUS_OK;
+}
+
+static enum status decode_product_delete(const PB(ProductDelete) * in,
+                                         struct arena *arena,
+                                         struct inventory_product_delete *out)
+{
+    (void)arena;
+    out->product_id = command_slice(in->product_id);
+    out->etag = in->etag;
+    return STATUS_OK;
+}
+
+static enum status decode_product_generate(const PB(ProductGenerate) * in,
+                                           struct arena *arena,
+                                           struct inventory_product_generate *out)
+{
+    (void)arena;
+    out->product_id = command_slice(in->product_id);
+    out->payload = in->payload;
+    return STATUS_OK;
+}
+
+static enum status decode_count_start(const PB(CountStart) * in, struct arena *arena,
+                                      struct inventory_count_start *out)
+{
+    (void)arena;
+    out->count_id = command_slice(in->count_id);
+    out->location_id = command_slice(in->location_id);
+    out->at_submit = in->at_submit;
+    return STATUS_OK;
+}
+
+static enum status decode_count_close(const PB(CountClose) * in, struct arena *arena,
+                                      struct inventory_count_close *out)
+{
+    (void)arena;
+    out->count_id = command_slice(in->count_id);
+    out->discard = in->discard;
+    return STATUS_OK;
+}
+
+static enum status decode_request_seal(const PB(RequestSeal) * in, struct arena *arena,
+                                       const uint8_t *out)
+{
+    (void)in;
+    (void)arena;
+    (void)out;
+    return STATUS_OK;
 }
 
 static enum status decode_payload(const PB(SkuCommand) * in, struct arena *arena,
                                   struct inventory_command *out)
 {
+#define COMMAND_DECODE(name, number, payload, field, ...)                                \
+    case name:                                                                           \
+        return decode_##payload(in->field, arena, &out->payload);
     switch (out->kind) {
-    case INVENTORY_SKU_UPSERT:
-    case INVENTORY_SKU_DELETE:
-    case INVENTORY_LOCATION_UPSERT:
-    case INVENTORY_LOCATION_COPY:
-    case INVENTORY_ALIAS_RESERVE:
-    case INVENTORY_ALIAS_SETTLE:
-    case INVENTORY_PRODUCT_UPSERT:
-    case INVENTORY_PRODUCT_DELETE:
-    case INVENTORY_PRODUCT_GENERATE:
-        return decode_catalogue(in, arena, out);
-    case INVENTORY_STOCK_ADJUST:
-        decode_stock_adjust(in->stock_adjust, &out->stock_adjust);
-        return STATUS_OK;
-    case INVENTORY_STOCK_SET:
-        return decode_stock_set(in->stock_set, &out->stock_set);
-    case INVENTORY_STOCK_MOVE:
-        decode_stock_move(in->stock_move, &out->stock_move);
-        return STATUS_OK;
-    case INVENTORY_STOCK_ALLOT:
-        return decode_stock_allot(in->stock_allot, arena, &out->stock_allot);
-    case INVENTORY_COUNT_START:
-        out->count_start.count_id = command_slice(in->count_start->count_id);
-        out->count_start.location_id = command_slice(in->count_start->location_id);
-        out->count_start.at_submit = in->count_start->at_submit;
-        return STATUS_OK;
-    case INVENTORY_COUNT_SUBMIT:
-        return decode_count_submit(in->count_submit, arena, &out->count_submit);
-    case INVENTORY_COUNT_CLOSE:
-        out->count_close.count_id = command_slice(in->count_close->count_id);
-        out->count_close.discard = in->count_close->discard;
-        return STATUS_OK;
-    case INVENTORY_HOLD_CREATE:
-        return decode_hold_create(in->hold_create, arena, &out->hold_create);
-    case INVENTORY_HOLD_EXTEND:
-    case INVENTORY_HOLD_COMMIT:
-    case INVENTORY_HOLD_RELEASE:
-    case INVENTORY_HOLD_FULFIL:
-    case INVENTORY_HOLD_CANCEL:
-        return decode_hold_change(in->hold_commit, arena, &out->hold_change);
-    case INVENTORY_HOLD_PREPARE:
-    case INVENTORY_HOLD_VOTE:
-    case INVENTORY_HOLD_STATE:
-    case INVENTORY_HOLD_ACK:
-    case INVENTORY_HOLD_QUESTION:
-        return decode_hold_message(in->hold_prepare, arena, &out->hold_message);
-    case INVENTORY_TICK:
-        return decode_tick(in->tick, arena, &out->tick);
-    case INVENTORY_REQUEST_SEAL:
-        return STATUS_OK;
-    case INVENTORY_SOURCE_OPEN:
-    case INVENTORY_SOURCE_UPDATE:
-    case INVENTORY_SOURCE_THROUGH:
-        return command_decode_source(in, arena, out);
-    default:
-        return STATUS_VERSION;
+        INVENTORY_COMMANDS(COMMAND_DECODE)
     }
+#undef COMMAND_DECODE
+    return STATUS_VERSION;
 }
 
 enum status command_decode_sku(struct slice bytes, struct arena *arena,

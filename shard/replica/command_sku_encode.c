@@ -3,39 +3,6 @@
 #include "shard/base/assert.h"
 #include "shard/replica/command_private.h"
 
-/* Every message that one command may need, so that nothing but arrays is allocated. */
-struct sku_draft {
-    PB(SkuCommand) command;
-    PB(CommandIdentity) identity;
-    PB(Hash128) id;
-    PB(CommandMoney) price;
-    PB(CommandMoney) cost;
-    PB(CommandHoldId) hold_id;
-    union {
-        PB(SkuUpsert) sku_upsert;
-        PB(SkuDelete) sku_delete;
-        PB(LocationUpsert) location_upsert;
-        PB(StockAdjust) stock_adjust;
-        PB(StockSet) stock_set;
-        PB(StockMove) stock_move;
-        PB(StockAllot) stock_allot;
-        PB(CountStart) count_start;
-        PB(CountSubmit) count_submit;
-        PB(CountClose) count_close;
-        PB(HoldCreate) hold_create;
-        PB(HoldChange) hold_change;
-        PB(Tick) tick;
-        PB(RequestSeal) request_seal;
-        PB(HoldMessage) hold_message;
-        PB(AliasReserve) alias_reserve;
-        PB(AliasSettle) alias_settle;
-        PB(ProductUpsert) product_upsert;
-        PB(ProductDelete) product_delete;
-        PB(ProductGenerate) product_generate;
-    };
-    int64_t buckets[STOCK_BUCKET_COUNT];
-};
-
 static void encode_identity(struct sku_draft *draft, const struct inventory_identity *in)
 {
     PB(CommandIdentity) *out = &draft->identity;
@@ -132,18 +99,23 @@ static enum status encode_sku_upsert(struct sku_draft *draft,
     return fits ? STATUS_OK : STATUS_TOO_LARGE;
 }
 
-static void encode_sku_delete(struct sku_draft *draft,
-                              const struct inventory_sku_delete *in)
+static enum status encode_sku_delete(struct sku_draft *draft,
+                                     const struct inventory_sku_delete *in,
+                                     struct arena *arena)
 {
+    (void)arena;
     souk__internal__v1__sku_delete__init(&draft->sku_delete);
     draft->command.sku_delete = &draft->sku_delete;
     draft->sku_delete.sku_id = command_bytes(in->sku_id);
     draft->sku_delete.etag = in->etag;
+    return STATUS_OK;
 }
 
-static void encode_alias_reserve(struct sku_draft *draft,
-                                 const struct inventory_alias_reserve *in)
+static enum status encode_alias_reserve(struct sku_draft *draft,
+                                        const struct inventory_alias_reserve *in,
+                                        struct arena *arena)
 {
+    (void)arena;
     PB(AliasReserve) *out = &draft->alias_reserve;
     souk__internal__v1__alias_reserve__init(out);
     draft->command.alias_reserve = out;
@@ -151,11 +123,14 @@ static void encode_alias_reserve(struct sku_draft *draft,
     out->sku_id = command_bytes(in->sku_id);
     out->by = in->by;
     out->bound = in->bound;
+    return STATUS_OK;
 }
 
-static void encode_alias_settle(struct sku_draft *draft,
-                                const struct inventory_alias_settle *in)
+static enum status encode_alias_settle(struct sku_draft *draft,
+                                       const struct inventory_alias_settle *in,
+                                       struct arena *arena)
 {
+    (void)arena;
     PB(AliasSettle) *out = &draft->alias_settle;
     souk__internal__v1__alias_settle__init(out);
     draft->command.alias_settle = out;
@@ -163,6 +138,7 @@ static void encode_alias_settle(struct sku_draft *draft,
     out->sku_id = command_bytes(in->sku_id);
     out->by = in->by;
     out->bound = in->bound;
+    return STATUS_OK;
 }
 
 static enum status encode_product_upsert(struct sku_draft *draft,
@@ -201,27 +177,33 @@ static enum status encode_product_upsert(struct sku_draft *draft,
     return STATUS_OK;
 }
 
-static void encode_product_delete(struct sku_draft *draft,
-                                  const struct inventory_product_delete *in)
+static enum status encode_product_delete(struct sku_draft *draft,
+                                         const struct inventory_product_delete *in,
+                                         struct arena *arena)
 {
+    (void)arena;
     souk__internal__v1__product_delete__init(&draft->product_delete);
     draft->command.product_delete = &draft->product_delete;
     draft->product_delete.product_id = command_bytes(in->product_id);
     draft->product_delete.etag = in->etag;
+    return STATUS_OK;
 }
 
-static void encode_product_generate(struct sku_draft *draft,
-                                    const struct inventory_product_generate *in)
+static enum status encode_product_generate(struct sku_draft *draft,
+                                           const struct inventory_product_generate *in,
+                                           struct arena *arena)
 {
+    (void)arena;
     souk__internal__v1__product_generate__init(&draft->product_generate);
     draft->command.product_generate = &draft->product_generate;
     draft->product_generate.product_id = command_bytes(in->product_id);
     draft->product_generate.payload = in->payload;
+    return STATUS_OK;
 }
 
-static enum status encode_location(struct sku_draft *draft,
-                                   const struct inventory_location_upsert *in,
-                                   struct arena *arena)
+static enum status encode_location_upsert(struct sku_draft *draft,
+                                          const struct inventory_location_upsert *in,
+                                          struct arena *arena)
 {
     PB(LocationUpsert) *out = &draft->location_upsert;
     souk__internal__v1__location_upsert__init(out);
@@ -245,9 +227,11 @@ static enum status encode_location(struct sku_draft *draft,
     return out->channels != NULL ? STATUS_OK : STATUS_TOO_LARGE;
 }
 
-static void encode_stock_adjust(struct sku_draft *draft,
-                                const struct inventory_stock_adjust *in)
+static enum status encode_stock_adjust(struct sku_draft *draft,
+                                       const struct inventory_stock_adjust *in,
+                                       struct arena *arena)
 {
+    (void)arena;
     PB(StockAdjust) *out = &draft->stock_adjust;
     souk__internal__v1__stock_adjust__init(out);
     draft->command.stock_adjust = out;
@@ -258,11 +242,14 @@ static void encode_stock_adjust(struct sku_draft *draft,
     out->reason = in->reason;
     out->reference = command_bytes(in->reference);
     out->etag = in->etag;
+    return STATUS_OK;
 }
 
-static void encode_stock_set(struct sku_draft *draft,
-                             const struct inventory_stock_set *in)
+static enum status encode_stock_set(struct sku_draft *draft,
+                                    const struct inventory_stock_set *in,
+                                    struct arena *arena)
 {
+    (void)arena;
     PB(StockSet) *out = &draft->stock_set;
     souk__internal__v1__stock_set__init(out);
     draft->command.stock_set = out;
@@ -280,11 +267,14 @@ static void encode_stock_set(struct sku_draft *draft,
     out->etag = in->etag;
     out->reason = in->reason;
     out->reference = command_bytes(in->reference);
+    return STATUS_OK;
 }
 
-static void encode_stock_move(struct sku_draft *draft,
-                              const struct inventory_stock_move *in)
+static enum status encode_stock_move(struct sku_draft *draft,
+                                     const struct inventory_stock_move *in,
+                                     struct arena *arena)
 {
+    (void)arena;
     PB(StockMove) *out = &draft->stock_move;
     souk__internal__v1__stock_move__init(out);
     draft->command.stock_move = out;
@@ -296,6 +286,7 @@ static void encode_stock_move(struct sku_draft *draft,
     out->quantity = in->quantity;
     out->reason = in->reason;
     out->reference = command_bytes(in->reference);
+    return STATUS_OK;
 }
 
 static enum status encode_stock_allot(struct sku_draft *draft,
@@ -327,15 +318,18 @@ static enum status encode_stock_allot(struct sku_draft *draft,
     return STATUS_OK;
 }
 
-static void encode_count_start(struct sku_draft *draft,
-                               const struct inventory_count_start *in)
+static enum status encode_count_start(struct sku_draft *draft,
+                                      const struct inventory_count_start *in,
+                                      struct arena *arena)
 {
+    (void)arena;
     PB(CountStart) *out = &draft->count_start;
     souk__internal__v1__count_start__init(out);
     draft->command.count_start = out;
     out->count_id = command_bytes(in->count_id);
     out->location_id = command_bytes(in->location_id);
     out->at_submit = in->at_submit;
+    return STATUS_OK;
 }
 
 static enum status encode_count_submit(struct sku_draft *draft,
@@ -361,14 +355,17 @@ static enum status encode_count_submit(struct sku_draft *draft,
     return STATUS_OK;
 }
 
-static void encode_count_close(struct sku_draft *draft,
-                               const struct inventory_count_close *in)
+static enum status encode_count_close(struct sku_draft *draft,
+                                      const struct inventory_count_close *in,
+                                      struct arena *arena)
 {
+    (void)arena;
     PB(CountClose) *out = &draft->count_close;
     souk__internal__v1__count_close__init(out);
     draft->command.count_close = out;
     out->count_id = command_bytes(in->count_id);
     out->discard = in->discard;
+    return STATUS_OK;
 }
 
 static enum status encode_hold_lines(const struct inventory_hold_line *in, uint32_t count,
@@ -565,99 +562,27 @@ static enum status encode_tick(struct sku_draft *draft, const struct inventory_t
     return STATUS_OK;
 }
 
-/* Of what belongs to the catalogue. */
-static enum status encode_catalogue(struct sku_draft *draft,
-                                    const struct inventory_command *in,
-                                    struct arena *arena)
+static enum status encode_request_seal(struct sku_draft *draft, const uint8_t *in,
+                                       struct arena *arena)
 {
-    switch ((unsigned)in->kind) {
-    case INVENTORY_SKU_UPSERT:
-        return encode_sku_upsert(draft, &in->sku_upsert, arena);
-    case INVENTORY_SKU_DELETE:
-        encode_sku_delete(draft, &in->sku_delete);
-        return STATUS_OK;
-    case INVENTORY_LOCATION_UPSERT:
-    case INVENTORY_LOCATION_COPY:
-        return encode_location(draft, &in->location_upsert, arena);
-    case INVENTORY_ALIAS_RESERVE:
-        encode_alias_reserve(draft, &in->alias_reserve);
-        return STATUS_OK;
-    case INVENTORY_ALIAS_SETTLE:
-        encode_alias_settle(draft, &in->alias_settle);
-        return STATUS_OK;
-    case INVENTORY_PRODUCT_UPSERT:
-        return encode_product_upsert(draft, &in->product_upsert, arena);
-    case INVENTORY_PRODUCT_DELETE:
-        encode_product_delete(draft, &in->product_delete);
-        return STATUS_OK;
-    case INVENTORY_PRODUCT_GENERATE:
-        encode_product_generate(draft, &in->product_generate);
-        return STATUS_OK;
-    default:
-        return STATUS_VERSION;
-    }
+    (void)in;
+    (void)arena;
+    souk__internal__v1__request_seal__init(&draft->request_seal);
+    draft->command.request_seal = &draft->request_seal;
+    return STATUS_OK;
 }
 
 static enum status encode_payload(struct sku_draft *draft,
                                   const struct inventory_command *in, struct arena *arena)
 {
+#define COMMAND_ENCODE(name, number, payload, ...)                                       \
+    case name:                                                                           \
+        return encode_##payload(draft, &in->payload, arena);
     switch (in->kind) {
-    case INVENTORY_SKU_UPSERT:
-    case INVENTORY_SKU_DELETE:
-    case INVENTORY_LOCATION_UPSERT:
-    case INVENTORY_LOCATION_COPY:
-    case INVENTORY_ALIAS_RESERVE:
-    case INVENTORY_ALIAS_SETTLE:
-    case INVENTORY_PRODUCT_UPSERT:
-    case INVENTORY_PRODUCT_DELETE:
-    case INVENTORY_PRODUCT_GENERATE:
-        return encode_catalogue(draft, in, arena);
-    case INVENTORY_STOCK_ADJUST:
-        encode_stock_adjust(draft, &in->stock_adjust);
-        return STATUS_OK;
-    case INVENTORY_STOCK_SET:
-        encode_stock_set(draft, &in->stock_set);
-        return STATUS_OK;
-    case INVENTORY_STOCK_MOVE:
-        encode_stock_move(draft, &in->stock_move);
-        return STATUS_OK;
-    case INVENTORY_STOCK_ALLOT:
-        return encode_stock_allot(draft, &in->stock_allot, arena);
-    case INVENTORY_COUNT_START:
-        encode_count_start(draft, &in->count_start);
-        return STATUS_OK;
-    case INVENTORY_COUNT_SUBMIT:
-        return encode_count_submit(draft, &in->count_submit, arena);
-    case INVENTORY_COUNT_CLOSE:
-        encode_count_close(draft, &in->count_close);
-        return STATUS_OK;
-    case INVENTORY_HOLD_CREATE:
-        return encode_hold_create(draft, &in->hold_create, arena);
-    case INVENTORY_HOLD_EXTEND:
-    case INVENTORY_HOLD_COMMIT:
-    case INVENTORY_HOLD_RELEASE:
-    case INVENTORY_HOLD_FULFIL:
-    case INVENTORY_HOLD_CANCEL:
-        return encode_hold_change(draft, &in->hold_change, arena);
-    case INVENTORY_HOLD_PREPARE:
-    case INVENTORY_HOLD_VOTE:
-    case INVENTORY_HOLD_STATE:
-    case INVENTORY_HOLD_ACK:
-    case INVENTORY_HOLD_QUESTION:
-        return encode_hold_message(draft, &in->hold_message, arena);
-    case INVENTORY_TICK:
-        return encode_tick(draft, &in->tick, arena);
-    case INVENTORY_REQUEST_SEAL:
-        souk__internal__v1__request_seal__init(&draft->request_seal);
-        draft->command.request_seal = &draft->request_seal;
-        return STATUS_OK;
-    case INVENTORY_SOURCE_OPEN:
-    case INVENTORY_SOURCE_UPDATE:
-    case INVENTORY_SOURCE_THROUGH:
-        return command_encode_source(in, &draft->command, arena);
-    default:
-        return STATUS_VERSION;
+        INVENTORY_COMMANDS(COMMAND_ENCODE)
     }
+#undef COMMAND_ENCODE
+    return STATUS_VERSION;
 }
 
 enum status command_encode_sku(const struct inventory_command *command,

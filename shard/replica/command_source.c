@@ -22,30 +22,32 @@ static PB(CommandSource) *
     return out;
 }
 
-static enum status encode_open(const struct inventory_source_open *in,
-                               PB(SkuCommand) * command, struct arena *arena)
+enum status encode_source_open(struct sku_draft *draft,
+                               const struct inventory_source_open *in,
+                               struct arena *arena)
 {
     PB(SourceOpen) *out = arena_alloc(arena, sizeof *out);
     if (out == NULL) {
         return STATUS_TOO_LARGE;
     }
     souk__internal__v1__source_open__init(out);
-    command->source_open = out;
+    draft->command.source_open = out;
     out->source = encode_source(&in->source, arena);
     out->home_hash = in->home_hash;
     out->sources_max = in->sources_max;
     return out->source != NULL ? STATUS_OK : STATUS_TOO_LARGE;
 }
 
-static enum status encode_through(const struct inventory_source_through *in,
-                                  PB(SkuCommand) * command, struct arena *arena)
+enum status encode_source_through(struct sku_draft *draft,
+                                  const struct inventory_source_through *in,
+                                  struct arena *arena)
 {
     PB(SourceThrough) *out = arena_alloc(arena, sizeof *out);
     if (out == NULL) {
         return STATUS_TOO_LARGE;
     }
     souk__internal__v1__source_through__init(out);
-    command->source_through = out;
+    draft->command.source_through = out;
     out->source = encode_source(&in->source, arena);
     out->home_hash = in->home_hash;
     out->through = in->through;
@@ -68,8 +70,9 @@ static void encode_item(const struct inventory_source_item *in, uint64_t before,
     out->occurred_ms = in->occurred_ms;
 }
 
-static enum status encode_update(const struct inventory_source_update *in,
-                                 PB(SkuCommand) * command, struct arena *arena)
+enum status encode_source_update(struct sku_draft *draft,
+                                 const struct inventory_source_update *in,
+                                 struct arena *arena)
 {
     PB(SourceUpdate) *out = arena_alloc(arena, sizeof *out);
     PB(CommandSourceItem) *items = command_array(arena, in->item_count, sizeof *items);
@@ -78,7 +81,7 @@ static enum status encode_update(const struct inventory_source_update *in,
         return STATUS_TOO_LARGE;
     }
     souk__internal__v1__source_update__init(out);
-    command->source_update = out;
+    draft->command.source_update = out;
     out->source = encode_source(&in->source, arena);
     out->range_start = in->range.start;
     out->range_end = in->range.end;
@@ -101,18 +104,6 @@ static enum status encode_update(const struct inventory_source_update *in,
         out->items[i] = &items[i];
     }
     return STATUS_OK;
-}
-
-enum status command_encode_source(const struct inventory_command *in,
-                                  PB(SkuCommand) * out, struct arena *arena)
-{
-    if (in->kind == INVENTORY_SOURCE_OPEN) {
-        return encode_open(&in->source_open, out, arena);
-    }
-    if (in->kind == INVENTORY_SOURCE_THROUGH) {
-        return encode_through(&in->source_through, out, arena);
-    }
-    return encode_update(&in->source_update, out, arena);
 }
 
 /* --- From bytes ------------------------------------------------------------------------ */
@@ -145,7 +136,7 @@ static void decode_item(const PB(CommandSourceItem) * in, uint64_t before,
     };
 }
 
-static enum status decode_update(const PB(SourceUpdate) * in, struct arena *arena,
+enum status decode_source_update(const PB(SourceUpdate) * in, struct arena *arena,
                                  struct inventory_source_update *out)
 {
     struct inventory_source_item *items;
@@ -177,21 +168,23 @@ static enum status decode_update(const PB(SourceUpdate) * in, struct arena *aren
     return STATUS_OK;
 }
 
-enum status command_decode_source(const PB(SkuCommand) * in, struct arena *arena,
-                                  struct inventory_command *out)
+enum status decode_source_open(const PB(SourceOpen) * in, struct arena *arena,
+                               struct inventory_source_open *out)
 {
-    if (out->kind == INVENTORY_SOURCE_OPEN) {
-        decode_source(in->source_open->source, &out->source_open.source);
-        out->source_open.home_hash = in->source_open->home_hash;
-        out->source_open.sources_max = in->source_open->sources_max;
-        return STATUS_OK;
-    }
-    if (out->kind == INVENTORY_SOURCE_THROUGH) {
-        decode_source(in->source_through->source, &out->source_through.source);
-        out->source_through.home_hash = in->source_through->home_hash;
-        out->source_through.through = in->source_through->through;
-        out->source_through.mark = in->source_through->mark;
-        return STATUS_OK;
-    }
-    return decode_update(in->source_update, arena, &out->source_update);
+    (void)arena;
+    decode_source(in->source, &out->source);
+    out->home_hash = in->home_hash;
+    out->sources_max = in->sources_max;
+    return STATUS_OK;
+}
+
+enum status decode_source_through(const PB(SourceThrough) * in, struct arena *arena,
+                                  struct inventory_source_through *out)
+{
+    (void)arena;
+    decode_source(in->source, &out->source);
+    out->home_hash = in->home_hash;
+    out->through = in->through;
+    out->mark = in->mark;
+    return STATUS_OK;
 }

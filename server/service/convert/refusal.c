@@ -78,7 +78,7 @@ void refusal_names_of_command(const struct inventory_command *command, uint32_t 
                               struct refusal_names *out)
 {
     *out = (struct refusal_names){.prefix = ""};
-    switch (command->kind) {
+    switch ((unsigned)command->kind) {
     case INVENTORY_SKU_UPSERT:
         out->prefix = "sku.";
         out->sku_id = command->sku_upsert.sku.sku_id;
@@ -115,29 +115,7 @@ void refusal_names_of_command(const struct inventory_command *command, uint32_t 
     case INVENTORY_HOLD_COMMIT:
         out->of_line = command->hold_change.line_count > 0;
         return;
-    case INVENTORY_COUNT_START: /* the service names what a count's calls name */
-    case INVENTORY_COUNT_SUBMIT:
-    case INVENTORY_COUNT_CLOSE:
-    case INVENTORY_HOLD_EXTEND: /* the service itself keeps a hold's id as text */
-    case INVENTORY_HOLD_RELEASE:
-    case INVENTORY_HOLD_FULFIL:
-    case INVENTORY_HOLD_CANCEL:
-    case INVENTORY_LOCATION_COPY: /* the server's own */
-    case INVENTORY_ALIAS_RESERVE:
-    case INVENTORY_ALIAS_SETTLE:
-    case INVENTORY_PRODUCT_UPSERT: /* by product_service */
-    case INVENTORY_PRODUCT_DELETE:
-    case INVENTORY_PRODUCT_GENERATE:
-    case INVENTORY_TICK:
-    case INVENTORY_HOLD_PREPARE:
-    case INVENTORY_HOLD_VOTE:
-    case INVENTORY_HOLD_STATE:
-    case INVENTORY_HOLD_ACK:
-    case INVENTORY_HOLD_QUESTION:
-    case INVENTORY_REQUEST_SEAL:
-    case INVENTORY_SOURCE_OPEN:
-    case INVENTORY_SOURCE_UPDATE: /* a stream's items are named by its own service */
-    case INVENTORY_SOURCE_THROUGH:
+    default: /* the service of any other kind supplies its own names */
         return;
     }
 }

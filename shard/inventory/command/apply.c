@@ -33,8 +33,11 @@ void inventory_entry_end(struct inventory *inventory)
     inventory->apply.open = false;
 }
 
-static void apply_tick(struct inventory *inventory, const struct inventory_tick *tick)
+static void apply_tick(struct inventory *inventory, const struct inventory_tick *tick,
+                       struct arena *arena, struct inventory_outcome *out)
 {
+    (void)arena;
+    (void)out;
     for (uint32_t i = 0; i < tick->sku_count; i++) {
         struct table_node *node =
             state_owns(inventory, tick->sku_hashes[i])
@@ -52,91 +55,75 @@ static void apply_tick(struct inventory *inventory, const struct inventory_tick 
     }
 }
 
-static void apply_stock(struct inventory *inventory,
-                        const struct inventory_command *command, struct arena *arena,
-                        struct inventory_outcome *out)
+static void apply_sku_delete(struct inventory *inventory,
+                             const struct inventory_sku_delete *command,
+                             struct arena *arena, struct inventory_outcome *out)
 {
-    if (command->kind == INVENTORY_STOCK_ADJUST) {
-        stock_adjust(inventory, &command->stock_adjust, arena, out);
-    } else if (command->kind == INVENTORY_STOCK_SET) {
-        stock_set(inventory, &command->stock_set, arena, out);
-    } else {
-        stock_move(inventory, &command->stock_move, arena, out);
-    }
+    (void)arena;
+    catalog_sku_delete(inventory, command, out);
 }
 
-static void apply_count(struct inventory *inventory,
-                        const struct inventory_command *command, struct arena *arena,
-                        struct inventory_outcome *out)
+static void apply_alias_settle(struct inventory *inventory,
+                               const struct inventory_alias_settle *command,
+                               struct arena *arena, struct inventory_outcome *out)
 {
-    if (command->kind == INVENTORY_COUNT_START) {
-        count_start(inventory, &command->count_start, arena, out);
-    } else if (command->kind == INVENTORY_COUNT_SUBMIT) {
-        count_submit(inventory, &command->count_submit, arena, out);
-    } else {
-        count_close(inventory, &command->count_close, arena, out);
-    }
+    (void)arena;
+    alias_settle(inventory, command, out);
 }
 
-static void apply_source(struct inventory *inventory,
-                         const struct inventory_command *command, struct arena *arena,
-                         struct inventory_outcome *out)
+static void apply_product_delete(struct inventory *inventory,
+                                 const struct inventory_product_delete *command,
+                                 struct arena *arena, struct inventory_outcome *out)
 {
-    if (command->kind == INVENTORY_SOURCE_OPEN) {
-        source_open(inventory, &command->source_open, out);
-    } else if (command->kind == INVENTORY_SOURCE_UPDATE) {
-        source_update(inventory, &command->source_update, arena, out);
-    } else {
-        source_through(inventory, &command->source_through, out);
-    }
+    (void)arena;
+    product_delete(inventory, command, out);
 }
 
-static void apply_message(struct inventory *inventory,
-                          const struct inventory_command *command, struct arena *arena,
-                          struct inventory_outcome *out)
+static void apply_source_open(struct inventory *inventory,
+                              const struct inventory_source_open *command,
+                              struct arena *arena, struct inventory_outcome *out)
 {
-    if (command->kind == INVENTORY_HOLD_PREPARE ||
-        command->kind == INVENTORY_HOLD_STATE) {
-        hold_part_take(inventory, command->kind, &command->hold_message, arena, out);
-    } else {
-        hold_home_take(inventory, command->kind, &command->hold_message, out);
-    }
+    (void)arena;
+    source_open(inventory, command, out);
 }
 
-/* What belongs to the catalogue. */
-static void apply_catalogue(struct inventory *inventory,
-                            const struct inventory_command *command, struct arena *arena,
-                            struct inventory_outcome *out)
+static void apply_source_through(struct inventory *inventory,
+                                 const struct inventory_source_through *command,
+                                 struct arena *arena, struct inventory_outcome *out)
 {
-    switch ((unsigned)command->kind) {
-    case INVENTORY_SKU_UPSERT:
-        catalog_sku_upsert(inventory, &command->sku_upsert, arena, out);
-        break;
-    case INVENTORY_SKU_DELETE:
-        catalog_sku_delete(inventory, &command->sku_delete, out);
-        break;
-    case INVENTORY_LOCATION_UPSERT:
-        location_upsert(inventory, &command->location_upsert, arena, out);
-        break;
-    case INVENTORY_LOCATION_COPY:
-        location_copy(inventory, &command->location_upsert, arena, out);
-        break;
-    case INVENTORY_ALIAS_RESERVE:
-        alias_reserve(inventory, &command->alias_reserve, arena, out);
-        break;
-    case INVENTORY_ALIAS_SETTLE:
-        alias_settle(inventory, &command->alias_settle, out);
-        break;
-    case INVENTORY_PRODUCT_UPSERT:
-        product_upsert(inventory, &command->product_upsert, arena, out);
-        break;
-    case INVENTORY_PRODUCT_DELETE:
-        product_delete(inventory, &command->product_delete, out);
-        break;
-    case INVENTORY_PRODUCT_GENERATE:
-        product_generate(inventory, &command->product_generate, arena, out);
-        break;
-    }
+    (void)arena;
+    source_through(inventory, command, out);
+}
+
+static void apply_hold_change(struct inventory *inventory,
+                              const struct inventory_hold_change *command,
+                              struct arena *arena, struct inventory_outcome *out)
+{
+    hold_change(inventory, inventory->apply.kind, command, arena, out);
+}
+
+static void apply_to_part(struct inventory *inventory,
+                          const struct inventory_hold_message *command,
+                          struct arena *arena, struct inventory_outcome *out)
+{
+    hold_part_take(inventory, inventory->apply.kind, command, arena, out);
+}
+
+static void apply_to_home(struct inventory *inventory,
+                          const struct inventory_hold_message *command,
+                          struct arena *arena, struct inventory_outcome *out)
+{
+    (void)arena;
+    hold_home_take(inventory, inventory->apply.kind, command, out);
+}
+
+static void apply_request_seal(struct inventory *inventory, const uint8_t *command,
+                               struct arena *arena, struct inventory_outcome *out)
+{
+    (void)inventory;
+    (void)command;
+    (void)arena;
+    out->status = STATUS_CANCELLED;
 }
 
 static void apply_decide(struct inventory *inventory,
@@ -149,60 +136,15 @@ static void apply_decide(struct inventory *inventory,
         out->line = fault.line;
         return;
     }
+    inventory->apply.kind = command->kind;
+#define COMMAND_APPLY(name, number, payload, field, identity, key, check, put, apply)    \
+    case name:                                                                           \
+        apply(inventory, &command->payload, arena, out);                                 \
+        break;
     switch (command->kind) {
-    case INVENTORY_SKU_UPSERT:
-    case INVENTORY_SKU_DELETE:
-    case INVENTORY_LOCATION_UPSERT:
-    case INVENTORY_LOCATION_COPY:
-    case INVENTORY_ALIAS_RESERVE:
-    case INVENTORY_ALIAS_SETTLE:
-    case INVENTORY_PRODUCT_UPSERT:
-    case INVENTORY_PRODUCT_DELETE:
-    case INVENTORY_PRODUCT_GENERATE:
-        apply_catalogue(inventory, command, arena, out);
-        break;
-    case INVENTORY_STOCK_ADJUST:
-    case INVENTORY_STOCK_SET:
-    case INVENTORY_STOCK_MOVE:
-        apply_stock(inventory, command, arena, out);
-        break;
-    case INVENTORY_STOCK_ALLOT:
-        stock_allot(inventory, &command->stock_allot, arena, out);
-        break;
-    case INVENTORY_COUNT_START:
-    case INVENTORY_COUNT_SUBMIT:
-    case INVENTORY_COUNT_CLOSE:
-        apply_count(inventory, command, arena, out);
-        break;
-    case INVENTORY_HOLD_CREATE:
-        hold_create(inventory, &command->hold_create, arena, out);
-        break;
-    case INVENTORY_HOLD_EXTEND:
-    case INVENTORY_HOLD_COMMIT:
-    case INVENTORY_HOLD_RELEASE:
-    case INVENTORY_HOLD_FULFIL:
-    case INVENTORY_HOLD_CANCEL:
-        hold_change(inventory, command->kind, &command->hold_change, arena, out);
-        break;
-    case INVENTORY_SOURCE_OPEN:
-    case INVENTORY_SOURCE_UPDATE:
-    case INVENTORY_SOURCE_THROUGH:
-        apply_source(inventory, command, arena, out);
-        break;
-    case INVENTORY_TICK:
-        apply_tick(inventory, &command->tick);
-        break;
-    case INVENTORY_REQUEST_SEAL:
-        out->status = STATUS_CANCELLED;
-        break;
-    case INVENTORY_HOLD_PREPARE:
-    case INVENTORY_HOLD_VOTE:
-    case INVENTORY_HOLD_STATE:
-    case INVENTORY_HOLD_ACK:
-    case INVENTORY_HOLD_QUESTION:
-        apply_message(inventory, command, arena, out);
-        break;
+        INVENTORY_COMMANDS(COMMAND_APPLY)
     }
+#undef COMMAND_APPLY
 }
 
 /* Refusals of the range are nobody's decision: another shard may decide otherwise. */
@@ -364,13 +306,25 @@ static void apply_import(struct inventory *inventory,
     }
 }
 
-/* The server's own: repeating them changes nothing, so they need no memory. */
-static bool apply_unidentified(const struct inventory_command *command)
+enum apply_identity {
+    APPLY_CLIENT,
+    APPLY_NONE,
+    APPLY_MESSAGE
+};
+
+static enum apply_identity apply_identity_of(const struct inventory_command *command)
 {
-    enum inventory_command_kind kind = command->kind;
-    return kind == INVENTORY_TICK || kind == INVENTORY_LOCATION_COPY ||
-           (kind == INVENTORY_ALIAS_RESERVE && !command->alias_reserve.bound) ||
-           kind == INVENTORY_ALIAS_SETTLE || inventory_command_of_source(kind);
+#define COMMAND_IDENTITY(name, number, payload, field, identity, ...)                    \
+    [name] = APPLY_##identity,
+    static const enum apply_identity identities[] = {
+        INVENTORY_COMMANDS(COMMAND_IDENTITY)};
+#undef COMMAND_IDENTITY
+    /* A bound alias is a row of an import. */
+    if ((size_t)command->kind >= sizeof identities / sizeof identities[0] ||
+        (command->kind == INVENTORY_ALIAS_RESERVE && command->alias_reserve.bound)) {
+        return APPLY_CLIENT;
+    }
+    return identities[command->kind];
 }
 
 void inventory_apply(struct inventory *inventory, const struct inventory_command *command,
@@ -379,13 +333,14 @@ void inventory_apply(struct inventory *inventory, const struct inventory_command
     ASSERT(inventory->apply.open);
     *out = (struct inventory_outcome){.status = STATUS_OK};
     inventory->apply.request_id = (struct hash128){0, 0};
-    if (inventory_command_is_message(command->kind)) {
+    enum apply_identity identity = apply_identity_of(command);
+    if (identity == APPLY_MESSAGE) {
         if (state_owns(inventory, command->identity.anchor)) {
             apply_decide(inventory, command, arena, out);
         } else {
             outcome_refuse(out, STATUS_EPOCH_CHANGED, INVENTORY_FIELD_NONE);
         }
-    } else if (apply_unidentified(command)) {
+    } else if (identity == APPLY_NONE) {
         apply_decide(inventory, command, arena, out);
     } else if (command->identity.kind == INVENTORY_IDENTITY_REQUEST) {
         apply_request(inventory, command, arena, out);

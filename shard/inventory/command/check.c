@@ -330,19 +330,18 @@ static bool check_create(const struct inventory_hold_create *command,
            check_ttl(command->ttl_kind, command->ttl_ms, command->life_max_ms, fault);
 }
 
-/* Items are looked at one by one as they are decided: each may be refused by itself. */
-static bool check_source(const struct inventory_command *command,
-                         struct check_fault *fault)
+static bool check_source_open(const struct inventory_source_open *command,
+                              struct check_fault *fault)
 {
-    const struct inventory_source_update *update = &command->source_update;
+    return command->source.epoch != 0 ||
+           check_refuse(fault, INVENTORY_FIELD_OTHER, "source_epoch", "not above 0");
+}
+
+/* Items are looked at one by one as they are decided: each may be refused by itself. */
+static bool check_source_update(const struct inventory_source_update *update,
+                                struct check_fault *fault)
+{
     uint64_t before = update->prev;
-    if (command->kind == INVENTORY_SOURCE_OPEN &&
-        command->source_open.source.epoch == 0) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "source_epoch", "not above 0");
-    }
-    if (command->kind != INVENTORY_SOURCE_UPDATE) {
-        return true;
-    }
     if (update->item_count == 0 || update->item_count > INVENTORY_SOURCE_ITEMS_MAX ||
         update->on_missing < INVENTORY_MISSING_REFUSE ||
         update->on_missing > INVENTORY_MISSING_CREATE ||
@@ -396,72 +395,98 @@ static bool check_message(enum inventory_command_kind kind,
            check_refuse(fault, INVENTORY_FIELD_OTHER, "near", "off the globe");
 }
 
+static bool check_prepare(const struct inventory_hold_message *command,
+                          struct check_fault *fault)
+{
+    return check_message(INVENTORY_HOLD_PREPARE, command, fault);
+}
+
+static bool check_state(const struct inventory_hold_message *command,
+                        struct check_fault *fault)
+{
+    return check_message(INVENTORY_HOLD_STATE, command, fault);
+}
+
+/* VOTE, ACK and QUESTION. */
+static bool check_report(const struct inventory_hold_message *command,
+                         struct check_fault *fault)
+{
+    return check_message(INVENTORY_HOLD_ACK, command, fault);
+}
+
+static bool check_sku_delete(const struct inventory_sku_delete *command,
+                             struct check_fault *fault)
+{
+    return identifier_valid(command->sku_id) ||
+           check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
+}
+
+static bool check_alias_reserve(const struct inventory_alias_reserve *command,
+                                struct check_fault *fault)
+{
+    return check_alias(command->identifier, command->sku_id, fault);
+}
+
+static bool check_alias_settle(const struct inventory_alias_settle *command,
+                               struct check_fault *fault)
+{
+    return check_alias(command->identifier, command->sku_id, fault);
+}
+
+static bool check_product_delete(const struct inventory_product_delete *command,
+                                 struct check_fault *fault)
+{
+    return check_product_id(command->product_id, fault);
+}
+
+static bool check_generate(const struct inventory_product_generate *command,
+                           struct check_fault *fault)
+{
+    return check_product_id(command->product_id, fault);
+}
+
+static bool check_count_close(const struct inventory_count_close *command,
+                              struct check_fault *fault)
+{
+    return check_count_id(command->count_id, fault);
+}
+
+static bool check_extend(const struct inventory_hold_change *command,
+                         struct check_fault *fault)
+{
+    return check_ttl(command->ttl_kind, command->ttl_ms, command->life_max_ms, fault);
+}
+
+static bool check_commit(const struct inventory_hold_change *command,
+                         struct check_fault *fault)
+{
+    return check_lines(command->lines, command->line_count, fault);
+}
+
+static bool check_tick(const struct inventory_tick *command, struct check_fault *fault)
+{
+    return (command->sku_count <= INVENTORY_TICK_NAMES_MAX &&
+            command->hold_count <= INVENTORY_TICK_NAMES_MAX) ||
+           check_refuse(fault, INVENTORY_FIELD_OTHER, "tick", "too many names");
+}
+
+static bool check_nothing(const void *command, struct check_fault *fault)
+{
+    (void)command;
+    (void)fault;
+    return true;
+}
+
 bool check_command(const struct inventory_command *command, struct check_fault *out_fault)
 {
     *out_fault = (struct check_fault){.path = "", .message = ""};
+#define COMMAND_CHECK(name, number, payload, field, identity, key, check, ...)           \
+    case name:                                                                           \
+        return check(&command->payload, out_fault);
     switch (command->kind) {
-    case INVENTORY_SKU_UPSERT:
-        return check_sku(&command->sku_upsert, out_fault);
-    case INVENTORY_SKU_DELETE:
-        return identifier_valid(command->sku_delete.sku_id) ||
-               check_refuse(out_fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
-    case INVENTORY_LOCATION_UPSERT:
-    case INVENTORY_LOCATION_COPY:
-        return check_location(&command->location_upsert, out_fault);
-    case INVENTORY_ALIAS_RESERVE:
-        return check_alias(command->alias_reserve.identifier,
-                           command->alias_reserve.sku_id, out_fault);
-    case INVENTORY_ALIAS_SETTLE:
-        return check_alias(command->alias_settle.identifier, command->alias_settle.sku_id,
-                           out_fault);
-    case INVENTORY_PRODUCT_UPSERT:
-        return check_product(&command->product_upsert, out_fault);
-    case INVENTORY_PRODUCT_DELETE:
-        return check_product_id(command->product_delete.product_id, out_fault);
-    case INVENTORY_PRODUCT_GENERATE:
-        return check_product_id(command->product_generate.product_id, out_fault);
-    case INVENTORY_STOCK_ADJUST:
-        return check_adjust(&command->stock_adjust, out_fault);
-    case INVENTORY_STOCK_SET:
-        return check_set(&command->stock_set, out_fault);
-    case INVENTORY_STOCK_MOVE:
-        return check_move(&command->stock_move, out_fault);
-    case INVENTORY_STOCK_ALLOT:
-        return check_allot(&command->stock_allot, out_fault);
-    case INVENTORY_COUNT_START:
-        return check_count_start(&command->count_start, out_fault);
-    case INVENTORY_COUNT_SUBMIT:
-        return check_count_submit(&command->count_submit, out_fault);
-    case INVENTORY_COUNT_CLOSE:
-        return check_count_id(command->count_close.count_id, out_fault);
-    case INVENTORY_HOLD_CREATE:
-        return check_create(&command->hold_create, out_fault);
-    case INVENTORY_HOLD_EXTEND:
-        return check_ttl(command->hold_change.ttl_kind, command->hold_change.ttl_ms,
-                         command->hold_change.life_max_ms, out_fault);
-    case INVENTORY_HOLD_COMMIT:
-        return check_lines(command->hold_change.lines, command->hold_change.line_count,
-                           out_fault);
-    case INVENTORY_HOLD_RELEASE:
-    case INVENTORY_HOLD_FULFIL:
-    case INVENTORY_HOLD_CANCEL:
-    case INVENTORY_REQUEST_SEAL:
-        return true;
-    case INVENTORY_SOURCE_OPEN:
-    case INVENTORY_SOURCE_UPDATE:
-    case INVENTORY_SOURCE_THROUGH:
-        return check_source(command, out_fault);
-    case INVENTORY_HOLD_PREPARE:
-    case INVENTORY_HOLD_VOTE:
-    case INVENTORY_HOLD_STATE:
-    case INVENTORY_HOLD_ACK:
-    case INVENTORY_HOLD_QUESTION:
-        return check_message(command->kind, &command->hold_message, out_fault);
-    case INVENTORY_TICK:
-        return (command->tick.sku_count <= INVENTORY_TICK_NAMES_MAX &&
-                command->tick.hold_count <= INVENTORY_TICK_NAMES_MAX) ||
-               check_refuse(out_fault, INVENTORY_FIELD_OTHER, "tick", "too many names");
+        INVENTORY_COMMANDS(COMMAND_CHECK)
     }
+#undef COMMAND_CHECK
     return check_refuse(out_fault, INVENTORY_FIELD_OTHER, "command", "of no known kind");
 }
 

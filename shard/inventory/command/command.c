@@ -10,75 +10,46 @@ static const uint64_t COMMAND_FINGERPRINT_SEED = 0x736f756b66696e67u;
 
 bool inventory_command_known(uint32_t kind)
 {
-    return (kind >= INVENTORY_SKU_UPSERT && kind <= INVENTORY_REQUEST_SEAL) ||
-           (kind >= INVENTORY_STOCK_MOVE && kind <= INVENTORY_STOCK_ALLOT) ||
-           (kind >= INVENTORY_ALIAS_RESERVE && kind <= INVENTORY_PRODUCT_GENERATE) ||
-           inventory_command_of_source((enum inventory_command_kind)kind) ||
-           inventory_command_is_message((enum inventory_command_kind)kind);
+#define COMMAND_CASE(name, ...) case name:
+    switch (kind) {
+        INVENTORY_COMMANDS(COMMAND_CASE)
+        return true;
+    default:
+        return false;
+    }
+#undef COMMAND_CASE
+}
+
+static uint64_t command_key_create(const struct inventory_hold_create *command,
+                                   uint64_t seed)
+{
+    if (command->replace_count > 0) {
+        return command->replaces[0].anchor;
+    }
+    return command->line_count > 0 ? key_hash(command->lines[0].sku_id, seed) : 0;
+}
+
+static uint64_t command_key_counted(const struct inventory_count_submit *command,
+                                    uint64_t seed)
+{
+    return command->line_count > 0 ? key_hash(command->lines[0].sku_id, seed) : 0;
 }
 
 uint64_t inventory_command_anchor(const struct inventory_command *command, uint64_t seed)
 {
-    switch (command->kind) {
-    case INVENTORY_SKU_UPSERT:
-        return key_hash(command->sku_upsert.sku.sku_id, seed);
-    case INVENTORY_SKU_DELETE:
-        return key_hash(command->sku_delete.sku_id, seed);
-    case INVENTORY_LOCATION_UPSERT:
-    case INVENTORY_LOCATION_COPY:
-        return key_hash(command->location_upsert.location.location_id, seed);
-    case INVENTORY_STOCK_ADJUST:
-        return key_hash(command->stock_adjust.sku_id, seed);
-    case INVENTORY_STOCK_SET:
-        return key_hash(command->stock_set.sku_id, seed);
-    case INVENTORY_STOCK_MOVE:
-        return key_hash(command->stock_move.sku_id, seed);
-    case INVENTORY_STOCK_ALLOT:
-        return key_hash(command->stock_allot.sku_id, seed);
-    case INVENTORY_HOLD_CREATE:
-        if (command->hold_create.replace_count > 0) {
-            return command->hold_create.replaces[0].anchor;
-        }
-        return command->hold_create.line_count > 0
-                   ? key_hash(command->hold_create.lines[0].sku_id, seed)
-                   : 0;
-    case INVENTORY_HOLD_EXTEND:
-    case INVENTORY_HOLD_COMMIT:
-    case INVENTORY_HOLD_RELEASE:
-    case INVENTORY_HOLD_FULFIL:
-    case INVENTORY_HOLD_CANCEL:
-        return command->hold_change.hold_id.anchor;
-    case INVENTORY_ALIAS_RESERVE:
-        return key_hash(command->alias_reserve.identifier, seed);
-    case INVENTORY_ALIAS_SETTLE:
-        return key_hash(command->alias_settle.identifier, seed);
-    case INVENTORY_PRODUCT_UPSERT:
-        return key_hash(command->product_upsert.product.product_id, seed);
-    case INVENTORY_PRODUCT_DELETE:
-        return key_hash(command->product_delete.product_id, seed);
-    case INVENTORY_PRODUCT_GENERATE:
-        return key_hash(command->product_generate.product_id, seed);
-    case INVENTORY_COUNT_SUBMIT:
-        return command->count_submit.line_count > 0
-                   ? key_hash(command->count_submit.lines[0].sku_id, seed)
-                   : 0;
-    case INVENTORY_COUNT_START:
-    case INVENTORY_COUNT_CLOSE:
-    case INVENTORY_TICK:
-    case INVENTORY_REQUEST_SEAL:
-    case INVENTORY_HOLD_PREPARE:
-    case INVENTORY_HOLD_VOTE:
-    case INVENTORY_HOLD_STATE:
-    case INVENTORY_HOLD_ACK:
-    case INVENTORY_HOLD_QUESTION:
-        return command->identity.anchor;
-    case INVENTORY_SOURCE_OPEN:
-        return command->source_open.home_hash;
-    case INVENTORY_SOURCE_THROUGH:
-        return command->source_through.home_hash;
-    case INVENTORY_SOURCE_UPDATE:
-        return command->source_update.range.start;
+#define KEY_ID(member)     key_hash(payload->member, seed)
+#define KEY_HASH(member)   payload->member
+#define KEY_CALL(function) function(payload, seed)
+#define KEY_GIVEN          ((void)payload, command->identity.anchor)
+#define COMMAND_KEY(name, number, member, field, identity, key, ...)                     \
+    case name: {                                                                         \
+        const __typeof__(command->member) *payload = &command->member;                   \
+        return KEY_##key;                                                                \
     }
+    switch (command->kind) {
+        INVENTORY_COMMANDS(COMMAND_KEY)
+    }
+#undef COMMAND_KEY
     return 0;
 }
 
@@ -281,36 +252,6 @@ static void command_put_create(struct buffer *out,
     }
 }
 
-/* Of what belongs to the catalogue. */
-static void command_put_catalogue(struct buffer *out,
-                                  const struct inventory_command *command)
-{
-    switch ((unsigned)command->kind) {
-    case INVENTORY_SKU_UPSERT:
-        command_put_sku(out, &command->sku_upsert);
-        break;
-    case INVENTORY_SKU_DELETE:
-        encode_bytes(out, command->sku_delete.sku_id);
-        encode_le64(out, command->sku_delete.etag);
-        break;
-    case INVENTORY_LOCATION_UPSERT:
-    case INVENTORY_LOCATION_COPY:
-        command_put_location(out, &command->location_upsert);
-        break;
-    case INVENTORY_PRODUCT_UPSERT:
-        command_put_product(out, &command->product_upsert);
-        break;
-    case INVENTORY_PRODUCT_DELETE:
-        encode_bytes(out, command->product_delete.product_id);
-        encode_le64(out, command->product_delete.etag);
-        break;
-    case INVENTORY_PRODUCT_GENERATE:
-        encode_bytes(out, command->product_generate.product_id);
-        encode_le64(out, command->product_generate.payload);
-        break;
-    }
-}
-
 static void command_put_change(struct buffer *out,
                                const struct inventory_hold_change *change)
 {
@@ -328,66 +269,59 @@ static void command_put_change(struct buffer *out,
     }
 }
 
+static void command_put_sku_delete(struct buffer *out,
+                                   const struct inventory_sku_delete *command)
+{
+    encode_bytes(out, command->sku_id);
+    encode_le64(out, command->etag);
+}
+
+static void command_put_product_delete(struct buffer *out,
+                                       const struct inventory_product_delete *command)
+{
+    encode_bytes(out, command->product_id);
+    encode_le64(out, command->etag);
+}
+
+static void command_put_generate(struct buffer *out,
+                                 const struct inventory_product_generate *command)
+{
+    encode_bytes(out, command->product_id);
+    encode_le64(out, command->payload);
+}
+
+static void command_put_count_start(struct buffer *out,
+                                    const struct inventory_count_start *command)
+{
+    encode_bytes(out, command->count_id);
+    encode_bytes(out, command->location_id);
+    encode_u8(out, command->at_submit);
+}
+
+static void command_put_count_close(struct buffer *out,
+                                    const struct inventory_count_close *command)
+{
+    encode_bytes(out, command->count_id);
+    encode_u8(out, command->discard);
+}
+
+/* For kinds whose outcome is never remembered. */
+static void command_put_nothing(struct buffer *out, const void *command)
+{
+    (void)out;
+    (void)command;
+}
+
 static void command_put(struct buffer *out, const struct inventory_command *command)
 {
+#define COMMAND_PUT(name, number, payload, field, identity, key, check, put, apply)      \
+    case name:                                                                           \
+        put(out, &command->payload);                                                     \
+        break;
     switch (command->kind) {
-    case INVENTORY_SKU_UPSERT:
-    case INVENTORY_SKU_DELETE:
-    case INVENTORY_LOCATION_UPSERT:
-    case INVENTORY_LOCATION_COPY:
-    case INVENTORY_PRODUCT_UPSERT:
-    case INVENTORY_PRODUCT_DELETE:
-    case INVENTORY_PRODUCT_GENERATE:
-        command_put_catalogue(out, command);
-        break;
-    case INVENTORY_STOCK_ADJUST:
-        command_put_adjust(out, &command->stock_adjust);
-        break;
-    case INVENTORY_STOCK_SET:
-        command_put_set(out, &command->stock_set);
-        break;
-    case INVENTORY_STOCK_MOVE:
-        command_put_move(out, &command->stock_move);
-        break;
-    case INVENTORY_STOCK_ALLOT:
-        command_put_allot(out, &command->stock_allot);
-        break;
-    case INVENTORY_COUNT_START:
-        encode_bytes(out, command->count_start.count_id);
-        encode_bytes(out, command->count_start.location_id);
-        encode_u8(out, command->count_start.at_submit);
-        break;
-    case INVENTORY_COUNT_SUBMIT:
-        command_put_counted(out, &command->count_submit);
-        break;
-    case INVENTORY_COUNT_CLOSE:
-        encode_bytes(out, command->count_close.count_id);
-        encode_u8(out, command->count_close.discard);
-        break;
-    case INVENTORY_HOLD_CREATE:
-        command_put_create(out, &command->hold_create);
-        break;
-    case INVENTORY_HOLD_EXTEND:
-    case INVENTORY_HOLD_COMMIT:
-    case INVENTORY_HOLD_RELEASE:
-    case INVENTORY_HOLD_FULFIL:
-    case INVENTORY_HOLD_CANCEL:
-        command_put_change(out, &command->hold_change);
-        break;
-    case INVENTORY_ALIAS_RESERVE: /* not remembered */
-    case INVENTORY_ALIAS_SETTLE:
-    case INVENTORY_TICK:
-    case INVENTORY_REQUEST_SEAL:
-    case INVENTORY_SOURCE_OPEN:
-    case INVENTORY_SOURCE_UPDATE:
-    case INVENTORY_SOURCE_THROUGH:
-    case INVENTORY_HOLD_PREPARE:
-    case INVENTORY_HOLD_VOTE:
-    case INVENTORY_HOLD_STATE:
-    case INVENTORY_HOLD_ACK:
-    case INVENTORY_HOLD_QUESTION:
-        break; /* without identity, and so never remembered */
+        INVENTORY_COMMANDS(COMMAND_PUT)
     }
+#undef COMMAND_PUT
 }
 
 uint64_t inventory_command_fingerprint(const struct inventory_command *command)

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The kinds of inventory command, one row each. Every dispatch on the kind is generated from
+ * this table, so a new kind is a row here, a payload struct in command.h, a message in
+ * command.proto and the functions that the row names.
+ *
+ *   kind, number  the enum constant; field 10 + number of SkuCommand carries it
+ *   payload       its member of struct inventory_command; encode_<payload> and
+ *                 decode_<payload> in shard/replica are its codec
+ *   field         its member of SkuCommand
+ *   identity      CLIENT: needs a request id or an import line. NONE: repeating it changes
+ *                 nothing. MESSAGE: sent between shards, to the key in identity.anchor
+ *   routing key   ID(member) hashes an id, HASH(member) is a hash already, CALL(function)
+ *                 computes one, GIVEN is identity.anchor                  (command/command.c)
+ *   check         validation that needs no state                          (command/check*.c)
+ *   fingerprint   the canonical form of what the caller asked for         (command/command.c)
+ *   apply         the decision                                            (command/apply.c)
+ */
+#ifndef SOUK_SHARD_INVENTORY_COMMAND_TABLE_H
+#define SOUK_SHARD_INVENTORY_COMMAND_TABLE_H
+
+/* clang-format off */
+#define INVENTORY_COMMANDS(X) \
+    X(INVENTORY_SKU_UPSERT, 1, sku_upsert, sku_upsert, CLIENT, ID(sku.sku_id), \
+      check_sku, command_put_sku, catalog_sku_upsert) \
+    X(INVENTORY_SKU_DELETE, 2, sku_delete, sku_delete, CLIENT, ID(sku_id), \
+      check_sku_delete, command_put_sku_delete, apply_sku_delete) \
+    X(INVENTORY_LOCATION_UPSERT, 3, location_upsert, location_upsert, CLIENT, \
+      ID(location.location_id), check_location, command_put_location, location_upsert) \
+    /* At every shard but the location's own; only a higher version is accepted. */ \
+    X(INVENTORY_LOCATION_COPY, 4, location_upsert, location_copy, NONE, \
+      ID(location.location_id), check_location, command_put_location, location_copy) \
+    X(INVENTORY_STOCK_ADJUST, 5, stock_adjust, stock_adjust, CLIENT, ID(sku_id), \
+      check_adjust, command_put_adjust, stock_adjust) \
+    X(INVENTORY_STOCK_SET, 6, stock_set, stock_set, CLIENT, ID(sku_id), \
+      check_set, command_put_set, stock_set) \
+    X(INVENTORY_HOLD_CREATE, 7, hold_create, hold_create, CLIENT, CALL(command_key_create), \
+      check_create, command_put_create, hold_create) \
+    X(INVENTORY_HOLD_EXTEND, 8, hold_change, hold_extend, CLIENT, HASH(hold_id.anchor), \
+      check_extend, command_put_change, apply_hold_change) \
+    X(INVENTORY_HOLD_COMMIT, 9, hold_change, hold_commit, CLIENT, HASH(hold_id.anchor), \
+      check_commit, command_put_change, apply_hold_change) \
+    X(INVENTORY_HOLD_RELEASE, 10, hold_change, hold_release, CLIENT, HASH(hold_id.anchor), \
+      check_nothing, command_put_change, apply_hold_change) \
+    X(INVENTORY_HOLD_FULFIL, 11, hold_change, hold_fulfil, CLIENT, HASH(hold_id.anchor), \
+      check_nothing, command_put_change, apply_hold_change) \
+    X(INVENTORY_HOLD_CANCEL, 12, hold_change, hold_cancel, CLIENT, HASH(hold_id.anchor), \
+      check_nothing, command_put_change, apply_hold_change) \
+    /* Proposed by the leader, to expire holds and forget request ids. */ \
+    X(INVENTORY_TICK, 13, tick, tick, NONE, GIVEN, \
+      check_tick, command_put_nothing, apply_tick) \
+    /* GetOutcome: an unknown request becomes CANCELLED. */ \
+    X(INVENTORY_REQUEST_SEAL, 14, request_seal, request_seal, CLIENT, GIVEN, \
+      check_nothing, command_put_nothing, apply_request_seal) \
+    X(INVENTORY_STOCK_MOVE, 40, stock_move, stock_move, CLIENT, ID(sku_id), \
+      check_move, command_put_move, stock_move) \
+    /* A count starts and closes at every shard; lines go to the shards of their SKUs. */ \
+    X(INVENTORY_COUNT_START, 41, count_start, count_start, CLIENT, GIVEN, \
+      check_count_start, command_put_count_start, count_start) \
+    X(INVENTORY_COUNT_SUBMIT, 42, count_submit, count_submit, CLIENT, \
+      CALL(command_key_counted), check_count_submit, command_put_counted, count_submit) \
+    X(INVENTORY_COUNT_CLOSE, 43, count_close, count_close, CLIENT, GIVEN, \
+      check_count_close, command_put_count_close, count_close) \
+    X(INVENTORY_STOCK_ALLOT, 44, stock_allot, stock_allot, CLIENT, ID(sku_id), \
+      check_allot, command_put_allot, stock_allot) \
+    /* A hold over several shards. The coordinating shard sends PREPARE and STATE; the \
+     * shards of its lines send VOTE, ACK and QUESTION. */ \
+    X(INVENTORY_HOLD_PREPARE, 60, hold_message, hold_prepare, MESSAGE, GIVEN, \
+      check_prepare, command_put_nothing, apply_to_part) \
+    X(INVENTORY_HOLD_VOTE, 61, hold_message, hold_vote, MESSAGE, GIVEN, \
+      check_report, command_put_nothing, apply_to_home) \
+    X(INVENTORY_HOLD_STATE, 62, hold_message, hold_state, MESSAGE, GIVEN, \
+      check_state, command_put_nothing, apply_to_part) \
+    X(INVENTORY_HOLD_ACK, 63, hold_message, hold_ack, MESSAGE, GIVEN, \
+      check_report, command_put_nothing, apply_to_home) \
+    X(INVENTORY_HOLD_QUESTION, 64, hold_message, hold_question, MESSAGE, GIVEN, \
+      check_report, command_put_nothing, apply_to_home) \
+    /* Before and after a SKU is written with an alias that another shard owns. */ \
+    X(INVENTORY_ALIAS_RESERVE, 70, alias_reserve, alias_reserve, NONE, ID(identifier), \
+      check_alias_reserve, command_put_nothing, alias_reserve) \
+    X(INVENTORY_ALIAS_SETTLE, 71, alias_settle, alias_settle, NONE, ID(identifier), \
+      check_alias_settle, command_put_nothing, apply_alias_settle) \
+    X(INVENTORY_PRODUCT_UPSERT, 72, product_upsert, product_upsert, CLIENT, \
+      ID(product.product_id), check_product, command_put_product, product_upsert) \
+    X(INVENTORY_PRODUCT_DELETE, 73, product_delete, product_delete, CLIENT, ID(product_id), \
+      check_product_delete, command_put_product_delete, apply_product_delete) \
+    /* Records that variants are generated; each SKU is a command of its own. */ \
+    X(INVENTORY_PRODUCT_GENERATE, 74, product_generate, product_generate, CLIENT, \
+      ID(product_id), check_generate, command_put_generate, product_generate) \
+    /* Warehouse streams; their sequence cursors make them exactly-once. */ \
+    X(INVENTORY_SOURCE_OPEN, 80, source_open, source_open, NONE, HASH(home_hash), \
+      check_source_open, command_put_nothing, apply_source_open) \
+    X(INVENTORY_SOURCE_UPDATE, 81, source_update, source_update, NONE, HASH(range.start), \
+      check_source_update, command_put_nothing, source_update) \
+    X(INVENTORY_SOURCE_THROUGH, 82, source_through, source_through, NONE, HASH(home_hash), \
+      check_nothing, command_put_nothing, apply_source_through)
+/* clang-format on */
+
+#endif
