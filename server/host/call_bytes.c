@@ -143,7 +143,7 @@ void wire_status_answer(struct wire *wire, struct replica_status *status)
 
 static void wire_query(struct wire *wire, struct replica_query *query)
 {
-    WIRE_ENUM(wire, query->kind, replica_query_kind, REPLICA_QUERY_MEMBERS);
+    WIRE_ENUM(wire, query->kind, replica_query_kind, REPLICA_QUERY_MESSAGE);
     wire_bool(wire, &query->at_leader);
     switch (query->kind) {
     case REPLICA_QUERY_STATUS:
@@ -173,6 +173,11 @@ static void wire_query(struct wire *wire, struct replica_query *query)
         break;
     case REPLICA_QUERY_DIGEST:
         wire_u64(wire, &query->digest_index);
+        break;
+    case REPLICA_QUERY_MESSAGE:
+        wire_u64(wire, &query->at_index);
+        wire_u32(wire, &query->message.method);
+        wire_slice(wire, &query->message.request);
         break;
     case REPLICA_QUERY_DIRECTORY:
     default:
@@ -218,6 +223,9 @@ static void wire_answer_of(struct wire *wire, const struct replica_query *query,
         break;
     case REPLICA_QUERY_DIGEST:
         wire_fixed(wire, &answer->digest);
+        break;
+    case REPLICA_QUERY_MESSAGE:
+        wire_slice(wire, &answer->response);
         break;
     case REPLICA_QUERY_DIRECTORY:
     default:

@@ -202,11 +202,12 @@ enum status cluster_join(struct cluster *cluster, struct folder_identity *out_id
     }
     TRY(status);
     memcpy(cluster->identity.peer_address, peer_address, sizeof peer_address);
-    *out_identity =
-        (struct folder_identity){.hash_seed = cluster->identity.hash_seed,
-                                 .node_id = cluster->identity.node_id,
-                                 .sku_shards = cluster->identity.sku_shards,
-                                 .customer_shards = cluster->identity.customer_shards};
+    *out_identity = (struct folder_identity){
+        .hash_seed = cluster->identity.hash_seed,
+        .node_id = cluster->identity.node_id,
+        .first_feature_level = cluster->identity.first_feature_level,
+        .sku_shards = cluster->identity.sku_shards,
+        .customer_shards = cluster->identity.customer_shards};
     memcpy(out_identity->cluster_id, cluster->identity.cluster_id,
            sizeof out_identity->cluster_id);
     log_event(LOG_INFO, "joined a cluster", LOG_U64("node", out_identity->node_id));
@@ -287,6 +288,7 @@ enum status cluster_load(struct cluster *cluster, const struct folder *folder,
     cluster->identity = (struct peers_identity){
         .hash_seed = identity->hash_seed,
         .node_id = identity->node_id,
+        .first_feature_level = identity->first_feature_level,
         .sku_shards = identity->sku_shards,
         .customer_shards = identity->customer_shards,
         .settings_digest = peers_settings_digest(cluster->settings)};

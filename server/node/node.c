@@ -185,6 +185,7 @@ static enum status node_open_folder(struct node *node, struct problem *problem)
 {
     const struct settings *settings = &node->settings;
     struct folder_identity fresh = {.node_id = 1,
+                                    .first_feature_level = FEATURE_LEVEL_NEWEST,
                                     .sku_shards = (uint32_t)settings->sku_shards,
                                     .customer_shards =
                                         (uint32_t)settings->customer_shards};
@@ -273,6 +274,8 @@ static enum status node_start_runtime(struct node *node, struct problem *problem
                                           .shard_count = count,
                                           .hash_seed = identity->hash_seed,
                                           .cluster_id = node_cluster_id(identity),
+                                          .first_feature_level =
+                                              identity->first_feature_level,
                                           .node_id = identity->node_id,
                                           .network = cluster_network(node->cluster),
                                           .disk_dir = folder_path(node->folder)};

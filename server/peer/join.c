@@ -44,6 +44,9 @@ static enum status join_take(const PB(JoinResponse) * response,
     *out_identity = (struct peers_identity){
         .hash_seed = response->hash_seed,
         .node_id = response->node_id,
+        .first_feature_level = response->first_feature_level != 0
+                                   ? response->first_feature_level
+                                   : FEATURE_LEVEL_1,
         .sku_shards = response->sku_shards,
         .customer_shards = response->customer_shards,
         .settings_digest = joining->settings_digest,
@@ -71,6 +74,7 @@ enum status peers_join(const struct peers_joining *joining,
     snprintf(peer_address, sizeof peer_address, "%s", joining->peer_address);
     snprintf(client_address, sizeof client_address, "%s", joining->client_address);
     request.version = PEERS_VERSION;
+    request.supported_feature_level = FEATURE_LEVEL_NEWEST;
     request.nonce_high = joining->nonce.high;
     request.nonce_low = joining->nonce.low;
     request.peer_address = peer_address;

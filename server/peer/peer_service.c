@@ -401,6 +401,7 @@ static void join_done(struct shard_call *call)
     response.cluster_id = (ProtobufCBinaryData){sizeof cluster_id, cluster_id};
     response.hash_seed = identity->hash_seed;
     response.node_id = outcome->node_id;
+    response.first_feature_level = identity->first_feature_level;
     response.sku_shards = identity->sku_shards;
     response.customer_shards = identity->customer_shards;
     response.directory = (ProtobufCBinaryData){outcome->bytes.size,
@@ -420,6 +421,13 @@ static enum status join_check(struct peers *peers, const PB(JoinRequest) * reque
                            "this cluster speaks version %d between nodes, the node that "
                            "joins version %u",
                            PEERS_VERSION, request->version);
+    }
+    uint32_t level = runtime_cluster_level(peers->runtime);
+    if (level > FEATURE_LEVEL_1 && request->supported_feature_level < level) {
+        return problem_set(problem, STATUS_VERSION, "supported_feature_level",
+                           "the cluster runs at feature level %u, which this release of "
+                           "soukd does not support; upgrade the joining node",
+                           level);
     }
     if (request->settings_digest != peers->identity.settings_digest) {
         return problem_set(

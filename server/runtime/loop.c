@@ -376,6 +376,7 @@ static void loop_turn(struct loop *loop)
     if (applied || heard > 0 || written) {
         loop_publish_degrees(loop);
         loop_check_replicas(loop);
+        runtime_note_level(loop->runtime, loop);
     }
     loop_tell_watchers(loop, now);
     loop_send_letters(loop);

@@ -144,6 +144,8 @@ void loop_watch(struct loop *loop, struct runtime_watcher *watcher);
 /* runtime.c. No call is between runtime_submit and its done, and no task between
  * runtime_post and the end of its run; final once the runtime drains. */
 bool runtime_is_quiet(const struct runtime *runtime);
+/* runtime_replicas.c: follows the level of the directory, if this loop has it. */
+void runtime_note_level(struct runtime *runtime, const struct loop *loop);
 /* runtime.c: tells the hosts of all loops; takes the delta. Loop's thread. */
 void runtime_publish_degrees(struct runtime *runtime, struct loop *from,
                              struct host_news *news);

@@ -92,8 +92,9 @@ struct runtime_options {
     size_t shard_count;
     uint64_t hash_seed; /* of the cluster */
     struct hash128 cluster_id;
-    uint64_t node_id; /* of this node */
-    uint64_t seed;    /* of chance in elections: anew at each start */
+    uint32_t first_feature_level; /* as in replica_options */
+    uint64_t node_id;             /* of this node */
+    uint64_t seed;                /* of chance in elections: anew at each start */
     const struct runtime_network *network; /* NULL: there are no other nodes */
     /* Whose file system is watched for disk_full_percent; NULL: none is. */
     const char *disk_dir;
@@ -181,6 +182,12 @@ uint64_t runtime_damaged(const struct runtime *runtime, uint64_t shard_id);
  */
 void runtime_give_up(const char *where, const char *what, enum status status)
     __attribute__((noreturn));
+
+/*
+ * The cluster's feature level (feature_level.h), as this node's replica of the directory has
+ * applied it. Finalizing raises the directory last, so no shard is below this level.
+ */
+uint32_t runtime_cluster_level(const struct runtime *runtime);
 
 /* Is disk_full_percent passed? */
 bool runtime_disk_full(const struct runtime *runtime);

@@ -31,6 +31,7 @@ struct runtime {
     struct search_pool search_pool;
     size_t queue_share_bytes;              /* proposal_queue_max_bytes, of each loop */
     const struct runtime_network *network; /* or NULL */
+    _Atomic(uint32_t) cluster_level;
     _Atomic(bool) draining;
     _Atomic(size_t) tasks_pending;
 };

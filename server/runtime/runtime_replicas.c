@@ -25,6 +25,7 @@ static struct replica_options runtime_replica_options(const struct runtime *runt
         .range_epoch = shard->range_epoch,
         .hash_seed = options->hash_seed,
         .cluster_id = options->cluster_id,
+        .first_feature_level = options->first_feature_level,
         .node_id = options->node_id,
         .seed = options->seed,
         .joins = shard->joins,
@@ -76,6 +77,20 @@ void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now)
             runtime_note_standing(&runtime->places[i], now);
         }
     }
+}
+
+void runtime_note_level(struct runtime *runtime, const struct loop *loop)
+{
+    const struct replica *directory = host_replica(loop->host, DIRECTORY_SHARD_ID);
+    if (directory != NULL &&
+        replica_feature_level(directory) > runtime_cluster_level(runtime)) {
+        atomic_store(&runtime->cluster_level, replica_feature_level(directory));
+    }
+}
+
+uint32_t runtime_cluster_level(const struct runtime *runtime)
+{
+    return atomic_load(&runtime->cluster_level);
 }
 
 enum replica_standing runtime_standing(const struct runtime *runtime, uint64_t shard_id)
@@ -182,8 +197,12 @@ enum status runtime_open_all(struct runtime *runtime,
                              const struct runtime_options *options,
                              struct problem *problem)
 {
+    atomic_init(&runtime->cluster_level, options->first_feature_level != 0
+                                             ? options->first_feature_level
+                                             : FEATURE_LEVEL_NEWEST);
     for (size_t i = 0; i < options->shard_count; i++) {
         TRY(runtime_open_shard(runtime, &options->shards[i], problem));
+        runtime_note_level(runtime, runtime->places[i].loop);
     }
     return runtime_keep_log(options, problem);
 }

@@ -62,3 +62,21 @@ struct moment service_now(void)
 {
     return system_clock_now();
 }
+
+uint32_t service_cluster_level(const struct service *service)
+{
+    return runtime_cluster_level(service->runtime);
+}
+
+enum status service_require_level(const struct service *service, uint32_t level,
+                                  const char *feature, struct problem *problem)
+{
+    uint32_t current = service_cluster_level(service);
+    if (current >= level) {
+        return STATUS_OK;
+    }
+    return problem_set(problem, STATUS_UPGRADE_PENDING, "",
+                       "%s needs feature level %u, and the cluster is at level %u; "
+                       "upgrade every node, then run souk cluster finalize",
+                       feature, level, current);
+}

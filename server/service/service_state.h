@@ -38,6 +38,12 @@ struct service {
     _Atomic unsigned next_loop; /* recommendations take loops in turn */
 };
 
+/* The cluster's feature level (shard/base/feature_level.h). */
+uint32_t service_cluster_level(const struct service *service);
+/* UPGRADE_PENDING unless the cluster has reached `level`. `feature` names the RPC or field. */
+MUST_USE enum status service_require_level(const struct service *service, uint32_t level,
+                                           const char *feature, struct problem *problem);
+
 /* Derives `secret` from the cluster id and the hash seed. */
 void service_make_secret(struct service *service);
 

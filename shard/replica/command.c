@@ -4,6 +4,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
 #include "shard/replica/command_private.h"
+#include "shard/replica/message.h"
 
 enum {
     WIRE_VARINT = 0,
@@ -70,32 +71,6 @@ enum status command_pack(const ProtobufCMessage *message, struct arena *arena,
     return STATUS_OK;
 }
 
-/* Memory for one unpacking: the arena's, up to a cap that hostile bytes cannot pass. */
-struct command_allowance {
-    struct arena *arena;
-    size_t left_bytes;
-    bool exceeded;
-};
-
-static void *command_alloc(void *context, size_t size)
-{
-    struct command_allowance *allowance = context;
-    if (size > allowance->left_bytes) {
-        allowance->exceeded = true;
-        return NULL;
-    }
-    allowance->left_bytes -= size;
-    void *block = arena_alloc(allowance->arena, size);
-    allowance->exceeded = allowance->exceeded || block == NULL;
-    return block;
-}
-
-static void command_free(void *context, void *block)
-{
-    (void)context;
-    (void)block;
-}
-
 enum status command_unpack(const ProtobufCMessageDescriptor *descriptor,
                            struct slice bytes, struct arena *arena,
                            ProtobufCMessage **out_message)
@@ -106,23 +81,8 @@ enum status command_unpack(const ProtobufCMessageDescriptor *descriptor,
     if (bytes.data[0] != COMMAND_VERSION) {
         return STATUS_VERSION;
     }
-    struct command_allowance allowance = {
-        .arena = arena,
-        .left_bytes =
-            COMMAND_DECODE_BYTES_FREE + bytes.size * COMMAND_DECODE_BYTES_FACTOR,
-    };
-    ProtobufCAllocator allocator = {
-        .alloc = command_alloc,
-        .free = command_free,
-        .allocator_data = &allowance,
-    };
-    ProtobufCMessage *message =
-        protobuf_c_message_unpack(descriptor, &allocator, bytes.size - 1, bytes.data + 1);
-    if (message == NULL) {
-        return allowance.exceeded ? STATUS_TOO_LARGE : STATUS_CHECKSUM;
-    }
-    *out_message = message;
-    return STATUS_OK;
+    return message_unpack(descriptor, slice_of(bytes.data + 1, bytes.size - 1), arena,
+                          out_message);
 }
 
 struct wire_field {

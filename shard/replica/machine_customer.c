@@ -361,6 +361,9 @@ static void customer_machine_read(const struct machine *machine,
     case REPLICA_QUERY_TOGETHER:
         out->status = customer_machine_together(customer, query->together, arena, out);
         break;
+    case REPLICA_QUERY_MESSAGE:
+        out->status = STATUS_UNIMPLEMENTED;
+        break;
     case REPLICA_QUERY_STATUS:
     case REPLICA_QUERY_DIRECTORY:
     case REPLICA_QUERY_DIGEST:

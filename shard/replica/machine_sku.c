@@ -390,6 +390,9 @@ static void sku_read(const struct machine *machine, const struct replica_read *r
     case REPLICA_QUERY_TOKENS:
         out->status = sku_read_tokens(sku, &query->tokens, read->arena, &out->tokens);
         break;
+    case REPLICA_QUERY_MESSAGE:
+        out->status = STATUS_UNIMPLEMENTED;
+        break;
     case REPLICA_QUERY_STATUS:
     case REPLICA_QUERY_DIRECTORY:
     case REPLICA_QUERY_DIGEST:

@@ -40,6 +40,7 @@
 #include <stdint.h>
 
 #include "shard/base/clock.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/setting.h"
 #include "shard/base/status.h"
 #include "shard/raft/members.h"
@@ -66,8 +67,6 @@ enum {
     REPLICA_TICK_IDLE_US = 1000000,
     /* What the leader's clock may be ahead of the median of a quorum's. */
     REPLICA_CLOCK_AHEAD_MS = 500,
-    /* The highest feature level that this version supports. */
-    REPLICA_FEATURE_LEVEL = 1,
     /* Customers who wait by name for replica_take_erased. */
     REPLICA_ERASED_MAX = 256,
 };
@@ -86,6 +85,9 @@ struct replica_options {
     uint64_t range_epoch;
     uint64_t hash_seed; /* of the cluster */
     struct hash128 cluster_id;
+    /* The feature level at which the cluster was created, and so every log begins. The same
+     * on all nodes. 0: the highest supported. */
+    uint32_t first_feature_level;
     uint64_t seed; /* of chance in elections: another one for each replica and start */
 
     /*
@@ -332,6 +334,7 @@ enum replica_kind replica_kind(const struct replica *replica);
 void replica_status(const struct replica *replica, struct replica_status *out_status);
 /* What its consensus core says alone: cheap, for whoever asks at every turn. */
 void replica_core_status(const struct replica *replica, struct raft_status *out_status);
+uint32_t replica_feature_level(const struct replica *replica); /* as applied */
 uint64_t replica_applied_index(const struct replica *replica);
 /* A hash over the whole applied state; equal for equal logs, whatever was flushed. */
 uint64_t replica_digest(const struct replica *replica);

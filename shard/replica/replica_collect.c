@@ -73,7 +73,8 @@ bool replica_ready(const struct replica *replica)
         return replica->write.sequence != 0 || replica_install_ready(replica);
     }
     return replica->write.sequence != 0 || replica->forget_replica_id != 0 ||
-           !list_empty(&replica->asking_reads) || replica_entry_ready(replica);
+           replica->level_wanted != 0 || !list_empty(&replica->asking_reads) ||
+           replica_entry_ready(replica);
 }
 
 size_t replica_waiting_bytes(const struct replica *replica)
@@ -222,37 +223,6 @@ static void replica_append_entry(struct replica *replica, struct moment now)
     /* What did not fit has waited already. */
     replica->gather_until_us =
         replica->waiting_bytes == 0 ? now.monotonic_us + REPLICA_GATHER_US : 0;
-}
-
-/* Raises the feature level once all members are known to support a higher one. */
-static void replica_raise_level(struct replica *replica, struct moment now)
-{
-    uint32_t level = replica_level_supported(replica);
-    const struct raft_members *members = raft_members(replica->raft);
-    if (replica->role != RAFT_LEADER || replica->level_proposed ||
-        level <= replica->feature_level) {
-        return;
-    }
-    for (uint32_t i = 0; i < members->count; i++) {
-        uint32_t known = 0;
-        for (uint32_t k = 0; k < replica->peer_count; k++) {
-            known = replica->peers[k].replica_id == members->member[i].replica_id
-                        ? replica->peers[k].level
-                        : known;
-        }
-        known =
-            members->member[i].replica_id == replica->options.replica_id ? level : known;
-        level = known < level ? known : level;
-    }
-    if (level <= replica->feature_level) {
-        return;
-    }
-    entry_make_level(&replica->payload, replica_bounded_ms(replica, now), level);
-    struct slice payload = buffer_slice(&replica->payload);
-    struct raft_event event = {.kind = RAFT_EVENT_PROPOSE,
-                               .propose = {.payloads = &payload, .count = 1}};
-    replica_raft_step(replica, now, &event, 1);
-    replica->level_proposed = event.status == STATUS_OK;
 }
 
 /* The marker, or the end of an install, with the core's reset of the log before it. */

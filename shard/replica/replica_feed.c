@@ -176,6 +176,9 @@ void replica_serve_read(struct replica *replica, struct moment now,
     if (read->query->kind == REPLICA_QUERY_STATUS ||
         read->query->kind == REPLICA_QUERY_MEMBERS) {
         replica_status(replica, &read->answer->replica);
+    } else if (read->query->kind == REPLICA_QUERY_MESSAGE &&
+               read->query->message.method == REPLICA_METHOD_FEATURE_LEVEL) {
+        read->answer->status = replica_serve_level(replica, read);
     } else {
         replica->machine->ops->read(replica->machine, read,
                                     replica_bounded_ms(replica, now));

@@ -120,7 +120,7 @@ enum status replica_load(struct replica *replica, struct moment now)
     struct meta_applied applied = {0};
     struct problem unwanted;
     bool here;
-    replica->feature_level = 1;
+    replica->feature_level = replica_first_level(replica);
     replica->descriptor_written = false;
     replica->members_dirty = false;
     TRY(open_check_descriptor(replica, replica->options.replica_id, &unwanted));
@@ -224,11 +224,12 @@ static enum status open_take_place(struct replica *replica)
     struct store_batch batch;
     store_batch_init(&batch);
     replica_delete_rows(options, &batch);
-    replica->feature_level = 1;
+    replica->feature_level = replica_first_level(replica);
     const struct meta_descriptor descriptor = {.shard_id = options->shard_id,
                                                .replica_id = options->replica_id,
                                                .table = replica_table(options->kind),
-                                               .feature_level = 1,
+                                               .feature_level =
+                                                   replica_first_level(replica),
                                                .range = options->range,
                                                .range_version = options->range_epoch};
     buffer_clear(&replica->value);

@@ -92,7 +92,8 @@ struct replica {
     struct raft_members members; /* as of the applied index */
     bool members_dirty;
     uint32_t feature_level; /* as of the applied index */
-    bool level_proposed;
+    uint32_t
+        level_wanted; /* by an operator, of this leader; 0: none, or it is in the log */
     struct replica_peer peers[RAFT_MEMBERS_MAX];
     uint32_t peer_count;
     struct replica_mailbag mail;
@@ -174,6 +175,11 @@ void replica_snapshot_tick(struct replica *replica, struct moment now);
 void replica_mail_put(struct replica *replica, enum replica_mail mail,
                       struct peer_message *message);
 uint32_t replica_level_supported(const struct replica *replica);
+/* Appends the entry that raises the feature level, if one is wanted. */
+void replica_raise_level(struct replica *replica, struct moment now);
+uint32_t replica_first_level(const struct replica *replica);
+/* Serves REPLICA_METHOD_FEATURE_LEVEL. */
+enum status replica_serve_level(struct replica *replica, const struct replica_read *read);
 
 /* --- replica_open.c ------------------------------------------------------------------ */
 

@@ -12,13 +12,6 @@ bool replica_leads(const struct replica *replica)
     return replica->role == RAFT_LEADER || replica->single;
 }
 
-uint32_t replica_level_supported(const struct replica *replica)
-{
-    return replica->options.feature_level_supported != 0
-               ? replica->options.feature_level_supported
-               : (uint32_t)REPLICA_FEATURE_LEVEL;
-}
-
 void replica_raft_note_members(struct replica *replica)
 {
     const struct raft_members *members = raft_members(replica->raft);
@@ -439,7 +432,7 @@ static void raft_note_role(struct replica *replica, const struct raft_update *up
     metric_add(METRIC_RAFT_TERMS, status.term != replica->term);
     replica->role = status.role;
     replica->term = status.term;
-    replica->level_proposed = false;
+    replica->level_wanted = 0;
     if (lost) {
         replica_step_down(replica);
     }

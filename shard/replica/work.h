@@ -74,6 +74,19 @@ enum replica_query_kind {
     REPLICA_QUERY_DIGEST = 33,
     /* As STATUS at_leader, after a quorum's word: who belongs to the group, for sure. */
     REPLICA_QUERY_MEMBERS = 34,
+    /* A packed protobuf request and response (message.h). Every new query is one of these. */
+    REPLICA_QUERY_MESSAGE = 35,
+};
+
+/* The methods of REPLICA_QUERY_MESSAGE. The numbers travel between nodes. */
+enum replica_method {
+    REPLICA_METHOD_FEATURE_LEVEL = 1, /* any shard; souk/internal/v1/upgrade.proto */
+    REPLICA_METHOD_SUBSCRIBE = 2,     /* data shards; souk/internal/v1/subscribe.proto */
+};
+
+struct replica_message_query {
+    uint32_t method; /* enum replica_method; an unknown one is UNIMPLEMENTED */
+    struct slice request;
 };
 
 /* Where a replica stands; also what operators see of a shard. */
@@ -136,7 +149,7 @@ struct replica_query {
     bool at_leader; /* STATUS: as its leader sees it; NOT_LEADER anywhere else */
     /* Any replica answers, once it has applied so much (server/host/quorum_index.h); NOT_LEADER
      * if a hold has to expire first. 0: who leads, after a quorum's word. To other nodes it
-     * travels with SEARCH, SKU_SEARCH and MEMBERS alone. */
+     * travels with SEARCH, SKU_SEARCH, MEMBERS and MESSAGE alone. */
     uint64_t at_index;
     union {
         struct inventory_query inventory;
@@ -145,6 +158,7 @@ struct replica_query {
         const struct recommend_sku_search *sku_search;           /* SKU_SEARCH */
         struct replica_tokens_query tokens;
         const struct together_query *together; /* TOGETHER */
+        struct replica_message_query message;  /* MESSAGE */
         uint64_t digest_index;                 /* DIGEST */
     };
 };
@@ -172,6 +186,7 @@ struct replica_answer {
             uint32_t count_count;
         };
         struct slice directory; /* DIRECTORY: directory_decode */
+        struct slice response;  /* MESSAGE */
         uint64_t digest;        /* DIGEST */
     };
 };

@@ -42,7 +42,9 @@ void folder_identity_encode(const struct folder_identity *identity,
 {
     memset(out_bytes, 0, FOLDER_IDENTITY_BYTES);
     memcpy(out_bytes, identity_magic, sizeof identity_magic);
-    out_bytes[4] = FOLDER_FORMAT_VERSION;
+    out_bytes[4] = identity->first_feature_level != 0
+                       ? (uint8_t)identity->first_feature_level
+                       : FEATURE_LEVEL_1;
     memcpy(out_bytes + 8, identity->cluster_id, FOLDER_CLUSTER_ID_BYTES);
     store_le64(out_bytes + 24, identity->hash_seed);
     store_le64(out_bytes + 32, identity->node_id);
@@ -66,6 +68,7 @@ enum status folder_identity_decode(struct slice bytes,
         return STATUS_VERSION;
     }
     memcpy(identity.cluster_id, bytes.data + 8, FOLDER_CLUSTER_ID_BYTES);
+    identity.first_feature_level = bytes.data[4] != 0 ? bytes.data[4] : FEATURE_LEVEL_1;
     identity.hash_seed = load_le64(bytes.data + 24);
     identity.node_id = load_le64(bytes.data + 32);
     identity.sku_shards = load_le32(bytes.data + 40);

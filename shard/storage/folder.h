@@ -17,22 +17,25 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "shard/base/feature_level.h"
 #include "shard/base/slice.h"
 #include "shard/base/status.h"
 #include "shard/storage/file.h"
 
 enum {
     FOLDER_CLUSTER_ID_BYTES = 16,
-    FOLDER_FORMAT_VERSION = 1, /* of the folder as a whole */
+    /* Of the folder as a whole. The version in a folder is its first_feature_level. */
+    FOLDER_FORMAT_VERSION = FEATURE_LEVEL_NEWEST,
     FOLDER_IDENTITY_BYTES = 64,
 };
 
 struct folder_identity {
     uint8_t cluster_id[FOLDER_CLUSTER_ID_BYTES]; /* random */
-    uint64_t hash_seed;       /* of key_hash, one per cluster, random */
-    uint64_t node_id;         /* not 0 */
-    uint32_t sku_shards;      /* as the folder was made; settings do not change it */
-    uint32_t customer_shards; /* likewise */
+    uint64_t hash_seed;           /* of key_hash, one per cluster, random */
+    uint64_t node_id;             /* not 0 */
+    uint32_t sku_shards;          /* as the folder was made; settings do not change it */
+    uint32_t customer_shards;     /* likewise */
+    uint32_t first_feature_level; /* at which the cluster was created; 0 is stored as 1 */
 };
 
 struct folder;

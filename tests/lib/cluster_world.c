@@ -52,6 +52,7 @@ static enum status cluster_open_replica(struct cluster_world *cluster, unsigned 
         .replaces_replica_id = node->replaces[shard_id],
         .healthy_voters = node->healthy_voters,
         .feature_level_supported = node->level_supported,
+        .first_feature_level = cluster->first_feature_level,
         .snapshot_chunk_bytes = cluster->chunk_bytes,
     };
     struct replica *replica;
@@ -100,7 +101,14 @@ static void cluster_make(struct cluster_world *cluster, bool born)
 
 void cluster_open(struct cluster_world *cluster, unsigned voters)
 {
+    cluster_open_at_level(cluster, voters, FEATURE_LEVEL_NEWEST);
+}
+
+void cluster_open_at_level(struct cluster_world *cluster, unsigned voters,
+                           uint32_t first_feature_level)
+{
     memset(cluster, 0, sizeof *cluster);
+    cluster->first_feature_level = first_feature_level;
     cluster->now = (struct moment){.monotonic_us = 1000000, .wall_ms = 1780000000000};
     cluster->voter_count = voters;
     cluster->chunk_bytes = 512;

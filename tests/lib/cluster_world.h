@@ -50,6 +50,7 @@ struct cluster_world {
     struct rng *chance;
     unsigned unlucky_percent;
     size_t chunk_bytes;
+    uint32_t first_feature_level;
     struct moment now;
     uint64_t boots;
     uint64_t delivered;
@@ -57,6 +58,8 @@ struct cluster_world {
 
 /* `voters` nodes, booted. */
 void cluster_open(struct cluster_world *cluster, unsigned voters);
+void cluster_open_at_level(struct cluster_world *cluster, unsigned voters,
+                           uint32_t first_feature_level);
 void cluster_close(struct cluster_world *cluster);
 /* One more node, empty, that joins: returns its number. */
 unsigned cluster_add(struct cluster_world *cluster);

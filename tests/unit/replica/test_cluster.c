@@ -594,28 +594,49 @@ TEST(cluster, a_message_that_is_damaged_or_foreign_changes_nothing_and_is_counte
     cluster_close(&cluster);
 }
 
-TEST(cluster, the_feature_level_rises_once_every_member_supports_it)
+static void restart_supporting(struct cluster_world *cluster, unsigned node,
+                               uint32_t level)
+{
+    cluster_kill(cluster, node);
+    cluster->nodes[node].level_supported = level;
+    EXPECT_OK(cluster_boot(cluster, node));
+    cluster_run_ms(cluster, 3000);
+}
+
+/* Asks the leader to raise the shard to level 2; returns node 1's level a second later. */
+static uint32_t try_raise(struct cluster_world *cluster)
+{
+    static const uint8_t raise_to_2[] = {0x08, 2};
+    struct world_call call;
+    world_call_init(&call);
+    call.query =
+        (struct replica_query){.kind = REPLICA_QUERY_MESSAGE,
+                               .message = {REPLICA_METHOD_FEATURE_LEVEL,
+                                           slice_of(raise_to_2, sizeof raise_to_2)}};
+    EXPECT(cluster_call(cluster, cluster_await_leader(cluster, WORLD_SKU_SHARD), &call,
+                        WORLD_SKU_SHARD, 200));
+    EXPECT_OK(call.call.status);
+    world_call_close(&call);
+    cluster_run_ms(cluster, 1000);
+    return cluster_status(cluster, 1, WORLD_SKU_SHARD).feature_level;
+}
+
+TEST(cluster, the_feature_level_rises_only_on_request_and_with_every_member)
 {
     struct cluster_world cluster;
-    cluster_open(&cluster, 3);
-    for (unsigned i = 1; i <= 2; i++) {
-        cluster_kill(&cluster, i);
-        cluster.nodes[i].level_supported = 2;
-        EXPECT_OK(cluster_boot(&cluster, i));
-    }
+    cluster_open_at_level(&cluster, 3, FEATURE_LEVEL_1);
     stock(&cluster, "A", 1);
     cluster_run_ms(&cluster, 2000);
-    for (unsigned i = 1; i <= 3; i++) {
-        EXPECT_EQ(cluster_status(&cluster, i, WORLD_SKU_SHARD).feature_level, 1);
-    }
-    cluster_kill(&cluster, 3);
-    cluster.nodes[3].level_supported = 2;
+    EXPECT_EQ(cluster_status(&cluster, 1, WORLD_SKU_SHARD).feature_level, 1);
+    restart_supporting(&cluster, 3, 1);
+    EXPECT_EQ(try_raise(&cluster), 1);
+    restart_supporting(&cluster, 3, 2);
+    cluster_kill(&cluster, 3); /* it may come back as the older release */
+    cluster_run_ms(&cluster, 3000);
+    EXPECT_EQ(try_raise(&cluster), 1);
     EXPECT_OK(cluster_boot(&cluster, 3));
-    struct inventory_command add = world_adjust(any_world(&cluster), "A", 1, 100);
-    EXPECT_OK(cluster_apply(&cluster, &add, NULL));
-    cluster_run_ms(&cluster, 1000);
-    add = world_adjust(any_world(&cluster), "A", 1, 101);
-    EXPECT_OK(cluster_apply(&cluster, &add, NULL));
+    cluster_run_ms(&cluster, 3000);
+    EXPECT_EQ(try_raise(&cluster), 2);
     EXPECT(cluster_settle(&cluster, WORLD_SKU_SHARD));
     for (unsigned i = 1; i <= 3; i++) {
         EXPECT_EQ(cluster_status(&cluster, i, WORLD_SKU_SHARD).feature_level, 2);

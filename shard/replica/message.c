@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/replica/message.h"
+
+#include <protobuf-c/protobuf-c.h>
+
+#include "shard/replica/command.h"
+
+enum status message_pack(const ProtobufCMessage *message, struct arena *arena,
+                         struct slice *out_bytes)
+{
+    uint8_t *bytes = arena_alloc(arena, protobuf_c_message_get_packed_size(message) + 1);
+    if (bytes == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    *out_bytes = slice_of(bytes, protobuf_c_message_pack(message, bytes));
+    return STATUS_OK;
+}
+
+/* Memory for one unpacking: the arena's, up to a cap that hostile bytes cannot pass. */
+struct message_allowance {
+    struct arena *arena;
+    size_t left_bytes;
+    bool exceeded;
+};
+
+static void *message_alloc(void *context, size_t size)
+{
+    struct message_allowance *allowance = context;
+    if (size > allowance->left_bytes) {
+        allowance->exceeded = true;
+        return NULL;
+    }
+    allowance->left_bytes -= size;
+    void *block = arena_alloc(allowance->arena, size);
+    allowance->exceeded = allowance->exceeded || block == NULL;
+    return block;
+}
+
+static void message_free(void *context, void *block)
+{
+    (void)context;
+    (void)block;
+}
+
+enum status message_unpack(const ProtobufCMessageDescriptor *descriptor,
+                           struct slice bytes, struct arena *arena,
+                           ProtobufCMessage **out_message)
+{
+    struct message_allowance allowance = {
+        .arena = arena,
+        .left_bytes =
+            COMMAND_DECODE_BYTES_FREE + (bytes.size + 1) * COMMAND_DECODE_BYTES_FACTOR,
+    };
+    ProtobufCAllocator allocator = {
+        .alloc = message_alloc,
+        .free = message_free,
+        .allocator_data = &allowance,
+    };
+    ProtobufCMessage *message =
+        protobuf_c_message_unpack(descriptor, &allocator, bytes.size, bytes.data);
+    if (message == NULL) {
+        return allowance.exceeded ? STATUS_TOO_LARGE : STATUS_CHECKSUM;
+    }
+    *out_message = message;
+    return STATUS_OK;
+}
