@@ -10,6 +10,7 @@
 #include "server/node/newcomers.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/assert.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/replica/command.h"
@@ -55,6 +56,7 @@ struct conductor {
     struct replica_outcome outcome;
     struct arena announce_arena;
     bool announcing;
+    bool name_taken; /* and logged */
 };
 
 /* --- The directory ------------------------------------------------------------------- */
@@ -138,10 +140,48 @@ static bool conductor_moved(struct conductor *conductor, struct directory_comman
     return moved;
 }
 
-static void conductor_announce(struct conductor *conductor, struct moment now)
+/* Fills the command that announces the node's name and zone; false when none is needed. */
+static bool conductor_renamed(struct conductor *conductor, struct directory_command *out)
+{
+    const struct conductor_options *options = &conductor->options;
+    bool renamed = false;
+    ASSERT(pthread_mutex_lock(&conductor->lock) == 0);
+    const struct directory_node *known =
+        directory_find_node(&conductor->directory, options->node_id);
+    if (known != NULL) {
+        const char *name = options->name && *options->name ? options->name : known->name;
+        const char *zone = options->zone && *options->zone ? options->zone : known->zone;
+        const struct directory_node *other =
+            directory_find_name(&conductor->directory, name);
+        bool taken = other != NULL && other != known && other->name[0] != '\0';
+        if (taken && !conductor->name_taken) {
+            log_event(LOG_ERROR,
+                      "another node has this name; restart with a different one",
+                      LOG_STRING("name", name), LOG_U64("node", other->node_id));
+        }
+        conductor->name_taken = taken;
+        renamed =
+            !taken && (strcmp(known->name, name) != 0 || strcmp(known->zone, zone) != 0);
+        if (renamed) {
+            struct arena *arena = &conductor->announce_arena;
+            *out = (struct directory_command){
+                .kind = DIRECTORY_NAME,
+                .node_id = options->node_id,
+                .name = arena_slice(arena, slice_from_string(name)),
+                .zone = arena_slice(arena, slice_from_string(zone))};
+        }
+    }
+    pthread_mutex_unlock(&conductor->lock);
+    return renamed;
+}
+
+static void conductor_announce(struct conductor *conductor, struct moment now,
+                               uint32_t feature_level)
 {
     struct directory_command command;
-    if (conductor->announcing || !conductor_moved(conductor, &command) ||
+    if (conductor->announcing ||
+        !(conductor_moved(conductor, &command) ||
+          (feature_level >= FEATURE_LEVEL_2 && conductor_renamed(conductor, &command))) ||
         command_encode_directory(&command, &conductor->announce_arena,
                                  &conductor->command) != STATUS_OK) {
         return;
@@ -278,7 +318,7 @@ static void conductor_tick(struct runtime_timer *timer, struct moment now)
             if (status.directory_version > version && !conductor->reading) {
                 conductor_read(conductor);
             }
-            conductor_announce(conductor, now);
+            conductor_announce(conductor, now, status.feature_level);
         }
         if (version > 0 && replica_leader(replica) == replica_id(replica)) {
             conductor_tend(self, host, now, replica);

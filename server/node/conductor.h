@@ -27,6 +27,10 @@ enum {
 struct conductor_options {
     struct runtime *runtime;
     uint64_t node_id;
+    /* Announced once the cluster is at FEATURE_LEVEL_2. They outlive the conductor. NULL or
+     * empty: what the directory has stays. */
+    const char *name;
+    const char *zone;
     const struct directory *directory; /* as known at the start; copied */
     /* On a loop's thread: the directory is another one now. False: not yet, the old one
      * holds; it is asked again at the next tick. */

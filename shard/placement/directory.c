@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/placement/directory.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -64,6 +65,56 @@ const struct directory_node *directory_find_node(const struct directory *directo
         }
     }
     return NULL;
+}
+
+const struct directory_node *directory_find_name(const struct directory *directory,
+                                                 const char *name)
+{
+    const struct directory_node *found = NULL;
+    for (uint32_t i = 0; i < directory->node_count; i++) {
+        const struct directory_node *node = &directory->nodes[i];
+        char id[sizeof "18446744073709551615"];
+        if (node->name[0] == '\0') {
+            (void)snprintf(id, sizeof id, "%llu", (unsigned long long)node->node_id);
+            found = strcmp(id, name) == 0 ? node : found;
+        } else if (strcmp(node->name, name) == 0) {
+            return node;
+        }
+    }
+    return found;
+}
+
+const struct spec_node *directory_listed(const struct directory *directory,
+                                         const struct directory_node *node)
+{
+    if (node->name[0] != '\0') {
+        return spec_find(&directory->spec, node->name);
+    }
+    for (uint32_t i = 0; i < directory->spec.node_count; i++) {
+        if (directory_find_name(directory, directory->spec.nodes[i].name) == node) {
+            return &directory->spec.nodes[i];
+        }
+    }
+    return NULL;
+}
+
+const char *directory_zone(const struct directory *directory,
+                           const struct directory_node *node)
+{
+    const struct spec_node *listed = directory_listed(directory, node);
+    return node->zone[0] == '\0' && listed != NULL ? listed->zone : node->zone;
+}
+
+bool directory_holds_data(const struct directory *directory, uint64_t node_id)
+{
+    for (size_t i = 0; i < directory->place_count; i++) {
+        const struct directory_place *place = &directory->places[i];
+        if (place->node_id == node_id && !place->leaving &&
+            place->shard_id != DIRECTORY_SHARD_ID) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool directory_node_removed(const struct directory *directory, uint64_t node_id)
@@ -221,7 +272,9 @@ static void directory_place_all(struct directory *directory, uint64_t node_id)
 {
     uint64_t shard_id = 0;
     for (size_t i = 0; i < directory->place_count; i++) {
-        if (directory->places[i].shard_id <= shard_id) {
+        if (directory->places[i].shard_id <= shard_id ||
+            (directory->generation > 0 &&
+             directory->places[i].shard_id != DIRECTORY_SHARD_ID)) {
             continue;
         }
         shard_id = directory->places[i].shard_id;
@@ -230,6 +283,25 @@ static void directory_place_all(struct directory *directory, uint64_t node_id)
                                            .replica_id = directory->next_replica_id++,
                                            .node_id = node_id});
     }
+}
+
+static enum status directory_remove_node(struct directory *directory, uint64_t node_id);
+
+/* The node that announced this name; NULL for an empty name. */
+static const struct directory_node *directory_namesake(const struct directory *directory,
+                                                       const char *name)
+{
+    const struct directory_node *node = directory_find_name(directory, name);
+    return node != NULL && node->name[0] != '\0' ? node : NULL;
+}
+
+static enum status directory_labels(const struct directory_command *command,
+                                    struct directory_node *node)
+{
+    return spec_label_set(node->name, command->name) &&
+                   spec_label_set(node->zone, command->zone)
+               ? STATUS_OK
+               : STATUS_INVALID;
 }
 
 static enum status directory_join(struct directory *directory,
@@ -251,10 +323,20 @@ static enum status directory_join(struct directory *directory,
         }
     }
     TRY(directory_addresses(command, &node));
+    if (command->kind == DIRECTORY_JOIN_NAMED) {
+        TRY(directory_labels(command, &node));
+    }
+    const struct directory_node *earlier = directory_namesake(directory, node.name);
     /* A join adds one place per shard, and a shard has one place at least. */
-    if (directory->node_count == DIRECTORY_NODES_MAX ||
+    if ((directory->node_count == DIRECTORY_NODES_MAX && earlier == NULL) ||
         directory->place_count * 2 > DIRECTORY_PLACES_MAX) {
         return STATUS_QUANTITY_LIMIT;
+    }
+    if (earlier != NULL) {
+        node.dropped = earlier->dropped;
+        if (directory_remove_node(directory, earlier->node_id) != STATUS_OK) {
+            return STATUS_ALREADY_EXISTS;
+        }
     }
     directory->nodes[directory->node_count++] = node;
     directory->next_node_id++;
@@ -276,6 +358,27 @@ static enum status directory_announce(struct directory *directory,
     if (strcmp(node->peer_address, changed.peer_address) != 0 ||
         strcmp(node->client_address, changed.client_address) != 0) {
         *node = changed;
+        directory->version++;
+    }
+    return STATUS_OK;
+}
+
+static enum status directory_name(struct directory *directory,
+                                  const struct directory_command *command)
+{
+    struct directory_node *node = directory_node_of(directory, command->node_id);
+    if (node == NULL) {
+        return STATUS_NOT_FOUND;
+    }
+    struct directory_node changed = *node;
+    TRY(directory_labels(command, &changed));
+    const struct directory_node *namesake = directory_namesake(directory, changed.name);
+    if (namesake != NULL && namesake != node) {
+        return STATUS_ALREADY_EXISTS;
+    }
+    if (strcmp(node->name, changed.name) != 0 || strcmp(node->zone, changed.zone) != 0) {
+        *node = changed;
+        node->dropped = node->dropped && directory_listed(directory, node) == NULL;
         directory->version++;
     }
     return STATUS_OK;
@@ -359,23 +462,23 @@ static enum status directory_remove_replica(struct directory *directory,
         return STATUS_INVALID;
     }
     place->leaving = true;
+    place->preferred = false;
     directory->version++;
     out->replica_id = place->replica_id;
     return STATUS_OK;
 }
 
-static enum status directory_remove_node(struct directory *directory,
-                                         const struct directory_command *command)
+static enum status directory_remove_node(struct directory *directory, uint64_t node_id)
 {
     size_t others;
-    if (directory_node_removed(directory, command->node_id)) {
+    if (directory_node_removed(directory, node_id)) {
         return STATUS_OK;
     }
-    if (directory_find_node(directory, command->node_id) == NULL) {
+    if (directory_find_node(directory, node_id) == NULL) {
         return STATUS_NOT_FOUND;
     }
     for (size_t i = 0; i < directory->place_count; i++) {
-        if (directory_standing(directory, directory->places[i].shard_id, command->node_id,
+        if (directory_standing(directory, directory->places[i].shard_id, node_id,
                                &others) != NULL &&
             others == 0) {
             return STATUS_INVALID;
@@ -383,11 +486,12 @@ static enum status directory_remove_node(struct directory *directory,
     }
     for (size_t i = 0; i < directory->place_count; i++) {
         struct directory_place *place = &directory->places[i];
-        place->leaving = place->leaving || place->node_id == command->node_id;
+        place->leaving = place->leaving || place->node_id == node_id;
+        place->preferred = place->preferred && !place->leaving;
     }
     uint32_t kept = 0;
     for (uint32_t i = 0; i < directory->node_count; i++) {
-        if (directory->nodes[i].node_id != command->node_id) {
+        if (directory->nodes[i].node_id != node_id) {
             directory->nodes[kept++] = directory->nodes[i];
         }
     }
@@ -417,6 +521,104 @@ static enum status directory_let_go(struct directory *directory,
     return STATUS_NOT_FOUND;
 }
 
+/* A node that joined after the last spec and holds no data is not dropped: it may have been
+ * started ahead of the manifest that will list it. */
+static enum status directory_set_spec(struct directory *directory,
+                                      const struct directory_command *command)
+{
+    bool in_use[DIRECTORY_NODES_MAX];
+    if (directory->version == 0) {
+        return STATUS_NOT_FOUND;
+    }
+    if (directory->generation > 0 && spec_equal(&directory->spec, command->spec)) {
+        return STATUS_OK;
+    }
+    if (command->expected != directory->generation) {
+        return STATUS_ETAG_MISMATCH;
+    }
+    for (uint32_t i = 0; i < directory->node_count; i++) {
+        const struct directory_node *node = &directory->nodes[i];
+        in_use[i] = node->dropped || directory_listed(directory, node) != NULL ||
+                    directory_holds_data(directory, node->node_id);
+    }
+    directory->spec = *command->spec;
+    for (uint32_t i = 0; i < directory->node_count; i++) {
+        struct directory_node *node = &directory->nodes[i];
+        node->dropped = in_use[i] && directory_listed(directory, node) == NULL;
+    }
+    directory->generation++;
+    directory->version++;
+    return STATUS_OK;
+}
+
+static enum status directory_prefer(struct directory *directory, uint64_t shard_id,
+                                    uint64_t node_id)
+{
+    const struct directory_place *chosen =
+        directory_own_place(directory, shard_id, node_id);
+    size_t first, count = directory_shard_places(directory, shard_id, &first);
+    if (chosen == NULL) {
+        return STATUS_NOT_FOUND;
+    }
+    for (size_t i = first; i < first + count; i++) {
+        directory->places[i].preferred = &directory->places[i] == chosen;
+    }
+    directory->version++;
+    return STATUS_OK;
+}
+
+static enum status directory_move(struct directory *directory,
+                                  const struct directory_step *step,
+                                  struct directory_outcome *out)
+{
+    struct directory_command half = {.shard_id = step->shard_id,
+                                     .node_id = step->node_id};
+    if (step->shard_id == DIRECTORY_SHARD_ID ||
+        directory_own_place(directory, step->shard_id, step->from_node_id) == NULL ||
+        directory_own_place(directory, step->shard_id, step->node_id) != NULL) {
+        return STATUS_INVALID;
+    }
+    TRY(directory_add_replica(directory, &half, out));
+    half.node_id = step->from_node_id;
+    return directory_remove_replica(directory, &half, out);
+}
+
+static enum status directory_take_step(struct directory *directory,
+                                       const struct directory_command *command,
+                                       struct directory_outcome *out)
+{
+    const struct directory_step *step = &command->step;
+    const struct directory_command replica = {.shard_id = step->shard_id,
+                                              .node_id = step->node_id};
+    struct directory_node *node = directory_node_of(directory, step->node_id);
+    if (command->expected != directory->version) {
+        return STATUS_ETAG_MISMATCH;
+    }
+    if (node == NULL) {
+        return STATUS_NOT_FOUND;
+    }
+    switch (step->action) {
+    case DIRECTORY_ACTION_NONE:
+        break;
+    case DIRECTORY_ACTION_ADD:
+        return directory_add_replica(directory, &replica, out);
+    case DIRECTORY_ACTION_REMOVE:
+        return directory_remove_replica(directory, &replica, out);
+    case DIRECTORY_ACTION_MOVE:
+        return directory_move(directory, step, out);
+    case DIRECTORY_ACTION_PREFER:
+        return directory_prefer(directory, step->shard_id, step->node_id);
+    case DIRECTORY_ACTION_MARK_DEAD:
+    case DIRECTORY_ACTION_MARK_ALIVE:
+        node->dead = step->action == DIRECTORY_ACTION_MARK_DEAD;
+        directory->version++;
+        return STATUS_OK;
+    case DIRECTORY_ACTION_REMOVE_NODE:
+        return directory_remove_node(directory, step->node_id);
+    }
+    return STATUS_INVALID;
+}
+
 static enum status directory_decide(struct directory *directory,
                                     const struct directory_command *command,
                                     struct directory_outcome *out)
@@ -425,6 +627,7 @@ static enum status directory_decide(struct directory *directory,
     case DIRECTORY_INIT:
         return directory_begin(directory, command);
     case DIRECTORY_JOIN:
+    case DIRECTORY_JOIN_NAMED:
         return directory_join(directory, command, out);
     case DIRECTORY_ANNOUNCE:
         return directory_announce(directory, command);
@@ -433,11 +636,17 @@ static enum status directory_decide(struct directory *directory,
     case DIRECTORY_REMOVE_REPLICA:
         return directory_remove_replica(directory, command, out);
     case DIRECTORY_REMOVE_NODE:
-        return directory_remove_node(directory, command);
+        return directory_remove_node(directory, command->node_id);
     case DIRECTORY_TICK:
         return STATUS_OK;
     case DIRECTORY_LET_GO:
         return directory_let_go(directory, command, out);
+    case DIRECTORY_NAME:
+        return directory_name(directory, command);
+    case DIRECTORY_SET_SPEC:
+        return directory_set_spec(directory, command);
+    case DIRECTORY_STEP:
+        return directory_take_step(directory, command, out);
     }
     return STATUS_INVALID;
 }

@@ -19,9 +19,10 @@
 #include "shard/base/hash.h"
 #include "shard/base/slice.h"
 #include "shard/base/status.h"
+#include "shard/placement/spec.h"
 
 enum {
-    DIRECTORY_VERSION = 1,        /* of the bytes */
+    DIRECTORY_VERSION = 2,        /* the newest format of the bytes */
     DIRECTORY_SHARD_ID = 1000000, /* the group's own; other shards count from 1 */
     DIRECTORY_NODES_MAX = 16,     /* as many as a group has members */
     DIRECTORY_ADDRESS_BYTES_MAX = 255,
@@ -33,6 +34,11 @@ struct directory_node {
     struct hash128 nonce; /* of its joining */
     char peer_address[DIRECTORY_ADDRESS_BYTES_MAX + 1];
     char client_address[DIRECTORY_ADDRESS_BYTES_MAX + 1];
+    /* As the node announced them; empty if it did not. Names are unique. */
+    char name[SPEC_LABEL_BYTES_MAX + 1];
+    char zone[SPEC_LABEL_BYTES_MAX + 1];
+    bool dropped; /* from the spec: it is drained, then removed */
+    bool dead;    /* silent for longer than the spec allows: its replicas are replaced */
 };
 
 /* One replica that shall be, or shall go. */
@@ -41,7 +47,8 @@ struct directory_place {
     uint64_t replica_id;
     uint64_t node_id;
     bool leaving;
-    bool let_go; /* and its group does without it: for good, its id never comes back */
+    bool let_go;    /* and its group does without it: for good, its id never comes back */
+    bool preferred; /* as the shard's leader; at most one, and none that is leaving */
 };
 
 struct directory {
@@ -53,6 +60,8 @@ struct directory {
     struct directory_place *places;                   /* by shard, then replica */
     size_t place_count;
     size_t place_capacity;
+    uint64_t generation; /* counts changes of the spec; 0: there is none */
+    struct spec spec;
 };
 
 void directory_init(struct directory *directory);
@@ -64,7 +73,8 @@ void directory_copy(struct directory *to, const struct directory *from);
 enum directory_command_kind {
     /* The store becomes a cluster: its one node and the replicas it has. */
     DIRECTORY_INIT = 1,
-    /* A node joins; it gets an id, and a replica of every shard. */
+    /* A node joins and gets an id. Without a spec it gets a replica of every shard; with one,
+     * only of the directory, and the planner does the rest. */
     DIRECTORY_JOIN = 2,
     /* A node is reached elsewhere now. */
     DIRECTORY_ANNOUNCE = 3,
@@ -76,6 +86,40 @@ enum directory_command_kind {
     DIRECTORY_TICK = 7,
     /* What is leaving belongs to its group no more: its node need not run it any longer. */
     DIRECTORY_LET_GO = 8,
+
+    /* The following kinds need FEATURE_LEVEL_2. */
+
+    /* JOIN with a name and a zone. An earlier node of that name is removed in the same step. */
+    DIRECTORY_JOIN_NAMED = 9,
+    /* A member announces its name and zone. */
+    DIRECTORY_NAME = 10,
+    /* Replaces the spec, and marks the nodes that it drops. */
+    DIRECTORY_SET_SPEC = 11,
+    /* One step of the planner. */
+    DIRECTORY_STEP = 12,
+    DIRECTORY_KIND_LAST = DIRECTORY_STEP,
+};
+
+/* Stored in the log: do not renumber. */
+enum directory_action {
+    DIRECTORY_ACTION_NONE = 0,
+    DIRECTORY_ACTION_ADD = 1,    /* a replica on node_id */
+    DIRECTORY_ACTION_REMOVE = 2, /* the replica on node_id */
+    /* Adds a replica on node_id and marks the one on from_node_id as leaving. The group keeps
+     * the old one until the new one votes (placement_step.h). */
+    DIRECTORY_ACTION_MOVE = 3,
+    DIRECTORY_ACTION_PREFER = 4, /* the replica on node_id as leader */
+    DIRECTORY_ACTION_MARK_DEAD = 5,
+    DIRECTORY_ACTION_MARK_ALIVE = 6,
+    DIRECTORY_ACTION_REMOVE_NODE = 7,
+    DIRECTORY_ACTION_LAST = DIRECTORY_ACTION_REMOVE_NODE,
+};
+
+struct directory_step {
+    enum directory_action action;
+    uint64_t shard_id;
+    uint64_t node_id;
+    uint64_t from_node_id;
 };
 
 struct directory_command {
@@ -88,6 +132,12 @@ struct directory_command {
     struct slice client_address;
     const struct directory_place *places; /* INIT: shard and replica ids count */
     size_t place_count;
+    struct slice name; /* JOIN_NAMED (with the fields of JOIN), NAME (with node_id) */
+    struct slice zone;
+    /* SET_SPEC: the generation that it replaces. STEP: the version it was planned from. */
+    uint64_t expected;
+    const struct spec *spec;    /* SET_SPEC */
+    struct directory_step step; /* STEP */
 };
 
 struct directory_outcome {
@@ -100,6 +150,10 @@ struct directory_outcome {
      *                 every node has
      * REMOVE_NODE     NOT_FOUND: there never was one; INVALID: a shard would be left with none
      * LET_GO          NOT_FOUND: there never was one; INVALID: it is to stay
+     * JOIN_NAMED      as JOIN; INVALID: a bad name or zone; ALREADY_EXISTS: the earlier node of
+     *                 that name has the only replica of a shard
+     * NAME            NOT_FOUND; INVALID: a bad name or zone; ALREADY_EXISTS: another node's name
+     * SET_SPEC, STEP  NOT_FOUND: there is no cluster; ETAG_MISMATCH: not what was expected
      * What is so already is OK, changes nothing, and names the same replica.
      * Any of them     INVALID: an address that is empty, too long or not one line
      */
@@ -115,6 +169,17 @@ void directory_apply(struct directory *directory, const struct directory_command
 /* NULL when there is none. */
 const struct directory_node *directory_find_node(const struct directory *directory,
                                                  uint64_t node_id);
+/* The node that announced this name, else the unnamed one with this decimal id, else NULL. */
+const struct directory_node *directory_find_name(const struct directory *directory,
+                                                 const char *name);
+/* The node's entry in the spec; NULL when it is not listed. */
+const struct spec_node *directory_listed(const struct directory *directory,
+                                         const struct directory_node *node);
+/* The zone that the node announced, else that of the spec, else "". */
+const char *directory_zone(const struct directory *directory,
+                           const struct directory_node *node);
+/* Is a replica of a shard other than the directory to stay on this node? */
+bool directory_holds_data(const struct directory *directory, uint64_t node_id);
 /* The places of a shard are [*out_first, *out_first + count). */
 size_t directory_shard_places(const struct directory *directory, uint64_t shard_id,
                               size_t *out_first);
@@ -136,9 +201,15 @@ bool directory_replica_gone(const struct directory *directory, uint64_t replica_
 bool directory_node_removed(const struct directory *directory, uint64_t node_id);
 
 /*
- * version u8 = 1 | version, next node, next replica, nodes: varints | per node: id varint,
+ * format u8 | version, next node, next replica, nodes: varints | per node: id varint,
  * nonce le64 le64, peer and client address: bytes | places: varint | per place: shard,
  * replica, node: varints, flags u8 (1 leaving, 2 let go)
+ *
+ * That is format 1, which is written as long as it says everything. Format 2 appends records
+ * (record.h), as bytes:
+ *     1  (per node that needs one) id varint | name, zone: bytes | flags u8 (1 dropped, 2 dead)
+ *     2  generation varint | spec_encode: bytes
+ *     3  (per preferred leader) replica id varint
  */
 void directory_encode(const struct directory *directory, struct buffer *out);
 /* Replaces `out_directory` (initialised). CHECKSUM, VERSION. */

@@ -4,11 +4,17 @@
 #include "shard/base/encode.h"
 #include "shard/base/memory.h"
 #include "shard/placement/directory.h"
+#include "shard/placement/record.h"
 
 enum {
     DIRECTORY_FLAG_LEAVING = 1,
     DIRECTORY_FLAG_LET_GO = 2, /* only with LEAVING */
     DIRECTORY_PLACE_BYTES_MIN = 4,
+    DIRECTORY_NODE_DROPPED = 1,
+    DIRECTORY_NODE_DEAD = 2,
+    DIRECTORY_RECORD_NODE = 1,
+    DIRECTORY_RECORD_SPEC = 2,
+    DIRECTORY_RECORD_PREFERRED = 3,
 };
 
 static void encode_node(const struct directory_node *node, struct buffer *out)
@@ -20,9 +26,46 @@ static void encode_node(const struct directory_node *node, struct buffer *out)
     encode_bytes(out, slice_from_string(node->client_address));
 }
 
+static void encode_records(const struct directory *directory, struct buffer *out)
+{
+    struct buffer payload;
+    buffer_init(&payload);
+    for (uint32_t i = 0; i < directory->node_count; i++) {
+        const struct directory_node *node = &directory->nodes[i];
+        uint8_t flags = (uint8_t)((node->dropped ? DIRECTORY_NODE_DROPPED : 0) |
+                                  (node->dead ? DIRECTORY_NODE_DEAD : 0));
+        if (node->name[0] != '\0' || node->zone[0] != '\0' || flags != 0) {
+            encode_varint(&payload, node->node_id);
+            encode_bytes(&payload, slice_from_string(node->name));
+            encode_bytes(&payload, slice_from_string(node->zone));
+            encode_u8(&payload, flags);
+            record_flush(out, DIRECTORY_RECORD_NODE, &payload);
+        }
+    }
+    if (directory->generation > 0) {
+        struct buffer spec;
+        buffer_init(&spec);
+        spec_encode(&directory->spec, &spec);
+        encode_varint(&payload, directory->generation);
+        encode_bytes(&payload, buffer_slice(&spec));
+        record_flush(out, DIRECTORY_RECORD_SPEC, &payload);
+        buffer_close(&spec);
+    }
+    for (size_t i = 0; i < directory->place_count; i++) {
+        if (directory->places[i].preferred) {
+            encode_varint(&payload, directory->places[i].replica_id);
+            record_flush(out, DIRECTORY_RECORD_PREFERRED, &payload);
+        }
+    }
+    buffer_close(&payload);
+}
+
 void directory_encode(const struct directory *directory, struct buffer *out)
 {
-    encode_u8(out, DIRECTORY_VERSION);
+    struct buffer records;
+    buffer_init(&records);
+    encode_records(directory, &records);
+    encode_u8(out, records.size > 0 ? 2 : 1);
     encode_varint(out, directory->version);
     encode_varint(out, directory->next_node_id);
     encode_varint(out, directory->next_replica_id);
@@ -39,6 +82,10 @@ void directory_encode(const struct directory *directory, struct buffer *out)
         encode_u8(out, (uint8_t)((place->leaving ? DIRECTORY_FLAG_LEAVING : 0) |
                                  (place->let_go ? DIRECTORY_FLAG_LET_GO : 0)));
     }
+    if (records.size > 0) {
+        encode_bytes(out, buffer_slice(&records));
+    }
+    buffer_close(&records);
 }
 
 static void read_address(struct reader *reader, char *out)
@@ -94,7 +141,7 @@ static void read_places(struct reader *reader, struct directory *out)
                    sizeof *out->places);
     for (uint64_t i = 0; i < count && !reader->failed; i++) {
         struct directory_place *place = &out->places[i];
-        place->shard_id = read_varint(reader);
+        *place = (struct directory_place){.shard_id = read_varint(reader)};
         place->replica_id = read_varint(reader);
         place->node_id = read_varint(reader);
         uint8_t flags = read_u8(reader);
@@ -107,6 +154,51 @@ static void read_places(struct reader *reader, struct directory *out)
             reader_fail(reader);
         }
         out->place_count++;
+    }
+}
+
+static void read_node_record(struct reader *reader, struct directory *out)
+{
+    const struct directory_node *found = directory_find_node(out, read_varint(reader));
+    if (found == NULL) {
+        reader_fail(reader);
+        return;
+    }
+    struct directory_node *node = &out->nodes[found - out->nodes];
+    record_read_label(reader, node->name);
+    record_read_label(reader, node->zone);
+    uint64_t flags =
+        record_read_bounded(reader, DIRECTORY_NODE_DROPPED | DIRECTORY_NODE_DEAD);
+    node->dropped = (flags & DIRECTORY_NODE_DROPPED) != 0;
+    node->dead = (flags & DIRECTORY_NODE_DEAD) != 0;
+}
+
+static bool read_record(uint64_t tag, struct reader *reader, void *context)
+{
+    struct directory *out = context;
+    const struct directory_place *place;
+    enum status status;
+    switch (tag) {
+    case DIRECTORY_RECORD_NODE:
+        read_node_record(reader, out);
+        return true;
+    case DIRECTORY_RECORD_SPEC:
+        out->generation = read_varint(reader);
+        status = spec_decode(read_bytes(reader), &out->spec);
+        if (status != STATUS_OK || out->generation == 0) {
+            reader_fail(reader);
+        }
+        return status != STATUS_VERSION;
+    case DIRECTORY_RECORD_PREFERRED:
+        place = directory_find_replica(out, read_varint(reader));
+        if (place == NULL || place->leaving) {
+            reader_fail(reader);
+        } else {
+            out->places[place - out->places].preferred = true;
+        }
+        return true;
+    default:
+        return false;
     }
 }
 
@@ -128,7 +220,11 @@ enum status directory_decode(struct slice bytes, struct directory *out_directory
     }
     read_nodes(&reader, &read);
     read_places(&reader, &read);
+    struct slice records = version >= 2 ? read_bytes(&reader) : (struct slice){0};
     enum status status = reader_finish(&reader);
+    if (status == STATUS_OK) {
+        status = record_read_all(records, read_record, &read);
+    }
     if (status != STATUS_OK) {
         directory_close(&read);
         return status;

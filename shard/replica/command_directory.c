@@ -30,6 +30,36 @@ static enum status encode_init(const struct directory_command *command,
     return STATUS_OK;
 }
 
+static enum status encode_spec(const struct directory_command *command,
+                               PB(DirectoryCommand) out, struct arena *arena,
+                               struct slice *out_bytes)
+{
+    PB(DirectorySetSpec) set = SOUK__INTERNAL__V1__DIRECTORY_SET_SPEC__INIT;
+    struct buffer spec;
+    buffer_init(&spec);
+    spec_encode(command->spec, &spec);
+    set.expected_generation = command->expected;
+    set.spec = command_bytes(buffer_slice(&spec));
+    out.set_spec = &set;
+    enum status status = command_pack(&out.base, arena, out_bytes);
+    buffer_close(&spec);
+    return status;
+}
+
+static enum status encode_step(const struct directory_command *command,
+                               PB(DirectoryCommand) out, struct arena *arena,
+                               struct slice *out_bytes)
+{
+    PB(DirectoryStep) step = SOUK__INTERNAL__V1__DIRECTORY_STEP__INIT;
+    step.expected_version = command->expected;
+    step.action = (uint32_t)command->step.action;
+    step.shard_id = command->step.shard_id;
+    step.node_id = command->step.node_id;
+    step.from_node_id = command->step.from_node_id;
+    out.step = &step;
+    return command_pack(&out.base, arena, out_bytes);
+}
+
 enum status command_encode_directory(const struct directory_command *command,
                                      struct arena *arena, struct slice *out_bytes)
 {
@@ -39,6 +69,7 @@ enum status command_encode_directory(const struct directory_command *command,
     PB(DirectoryAnnounce) announce = SOUK__INTERNAL__V1__DIRECTORY_ANNOUNCE__INIT;
     PB(DirectoryReplica) replica = SOUK__INTERNAL__V1__DIRECTORY_REPLICA__INIT;
     PB(DirectoryNode) node = SOUK__INTERNAL__V1__DIRECTORY_NODE__INIT;
+    PB(DirectoryName) name = SOUK__INTERNAL__V1__DIRECTORY_NAME__INIT;
     PB(Tick) tick = SOUK__INTERNAL__V1__TICK__INIT;
     PB(DirectoryPlace) place = SOUK__INTERNAL__V1__DIRECTORY_PLACE__INIT;
     PB(Hash128) nonce = SOUK__INTERNAL__V1__HASH128__INIT;
@@ -49,6 +80,10 @@ enum status command_encode_directory(const struct directory_command *command,
         TRY(encode_init(command, arena, &init));
         out.init = &init;
         break;
+    case DIRECTORY_JOIN_NAMED:
+        join.name = command_bytes(command->name);
+        join.zone = command_bytes(command->zone);
+        __attribute__((fallthrough));
     case DIRECTORY_JOIN:
         nonce.high = command->nonce.high;
         nonce.low = command->nonce.low;
@@ -81,6 +116,16 @@ enum status command_encode_directory(const struct directory_command *command,
         place.replica_id = command->replica_id;
         out.let_go = &place;
         break;
+    case DIRECTORY_NAME:
+        name.node_id = command->node_id;
+        name.name = command_bytes(command->name);
+        name.zone = command_bytes(command->zone);
+        out.name = &name;
+        break;
+    case DIRECTORY_SET_SPEC:
+        return encode_spec(command, out, arena, out_bytes);
+    case DIRECTORY_STEP:
+        return encode_step(command, out, arena, out_bytes);
     }
     return command_pack(&out.base, arena, out_bytes);
 }
@@ -113,6 +158,32 @@ static void decode_replica(const PB(DirectoryReplica) * in, struct directory_com
     out->node_id = in->node_id;
 }
 
+static enum status decode_spec(const PB(DirectorySetSpec) * in, struct arena *arena,
+                               struct directory_command *out)
+{
+    struct spec *spec = command_array(arena, 1, sizeof *spec);
+    if (spec == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    out->expected = in->expected_generation;
+    out->spec = spec;
+    return spec_decode(command_slice(in->spec), spec);
+}
+
+static enum status decode_step(const PB(DirectoryStep) * in,
+                               struct directory_command *out)
+{
+    if (in->action > DIRECTORY_ACTION_LAST) {
+        return STATUS_VERSION;
+    }
+    out->expected = in->expected_version;
+    out->step = (struct directory_step){.action = (enum directory_action)in->action,
+                                        .shard_id = in->shard_id,
+                                        .node_id = in->node_id,
+                                        .from_node_id = in->from_node_id};
+    return STATUS_OK;
+}
+
 enum status command_decode_directory(struct slice bytes, struct arena *arena,
                                      struct directory_command *out_command)
 {
@@ -129,6 +200,10 @@ enum status command_decode_directory(struct slice bytes, struct arena *arena,
     switch (out_command->kind) {
     case DIRECTORY_INIT:
         return decode_init(in->init, arena, out_command);
+    case DIRECTORY_JOIN_NAMED:
+        out_command->name = command_slice(in->join_named->name);
+        out_command->zone = command_slice(in->join_named->zone);
+        __attribute__((fallthrough));
     case DIRECTORY_JOIN:
         out_command->nonce = decode_nonce(in->join->nonce);
         out_command->peer_address = command_slice(in->join->peer_address);
@@ -154,6 +229,15 @@ enum status command_decode_directory(struct slice bytes, struct arena *arena,
         out_command->shard_id = in->let_go->shard_id;
         out_command->replica_id = in->let_go->replica_id;
         return STATUS_OK;
+    case DIRECTORY_NAME:
+        out_command->node_id = in->name->node_id;
+        out_command->name = command_slice(in->name->name);
+        out_command->zone = command_slice(in->name->zone);
+        return STATUS_OK;
+    case DIRECTORY_SET_SPEC:
+        return decode_spec(in->set_spec, arena, out_command);
+    case DIRECTORY_STEP:
+        return decode_step(in->step, out_command);
     default:
         return STATUS_VERSION;
     }

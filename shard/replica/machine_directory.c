@@ -2,6 +2,7 @@
 /* The directory group: shard/placement/directory in memory, one row of it in the store. */
 #include <stdlib.h>
 
+#include "shard/base/feature_level.h"
 #include "shard/base/memory.h"
 #include "shard/placement/directory.h"
 #include "shard/replica/machine.h"
@@ -14,6 +15,7 @@ struct machine_directory {
     struct machine machine;
     struct store *store;
     struct directory directory;
+    uint32_t feature_level; /* at the entry being applied */
     bool dirty;
 };
 
@@ -61,8 +63,7 @@ static enum status directory_machine_load(struct machine *machine, uint64_t inde
 static void directory_machine_begin(struct machine *machine,
                                     const struct apply_position *position)
 {
-    (void)machine;
-    (void)position;
+    directory_of(machine)->feature_level = position->feature_level;
 }
 
 static enum status directory_machine_apply(struct machine *machine, struct slice bytes,
@@ -76,7 +77,10 @@ static enum status directory_machine_apply(struct machine *machine, struct slice
     if (status == STATUS_VERSION) {
         return status;
     }
-    if (status == STATUS_OK) {
+    if (status == STATUS_OK && command.kind > DIRECTORY_LET_GO &&
+        directory->feature_level < FEATURE_LEVEL_2) {
+        out->directory = (struct directory_outcome){.status = STATUS_VERSION};
+    } else if (status == STATUS_OK) {
         directory_apply(&directory->directory, &command, answers, &out->directory);
         directory->dirty = true;
     } else {
@@ -98,7 +102,7 @@ static enum status directory_machine_admit(const struct machine *machine,
 {
     (void)machine;
     (void)disk_full; /* small, and how a full cluster gets another node */
-    return peek->kind > DIRECTORY_LET_GO ? STATUS_VERSION : STATUS_OK;
+    return peek->kind > DIRECTORY_KIND_LAST ? STATUS_VERSION : STATUS_OK;
 }
 
 static int64_t directory_machine_next_due(const struct machine *machine)
