@@ -3,6 +3,12 @@
 # Data directory; created if missing (text)
 dir: "/var/lib/souk"
 
+# Name of this node in the cluster manifest; a node that loses its data or was removed rejoins under it (text)
+name: ""
+
+# Failure zone of this node; empty: the zone that the manifest gives it (text)
+zone: ""
+
 # Address on which the client (gRPC) port listens (text)
 listen: "127.0.0.1"
 
@@ -18,7 +24,13 @@ tls_key: ""
 # PEM CA certificate for mutual TLS: clients must present a certificate signed by it; empty: no client authentication (text)
 tls_client_authority: ""
 
-# HTTP port for /metrics, /health/live and /health/ready, loopback only; 0 picks a free port (0..65535)
+# IP address on which the admin port listens; the port is read-only and has no TLS or authentication (text)
+admin_listen: "127.0.0.1"
+
+# Comma-separated host names that the admin port answers to, besides IP addresses, localhost and peer_advertise (text)
+admin_hosts: ""
+
+# HTTP port for /metrics, /health/live and /health/ready; 0 picks a free port (0..65535)
 admin_port: 0
 
 # Address on which the peer port listens; a non-loopback address requires the peer_tls_* settings (text)
@@ -39,7 +51,7 @@ peer_tls_key: ""
 # Port for traffic between nodes; 0 reuses the previous port or picks a free one (0..65535)
 peer_port: 0
 
-# Peer address of any cluster member; a node with an empty data directory joins that cluster (text)
+# Seed list: comma-separated peer addresses. An empty node joins the cluster found there; if all seeds are empty, the first one creates it (text)
 join: ""
 
 # Lowest severity that is logged (debug|info|warn|error)
@@ -65,6 +77,9 @@ hash_seed: 0
 
 # Largest request message accepted (65536..67108864 bytes)
 message_max_bytes: 4194304
+
+# Largest total size of the metadata (headers) of one request (4096..1048576 bytes)
+metadata_max_bytes: 8192
 
 # Deadline of requests that set none, and the longest deadline honoured (10..3600000 ms)
 deadline_max_ms: 60000

@@ -20,6 +20,8 @@
     X(RPC_SHED,             COUNTER,   "souk_rpc_shed_total",              "RPCs rejected on arrival by load shedding") \
     X(RPC_REFUSED,          COUNTER,   "souk_rpc_refused_total",           "RPCs that completed with a status other than OK") \
     X(RPC_OPEN,             GAUGE,     "souk_rpc_open",                    "RPCs in flight") \
+    X(CONNECTIONS_REFUSED,  COUNTER,   "souk_connections_refused_total",   "Client connections closed on arrival because the limit on open files was near") \
+    X(READY,                GAUGE,     "souk_ready",                       "1 while this node has caught up and can serve, else 0") \
     X(RPC_LATENCY,          HISTOGRAM, "souk_rpc_latency_us",              "Latency of unary RPCs from arrival to response, in microseconds") \
     X(MEMORY,               GAUGE,     "souk_memory_resident_bytes",       "Resident memory of the process, in bytes") \
     X(SLOW_CALLS,           COUNTER,   "souk_rpc_slow_total",             "Unary RPCs that took longer than slow_call_ms") \

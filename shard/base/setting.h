@@ -17,19 +17,23 @@
 /* clang-format off */
 #define SETTING_TABLE(N, S)                                                                          \
     S(dir,                  "",             "",                     "Data directory; created if missing") \
+    S(name,                 "",             "",                     "Name of this node in the cluster manifest; a node that loses its data or was removed rejoins under it") \
+    S(zone,                 "",             "",                     "Failure zone of this node; empty: the zone that the manifest gives it") \
     S(listen,               "127.0.0.1",    "",                     "Address on which the client (gRPC) port listens") \
     N(port,                 7400, 0, 65535, "",                     "Client port; 0 picks a free port and records it in <dir>/ports.json") \
     S(tls_certificate,      "",             "",                     "PEM certificate presented to clients (see souk cert), reloaded every minute; empty: plaintext") \
     S(tls_key,              "",             "",                     "PEM private key of tls_certificate") \
     S(tls_client_authority, "",             "",                     "PEM CA certificate for mutual TLS: clients must present a certificate signed by it; empty: no client authentication") \
-    N(admin_port,           0, 0, 65535,    "",                     "HTTP port for /metrics, /health/live and /health/ready, loopback only; 0 picks a free port") \
+    S(admin_listen,         "127.0.0.1",    "",                     "IP address on which the admin port listens; the port is read-only and has no TLS or authentication") \
+    S(admin_hosts,          "",             "",                     "Comma-separated host names that the admin port answers to, besides IP addresses, localhost and peer_advertise") \
+    N(admin_port,           0, 0, 65535,    "",                     "HTTP port for /metrics, /health/live and /health/ready; 0 picks a free port") \
     S(peer_listen,          "127.0.0.1",    "",                     "Address on which the peer port listens; a non-loopback address requires the peer_tls_* settings") \
     S(peer_advertise,       "",             "",                     "Address or host name at which other nodes reach this node; empty: peer_listen") \
     S(peer_tls_authority,   "",             "",                     "PEM CA certificate that signs node certificates; empty: plaintext, on loopback only") \
     S(peer_tls_certificate, "",             "",                     "PEM certificate presented to other nodes (see souk cert), reloaded every minute") \
     S(peer_tls_key,         "",             "",                     "PEM private key of peer_tls_certificate") \
     N(peer_port,            0, 0, 65535,    "",                     "Port for traffic between nodes; 0 reuses the previous port or picks a free one") \
-    S(join,                 "",             "",                     "Peer address of any cluster member; a node with an empty data directory joins that cluster") \
+    S(join,                 "",             "",                     "Seed list: comma-separated peer addresses. An empty node joins the cluster found there; if all seeds are empty, the first one creates it") \
     S(log_level,            "info",         "debug|info|warn|error", "Lowest severity that is logged") \
     S(log_format,           "logfmt",       "logfmt|json",          "Format of log lines") \
     N(rpc_workers,          1, 1, 64,       "",                     "Threads that decode and validate requests") \
@@ -38,6 +42,7 @@
     N(customer_shards,      1, 1, 64,       "",                     "Number of customer shards; applies when a data directory is created. If virtual_buckets is below 64, this must divide it") \
     N(hash_seed,            0, 0, 1000000000000000000, "",          "Hash seed of a new data directory; 0 picks a random one. A fixed seed makes results reproducible and keys guessable, so use it only in tests") \
     N(message_max_bytes,    4194304, 65536, 67108864, "bytes",      "Largest request message accepted") \
+    N(metadata_max_bytes,   8192, 4096, 1048576, "bytes",           "Largest total size of the metadata (headers) of one request") \
     N(deadline_max_ms,      60000, 10, 3600000, "ms",               "Deadline of requests that set none, and the longest deadline honoured") \
     N(call_wait_max_ms,     2000, 0, 3600000, "ms",                 "Load shedding: a request expected to queue longer than this, or than a third of its deadline, fails at once with OVERLOADED; 0 disables shedding") \
     N(stop_grace_ms,        5000, 0, 600000, "ms",                  "Time that in-flight requests get to finish after SIGTERM") \
