@@ -253,8 +253,9 @@ static enum status rank_everywhere(const struct recommend_flow *flow, bool popul
     struct degree_table *sessions = flow->tables.degrees[RECOMMEND_DEGREES_SESSIONS];
     const struct trending_query query = {.tables = {{.table = sessions, .weight = 1}},
                                          .table_count = 1,
+                                         .popular = popular,
                                          .now_ms = flow->wall_ms};
-    return popular
+    return popular && options->within == NULL
                ? recommend_popular(sessions, flow->wall_ms, NULL, options, flow->arena,
                                    out)
                : trending_rank(flow->tables.trending, &query, options, flow->arena, out);

@@ -72,6 +72,8 @@ struct content_query {
     uint32_t reach;        /* 1 .. CONTENT_TOKEN_REACH_MAX */
     uint32_t bucket_count; /* V, of SKU hashes */
     uint64_t buckets;      /* SKUs of these are asked for */
+    /* Searches these SKUs alone; NULL: all. Not part of the encoding. */
+    const struct sku_set *within;
 };
 MUST_USE enum status content_query_check(const struct content_query *query);
 void content_query_encode(const struct content_query *query, struct buffer *out);

@@ -183,7 +183,8 @@ static bool sku_wanted(const struct content_query *query, uint64_t sku_hash)
             return false;
         }
     }
-    return (query->buckets >> evidence_bucket(sku_hash, query->bucket_count) & 1) != 0;
+    return (query->buckets >> evidence_bucket(sku_hash, query->bucket_count) & 1) != 0 &&
+           sku_set_has(query->within, sku_hash);
 }
 
 static void content_prepare(struct content_search *search)

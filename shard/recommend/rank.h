@@ -62,6 +62,15 @@ struct recommend_ranked {
     uint32_t item_count;
 };
 
+/* SKU hashes in ascending order. */
+struct sku_set {
+    const uint64_t *hashes;
+    uint32_t count;
+};
+
+/* NULL stands for the set of all SKUs. */
+bool sku_set_has(const struct sku_set *set, uint64_t sku_hash);
+
 struct recommend_rank_options {
     uint32_t count;           /* at most RECOMMEND_COUNT_MAX */
     const uint64_t *excluded; /* SKU hashes not to be shown, in any order; may be NULL */
@@ -69,6 +78,8 @@ struct recommend_rank_options {
     bool excluded_sorted;     /* they are ascending */
     bool exclude_current;     /* not the newest click */
     bool exclude_seen;        /* none of the query's distinct items */
+    /* Ranks these SKUs alone; NULL: all. No cut applies before this restriction. */
+    const struct sku_set *within;
 };
 
 /* Ranks a merged partial of `query`. Degrees that the table lacks count as 1. */

@@ -35,8 +35,23 @@ static int excluded_compare(const void *left, const void *right)
     return a < b ? -1 : a > b;
 }
 
+bool sku_set_has(const struct sku_set *set, uint64_t sku_hash)
+{
+    if (set == NULL || set->count == 0) {
+        return set == NULL;
+    }
+    const uint64_t *first = set->hashes;
+    for (uint32_t left = set->count; left > 1; left -= left / 2) {
+        first += first[left / 2] <= sku_hash ? left / 2 : 0;
+    }
+    return *first == sku_hash;
+}
+
 bool shared_excluded(const struct recommend_rank_options *options, uint64_t sku_hash)
 {
+    if (!sku_set_has(options->within, sku_hash)) {
+        return true;
+    }
     if (options->excluded_sorted && options->excluded_count > 0) {
         return bsearch(&sku_hash, options->excluded, options->excluded_count,
                        sizeof *options->excluded, excluded_compare) != NULL;

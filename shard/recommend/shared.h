@@ -13,7 +13,7 @@ __extension__ typedef unsigned __int128 shared_wide;
 uint32_t shared_read_small(struct reader *reader, uint32_t max);
 /* floor of the square root. */
 uint64_t shared_root(shared_wide value);
-/* Whether `options->excluded` names it. */
+/* Whether `options->excluded` names it, or `options->within` does not. */
 bool shared_excluded(const struct recommend_rank_options *options, uint64_t sku_hash);
 /* Weight descending, then by what they relate to. */
 void shared_reasons_sort(struct recommend_reason *reasons, uint32_t count);

@@ -27,6 +27,7 @@ struct trending_list {
 
 struct trending {
     struct trending_list lists[TRENDING_LISTS_MAX];
+    struct trending_list restricted; /* scratch: the list within a set of SKUs */
     uint64_t queries;
     struct trending_item *parts; /* scratch of a scan */
     size_t part_count;
@@ -44,6 +45,7 @@ void trending_free(struct trending *trending)
         for (unsigned i = 0; i < TRENDING_LISTS_MAX; i++) {
             free(trending->lists[i].items);
         }
+        free(trending->restricted.items);
         free(trending->parts);
         free(trending);
     }
@@ -102,6 +104,19 @@ static bool row_part(const struct degree_row *row, const struct trending_query *
     return out_part->sessions > 0;
 }
 
+int64_t trending_score(const struct trending_query *query, uint64_t sku_hash)
+{
+    struct trending_item item = {0}, part;
+    for (uint32_t t = 0; t < query->table_count; t++) {
+        const struct degree_row *row =
+            degree_table_row(query->tables[t].table, query->tables[t].place, sku_hash);
+        if (row != NULL && row_part(row, query, t, &part)) {
+            item_add(&item, (trending_wide)part.score);
+        }
+    }
+    return item.score;
+}
+
 /* --- Lists --------------------------------------------------------------------------- */
 
 static int trending_compare(const void *left, const void *right)
@@ -148,14 +163,15 @@ static void scan_row(struct trending *trending, const struct trending_query *que
 }
 
 static void scan_table(struct trending *trending, const struct trending_query *query,
-                       uint32_t table)
+                       uint32_t table, const struct sku_set *within)
 {
     const struct trending_table *from = &query->tables[table];
     const struct degree_rows *rows = &from->table->sum;
-    size_t count;
-    if (from->place != 0) {
+    size_t count = within != NULL ? within->count : 0;
+    if (from->place != 0 || within != NULL) {
         const uint64_t *items =
-            degree_table_place_items(from->table, from->place, &count);
+            within != NULL ? within->hashes
+                           : degree_table_place_items(from->table, from->place, &count);
         for (size_t i = 0; i < count; i++) {
             scan_row(trending, query, table,
                      degree_table_row(from->table, from->place, items[i]));
@@ -198,11 +214,11 @@ static void parts_join(struct trending *trending)
 }
 
 static void list_make(struct trending *trending, const struct trending_query *query,
-                      struct trending_list *list)
+                      const struct sku_set *within, struct trending_list *list)
 {
     trending->part_count = 0;
     for (uint32_t t = 0; t < query->table_count; t++) {
-        scan_table(trending, query, t);
+        scan_table(trending, query, t, within);
         list->stamps[t] =
             degree_table_stamp(query->tables[t].table, query->tables[t].place);
     }
@@ -264,7 +280,7 @@ static const struct trending_list *trending_list(struct trending *trending,
     }
     if (list->items == NULL || !query_same(&list->query, query) ||
         !list_current(list, query)) {
-        list_make(trending, query, list);
+        list_make(trending, query, NULL, list);
     }
     list->used = ++trending->queries;
     return list;
@@ -284,7 +300,12 @@ enum status trending_rank(struct trending *trending, const struct trending_query
             return STATUS_INVALID;
         }
     }
-    const struct trending_list *list = trending_list(trending, query);
+    const struct trending_list *list = &trending->restricted;
+    if (options->within != NULL) {
+        list_make(trending, query, options->within, &trending->restricted);
+    } else {
+        list = trending_list(trending, query);
+    }
     ranked.items = arena_alloc(arena, options->count * sizeof *ranked.items);
     if (ranked.items == NULL) {
         return STATUS_TOO_LARGE;

@@ -54,5 +54,7 @@ MUST_USE enum status trending_rank(struct trending *trending,
                                    const struct recommend_rank_options *options,
                                    struct arena *arena,
                                    struct recommend_ranked *out_ranked);
+/* The score by which trending_rank orders this SKU; 0 when it would not list it. */
+int64_t trending_score(const struct trending_query *query, uint64_t sku_hash);
 
 #endif

@@ -91,7 +91,10 @@ static void seed_nearest(const struct walk_votes *votes, uint64_t seed_hash,
         if (i + WALK_VOTES_AHEAD < votes->count) {
             degree_table_prefetch(degrees, vote[WALK_VOTES_AHEAD].sku_hash);
         }
-        double power = seed_power(&powers, degree_table_row(degrees, 0, vote->sku_hash));
+        double power =
+            sku_set_has(options->rank.within, vote->sku_hash)
+                ? seed_power(&powers, degree_table_row(degrees, 0, vote->sku_hash))
+                : 0.0;
         scored[i] = (struct best_item){.score = (double)vote->sum * unit * power,
                                        .sku_hash = vote->sku_hash,
                                        .row = i};
