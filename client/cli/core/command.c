@@ -279,16 +279,16 @@ static void command_help_top(const struct command_table *table, FILE *out)
     fprintf(out, "souk - inventory and recommendations from the command line\n\n"
                  "Usage: souk COMMAND ... [OPTIONS]\n\nCommands:\n");
     command_help_children(table, "", out);
-    command_help_options(table->globals, "Options everywhere", out);
-    command_help_examples("  souk demo                      a sample store to play with\n"
-                          "  souk status                    what the cluster holds\n"
-                          "  souk stock list --limit 10     what is on the shelf\n"
-                          "  souk hold create MUG-RED:2     set two units aside\n",
-                          out);
-    fprintf(
-        out,
-        "\nA write that was cut off is repeated by hand under its --request-id: the same "
-        "id with the\nsame command is applied once and answered alike.\n");
+    command_help_options(table->globals, "Global options", out);
+    command_help_examples(
+        "  souk demo                      start a cluster with sample data\n"
+        "  souk status                    show nodes, shards and totals\n"
+        "  souk stock list --limit 10     list stock levels\n"
+        "  souk hold create MUG-RED:2     reserve two units\n",
+        out);
+    fprintf(out, "\nWrites are idempotent. To retry one by hand, repeat the command with "
+                 "the same\n"
+                 "--request-id: it is applied once and returns the same result.\n");
     fprintf(out, "\nExit codes: 0 done, 1 refused or failed, 2 usage, 3 unhealthy, "
                  "4 unreachable, 5 deadline.\n"
                  "More: souk COMMAND --help\n");
@@ -314,7 +314,7 @@ void command_help(const struct command_table *table, const struct command *comma
         fprintf(out, "\n%s", command->details);
     }
     command_help_options(command->options, "Options", out);
-    command_help_options(table->globals, "Options everywhere", out);
+    command_help_options(table->globals, "Global options", out);
     command_help_examples(command->examples, out);
 }
 
