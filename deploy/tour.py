@@ -76,16 +76,16 @@ class Tour:
     # --- Steps ---------------------------------------------------------------------------
 
     def step_start(self):
-        """A node starts"""
+        """Start a node"""
         if len(self.nodes) > 1 and self.nodes[1].data.exists():
             tour_cluster.start_again(self.nodes)
-            self.say("   The folder is of a store that has grown to three nodes: all of them start.")
+            self.say("   The data directory belongs to a three-node cluster; starting all nodes.")
         else:
             self.node.start()
-        self.say(f"   soukd serves gRPC on {self.souk.address}; its data lies in {self.node.data}")
+        self.say(f"   soukd serves gRPC on {self.souk.address}; its data directory is {self.node.data}")
 
     def step_import(self):
-        """A store comes in, each row once"""
+        """Import the catalogue, stock and customer history"""
         if self.options.data:
             files = [("online-retail", pathlib.Path(self.options.data))]
         else:
@@ -110,17 +110,17 @@ class Tour:
         status = self.souk.ask("status")
         check(status["skus"] > 0 and status["levels"] > 0 and status["events"] > 0,
               f"the cluster holds too little: {status}")
-        self.say(f"   The same file again changes nothing. Now: {status['skus']} SKUs, "
+        self.say(f"   Imports are idempotent: a second run changed nothing.\n   Totals: {status['skus']} SKUs, "
                  f"{status['units_on_hand']} units, {status['customers']} customers and visitors, "
                  f"{status['events']} events.")
 
     def step_last_unit(self):
-        """Two customers reserve the last unit: one wins"""
+        """Two customers race for the last unit: exactly one gets it"""
         level = self.free_levels(1)[0]
         sku, place = level["sku_id"], level["location_id"]
         self.souk.ask("stock", "set", sku, place, 1, "--reason", "count")
         self.say(f"   One {self.name(sku)} is left in {place}. Anna and Ben both click.")
-        self.show("hold create", f"{sku}:1@{place}", "--owner anna   (and --owner ben, at once)")
+        self.show("hold create", f"{sku}:1@{place}", "--owner anna   (and --owner ben, concurrently)")
         with concurrent.futures.ThreadPoolExecutor(2) as threads:
             asked = [threads.submit(self.souk.attempt, "hold", "create", f"{sku}:1@{place}",
                                     "--owner", owner, "--ttl", "15m") for owner in ("anna", "ben")]
@@ -133,10 +133,10 @@ class Tour:
         check(now["held"] == 1 and now["available"] == 0 and now["on_hand"] == 1,
               f"the level is {now}")
         self.holds.append(won[0]["hold_id"])
-        self.say(f"   {won[0]['owner']} has it; the other was told INSUFFICIENT_STOCK.")
+        self.say(f"   {won[0]['owner']} has the hold (reservation); the other got INSUFFICIENT_STOCK.")
 
     def step_expiry(self):
-        """A hold expires by itself, and its unit is sold"""
+        """A hold expires, and another customer buys the unit"""
         level = self.free_levels(1)[0]
         sku, place = level["sku_id"], level["location_id"]
         line = f"{sku}:1@{place}"
@@ -165,10 +165,10 @@ class Tour:
         check(now["on_hand"] == 0 and now["held"] == 0 and now["committed"] == 0,
               f"after the sale the level is {now}")
         self.holds.append(second["hold_id"])
-        self.say(f"   Refused {refused} times while it was held; sold after it had expired.")
+        self.say(f"   Rejected {refused} times while the unit was held; sold after the hold expired.")
 
     def step_stream(self):
-        """A warehouse streams its movements, twice, and somebody watches"""
+        """A warehouse stream is sent twice and applied once"""
         level = self.free_levels(1)[0]
         sku, place = level["sku_id"], level["location_id"]
         before, rows = self.level(sku, place)["on_hand"], 2 * STREAM_PAIRS
@@ -189,17 +189,17 @@ class Tour:
         check(now == before + rows, f"{now} are there, not {before + rows}")
         check(shown["on_hand"] == before and change["on_hand"] == before + 3,
               f"the watch showed {shown}, then {change}")
-        self.say(f"   {rows} movements of {self.name(sku)}: {before} became {now}. The second time "
-                 "nothing changed: a row's number\n   is its place in the stream. The watch saw the "
-                 "first movement as it happened.")
+        self.say(f"   {rows} movements of {self.name(sku)}: on_hand went from {before} to {now}.\n"
+                 "   The second run changed nothing: rows are deduplicated by sequence number.\n"
+                 "   The watch reported the first movement live.")
 
     def step_cart(self):
-        """A cart is held whole or not at all"""
+        """A cart is reserved atomically across shards"""
         levels = self.free_levels(4)
         cart = [f"{level['sku_id']}:1@{level['location_id']}" for level in levels]
         last = levels[-1]
         greedy = f"{last['sku_id']}:{last['available'] + 1}@{last['location_id']}"
-        self.say(f"   {len(cart)} lines, wherever their shards lie. First one asks for too many:")
+        self.say(f"   The cart has {len(cart)} lines. At first, one line asks for too many units:")
         self.show("hold create", *cart[:-1], greedy)
         _, reason = self.souk.attempt("hold", "create", *cart[:-1], greedy, "--owner", "cart-3")
         check(reason == "INSUFFICIENT_STOCK", f"the cart was told {reason}")
@@ -216,7 +216,7 @@ class Tour:
         left = [after["on_hand"] - before["on_hand"] for before, after in zip(levels, now())]
         check(left == [-1] * len(levels), f"the cart took {left}")
         self.holds.append(hold["hold_id"])
-        self.say(f"   Refused, it held nothing; granted, all {len(cart)} units were held and sold.")
+        self.say(f"   The rejected cart reserved nothing; the second reserved all {len(cart)} units.")
 
     def recommended(self, *words):
         answer = self.souk.ask("rec", *words)
@@ -224,11 +224,11 @@ class Tour:
         return answer["items"]
 
     def step_recommendation(self):
-        """A recommendation with reasons, and stock as it is"""
+        """Recommendations come with reasons and live stock"""
         popular = self.recommended("--visitor", "tour-newcomer", "--count", 20)
         check(popular, "nothing is recommended to a newcomer")
         self.seed = popular[0]["sku_id"]
-        self.say(f"   Somebody looks at {self.name(self.seed)}.")
+        self.say(f"   A visitor views {self.name(self.seed)}.")
         self.show("rec --session", self.seed, "--count 5")
         items = self.recommended("--session", self.seed, "--count", 5)
         check(len(items) == 5, f"5 items wanted, {len(items)} came")
@@ -245,7 +245,7 @@ class Tour:
                      f"{item['because']}; {item['available']} in stock")
 
     def step_clicks(self):
-        """Somebody new clicks three times: each click changes the answer"""
+        """A new visitor clicks three times: each click changes the recommendations"""
         who = ("--visitor", f"tour-new-{os.getpid()}-{int(time.time())}")
         asked = (*who, "--placement", "for-you", "--exclude-seen", "--count", 5)
         self.show("rec", *asked)
@@ -253,7 +253,7 @@ class Tour:
         check(answer["items"], "nothing is shown to somebody new")
         check(all(reason["fallback"] for item in answer["items"] for reason in item["reasons"]),
               "somebody new was shown something with a personal reason")
-        self.say(f"     nothing is known yet: {answer['items'][0]['because']}")
+        self.say(f"     no history yet: {answer['items'][0]['because']}")
         self.clicked = []
         for number in range(1, 4):
             before = [item["sku_id"] for item in answer["items"]]
@@ -270,7 +270,7 @@ class Tour:
         self.explained = answer
 
     def step_why(self):
-        """Why this?"""
+        """Explain a recommendation"""
         answer = self.explained
         self.show("rec explain", answer["answer_id"])
         why = self.souk.ask("rec", "explain", answer["answer_id"])
@@ -282,20 +282,20 @@ class Tour:
         check("neighbours" in asked, f"asked were {asked}")
         check(all(source["tier"] > 0 for source in why["sources"] if not source["asked"]),
               f"a source of the first tier was not asked: {why['sources']}")
-        self.say("     found from " + ", ".join(self.name(sku) for sku in self.clicked[::-1]))
-        self.say(f"     asked {', '.join(asked)}; fallbacks were not needed"
-                 if len(asked) < len(why["sources"]) else f"     asked {', '.join(asked)}")
+        self.say("     seeds: " + ", ".join(self.name(sku) for sku in self.clicked[::-1]))
+        self.say(f"     sources: {', '.join(asked)}; fallbacks were not needed"
+                 if len(asked) < len(why["sources"]) else f"     sources: {', '.join(asked)}")
         for reason in answer["items"][0]["reasons"]:
             related = reason.get("related_sku_id")
             self.say(f"     {reason['weight']:4.0%} of the first item: {reason['kind']}"
                      + (f" of {self.name(related)}" if related else "")
-                     + f", {reason['evidence_count']} counted")
+                     + f", evidence count {reason['evidence_count']}")
 
     def step_sold_out(self):
-        """The best item sells out: the next answer lacks it"""
+        """The top item sells out and is no longer recommended"""
         items = self.recommended("--session", self.seed, "--count", 5)
         best = items[0]["sku_id"]
-        self.say(f"   Rank 1 is {self.name(best)}. Somebody buys all there is.")
+        self.say(f"   Rank 1 is {self.name(best)}. A wholesaler buys all of it.")
         for level in self.levels(best):
             if level["available"] > 0:
                 line = f"{best}:{level['available']}@{level['location_id']}"
@@ -307,10 +307,10 @@ class Tour:
         after = [item["sku_id"] for item in self.recommended("--session", self.seed, "--count", 200)]
         check(best not in after, f"{best} is sold out and still recommended")
         check(after, "nothing is recommended any more")
-        self.say(f"   {self.name(best)} is gone from the shelf, and from the answer.")
+        self.say(f"   {self.name(best)} is sold out, and the next response omits it.")
 
     def step_purchase(self):
-        """A purchase counts at once"""
+        """A purchase affects the next recommendation, with no training step"""
         sku = f"TOUR-LAMP-{os.getpid()}-{int(time.time())}"
         place = self.souk.ask("location", "list")["locations"][0]["location_id"]
         self.souk.ask("sku", "put", sku, "--name", "A lamp that is new today", "--price",
@@ -334,8 +334,8 @@ class Tour:
         check(reasons and reasons[0]["evidence_count"] == bought,
               f"bought {bought} times, the reasons are {item['reasons']}")
         self.lamp, self.bought = sku, bought
-        self.say(f"   Bought with it {bought} time{'s' if bought > 1 else ''}, the lamp is in the "
-                 f"very next answer: \"{item['because']}\".")
+        self.say(f"   After {bought} joint purchase{'s' if bought > 1 else ''}, the new lamp is "
+                 f"recommended: \"{item['because']}\".")
 
     def lamp_evidence(self):
         """How many sessions with the seed speak for the lamp now."""
@@ -345,7 +345,7 @@ class Tour:
         return max((reason["evidence_count"] for reason in reasons), default=0)
 
     def step_erase(self):
-        """A customer is erased: nobody is recommended anything by them any more"""
+        """Erasing a customer removes their influence on all recommendations"""
         who = f"cleo-{self.lamp}"
         self.souk.ask("events", "record", "purchase", self.seed, self.lamp, "--visitor", who,
                       "--session", who)
@@ -367,12 +367,12 @@ class Tour:
         old, reason = self.souk.attempt("rec", "explain", answer["answer_id"])
         check(old is None and reason == "NOT_FOUND",
               "an answer given to Cleo can still be explained")
-        self.say(f"   {with_cleo} sessions spoke for the lamp, now {without}: the proof names log "
-                 f"entry {proof['log_index']} of shard {proof['shard_id']}. A second erasure finds "
-                 "nothing, and what Cleo was shown is forgotten.")
+        self.say(f"   The lamp's evidence fell from {with_cleo} sessions to {without}. The proof is log "
+                 f"entry {proof['log_index']} of shard {proof['shard_id']}.\n   A second erasure "
+                 "finds nothing, and the recommendations served to Cleo are deleted.")
 
     def step_place(self):
-        """Three people look at one thing in one place: it trends there"""
+        """Three visitors view an item at one location, and it trends there"""
         places = [entry["location_id"] for entry in sorted(
             self.souk.ask("location", "list")["locations"],
             key=lambda entry: entry["type"] != "store")]
@@ -422,11 +422,11 @@ class Tour:
         return digests
 
     def step_kill(self):
-        """kill -9, start again: nothing is lost"""
+        """kill -9 and restart: no acknowledged write is lost"""
         level = self.free_levels(1)[0]
         sku, place = level["sku_id"], level["location_id"]
         before = self.everything(sku)
-        self.show("stock adjust", sku, place, "+7 --reason receipt   (and kill -9 on its answer)")
+        self.show("stock adjust", sku, place, "+7 --reason receipt   (then kill -9)")
         last = self.souk.ask("stock", "adjust", sku, place, "+7", "--reason", "receipt")
         self.node.kill()
         self.node.start()
@@ -438,8 +438,8 @@ class Tour:
         lost = [f"{key} was {before[key]}, is {after[key]}"
                 for key in before if before[key] != after[key]]
         check(not lost, "; ".join(lost))
-        self.say(f"   {len(before)} answers and digests compared: levels, holds, catalogue, "
-                 "totals are what they were.")
+        self.say(f"   Compared {len(before)} responses and digests: levels, holds, catalogue and "
+                 "totals are unchanged.")
 
     STEPS = (
         ("start", step_start), ("import", step_import), ("last unit", step_last_unit),
@@ -464,10 +464,10 @@ class Tour:
                       f"{self.node.log_end()}", file=sys.stderr)
                 return 1
         if self.options.once:
-            self.say(f"\nAll {len(steps)} steps went as told; the store stops. Without "
-                     "--once it stays up to be played with.")
+            self.say(f"\nAll {len(steps)} steps passed; shutting down. Without "
+                     "--once the demo stays up for you to try.")
             return 0
-        self.say(f"\nAll {len(steps)} steps went as told. The store is at "
+        self.say(f"\nAll {len(steps)} steps passed. Souk is running at "
                  f"{self.souk.address.replace(',', ', ')}. Things to try:")
         self.say(f"   export SOUK_ADDRESS={self.souk.address} PATH=$PATH:{self.options.bin}")
         self.say(f"   souk rec --session {self.seed} --count 5 --explain")
@@ -476,7 +476,7 @@ class Tour:
         self.say(f"   souk hold create {self.seed}:2 --owner me --ttl 1m")
         self.say("   souk status")
         self.say(f"   curl 127.0.0.1:{self.node.port('admin')}/metrics     (or /health/ready)")
-        self.say(f"   kill -9 {self.nodes[-1].process.pid}     (a node; it is back in {AWAY_S} s)")
+        self.say(f"   kill -9 {self.nodes[-1].process.pid}     (a node; it restarts in {AWAY_S} s)")
         return 0
 
 
@@ -485,7 +485,7 @@ def stay(nodes):
     comes back, as under a supervisor; one that fails ends the demo."""
     back_at = {}
     try:
-        print("\nThe store stays up until Ctrl-C.", flush=True)
+        print("\nThe demo stays up until Ctrl-C.", flush=True)
         while True:
             for node in nodes:
                 code = node.process.poll()
@@ -496,11 +496,11 @@ def stay(nodes):
                     return 1
                 if node not in back_at:
                     back_at[node] = time.monotonic() + AWAY_S
-                    print(f"{node.address} is down; it starts again in {AWAY_S} s.", flush=True)
+                    print(f"{node.address} is down; restarting it in {AWAY_S} s.", flush=True)
                 elif time.monotonic() > back_at[node]:
                     del back_at[node]
                     node.launch(node.address.rpartition(":")[2])
-                    print(f"{node.address} starts again, as process {node.process.pid}.", flush=True)
+                    print(f"{node.address} restarted as process {node.process.pid}.", flush=True)
             time.sleep(0.5)
     except KeyboardInterrupt:
         print("\ndemo: stopping", file=sys.stderr)
@@ -543,7 +543,7 @@ def main():
             print(f"demo: no {program} in {options.bin}", file=sys.stderr)
             return 1
     if options.dir and options.nodes == 1 and options.dir.with_name(options.dir.name + "-2").exists():
-        parser.error(f"{options.dir} is of a store that has grown to three nodes: leave --nodes out")
+        parser.error(f"{options.dir} belongs to a three-node cluster; omit --nodes")
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, interrupted)
     work = pathlib.Path(tempfile.mkdtemp(prefix="souk-demo-"))

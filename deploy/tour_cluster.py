@@ -49,7 +49,7 @@ def start_again(nodes):
 
 
 def step_grow(tour):
-    """One node becomes three, with the store in place"""
+    """Grow from one node to three, online"""
     if tour.nodes[1].address is None:
         tour.show("cluster init")
         begun = tour.souk.ask("cluster", "init")
@@ -61,21 +61,21 @@ def step_grow(tour):
                ("skus", "units_on_hand", "customers", "events")} for node in tour.nodes]
     check(all(total == totals[0] for total in totals), f"the nodes say {totals}")
     tour.souk = Souk(tour.options.bin.absolute(), tour.nodes)
-    tour.say(f"   Each of them holds all {totals[0]['skus']} SKUs and answers every call.")
+    tour.say(f"   Each node replicates all {totals[0]['skus']} SKUs and accepts any request.")
 
 
 def step_any_node(tour):
-    """Reserved through one node, seen through the others"""
+    """A write through one node is visible at once through the others"""
     leads, follows = leader_of(tour, SKU_TABLE)
     level = tour.free_levels(1)[0]
     sku, place = level["sku_id"], level["location_id"]
-    tour.say(f"   {leads.address} leads the stock; the call goes to {follows.address}.")
+    tour.say(f"   {leads.address} leads the first SKU shard; the request goes to {follows.address}.")
     tour.show(f"--address {follows.address} hold create {sku}:1@{place}")
     hold = follows.souk.ask("hold", "create", f"{sku}:1@{place}", "--owner", "anna")
     seen = [node.souk.ask("stock", "get", sku, place)["held"] for node in tour.nodes]
     check(seen == [1] * len(tour.nodes), f"held, as the nodes tell it: {seen}")
     tour.holds.append(hold["hold_id"])
-    tour.say("   Every node says at once that the unit is held.")
+    tour.say("   Every node reports the unit as held.")
 
 
 def buy(tour, line, until):
@@ -90,7 +90,7 @@ def buy(tour, line, until):
 
 
 def step_leader_dies(tour):
-    """The leader is killed while customers reserve: none of them is told no"""
+    """Failover: the leader is killed under load and no reservation fails"""
     leads, _ = leader_of(tour, SKU_TABLE)
     level = tour.free_levels(1)[0]
     sku, place = level["sku_id"], level["location_id"]
@@ -99,24 +99,24 @@ def step_leader_dies(tour):
     with concurrent.futures.ThreadPoolExecutor(BUYERS) as threads:
         asked = [threads.submit(buy, tour, f"{sku}:1@{place}", until) for _ in range(BUYERS)]
         time.sleep(KILL_AFTER_S)
-        tour.say(f"   $ kill -9 {leads.process.pid}     (it leads the stock)")
+        tour.say(f"   $ kill -9 {leads.process.pid}     (leader of a SKU shard)")
         leads.kill()
         answers = [answer.result() for answer in asked]
     bought = sum(count for count, _ in answers)
     held = tour.souk.ask("stock", "get", sku, place)["held"]
     check(held == bought, f"{bought} were reserved, {held} are held")
-    tour.say(f"   {bought} reservations, all granted, all there, none twice; the longest took "
+    tour.say(f"   {bought} reservations succeeded, none lost or duplicated; the slowest took "
              f"{max(longest for _, longest in answers):.1f} s.")
     leads.start()
     wait_until_whole(leads, len(tour.nodes))
-    tour.say("   The node is back, and has caught up.")
+    tour.say("   The node restarted and caught up.")
 
 
 def step_node_hangs(tour):
-    """A node hangs: recommendations go on, and say what they lack"""
+    """A node hangs: recommendations continue and report their coverage"""
     leads, follows = leader_of(tour, CUSTOMER_TABLE)
     leads.process.send_signal(signal.SIGSTOP)
-    tour.say(f"   $ kill -STOP {leads.process.pid}     (it leads the customers)")
+    tour.say(f"   $ kill -STOP {leads.process.pid}     (leader of the customer shard)")
     words = ("rec", "--session", tour.seed, "--count", 5, "--budget", BUDGET)
     tour.show("--address", follows.address, *words)
     frozen, coverage, slowest = time.monotonic(), None, 0.0
@@ -129,21 +129,21 @@ def step_node_hangs(tour):
         check(all(item["sku_id"] != tour.seed for item in items), "an item is recommended for itself")
         if answer["coverage"] != coverage:
             coverage = answer["coverage"]
-            tour.say(f"     asked after {begun - frozen:.1f} s: {len(items)} items, coverage {coverage:.0%}")
+            tour.say(f"     after {begun - frozen:.1f} s: {len(items)} items, coverage {coverage:.0%}")
     check(items and not items[0]["reasons"][0]["fallback"], f"called whole, and is not: {items}")
     check(slowest < ANSWER_LIMIT_S, f"an answer took {slowest:.1f} s")
-    tour.say(f"   The slowest command took {slowest:.2f} s, with its start and the items' names.")
+    tour.say(f"   The slowest command took {slowest:.2f} s, including process startup.")
     tour.say(f"   $ kill -CONT {leads.process.pid}")
     leads.process.send_signal(signal.SIGCONT)
     wait_until_whole(follows, len(tour.nodes))
 
 
 def step_verify(tour):
-    """The replicas are compared, byte for byte"""
+    """Verify that the replicas are identical"""
     for shard in shards(tour.node):
         tour.show("shard verify", shard["shard_id"], f"    ({shard['table']})")
         tour.souk.ask("shard", "verify", shard["shard_id"])
-    tour.say("   All alike.")
+    tour.say("   All digests match.")
 
 
 STEPS = (

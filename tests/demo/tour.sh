@@ -31,7 +31,7 @@ code=0
 "$top/deploy/demo" --bin "$build/bin" --once --dir "$work/node" > "$work/out" 2> "$work/err" ||
     code=$?
 [ "$code" = 0 ] || { cat "$work/out" "$work/err" && fail "the tour ended with $code"; }
-grep -q 'All 19 steps went as told' "$work/out" || fail "the tour did not say that all went well"
+grep -q 'All 19 steps passed' "$work/out" || fail "the tour did not say that all went well"
 ! grep -q 'SOUK_ADDRESS' "$work/out" || fail "the tour tells the address of a node that is gone"
 [ -z "$(left_over "$work/node")" ] || fail "soukd still runs"
 
@@ -57,7 +57,7 @@ last=$(sed -n 's/.*SOUK_ADDRESS=\([0-9.:]*\)[ ,].*/\1/p' "$work/out")
 
 # Who kills a node, as the demo suggests, keeps the store, and gets the node back.
 kill -9 "$(sed -n 's/^ *kill -9 \([0-9]*\) .*/\1/p' "$work/out")"
-is_back() { grep -q 'starts again, as' "$work/out" && "$build/bin/souk" --address "$last" status > "$work/status" 2>&1; }
+is_back() { grep -q 'restarted as' "$work/out" && "$build/bin/souk" --address "$last" status > "$work/status" 2>&1; }
 for _ in $(seq 400); do
     is_back && break
     sleep 0.1
@@ -87,7 +87,7 @@ code=0
     fail "--nodes 2 ended with $code: $(cat "$work/err")"
 code=0
 "$top/deploy/demo" --bin "$build/bin" --nodes 1 --dir "$work/node" > "$work/out" 2> "$work/err" || code=$?
-[ "$code" = 2 ] && grep -q 'grown to three' "$work/err" ||
+[ "$code" = 2 ] && grep -q 'three-node cluster' "$work/err" ||
     fail "--nodes 1 on a folder of three ended with $code: $(cat "$work/err")"
 code=0
 "$top/deploy/demo" --colour > "$work/out" 2> "$work/err" || code=$?
