@@ -95,5 +95,6 @@ add_library(souk_standard_stubs OBJECT ${STANDARD_STUBS} ${GRPC_STUBS} ${RPC_STU
 target_link_libraries(souk_standard_stubs PRIVATE souk_options souk_proto)
 target_compile_options(souk_standard_stubs PRIVATE -w)
 add_subdirectory(rpc)
+add_subdirectory(json)
 
 souk_proto_library(souk_stubs SOURCES ${SOUK_STUBS} LINKS souk_proto souk_rpc)
