@@ -107,7 +107,7 @@ endif()
 # --- cmake --install --------------------------------------------------------------------
 # libsouk.so carries all that it needs of ours; only what SOUK_API marks can be seen.
 add_library(souk_shared SHARED $<TARGET_OBJECTS:souk_client>)
-target_link_libraries(souk_shared PRIVATE souk_client souk_stubs souk_rpc souk_base)
+target_link_libraries(souk_shared PRIVATE souk_client souk_json souk_stubs souk_rpc souk_base)
 set_target_properties(souk_shared PROPERTIES OUTPUT_NAME souk VERSION ${PROJECT_VERSION}
                                              SOVERSION ${PROJECT_VERSION_MAJOR})
 # Relative, so that the file stays true under another --prefix.

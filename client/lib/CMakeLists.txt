@@ -1,20 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
 # libsouk: souk_client for our own programs, libsouk.so and libsouk.a for everybody's.
+
+# The list behind souk_json_call. protoc-gen-grpc-c defines rpc_services_<file>.
+file(GLOB api_protos CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}/proto
+     ${CMAKE_SOURCE_DIR}/proto/souk/v1/*.proto)
+foreach(file ${api_protos} grpc/health/v1/health.proto)
+  string(MAKE_C_IDENTIFIER rpc_services_${file} symbol)
+  string(APPEND API_DECLARATIONS "extern const struct rpc_service *const ${symbol}[];\n")
+  string(APPEND API_ENTRIES "    ${symbol},\n")
+endforeach()
+configure_file(api_files.c.in api_files.c @ONLY)
+
+souk_sources(sources)
 souk_library(souk_client
-  SOURCES balance.c call.c call_catalog.c call_cluster.c call_count.c call_customer.c call_hold.c
-          call_location.c call_outcome.c call_product.c call_recommend.c call_stock.c client.c convert.c
-          convert_recommend.c error.c retry.c source_stream.c stream_catalog.c stream_event.c stream_export.c stream_hold.c
-          stream_import.c stream_recommend.c stream_stock.c stream_watch.c stream_watch_holds.c timer.c
-          watch.c window.c world_rpc.c
+  SOURCES ${sources} ${CMAKE_CURRENT_BINARY_DIR}/api_files.c
   PUBLIC souk_base Threads::Threads
-  PRIVATE souk_stubs souk_rpc)
+  PRIVATE souk_json souk_stubs souk_rpc)
 target_include_directories(souk_client PUBLIC ${CMAKE_SOURCE_DIR}/client/include)
 target_compile_definitions(souk_client PRIVATE SOUK_VERSION="${PROJECT_VERSION}")
 
 # libsouk.a: all of ours in one object in which only what SOUK_API marks can be seen, so
 # that a program's own map_init or heap_push does not collide with ours.
 if(NOT SOUK_SANITIZE AND NOT SOUK_FUZZ)
-  set(SOUK_STATIC_PARTS souk_client souk_stubs souk_rpc souk_proto souk_base)
+  set(SOUK_STATIC_PARTS souk_client souk_json souk_stubs souk_rpc souk_proto souk_base)
   set(SOUK_STATIC_FILES)
   foreach(part ${SOUK_STATIC_PARTS})
     list(APPEND SOUK_STATIC_FILES $<TARGET_FILE:${part}>)

@@ -68,6 +68,11 @@ struct arena *call_arena(struct call *call)
     return &call->arena;
 }
 
+const struct call_method *call_method(const struct call *call)
+{
+    return call->method;
+}
+
 const char *call_request_id(struct call *call, const char *given)
 {
     char fresh[UUID_TEXT_BYTES + 1];

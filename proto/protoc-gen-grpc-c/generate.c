@@ -515,3 +515,21 @@ void generate_source(struct buffer *out, const file_type *file)
     source_file(out, file, &variables);
     each_service(out, file, &variables, source_service);
 }
+
+static void service_list_entry(struct buffer *out, const service_type *service,
+                               struct variables *variables)
+{
+    (void)service;
+    template_expand(out, "    &$S__service,\n", variables);
+}
+
+void generate_service_list(struct buffer *out, const file_type *file)
+{
+    struct name symbol = name_of_file(file->name);
+    struct variables variables = {{0}};
+    variables.values['F'] = symbol.text;
+    template_expand(out, "\nconst struct rpc_service *const rpc_services_$F[] = {\n",
+                    &variables);
+    each_service(out, file, &variables, service_list_entry);
+    template_expand(out, "    NULL,\n};\n", &variables);
+}

@@ -11,5 +11,8 @@ void generate_header(struct buffer *out,
 /* `file` must carry no source_code_info: its bytes are emitted as they are. */
 void generate_source(struct buffer *out,
                      const Google__Protobuf__FileDescriptorProto *file);
+/* Follows the source: rpc_services_<file>, the file's services and then NULL. */
+void generate_service_list(struct buffer *out,
+                           const Google__Protobuf__FileDescriptorProto *file);
 
 #endif

@@ -88,6 +88,13 @@ static bool write_response(const response_type *response, FILE *output)
     return written;
 }
 
+static void generate_c_file(struct buffer *out,
+                            const Google__Protobuf__FileDescriptorProto *file)
+{
+    generate_source(out, file);
+    generate_service_list(out, file);
+}
+
 static bool answer(request_type *request)
 {
     size_t count = 0;
@@ -105,7 +112,7 @@ static bool answer(request_type *request)
         comments = file->source_code_info;
         file->source_code_info = NULL;
         outputs[count++] = make_output(file->name, ".grpc-c.h", generate_header, file);
-        outputs[count++] = make_output(file->name, ".grpc-c.c", generate_source, file);
+        outputs[count++] = make_output(file->name, ".grpc-c.c", generate_c_file, file);
         file->source_code_info = comments;
     }
     response.has_supported_features = true;

@@ -14,6 +14,7 @@
 #include <souk/hold_stream.h>
 #include <souk/hold_watch.h>
 #include <souk/import.h>
+#include <souk/json.h>
 #include <souk/location.h>
 #include <souk/outcome.h>
 #include <souk/recommend.h>
