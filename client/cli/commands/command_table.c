@@ -685,6 +685,20 @@ static const struct command table_commands[] = {
      {{"since", "TIME", "at this time or later"}, {"until", "TIME", "before this time"},
       {"location", "LOCATION", "only movements at this location"}, {"reference", "TEXT", "with exactly this reference"}, EXPORT_OPTIONS}, cli_export},
 
+    {"call", "[SERVICE/METHOD [JSON|-]]", 0, 2, "call any RPC with a JSON request",
+     "Without a method, lists the methods; with a service, lists its methods. JSON follows the proto3\n"
+     "mapping, with field names in either spelling; - reads it from stdin. A write without a\n"
+     "request_id gets one and is retried with it.\n"
+     "\n"
+     "A streaming method prints one response per line and has no deadline unless --deadline is given.\n"
+     "If the client streams, each line of JSON, or of stdin, is one request. Streams are not resumed.\n",
+     "  souk call\n"
+     "  souk call StockService/GetStockLevel '{\"sku_id\": \"MUG-RED\", \"location_id\": \"berlin\"}'\n"
+     "  souk call CreateHold '{\"lines\": [{\"sku_id\": \"MUG-RED\", \"quantity\": 2}], \"ttl\": \"600s\"}'\n"
+     "  souk call StreamHolds < requests.jsonl\n",
+     {{"defaults", NULL, "also print fields that are 0, false or empty"},
+      {"proto-names", NULL, "print field names as in the .proto files: sku_id, not skuId"},
+      {"limit", "N", "end a stream after N responses"}, OPTION_REQUEST_ID}, cli_call},
     {"bench", "[ARGUMENT...]", 0, COMMAND_ARGUMENTS_MAX, "run the load generator (souk-load)",
      "Passes the arguments to souk-load, which is installed beside souk. Put its options after --.\n",
      "  souk bench -- --help\n", {{NULL, NULL, NULL}}, cli_bench},

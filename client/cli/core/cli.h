@@ -103,6 +103,7 @@ bool cli_confirms(FILE *in, FILE *talk, const char *question);
 
 /* The commands, one per leaf of the table. */
 enum command_exit cli_bench(struct cli *cli);
+enum command_exit cli_call(struct cli *cli);
 enum command_exit cli_cert_authority(struct cli *cli);
 enum command_exit cli_cert_node(struct cli *cli);
 enum command_exit cli_cert_client(struct cli *cli);

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/core/cli_rpc.h"
+
+#include <stdlib.h>
+
+enum command_exit cli_rpc(struct cli *cli, const char *method, json_t *request,
+                          json_t **out_response)
+{
+    char *text = json_dumps(request, JSON_COMPACT);
+    const char *request_id = cli_option(cli, "request-id");
+    const struct souk_json_request call = {
+        .method = method,
+        .json = text,
+        .format = SOUK_JSON_PROTO_NAMES | SOUK_JSON_DEFAULTS | SOUK_JSON_NUMBERS,
+        .request_id = request_id,
+        .request_time_ms = request_id != NULL ? cli->request_time_ms : 0,
+    };
+    struct souk_json_reply *reply = NULL;
+    enum command_exit result = COMMAND_OK;
+    if (text == NULL) {
+        /* json_pack returns NULL for such a string. */
+        result = cli_usage(cli, "an argument is not valid UTF-8");
+    } else if (cli_client(cli) == NULL) {
+        result = COMMAND_USAGE;
+    } else if (souk_json_call(cli->client, &call, NULL, &reply, &cli->error) != SOUK_OK) {
+        result = cli_failed(cli);
+    } else {
+        *out_response = json_loads(reply->json, 0, NULL);
+    }
+    souk_reply_free(reply);
+    json_decref(request);
+    free(text);
+    return result;
+}

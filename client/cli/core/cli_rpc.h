@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* For commands that call an RPC by name instead of through libsouk's structs. */
+#ifndef SOUK_CLIENT_CLI_CLI_RPC_H
+#define SOUK_CLIENT_CLI_CLI_RPC_H
+
+#include "client/cli/core/cli.h"
+
+/*
+ * Calls the unary RPC `method` and takes the reference to `request`. A write gets
+ * --request-id and --request-time, or a new idempotency key.
+ *
+ * On COMMAND_OK the caller owns `*out_response`, which is ready for output_object and
+ * output_rows: snake_case keys, plain numbers, and zero values included. Any other result
+ * has been reported and is the command's exit code.
+ */
+enum command_exit cli_rpc(struct cli *cli, const char *method, json_t *request,
+                          json_t **out_response);
+
+#endif
