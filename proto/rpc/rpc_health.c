@@ -35,6 +35,7 @@ struct rpc_health {
     size_t service_count;
     struct list watchers;
     size_t watcher_count;
+    bool unready;
     bool draining;
 };
 
@@ -71,7 +72,7 @@ static int health_status(struct rpc_health *health, const char *name)
     if (service == NULL) {
         return GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVICE_UNKNOWN;
     }
-    return service->serving && !health->draining
+    return service->serving && !health->unready && !health->draining
                ? GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING
                : GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__NOT_SERVING;
 }
@@ -111,6 +112,14 @@ void rpc_health_set(struct rpc_health *health, const char *name, bool serving)
         strcpy(service->name, name);
     }
     service->serving = serving;
+    health_tell_all(health);
+    pthread_mutex_unlock(&health->lock);
+}
+
+void rpc_health_set_ready(struct rpc_health *health, bool ready)
+{
+    ASSERT(pthread_mutex_lock(&health->lock) == 0);
+    health->unready = !ready;
     health_tell_all(health);
     pthread_mutex_unlock(&health->lock);
 }

@@ -330,6 +330,7 @@ void rpc_health_free(struct rpc_health *health);
 void rpc_health_register(struct rpc_health *health, struct rpc_server *server);
 void rpc_health_set(struct rpc_health *health, const char *service, bool serving);
 /* Everything turns NOT_SERVING for good. */
+void rpc_health_set_ready(struct rpc_health *health, bool ready);
 void rpc_health_drain(struct rpc_health *health);
 
 struct rpc_reflection *rpc_reflection_new(struct rpc_server *server);

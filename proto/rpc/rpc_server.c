@@ -39,6 +39,7 @@ void rpc_server_options_init(struct rpc_server_options *options)
         .deadline_max_ms = RPC_SERVER_DEADLINE_MS,
         .queue_max_bytes = RPC_STREAM_QUEUE_BYTES_MAX,
         .stream_stall_ms = RPC_STREAM_STALL_MS,
+        .metadata_max_bytes = RPC_SERVER_METADATA_BYTES_MAX,
         .streams_max = RPC_SERVER_STREAMS_MAX,
         .handshake_timeout_ms = RPC_SERVER_HANDSHAKE_MS,
         .memory_max_bytes = RPC_SERVER_MEMORY_BYTES,
@@ -128,7 +129,7 @@ static void server_arguments(const struct rpc_server_options *options,
                 (int)(options->message_max_bytes < INT_MAX / RPC_SERVER_OVERSIZE
                           ? options->message_max_bytes * RPC_SERVER_OVERSIZE
                           : INT_MAX));
-    add_integer(arguments, GRPC_ARG_MAX_METADATA_SIZE, RPC_SERVER_METADATA_BYTES_MAX);
+    add_integer(arguments, GRPC_ARG_MAX_METADATA_SIZE, (int)options->metadata_max_bytes);
     add_integer(arguments, GRPC_ARG_MAX_CONCURRENT_STREAMS, (int)options->streams_max);
     add_integer(arguments, GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
                 (int)options->handshake_timeout_ms);
@@ -404,6 +405,11 @@ void rpc_server_free(struct rpc_server *server)
     pthread_mutex_destroy(&server->lock);
     free(server);
     grpc_shutdown();
+}
+
+void rpc_server_set_ready(struct rpc_server *server, bool ready)
+{
+    rpc_health_set_ready(server->health, ready);
 }
 
 void rpc_server_set_serving(struct rpc_server *server, const char *service, bool serving)

@@ -53,6 +53,7 @@ struct rpc_server_options {
     uint32_t wait_max_ms; /* 0: no admission; else as rpc_gate.h says, with OVERLOADED */
     uint32_t queue_max_bytes;      /* RPC_STREAM_QUEUE_BYTES_MAX */
     uint32_t stream_stall_ms;      /* RPC_STREAM_STALL_MS */
+    uint32_t metadata_max_bytes;   /* RPC_SERVER_METADATA_BYTES_MAX, per request */
     uint32_t streams_max;          /* 1024 concurrent calls on one connection */
     uint32_t handshake_timeout_ms; /* 10000 */
     uint32_t memory_max_bytes;     /* 256 MiB: what gRPC may buffer for all connections */
@@ -106,5 +107,8 @@ void rpc_server_free(struct rpc_server *server);
 /* grpc.health.v1: "" is the whole server, SERVING from start until drain. Registered
  * services follow it unless set here. Any thread. `service` is copied. */
 void rpc_server_set_serving(struct rpc_server *server, const char *service, bool serving);
+/* While a server is not ready, health reports NOT_SERVING for every name; calls are still
+ * taken. Any thread, also before start. */
+void rpc_server_set_ready(struct rpc_server *server, bool ready);
 
 #endif
