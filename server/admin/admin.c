@@ -4,16 +4,24 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <microhttpd.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "shard/base/buffer.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
 
+enum {
+    ADMIN_REASON_BYTES = 256,
+};
+
 struct admin {
     struct MHD_Daemon *daemon;
     struct admin_options options;
+    char *hosts;
+    bool exposed; /* on another address than 127.0.0.1 */
     uint16_t port;
 };
 
@@ -49,24 +57,61 @@ static enum MHD_Result admin_answer_text(struct MHD_Connection *connection, unsi
     return admin_answer(connection, code, "text/plain; charset=utf-8", &body);
 }
 
-/* "127.0.0.1", "localhost" or "[::1]", with or without a port. Programs that send no Host
- * are not browsers, and pass. */
-static bool admin_host_own(const char *host)
+union admin_address {
+    struct sockaddr any;
+    struct sockaddr_in v4;
+    struct sockaddr_in6 v6;
+};
+
+/* IPv4, or IPv6 in brackets. */
+static bool admin_parse_address(struct slice text, uint16_t port,
+                                union admin_address *out)
 {
-    static const char *const own[] = {"127.0.0.1", "localhost", "[::1]"};
+    char plain[INET6_ADDRSTRLEN];
+    bool v6 = text.size > 2 && text.data[0] == '[' && text.data[text.size - 1] == ']';
+    if (v6) {
+        text = slice_of(text.data + 1, text.size - 2);
+    }
+    if (text.size >= sizeof plain) {
+        return false;
+    }
+    snprintf(plain, sizeof plain, "%.*s", (int)text.size, (const char *)text.data);
+    if (v6) {
+        out->v6 =
+            (struct sockaddr_in6){.sin6_family = AF_INET6, .sin6_port = htons(port)};
+        return inet_pton(AF_INET6, plain, &out->v6.sin6_addr) == 1;
+    }
+    out->v4 = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons(port)};
+    return inet_pton(AF_INET, plain, &out->v4.sin_addr) == 1;
+}
+
+static bool admin_host_listed(const char *list, const char *host, size_t size)
+{
+    while (*(list += strspn(list, ", ")) != '\0') {
+        size_t listed = strcspn(list, ", ");
+        if (listed == size && strncasecmp(list, host, size) == 0) {
+            return true;
+        }
+        list += listed;
+    }
+    return false;
+}
+
+/* Rebinding needs a name, so an exposed port accepts every IP address. Programs that send no
+ * Host are not browsers, and pass. */
+static bool admin_host_own(const struct admin *admin, const char *host)
+{
+    union admin_address address;
     if (host == NULL) {
         return true;
     }
-    for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
-        size_t size = strlen(own[i]);
-        if (strncmp(host, own[i], size) == 0 &&
-            (host[size] == '\0' ||
-             (host[size] == ':' &&
-              strspn(host + size + 1, "0123456789") == strlen(host + size + 1)))) {
-            return true;
-        }
-    }
-    return false;
+    const char *colon = strrchr(host, ':');
+    size_t size = colon != NULL && strspn(colon + 1, "0123456789") == strlen(colon + 1)
+                      ? (size_t)(colon - host)
+                      : strlen(host);
+    return (admin->exposed && admin_parse_address(slice_of(host, size), 0, &address)) ||
+           admin_host_listed("localhost,127.0.0.1,[::1]", host, size) ||
+           admin_host_listed(admin->hosts, host, size);
 }
 
 static enum MHD_Result admin_answer_path(const struct admin *admin,
@@ -91,10 +136,12 @@ static enum MHD_Result admin_answer_path(const struct admin *admin,
                                        "a loop of this node stands still\n");
     }
     if (strcmp(path, "/health/ready") == 0 || strcmp(path, "/health") == 0) {
-        return options->ready(options->user)
-                   ? admin_answer_text(connection, MHD_HTTP_OK, "ready\n")
-                   : admin_answer_text(connection, MHD_HTTP_SERVICE_UNAVAILABLE,
-                                       "this node does not serve calls now\n");
+        const char *reason = options->unready(options->user);
+        char line[ADMIN_REASON_BYTES];
+        snprintf(line, sizeof line, "%s\n", reason != NULL ? reason : "ready");
+        return admin_answer_text(
+            connection, reason != NULL ? MHD_HTTP_SERVICE_UNAVAILABLE : MHD_HTTP_OK,
+            line);
     }
     return admin_answer_text(connection, MHD_HTTP_NOT_FOUND,
                              "try /metrics, /health/live or /health/ready\n");
@@ -106,6 +153,7 @@ static enum MHD_Result admin_handle(void *user, struct MHD_Connection *connectio
                                     size_t *upload_size, void **state)
 {
     static char seen;
+    const struct admin *admin = user;
     const char *host;
     (void)version;
     (void)upload;
@@ -119,40 +167,53 @@ static enum MHD_Result admin_handle(void *user, struct MHD_Connection *connectio
         return MHD_YES;
     }
     host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Host");
-    if (!admin_host_own(host)) {
-        return admin_answer_text(connection, MHD_HTTP_FORBIDDEN,
-                                 "ask by 127.0.0.1 or localhost\n");
+    if (!admin_host_own(admin, host)) {
+        return admin_answer_text(
+            connection, MHD_HTTP_FORBIDDEN,
+            "unknown host name; use an IP address, or add the name to admin_hosts\n");
     }
     if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
         return admin_answer_text(connection, MHD_HTTP_METHOD_NOT_ALLOWED,
                                  "this door only reads: GET\n");
     }
-    return admin_answer_path(user, connection, path);
+    return admin_answer_path(admin, connection, path);
 }
 
 enum status admin_start(const struct admin_options *options, struct problem *problem,
                         struct admin **out_admin)
 {
-    struct admin *admin = memory_zalloc(sizeof *admin);
-    struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons(options->port)};
+    const char *host = options->address != NULL ? options->address : "127.0.0.1";
+    union admin_address address;
     const union MHD_DaemonInfo *info;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    if (!admin_parse_address(
+            slice_from_string(strcmp(host, "localhost") == 0 ? "127.0.0.1" : host),
+            options->port, &address)) {
+        return problem_set(problem, STATUS_INVALID, "admin_listen",
+                           "admin_listen is '%.100s'; it must be an IP address, such as "
+                           "127.0.0.1, 0.0.0.0 or ::",
+                           host);
+    }
+    unsigned family = address.any.sa_family == AF_INET6 ? MHD_USE_DUAL_STACK : 0;
+    struct admin *admin = memory_zalloc(sizeof *admin);
+    admin->hosts = memory_string(options->hosts != NULL ? options->hosts : "");
+    admin->exposed = family != 0 || address.v4.sin_addr.s_addr != htonl(INADDR_LOOPBACK);
     admin->options = *options;
     errno = 0;
     admin->daemon = MHD_start_daemon(
-        MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL, options->port, NULL, NULL,
-        admin_handle, admin, MHD_OPTION_SOCK_ADDR, &address, MHD_OPTION_CONNECTION_LIMIT,
-        (unsigned)ADMIN_CONNECTIONS_MAX, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-        (size_t)ADMIN_CONNECTION_BYTES_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
-        (unsigned)ADMIN_IDLE_S, MHD_OPTION_END);
+        MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL | family, options->port, NULL,
+        NULL, admin_handle, admin, MHD_OPTION_SOCK_ADDR, &address,
+        MHD_OPTION_CONNECTION_LIMIT, (unsigned)ADMIN_CONNECTIONS_MAX,
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)ADMIN_CONNECTION_BYTES_MAX,
+        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)ADMIN_IDLE_S, MHD_OPTION_END);
     if (admin->daemon == NULL) {
         int error = errno;
+        free(admin->hosts);
         free(admin);
-        return problem_set(problem, STATUS_UNREACHABLE, "admin_port",
-                           "cannot listen on 127.0.0.1:%u (%s); choose another with "
-                           "--admin-port, or 0 for any",
-                           options->port, error ? strerror(error) : "unknown");
+        return problem_set(
+            problem, STATUS_UNREACHABLE, "admin_port",
+            "cannot listen on %.100s:%u (%s); choose with --admin-listen and "
+            "--admin-port (0: any)",
+            host, options->port, error ? strerror(error) : "unknown");
     }
     info = MHD_get_daemon_info(admin->daemon, MHD_DAEMON_INFO_BIND_PORT);
     admin->port = info ? info->port : options->port;
@@ -169,6 +230,7 @@ void admin_stop(struct admin *admin)
 {
     if (admin != NULL) {
         MHD_stop_daemon(admin->daemon);
+        free(admin->hosts);
         free(admin);
     }
 }

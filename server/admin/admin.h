@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The HTTP door of a node, for its operator: read only, bound to 127.0.0.1, bounded in
- * connections, and deaf to requests that were sent to another host name (so that no web
- * page can reach it through a browser by a name of its own).
+ * A node's HTTP port for probes and metrics: read-only and bounded in connections. It refuses
+ * host names that it was not given, so that no web page can reach it through a browser by
+ * rebinding a name of its own.
  *
  *     GET /metrics        Prometheus text of METRIC_TABLE, and what the node adds
  *     GET /health/live    200 while the node's loops turn
- *     GET /health/ready   200 while calls are served and the node is in touch with a
- *                         majority of its cluster, else 503; GET /health is the same
+ *     GET /health/ready   200 while the node can serve, else 503 with the reason; GET /health
+ *                         is the same
  *
  * 403 for a foreign Host, 405 for any method but GET and HEAD, 404 for any other path.
  * Runs on one thread of its own; the functions here belong to the program's thread.
@@ -31,14 +31,18 @@ enum {
 
 /* Asked on the admin thread. */
 struct admin_options {
+    const char *address; /* IPv4, or IPv6 in brackets; NULL: 127.0.0.1 */
+    /* Comma-separated names accepted as Host, besides localhost and IP addresses. Copied; may
+     * be NULL. */
+    const char *hosts;
     uint16_t port; /* 0: the system chooses, see admin_port */
     bool (*live)(void *user);
-    bool (*ready)(void *user);
+    const char *(*unready)(void *user); /* the reason; NULL: the node is ready */
     void (*add_metrics)(void *user, struct buffer *out); /* or NULL */
     void *user;
 };
 
-/* UNREACHABLE when the port cannot be bound. */
+/* INVALID: not an IP address. UNREACHABLE when the port cannot be bound. */
 MUST_USE enum status admin_start(const struct admin_options *options,
                                  struct problem *problem, struct admin **out_admin);
 uint16_t admin_port(const struct admin *admin);

@@ -12,6 +12,7 @@
 
 #include "proto/rpc/rpc_server.h"
 #include "server/node/conductor.h"
+#include "server/node/descriptors.h"
 #include "server/node/peer_tls.h"
 #include "server/node/ports.h"
 #include "server/node/roster.h"
@@ -89,6 +90,7 @@ static enum status cluster_bind(struct cluster *cluster, uint16_t port,
         return status;
     }
     cluster->peer_port = rpc_server_port(cluster->server);
+    descriptors_exempt(DESCRIPTORS_PEER, cluster->peer_port);
     snprintf(cluster->identity.peer_address, sizeof cluster->identity.peer_address,
              "%.200s:%u",
              peer_tls_host(cluster->settings, cluster->settings->peer_listen),
@@ -498,6 +500,11 @@ enum status cluster_begin(struct cluster *cluster, char *out_peer_address, size_
 bool cluster_is_formed(const struct cluster *cluster)
 {
     return cluster->directory.version > 0;
+}
+
+void cluster_directory(struct cluster *cluster, struct directory *out)
+{
+    conductor_directory(cluster->conductor, out);
 }
 
 void cluster_set_desk(struct cluster *cluster, const struct shard_call_desk *desk)

@@ -71,6 +71,8 @@ void cluster_guard(struct cluster *cluster, struct rpc_server *clients);
 bool cluster_is_removed(const struct cluster *cluster); /* any thread */
 /* Is this a node of a cluster? For the main thread, at the start. */
 bool cluster_is_formed(const struct cluster *cluster);
+/* Replaces `out` (initialised) by the directory as it is known now. Any thread, once it runs. */
+void cluster_directory(struct cluster *cluster, struct directory *out);
 bool cluster_connected(struct cluster *cluster, uint64_t node_id);
 
 #endif

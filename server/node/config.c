@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/node/config.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -249,6 +250,20 @@ enum status config_read_file(struct settings *settings, const char *path,
     buffer_close(&text);
     fclose(file);
     return status;
+}
+
+void config_bracket_addresses(struct settings *settings)
+{
+    char *const addresses[] = {settings->listen, settings->admin_listen,
+                               settings->peer_listen, settings->peer_advertise};
+    for (size_t i = 0; i < sizeof addresses / sizeof addresses[0]; i++) {
+        struct in6_addr address;
+        char text[INET6_ADDRSTRLEN];
+        if (inet_pton(AF_INET6, addresses[i], &address) == 1 &&
+            inet_ntop(AF_INET6, &address, text, sizeof text) != NULL) {
+            snprintf(addresses[i], sizeof settings->listen, "[%s]", text);
+        }
+    }
 }
 
 /* --- Flags ------------------------------------------------------------------------- */

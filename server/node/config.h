@@ -42,6 +42,10 @@ MUST_USE enum status config_read_flags(struct settings *settings, int argc,
                                        char *const argv[], struct config_flags *out_flags,
                                        struct config_error *error);
 
+/* Puts bare IPv6 addresses among the listen and advertise settings in brackets, so that a port
+ * can follow them. */
+void config_bracket_addresses(struct settings *settings);
+
 /* The name of the setting closest to what was written; NULL when none is close. */
 const char *config_nearest(const char *name);
 

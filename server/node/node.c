@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -15,8 +14,11 @@
 #include "server/admin/admin.h"
 #include "server/node/client_tls.h"
 #include "server/node/cluster.h"
+#include "server/node/config.h"
+#include "server/node/descriptors.h"
 #include "server/node/disk.h"
 #include "server/node/gauges.h"
+#include "server/node/health.h"
 #include "server/node/liveness.h"
 #include "server/node/ports.h"
 #include "server/runtime/runtime.h"
@@ -51,7 +53,8 @@ struct node {
     struct service *service;
     struct rpc_server *server;
     struct admin *admin;
-    _Atomic bool ready;
+    struct health *health;
+    _Atomic bool serving;
 };
 
 const char *node_version(void)
@@ -75,24 +78,6 @@ void node_setup_log(const struct settings *settings)
 }
 
 /* --- The machine ------------------------------------------------------------------- */
-
-static void node_check_files(void)
-{
-    struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0) {
-        return;
-    }
-    if (limit.rlim_cur < limit.rlim_max) {
-        limit.rlim_cur = limit.rlim_max;
-        (void)setrlimit(RLIMIT_NOFILE, &limit);
-        (void)getrlimit(RLIMIT_NOFILE, &limit);
-    }
-    if (limit.rlim_cur < NODE_FILES_WANTED) {
-        log_event(LOG_WARN, "few open files allowed; raise the limit (ulimit -n)",
-                  LOG_U64("allowed", limit.rlim_cur),
-                  LOG_U64("wanted", NODE_FILES_WANTED));
-    }
-}
 
 static void node_random(void *out, size_t size)
 {
@@ -288,18 +273,30 @@ static enum status node_start_runtime(struct node *node, struct problem *problem
 
 /* --- Doors ------------------------------------------------------------------------- */
 
-/* Every node has a replica of the directory: who hears no leader there is in a minority. */
 static bool node_is_ready(void *user)
 {
     const struct node *node = user;
-    return atomic_load(&node->ready) && !cluster_is_removed(node->cluster) &&
-           runtime_standing(node->runtime, DIRECTORY_SHARD_ID) != REPLICA_OUTSIDE;
+    return health_state(node->health) == HEALTH_READY;
 }
 
+/* The probe steers new connections, so it also fails while those would be closed. gRPC health
+ * does not: whoever asks there has a connection. */
+static const char *node_why_unready(void *user)
+{
+    const struct node *node = user;
+    enum health_state state = health_state(node->health);
+    if (state != HEALTH_READY) {
+        return health_text(state);
+    }
+    return descriptors_exhausted() ? "too many client connections" : NULL;
+}
+
+/* Joining and replay may take any time; a restart would only begin them again. */
 static bool node_is_live(void *user)
 {
     const struct node *node = user;
-    return liveness_good(node->liveness, system_clock_monotonic_us());
+    return !atomic_load(&node->serving) ||
+           liveness_good(node->liveness, system_clock_monotonic_us());
 }
 
 static enum status node_begin_cluster(void *user, char *out_peer_address, size_t size,
@@ -347,12 +344,14 @@ static enum status node_start_server(struct node *node, struct problem *problem)
     options.workers = (unsigned)settings->rpc_workers;
     options.threads = node->threads;
     options.message_max_bytes = (uint32_t)settings->message_max_bytes;
+    options.metadata_max_bytes = (uint32_t)settings->metadata_max_bytes;
     options.wait_max_ms = (uint32_t)settings->call_wait_max_ms;
     options.deadline_max_ms = (uint32_t)settings->deadline_max_ms;
     options.items = service_items();
     options.log = service_log_call;
     options.log_user = node->service;
     node->server = rpc_server_new(&options);
+    rpc_server_set_ready(node->server, false);
     service_register(node->service, node->server);
     if (rpc_server_start(node->server, problem) != STATUS_OK) {
         return problem_set(
@@ -371,33 +370,50 @@ static enum status node_start_server(struct node *node, struct problem *problem)
 static void node_add_metrics(void *user, struct buffer *out)
 {
     const struct node *node = user;
-    if (atomic_load(&node->ready)) {
+    if (atomic_load(&node->serving)) {
         rpc_metrics_render(node->server, out);
     }
 }
 
-static enum status node_start_doors(struct node *node, struct problem *problem)
+static enum status node_start_admin(struct node *node, struct problem *problem)
 {
-    const struct admin_options admin = {.port = (uint16_t)node->settings.admin_port,
+    const struct settings *settings = &node->settings;
+    char hosts[sizeof settings->admin_hosts + sizeof settings->peer_advertise];
+    const struct admin_options admin = {.address = settings->admin_listen,
+                                        .hosts = hosts,
+                                        .port = (uint16_t)settings->admin_port,
                                         .live = node_is_live,
-                                        .ready = node_is_ready,
+                                        .unready = node_why_unready,
                                         .add_metrics = node_add_metrics,
                                         .user = node};
+    snprintf(hosts, sizeof hosts, "%s,%s", settings->admin_hosts,
+             settings->peer_advertise);
     TRY(admin_start(&admin, problem, &node->admin));
+    descriptors_exempt(DESCRIPTORS_ADMIN, admin_port(node->admin));
+    return STATUS_OK;
+}
+
+static enum status node_start_doors(struct node *node, struct problem *problem)
+{
     node_make_service(node);
     TRY(node_start_server(node, problem));
     cluster_guard(node->cluster, node->server);
-    TRY(cluster_serving(node->cluster, rpc_server_port(node->server),
-                        admin_port(node->admin), problem));
-    atomic_store(&node->ready, true);
-    return STATUS_OK;
+    health_start(node->health, &(struct health_options){
+                                   .runtime = node->runtime,
+                                   .cluster = node->cluster,
+                                   .server = node->server,
+                                   .node_id = folder_identity(node->folder)->node_id});
+    atomic_store(&node->serving, true);
+    return cluster_serving(node->cluster, rpc_server_port(node->server),
+                           admin_port(node->admin), problem);
 }
 
 /* --- Life -------------------------------------------------------------------------- */
 
 static enum status node_run(struct node *node, struct problem *problem)
 {
-    node_check_files();
+    descriptors_init();
+    TRY(node_start_admin(node, problem));
     node->threads = rpc_threads_new("souk-rpc", (unsigned)node->settings.rpc_workers);
     node->cluster = cluster_new(&node->settings, node->threads);
     TRY(node_open_folder(node, problem));
@@ -455,6 +471,8 @@ enum status node_start(const struct settings *settings, struct problem *problem,
     enum status status;
     bool made;
     node->settings = *settings;
+    config_bracket_addresses(&node->settings);
+    node->health = health_new();
     made = access(settings->dir, F_OK) != 0;
     status = node_run(node, problem);
     if (status != STATUS_OK) {
@@ -500,7 +518,8 @@ void node_stop(struct node *node)
     if (node == NULL) {
         return;
     }
-    atomic_store(&node->ready, false);
+    health_stop(node->health);
+    atomic_store(&node->serving, false);
     if (node->server != NULL) {
         cluster_retreat(node->cluster);
         node_drain(node);
@@ -517,6 +536,7 @@ void node_stop(struct node *node)
         runtime_stop(node->runtime);
     }
     admin_stop(node->admin);
+    health_free(node->health);
     liveness_free(node->liveness);
     gauges_free(node->gauges);
     rpc_server_free(node->server);

@@ -12,6 +12,11 @@ static bool admin_yes(void *user)
     return *(const bool *)user;
 }
 
+static const char *admin_why(void *user)
+{
+    return admin_yes(user) ? NULL : "catching up";
+}
+
 /* The answer to raw bytes, up to the end of the connection. */
 static size_t ask_raw(uint16_t port, const char *request, char *answer, size_t size)
 {
@@ -46,7 +51,7 @@ static int ask(uint16_t port, const char *method, const char *path, const char *
 static struct admin *start(bool *ready)
 {
     const struct admin_options options = {
-        .live = admin_yes, .ready = admin_yes, .user = ready};
+        .live = admin_yes, .unready = admin_why, .user = ready};
     struct admin *admin = NULL;
     struct problem problem;
     EXPECT_OK(admin_start(&options, &problem, &admin));
@@ -77,7 +82,7 @@ static void add_line(void *user, struct buffer *out)
 TEST(admin, a_node_may_add_metrics_of_its_own)
 {
     const struct admin_options options = {
-        .live = admin_yes, .ready = admin_yes, .add_metrics = add_line};
+        .live = admin_yes, .unready = admin_why, .add_metrics = add_line};
     struct admin *admin = NULL;
     struct problem problem;
     char answer[65536];
@@ -123,12 +128,46 @@ TEST(admin, another_host_name_is_refused)
     admin_stop(admin);
 }
 
+TEST(admin, an_exposed_port_accepts_ip_addresses_and_listed_names)
+{
+    bool ready = false;
+    const struct admin_options options = {.address = "[::ffff:127.0.0.1]",
+                                          .hosts = "souk-0.peers, metrics.shop,",
+                                          .unready = admin_why,
+                                          .user = &ready};
+    struct admin *admin = NULL;
+    struct problem problem;
+    char answer[1024];
+    EXPECT_OK(admin_start(&options, &problem, &admin));
+    uint16_t port = admin_port(admin);
+    EXPECT_EQ(ask(port, "GET", "/metrics", "10.1.2.3:7402"), 200);
+    EXPECT_EQ(ask(port, "GET", "/metrics", "[fd00::7]:7402"), 200);
+    EXPECT_EQ(ask(port, "GET", "/metrics", "Metrics.Shop:7402"), 200);
+    EXPECT_EQ(ask(port, "GET", "/metrics", "souk-0.peers"), 200);
+    EXPECT_EQ(ask(port, "GET", "/metrics", "souk-0"), 403);
+    EXPECT_EQ(ask(port, "GET", "/metrics", "10.1.2.3.evil.example"), 403);
+    ask_raw(port, "GET /health/ready HTTP/1.0\r\n\r\n", answer, sizeof answer);
+    EXPECT(strstr(answer, "\r\n\r\ncatching up\n") != NULL);
+    admin_stop(admin);
+}
+
+TEST(admin, an_address_that_is_none_is_named)
+{
+    const struct admin_options options = {.address = "everywhere"};
+    struct admin *admin = NULL;
+    struct problem problem;
+    EXPECT_STATUS(admin_start(&options, &problem, &admin), STATUS_INVALID);
+    EXPECT(strstr(problem.message, "admin_listen") != NULL);
+}
+
 TEST(admin, a_port_in_use_is_named)
 {
     bool ready = true;
     struct admin *admin = start(&ready), *second = NULL;
-    const struct admin_options options = {
-        .port = admin_port(admin), .live = admin_yes, .ready = admin_yes, .user = &ready};
+    const struct admin_options options = {.port = admin_port(admin),
+                                          .live = admin_yes,
+                                          .unready = admin_why,
+                                          .user = &ready};
     struct problem problem;
     EXPECT_STATUS(admin_start(&options, &problem, &second), STATUS_UNREACHABLE);
     EXPECT(strstr(problem.message, "--admin-port") != NULL);

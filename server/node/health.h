@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Readiness: has this node caught up, and can it serve? One state feeds /health/ready,
+ * grpc.health.v1, GetCluster and the souk_ready gauge.
+ *
+ *     STARTING --> NO_QUORUM <--> CATCHING_UP --> READY      any state --> REMOVED, STOPPING
+ *         |            ^----------------------------'|
+ *         '--------- a standalone node ------------->'
+ *
+ * A node has caught up when its replica of the directory, and then each of its other
+ * replicas, has applied what its leader had committed when asked. Replicas that arrive later
+ * do not make it unready, and neither does one shard without a quorum: that shard fails alike
+ * on every node, and the other shards still work.
+ *
+ * Runs on a thread of its own. health_state is for any thread, the rest for the main thread.
+ */
+#ifndef SOUK_SERVER_NODE_HEALTH_H
+#define SOUK_SERVER_NODE_HEALTH_H
+
+#include <stdint.h>
+
+struct cluster;
+struct health;
+struct rpc_server;
+struct runtime;
+
+enum health_state {
+    HEALTH_STARTING,
+    HEALTH_NO_QUORUM,
+    HEALTH_CATCHING_UP,
+    HEALTH_READY,
+    HEALTH_REMOVED,
+    HEALTH_STOPPING,
+};
+
+/* All of these outlive health_stop. */
+struct health_options {
+    struct runtime *runtime;
+    struct cluster *cluster;
+    struct rpc_server *server; /* the client port */
+    uint64_t node_id;
+};
+
+struct health *health_new(void);
+/* A standalone node is ready when this returns. */
+void health_start(struct health *health, const struct health_options *options);
+/* Reports STOPPING at once, then waits for the thread. Fine without health_start. */
+void health_stop(struct health *health);
+void health_free(struct health *health); /* NULL is fine */
+
+enum health_state health_state(const struct health *health);
+/* One line for an operator. */
+const char *health_text(enum health_state state);
+
+#endif
