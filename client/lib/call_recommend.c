@@ -21,6 +21,25 @@ static void recommend_decode(struct call *call, const ProtobufCMessage *response
 CALL_DEFINE(recommend, souk__v1__recommend_service__service, "Recommend", false,
             souk_recommend_request, souk_recommend_reply);
 
+static ProtobufCMessage *recommend_with_flags_encode(struct call *call,
+                                                     const void *request)
+{
+    const struct souk_recommend_with_flags_request *in = request;
+    Souk__V1__RecommendRequest *out = (void *)recommend_encode(call, &in->request);
+    out->exclude_purchased = (in->flags & SOUK_RECOMMEND_EXCLUDE_PURCHASED) != 0;
+    out->separate_variants = (in->flags & SOUK_RECOMMEND_SEPARATE_VARIANTS) != 0;
+    return &out->base;
+}
+
+static void recommend_with_flags_decode(struct call *call,
+                                        const ProtobufCMessage *response, void *out_reply)
+{
+    recommend_decode(call, response, out_reply);
+}
+
+CALL_DEFINE(recommend_with_flags, souk__v1__recommend_service__service, "Recommend",
+            false, souk_recommend_with_flags_request, souk_recommend_reply);
+
 static ProtobufCMessage *recommend_rank_encode(struct call *call, const void *request)
 {
     const struct souk_recommend_rank_request *in = request;

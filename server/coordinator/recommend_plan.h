@@ -98,11 +98,13 @@ struct recommend_plan {
     uint32_t count;           /* 1 .. RECOMMEND_FLOW_COUNT_MAX */
     const uint64_t *excluded; /* never shown: the cart */
     uint32_t excluded_count;
-    bool exclude_seen;     /* or the placement says so: no click, seed, used history */
-    bool exclude_current;  /* or the placement says so: not the first seed of the
+    bool exclude_seen;      /* or the placement says so: no click, seed, used history */
+    bool exclude_current;   /* or the placement says so: not the first seed of the
                              * request, nor the newest click */
-    const uint64_t *given; /* order these and no others as an answer of `count` would; */
-    uint32_t given_count;  /* drop none: what that leaves out stands behind. 0: all */
+    bool exclude_purchased; /* nothing that the actor has bought */
+    bool separate_variants; /* every SKU counts as a product of its own */
+    const uint64_t *given;  /* order these and no others as an answer of `count` would; */
+    uint32_t given_count;   /* drop none: what that leaves out stands behind. 0: all */
     enum recommend_stock stock;
     /* Each once: where TRENDING and POPULAR count first. None: everywhere. */
     const struct recommend_place *places;

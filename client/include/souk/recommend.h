@@ -100,6 +100,18 @@ struct souk_recommend_reply {
 
 SOUK_CALL(recommend, souk_recommend_request, souk_recommend_reply);
 
+enum souk_recommend_flag {
+    SOUK_RECOMMEND_EXCLUDE_PURCHASED = 1, /* omit what the actor has bought */
+    SOUK_RECOMMEND_SEPARATE_VARIANTS = 2, /* treat every SKU as a product of its own */
+};
+
+struct souk_recommend_with_flags_request {
+    struct souk_recommend_request request;
+    uint32_t flags; /* a set of enum souk_recommend_flag */
+};
+
+SOUK_CALL(recommend_with_flags, souk_recommend_with_flags_request, souk_recommend_reply);
+
 /* --- Given items, in order --------------------------------------------------------- */
 
 struct souk_recommend_rank_request {

@@ -387,6 +387,8 @@ enum status recommend_intake(struct recommend_run *run,
         request->count == 0 ? RECOMMEND_COUNT_DEFAULT : (uint32_t)request->count;
     plan->exclude_seen = request->exclude_seen;
     plan->exclude_current = request->exclude_current;
+    plan->exclude_purchased = request->exclude_purchased;
+    plan->separate_variants = request->separate_variants;
     plan->no_personalization = request->no_personalization;
     TRY(recommend_hashes(&run->edge, &given_cart, &cart, problem));
     plan->excluded = cart.hashes;
