@@ -9,7 +9,6 @@ import subprocess
 
 from google.protobuf import json_format, symbol_database
 from google.protobuf.descriptor import FieldDescriptor
-
 from world import SOUK, STUBS, grpc, same
 
 SEED = 7
