@@ -166,7 +166,8 @@ bool host_take_degrees(struct shard_host *host, struct host_news *out_news)
     while (!list_empty(&host->counting)) {
         struct host_shard *shard =
             LIST_ENTRY(host->counting.next, struct host_shard, counting);
-        for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
+        for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS && !shard->degrees_held;
+             kind++) {
             out_news->kind = (enum recommend_degrees)kind;
             out_news->shard_id = replica_shard_id(shard->replica);
             if (replica_take_degrees(shard->replica, out_news->kind, &out_news->delta)) {
@@ -176,6 +177,15 @@ bool host_take_degrees(struct shard_host *host, struct host_news *out_news)
         list_remove(&shard->counting);
     }
     return false;
+}
+
+void host_hold_degrees(struct shard_host *host, uint64_t shard_id, bool held)
+{
+    struct host_shard *shard = host_find(host, shard_id);
+    if (shard != NULL) {
+        shard->degrees_held = held;
+        host_follow(host, shard);
+    }
 }
 
 void host_tell_degrees(struct shard_host *host, const struct host_news *news)

@@ -170,6 +170,8 @@ struct host_news {
 MUST_USE bool host_take_degrees(struct shard_host *host, struct host_news *out_news);
 /* Adds the news of a shard, here or elsewhere; in the order in which they were taken. */
 void host_tell_degrees(struct shard_host *host, const struct host_news *news);
+/* While held, a new replica's degrees are not taken: the tables have another source. */
+void host_hold_degrees(struct shard_host *host, uint64_t shard_id, bool held);
 /* Borrowed, and for the host's thread only. */
 struct degree_table *host_degrees(struct shard_host *host, enum recommend_degrees kind);
 /* What rises in them; as host_degrees. */

@@ -26,6 +26,7 @@ struct host_shard {
     struct replica *replica;
     uint64_t next_tick_us;
     uint64_t state_index; /* of the batch on its way */
+    bool degrees_held;    /* host_hold_degrees */
     unsigned batches;     /* log batches on their way that hold something of it */
 };
 

@@ -269,7 +269,8 @@ static uint64_t peers_holder(void *context, uint64_t shard_id, uint64_t replica_
     for (size_t i = first; i < first + count && found < DIRECTORY_NODES_MAX; i++) {
         const struct directory_place *place = &directory->places[i];
         own = own || (!place->leaving && place->replica_id == replica_id);
-        if (!place->leaving && place->node_id != peers->identity.node_id) {
+        /* A leaving replica may still lead. */
+        if (!place->let_go && place->node_id != peers->identity.node_id) {
             node_ids[found++] = place->node_id;
         }
     }

@@ -7,6 +7,7 @@
 #include "server/runtime/carry.h"
 #include "server/runtime/failure.h"
 #include "server/runtime/loop_travel.h"
+#include "server/runtime/runtime_private.h"
 #include "server/runtime/system_clock.h"
 #include "server/runtime/thread.h"
 #include "shard/base/assert.h"
@@ -131,8 +132,7 @@ static void loop_fire_timers(struct loop *loop, struct moment now)
     }
 }
 
-/* The host never had these. */
-static void loop_end_call(struct loop *loop, struct shard_call *call)
+void loop_end_call(struct loop *loop, struct shard_call *call)
 {
     size_t bytes = call->queued_bytes;
     call->done(call); /* the memory is the submitter's from here on */
@@ -152,6 +152,10 @@ static void loop_take_searched(struct loop *loop)
 void loop_take_call(struct loop *loop, struct moment now, struct shard_call *call)
 {
     if (loop_travel_sends(loop, call)) {
+        return;
+    }
+    struct runtime_place *place = runtime_find(loop->runtime, call->shard_id);
+    if (subscription_takes(place, call) || publisher_takes(place, now, call)) {
         return;
     }
     if (loop_travel_lacks(loop, call)) {
@@ -308,7 +312,11 @@ static void loop_judge_pressure(struct loop *loop)
 
 static void loop_publish_degrees(struct loop *loop)
 {
+    struct runtime *runtime = loop->runtime;
     struct host_news news;
+    for (size_t i = loop->index; i < runtime->place_count; i += runtime->loop_count) {
+        subscription_hand_over(&runtime->places[i]);
+    }
     while (host_take_degrees(loop->host, &news)) {
         runtime_publish_degrees(loop->runtime, loop, &news);
     }
@@ -323,24 +331,14 @@ static void loop_check_replicas(struct loop *loop)
     }
 }
 
-void loop_watch(struct loop *loop, struct runtime_watcher *watcher)
+/* After the watchers: they put erasures into the feeds, and take them from subscriptions. */
+static void loop_serve_subscriptions(struct loop *loop, struct moment now)
 {
-    watcher->seen_index = 0;
-    list_append(&loop->watchers, &watcher->link);
-    loop->again = true;
-}
-
-static void loop_tell_watchers(struct loop *loop, struct moment now)
-{
-    for (struct list *node = loop->watchers.next; node != &loop->watchers;
-         node = node->next) {
-        struct runtime_watcher *watcher = LIST_ENTRY(node, struct runtime_watcher, link);
-        const struct replica *replica = host_replica(loop->host, watcher->shard_id);
-        uint64_t applied = replica != NULL ? replica_applied_index(replica) : 0;
-        if (applied != watcher->seen_index) {
-            watcher->seen_index = applied;
-            watcher->moved(watcher, now);
-        }
+    struct runtime *runtime = loop->runtime;
+    loop->subscription_news = false;
+    for (size_t i = loop->index; i < runtime->place_count; i += runtime->loop_count) {
+        subscription_serve(&runtime->places[i], now);
+        publisher_serve(&runtime->places[i], now);
     }
 }
 
@@ -373,12 +371,17 @@ static void loop_turn(struct loop *loop)
     bool applied = loop_apply(loop, now);
     bool written = loop_write_state(loop, now);
     loop_carry(loop, now);
-    if (applied || heard > 0 || written) {
+    bool moved = applied || heard > 0 || written || loop->subscription_news ||
+                 loop_is_stopping(loop);
+    if (moved) {
         loop_publish_degrees(loop);
         loop_check_replicas(loop);
         runtime_note_level(loop->runtime, loop);
     }
     loop_tell_watchers(loop, now);
+    if (moved) {
+        loop_serve_subscriptions(loop, now);
+    }
     loop_send_letters(loop);
     if (host_ready(loop->host) && loop_free_log_job(loop) != NULL) {
         loop->again = true; /* what was applied has made more to write */

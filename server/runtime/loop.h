@@ -92,6 +92,7 @@ struct loop {
     _Atomic(size_t) *tasks_pending; /* of the runtime: posted and not yet run */
     size_t calls_behind;            /* that came and are not taken yet */
     bool again;                     /* something came while the turn was running */
+    bool subscription_news;         /* subscriptions or their publishers may have work */
     bool closing;
     bool abandoned; /* what other nodes would have to decide was given up */
 };
@@ -140,6 +141,12 @@ void loop_timer_clear(struct loop *loop, struct runtime_timer *timer);
 MUST_USE enum status loop_take_replica(struct loop *loop, struct replica **replica);
 
 void loop_watch(struct loop *loop, struct runtime_watcher *watcher);
+void loop_tell_watchers(struct loop *loop, struct moment now);
+bool loop_is_watched(const struct loop *loop, uint64_t shard_id);
+/* The shard's watchers are told in this turn, whether its index has moved or not. */
+void loop_rouse_watchers(struct loop *loop, uint64_t shard_id);
+/* Ends a call that the host never had. */
+void loop_end_call(struct loop *loop, struct shard_call *call);
 
 /* runtime.c. No call is between runtime_submit and its done, and no task between
  * runtime_post and the end of its run; final once the runtime drains. */

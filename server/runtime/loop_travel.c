@@ -5,6 +5,7 @@
 
 #include "server/host/call_bytes.h"
 #include "server/host/call_route.h"
+#include "server/runtime/runtime_private.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
@@ -102,6 +103,29 @@ static void travel_pause(struct loop *loop, struct shard_call *call, uint64_t at
     heap_push(&loop->waiting, &call->travel.waits);
 }
 
+/* An attempt at `node_id` has ended; `answered` if that node itself gave the status. */
+static void travel_learn(struct loop *loop, const struct shard_call *call,
+                         uint64_t node_id, bool answered)
+{
+    struct runtime_place *place = runtime_find(loop->runtime, call->shard_id);
+    if (call->at_node != 0) {
+        return;
+    }
+    if (!answered) {
+        place->silent_node_id = node_id;
+    } else if (place->silent_node_id == node_id) {
+        place->silent_node_id = 0;
+    }
+    if (answered && call->status == STATUS_OK) {
+        place->leader_node_id = node_id;
+    } else if (place->leader_node_id == node_id &&
+               (!answered || call->status == STATUS_NOT_LEADER ||
+                call->status == STATUS_EPOCH_CHANGED ||
+                call->status == STATUS_DRAINING)) {
+        place->leader_node_id = 0;
+    }
+}
+
 /* An attempt has ended. */
 static void travel_go_on(struct loop *loop, uint64_t now_us, struct shard_call *call)
 {
@@ -130,6 +154,7 @@ static void travel_go_on(struct loop *loop, uint64_t now_us, struct shard_call *
             metric_add(METRIC_CALLS_FORWARDED, 1);
             return;
         }
+        travel_learn(loop, call, step.node_id, false);
         call->travel.sent_to = 0; /* nothing left this node */
     }
 }
@@ -159,6 +184,24 @@ bool loop_travel_sends(struct loop *loop, struct shard_call *call)
     return true;
 }
 
+/* Where to ask for a shard that has no leader here: the node that answered last, else each
+ * holder in turn, and one that stayed silent only if there is no other. */
+static uint64_t travel_holder(struct loop *loop, uint64_t shard_id, uint64_t replica_id)
+{
+    const struct runtime_network *network = loop->network;
+    struct runtime_place *place = runtime_find(loop->runtime, shard_id);
+    if (replica_id == 0 && place->leader_node_id != 0) {
+        return place->leader_node_id;
+    }
+    uint64_t holder =
+        network->holder(network->context, shard_id, replica_id, place->holders_tried++);
+    if (holder == place->silent_node_id) {
+        holder = network->holder(network->context, shard_id, replica_id,
+                                 place->holders_tried++);
+    }
+    return holder;
+}
+
 bool loop_travel_lacks(struct loop *loop, struct shard_call *call)
 {
     const struct replica *replica = host_replica(loop->host, call->shard_id);
@@ -169,9 +212,8 @@ bool loop_travel_lacks(struct loop *loop, struct shard_call *call)
     /* Whoever asks from elsewhere looks for another one by itself. */
     uint64_t holder = 0;
     if (!call->travel.from_elsewhere) {
-        holder = loop->network->holder(loop->network->context, call->shard_id,
-                                       replica != NULL ? replica_id(replica) : 0,
-                                       call->travel.attempts);
+        holder = travel_holder(loop, call->shard_id,
+                               replica != NULL ? replica_id(replica) : 0);
     }
     if (replica != NULL && holder == 0) {
         return false;
@@ -196,6 +238,7 @@ static void travel_take_back(struct loop *loop, struct moment now,
             call_route_unread(call, status);
         }
     }
+    travel_learn(loop, call, call->travel.sent_to, back->status == STATUS_OK);
     buffer_close(&back->answer);
     free(back);
     travel_go_on(loop, now.monotonic_us, call);

@@ -103,6 +103,10 @@ static void runtime_free(struct runtime *runtime)
     for (unsigned i = 0; i < runtime->loop_count; i++) {
         loop_close(&runtime->loops[i]);
     }
+    for (size_t i = 0; i < runtime->place_count; i++) {
+        subscription_close(&runtime->places[i].subscription);
+        change_feed_close(&runtime->places[i].publisher.feed);
+    }
     map_close(&runtime->by_shard);
     free(runtime->places);
     free(runtime->loops);
@@ -317,6 +321,7 @@ void runtime_watch(struct runtime *runtime, unsigned loop,
 {
     ASSERT(loop < runtime->loop_count);
     loop_watch(&runtime->loops[loop], watcher);
+    subscription_watched(runtime_find(runtime, watcher->shard_id));
 }
 
 void runtime_unwatch(struct runtime_watcher *watcher)
@@ -356,6 +361,8 @@ static void runtime_take_note(struct runtime_task *task, struct moment now)
 void runtime_publish_degrees(struct runtime *runtime, struct loop *from,
                              struct host_news *news)
 {
+    change_feed_add_degrees(&runtime_find(runtime, news->shard_id)->publisher.feed,
+                            news->kind, &news->delta);
     host_tell_degrees(from->host, news);
     if (runtime->loop_count == 1) {
         degree_delta_close(&news->delta);

@@ -175,6 +175,13 @@ void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now);
 /* Any thread: as of the last survey; OUTSIDE also where there is no replica, or one that has heard no
  * leader yet, or none for RUNTIME_ORPHANED_TICKS_MAX: its group may have gone on without it. */
 enum replica_standing runtime_standing(const struct runtime *runtime, uint64_t shard_id);
+/* On the shard's loop: does an up-to-date subscription stand in for a local replica? Then the
+ * standing is IN_TOUCH, watchers are told, and a MEMBERS query with `at_index` waits for it. */
+bool runtime_is_subscribed(const struct runtime *runtime, uint64_t shard_id);
+/* On the shard's loop, in a watcher: replica_take_erased of the replica or the subscription.
+ * Subscribers of this node hear of an erasure once it is taken here. */
+enum replica_erased runtime_take_erased(struct runtime *runtime, uint64_t shard_id,
+                                        struct hash128 *out_actor);
 /* The replica of this shard that was found damaged at the start, and left out; 0: none. */
 uint64_t runtime_damaged(const struct runtime *runtime, uint64_t shard_id);
 
@@ -196,7 +203,7 @@ bool runtime_disk_full(const struct runtime *runtime);
 struct shard_host *runtime_host(struct runtime *runtime, unsigned loop);
 
 /*
- * The degrees of all shards of this node, as searching and ranking need them: one table
+ * The degrees of all shards, local or subscribed to, as searching and ranking need them: one table
  * per vector. Every loop has its own ones, kept up to date by the runtime; the changing
  * shard's loop before the answers of that turn go out, the others as soon as they turn:
  * borrowed, and for that loop's thread only.

@@ -4,9 +4,10 @@
 #define SOUK_SERVER_RUNTIME_RUNTIME_PRIVATE_H
 
 #include "server/runtime/loop.h"
+#include "server/runtime/subscription.h"
 #include "shard/base/map.h"
 
-/* Where a shard lives; but for its standing, never changes after runtime_start. */
+/* Where a shard lives; the fields before `standing` never change after runtime_start. */
 struct runtime_place {
     struct map_node node; /* by shard id */
     uint64_t shard_id;
@@ -16,6 +17,12 @@ struct runtime_place {
     uint64_t damaged_replica_id;             /* left out at the start; 0: none */
     _Atomic(enum replica_standing) standing; /* written by its loop */
     uint64_t trusted_until_us;               /* without a leader; its loop's */
+    /* Its loop's. */
+    uint64_t leader_node_id; /* that answered last from elsewhere; 0: not known */
+    uint64_t silent_node_id; /* that did not answer; 0: none */
+    uint32_t holders_tried;
+    struct subscription subscription;
+    struct publisher publisher;
 };
 
 struct runtime {
@@ -38,6 +45,13 @@ struct runtime {
 
 /* NULL: there is no such shard. */
 struct runtime_place *runtime_find(const struct runtime *runtime, uint64_t shard_id);
+/* How long a replica or a subscription is trusted without word from the shard's leader. */
+uint64_t runtime_trust_us(const struct runtime_place *place);
+void runtime_note_standing(struct runtime_place *place, struct moment now);
+/* Empties the shard's vectors in the tables of all loops. */
+void runtime_forget_degrees(const struct runtime_place *place);
+/* The applied index of the shard's local replica, or of its subscription; 0: neither. */
+uint64_t runtime_known_index(const struct runtime_place *place);
 /* Gives every shard a place, and opens the replicas that are here; before any thread runs. */
 MUST_USE enum status runtime_open_all(struct runtime *runtime,
                                       const struct runtime_options *options,

@@ -55,14 +55,31 @@ static enum status runtime_discard(const struct runtime *runtime,
 
 /* --- How they stand ------------------------------------------------------------------- */
 
-static void runtime_note_standing(struct runtime_place *place, struct moment now)
+uint64_t runtime_trust_us(const struct runtime_place *place)
+{
+    return RUNTIME_ORPHANED_TICKS_MAX * (uint64_t)place->loop->settings->raft_tick_ms *
+           1000;
+}
+
+uint64_t runtime_known_index(const struct runtime_place *place)
+{
+    if (place->subscription.active) {
+        return place->subscription.index;
+    }
+    const struct replica *replica = host_replica(place->loop->host, place->shard_id);
+    return replica != NULL ? replica_applied_index(replica) : 0;
+}
+
+void runtime_note_standing(struct runtime_place *place, struct moment now)
 {
     const struct replica *replica = host_replica(place->loop->host, place->shard_id);
     enum replica_standing standing =
         replica != NULL ? replica_standing(replica) : REPLICA_OUTSIDE;
-    uint64_t tick_us = (uint64_t)place->loop->settings->raft_tick_ms * 1000;
+    if (place->subscription.active) {
+        standing = place->subscription.index != 0 ? REPLICA_IN_TOUCH : REPLICA_OUTSIDE;
+    }
     if (standing == REPLICA_IN_TOUCH) {
-        place->trusted_until_us = now.monotonic_us + RUNTIME_ORPHANED_TICKS_MAX * tick_us;
+        place->trusted_until_us = now.monotonic_us + runtime_trust_us(place);
     } else if (now.monotonic_us > place->trusted_until_us) {
         standing = REPLICA_OUTSIDE;
     }
@@ -74,9 +91,11 @@ void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now)
     ASSERT(runtime_on_loop(runtime, loop));
     for (size_t i = 0; i < runtime->place_count; i++) {
         if (runtime->places[i].loop == &runtime->loops[loop]) {
+            subscription_tend(&runtime->places[i], now);
             runtime_note_standing(&runtime->places[i], now);
         }
     }
+    runtime->loops[loop].subscription_news = true; /* waiting polls look at the time */
 }
 
 void runtime_note_level(struct runtime *runtime, const struct loop *loop)
@@ -91,6 +110,32 @@ void runtime_note_level(struct runtime *runtime, const struct loop *loop)
 uint32_t runtime_cluster_level(const struct runtime *runtime)
 {
     return atomic_load(&runtime->cluster_level);
+}
+
+bool runtime_is_subscribed(const struct runtime *runtime, uint64_t shard_id)
+{
+    const struct runtime_place *place = runtime_find(runtime, shard_id);
+    ASSERT(loop_is_current(place->loop));
+    return place->subscription.index != 0;
+}
+
+enum replica_erased runtime_take_erased(struct runtime *runtime, uint64_t shard_id,
+                                        struct hash128 *out_actor)
+{
+    struct runtime_place *place = runtime_find(runtime, shard_id);
+    ASSERT(loop_is_current(place->loop));
+    struct replica *replica = host_replica(place->loop->host, shard_id);
+    enum replica_erased erased =
+        subscription_take_erased(&place->subscription, out_actor);
+    if (erased == REPLICA_ERASED_NOBODY && replica != NULL &&
+        !place->subscription.active) {
+        erased = replica_take_erased(replica, out_actor);
+    }
+    if (erased != REPLICA_ERASED_NOBODY) {
+        change_feed_add_erased(&place->publisher.feed,
+                               erased == REPLICA_ERASED_ONE ? out_actor : NULL);
+    }
+    return erased;
 }
 
 enum replica_standing runtime_standing(const struct runtime *runtime, uint64_t shard_id)
@@ -173,6 +218,8 @@ static enum status runtime_open_shard(struct runtime *runtime,
     place->kind = shard->kind;
     place->range = shard->range;
     place->loop = loop;
+    list_init(&place->subscription.waiting);
+    list_init(&place->publisher.polls);
     runtime_note_standing(place, system_clock_now());
     map_insert(&runtime->by_shard, &place->node, hash_mix(shard->shard_id));
     return STATUS_OK;
@@ -213,10 +260,13 @@ enum status runtime_open_all(struct runtime *runtime,
 static void runtime_opened(struct runtime_task *task, struct moment now)
 {
     struct runtime_opening *opening = CONTAINER_OF(task, struct runtime_opening, task);
-    struct loop *loop = runtime_find(opening->runtime, opening->shard.shard_id)->loop;
+    const struct runtime_place *place =
+        runtime_find(opening->runtime, opening->shard.shard_id);
+    struct loop *loop = place->loop;
     (void)now;
     if (opening->replica != NULL) {
         opening->status = loop_take_replica(loop, &opening->replica);
+        host_hold_degrees(loop->host, place->shard_id, place->subscription.active);
     }
     replica_close(opening->replica); /* not taken */
     opening->opened(opening, opening->status, &opening->problem);
@@ -252,24 +302,25 @@ static void runtime_run_opening(struct apply_writer_job *job)
     atomic_fetch_sub(&runtime->tasks_pending, 1);
 }
 
-/* No answer is to lean on what a replica had counted that is here no more. */
-static void runtime_forget_degrees(struct runtime *runtime,
-                                   const struct runtime_place *place)
+void runtime_forget_degrees(const struct runtime_place *place)
 {
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         struct host_news nothing = {.kind = (enum recommend_degrees)kind,
                                     .shard_id = place->shard_id,
                                     .delta = {.whole = true}};
-        runtime_publish_degrees(runtime, place->loop, &nothing);
+        runtime_publish_degrees(place->loop->runtime, place->loop, &nothing);
     }
 }
 
 void runtime_open(struct runtime *runtime, struct runtime_opening *opening)
 {
-    const struct runtime_place *place = runtime_find(runtime, opening->shard.shard_id);
+    struct runtime_place *place = runtime_find(runtime, opening->shard.shard_id);
     ASSERT(place != NULL && loop_is_current(place->loop));
     ASSERT(host_replica(place->loop->host, place->shard_id) == NULL);
-    runtime_forget_degrees(runtime, place);
+    subscription_tend(place, system_clock_now());
+    if (!place->subscription.active) {
+        runtime_forget_degrees(place); /* nothing would keep them current */
+    }
     opening->runtime = runtime;
     opening->replica = NULL;
     opening->shard.kind = place->kind;

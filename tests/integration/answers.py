@@ -69,25 +69,26 @@ def a_node_cut_off_for_long_says_stale_and_shows_not_even_indexed_stock():
     lead_all(FIRST, 1)
 
 
-def a_node_without_the_customers_shard_does_not_explain():
+def a_node_that_loses_the_customers_shard_forgets_its_answers_and_keeps_new_ones():
     answer_id = answer_to("fay")
     FIRST.RemoveReplica(shard_id=CUSTOMERS, node_id=3)
-    for _ in range(50):
-        if refusal(THIRD.ExplainAnswer, answer_id=answer_id, timeout=1) == "NOT_FOUND":
-            break
-        time.sleep(0.3)
+    until(lambda: refusal(THIRD.ExplainAnswer, answer_id=answer_id, timeout=1) == "NOT_FOUND")
     assert is_forgotten(answer_id)
-    assert is_forgotten(THIRD.Recommend(customer_id="fay").answer_id)
+    until(lambda: not refusal(THIRD.ExplainAnswer, timeout=1,
+                              answer_id=THIRD.Recommend(customer_id="fay").answer_id))
 
 
-def it_forgets_what_was_popular_and_says_so():
+def it_knows_what_is_popular_until_it_is_cut_off_and_then_keeps_no_answers():
     def evidence(node):
         items = node.Recommend(placement="trending").items
         return sum(reason.evidence_count for item in items for reason in item.reasons)
 
-    until(lambda: evidence(THIRD) == 0)
-    until(lambda: evidence(FIRST) > 0 and FIRST.Recommend().coverage.fraction == 1)
-    until(lambda: stale(THIRD.Recommend()) == [CUSTOMERS])
+    FIRST.RecordEvents(events=purchases("gil", ["MUG"]))
+    until(lambda: evidence(THIRD) == evidence(FIRST) > 0 and THIRD.Recommend().coverage.fraction == 1)
+    answer_id = THIRD.Recommend(customer_id="gil").answer_id
+    with frozen(FIRST, SECOND):
+        until(lambda: refusal(THIRD.ExplainAnswer, answer_id=answer_id, timeout=0.5) == "NOT_FOUND")
+    until(lambda: THIRD.Recommend().coverage.fraction == 1)
 
 
 def a_shard_that_nobody_answers_for_is_told_with_its_nodes():
@@ -112,7 +113,7 @@ run(every_node_explains_an_answer_alike)
 run(a_node_that_was_frozen_during_an_erasure_does_not_explain)
 run(a_node_that_hears_no_other_explains_only_answers_to_nobody)
 run(a_node_cut_off_for_long_says_stale_and_shows_not_even_indexed_stock)
-run(a_node_without_the_customers_shard_does_not_explain)
-run(it_forgets_what_was_popular_and_says_so)
+run(a_node_that_loses_the_customers_shard_forgets_its_answers_and_keeps_new_ones)
+run(it_knows_what_is_popular_until_it_is_cut_off_and_then_keeps_no_answers)
 run(a_shard_that_nobody_answers_for_is_told_with_its_nodes)
 run(the_answer_of_a_dead_node_is_unavailable)

@@ -5,10 +5,10 @@
 #include "shard/base/memory.h"
 
 static void confirm_ask(struct confirm *confirm, struct confirm_ask *ask,
-                        uint64_t node_id, shard_call_done *done)
+                        uint64_t shard_id, uint64_t node_id, shard_call_done *done)
 {
     ask->confirm = confirm;
-    shard_call_init_read(&ask->call, confirm->shard_id, &confirm->query, &ask->answer);
+    shard_call_init_read(&ask->call, shard_id, &confirm->query, &ask->answer);
     ask->call.at_node = node_id;
     ask->call.arena = confirm->edge->arena;
     ask->call.deadline_us = confirm->deadline_us;
@@ -35,23 +35,52 @@ static void confirm_heard(struct shard_call *call)
     confirm->done(confirm);
 }
 
+static void confirm_add_node(uint64_t *node_ids, uint32_t *count, uint64_t node_id)
+{
+    for (uint32_t i = 0; i < *count; i++) {
+        if (node_ids[i] == node_id) {
+            return;
+        }
+    }
+    node_ids[(*count)++] = node_id;
+}
+
+/* The shard's members first; then all other nodes, which subscribe to it. */
 static void confirm_members_known(struct shard_call *call)
 {
     struct confirm *confirm = CONTAINER_OF(call, struct confirm_ask, call)->confirm;
     const struct raft_members *members = &confirm->members.answer.replica.members;
-    if (call->status == STATUS_OK) {
-        confirm->replicas = arena_zalloc(confirm->edge->arena,
-                                         members->count * sizeof *confirm->replicas);
+    const struct raft_members *all = &confirm->nodes.answer.replica.members;
+    uint64_t node_ids[2 * RAFT_MEMBERS_MAX];
+    uint32_t count = 0;
+    for (; call->status == STATUS_OK && count < members->count; count++) {
+        node_ids[count] = members->member[count].node_id;
     }
-    confirm->replica_count = confirm->replicas != NULL ? members->count : 0;
+    confirm->replica_count = count;
+    for (uint32_t i = 0; i < all->count; i++) {
+        confirm_add_node(node_ids, &count, all->member[i].node_id);
+    }
+    confirm->replicas =
+        arena_zalloc(confirm->edge->arena, count * sizeof *confirm->replicas);
+    if (confirm->replicas == NULL) {
+        confirm->replica_count = count = 0;
+    }
     confirm->query =
         (struct replica_query){.kind = REPLICA_QUERY_MEMBERS, .at_index = confirm->index};
-    confirm->open = confirm->replica_count + 1; /* it must not end while it is asking */
-    for (uint32_t i = 0; i < confirm->replica_count; i++) {
-        confirm_ask(confirm, &confirm->replicas[i], members->member[i].node_id,
+    confirm->open = count + 1; /* it must not end while it is asking */
+    for (uint32_t i = 0; i < count; i++) {
+        confirm_ask(confirm, &confirm->replicas[i], confirm->shard_id, node_ids[i],
                     confirm_heard);
     }
     confirm_heard(call);
+}
+
+static void confirm_nodes_known(struct shard_call *call)
+{
+    struct confirm *confirm = CONTAINER_OF(call, struct confirm_ask, call)->confirm;
+    confirm->query =
+        (struct replica_query){.kind = REPLICA_QUERY_STATUS, .at_leader = true};
+    confirm_ask(confirm, &confirm->members, confirm->shard_id, 0, confirm_members_known);
 }
 
 void confirm_start(struct confirm *confirm)
@@ -60,7 +89,7 @@ void confirm_start(struct confirm *confirm)
     uint64_t half_us = end_us > now_us ? (end_us - now_us) / 2 : 0;
     confirm->deadline_us =
         now_us + (half_us < CONFIRM_WAIT_US ? half_us : CONFIRM_WAIT_US);
-    confirm->query =
-        (struct replica_query){.kind = REPLICA_QUERY_STATUS, .at_leader = true};
-    confirm_ask(confirm, &confirm->members, 0, confirm_members_known);
+    confirm->query = (struct replica_query){.kind = REPLICA_QUERY_STATUS};
+    confirm_ask(confirm, &confirm->nodes, DIRECTORY_SHARD_ID,
+                confirm->edge->service->options.node_id, confirm_nodes_known);
 }

@@ -2,6 +2,7 @@
 /*
  * Which replicas of a shard have applied an entry: all are asked at once, and each answers
  * when it has come so far. By then its node has told all its loops what the entry changed.
+ * Nodes that subscribe to the shard are waited for too, but not listed.
  * On the loop of that shard.
  */
 #ifndef SOUK_SERVER_SERVICE_CONFIRM_H
@@ -32,6 +33,7 @@ struct confirm {
 
     uint64_t deadline_us;
     struct replica_query query;
+    struct confirm_ask nodes; /* the members of the directory's group: every node */
     struct confirm_ask members;
     struct confirm_ask *replicas; /* in the edge's arena */
     uint32_t replica_count;

@@ -25,6 +25,7 @@ struct desk {
     struct replica_answer answer;
     struct together_query together;
     uint64_t *totals; /* NULL: none are asked for, or a shard did not answer */
+    bool subscribed;  /* to the actor's shard, when it was asked last */
     unsigned counted; /* customer shards */
 };
 
@@ -74,6 +75,7 @@ static void desk_run(struct runtime_task *task, struct moment now)
 static void desk_call_done(struct shard_call *call)
 {
     struct desk *desk = CONTAINER_OF(call, struct desk, call);
+    desk->subscribed = runtime_is_subscribed(desk->service->runtime, call->shard_id);
     runtime_post(desk->service->runtime, desk->loop, &desk->task);
 }
 
@@ -93,7 +95,7 @@ static void desk_ask(struct desk *desk, unsigned shard, desk_step *next)
     enum status status = runtime_submit(service->runtime, call);
     if (status != STATUS_OK) {
         call->status = status;
-        desk_call_done(call);
+        runtime_post(service->runtime, desk->loop, &desk->task);
     }
 }
 
@@ -186,7 +188,7 @@ static void desk_catch_up(struct desk *desk, const struct answer_head *head)
         desk_end(desk, desk->call.status);
         return;
     }
-    if (!desk_is_member(desk, &desk->answer.replica.members)) {
+    if (!desk_is_member(desk, &desk->answer.replica.members) && !desk->subscribed) {
         /* A replica that was removed hears of no erasure any more. */
         answer_memory_forget(desk->service->answers, head->actor, NULL, NULL);
         desk->asked->reply =

@@ -13,7 +13,7 @@ struct erasures_shard {
     struct runtime_task start;
     struct runtime_task stop;
     struct runtime_watcher watcher;
-    _Atomic(bool) absent; /* no replica of it is here */
+    _Atomic(bool) absent; /* neither a replica nor a subscription is here */
 };
 
 struct erasures {
@@ -27,17 +27,19 @@ static void erasures_moved(struct runtime_watcher *watcher, struct moment now)
 {
     struct erasures_shard *shard = CONTAINER_OF(watcher, struct erasures_shard, watcher);
     const struct erasures *erasures = shard->erasures;
-    struct replica *replica =
-        host_replica(runtime_host(erasures->runtime, shard->loop), watcher->shard_id);
+    struct runtime *runtime = erasures->runtime;
+    bool absent =
+        host_replica(runtime_host(runtime, shard->loop), watcher->shard_id) == NULL &&
+        !runtime_is_subscribed(runtime, watcher->shard_id);
     enum replica_erased erased;
     struct hash128 actor;
     (void)now;
-    atomic_store(&shard->absent, replica == NULL);
-    if (replica == NULL) {
+    atomic_store(&shard->absent, absent);
+    if (absent) {
         answer_memory_forget_everybody(erasures->answers);
-        return;
     }
-    while ((erased = replica_take_erased(replica, &actor)) != REPLICA_ERASED_NOBODY) {
+    while ((erased = runtime_take_erased(runtime, watcher->shard_id, &actor)) !=
+           REPLICA_ERASED_NOBODY) {
         if (erased == REPLICA_ERASED_ONE) {
             answer_memory_forget(erasures->answers, actor, NULL, NULL);
         } else {

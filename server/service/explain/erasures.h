@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Follows the customer replicas of this node, and has the answers to whoever they erase
+ * Follows the customer shards, by replica or subscription, and has the answers to whoever they erase
  * forgotten, whichever node took the call. That is posted to all loops before any call ends
  * that has seen the erasure applied here: so what such a call posts comes behind it.
  */
@@ -20,7 +20,7 @@ void erasures_stop(struct erasures *erasures);
 /* After it. NULL is fine. */
 void erasures_free(struct erasures *erasures);
 
-/* Would this node hear of the actor's erasure? Not without a replica of their shard: then
+/* Would this node hear of the actor's erasure? Not unless it follows their shard: then
  * nothing of theirs may be kept. Any thread. */
 bool erasures_heard(const struct erasures *erasures, struct hash128 actor);
 
