@@ -15,21 +15,36 @@ static bool hold_flow_waits(const struct hold_flow *flow,
                                 outcome->has_hold && outcome->hold.unsettled);
 }
 
-void hold_flow_heard(struct hold_flow *flow, const struct inventory_outcome *outcome)
+static enum hold_step hold_flow_next(const struct hold_flow *flow,
+                                     const struct inventory_outcome *outcome)
 {
     bool contended = outcome->status == STATUS_STOCK_CONTENDED;
     bool passes = contended || outcome->status == STATUS_QUORUM_LOST;
+    bool seals = flow->kind == INVENTORY_REQUEST_SEAL;
     if (flow->step == HOLD_STEP_PROPOSE && hold_flow_waits(flow, outcome)) {
-        flow->step = HOLD_STEP_WAIT;
-    } else if (flow->step == HOLD_STEP_SEAL || !passes || outcome->pending ||
-               (flow->step == HOLD_STEP_PROPOSE &&
-                flow->kind == INVENTORY_REQUEST_SEAL)) {
-        flow->step = HOLD_STEP_DONE;
-    } else if (contended && flow->kind != INVENTORY_REQUEST_SEAL &&
-               flow->retries < HOLD_FLOW_RETRIES_MAX) {
-        flow->step = HOLD_STEP_PAUSE;
-    } else {
-        flow->step = HOLD_STEP_SEAL;
+        return HOLD_STEP_WAIT;
+    }
+    if (!flow->begun && !seals && outcome->replayed && outcome->next_attempt != 0) {
+        return HOLD_STEP_PROPOSE; /* the outcome of an earlier call */
+    }
+    if (flow->step == HOLD_STEP_SEAL || !passes || outcome->pending ||
+        (flow->step == HOLD_STEP_PROPOSE && seals)) {
+        return HOLD_STEP_DONE;
+    }
+    if (contended && !seals && flow->retries < HOLD_FLOW_RETRIES_MAX) {
+        return HOLD_STEP_PAUSE;
+    }
+    return seals || outcome->next_attempt == 0 ? HOLD_STEP_SEAL : HOLD_STEP_DONE;
+}
+
+void hold_flow_heard(struct hold_flow *flow, const struct inventory_outcome *outcome)
+{
+    flow->step = hold_flow_next(flow, outcome);
+    flow->begun = true;
+    if (flow->step == HOLD_STEP_PROPOSE) {
+        flow->attempt = outcome->next_attempt;
+    } else if (flow->step == HOLD_STEP_PAUSE && outcome->next_attempt > flow->attempt) {
+        flow->attempt = outcome->next_attempt - 1; /* raised when the pause ends */
     }
 }
 

@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One call about a hold, from the first proposal to what its caller is told: waits while
- * other shards have not answered, tries contended holds again, and seals what it gives up,
- * so that no late attempt can make true what was told to be untrue.
+ * One call about a hold, from the first proposal to the response. It waits while other shards
+ * have not answered and retries contended holds.
  *
  *     PROPOSE -> decided -----------------------------------------> DONE
  *        ^          +--> WAIT (pending, or not applied everywhere) -> DONE
- *        |          +--> SEAL (not decided in time) ---------------> DONE
- *        +-- PAUSE <-+   contended, at most HOLD_FLOW_RETRIES_MAX times, then SEAL
+ *        +-- PAUSE <-+   contended, at most HOLD_FLOW_RETRIES_MAX times
+ *
+ * Each try has an attempt number, and a shard decides a request anew only for a higher one, so
+ * a delayed copy of an attempt changes nothing. When the caller retries with the same request
+ * id, the first proposal meets the retryable outcome of the earlier call, and the flow
+ * continues with the attempt after it. Shards at feature level 1 do not report that number;
+ * there the flow ends with SEAL, which makes the outcome final.
  *
  * Of a REQUEST_SEAL itself (GetOutcome) only what is pending is waited for, and sealed then.
  *
@@ -45,6 +49,7 @@ struct hold_flow {
     enum hold_step step;
     uint32_t attempt;
     uint32_t retries;
+    bool begun; /* an outcome was heard before */
 };
 
 void hold_flow_init(struct hold_flow *flow, enum inventory_command_kind kind);

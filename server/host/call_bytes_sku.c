@@ -21,7 +21,7 @@ WIRE_KNOWS(inventory_answer, 440);
 WIRE_KNOWS(inventory_hold_event, 160);
 WIRE_KNOWS(inventory_open_count, 80);
 WIRE_KNOWS(inventory_counted, 32);
-WIRE_KNOWS(inventory_outcome, 1672);
+WIRE_KNOWS(inventory_outcome, 1680);
 WIRE_KNOWS(inventory_source_outcome, 80);
 WIRE_KNOWS(inventory_source_failure, 40);
 WIRE_KNOWS(inventory_product, 104);
@@ -528,7 +528,9 @@ static void wire_made(struct wire *wire, struct inventory_outcome *outcome)
 void wire_inventory_outcome(struct wire *wire, struct inventory_outcome *outcome)
 {
     wire_status(wire, &outcome->status);
-    wire_bool(wire, &outcome->pending);
+    if (wire_bool_extended(wire, &outcome->pending, outcome->next_attempt != 0)) {
+        wire_u32(wire, &outcome->next_attempt);
+    }
     wire_bool(wire, &outcome->replayed);
     wire_bool(wire, &outcome->duplicate);
     wire_made(wire, outcome);

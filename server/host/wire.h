@@ -104,6 +104,19 @@ static inline void wire_bool(struct wire *wire, bool *value)
     *value = byte == 1;
 }
 
+/* A bool whose byte also says whether fields of feature level 2 follow; returns that.
+ * `extended` counts when writing. Without them the byte is that of wire_bool. */
+static inline bool wire_bool_extended(struct wire *wire, bool *value, bool extended)
+{
+    uint8_t byte = (uint8_t)(*value | (wire_writes(wire) && extended) << 1);
+    wire_u8(wire, &byte);
+    if (byte > 3) {
+        wire_fail(wire);
+    }
+    *value = (byte & 1) != 0;
+    return (byte & 2) != 0;
+}
+
 /* An enum of at most `last`; callers cast through the temporary of WIRE_ENUM. */
 static inline uint32_t wire_number(struct wire *wire, uint32_t value, uint32_t last)
 {

@@ -10,6 +10,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/buffer.h"
 #include "shard/base/encode.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/heap.h"
 #include "shard/base/import_lane.h"
 #include "shard/base/list.h"
@@ -268,6 +269,12 @@ struct inventory {
     struct apply_context apply;
 };
 
+/* Do the rules of feature level 2 hold? In a read: as of the last entry applied. */
+static inline bool state_level_2(const struct inventory *inventory)
+{
+    return inventory->apply.position.feature_level >= FEATURE_LEVEL_2;
+}
+
 /* --- state.c ------------------------------------------------------------------------ */
 uint64_t state_hash(const struct inventory *inventory, struct slice id);
 bool state_owns(const struct inventory *inventory, uint64_t hash);
@@ -387,6 +394,9 @@ struct request_record *requests_find(const struct inventory *inventory,
                                      struct hash128 id);
 /* Is its outcome remembered, and for good? Nothing is written when it is asked for again. */
 bool requests_stands(const struct inventory *inventory, struct hash128 id);
+/* Sets out->next_attempt for the outcome of this attempt. */
+void requests_offer_retry(const struct inventory *inventory, uint32_t attempt,
+                          struct inventory_outcome *out);
 void requests_remember(struct inventory *inventory, const struct inventory_identity *id,
                        struct slice result);
 /* Forgets every chunk that is older than the aim. */

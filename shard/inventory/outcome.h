@@ -94,6 +94,9 @@ struct inventory_outcome {
     uint32_t line;          /* index of the line, when `field` is one of a line */
     uint64_t etag;          /* of the row written */
     uint64_t expected_line; /* SEQUENCE_GAP: the lane's last line; resume after it */
+    /* With a status that inventory_outcome_again accepts: the attempt that would be decided
+     * anew. 0 at feature level 1, where a coordinator seals what it gives up. */
+    uint32_t next_attempt;
     struct inventory_level level;
     struct inventory_level level_to;
     struct inventory_count_totals count;

@@ -166,6 +166,8 @@ static bool client_flow_over(struct sim_client *client, const struct sim_result 
 {
     struct inventory_outcome outcome = {.status = result->status,
                                         .pending = result->pending,
+                                        .replayed = result->replayed,
+                                        .next_attempt = result->next_attempt,
                                         .has_hold = result->has_hold};
     outcome.hold.unsettled = result->unsettled;
     hold_flow_heard(&client->flow, &outcome);

@@ -115,6 +115,7 @@ static void node_answer_outcome(const struct inventory_outcome *outcome,
 {
     result->replayed = outcome->replayed;
     result->pending = outcome->pending;
+    result->next_attempt = outcome->next_attempt;
     if (outcome->has_level) {
         result_level(result, &outcome->level);
     }

@@ -151,9 +151,10 @@ struct sim_result {
     bool decided;  /* in the log: the status is the command's outcome */
     bool appended; /* refused by nobody: may or may not be applied */
     bool replayed;
-    bool pending;    /* a hold over several shards that is not decided yet */
-    bool unsettled;  /* not applied by all its shards yet */
-    bool forgotten;  /* what became of it: nobody will ever tell */
+    bool pending;   /* a hold over several shards that is not decided yet */
+    bool unsettled; /* not applied by all its shards yet */
+    bool forgotten; /* what became of it: nobody will ever tell */
+    uint32_t next_attempt;
     uint64_t leader; /* node + 1 to try next; 0: not known */
     struct replica_stamp stamp;
     bool has_level;

@@ -109,7 +109,9 @@ static bool hold_goes_on(const struct batch_item *item)
 {
     return item->outcome != NULL &&
            (item->outcome->inventory.pending || item->status == STATUS_STOCK_CONTENDED ||
-            item->status == STATUS_QUORUM_LOST);
+            item->status == STATUS_QUORUM_LOST ||
+            (item->outcome->inventory.replayed &&
+             item->outcome->inventory.next_attempt != 0));
 }
 
 /* For those only that go on: a run is large, and most batches need none. */

@@ -226,9 +226,18 @@ static bool apply_remembered(struct inventory *inventory,
         return false;
     }
     apply_replay(inventory, record, command, arena, out);
-    if (command->kind == INVENTORY_REQUEST_SEAL && record->attempt != UINT32_MAX &&
-        inventory_outcome_again(out->status)) {
-        apply_seal(inventory, record);
+    if (!inventory_outcome_again(out->status)) {
+        return true;
+    }
+    if (command->kind == INVENTORY_REQUEST_SEAL) {
+        if (record->attempt != UINT32_MAX) {
+            apply_seal(inventory, record);
+        }
+    } else if (record->attempt == UINT32_MAX && state_level_2(inventory)) {
+        /* Sealed: a status that asks for a retry would ask for ever. */
+        *out = (struct inventory_outcome){.status = STATUS_CANCELLED, .replayed = true};
+    } else {
+        requests_offer_retry(inventory, record->attempt, out);
     }
     return true;
 }
@@ -253,6 +262,7 @@ static void apply_request(struct inventory *inventory,
     inventory->apply.identity = &identity;
     apply_decide(inventory, command, arena, out);
     inventory->apply.identity = NULL;
+    requests_offer_retry(inventory, identity.attempt, out);
     if (!apply_decided(out) || (MUTANT(refusal_forgotten) && out->status != STATUS_OK)) {
         return;
     }

@@ -37,6 +37,15 @@ bool requests_stands(const struct inventory *inventory, struct hash128 id)
     return !result_status(record->result[0], &status) || !inventory_outcome_again(status);
 }
 
+void requests_offer_retry(const struct inventory *inventory, uint32_t attempt,
+                          struct inventory_outcome *out)
+{
+    if (state_level_2(inventory) && inventory_outcome_again(out->status) &&
+        attempt != UINT32_MAX) {
+        out->next_attempt = attempt + 1;
+    }
+}
+
 static struct request_chunk *requests_chunk_add(struct inventory *inventory,
                                                 uint64_t sequence, int64_t start_ms)
 {

@@ -368,6 +368,7 @@ static enum status read_outcome(const struct inventory *inventory,
     TRY(result_decode(inventory, slice_of(record->result, record->result_size),
                       query->asked, arena, outcome));
     outcome->replayed = true;
+    requests_offer_retry(inventory, record->attempt, outcome);
     out->outcome = outcome;
     hold = read_awaited(inventory, query, outcome);
     if (hold == NULL) {

@@ -105,6 +105,12 @@ static bool multi_same(struct history_hold_id a, struct history_hold_id b)
     return a.anchor == b.anchor && a.unique == b.unique;
 }
 
+/* The same request may be decided anew after these. */
+static bool multi_retryable(enum status status)
+{
+    return status == STATUS_STOCK_CONTENDED || status == STATUS_QUORUM_LOST;
+}
+
 static void multi_once(struct check_multi *multi, const struct check_call *call)
 {
     const struct history_call *told = &call->told;
@@ -114,7 +120,7 @@ static void multi_once(struct check_multi *multi, const struct check_call *call)
         return;
     }
     known = check_facts_put(&multi->requests, 0, call->asked.request, &is_new);
-    if (!known->answered) {
+    if (!known->answered || multi_retryable(known->status)) {
         known->answered = true;
         known->status = told->status;
         known->hold = told->has_hold ? told->hold : (struct history_hold_id){0, 0};
@@ -134,6 +140,11 @@ void check_multi_call(struct check_multi *multi, const struct check_call *call)
 {
     struct multi_told *told;
     if (call->open || call->failed) {
+        struct multi_request *known =
+            check_facts_find(&multi->requests, 0, call->asked.request);
+        if (known != NULL && multi_retryable(known->status)) {
+            known->answered = false; /* the retry may have succeeded */
+        }
         return;
     }
     multi_once(multi, call);

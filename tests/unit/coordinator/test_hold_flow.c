@@ -69,6 +69,43 @@ TEST(hold_flow, a_hold_that_was_not_decided_in_time_is_sealed_before_it_is_told)
     EXPECT_EQ(heard(&flow, STATUS_QUORUM_LOST), HOLD_STEP_DONE);
 }
 
+static enum hold_step retryable(struct hold_flow *flow, enum status status, bool replayed,
+                                uint32_t next_attempt)
+{
+    struct inventory_outcome outcome = {
+        .status = status, .replayed = replayed, .next_attempt = next_attempt};
+    hold_flow_heard(flow, &outcome);
+    return flow->step;
+}
+
+TEST(hold_flow, a_retryable_outcome_is_reported_without_a_seal)
+{
+    struct hold_flow flow;
+    hold_flow_init(&flow, INVENTORY_HOLD_CREATE);
+    EXPECT_EQ(pending(&flow), HOLD_STEP_WAIT);
+    EXPECT_EQ(retryable(&flow, STATUS_QUORUM_LOST, true, 1), HOLD_STEP_DONE);
+    hold_flow_init(&flow, INVENTORY_HOLD_CREATE);
+    for (uint32_t i = 1; i <= HOLD_FLOW_RETRIES_MAX; i++) {
+        EXPECT_EQ(retryable(&flow, STATUS_STOCK_CONTENDED, false, i), HOLD_STEP_PAUSE);
+        hold_flow_paused(&flow);
+        EXPECT_EQ(flow.attempt, i);
+    }
+    EXPECT_EQ(retryable(&flow, STATUS_STOCK_CONTENDED, false, 4), HOLD_STEP_DONE);
+}
+
+TEST(hold_flow, a_callers_retry_continues_after_the_last_attempt)
+{
+    static const enum status statuses[] = {STATUS_STOCK_CONTENDED, STATUS_QUORUM_LOST,
+                                           STATUS_QUOTA};
+    for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++) {
+        struct hold_flow flow;
+        hold_flow_init(&flow, INVENTORY_HOLD_CREATE);
+        EXPECT_EQ(retryable(&flow, statuses[i], true, 9), HOLD_STEP_PROPOSE);
+        EXPECT_EQ(flow.attempt, 9);
+        EXPECT_EQ(retryable(&flow, STATUS_QUORUM_LOST, true, 10), HOLD_STEP_DONE);
+    }
+}
+
 TEST(hold_flow, a_change_waits_for_all_shards_and_a_creation_does_not)
 {
     struct hold_flow flow;

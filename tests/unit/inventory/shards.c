@@ -44,6 +44,13 @@ void shards_open(struct shards *shards, unsigned count)
     }
 }
 
+void shards_set_level(struct shards *shards, uint32_t feature_level)
+{
+    for (unsigned i = 0; i < shards->count; i++) {
+        shards->worlds[i].feature_level = feature_level;
+    }
+}
+
 void shards_close(struct shards *shards)
 {
     for (unsigned i = 0; i < shards->count; i++) {
@@ -126,8 +133,7 @@ void shards_deliver(struct shards *shards, unsigned parcel)
 {
     const struct shards_parcel *taken = &shards->parcels[parcel];
     struct world *world = &shards->worlds[taken->to];
-    const struct apply_position position = {
-        .index = ++world->index, .term = 1, .log_ms = world->now_ms};
+    const struct apply_position position = world_next_position(world);
     struct inventory_command command;
     EXPECT_OK(command_decode_sku(taken->bytes, &shards->arena, &command));
     inventory_entry_begin(world->inventory, &position);

@@ -36,6 +36,7 @@ struct shards {
 };
 
 void shards_open(struct shards *shards, unsigned count);
+void shards_set_level(struct shards *shards, uint32_t feature_level);
 /* Every world must be whole: audited, loaded again. */
 void shards_close(struct shards *shards);
 /* At its home, and a copy everywhere else. Where it lies follows from the digit at its end. */

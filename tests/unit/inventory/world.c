@@ -6,7 +6,7 @@
 
 void world_open_range(struct world *world, struct key_range range)
 {
-    *world = (struct world){.now_ms = WORLD_START_MS};
+    *world = (struct world){.now_ms = WORLD_START_MS, .feature_level = FEATURE_LEVEL_1};
     world->store = memory_store_new();
     world->options = (struct inventory_options){
         .shard_id = 7,
@@ -54,11 +54,18 @@ void world_identify(struct world *world, struct inventory_command *command)
     identity->request_ms = world->now_ms;
 }
 
+struct apply_position world_next_position(struct world *world)
+{
+    return (struct apply_position){.index = ++world->index,
+                                   .term = 1,
+                                   .log_ms = world->now_ms,
+                                   .feature_level = world->feature_level};
+}
+
 const struct inventory_outcome *world_apply(struct world *world,
                                             struct inventory_command command)
 {
-    const struct apply_position position = {
-        .index = ++world->index, .term = 1, .log_ms = world->now_ms};
+    const struct apply_position position = world_next_position(world);
     if (command.identity.kind == INVENTORY_IDENTITY_NONE &&
         !inventory_command_of_source(command.kind)) {
         world_identify(world, &command);
@@ -71,8 +78,7 @@ const struct inventory_outcome *world_apply(struct world *world,
 
 void world_tick(struct world *world)
 {
-    const struct apply_position position = {
-        .index = ++world->index, .term = 1, .log_ms = world->now_ms};
+    const struct apply_position position = world_next_position(world);
     inventory_entry_begin(world->inventory, &position);
     inventory_entry_end(world->inventory);
 }

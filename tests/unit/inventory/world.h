@@ -7,6 +7,7 @@
 #ifndef SOUK_TESTS_UNIT_INVENTORY_WORLD_H
 #define SOUK_TESTS_UNIT_INVENTORY_WORLD_H
 
+#include "shard/base/feature_level.h"
 #include "shard/inventory/inventory.h"
 #include "shard/storage/store.h"
 
@@ -22,6 +23,7 @@ struct world {
     struct inventory *inventory;
     struct arena arena;
     int64_t now_ms;
+    uint32_t feature_level; /* of the entries from now on; 1 at first */
     uint64_t index;
     uint64_t requests;
     struct inventory_outcome last;
@@ -40,6 +42,7 @@ void world_close(struct world *world);
 /* An entry with one command. A command without identity gets a fresh request id. */
 const struct inventory_outcome *world_apply(struct world *world,
                                             struct inventory_command command);
+struct apply_position world_next_position(struct world *world);
 void world_identify(struct world *world, struct inventory_command *command);
 /* An entry without commands, at the present time. */
 void world_tick(struct world *world);
