@@ -4,8 +4,6 @@
 #     <file>.grpc-c.[ch]  typed stubs (protoc-gen-grpc-c)      -> souk_rpc, souk_stubs
 find_program(PROTOC protoc REQUIRED)
 find_program(PROTOC_GEN_C protoc-gen-c REQUIRED)
-find_path(GRPC_PROTO_ROOT grpc/health/v1/health.proto
-          PATHS /usr/share/grpc-proto REQUIRED)
 find_path(PROTOBUF_PROTO_ROOT google/protobuf/timestamp.proto PATHS /usr/include REQUIRED)
 
 set(SOUK_PROTO_OUT ${CMAKE_BINARY_DIR}/proto)
@@ -17,7 +15,7 @@ function(souk_proto_generate messages_var stubs_var root out)
   set(messages)
   set(stubs)
   set(paths -I ${root})
-  foreach(path ${CMAKE_SOURCE_DIR}/proto ${GRPC_PROTO_ROOT} ${PROTOBUF_PROTO_ROOT})
+  foreach(path ${CMAKE_SOURCE_DIR}/proto ${PROTOBUF_PROTO_ROOT})
     if(NOT path STREQUAL root)
       list(APPEND paths -I ${path})
     endif()
@@ -73,7 +71,7 @@ souk_proto_generate(PLUGIN_MESSAGES - ${PROTOBUF_PROTO_ROOT} ${SOUK_PROTO_OUT}
   google/protobuf/compiler/plugin.proto)
 souk_proto_generate(STANDARD_MESSAGES STANDARD_STUBS ${PROTOBUF_PROTO_ROOT}
   ${SOUK_PROTO_OUT} ${STANDARD_PROTO_FILES})
-souk_proto_generate(GRPC_MESSAGES GRPC_STUBS ${GRPC_PROTO_ROOT} ${SOUK_PROTO_OUT}
+souk_proto_generate(GRPC_MESSAGES GRPC_STUBS ${CMAKE_CURRENT_SOURCE_DIR} ${SOUK_PROTO_OUT}
   grpc/health/v1/health.proto grpc/reflection/v1/reflection.proto
   grpc/reflection/v1alpha/reflection.proto)
 souk_proto_generate(RPC_MESSAGES RPC_STUBS ${CMAKE_CURRENT_SOURCE_DIR} ${SOUK_PROTO_OUT}

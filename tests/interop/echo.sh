@@ -17,9 +17,9 @@ if ! command -v grpc_python_plugin >/dev/null; then
     echo "grpc_python_plugin (protobuf-compiler-grpc) is not installed"
     exit 77
 fi
-standard=/usr/share/grpc-proto
+standard=$top/proto
 mkdir "$folder/stubs"
-protoc -I "$top/proto" -I "$top" -I "$standard" -I /usr/include \
+protoc -I "$top/proto" -I "$top" -I /usr/include \
     --python_out="$folder/stubs" --grpc_python_out="$folder/stubs" \
     --plugin=protoc-gen-grpc_python="$(command -v grpc_python_plugin)" \
     "$top/tests/unit/rpc/echo.proto" "$top/proto/google/rpc/status.proto" \

@@ -20,9 +20,6 @@ trap 'rm -rf "$work"' EXIT
 mkdir "$work/stubs"
 (cd "$top/proto" &&
     protoc -I . -I /usr/include --python_out="$work/stubs" --grpc_python_out="$work/stubs" \
-        --plugin=protoc-gen-grpc_python="$plugin" souk/v1/*.proto google/rpc/*.proto)
-(cd /usr/share/grpc-proto &&
-    protoc -I . -I /usr/include --python_out="$work/stubs" --grpc_python_out="$work/stubs" \
-        --plugin=protoc-gen-grpc_python="$plugin" grpc/health/v1/health.proto \
-        grpc/reflection/v1/reflection.proto grpc/reflection/v1alpha/reflection.proto)
+        --plugin=protoc-gen-grpc_python="$plugin" souk/v1/*.proto google/rpc/*.proto \
+        grpc/*/*/*.proto)
 $python "$here/python/main.py" "$build/bin/soukd" "$work" "$@"

@@ -58,8 +58,8 @@ def configure_and_build(preset, targets):
     log_path = places.LOGS / f"build-{preset}.log"
     log_path.parent.mkdir(parents=True, exist_ok=True)
     log_path.write_text("")
-    if preset == "fuzz" and shutil.which("clang-14") is None:
-        return jobs.Result(name, jobs.SKIP, 0.0, "probe failed: no clang-14 on the PATH")
+    if preset == "fuzz" and shutil.which("clang") is None:
+        return jobs.Result(name, jobs.SKIP, 0.0, "probe failed: no clang on the PATH")
     print(f"== build {preset}", flush=True)
     with open(log_path, "a", encoding="utf-8") as log:
         configured = subprocess.run(["cmake", "--preset", preset, "-B",
