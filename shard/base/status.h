@@ -59,17 +59,19 @@ enum status_retry {
     X(HOLD_ALREADY_COMMITTED, FAILED_PRECONDITION, NEVER,  "the hold is committed and no longer expires; cancel it to return its units to stock") \
     X(HOLD_ALREADY_RELEASED,  FAILED_PRECONDITION, NEVER,  "the hold was released; create a new one") \
     X(HOLD_NOT_COMMITTED,     FAILED_PRECONDITION, NEVER,  "the hold is not committed; commit it first, or release it") \
-    X(HOLD_ALREADY_FULFILLED, FAILED_PRECONDITION, NEVER,  "the hold is fulfilled and its units have shipped; record a return as a stock adjustment with reason RETURN") \
+    X(HOLD_ALREADY_FULFILLED, FAILED_PRECONDITION, NEVER,  "the hold is fulfilled and its units have shipped; record a return with ReturnHold") \
     X(HOLD_ALREADY_CANCELLED, FAILED_PRECONDITION, NEVER,  "the hold was cancelled; create a new one") \
     X(SKU_NOT_ACTIVE,         FAILED_PRECONDITION, NEVER,  "the SKU is a draft or retired; set its state to ACTIVE to sell it") \
     X(SKU_IN_USE,             FAILED_PRECONDITION, NEVER,  "the SKU still has stock or open holds; retire it instead") \
+    X(SKU_UNTRACKED,          FAILED_PRECONDITION, NEVER,  "the SKU is untracked and has no stock levels; set its tracking to TRACKED first") \
+    X(EXCEEDS_ORDER,          FAILED_PRECONDITION, NEVER,  "the order has fewer units to ship, cancel or return than requested; GetHold shows its lines") \
     X(SEQUENCE_GAP,           FAILED_PRECONDITION, REREAD, "an earlier sequence number is missing; the message says where to resume") \
     X(CONSENT_MISSING,        FAILED_PRECONDITION, NEVER,  "the customer did not consent to this purpose") \
     X(QUANTITY_LIMIT,         FAILED_PRECONDITION, NEVER,  "a quantity or count limit is reached; the message names it") \
     X(UPGRADE_PENDING,        FAILED_PRECONDITION, NEVER,  "the cluster has not finished a rolling upgrade; upgrade every node, then run souk cluster finalize") \
     X(ETAG_MISMATCH,          ABORTED,             REREAD, "the resource changed since it was read; read it again") \
     X(STOCK_COMPARE_FAILED,   ABORTED,             REREAD, "the stock level differs from the expected value; the message gives the current value") \
-    X(STOCK_CONTENDED,        ABORTED,             SAME,   "concurrent undecided holds claim the same units; retry") \
+    X(STOCK_CONTENDED,        ABORTED,             SAME,   "a concurrent request for the same units or the same hold is still undecided; retry with the same request_id") \
     X(SOURCE_SUPERSEDED,      ABORTED,             NEVER,  "a newer stream or a higher source_epoch has taken over this source") \
     X(QUANTITY_OVERFLOW,      OUT_OF_RANGE,        NEVER,  "the quantity would exceed the maximum of a stock level") \
     X(RESUME_POINT_COMPACTED, OUT_OF_RANGE,        NEVER,  "the history before this resume token was discarded; start again from a snapshot") \
