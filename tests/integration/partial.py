@@ -43,7 +43,7 @@ def questions():
 
 def all_agree():
     return all(node.Recommend(count=8, **question).coverage.fraction == 1
-               and shown(node, **question) == shown(LONE, **question)
+               and shown(node, coverage=0, **question) == shown(LONE, **question)
                for question in questions() for node in NODES)
 
 
@@ -58,7 +58,7 @@ def who_was_just_erased_counts_on_no_node():
         LONE.EraseCustomer(customer_id=f"c{turn}")
         expected = shown(LONE, placement="trending")
         proof = NODES[turn % 5].EraseCustomer(customer_id=f"c{turn}").proof
-        assert all(shown(node, placement="trending") == expected for node in NODES)
+        assert all(shown(node, coverage=0, placement="trending") == expected for node in NODES)
         assert len(proof.confirmations) == 3
 
 

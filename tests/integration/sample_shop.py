@@ -31,9 +31,9 @@ def fill(node):
     assert node.RecordEvents(events=events).stored == len(events)
 
 
-def shown(node, **question):
+def shown(node, coverage=1, **question):
     answer = node.Recommend(count=8, **question)
-    assert answer.coverage.fraction == 1 and answer.items
+    assert answer.coverage.fraction >= coverage and answer.items
     for item in answer.items:
         item.stock.ClearField("stamp")
     return list(answer.items)
