@@ -72,3 +72,26 @@ void host_state_persisted(struct shard_host *host, uint64_t shard_id, uint64_t i
         host_follow(host, shard);
     }
 }
+
+struct replica *host_take_load(struct shard_host *host)
+{
+    for (size_t i = 0; i < host->shard_count; i++) {
+        if (replica_load_take(host->shards[i]->replica)) {
+            return host->shards[i]->replica;
+        }
+    }
+    return NULL;
+}
+
+void host_loaded(struct shard_host *host, struct moment now, uint64_t shard_id,
+                 uint64_t loaded_replica_id)
+{
+    struct host_shard *shard = host_find(host, shard_id);
+    if (shard == NULL || replica_id(shard->replica) != loaded_replica_id) {
+        return; /* it was retired meanwhile */
+    }
+    replica_load_end(shard->replica, now);
+    host_harvest(host, shard);
+    host_note_dirty(host, shard, now);
+    host_follow(host, shard);
+}

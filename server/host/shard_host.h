@@ -146,6 +146,11 @@ size_t host_batches_in_flight(const struct shard_host *host);
 bool host_state_turn(struct shard_host *host, struct moment now, bool force,
                      struct store_batch *batch);
 void host_state_written(struct shard_host *host);
+/* After host_state_written: a replica for replica_load_run; NULL when there is no more. */
+struct replica *host_take_load(struct shard_host *host);
+/* replica_load_run has returned. */
+void host_loaded(struct shard_host *host, struct moment now, uint64_t shard_id,
+                 uint64_t loaded_replica_id);
 /* From the apply writer: what would survive a crash (replica_persisted_index). */
 void host_state_persisted(struct shard_host *host, uint64_t shard_id, uint64_t index);
 

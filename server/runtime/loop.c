@@ -276,14 +276,17 @@ enum status loop_take_replica(struct loop *loop, struct replica **replica)
     return host_add(loop->host, replica);
 }
 
-/* True: a state batch came back, and with it perhaps an installed state. */
+/* True: a state batch came back, or a snapshot was loaded. */
 static bool loop_write_state(struct loop *loop, struct moment now)
 {
     bool written = mailbox_take(&loop->written) != NULL;
     if (written) {
         loop->state_job_bytes = 0;
         host_state_written(loop->host);
+        loop_start_loads(loop);
     }
+    written = written || loop->loaded;
+    loop->loaded = false;
     struct apply_writer_job *job = &loop->state_job.job;
     if (host_state_turn(loop->host, now, loop_is_stopping(loop), &job->batch)) {
         loop->state_job_bytes = store_batch_bytes(&job->batch);

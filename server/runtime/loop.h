@@ -93,6 +93,7 @@ struct loop {
     size_t calls_behind;            /* that came and are not taken yet */
     bool again;                     /* something came while the turn was running */
     bool subscription_news;         /* subscriptions or their publishers may have work */
+    bool loaded;                    /* a snapshot was loaded in this turn */
     bool closing;
     bool abandoned; /* what other nodes would have to decide was given up */
 };
@@ -139,6 +140,9 @@ void loop_timer_clear(struct loop *loop, struct runtime_timer *timer);
 
 /* OK: it is the loop's host's. DRAINING: too late, it is the caller's still. */
 MUST_USE enum status loop_take_replica(struct loop *loop, struct replica **replica);
+
+/* After a state batch was written. */
+void loop_start_loads(struct loop *loop);
 
 void loop_watch(struct loop *loop, struct runtime_watcher *watcher);
 void loop_tell_watchers(struct loop *loop, struct moment now);

@@ -29,6 +29,7 @@ static struct replica_options runtime_replica_options(const struct runtime *runt
         .node_id = options->node_id,
         .seed = options->seed,
         .joins = shard->joins,
+        .loads_elsewhere = true,
     };
 }
 

@@ -109,6 +109,9 @@ void replica_close(struct replica *replica)
             replica->retired[i]->ops->free(replica->retired[i]);
         }
     }
+    if (replica->load.machine != NULL) {
+        replica->load.machine->ops->free(replica->load.machine);
+    }
     raft_free(replica->raft);
     install_close(&replica->install);
     sending_close(&replica->sending);
@@ -234,46 +237,18 @@ uint64_t replica_collect_state(struct replica *replica, struct store_batch *batc
     return replica->state_index;
 }
 
-/* What was installed takes the place of the machine. */
-static enum status replica_load_installed(struct replica *replica, struct moment now)
-{
-    size_t place = 0;
-    replica_free_retired(replica);
-    while (place < REPLICA_RETIRED_MAX && replica->retired[place] != NULL) {
-        place++;
-    }
-    if (place == REPLICA_RETIRED_MAX) {
-        return STATUS_OVERLOADED;
-    }
-    replica->retired[place] = replica->machine;
-    replica->machine = replica_machine_new(&replica->options);
-    replica_free_retired(replica);
-    return replica_load(replica, now);
-}
-
-static void replica_installed(struct replica *replica, struct moment now)
-{
-    enum status status = replica_load_installed(replica, now);
-    if (status != STATUS_OK) {
-        replica->failed = status;
-        return;
-    }
-    struct raft_event event = {.kind = RAFT_EVENT_INSTALL_DONE,
-                               .installed = {.index = replica->applied_index,
-                                             .term = replica->applied_term,
-                                             .members = &replica->members}};
-    replica_raft_step(replica, now, &event, 1);
-}
-
 void replica_state_written(struct replica *replica, struct moment now, uint64_t index)
 {
     sending_state_written(&replica->sending);
     replica->machine->ops->flushed(replica->machine, index);
-    if (replica->install_collected) {
-        replica->install_collected = false;
-        if (install_state_written(&replica->install)) {
-            replica_installed(replica, now);
-        }
+    if (!replica->install_collected) {
+        return;
+    }
+    replica->install_collected = false;
+    if (replica->install.stage == INSTALL_LOADING) {
+        replica_load_begin(replica, now);
+    } else {
+        (void)install_state_written(&replica->install);
     }
 }
 

@@ -109,6 +109,8 @@ struct replica_options {
     uint64_t replaces_replica_id;
     uint32_t healthy_voters;
 
+    bool loads_elsewhere; /* the host loads installed snapshots: replica_load_take */
+
     /* For tests; 0: what the version has. */
     uint32_t feature_level_supported;
     size_t snapshot_chunk_bytes;
@@ -196,7 +198,7 @@ MUST_USE bool replica_search_begin(const struct replica *replica,
 void replica_search_run(const struct replica_search *search, struct arena *arena,
                         struct replica_answer *out_answer);
 void replica_search_drop(const struct replica_search *search);
-/* Has a search begun that neither ran nor was dropped? */
+/* Is another thread at work in it: a search, or replica_load_run? */
 bool replica_is_searched(const struct replica *replica);
 
 /* What presses on the node. Ticks, releases and expiry go on whatever it says. */
@@ -301,6 +303,14 @@ bool replica_state_urgent(const struct replica *replica);
 /* The batch collected at this index is in the store. Reads the store when that was the
  * install of a snapshot. */
 void replica_state_written(struct replica *replica, struct moment now, uint64_t index);
+/*
+ * With `loads_elsewhere`, after replica_state_written. _take is true once for each installed
+ * snapshot. Then _run on any thread, while the replica is used as ever but not closed; then
+ * _end on the replica's thread.
+ */
+MUST_USE bool replica_load_take(struct replica *replica);
+void replica_load_run(struct replica *replica);
+void replica_load_end(struct replica *replica, struct moment now);
 /* The store would survive a crash now with this applied index (replica_persisted_index):
  * the log below it may go. */
 void replica_state_persisted(struct replica *replica, struct moment now, uint64_t index);

@@ -341,7 +341,8 @@ bool replica_is_searched(const struct replica *replica)
             return true;
         }
     }
-    return atomic_load(&replica->machine->readers) > 0;
+    return atomic_load(&replica->machine->readers) > 0 ||
+           atomic_load(&replica->load.running);
 }
 
 struct replica_read *replica_done_read(struct replica *replica)

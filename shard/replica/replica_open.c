@@ -115,7 +115,7 @@ static enum status open_load_members(struct replica *replica)
     return STATUS_OK;
 }
 
-enum status replica_load(struct replica *replica, struct moment now)
+enum status replica_load_meta(struct replica *replica, struct moment now)
 {
     struct meta_applied applied = {0};
     struct problem unwanted;
@@ -129,7 +129,6 @@ enum status replica_load(struct replica *replica, struct moment now)
     if (here) {
         TRY(meta_applied_decode(buffer_slice(&replica->value), &applied));
     }
-    TRY(replica->machine->ops->load(replica->machine, applied.index));
     replica->applied_index = applied.index;
     replica->applied_term = applied.term;
     replica->applied_log_ms = applied.log_time_ms;
@@ -519,7 +518,8 @@ enum status replica_start(struct replica *replica, struct moment now,
     TRY(open_check_descriptor(replica, replica->options.replica_id, problem));
     open_note_dead(replica);
     TRY(open_resume_install(replica));
-    TRY(replica_load(replica, now));
+    TRY(replica_load_meta(replica, now));
+    TRY(replica->machine->ops->load(replica->machine, replica->applied_index));
     TRY(open_bounds(replica, &bounds));
     if (bounds.last_index > replica->applied_index &&
         bounds.first_index > replica->applied_index + 1) {

@@ -73,6 +73,13 @@ struct replica {
     struct replica_options options;
     struct machine *machine;
     struct machine *retired[REPLICA_RETIRED_MAX]; /* somebody still searches in them */
+    struct {
+        struct machine *machine; /* NULL: no snapshot is being loaded */
+        uint64_t index;
+        enum status status;
+        bool taken;
+        _Atomic(bool) running; /* `machine` and `status` are another thread's */
+    } load;
     struct log_time clock;
     struct replica_pressure pressure;
     enum status failed; /* not OK: an entry could not be applied; it does nothing more */
@@ -186,8 +193,10 @@ enum status replica_serve_level(struct replica *replica, const struct replica_re
 /* From options to a replica that is ready to step. */
 enum status replica_start(struct replica *replica, struct moment now,
                           struct problem *problem);
-/* The state in the store, whose index is at most the log's; into a fresh machine. */
-enum status replica_load(struct replica *replica, struct moment now);
+/* Reads the descriptor, the members and the applied index from the store. */
+enum status replica_load_meta(struct replica *replica, struct moment now);
+/* The snapshot is in the store: a new machine is to be loaded from it. */
+void replica_load_begin(struct replica *replica, struct moment now);
 struct machine *replica_machine_new(const struct replica_options *options);
 enum key_table replica_table(enum replica_kind kind);
 void replica_meta_key(struct replica *replica, enum meta_kind kind);

@@ -53,6 +53,7 @@ static enum status cluster_open_replica(struct cluster_world *cluster, unsigned 
         .healthy_voters = node->healthy_voters,
         .feature_level_supported = node->level_supported,
         .first_feature_level = cluster->first_feature_level,
+        .loads_elsewhere = cluster->loads_elsewhere,
         .snapshot_chunk_bytes = cluster->chunk_bytes,
     };
     struct replica *replica;

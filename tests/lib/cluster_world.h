@@ -51,6 +51,7 @@ struct cluster_world {
     unsigned unlucky_percent;
     size_t chunk_bytes;
     uint32_t first_feature_level;
+    bool loads_elsewhere; /* of replicas opened from now on; the test runs the loads */
     struct moment now;
     uint64_t boots;
     uint64_t delivered;

@@ -83,6 +83,37 @@ TEST(cluster_install, a_new_member_takes_over_a_snapshot_and_then_the_log)
 }
 
 /* Crashes the new member at each step of its first second, in one cluster after another. */
+TEST(cluster_install, a_node_works_for_its_other_shards_while_a_snapshot_is_loaded)
+{
+    struct cluster_world cluster;
+    struct replica *loading = NULL;
+    cluster_open(&cluster, 3);
+    fill(&cluster);
+    cluster.loads_elsewhere = true;
+    unsigned added = cluster_add(&cluster);
+    struct shard_host *host = cluster.nodes[added].world.host;
+    EXPECT_OK(cluster_change(&cluster, WORLD_SKU_SHARD, RAFT_ADD_LEARNER, added));
+    for (unsigned i = 0; i < 300 && loading == NULL; i++) {
+        cluster_step(&cluster);
+        loading = host_take_load(host);
+    }
+    EXPECT(loading != NULL);
+    EXPECT_OK(cluster_change(&cluster, WORLD_CUSTOMER_SHARD, RAFT_ADD_LEARNER, added));
+    cluster_run_ms(&cluster, 30000); /* longer than any timeout of an install */
+    EXPECT(cluster_status(&cluster, added, WORLD_SKU_SHARD).installing);
+    EXPECT(replica_is_searched(loading));
+    struct replica *other = host_take_load(host);
+    if (other != NULL) {
+        replica_load_run(other);
+        host_loaded(host, cluster.now, WORLD_CUSTOMER_SHARD, replica_id(other));
+    }
+    cluster_expect_same(&cluster, WORLD_CUSTOMER_SHARD);
+    replica_load_run(loading);
+    host_loaded(host, cluster.now, WORLD_SKU_SHARD, replica_id(loading));
+    cluster_expect_same(&cluster, WORLD_SKU_SHARD);
+    cluster_close(&cluster);
+}
+
 TEST(cluster_install, a_new_member_may_crash_at_every_step)
 {
     unsigned mute = 0;
