@@ -113,6 +113,11 @@ static const struct command table_commands[] = {
      "that this prints. A cluster of three nodes fails over automatically when one is lost.\n",
      "  souk cluster init\n  soukd --dir /var/lib/souk --join 127.0.0.1:7401     on each further node\n",
      {{NULL, NULL, NULL}}, cli_cluster_init},
+    {"cluster finalize", "", 0, 0, "end a rolling upgrade and enable the new release's features",
+     "Run it once every node has the new release. Until then any node can be rolled back, and new\n"
+     "features fail with UPGRADE_PENDING. It cannot be undone. It is safe to repeat.\n",
+     "  souk cluster finalize --dry-run\n  souk cluster finalize\n",
+     {{"dry-run", NULL, "check that every node is ready, and change nothing"}}, cli_cluster_finalize},
     {"cluster status", "", 0, 0, "show nodes and each shard's leader and followers",
      "Same as souk status. LAG is the number of log entries by which the slowest replica is behind.\n",
      "  souk cluster status\n  souk cluster status -o json | jq '.shards[].replicas'\n", {{NULL, NULL, NULL}}, cli_status},

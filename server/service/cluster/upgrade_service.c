@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * souk.v1.UpgradeService. Finalizing asks the leader of one shard after another:
+ *
+ *     the directory, whose members are all nodes: do they support the level?
+ *     each data shard: raise it, and wait until that is applied
+ *     the directory: the same, last, so that its level is the cluster's
+ *
+ * Nothing is remembered: a call that is repeated passes over the shards that are done.
+ */
+#include "proto/souk/internal/v1/upgrade.pb-c.h"
+#include "proto/souk/v1/upgrade.grpc-c.h"
+#include "server/service/call/service_private.h"
+#include "shard/base/assert.h"
+#include "shard/base/log.h"
+#include "shard/base/memory.h"
+#include "shard/replica/message.h"
+
+enum {
+    UPGRADE_PAUSE_US = 20 * 1000,
+    UPGRADE_SILENCE_US = 2 * 1000 * 1000, /* before a silent node counts as down */
+};
+
+struct upgrade {
+    struct edge edge;
+    bool validate_only;
+    uint32_t previous_level;
+    unsigned step; /* 0: the check; then the data shards; then the directory */
+    uint64_t step_started_us;
+    struct shard_call call;
+    struct replica_query query;
+    struct replica_answer answer;
+    struct runtime_timer timer;
+};
+
+static void upgrade_ask(struct runtime_timer *timer, struct moment now);
+
+static unsigned upgrade_last_step(const struct shard_map *map)
+{
+    return shard_map_count(map, SHARD_MAP_SKU) +
+           shard_map_count(map, SHARD_MAP_CUSTOMER) + 1;
+}
+
+static uint64_t upgrade_shard(const struct shard_map *map, unsigned step)
+{
+    unsigned skus = shard_map_count(map, SHARD_MAP_SKU);
+    if (step == 0 || step == upgrade_last_step(map)) {
+        return DIRECTORY_SHARD_ID;
+    }
+    return step <= skus
+               ? shard_map_range(map, SHARD_MAP_SKU, step - 1)->shard_id
+               : shard_map_range(map, SHARD_MAP_CUSTOMER, step - 1 - skus)->shard_id;
+}
+
+static void upgrade_reply(struct upgrade *upgrade)
+{
+    Souk__V1__FinalizeUpgradeResponse response =
+        SOUK__V1__FINALIZE_UPGRADE_RESPONSE__INIT;
+    response.previous_feature_level = upgrade->previous_level;
+    response.feature_level =
+        upgrade->validate_only ? upgrade->previous_level : FEATURE_LEVEL_NEWEST;
+    response.newest_feature_level = FEATURE_LEVEL_NEWEST;
+    if (response.feature_level != response.previous_feature_level) {
+        log_event(LOG_INFO, "upgrade finalized",
+                  LOG_U64("feature_level", response.feature_level));
+    }
+    souk__v1__upgrade_service__finalize_upgrade__reply(upgrade->edge.rpc, &response);
+}
+
+static void upgrade_refuse(struct upgrade *upgrade, uint64_t node_id, bool silent)
+{
+    struct problem problem;
+    problem_set(&problem, STATUS_UPGRADE_PENDING, "", "node %llu %s, then finalize again",
+                (unsigned long long)node_id,
+                silent ? "does not respond; start it or remove it"
+                       : "runs an earlier release; upgrade it");
+    edge_fail(&upgrade->edge, &problem);
+}
+
+/* On the loop of the shard that was asked. */
+static void upgrade_ask_later(struct upgrade *upgrade, struct moment now)
+{
+    struct runtime *runtime = upgrade->edge.service->runtime;
+    unsigned loop;
+    bool found = runtime_loop_of(runtime, upgrade->call.shard_id, &loop);
+    ASSERT(found);
+    upgrade->timer.fire = upgrade_ask;
+    runtime_timer_set(runtime, loop, &upgrade->timer,
+                      now.monotonic_us + UPGRADE_PAUSE_US);
+}
+
+static void upgrade_go_on(struct upgrade *upgrade,
+                          const Souk__Internal__V1__FeatureLevelResponse *shard)
+{
+    const struct service *service = upgrade->edge.service;
+    struct moment now = service_now();
+    bool last = upgrade->step == upgrade_last_step(service->map);
+    bool done = upgrade->step == 0 || shard->level >= FEATURE_LEVEL_NEWEST;
+    for (size_t i = 0; i < shard->n_node_ids && shard->level < FEATURE_LEVEL_NEWEST;
+         i++) {
+        bool silent = shard->supported_levels[i] == 0;
+        if (silent && now.monotonic_us < upgrade->step_started_us + UPGRADE_SILENCE_US) {
+            done = false;
+        } else if (shard->supported_levels[i] < FEATURE_LEVEL_NEWEST) {
+            upgrade_refuse(upgrade, shard->node_ids[i], silent);
+            return;
+        }
+    }
+    if (!done || (last && service_cluster_level(service) < FEATURE_LEVEL_NEWEST)) {
+        upgrade_ask_later(upgrade, now);
+    } else if (last || upgrade->validate_only) {
+        upgrade_reply(upgrade);
+    } else {
+        upgrade->step++;
+        upgrade->step_started_us = now.monotonic_us;
+        upgrade_ask(&upgrade->timer, now);
+    }
+}
+
+static void upgrade_answered(struct shard_call *call)
+{
+    struct upgrade *upgrade = CONTAINER_OF(call, struct upgrade, call);
+    ProtobufCMessage *message = NULL;
+    enum status status = call->status;
+    if (status == STATUS_CHECKSUM && call->travel.sent_to != 0) {
+        upgrade_refuse(upgrade, call->travel.sent_to,
+                       false); /* it does not know the query */
+        return;
+    }
+    if (status == STATUS_OK) {
+        status = message_unpack(&souk__internal__v1__feature_level_response__descriptor,
+                                upgrade->answer.response, call->arena, &message);
+    }
+    const Souk__Internal__V1__FeatureLevelResponse *shard = (const void *)message;
+    if (status == STATUS_OK && shard->n_supported_levels == shard->n_node_ids) {
+        upgrade_go_on(upgrade, shard);
+    } else {
+        edge_fail_status(&upgrade->edge, status != STATUS_OK ? status : STATUS_INTERNAL);
+    }
+}
+
+static void upgrade_ask(struct runtime_timer *timer, struct moment now)
+{
+    struct upgrade *upgrade = CONTAINER_OF(timer, struct upgrade, timer);
+    struct edge *edge = &upgrade->edge;
+    Souk__Internal__V1__FeatureLevelRequest request =
+        SOUK__INTERNAL__V1__FEATURE_LEVEL_REQUEST__INIT;
+    (void)now;
+    request.raise_to = upgrade->step == 0 ? 0 : FEATURE_LEVEL_NEWEST;
+    upgrade->query = (struct replica_query){
+        .kind = REPLICA_QUERY_MESSAGE, .message.method = REPLICA_METHOD_FEATURE_LEVEL};
+    shard_call_init_read(&upgrade->call, upgrade_shard(edge->service->map, upgrade->step),
+                         &upgrade->query, &upgrade->answer);
+    upgrade->call.arena = edge->arena;
+    upgrade->call.deadline_us = edge->deadline_us;
+    upgrade->call.done = upgrade_answered;
+    enum status status =
+        message_pack(&request.base, edge->arena, &upgrade->query.message.request);
+    if (status == STATUS_OK) {
+        status = runtime_submit(edge->service->runtime, &upgrade->call);
+    }
+    if (status != STATUS_OK) {
+        edge_fail_status(edge, status);
+    }
+}
+
+static void upgrade_finalize(struct rpc_call *rpc,
+                             const Souk__V1__FinalizeUpgradeRequest *request,
+                             void *context)
+{
+    struct edge edge;
+    if (!edge_begin(&edge, context, rpc)) {
+        return;
+    }
+    struct upgrade *upgrade = arena_zalloc(edge.arena, sizeof *upgrade);
+    if (upgrade == NULL) {
+        edge_fail_memory(&edge);
+        return;
+    }
+    struct moment now = service_now();
+    upgrade->edge = edge;
+    upgrade->validate_only = request->validate_only;
+    upgrade->previous_level = service_cluster_level(edge.service);
+    upgrade->step_started_us = now.monotonic_us;
+    upgrade_ask(&upgrade->timer, now);
+}
+
+void upgrade_service_register(struct service *service, struct rpc_server *server)
+{
+    static const struct souk__v1__upgrade_service__handlers handlers = {
+        .finalize_upgrade = upgrade_finalize};
+    souk__v1__upgrade_service__register(server, &handlers, service);
+}

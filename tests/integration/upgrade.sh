@@ -1,0 +1,98 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# presets: release
+# timeout: 900
+# all: only
+# A cluster of release 0.1 is upgraded, rolled back, upgraded and finalized, under load.
+# shellcheck source=tests/integration/shoppers.bash
+. "$(dirname "$0")/shoppers.bash"
+old=$("$(dirname "$0")/../lib/released.sh" "$1") || {
+  code=$?
+  echo "$old"
+  exit $code
+}
+cluster_begin "$1"
+new=$bin
+
+restart_as() { # BIN NODE...
+  local release=$1 node
+  shift
+  for node; do
+    node_stop "$node"
+    bin=$release node_up "$node"
+    await_settled 1 "1, 2, 3" 1000
+  done
+}
+
+all_verified() {
+  local shard
+  for shard in $(shard_ids 1); do verified "$1" "$shard"; done
+}
+
+# Events, recommendations and an erasure through every node, with the client of the release.
+shop_works() { # CUSTOMER
+  local node
+  printf 'event_id,customer_id,kind,sku_id\n%s-1,%s,purchase,TEA\n%s-2,other-%s,purchase,TEA\n' \
+    "$1" "$1" "$1" "$1" > "$folder/events.csv"
+  bin=$old souk_at 2 import events "$folder/events.csv" > /dev/null 2>&1 || fail "import events"
+  for node in 1 2 3; do
+    bin=$old souk_at "$node" rec --customer "$1" --placement buy-again | grep -q TEA ||
+      fail "node $node does not recommend"
+  done
+  bin=$old souk_at 3 customer erase "$1" --yes > /dev/null || fail "customer erase"
+}
+
+refuses_to_finalize() { # NODE WORDS
+  ! souk_at "$1" cluster finalize > "$folder/finalize.out" 2>&1 || fail "finalize succeeded"
+  grep -q "$2" "$folder/finalize.out" || fail "finalize said: $(cat "$folder/finalize.out")"
+}
+
+level_is() { souk_at "$1" cluster finalize --dry-run -o json | grep -q "\"feature_level\": $2"; }
+
+bin=$old cluster_form
+{
+  souk_at 1 location put shop && souk_at 1 sku put TEA --name Tea && souk_at 1 stock set TEA shop 5
+} > /dev/null
+while_shopping mixed restart_as "$new" 2 3
+judged mixed 3
+for leader in 1 2; do
+  # shellcheck disable=SC2046
+  lead $leader $(shard_ids 1)
+  shop_works "mixed-$leader"
+  all_verified 2
+  refuses_to_finalize 3 "node 1 runs an earlier release"
+done
+echo "ok - nodes of both releases work together, and finalize names the older one"
+
+while_shopping upgraded restart_as "$new" 1
+judged upgraded 3
+shop_works upgraded
+level_is 1 1 || fail "the level rose by itself"
+while_shopping back restart_as "$old" 3 2 1
+judged back 3
+shop_works back
+all_verified 1
+echo "ok - an upgrade that is not finalized can be rolled back"
+
+restart_as "$new" 1 2 3
+node_kill 3
+await "the others to lead" 30 others_lead 3
+refuses_to_finalize 1 "node 3 does not respond"
+node_up 3
+await_settled 1 "1, 2, 3" 1000
+finalize() { souk_at 2 cluster finalize > /dev/null || fail "cluster finalize"; }
+while_shopping final finalize
+judged final 3
+for node in 1 2 3; do await "node $node to reach level 2" 10 level_is $node 2; done
+finalize
+shop_works final
+all_verified 1
+echo "ok - finalize raises the level under load, and can be repeated"
+
+! timeout 20 "$old/soukd" --dir "$folder/node4" --port 0 --join "$(peer_address 1)" 2> "$folder/join.out" ||
+  fail "a node of the earlier release joined"
+grep -q "upgrade the joining node" "$folder/join.out" || fail "the join said: $(cat "$folder/join.out")"
+node_up 5 --join "$(peer_address 1)"
+await_settled 1 "1, 2, 3, 4"
+await "the new node to reach level 2" 10 level_is 5 2
+echo "ok - a finalized cluster refuses the earlier release and takes this one"
