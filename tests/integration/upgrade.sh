@@ -36,7 +36,7 @@ shop_works() { # CUSTOMER
     "$1" "$1" "$1" "$1" > "$folder/events.csv"
   bin=$old souk_at 2 import events "$folder/events.csv" > /dev/null 2>&1 || fail "import events"
   for node in 1 2 3; do
-    bin=$old souk_at "$node" rec --customer "$1" --placement buy-again | grep -q TEA ||
+    bin=$old souk_at "$node" rec --customer "$1" --placement buy-again 2>&1 | grep -q TEA ||
       fail "node $node does not recommend"
   done
   bin=$old souk_at 3 customer erase "$1" --yes > /dev/null || fail "customer erase"
