@@ -3,7 +3,7 @@
 # presets: release
 # timeout: 60
 # parallel: yes
-# The client that the top README shows, run as it stands there against a fresh node.
+# The client that docs/getting-started.md shows, run as it stands there against a fresh node.
 set -eu
 bin=$1/bin
 top=$(cd "$(dirname "$0")/../.." && pwd)
@@ -25,9 +25,9 @@ for needed in protoc grpc_python_plugin; do
     exit 77
   }
 done
-sed -n '/^```python$/,/^```$/p' "$top/README.md" | sed '1d;$d' >"$work/client.py"
+sed -n '/^```python$/,/^```$/p' "$top/docs/getting-started.md" | sed '1d;$d' >"$work/client.py"
 [ -s "$work/client.py" ] || {
-  echo "not ok - the README shows no Python client"
+  echo "not ok - the page shows no Python client"
   exit 1
 }
 mkdir "$work/py"
@@ -47,9 +47,9 @@ port=$(/usr/bin/python3 -c 'import json, sys; print(json.load(open(sys.argv[1]))
 said=$(PYTHONPATH="$work/py" /usr/bin/python3 "$work/client.py" "127.0.0.1:$port")
 echo "$said"
 case "$said" in
-*"available now: 1") echo "ok - the README's client holds two of three mugs" ;;
+*"available now: 1") echo "ok - the documented client holds two of three mugs" ;;
 *)
-  echo "not ok - the README's client: three mugs less two held leave one"
+  echo "not ok - the documented client: three mugs less two held leave one"
   exit 1
   ;;
 esac
