@@ -136,7 +136,7 @@ static enum status sku_codes_default(const struct inventory_product *product,
 static bool sku_codes_lawful(uint8_t byte)
 {
     return byte > 0x20 && byte < 0x7f &&
-           identifier_valid(slice_of((uint8_t[]){'a', byte}, 2));
+           identifier_plain(slice_of((uint8_t[]){'a', byte}, 2));
 }
 
 /* Characters of UTF-8, `first` of them at most; those that no id may hold become "-". */
@@ -244,7 +244,7 @@ static enum status sku_codes_check(const struct sku_codes *codes, struct arena *
     }
     for (uint32_t i = 0; i < codes->count; i++) {
         sorted[i] = &codes->codes[i];
-        if (!identifier_valid(codes->codes[i].sku_id)) {
+        if (!identifier_plain(codes->codes[i].sku_id)) {
             return sku_codes_refuse(
                 problem, "this is no id of 1 to 128 characters:", codes->codes[i].sku_id);
         }

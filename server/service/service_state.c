@@ -3,6 +3,7 @@
 
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
 
@@ -10,6 +11,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
 #include "shard/base/identifier.h"
+#include "shard/inventory/command.h"
 
 enum {
     SERVICE_NONCES = 32, /* drawn from the system at once, per thread */
@@ -79,4 +81,30 @@ enum status service_require_level(const struct service *service, uint32_t level,
                        "%s needs feature level %u, and the cluster is at level %u; "
                        "upgrade every node, then run souk cluster finalize",
                        feature, level, current);
+}
+
+enum status service_check_command(const struct service *service,
+                                  const struct inventory_command *command,
+                                  struct problem *problem)
+{
+    char feature[sizeof problem->message];
+    if (inventory_command_check_at(command, service_cluster_level(service), problem) ==
+        STATUS_OK) {
+        return STATUS_OK;
+    }
+    snprintf(feature, sizeof feature, "this value of %s", problem->field);
+    TRY(inventory_command_check(command, problem));
+    return service_require_level(service, FEATURE_LEVEL_NEWEST, feature, problem);
+}
+
+enum status service_require_id(const struct service *service, const char *field,
+                               struct slice id, struct problem *problem)
+{
+    char feature[sizeof problem->message];
+    if (service_cluster_level(service) >= FEATURE_LEVEL_2 || id.size == 0 ||
+        identifier_plain(id)) {
+        return STATUS_OK;
+    }
+    snprintf(feature, sizeof feature, "this value of %s", field);
+    return service_require_level(service, FEATURE_LEVEL_2, feature, problem);
 }

@@ -44,6 +44,16 @@ uint32_t service_cluster_level(const struct service *service);
 MUST_USE enum status service_require_level(const struct service *service, uint32_t level,
                                            const char *feature, struct problem *problem);
 
+/* inventory_command_check, and UPGRADE_PENDING for a command that is valid only above the
+ * cluster's level. */
+struct inventory_command;
+MUST_USE enum status service_check_command(const struct service *service,
+                                           const struct inventory_command *command,
+                                           struct problem *problem);
+/* UPGRADE_PENDING if writing this valid or empty id needs a higher level. */
+MUST_USE enum status service_require_id(const struct service *service, const char *field,
+                                        struct slice id, struct problem *problem);
+
 /* Derives `secret` from the cluster id and the hash seed. */
 void service_make_secret(struct service *service);
 

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/base/identifier.h"
 
+#include "shard/base/feature_level.h"
+#include "shard/base/utf8.h"
+
 static bool identifier_character(uint8_t c)
 {
     return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
            c == '.' || c == '_' || c == '~' || c == ':' || c == '-';
 }
 
-bool identifier_valid(struct slice id)
+bool identifier_plain(struct slice id)
 {
     if (id.size == 0 || id.size > IDENTIFIER_BYTES_MAX) {
         return false;
@@ -20,6 +23,40 @@ bool identifier_valid(struct slice id)
     /* Ids become file names and URL segments in other people's systems. */
     return !slice_equal(id, slice_from_string(".")) &&
            !slice_equal(id, slice_from_string(".."));
+}
+
+/* Replicas decide by these ranges, so they change only with a feature level. */
+static bool identifier_printable(uint32_t point)
+{
+    return point >= 0x20 && !(point >= 0x7f && point <= 0x9f) &&
+           !(point >= 0x2028 && point <= 0x202e) &&
+           !(point >= 0x2066 && point <= 0x2069) && point != 0xfeff;
+}
+
+bool identifier_valid(struct slice id)
+{
+    if (identifier_plain(id)) {
+        return true;
+    }
+    if (id.size == 0 || id.size > IDENTIFIER_BYTES_MAX ||
+        slice_equal(id, slice_from_string(".")) ||
+        slice_equal(id, slice_from_string(".."))) {
+        return false;
+    }
+    for (size_t at = 0, size; at < id.size; at += size) {
+        uint32_t point = 0;
+        size = utf8_decode(slice_of(id.data + at, id.size - at), &point);
+        if (size == 0 || !identifier_printable(point) ||
+            ((point == ' ' || point == 0xa0) && (at == 0 || at + size == id.size))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool identifier_valid_at(struct slice id, uint32_t feature_level)
+{
+    return feature_level >= FEATURE_LEVEL_2 ? identifier_valid(id) : identifier_plain(id);
 }
 
 bool request_id_valid(struct slice id)

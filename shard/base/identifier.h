@@ -15,8 +15,19 @@ enum {
     UUID_TEXT_BYTES = 36,
 };
 
-/* 1-128 of [A-Za-z0-9._~:-], and neither "." nor "..". */
+/* The two rules as error messages state them. */
+#define IDENTIFIER_RULE       "1 to 128 bytes of printable UTF-8 without a space at either end"
+#define IDENTIFIER_PLAIN_RULE "1 to 128 of A-Z a-z 0-9 . _ ~ : -"
+
+/* The id of a SKU, product, location, customer or visitor: IDENTIFIER_RULE, and neither "."
+ * nor "..". Control characters, line separators and bidirectional overrides are not
+ * printable. */
 bool identifier_valid(struct slice id);
+/* IDENTIFIER_PLAIN_RULE, and neither "." nor "..": the names of channels, holds, counts and
+ * sources, and every id at feature level 1. */
+bool identifier_plain(struct slice id);
+/* The rule that a feature level has for ids. */
+bool identifier_valid_at(struct slice id, uint32_t feature_level);
 
 /* Printable ASCII without blanks, 1-64 characters. */
 bool request_id_valid(struct slice id);

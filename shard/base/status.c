@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shard/base/utf8.h"
+
 #include "shard/base/assert.h"
 
 struct status_row {
@@ -95,5 +97,6 @@ enum status problem_set(struct problem *problem, enum status status, const char 
     va_start(arguments, format);
     vsnprintf(problem->message, sizeof problem->message, format, arguments);
     va_end(arguments);
+    utf8_repair(problem->message);
     return status;
 }

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
 #include "shard/customer/customer_private.h"
 
@@ -18,6 +19,11 @@ void customer_entry_begin(struct customer_shard *shard, uint64_t index, int64_t 
         shard->shard_dirty = true;
     }
     customer_forget(shard);
+}
+
+void customer_set_feature_level(struct customer_shard *shard, uint32_t feature_level)
+{
+    shard->feature_level = feature_level;
 }
 
 void customer_entry_end(struct customer_shard *shard)
@@ -53,6 +59,22 @@ static void touch(struct customer_shard *shard, struct customer_row *row)
 {
     list_remove(&row->touched);
     list_append(&shard->touched, &row->touched);
+}
+
+/* Whether the shard's level allows an id that the command checks have accepted. */
+static bool id_allowed(const struct customer_shard *shard, struct slice id)
+{
+    return shard->feature_level >= FEATURE_LEVEL_2 || id.size == 0 ||
+           identifier_plain(id);
+}
+
+static enum status event_check(const struct customer_shard *shard,
+                               const struct customer_event *event)
+{
+    TRY(customer_event_check(event, NULL));
+    return id_allowed(shard, event->sku_id) && id_allowed(shard, event->location_id)
+               ? STATUS_OK
+               : STATUS_INVALID;
 }
 
 /* --- Imports -------------------------------------------------------------------------- */
@@ -160,7 +182,7 @@ static void event_apply_import(struct customer_shard *shard,
         break;
     }
     /* A row that is refused has had its turn; one for lack of room has not. */
-    out->status = customer_event_check(event, NULL);
+    out->status = event_check(shard, event);
     out->duplicate = out->status == STATUS_OK && command->record.imported_ids &&
                      event_known(shard, event);
     if (out->status == STATUS_OK && !out->duplicate) {
@@ -189,7 +211,7 @@ static void event_apply(struct customer_shard *shard,
         event_apply_import(shard, command, event, out);
         return;
     }
-    out->status = event->line != 0 ? STATUS_INVALID : customer_event_check(event, NULL);
+    out->status = event->line != 0 ? STATUS_INVALID : event_check(shard, event);
     if (out->status != STATUS_OK) {
         return;
     }
@@ -300,7 +322,9 @@ static void upsert_decide(struct customer_shard *shard,
                           const struct customer_upsert *upsert, struct arena *arena,
                           struct customer_outcome *out)
 {
-    out->status = customer_upsert_check(upsert, NULL);
+    out->status = id_allowed(shard, upsert->profile.customer_id)
+                      ? customer_upsert_check(upsert, NULL)
+                      : STATUS_INVALID;
     if (out->status == STATUS_OK) {
         profile_write(shard, upsert, arena, out);
     }

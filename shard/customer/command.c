@@ -78,8 +78,7 @@ enum status customer_event_check(const struct customer_event *event,
     if (event->sku_id.size > 0
             ? !identifier_valid(event->sku_id) || event->sku_hash == 0
             : !kind_without_item(event->kind) || event->sku_hash != 0) {
-        return refuse(problem, "sku_id", "must be 1-%d of [A-Za-z0-9._~:-]",
-                      CUSTOMER_SKU_ID_BYTES_MAX);
+        return refuse(problem, "sku_id", "must be " IDENTIFIER_RULE);
     }
     if (event->quantity < 0) {
         return refuse(problem, "quantity", "must not be negative");
@@ -98,8 +97,7 @@ enum status customer_event_check(const struct customer_event *event,
                       CUSTOMER_DETAIL_BYTES_MAX);
     }
     if (event->location_id.size > 0 && !identifier_valid(event->location_id)) {
-        return refuse(problem, "location_id", "must be 1-%d of [A-Za-z0-9._~:-]",
-                      CUSTOMER_LOCATION_ID_BYTES_MAX);
+        return refuse(problem, "location_id", "must be " IDENTIFIER_RULE);
     }
     return STATUS_OK;
 }
@@ -133,8 +131,7 @@ enum status customer_upsert_check(const struct customer_upsert *upsert,
 {
     const struct customer_profile *profile = &upsert->profile;
     if (!identifier_valid(profile->customer_id)) {
-        return refuse(problem, "customer.customer_id", "must be 1-%d of [A-Za-z0-9._~:-]",
-                      CUSTOMER_ID_BYTES_MAX);
+        return refuse(problem, "customer.customer_id", "must be " IDENTIFIER_RULE);
     }
     if (profile->attribute_count > upsert->attributes_max ||
         profile->attribute_count > CUSTOMER_ATTRIBUTES_MAX) {

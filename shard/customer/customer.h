@@ -77,6 +77,8 @@ MUST_USE enum status customer_load(struct customer_shard *shard);
 
 /* `log_ms` never lies below that of the entry before; a lower one counts as equal. */
 void customer_entry_begin(struct customer_shard *shard, uint64_t index, int64_t log_ms);
+/* The level whose rules decide the commands that follow; level 1 until it is set. */
+void customer_set_feature_level(struct customer_shard *shard, uint32_t feature_level);
 
 struct customer_event_outcome {
     /* OK: stored, or a duplicate. INVALID, EPOCH_CHANGED (another shard's customer),

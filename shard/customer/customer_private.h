@@ -130,6 +130,7 @@ struct customer_shard {
     struct customer_action *actions; /* scratch of derive */
     size_t action_capacity;
     uint64_t index;
+    uint32_t feature_level;
     int64_t log_ms;
     int64_t event_floor_ms;
     int64_t request_floor_ms;

@@ -488,5 +488,9 @@ uint64_t inventory_alias_by(const struct inventory_command *upsert);
  * runs it again. `problem` may be NULL. */
 MUST_USE enum status inventory_command_check(const struct inventory_command *command,
                                              struct problem *problem);
+/* inventory_command_check under the rules of a given feature level. */
+MUST_USE enum status inventory_command_check_at(const struct inventory_command *command,
+                                                uint32_t feature_level,
+                                                struct problem *problem);
 
 #endif

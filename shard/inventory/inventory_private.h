@@ -657,6 +657,7 @@ static inline void outcome_refuse(struct inventory_outcome *out, enum status sta
 
 /* For commands whose first fault is found without state; the field's path is a literal. */
 struct check_fault {
+    uint32_t feature_level; /* whose rules apply */
     enum status status;
     enum inventory_field field;
     uint32_t line;
@@ -664,7 +665,7 @@ struct check_fault {
     const char *message;
 };
 /* --- check.c ---------------------------------------------------------------------------------- */
-bool check_command(const struct inventory_command *command,
+bool check_command(const struct inventory_command *command, uint32_t feature_level,
                    struct check_fault *out_fault);
 const char *check_field_path(enum inventory_field field);
 

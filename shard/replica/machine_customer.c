@@ -133,6 +133,7 @@ static void customer_machine_begin(struct machine *machine,
                                    const struct apply_position *position)
 {
     customer_of(machine)->index = position->index;
+    customer_set_feature_level(customer_of(machine)->shard, position->feature_level);
     customer_entry_begin(customer_of(machine)->shard, position->index, position->log_ms);
 }
 

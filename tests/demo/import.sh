@@ -35,7 +35,7 @@ cat > "$work/places.csv" << 'END'
 location_id,name,type
 hall,Hall,warehouse
 shop,"Shop, front",store
-bad place,Nowhere,store
+..,Nowhere,store
 odd,Odd,castle
 END
 expect_exit 1 souk import locations "$work/places.csv" -o json
@@ -143,7 +143,7 @@ expect_exit 1 souk customer get nope
 grep -q 'souk status' "$work/last.err" || fail "an unknown customer has no next step"
 # Where something happened: in a file, by hand, in a copy, and in what trends there.
 printf '%s\n' kind,sku_id,customer_id,location_id purchase,KEPT,C-7,hall purchase,KEPT,C-8, \
-    'purchase,KEPT,C-8,no such' > "$work/where.csv"
+    'purchase,KEPT,C-8,..' > "$work/where.csv"
 expect_exit 1 souk import events "$work/where.csv" -o json
 [ "$(field applied < "$work/out")" = 2 ] || fail "two of three events should have been applied"
 grep -q '^4,.*location_id' "$work/where.csv.rejects.csv" || fail "the bad location is not named"

@@ -20,7 +20,7 @@ counted() # ROWS APPLIED DUPLICATES REJECTED SKIPPED
 start_node 0
 
 # Sessions: empty lines, CRLF, ids that are none, a negative one, no newline at the end.
-printf '9 10\r\n\n11 a/b 12\n-1 11\n9 12' > "$work/lines.txt"
+printf '9 10\r\n\n11 .. 12\n-1 11\n9 12' > "$work/lines.txt"
 expect_exit 1 souk import sessions "$work/lines.txt" -o json
 counted 10 7 0 2 1
 grep -q '^3,' "$work/lines.txt.rejects.csv" || fail "line 3 is not in the rejects"
@@ -53,7 +53,7 @@ expect_exit 1 souk import sessions "$work/absent.txt"
 souk sku put 30 --name 'Known' > /dev/null
 expect_exit 0 souk location put shop --name Shop
 expect_exit 0 souk stock set 30 shop 3
-printf '1 30 31 32\n2 31 32 33\nx/y 30\n3\n' > "$work/histories.txt"
+printf '1 30 31 32\n2 31 32 33\n.. 30\n3\n' > "$work/histories.txt"
 printf '{"30": [1], "31": [1, 2], "99": [3]}' > "$work/attributes.json"
 expect_exit 1 souk import histories "$work/histories.txt" --hold-out 1 --stock 5 \
     --location shop --attributes "$work/attributes.json" -o json

@@ -49,7 +49,7 @@ static enum command_exit cert_sign(struct cli *cli, struct authority_issue *issu
 {
     issue->dir = cli_argument(cli, 0);
     issue->name = cli_argument(cli, 1);
-    if (!identifier_valid(slice_from_string(issue->name)) ||
+    if (!identifier_plain(slice_from_string(issue->name)) ||
         strlen(issue->name) > AUTHORITY_NAME_BYTES_MAX || issue->name[0] == '.') {
         return cli_usage(cli,
                          "NAME is 1 to %d letters, digits and ._~:-, and begins with no "

@@ -50,12 +50,14 @@ static const char *hold_text(struct hold_job *job, const char *field)
 static const char *hold_lines(struct hold_job *job, const char *field,
                               struct souk_hold_create_request *request)
 {
-    char *text = arena_string(&job->arena, field), *rest = NULL;
+    char *text = arena_string(&job->arena, field);
     struct souk_hold_line *lines =
         arena_alloc(&job->arena, SOUK_HOLD_LINES_MAX * sizeof *lines);
-    for (char *word = strtok_r(text, " ", &rest); word != NULL;
-         word = strtok_r(NULL, " ", &rest)) {
+    for (char *word; (word = text_next(&text, ' ')) != NULL;) {
         struct text_line line;
+        if (*word == '\0') {
+            continue;
+        }
         if (request->line_count == SOUK_HOLD_LINES_MAX) {
             return "lines: up to 200 in one hold";
         }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/cli/core/text.h"
+#include "shard/base/identifier.h"
 #include "shard/base/memory.h"
 
 #define NEXT_SKU "SKU" /* where none is known */
@@ -55,7 +56,8 @@ static void next_fill_counted(const struct command_line *line,
                               const struct souk_error *error, struct next_words *words)
 {
     const char *typed = next_argument(line, next_hold_line(error) + 1);
-    size_t size = typed != NULL ? strcspn(typed, "=") : 0;
+    const char *equals = typed != NULL ? strrchr(typed, '=') : NULL;
+    size_t size = equals != NULL ? (size_t)(equals - typed) : 0;
     if (size > 0 && size <= SOUK_ID_BYTES_MAX) {
         snprintf(words->sku_id, sizeof words->sku_id, "%.*s", (int)size, typed);
     }
@@ -266,6 +268,22 @@ static const char *next_by_command(const struct command_line *line,
                : NULL;
 }
 
+/* Quotes an id for a shell; one that would not fit becomes `fallback`. */
+static void next_quote(char id[SOUK_ID_BYTES_MAX + 1], const char *fallback)
+{
+    size_t size = strlen(id);
+    if (identifier_plain(slice_of(id, size))) {
+        return;
+    }
+    if (size + 2 > SOUK_ID_BYTES_MAX || strchr(id, '\'') != NULL) {
+        snprintf(id, SOUK_ID_BYTES_MAX + 1, "%s", fallback);
+        return;
+    }
+    memmove(id + 1, id, size);
+    id[0] = '\'';
+    memcpy(id + size + 1, "'", 2);
+}
+
 void next_step(const struct command_line *line, const struct souk_error *error,
                char out[NEXT_STEP_BYTES])
 {
@@ -273,6 +291,8 @@ void next_step(const struct command_line *line, const struct souk_error *error,
     const char *step;
     size_t size = 0;
     next_fill(line, error, &words);
+    next_quote(words.sku_id, NEXT_SKU);
+    next_quote(words.location_id, "LOCATION");
     step = next_by_command(line, error, &words);
     step = step != NULL ? step : next_by_reason(error->reason);
     step = step != NULL ? step : next_by_code(error, words.path);

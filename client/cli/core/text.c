@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "shard/base/identifier.h"
+#include "shard/base/utf8.h"
 
 enum {
     TEXT_NANOS = 1000000000,
@@ -320,36 +321,11 @@ void text_money_format(const struct souk_money *money, char out[TEXT_MONEY_BYTES
              (unsigned long long)units, decimals);
 }
 
-/* Bytes of one well-formed character; 0 when it is none. */
-static size_t text_character(const uint8_t *at, size_t left)
-{
-    static const uint8_t least_second[] = {[0xe0 - 0xe0] = 0xa0, [0xf0 - 0xe0] = 0x90};
-    uint8_t first = at[0];
-    size_t size = first < 0x80   ? 1
-                  : first < 0xc2 ? 0
-                  : first < 0xe0 ? 2
-                  : first < 0xf0 ? 3
-                  : first < 0xf5 ? 4
-                                 : 0;
-    if (size == 0 || size > left) {
-        return 0;
-    }
-    for (size_t i = 1; i < size; i++) {
-        if ((at[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-    }
-    if (((first == 0xe0 || first == 0xf0) && at[1] < least_second[first - 0xe0]) ||
-        (first == 0xed && at[1] > 0x9f) || (first == 0xf4 && at[1] > 0x8f)) {
-        return 0;
-    }
-    return size;
-}
-
 bool text_clean(struct slice text)
 {
     for (size_t i = 0; i < text.size;) {
-        size_t size = text_character(text.data + i, text.size - i);
+        uint32_t point;
+        size_t size = utf8_decode(slice_of(text.data + i, text.size - i), &point);
         if (size == 0 || (size == 1 && (text.data[i] < ' ' || text.data[i] == 0x7f))) {
             return false;
         }
@@ -358,19 +334,63 @@ bool text_clean(struct slice text)
     return true;
 }
 
+/* Characters that a backslash takes their meaning from. */
+static const char text_escapable[] = "\\,@: ";
+
+static bool text_escape_at(const char *text)
+{
+    return text[0] == '\\' && text[1] != '\0' && strchr(text_escapable, text[1]) != NULL;
+}
+
+/* The first or last `mark` that is not escaped; NULL if there is none. */
+static char *text_mark(char *text, char mark, bool last)
+{
+    char *found = NULL;
+    for (; *text != '\0' && (last || found == NULL); text++) {
+        if (text_escape_at(text)) {
+            text++;
+        } else if (*text == mark) {
+            found = text;
+        }
+    }
+    return found;
+}
+
+static char *text_unescape(char *text)
+{
+    char *to = text;
+    for (const char *from = text; *from != '\0'; from++) {
+        from += text_escape_at(from);
+        *to++ = *from;
+    }
+    *to = '\0';
+    return text;
+}
+
+char *text_next(char **rest, char separator)
+{
+    char *item = *rest;
+    char *end = item != NULL ? text_mark(item, separator, false) : NULL;
+    *rest = end != NULL ? end + 1 : NULL;
+    if (end != NULL) {
+        *end = '\0';
+    }
+    return item;
+}
+
 bool text_line_parse(char *text, struct text_line *out_line)
 {
-    struct text_line line = {.sku_id = text, .quantity = 1};
-    char *at = strrchr(text, '@');
+    struct text_line line = {.quantity = 1};
+    char *at = text_mark(text, '@', true);
     char *colon;
     if (at != NULL) {
         *at = '\0';
-        line.location_id = at + 1;
+        line.location_id = text_unescape(at + 1);
         if (!identifier_valid(slice_from_string(line.location_id))) {
             return false;
         }
     }
-    colon = strrchr(text, ':');
+    colon = text_mark(text, ':', true);
     if (colon != NULL && colon[1] != '\0' &&
         strspn(colon + 1, "0123456789") == strlen(colon + 1)) {
         *colon = '\0';
@@ -378,6 +398,7 @@ bool text_line_parse(char *text, struct text_line *out_line)
             return false;
         }
     }
+    line.sku_id = text_unescape(text);
     *out_line = line;
     return identifier_valid(slice_from_string(line.sku_id));
 }
@@ -387,11 +408,11 @@ bool text_split(char *text, const char **out_items, size_t max, size_t *out_coun
     size_t count = 0;
     char *rest = text;
     while (rest != NULL) {
-        char *item = strsep(&rest, ",");
+        char *item = text_next(&rest, ',');
         if (*item == '\0' || count == max) {
             return false;
         }
-        out_items[count++] = item;
+        out_items[count++] = text_unescape(item);
     }
     *out_count = count;
     return true;
@@ -420,11 +441,20 @@ void text_advice(const char *message, char out[TEXT_ADVICE_BYTES])
 
 void text_show(const char *text, char out[TEXT_SHOWN_BYTES])
 {
-    size_t used = 0;
-    for (; *text != '\0' && used + sizeof "\\xNN..." <= TEXT_SHOWN_BYTES; text++) {
-        unsigned char byte = (unsigned char)*text;
-        used += (size_t)snprintf(out + used, TEXT_SHOWN_BYTES - used,
-                                 byte >= ' ' && byte < 0x7f ? "%c" : "\\x%02x", byte);
+    size_t used = 0, left = strlen(text);
+    while (left > 0 && used + sizeof "\\xNN..." <= TEXT_SHOWN_BYTES) {
+        uint32_t point = 0;
+        size_t size = utf8_decode(slice_of(text, left), &point);
+        if (size > 0 && point >= ' ' && (point < 0x7f || point >= 0xa0)) {
+            memcpy(out + used, text, size);
+            used += size;
+        } else {
+            size = 1;
+            used += (size_t)snprintf(out + used, TEXT_SHOWN_BYTES - used, "\\x%02x",
+                                     (unsigned char)*text);
+        }
+        text += size;
+        left -= size;
     }
-    snprintf(out + used, TEXT_SHOWN_BYTES - used, "%s", *text != '\0' ? "..." : "");
+    snprintf(out + used, TEXT_SHOWN_BYTES - used, "%s", left > 0 ? "..." : "");
 }

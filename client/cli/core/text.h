@@ -53,7 +53,8 @@ bool text_clean(struct slice text);
 
 /*
  * SKU[:QTY][@LOCATION], taken apart in place. A SKU id may itself hold ':'; only a last
- * part of digits is a quantity, so such an id is written with ":1" behind it.
+ * part of digits is a quantity, so such an id is written with ":1" behind it. Here and in
+ * text_split, a backslash before one of \ , @ : or a space makes it part of the id.
  */
 struct text_line {
     const char *sku_id;
@@ -61,6 +62,9 @@ struct text_line {
     int64_t quantity;        /* 1 when absent */
 };
 bool text_line_parse(char *text, struct text_line *out_line);
+
+/* As strsep, but passes over escaped separators and leaves the escapes in place. */
+char *text_next(char **rest, char separator);
 
 /* Splits at commas in place; false when an item is empty or there are more than max. */
 bool text_split(char *text, const char **out_items, size_t max, size_t *out_count);

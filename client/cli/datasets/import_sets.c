@@ -139,7 +139,7 @@ static bool sets_stock_options(struct sets *sets)
         sets->stock.location_id = NULL;
     }
     if (!identifier_valid(slice_from_string(location ? location : "main"))) {
-        cli_usage(cli, "--location: an id is 1-128 of A-Z a-z 0-9 . _ ~ : -");
+        cli_usage(cli, "--location: an id is " IDENTIFIER_RULE);
         return false;
     }
     return cli_option_number(cli, "stock", 0, INT64_MAX, &sets->stock.on_hand);
@@ -152,7 +152,7 @@ static bool sets_options(struct sets *sets)
     sets->plan.prefix = prefix ? prefix : sets->what->visitor;
     if (prefix != NULL && *prefix != '\0' &&
         !identifier_valid(slice_from_string(prefix))) {
-        cli_usage(cli, "--prefix: an id is 1-128 of A-Z a-z 0-9 . _ ~ : -");
+        cli_usage(cli, "--prefix: an id is " IDENTIFIER_RULE);
         return false;
     }
     return sets_format_option(sets) && sets_kind_option(sets) &&

@@ -67,7 +67,7 @@ static bool retail_customer(const char *text, char *out, size_t size)
     }
     memcpy(out, text, length);
     out[length] = '\0';
-    return length == 0 || identifier_valid(slice_of(out, length));
+    return length == 0 || identifier_plain(slice_of(out, length));
 }
 
 static enum retail_outcome retail_bad(struct retail_line *out, const char *why)
@@ -99,7 +99,7 @@ static enum retail_outcome retail_judge(struct retail_line *line)
     if (free && !known) {
         return retail_skip(line, "stock correction");
     }
-    if (!identifier_valid(slice_from_string(line->sku_id))) {
+    if (!identifier_plain(slice_from_string(line->sku_id))) {
         return retail_bad(line, "StockCode: not an id");
     }
     if (cancelled && !known) {
@@ -124,7 +124,7 @@ enum retail_outcome retail_line_read(const struct retail_columns *columns,
     }
     if (!retail_upper(retail_field(row, columns->invoice), out->invoice,
                       sizeof out->invoice) ||
-        !identifier_valid(slice_from_string(out->invoice))) {
+        !identifier_plain(slice_from_string(out->invoice))) {
         return retail_bad(out, "InvoiceNo: not an id");
     }
     if (!retail_customer(retail_field(row, columns->customer), out->customer_id,

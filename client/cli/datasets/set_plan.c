@@ -6,7 +6,7 @@
 
 #include "client/cli/core/text.h"
 
-static const char set_bad_id[] = "an id is 1-128 of A-Z a-z 0-9 . _ ~ : -";
+static const char set_bad_id[] = "an id is " IDENTIFIER_RULE;
 
 static bool set_id_join(char out[IDENTIFIER_BYTES_MAX + 1], const char *prefix,
                         const char *id)
@@ -23,7 +23,7 @@ const char *set_plan_actor(const struct set_plan *plan, const struct set_record 
     memset(out, 0, sizeof *out);
     if (record->format == SET_HISTORIES || record->format == SET_BASKET_JSON) {
         if (own == NULL || !set_id_join(out->id, "", own)) {
-            return "the customer's id: an id is 1-128 of A-Z a-z 0-9 . _ ~ : -";
+            return "the customer's id: an id is " IDENTIFIER_RULE;
         }
         return NULL;
     }
@@ -34,7 +34,7 @@ const char *set_plan_actor(const struct set_plan *plan, const struct set_record 
     }
     if (!identifier_valid(slice_from_string(own)) ||
         !set_id_join(out->id, plan->prefix, own)) {
-        return "the session's id: with the prefix it is 1-128 of A-Z a-z 0-9 . _ ~ : -";
+        return "the session's id: with the prefix it is " IDENTIFIER_RULE;
     }
     memcpy(out->session_id, out->id, sizeof out->session_id);
     return NULL;

@@ -110,7 +110,7 @@ static const char *import_again(struct cli *cli, char text[IMPORT_AGAIN_BYTES])
         return NULL;
     }
     if (strlen(name) > IMPORT_AGAIN_NAME_MAX ||
-        !identifier_valid(slice_from_string(name))) {
+        !identifier_plain(slice_from_string(name))) {
         cli_usage(cli, "--again is a name of 1 to %d of A-Z a-z 0-9 . _ ~ : -",
                   IMPORT_AGAIN_NAME_MAX);
         return "";

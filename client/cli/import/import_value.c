@@ -39,7 +39,7 @@ bool import_id(struct import_record *record, const char *column, bool required,
         return import_bad(record, column, "is missing");
     }
     if (id != NULL && !identifier_valid(slice_from_string(id))) {
-        return import_bad(record, column, "an id is 1-128 of A-Z a-z 0-9 . _ ~ : -");
+        return import_bad(record, column, "an id is " IDENTIFIER_RULE);
     }
     *out_id = import_keep(record, id);
     return true;

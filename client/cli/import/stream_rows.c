@@ -67,8 +67,7 @@ static bool stream_id(struct stream_rows *rows, const struct csv_row *row,
     const char *id = stream_field(rows, row, column);
     if (id == NULL || !identifier_valid(slice_from_string(id))) {
         return stream_bad(rows, column,
-                          id == NULL ? "is missing"
-                                     : "an id is 1-128 of A-Z a-z 0-9 . _ ~ : -");
+                          id == NULL ? "is missing" : "an id is " IDENTIFIER_RULE);
     }
     *out = arena_string(arena, id);
     return true;

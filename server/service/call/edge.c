@@ -313,7 +313,7 @@ enum status edge_address_sku(const struct edge *edge, struct inventory_command *
 {
     const struct shard_map *map = edge->service->map;
     struct inventory_identity *identity = &command->identity;
-    TRY(inventory_command_check(command, problem));
+    TRY(service_check_command(edge->service, command, problem));
     identity->anchor = inventory_command_anchor(command, map->hash_seed);
     identity->fingerprint = inventory_command_fingerprint(command);
     *out_shard = shard_map_find(map, SHARD_MAP_SKU, identity->anchor);

@@ -98,7 +98,7 @@ static void location_validate(struct edge_one *one,
     struct problem problem;
     if (kept == NULL) {
         edge_fail_memory(&one->edge);
-    } else if (inventory_command_check(command, &problem) != STATUS_OK) {
+    } else if (service_check_command(one->edge.service, command, &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem);
     } else if (upsert->etag == 0) {
         location_would_be(one, &upsert->location);

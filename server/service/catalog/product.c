@@ -95,7 +95,7 @@ void product_call_upsert(struct rpc_call *rpc,
                       &command.identity, &problem) != STATUS_OK ||
         intake_product(request->product, request->update_mask, one->edge.arena,
                        &command.product_upsert, &problem) != STATUS_OK ||
-        inventory_command_check(&command, &problem) != STATUS_OK) {
+        service_check_command(one->edge.service, &command, &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem);
         return;
     }

@@ -263,7 +263,7 @@ void sku_write(struct edge_one *one, const struct inventory_command *command,
         edge_propose_sku(one, &write->command, sku_write_decided);
         return;
     }
-    if (inventory_command_check(command, &problem) != STATUS_OK) {
+    if (service_check_command(one->edge.service, command, &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem); /* refused before it leaves a trace */
         return;
     }
@@ -361,7 +361,7 @@ void sku_write_try(struct edge_one *one, const struct inventory_command *command
         edge_fail_memory(&one->edge);
         return;
     }
-    if (inventory_command_check(command, &problem) != STATUS_OK) {
+    if (service_check_command(one->edge.service, command, &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem);
         return;
     }

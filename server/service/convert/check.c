@@ -21,13 +21,22 @@ enum status check_id(const char *field, const char *text, struct slice *out,
     struct slice id = slice_from_string(text);
     if (!identifier_valid(id)) {
         return problem_set(problem, STATUS_INVALID, field,
-                           "%s: an id is 1 to %d of A-Z a-z 0-9 . _ ~ : -", field,
-                           IDENTIFIER_BYTES_MAX);
+                           "%s: an id is " IDENTIFIER_RULE, field);
     }
     if (out != NULL) {
         *out = id;
     }
     return STATUS_OK;
+}
+
+enum status check_plain_id(const char *field, const char *text, struct slice *out,
+                           struct problem *problem)
+{
+    if (!identifier_plain(slice_from_string(text))) {
+        return problem_set(problem, STATUS_INVALID, field,
+                           "%s: an id is " IDENTIFIER_PLAIN_RULE, field);
+    }
+    return check_id(field, text, out, problem);
 }
 
 enum status check_id_at(struct check_place place, const char *text, struct slice *out,

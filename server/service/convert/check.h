@@ -27,6 +27,9 @@ enum {
 /* An id: 1-128 of [A-Za-z0-9._~:-]. `out` may be NULL. */
 MUST_USE enum status check_id(const char *field, const char *text, struct slice *out,
                               struct problem *problem);
+/* check_id for the names of channels, holds, counts and sources: identifier_plain. */
+MUST_USE enum status check_plain_id(const char *field, const char *text,
+                                    struct slice *out, struct problem *problem);
 /* An id in a list: "sku_ids[3]", or with the leaf ".sku_id" "lines[3].sku_id". Lists are long,
  * so the path is made for a refusal alone. */
 struct check_place {

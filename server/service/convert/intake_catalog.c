@@ -253,7 +253,7 @@ static enum status intake_identifiers(const struct inventory_sku *sku,
             TRY(intake_gtin(text, field, problem));
         } else if (!identifier_valid(text)) {
             return problem_set(problem, STATUS_INVALID, field,
-                               "%s: an alias is 1-128 of A-Z a-z 0-9 . _ ~ : -", field);
+                               "%s: an alias is " IDENTIFIER_RULE, field);
         }
         seen[i] = inventory_identifier_canonical(text, arena);
         if (!gtin && slice_equal(text, sku->sku_id)) {
@@ -470,7 +470,7 @@ static enum status intake_channels(const Souk__V1__Location *location,
                      problem));
     for (uint32_t i = 0; i < channels.count; i++) {
         snprintf(field, sizeof field, "%s[%u]", rules.field, i);
-        TRY(check_id(field, location->channels[i], NULL, problem));
+        TRY(check_plain_id(field, location->channels[i], NULL, problem));
         for (uint32_t j = 0; j < i; j++) {
             if (slice_equal(channels.items[i], channels.items[j])) {
                 return problem_set(problem, STATUS_INVALID, field,

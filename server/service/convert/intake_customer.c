@@ -83,6 +83,8 @@ enum status intake_customer(const struct service *service,
     }
     TRY(check_id("customer.customer_id", customer->customer_id, &out->profile.customer_id,
                  problem));
+    TRY(service_require_id(service, "customer.customer_id", out->profile.customer_id,
+                           problem));
     TRY(intake_customer_attributes(customer, attributes_max, arena, &out->profile,
                                    problem));
     out->consent_kept = customer->consent == NULL;
@@ -126,9 +128,13 @@ static enum status intake_actor(const struct service *service,
 {
     switch (event->actor_case) {
     case SOUK__V1__EVENT__ACTOR_CUSTOMER_ID:
-        return intake_person(service, event->customer_id, NULL, &out->customer, problem);
+        TRY(intake_person(service, event->customer_id, NULL, &out->customer, problem));
+        return service_require_id(service, "customer_id",
+                                  slice_from_string(event->customer_id), problem);
     case SOUK__V1__EVENT__ACTOR_VISITOR_ID:
-        return intake_person(service, NULL, event->visitor_id, &out->customer, problem);
+        TRY(intake_person(service, NULL, event->visitor_id, &out->customer, problem));
+        return service_require_id(service, "visitor_id",
+                                  slice_from_string(event->visitor_id), problem);
     case SOUK__V1__EVENT__ACTOR__NOT_SET:
         break;
     }
@@ -192,6 +198,8 @@ enum status intake_event(const struct service *service, const Souk__V1__Event *e
     TRY(check_text("detail", event->detail, CUSTOMER_DETAIL_BYTES_MAX, &out->detail,
                    problem));
     TRY(check_id_or_empty("location_id", event->location_id, &out->location_id, problem));
+    TRY(service_require_id(service, "sku_id", out->sku_id, problem));
+    TRY(service_require_id(service, "location_id", out->location_id, problem));
     if (event->quantity < 0) {
         return problem_set(problem, STATUS_INVALID, "quantity",
                            "quantity: not below 0; a return is an event of its own kind");

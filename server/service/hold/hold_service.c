@@ -110,7 +110,7 @@ static struct edge_one *hold_change_begin(struct rpc_call *rpc, struct service *
     }
     if (edge_identity(&one->edge, request_id, request_time, &command->identity,
                       &problem) != STATUS_OK ||
-        check_id("hold_id", hold_id, &id, &problem) != STATUS_OK) {
+        check_plain_id("hold_id", hold_id, &id, &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem);
         return NULL;
     }
@@ -315,7 +315,7 @@ static void hold_get(struct rpc_call *rpc, const Souk__V1__GetHoldRequest *reque
     if (one == NULL) {
         return;
     }
-    if (check_id("hold_id", request->hold_id, &id, &problem) != STATUS_OK ||
+    if (check_plain_id("hold_id", request->hold_id, &id, &problem) != STATUS_OK ||
         edge_read_options(&one->edge, request->read, &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem);
         return;

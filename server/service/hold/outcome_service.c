@@ -28,7 +28,7 @@ static enum status outcome_anchor(const struct service *service,
         *out_anchor = hash64(id, service->map->hash_seed);
         return STATUS_OK;
     case SOUK__V1__GET_OUTCOME_REQUEST__ANCHOR_HOLD_ID:
-        TRY(check_id("hold_id", request->hold_id, &id, problem));
+        TRY(check_plain_id("hold_id", request->hold_id, &id, problem));
         if (inventory_hold_id_parse(id, &hold) != STATUS_OK) {
             return problem_set(problem, STATUS_INVALID, "hold_id",
                                "hold_id: not an id of a hold");

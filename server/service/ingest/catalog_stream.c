@@ -41,7 +41,7 @@ static enum status catalog_take_update(const struct service *service,
         return problem_set(problem, STATUS_INVALID, "change",
                            "change: give a sku, or delete_sku_id");
     }
-    return inventory_command_check(out, problem);
+    return service_check_command(service, out, problem);
 }
 
 /* --- A batch into commands --------------------------------------------------------------- */

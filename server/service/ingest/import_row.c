@@ -164,7 +164,11 @@ static enum status import_take_sku_row(struct import_message *message,
     out->table = SHARD_MAP_SKU;
     out->is_location = row->record_case == SOUK__V1__IMPORT_ROW__RECORD_LOCATION;
     TRY(import_take_command(message, row, command, problem));
-    TRY(inventory_command_check(command, problem));
+    if (command->kind == INVENTORY_ALIAS_RESERVE) {
+        TRY(service_require_id(service, "identifier", command->alias_reserve.identifier,
+                               problem));
+    }
+    TRY(service_check_command(service, command, problem));
     command->identity = (struct inventory_identity){
         .kind = INVENTORY_IDENTITY_IMPORT,
         .anchor = inventory_command_anchor(command, service->map->hash_seed),

@@ -10,6 +10,7 @@
 #include "server/service/convert/check.h"
 #include "server/service/convert/refusal.h"
 #include "server/service/ingest/source_names.h"
+#include "server/service/ingest/source_run.h"
 #include "shard/base/assert.h"
 #include "shard/replica/command.h"
 
@@ -42,13 +43,16 @@ static enum status source_take_change(const Souk__V1__StockUpdate *update,
                        "change: give the new quantity, or a delta");
 }
 
-static enum status source_take_update(const Souk__V1__StockUpdate *update,
+static enum status source_take_update(const struct service *service,
+                                      const Souk__V1__StockUpdate *update,
                                       struct inventory_source_item *out,
                                       struct problem *problem)
 {
     TRY(rpc_message_fault(&update->base, problem));
     TRY(check_id("sku_id", update->sku_id, &out->sku_id, problem));
     TRY(check_id("location_id", update->location_id, &out->location_id, problem));
+    TRY(service_require_id(service, "sku_id", out->sku_id, problem));
+    TRY(service_require_id(service, "location_id", out->location_id, problem));
     TRY(check_text("reference", update->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &out->reference, problem));
     TRY(source_take_change(update, out, problem));
@@ -91,7 +95,7 @@ static void source_cut_update(struct source_cut *cut, const Souk__V1__StockUpdat
     struct problem problem;
     struct slice key = slice_from_string(update->sku_id);
     *item = (struct inventory_source_item){.quantity = 0};
-    if (source_take_update(update, item, &problem) != STATUS_OK) {
+    if (source_take_update(cut->intake->service, update, item, &problem) != STATUS_OK) {
         *item = (struct inventory_source_item){.quantity = 0}; /* without ids: refused */
         key.size = key.size < INVENTORY_ID_BYTES_MAX ? key.size : INVENTORY_ID_BYTES_MAX;
     }
@@ -313,7 +317,8 @@ void source_message_explain(const struct source_message *message,
                                             slice_from_string(update->location_id)};
     struct inventory_source_item item = {.quantity = 0};
     if (failure->status == STATUS_INVALID &&
-        source_take_update(update, &item, out) != STATUS_OK) {
+        source_take_update(source_run_service(message->run), update, &item, out) !=
+            STATUS_OK) {
         return;
     }
     if (failure->status == STATUS_INSUFFICIENT_STOCK && !failure->repeated) {

@@ -530,7 +530,7 @@ static enum status source_take_open(struct source_run *run,
     if (run->asked_open) {
         return problem_set(problem, STATUS_INVALID, "open", "the stream is open already");
     }
-    TRY(check_id("open.source_id", open->source_id, &id, problem));
+    TRY(check_plain_id("open.source_id", open->source_id, &id, problem));
     if (open->acked_sequence > INT64_MAX) {
         return problem_set(problem, STATUS_INVALID, "open.acked_sequence",
                            "open.acked_sequence: below 2^63");

@@ -33,7 +33,7 @@ static enum status count_part(struct edge_many *many, struct edge_part *part,
 {
     const struct shard_map *map = many->edge.service->map;
     struct arena *arena = many->edge.arena;
-    TRY(inventory_command_check(command, problem));
+    TRY(service_check_command(many->edge.service, command, problem));
     command->identity.anchor = inventory_command_anchor(command, map->hash_seed);
     command->identity.fingerprint = inventory_command_fingerprint(command);
     part->commands = arena_alloc(arena, sizeof *part->commands);
@@ -227,7 +227,7 @@ void stock_start_count(struct rpc_call *rpc, const Souk__V1__StartCountRequest *
         request->baseline == SOUK__V1__COUNT_BASELINE__COUNT_BASELINE_SUBMIT;
     if (edge_identity(&many->edge, request->request_id, request->request_time,
                       &command.identity, &problem) != STATUS_OK ||
-        check_id("count_id", request->count_id, &start->count_id, &problem) !=
+        check_plain_id("count_id", request->count_id, &start->count_id, &problem) !=
             STATUS_OK ||
         check_id("location_id", request->location_id, &start->location_id, &problem) !=
             STATUS_OK ||
@@ -393,8 +393,8 @@ void stock_submit_count(struct rpc_call *rpc, const Souk__V1__SubmitCountRequest
     }
     if (edge_identity(&many->edge, request->request_id, request->request_time,
                       &command.identity, &problem) != STATUS_OK ||
-        check_id("count_id", request->count_id, &command.count_submit.count_id,
-                 &problem) != STATUS_OK ||
+        check_plain_id("count_id", request->count_id, &command.count_submit.count_id,
+                       &problem) != STATUS_OK ||
         count_lines(many, request, &sku_ids, &problem) != STATUS_OK ||
         edge_many_by_sku(many, "lines", sku_ids, request->n_lines, &problem) !=
             STATUS_OK) {
@@ -460,8 +460,8 @@ void stock_close_count(struct rpc_call *rpc, const Souk__V1__CloseCountRequest *
     }
     if (edge_identity(&many->edge, request->request_id, request->request_time,
                       &command.identity, &problem) != STATUS_OK ||
-        check_id("count_id", request->count_id, &command.count_close.count_id,
-                 &problem) != STATUS_OK ||
+        check_plain_id("count_id", request->count_id, &command.count_close.count_id,
+                       &problem) != STATUS_OK ||
         count_to_all(many, &command, &problem) != STATUS_OK) {
         edge_fail(&many->edge, &problem);
         return;
@@ -547,7 +547,7 @@ void stock_get_count(struct rpc_call *rpc, const Souk__V1__GetCountRequest *requ
     if (many == NULL) {
         return;
     }
-    if (check_id("count_id", request->count_id, &count_id, &problem) != STATUS_OK ||
+    if (check_plain_id("count_id", request->count_id, &count_id, &problem) != STATUS_OK ||
         edge_read_options(&many->edge, request->read, &problem) != STATUS_OK ||
         count_all_parts(many, &problem) != STATUS_OK) {
         edge_fail(&many->edge, &problem);

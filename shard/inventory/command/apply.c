@@ -131,7 +131,7 @@ static void apply_decide(struct inventory *inventory,
                          struct inventory_outcome *out)
 {
     struct check_fault fault;
-    if (!check_command(command, &fault)) {
+    if (!check_command(command, inventory->apply.position.feature_level, &fault)) {
         outcome_refuse(out, fault.status, fault.field);
         out->line = fault.line;
         return;

@@ -2,6 +2,7 @@
 /* What can be refused without looking at any state. */
 #include <stdio.h>
 
+#include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
 #include "shard/inventory/command/check_private.h"
 #include "shard/inventory/geo.h"
@@ -62,10 +63,10 @@ static bool check_stock(struct slice sku_id, struct slice location_id,
                         enum stock_reason reason, struct slice reference,
                         struct check_fault *fault)
 {
-    if (!identifier_valid(sku_id)) {
+    if (!identifier_valid_at(sku_id, fault->feature_level)) {
         return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
     }
-    if (!identifier_valid(location_id)) {
+    if (!identifier_valid_at(location_id, fault->feature_level)) {
         return check_refuse(fault, INVENTORY_FIELD_LOCATION_ID, "location_id",
                             "not an id");
     }
@@ -131,7 +132,7 @@ static bool check_move(const struct inventory_stock_move *command,
                      command->reference, fault)) {
         return false;
     }
-    if (!identifier_valid(command->to_location_id)) {
+    if (!identifier_valid_at(command->to_location_id, fault->feature_level)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "to_location_id", "not an id");
     }
     if (!check_movable(command->bucket)) {
@@ -199,7 +200,7 @@ static bool check_allot(const struct inventory_stock_allot *command,
 
 static bool check_count_id(struct slice count_id, struct check_fault *fault)
 {
-    return identifier_valid(count_id) ||
+    return identifier_plain(count_id) ||
            check_refuse(fault, INVENTORY_FIELD_COUNT_ID, "count_id", "not an id");
 }
 
@@ -209,7 +210,7 @@ static bool check_count_start(const struct inventory_count_start *command,
     if (!check_count_id(command->count_id, fault)) {
         return false;
     }
-    return identifier_valid(command->location_id) ||
+    return identifier_valid_at(command->location_id, fault->feature_level) ||
            check_refuse(fault, INVENTORY_FIELD_LOCATION_ID, "location_id", "not an id");
 }
 
@@ -225,7 +226,7 @@ static bool check_count_submit(const struct inventory_count_submit *command,
     }
     for (uint32_t i = 0; i < command->line_count; i++) {
         fault->line = i;
-        if (!identifier_valid(command->lines[i].sku_id)) {
+        if (!identifier_valid_at(command->lines[i].sku_id, fault->feature_level)) {
             return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
         }
         if (command->lines[i].counted < 0) {
@@ -253,10 +254,11 @@ static bool check_lines(const struct inventory_hold_line *lines, uint32_t line_c
     for (uint32_t i = 0; i < line_count; i++) {
         const struct inventory_hold_line *line = &lines[i];
         fault->line = i;
-        if (!identifier_valid(line->sku_id)) {
+        if (!identifier_valid_at(line->sku_id, fault->feature_level)) {
             return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
         }
-        if (line->location_id.size != 0 && !identifier_valid(line->location_id)) {
+        if (line->location_id.size != 0 &&
+            !identifier_valid_at(line->location_id, fault->feature_level)) {
             return check_refuse(fault, INVENTORY_FIELD_LOCATION_ID, "location_id",
                                 "not an id");
         }
@@ -381,12 +383,13 @@ static bool check_message(enum inventory_command_kind kind,
     for (uint32_t i = 0; i < message->line_count; i++) {
         const struct inventory_message_line *line = &message->lines[i];
         if (line->quantity < (prepares ? 1 : 0) ||
-            (line->location_id.size != 0 && !identifier_valid(line->location_id))) {
+            (line->location_id.size != 0 &&
+             !identifier_valid_at(line->location_id, fault->feature_level))) {
             return check_refuse(fault, INVENTORY_FIELD_QUANTITY, "lines",
                                 "a quantity or a location is none");
         }
     }
-    if (prepares && (!identifier_valid(message->sku_id) ||
+    if (prepares && (!identifier_valid_at(message->sku_id, fault->feature_level) ||
                      !check_utf8(message->reference, INVENTORY_REFERENCE_BYTES_MAX) ||
                      !check_utf8(message->channel, INVENTORY_ID_BYTES_MAX))) {
         return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
@@ -417,7 +420,7 @@ static bool check_report(const struct inventory_hold_message *command,
 static bool check_sku_delete(const struct inventory_sku_delete *command,
                              struct check_fault *fault)
 {
-    return identifier_valid(command->sku_id) ||
+    return identifier_valid_at(command->sku_id, fault->feature_level) ||
            check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
 }
 
@@ -477,9 +480,11 @@ static bool check_nothing(const void *command, struct check_fault *fault)
     return true;
 }
 
-bool check_command(const struct inventory_command *command, struct check_fault *out_fault)
+bool check_command(const struct inventory_command *command, uint32_t feature_level,
+                   struct check_fault *out_fault)
 {
-    *out_fault = (struct check_fault){.path = "", .message = ""};
+    *out_fault =
+        (struct check_fault){.path = "", .message = "", .feature_level = feature_level};
 #define COMMAND_CHECK(name, number, payload, field, identity, key, check, ...)           \
     case name:                                                                           \
         return check(&command->payload, out_fault);
@@ -503,9 +508,15 @@ static bool check_of_line(const struct inventory_command *command,
 enum status inventory_command_check(const struct inventory_command *command,
                                     struct problem *problem)
 {
+    return inventory_command_check_at(command, FEATURE_LEVEL_NEWEST, problem);
+}
+
+enum status inventory_command_check_at(const struct inventory_command *command,
+                                       uint32_t feature_level, struct problem *problem)
+{
     struct check_fault fault;
     char path[sizeof problem->field];
-    if (check_command(command, &fault)) {
+    if (check_command(command, feature_level, &fault)) {
         return STATUS_OK;
     }
     if (problem == NULL) {

@@ -22,13 +22,14 @@ static bool check_texts(const struct slice *texts, uint32_t count, uint32_t coun
     return true;
 }
 
-static bool check_ids(const struct slice *ids, uint32_t count, uint32_t count_max)
+static bool check_ids(const struct slice *ids, uint32_t count, uint32_t count_max,
+                      const struct check_fault *fault)
 {
     if (count > count_max) {
         return false;
     }
     for (uint32_t i = 0; i < count; i++) {
-        if (!identifier_valid(ids[i])) {
+        if (!identifier_valid_at(ids[i], fault->feature_level)) {
             return false;
         }
     }
@@ -40,7 +41,7 @@ bool check_alias(struct slice identifier, struct slice sku_id, struct check_faul
     if (!check_utf8(identifier, INVENTORY_ID_BYTES_MAX) || identifier.size == 0) {
         return check_refuse(fault, INVENTORY_FIELD_IDENTIFIER, "identifier", "not an id");
     }
-    return identifier_valid(sku_id) ||
+    return identifier_valid_at(sku_id, fault->feature_level) ||
            check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
 }
 
@@ -90,10 +91,11 @@ bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *f
     uint32_t attributes_max = command->attributes_max < INVENTORY_ATTRIBUTES_MAX
                                   ? command->attributes_max
                                   : INVENTORY_ATTRIBUTES_MAX;
-    if (!identifier_valid(sku->sku_id)) {
+    if (!identifier_valid_at(sku->sku_id, fault->feature_level)) {
         return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku.sku_id", "not an id");
     }
-    if (sku->product_id.size != 0 && !identifier_valid(sku->product_id)) {
+    if (sku->product_id.size != 0 &&
+        !identifier_valid_at(sku->product_id, fault->feature_level)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.product_id", "not an id");
     }
     if (!check_utf8(sku->name, INVENTORY_TEXT_BYTES_MAX)) {
@@ -130,7 +132,7 @@ bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *f
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.gtins",
                             "too many, empty, or not UTF-8");
     }
-    if (!check_ids(sku->aliases, sku->alias_count, INVENTORY_ALIASES_MAX)) {
+    if (!check_ids(sku->aliases, sku->alias_count, INVENTORY_ALIASES_MAX, fault)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.aliases",
                             "too many, or not ids");
     }
@@ -154,7 +156,7 @@ bool check_location(const struct inventory_location_upsert *command,
                     struct check_fault *fault)
 {
     const struct inventory_location *location = &command->location;
-    if (!identifier_valid(location->location_id)) {
+    if (!identifier_valid_at(location->location_id, fault->feature_level)) {
         return check_refuse(fault, INVENTORY_FIELD_LOCATION_ID, "location.location_id",
                             "not an id");
     }
@@ -211,7 +213,7 @@ bool check_product(const struct inventory_product_upsert *command,
                    struct check_fault *fault)
 {
     const struct inventory_product *product = &command->product;
-    if (!identifier_valid(product->product_id)) {
+    if (!identifier_valid_at(product->product_id, fault->feature_level)) {
         return check_refuse(fault, INVENTORY_FIELD_PRODUCT_ID, "product.product_id",
                             "not an id");
     }
@@ -239,6 +241,6 @@ bool check_product(const struct inventory_product_upsert *command,
 
 bool check_product_id(struct slice product_id, struct check_fault *fault)
 {
-    return identifier_valid(product_id) ||
+    return identifier_valid_at(product_id, fault->feature_level) ||
            check_refuse(fault, INVENTORY_FIELD_PRODUCT_ID, "product_id", "not an id");
 }

@@ -155,7 +155,7 @@ static void source_decide(struct inventory *inventory,
 {
     struct check_fault fault;
     *out = (struct inventory_outcome){.status = STATUS_OK};
-    if (!check_command(command, &fault)) {
+    if (!check_command(command, inventory->apply.position.feature_level, &fault)) {
         outcome_refuse(out, fault.status, fault.field);
     } else if (command->kind == INVENTORY_STOCK_ADJUST) {
         stock_adjust(inventory, &command->stock_adjust, arena, out);

@@ -111,7 +111,7 @@ def found_under_all(world, flags):
         same(found(server, "00000073513537"), ("EIGHT", "GTIN", False))
         for nothing in ("OLD-99", gtin13(77), "S-99"):
             refused(lambda: resolve(server, nothing), "NOT_FOUND", field="identifier")
-        for bad in ("", "a b", "x" * 129, "../x", "a\nb"):
+        for bad in ("", " a", "x" * 129, "..", "a\nb"):
             refused(lambda: resolve(server, bad), "INVALID_ARGUMENT", field="identifier")
 
 
@@ -191,7 +191,7 @@ def test_identifiers_that_are_none_are_refused_and_leave_no_trace(world):
                        ({"gtins": ["036000291452"], "aliases": ["0036000291452"]},
                         "sku.aliases[0]"),
                        ({"aliases": ["x", "x"]}, "sku.aliases[1]"),
-                       ({"aliases": ["a b"]}, "sku.aliases[0]"),
+                       ({"aliases": [".."]}, "sku.aliases[0]"),
                        ({"aliases": [name]}, "sku.aliases[0]"),
                        ({"aliases": [f"a{n}" for n in range(65)]}, "sku.aliases"),
                        ({"aliases": ["fine"], "state": 9}, "sku.state")):

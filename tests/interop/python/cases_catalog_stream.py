@@ -111,7 +111,7 @@ def test_a_refused_change_is_told_passed_and_taken_when_it_can_be(world):
     server, source, sku = world.shared, world.name("pim"), world.name()
     server.sku(sku, on_hand=3)
     stream = Catalog(server, source).opened()
-    stream.send(1, [put(sku, ["state"], state=DRAFT), gone(sku), put("bad id"), gone("nowhere"),
+    stream.send(1, [put(sku, ["state"], state=DRAFT), gone(sku), put(".."), gone("nowhere"),
                     catalog_pb2.CatalogUpdate(), put(sku, ["brand"], brand="Acme")])
     ack = stream.acked(6)
     same([(f.sequence, f.status.reason, f.status.field) for f in ack.failures],

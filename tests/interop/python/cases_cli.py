@@ -60,7 +60,7 @@ def test_every_refusal_says_what_to_try(world):
             (("hold", "create", f"{sku}:1@nowhere"), 1, "souk location list"),
             (("hold", "get", uuid7()), 1, "souk hold list --owner"),
             (("hold", "commit", uuid7()), 1, "souk hold list --owner"),
-            (("stock", "get", "a b"), 1, "souk stock get --help"),
+            (("stock", "get", ".."), 1, "souk stock get --help"),
             (("stock", "set", sku, "main", "5", "--expect", "4"), 1,
              f"souk stock get {sku} main"),
             (("sku", "get", "nosuch"), 1, "souk sku list")):
@@ -286,7 +286,7 @@ def test_a_row_that_is_wrong_names_field_and_range(world):
 
 
 def test_an_import_counts_every_line(world):
-    text = "location_id,name\n\na-1,A\n  \na-2,B\n\n" + "a b,C\n" * 7
+    text = "location_id,name\n\na-1,A\n  \na-2,B\n\n" + "..,C\n" * 7
     done, said = import_file(world, text, "locations", code=1)
     same((done["rows"], done["applied"], done["rejected"], done["skipped"]),
          (12, 2, 7, {"empty lines": 3}))

@@ -109,7 +109,7 @@ def test_an_export_of_nobody_or_of_nothing_is_refused_with_the_field(world):
             "visitor_id")
     refused(lambda: list(server.customer.ExportCustomer(customer_pb2.ExportCustomerRequest())),
             "INVALID_ARGUMENT", "INVALID", "customer_id")
-    refused(lambda: export(server, "not an id"), "INVALID_ARGUMENT", "INVALID", "customer_id")
+    refused(lambda: export(server, ".."), "INVALID_ARGUMENT", "INVALID", "customer_id")
 
 
 def test_an_erasure_proves_what_it_took(world):
@@ -157,7 +157,7 @@ def test_an_erasure_that_is_asked_for_badly_changes_nothing(world):
         refused(lambda: call(customer_pb2.EraseCustomerRequest(request_id=uuid7())),
                 "INVALID_ARGUMENT", "INVALID", "customer_id")
         refused(lambda: call(customer_pb2.EraseCustomerRequest(
-            request_id=uuid7(), visitor_id="a b")), "INVALID_ARGUMENT", "INVALID", "visitor_id")
+            request_id=uuid7(), visitor_id="..")), "INVALID_ARGUMENT", "INVALID", "visitor_id")
     erase(server, world.name("other"), request_id=request_id)
     refused(lambda: call(customer_pb2.EraseCustomerRequest(
         request_id=request_id, customer_id=who)), "INVALID_ARGUMENT",

@@ -111,7 +111,7 @@ def test_bad_rows_are_named_and_the_others_taken(world):
     server, prefix = world.shared, world.name("imp")
     send_all(server, prefix + ":a", rows_of(prefix)[:31])
     rows = [
-        import_pb2.ImportRow(line=3, sku=catalog_pb2.Sku(sku_id="bad id")),
+        import_pb2.ImportRow(line=3, sku=catalog_pb2.Sku(sku_id="..")),
         import_pb2.ImportRow(line=5),
         import_pb2.ImportRow(line=8, stock=import_pb2.ImportStock(
             sku_id=f"{prefix}-1", location_id=f"{prefix}-shop", on_hand=7)),

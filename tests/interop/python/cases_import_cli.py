@@ -12,7 +12,7 @@ def write(world, text):
 
 def test_refused_rows_never_replace_a_file_of_somebody(world):
     server, sku = world.shared, world.name("cli")
-    for row in (f"{sku},Fine", "a b,Refused"):
+    for row in (f"{sku},Fine", "..,Refused"):
         file = write(world, f"sku_id,name\n{row}\n")
         for taken in (file, write(world, "a letter\n")):
             before = taken.read_text()
@@ -20,7 +20,7 @@ def test_refused_rows_never_replace_a_file_of_somebody(world):
             assert "--rejects" in said and "nothing was sent" in said, said
             same(taken.read_text(), before)
     souk(server, "sku", "get", sku, code=1)
-    file = write(world, "sku_id,location_id,delta\na b,main,1\n")
+    file = write(world, "sku_id,location_id,delta\n..,main,1\n")
     souk(server, "stock", "stream", str(file), "--source", world.name("wms"), "--rejects",
          str(file), code=2)
     assert file.read_text().startswith("sku_id"), file.read_text()

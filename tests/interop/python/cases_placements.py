@@ -315,7 +315,7 @@ def test_500_items_are_ranked_and_more_or_none_refused(world):
     same([ranked.item.sku_id for ranked in answer.items],
          [f"absent-{number}" for number in range(500)])
     for given, field in (([], "sku_ids"), ([f"absent-{n}" for n in range(501)], "sku_ids"),
-                         (["a", "b", "a"], "sku_ids[2]"), (["a b"], "sku_ids[0]")):
+                         (["a", "b", "a"], "sku_ids[2]"), ([".."], "sku_ids[0]")):
         refused(lambda: rank(server, sku_ids=given), "INVALID_ARGUMENT", "INVALID", field)
     refused(lambda: rank(server, sku_ids=["a"], placement="x"), "NOT_FOUND", "NOT_FOUND",
             "placement")

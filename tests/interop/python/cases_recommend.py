@@ -180,8 +180,8 @@ def test_the_number_of_shards_does_not_change_the_answer(world):
 def test_malformed_questions_are_refused(world):
     server = world.shared
     for fields, name in (({"count": -1}, "count"), ({"count": 201}, "count"),
-                         ({"cart": ["a b"]}, "cart[0]"),
-                         ({"customer_id": "a b"}, "customer_id"),
+                         ({"cart": [".."]}, "cart[0]"),
+                         ({"customer_id": ".."}, "customer_id"),
                          ({"budget": common_pb2.Budget(min_coverage=1.5)}, "budget.min_coverage"),
                          ({"budget": common_pb2.Budget(min_coverage=float("nan"))},
                           "budget.min_coverage"),

@@ -330,7 +330,7 @@ def test_a_new_epoch_starts_anew_and_an_old_one_is_refused(world):
 def test_a_refused_update_is_told_and_passed_and_told_again(world):
     server, source = world.shared, world.name("wms")
     sku, missing = server.sku(world.name(), 1), world.name("none")
-    updates = [delta(sku, 1), delta(missing, 1), delta(sku, -9), delta("no id!", 1),
+    updates = [delta(sku, 1), delta(missing, 1), delta(sku, -9), delta("..", 1),
                delta(sku, 1, location="nowhere"), stock_pb2.StockUpdate(
                    sku_id=sku, location_id="main"), delta(sku, 1)]
     stream = Stream(server, source, error_mode=CONTINUE).opened()

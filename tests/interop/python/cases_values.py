@@ -6,7 +6,7 @@ import urllib.request
 
 from world import *
 
-BAD_IDS = ("", "x" * 10240, "a\nb", "a\r\nb", "../etc/passwd", "..", "a b", "a/b", "é", "a" * 129)
+BAD_IDS = ("", "x" * 10240, "a\nb", "a\r\nb", "..", " a", "a ", "a\u2028b", "é" * 65, "a" * 129)
 TEN_YEARS = 10 * 365 * 86400
 
 
@@ -68,7 +68,7 @@ def bad_id_calls(server, sku_id):
                 session_items=[bad])),
             # Without a SKU it is the ledger of all.
             lambda: server.stock.ListMovements(
-                stock_pb2.ListMovementsRequest(sku_id=bad or "a b")),
+                stock_pb2.ListMovementsRequest(sku_id=bad or "..")),
         ]
     return with_sku
 

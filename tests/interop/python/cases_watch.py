@@ -244,7 +244,7 @@ def test_bad_tokens_and_questions_are_refused(world):
     with world.server() as foreign:
         refused(lambda: Watch(foreign, resume_token=token).message(), "INVALID_ARGUMENT",
                 "BAD_TOKEN")
-    for options, field in (({"sku_ids": ["no id!"]}, "sku_ids"),
+    for options, field in (({"sku_ids": [".."]}, "sku_ids"),
                            ({"sku_ids": ["a"] * 1001}, "sku_ids"),
                            ({"location_ids": ["a"] * 101}, "location_ids"),
                            ({"reorder_point": -1}, "reorder_point")):

@@ -103,7 +103,7 @@ def test_what_is_no_watch_is_said_so(world):
     server = world.shared
     for words, code, told in ((["--alerts", "fire"], 2, "low_stock"),
                               (["--token", "x"], 1, "resume_token"),
-                              (["no id!"], 1, "sku_ids")):
+                              ([".."], 1, "sku_ids")):
         process = watch(world, server, *words)
         _, err = process.communicate(timeout=20)
         assert process.returncode == code and told in err, (words, process.returncode, err)

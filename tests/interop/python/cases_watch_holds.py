@@ -144,7 +144,7 @@ def test_old_and_foreign_tokens_of_holds_are_refused(world):
             refused(lambda: Watch(server, **options).message(), "INVALID_ARGUMENT", "BAD_TOKEN",
                     field)
         for options, field in (({"hold_ids": ["nothing"]}, "hold_ids[0]"),
-                               ({"hold_ids": ["no id!"]}, "hold_ids[0]"),
+                               ({"hold_ids": [".."]}, "hold_ids[0]"),
                                ({"hold_ids": ["a"] * 1001}, "hold_ids"),
                                ({"owner": "o" * 129}, "owner")):
             refused(lambda: Watch(server, **options).message(), "INVALID_ARGUMENT", "INVALID",

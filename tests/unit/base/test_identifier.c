@@ -8,14 +8,17 @@ static bool valid(const char *id)
     return identifier_valid(slice_from_string(id));
 }
 
-TEST(identifier, takes_the_named_characters_and_no_other_byte)
+TEST(identifier, takes_the_characters_of_its_level_and_no_other_byte)
 {
     static const char allowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
                                   "0123456789._~:-";
     for (unsigned byte = 0; byte < 256; byte++) {
         uint8_t id[] = {'a', (uint8_t)byte};
         bool wanted = byte != 0 && strchr(allowed, (int)byte) != NULL;
-        EXPECT_EQ(identifier_valid(slice_of(id, sizeof id)), wanted);
+        EXPECT_EQ(identifier_plain(slice_of(id, sizeof id)), wanted);
+        EXPECT_EQ(identifier_valid_at(slice_of(id, sizeof id), 1), wanted);
+        EXPECT_EQ(identifier_valid_at(slice_of(id, sizeof id), 2),
+                  byte > ' ' && byte < 0x7f);
     }
 }
 
@@ -29,7 +32,17 @@ TEST(identifier, is_1_to_128_bytes_and_no_folder)
     EXPECT(identifier_valid(slice_of(id, 128)));
     EXPECT(!identifier_valid(slice_of(id, 129)));
     EXPECT(!valid(".") && !valid("..") && valid("...") && valid(".a"));
-    EXPECT(!valid("../etc/passwd") && !valid("a\r\nb") && !valid("a b"));
+}
+
+TEST(identifier, is_any_printable_utf8_without_a_space_at_either_end)
+{
+    EXPECT(valid("Bolt - 8mm") && valid("A/B+C&D#1|x") && valid("ann+shop@example.org"));
+    EXPECT(valid("gid://shop/Customer/7") && valid("T\xc3\x9cR") &&
+           valid("\xe8\x8c\xb6"));
+    EXPECT(!valid(" a") && !valid("a ") && !valid("a\xc2\xa0") && valid("1\xc2\xa0kg"));
+    EXPECT(!valid("a\r\nz") && !valid("a\xc2\x85z") && !valid("a\xe2\x80\xa8z"));
+    EXPECT(!valid("\xef\xbb\xbfz") && !valid("T\xdcR") && !valid("\xed\xa0\x80"));
+    EXPECT(!valid("\xc0\xaf") && !valid("a\xe8\x8c"));
 }
 
 TEST(identifier, request_ids_are_short_printable_ascii)

@@ -122,7 +122,7 @@ TEST(set_plan, an_owner_that_makes_no_id_is_refused)
     struct set_plan plan = plan_of(9);
     struct set_record record = record_of(SET_HISTORIES, 4, three, 3);
     struct set_actor actor;
-    record.owner = "a/b";
+    record.owner = "a\x01z";
     EXPECT(set_plan_actor(&plan, &record, &actor) != NULL);
     record.owner = long_owner; /* 128: fits alone, but not behind the prefix */
     EXPECT(set_plan_actor(&plan, &record, &actor) == NULL);
@@ -159,7 +159,7 @@ TEST(set_plan, negative_numbers_and_bytes_that_no_id_may_hold_are_refused)
     EXPECT_STRING(sku_of(SET_SESSION_LINES, "-1"), "!");
     EXPECT_STRING(sku_of(SET_BASKET_JSON, "-20"), "!");
     EXPECT_STRING(sku_of(SET_BASKET_LINES, "-20"), "!");
-    EXPECT_STRING(sku_of(SET_SESSION_LINES, "a/b"), "!");
+    EXPECT_STRING(sku_of(SET_SESSION_LINES, "a\x01z"), "!");
     EXPECT_STRING(sku_of(SET_SESSION_LINES, "."), "!");
     EXPECT_STRING(sku_of(SET_SESSION_CLICKS, ""), "!");
 }

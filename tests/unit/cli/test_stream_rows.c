@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/import/stream_rows.h"
+#include "shard/base/identifier.h"
 #include "tests/lib/test.h"
 
 static const char *const header[] = {"time",     "sku_id", "delta",  "location_id",
@@ -75,8 +76,7 @@ TEST(stream_rows, says_what_is_wrong_with_a_row)
         const char *message;
     } wrong[] = {
         {{"", "", "1", "L1"}, "sku_id: is missing"},
-        {{"", "A", "1", "no id!"},
-         "location_id: an id is 1-128 of A-Z a-z 0-9 . _ ~ : -"},
+        {{"", "A", "1", ".."}, "location_id: an id is " IDENTIFIER_RULE},
         {{"", "A", "0", "L1"}, "delta: a whole number other than 0, +5 or -2"},
         {{"", "A", "1.5", "L1"}, "delta: a whole number other than 0, +5 or -2"},
         {{"", "A", "", "L1", "-1"}, "quantity: a whole number from 0"},

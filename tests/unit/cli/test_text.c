@@ -129,7 +129,7 @@ TEST(text, takes_hold_lines_apart)
 TEST(text, refuses_hold_lines_without_an_id)
 {
     struct text_line line;
-    char none[] = ":2", nowhere[] = "A:2@", blank[] = "A B",
+    char none[] = ":2", nowhere[] = "A:2@", blank[] = "A :2",
          huge[] = "A:99999999999999999999";
     EXPECT(!text_line_parse(none, &line));
     EXPECT(!text_line_parse(nowhere, &line));
@@ -223,4 +223,23 @@ TEST(text, a_servers_advice_names_this_programs_command)
     EXPECT_STRING(out, "no location 'mars'; create it with souk location put");
     text_advice("nothing to say about UpsertSku", out);
     EXPECT_STRING(out, "nothing to say about UpsertSku");
+}
+
+TEST(text, a_backslash_makes_a_separator_part_of_an_id)
+{
+    char line[] = "ann\\@x\\:12:3@Hall 2", plain[] = "A\\B/1", list[] = "a\\,b,c\\\\,d e";
+    struct text_line parts;
+    const char *items[3];
+    size_t count = 0;
+    EXPECT(text_line_parse(line, &parts));
+    EXPECT_STRING(parts.sku_id, "ann@x:12");
+    EXPECT_EQ(parts.quantity, 3);
+    EXPECT_STRING(parts.location_id, "Hall 2");
+    EXPECT(text_line_parse(plain, &parts));
+    EXPECT_STRING(parts.sku_id, "A\\B/1");
+    EXPECT(text_split(list, items, 3, &count));
+    EXPECT_EQ(count, 3);
+    EXPECT_STRING(items[0], "a,b");
+    EXPECT_STRING(items[1], "c\\");
+    EXPECT_STRING(items[2], "d e");
 }

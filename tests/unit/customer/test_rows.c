@@ -201,7 +201,7 @@ TEST(command, an_event_that_could_harm_is_refused_with_its_field)
     EXPECT_STATUS(customer_event_check(&event, &problem), STATUS_INVALID);
     EXPECT_STRING(problem.field, "quantity");
     event = row.event;
-    event.sku_id = slice_from_string("../x y");
+    event.sku_id = slice_from_string("x\ny");
     EXPECT_STATUS(customer_event_check(&event, &problem), STATUS_INVALID);
     EXPECT_STRING(problem.field, "sku_id");
     event = row.event;

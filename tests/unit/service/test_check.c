@@ -19,10 +19,10 @@ static Google__Protobuf__Timestamp point(int64_t seconds, int32_t nanos)
     return time;
 }
 
-TEST(check, an_id_is_1_to_128_plain_characters)
+TEST(check, an_id_is_1_to_128_printable_bytes)
 {
-    const char *const bad[] = {"",    ".",    "..",   "a b",        "a/b",
-                               "a\n", "\x7f", "a\tb", "caf\xc3\xa9"};
+    const char *const bad[] = {"",    ".",    "..",   " a",     "a ",
+                               "a\n", "\x7f", "a\tb", "caf\xe9"};
     struct problem problem;
     struct slice id;
     char text[130];
