@@ -201,6 +201,7 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
         break;
     case SOUK_IMPORT_CUSTOMER:
         out->customer = convert_customer(arena, &row->record.customer);
+        out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
         break;
     case SOUK_IMPORT_EVENT:
     default:

@@ -274,6 +274,42 @@ static void profile_copy_out(const struct customer_row *row, struct arena *arena
     ASSERT(status == STATUS_OK); /* the arena of apply has no limit */
 }
 
+static bool profile_merges(const struct customer_upsert *upsert, struct slice name)
+{
+    for (uint32_t i = 0; i < upsert->merged_count; i++) {
+        if (slice_equal(upsert->merged_names[i], name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Gives `out` the stored attributes that the command does not name, then the written ones
+ * that it does. False if they are too many. */
+static bool profile_merge(const struct customer_upsert *upsert,
+                          const struct customer_profile *stored, struct arena *arena,
+                          struct customer_profile *out)
+{
+    const struct customer_profile *written = &upsert->profile;
+    struct customer_attribute *all = arena_alloc(
+        arena, (stored->attribute_count + written->attribute_count + 1) * sizeof *all);
+    uint32_t count = 0;
+    ASSERT(all != NULL); /* the arena of apply has no limit */
+    for (uint32_t i = 0; i < stored->attribute_count; i++) {
+        if (!profile_merges(upsert, stored->attributes[i].name)) {
+            all[count++] = stored->attributes[i];
+        }
+    }
+    for (uint32_t i = 0; i < written->attribute_count; i++) {
+        if (profile_merges(upsert, written->attributes[i].name)) {
+            all[count++] = written->attributes[i];
+        }
+    }
+    out->attributes = all;
+    out->attribute_count = count;
+    return count <= upsert->attributes_max && count <= CUSTOMER_ATTRIBUTES_MAX;
+}
+
 static void profile_write(struct customer_shard *shard,
                           const struct customer_upsert *upsert, struct arena *arena,
                           struct customer_outcome *out)
@@ -288,10 +324,15 @@ static void profile_write(struct customer_shard *shard,
         return;
     }
     struct customer_profile profile = upsert->profile, before = {0};
-    row = customer_find_or_add(shard, upsert->customer);
     if (exists) {
         profile_copy_out(row, arena, &before);
     }
+    if (upsert->merges && shard->feature_level >= FEATURE_LEVEL_2 &&
+        !profile_merge(upsert, &before, arena, &profile)) {
+        out->status = STATUS_INVALID;
+        return;
+    }
+    row = customer_find_or_add(shard, upsert->customer);
     if (upsert->consent_kept) {
         profile.personalization_withdrawn = before.personalization_withdrawn;
         profile.evidence_withdrawn = before.evidence_withdrawn;

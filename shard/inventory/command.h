@@ -93,6 +93,12 @@ struct inventory_sku_upsert {
     /* With `claim`: its own id, too, when that is a GTIN written short, so that no other SKU is
      * found under another form of it. Logs from before it left those open. */
     bool claims_id;
+    /* Level 2. NOT_FOUND instead of creating the SKU. */
+    bool must_exist;
+    /* Level 2. With SKU_FIELD_ATTRIBUTES, only the attributes of these names are written, or
+     * removed if `sku` lacks them. None: all are replaced. */
+    const struct slice *merged_names;
+    uint32_t merged_count;
     const struct slice *reserved;
     uint32_t reserved_count;
 };

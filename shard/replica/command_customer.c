@@ -127,7 +127,10 @@ static enum status encode_upsert(struct customer_draft *draft,
     out->consent_kept = in->consent_kept;
     out->etag = in->etag;
     out->attributes_max = in->attributes_max;
-    return STATUS_OK;
+    out->merges = in->merges;
+    out->n_merged_names = in->merged_count;
+    out->merged_names = command_bytes_array(in->merged_names, in->merged_count, arena);
+    return out->merged_names != NULL ? STATUS_OK : STATUS_TOO_LARGE;
 }
 
 static enum status encode_payload(struct customer_draft *draft,
@@ -247,7 +250,8 @@ static enum status decode_record(const PB(EventRecord) * in, struct arena *arena
 static enum status decode_upsert(const PB(CustomerUpsert) * in, struct arena *arena,
                                  struct customer_upsert *out)
 {
-    if (in->n_attributes > CUSTOMER_ATTRIBUTES_MAX) {
+    if (in->n_attributes > CUSTOMER_ATTRIBUTES_MAX ||
+        in->n_merged_names > CUSTOMER_ATTRIBUTES_MAX) {
         return STATUS_TOO_LARGE;
     }
     struct customer_attribute *items =
@@ -272,7 +276,10 @@ static enum status decode_upsert(const PB(CustomerUpsert) * in, struct arena *ar
     out->consent_kept = in->consent_kept;
     out->etag = in->etag;
     out->attributes_max = in->attributes_max;
-    return STATUS_OK;
+    out->merges = in->merges != 0;
+    out->merged_count = (uint32_t)in->n_merged_names;
+    out->merged_names = command_slice_array(in->merged_names, in->n_merged_names, arena);
+    return out->merged_names != NULL ? STATUS_OK : STATUS_TOO_LARGE;
 }
 
 enum status command_decode_customer(struct slice bytes, struct arena *arena,

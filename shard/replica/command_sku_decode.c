@@ -112,6 +112,10 @@ static enum status decode_sku_upsert(const PB(SkuUpsert) * in, struct arena *are
     sku->embedding = command_slice(in->embedding);
     out->keeps_promises = in->keeps_promises != 0;
     out->claims_id = in->claims_id != 0;
+    out->must_exist = in->must_exist != 0;
+    TRY(decode_slices(in->merged_names, in->n_merged_names, INVENTORY_ATTRIBUTES_MAX,
+                      arena, &out->merged_names));
+    out->merged_count = (uint32_t)in->n_merged_names;
     TRY(decode_slices(in->reserved, in->n_reserved,
                       INVENTORY_GTINS_MAX + INVENTORY_ALIASES_MAX, arena,
                       &out->reserved));

@@ -91,11 +91,14 @@ static enum status encode_sku_upsert(struct sku_draft *draft,
     out->embedding = command_bytes(in->sku.embedding);
     out->keeps_promises = in->keeps_promises;
     out->claims_id = in->claims_id;
+    out->must_exist = in->must_exist;
+    out->n_merged_names = in->merged_count;
+    out->merged_names = command_bytes_array(in->merged_names, in->merged_count, arena);
     out->n_reserved = in->reserved_count;
     out->reserved = command_bytes_array(in->reserved, in->reserved_count, arena);
     bool fits = out->attributes != NULL && out->categories != NULL &&
                 out->options != NULL && out->gtins != NULL && out->aliases != NULL &&
-                out->reserved != NULL;
+                out->reserved != NULL && out->merged_names != NULL;
     return fits ? STATUS_OK : STATUS_TOO_LARGE;
 }
 

@@ -69,7 +69,7 @@ struct souk_import_row {
         struct souk_identifier identifier;
     } record;
     const char *const
-        *update_mask; /* SKU, product, location: what to write; empty: all */
+        *update_mask; /* SKU, product, location, customer; empty: all fields */
     size_t update_mask_count;
 };
 

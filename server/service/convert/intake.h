@@ -26,6 +26,13 @@ MUST_USE enum status intake_sku(const Souk__V1__Sku *sku,
                                 const struct settings *settings, struct arena *arena,
                                 struct inventory_sku_upsert *out,
                                 struct problem *problem);
+/* The NAME of a mask path "attributes.NAME"; NULL for any other path. */
+const char *intake_attribute_path(const char *path);
+/* The attributes that a mask names singly; none if it also names all of them. */
+MUST_USE enum status intake_merged_names(const Google__Protobuf__FieldMask *mask,
+                                         struct arena *arena,
+                                         const struct slice **out_names,
+                                         uint32_t *out_count, struct problem *problem);
 MUST_USE enum status intake_product(const Souk__V1__Product *product,
                                     const Google__Protobuf__FieldMask *mask,
                                     struct arena *arena,

@@ -26,6 +26,41 @@ struct intake_path {
     uint32_t field;
 };
 
+static const char intake_attribute_prefix[] = "attributes.";
+
+const char *intake_attribute_path(const char *path)
+{
+    size_t size = sizeof intake_attribute_prefix - 1;
+    return strncmp(path, intake_attribute_prefix, size) == 0 && path[size] != '\0'
+               ? path + size
+               : NULL;
+}
+
+enum status intake_merged_names(const Google__Protobuf__FieldMask *mask,
+                                struct arena *arena, const struct slice **out_names,
+                                uint32_t *out_count, struct problem *problem)
+{
+    struct slice *names = arena_alloc(arena, (mask->n_paths + 1) * sizeof *names);
+    uint32_t count = 0;
+    bool whole = false;
+    if (names == NULL) {
+        return intake_memory(problem);
+    }
+    for (size_t i = 0; i < mask->n_paths; i++) {
+        const char *name = intake_attribute_path(mask->paths[i]);
+        if (name != NULL) {
+            TRY(check_text("update_mask", name, INTAKE_NAME_BYTES_MAX, &names[count++],
+                           problem));
+        }
+        whole = whole || strcmp(mask->paths[i], "attributes") == 0 ||
+                strcmp(mask->paths[i], "*") == 0;
+    }
+    TRY(check_count("update_mask", count, 0, INVENTORY_ATTRIBUTES_MAX, problem));
+    *out_names = names;
+    *out_count = whole ? 0 : count;
+    return STATUS_OK;
+}
+
 /* `none` when the mask names nothing that can be written. */
 static enum status intake_mask(const Google__Protobuf__FieldMask *mask,
                                const struct intake_path *known, uint32_t none,
@@ -34,7 +69,9 @@ static enum status intake_mask(const Google__Protobuf__FieldMask *mask,
     *out_mask = 0;
     for (size_t i = 0; i < mask->n_paths; i++) {
         const struct intake_path *path = known;
-        while (path->path != NULL && strcmp(path->path, mask->paths[i]) != 0) {
+        const char *name =
+            intake_attribute_path(mask->paths[i]) != NULL ? "attributes" : mask->paths[i];
+        while (path->path != NULL && strcmp(path->path, name) != 0) {
             path++;
         }
         if (path->path == NULL) {
@@ -309,6 +346,8 @@ enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMa
     if (mask != NULL) {
         TRY(intake_mask(mask, intake_sku_paths, SKU_FIELDS_NONE, &out->update_mask,
                         problem));
+        TRY(intake_merged_names(mask, arena, &out->merged_names, &out->merged_count,
+                                problem));
     }
     TRY(check_id("sku.sku_id", sku->sku_id, &plain->sku_id, problem));
     TRY(check_id_or_empty("sku.product_id", sku->product_id, &plain->product_id,
@@ -325,7 +364,9 @@ enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMa
     TRY(intake_sku_lists(sku, out->attributes_max, arena, plain, problem));
     TRY(intake_embedding(sku, arena, &plain->embedding, problem));
     TRY(intake_identifiers(plain, arena, problem));
-    if (inventory_etag_parse(slice_from_string(sku->etag), &out->etag) != STATUS_OK) {
+    out->must_exist = strcmp(sku->etag, "*") == 0;
+    if (!out->must_exist &&
+        inventory_etag_parse(slice_from_string(sku->etag), &out->etag) != STATUS_OK) {
         return problem_set(problem, STATUS_ETAG_MISMATCH, "sku.etag", "%s",
                            status_text(STATUS_ETAG_MISMATCH));
     }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/ingest/import_row.h"
 
+#include <string.h>
+
 #include "proto/rpc/rpc_message.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/check.h"
@@ -89,6 +91,29 @@ static enum status import_take_identifier(const Souk__V1__Identifier *row,
     return STATUS_OK;
 }
 
+static enum status import_take_customer_mask(const struct import_message *message,
+                                             const Google__Protobuf__FieldMask *mask,
+                                             struct customer_upsert *out,
+                                             struct problem *problem)
+{
+    TRY(service_require_level(message->service, FEATURE_LEVEL_2,
+                              "update_mask of a customer", problem));
+    out->merges = true;
+    for (size_t i = 0; i < mask->n_paths; i++) {
+        const char *path = mask->paths[i];
+        if (strcmp(path, "attributes") == 0) {
+            out->merges = false;
+        } else if (strcmp(path, "customer_id") != 0 &&
+                   intake_attribute_path(path) == NULL) {
+            return problem_set(problem, STATUS_INVALID, "update_mask",
+                               "update_mask: '%.40s' is not a field that can be written",
+                               path);
+        }
+    }
+    return intake_merged_names(mask, message->arena, &out->merged_names,
+                               &out->merged_count, problem);
+}
+
 static enum status import_take_customer(struct import_message *message,
                                         const Souk__V1__ImportRow *row,
                                         struct import_row *out, struct problem *problem)
@@ -98,6 +123,9 @@ static enum status import_take_customer(struct import_message *message,
     out->customer.kind = CUSTOMER_UPSERT;
     TRY(intake_customer(message->service, row->customer, message->arena, upsert,
                         problem));
+    if (row->update_mask != NULL) {
+        TRY(import_take_customer_mask(message, row->update_mask, upsert, problem));
+    }
     TRY(customer_upsert_check(upsert, problem));
     out->hash = customer_hash(upsert->customer);
     out->customer.identity = (struct customer_identity){
@@ -188,12 +216,13 @@ enum status import_row_take(struct import_message *message,
     *out = (struct import_row){.is_event = false};
     TRY(rpc_message_fault(&row->base, problem));
     if (row->update_mask != NULL &&
+        row->record_case != SOUK__V1__IMPORT_ROW__RECORD_CUSTOMER &&
         row->record_case != SOUK__V1__IMPORT_ROW__RECORD_SKU &&
         row->record_case != SOUK__V1__IMPORT_ROW__RECORD_PRODUCT &&
         row->record_case != SOUK__V1__IMPORT_ROW__RECORD_LOCATION) {
         return problem_set(
             problem, STATUS_INVALID, "update_mask",
-            "update_mask: only for a row with a sku, a product or a location");
+            "update_mask: only for a row with a sku, product, location or customer");
     }
     switch (row->record_case) {
     case SOUK__V1__IMPORT_ROW__RECORD_LOCATION:

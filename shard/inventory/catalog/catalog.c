@@ -58,6 +58,42 @@ static void catalog_merge(struct inventory_sku *into, const struct inventory_sku
     }
 }
 
+static bool catalog_merges(const struct inventory_sku_upsert *command, struct slice name)
+{
+    for (uint32_t i = 0; i < command->merged_count; i++) {
+        if (slice_equal(command->merged_names[i], name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Gives `out` the stored attributes that the command does not name, then the written ones
+ * that it does. False if they are too many. */
+static bool catalog_merge_attributes(const struct inventory_sku_upsert *command,
+                                     const struct inventory_sku *stored,
+                                     struct arena *arena, struct inventory_sku *out)
+{
+    const struct inventory_sku *written = &command->sku;
+    struct inventory_attribute *all = arena_alloc(
+        arena, (stored->attribute_count + written->attribute_count + 1) * sizeof *all);
+    uint32_t count = 0;
+    ASSERT(all != NULL); /* the arena of apply has no limit */
+    for (uint32_t i = 0; i < stored->attribute_count; i++) {
+        if (!catalog_merges(command, stored->attributes[i].name)) {
+            all[count++] = stored->attributes[i];
+        }
+    }
+    for (uint32_t i = 0; i < written->attribute_count; i++) {
+        if (catalog_merges(command, written->attributes[i].name)) {
+            all[count++] = written->attributes[i];
+        }
+    }
+    out->attributes = all;
+    out->attribute_count = count;
+    return count <= command->attributes_max && count <= INVENTORY_ATTRIBUTES_MAX;
+}
+
 /* What is promised to somebody cannot be a mere draft. */
 static bool catalog_state_allowed(struct inventory *inventory,
                                   const struct inventory_sku_upsert *command,
@@ -124,7 +160,7 @@ static bool catalog_sku_allowed(const struct inventory *inventory,
                                 struct inventory_outcome *out)
 {
     const struct alias_row *alias = alias_find(inventory, command->sku.sku_id);
-    if (row == NULL && command->etag != 0) {
+    if (row == NULL && (command->etag != 0 || command->must_exist)) {
         outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_SKU_ID);
         return false;
     }
@@ -171,6 +207,7 @@ void catalog_sku_upsert(struct inventory *inventory,
     uint64_t hash = state_hash(inventory, command->sku.sku_id);
     uint32_t mask = command->update_mask != 0 ? command->update_mask : SKU_FIELDS_ALL;
     struct inventory_sku merged = {.state = SKU_STATE_ACTIVE};
+    struct inventory_sku written = command->sku;
     struct sku_row *row;
     if (!catalog_sku_place(inventory, command->sku.sku_id, hash, &row, out) ||
         !catalog_sku_allowed(inventory, command, row, arena, out)) {
@@ -194,12 +231,18 @@ void catalog_sku_upsert(struct inventory *inventory,
         if (!catalog_state_allowed(inventory, command, mask, row, out)) {
             return;
         }
-    } else {
+    }
+    if (command->merged_count > 0 &&
+        !catalog_merge_attributes(command, &merged, arena, &written)) {
+        outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_OTHER);
+        return;
+    }
+    if (row == NULL) {
         merged.create_ms = inventory->log_ms;
         row = state_sku_add(inventory, hash, command->sku.sku_id);
         out->created = true;
     }
-    catalog_merge(&merged, &command->sku, mask);
+    catalog_merge(&merged, &written, mask);
     merged.etag = state_etag_mint(inventory);
     merged.update_ms = inventory->log_ms;
     catalog_sku_store(inventory, row, &merged);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What can be refused of SKUs, products and locations without looking at any state. */
+#include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
 #include "shard/inventory/command/check_private.h"
 #include "shard/inventory/geo.h"
@@ -85,6 +86,23 @@ static bool check_money(const struct inventory_money *money)
            money->nanos <= CHECK_NANOS_MAX;
 }
 
+/* What only an update of an existing SKU needs. */
+static bool check_sku_update(const struct inventory_sku_upsert *command,
+                             struct check_fault *fault)
+{
+    bool known = fault->feature_level >= FEATURE_LEVEL_2;
+    if (command->must_exist && !known) {
+        return check_refuse(fault, INVENTORY_FIELD_ETAG, "sku.etag", "not an etag");
+    }
+    if ((command->merged_count > 0 && !known) ||
+        (command->update_mask != SKU_FIELDS_NONE &&
+         (command->update_mask & ~(uint32_t)SKU_FIELDS_ALL) != 0)) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
+                            "names an unknown field");
+    }
+    return true;
+}
+
 bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *fault)
 {
     const struct inventory_sku *sku = &command->sku;
@@ -144,12 +162,7 @@ bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *f
     if (sku->unit_exponent > CHECK_EXPONENT_MAX) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.unit_exponent", "above 9");
     }
-    if (command->update_mask != SKU_FIELDS_NONE &&
-        (command->update_mask & ~(uint32_t)SKU_FIELDS_ALL) != 0) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
-                            "names an unknown field");
-    }
-    return true;
+    return check_sku_update(command, fault);
 }
 
 bool check_location(const struct inventory_location_upsert *command,

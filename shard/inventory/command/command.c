@@ -113,6 +113,10 @@ static void command_put_sku(struct buffer *out,
     if (sku->embedding.size > 0) {
         encode_bytes(out, sku->embedding);
     }
+    if (command->merged_count > 0 || command->must_exist) {
+        command_put_slices(out, command->merged_names, command->merged_count);
+        encode_u8(out, 2 + command->must_exist);
+    }
 }
 
 static void command_put_product(struct buffer *out,
