@@ -53,6 +53,37 @@ static void customer_get_decode(struct call *call, const ProtobufCMessage *respo
 CALL_DEFINE(customer_get, souk__v1__customer_service__service, "GetCustomer", false,
             souk_customer_get_request, souk_customer_get_reply);
 
+static ProtobufCMessage *customer_list_encode(struct call *call, const void *request)
+{
+    const struct souk_customer_list_request *in = request;
+    struct arena *arena = call_arena(call);
+    Souk__V1__ListCustomersRequest *out = arena_alloc(arena, sizeof *out);
+    souk__v1__list_customers_request__init(out);
+    out->page_size = in->page_size;
+    out->page_token = convert_text(in->page_token);
+    out->read = convert_read(arena, &in->read);
+    return &out->base;
+}
+
+static void customer_list_decode(struct call *call, const ProtobufCMessage *response,
+                                 void *out_reply)
+{
+    const Souk__V1__ListCustomersResponse *in = (const void *)response;
+    struct souk_customer_list_reply *out = out_reply;
+    struct souk_customer *customers =
+        arena_zalloc(call_arena(call), in->n_customers * sizeof *customers);
+    for (size_t i = 0; i < in->n_customers; i++) {
+        convert_customer_back(call_arena(call), in->customers[i], &customers[i]);
+    }
+    out->customers = customers;
+    out->customer_count = in->n_customers;
+    out->next_page_token = in->next_page_token;
+    convert_stamp_back(in->stamp, &out->stamp);
+}
+
+CALL_DEFINE(customer_list, souk__v1__customer_service__service, "ListCustomers", false,
+            souk_customer_list_request, souk_customer_list_reply);
+
 static ProtobufCMessage *customer_erase_encode(struct call *call, const void *request)
 {
     const struct souk_customer_erase_request *in = request;

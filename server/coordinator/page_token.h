@@ -30,6 +30,7 @@ enum page_list {
     PAGE_LIST_PRODUCTS = 70,
     PAGE_LIST_EVENTS = 71,
     PAGE_LIST_IDENTIFIERS = 72,
+    PAGE_LIST_CUSTOMERS = 80,
 };
 
 struct page_query {

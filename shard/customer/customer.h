@@ -206,6 +206,24 @@ MUST_USE enum status customer_events(const struct customer_shard *shard,
                                      const struct customer_place *from, uint32_t count,
                                      struct arena *arena, struct customer_events *out);
 
+struct customer_stored_profile {
+    struct slice row; /* row_profile_decode; borrowed until the next entry */
+    uint64_t event_count;
+};
+
+struct customer_profiles {
+    struct customer_stored_profile *profiles;
+    uint32_t count;
+    struct hash128 last; /* `after` of the next page */
+    bool complete;
+};
+/* Up to `count` (CUSTOMER_HISTORY_MAX) profiles after a customer, or from the start for 0.
+ * A page may be empty and still not complete. TOO_LARGE. */
+MUST_USE enum status customer_profiles(const struct customer_shard *shard,
+                                       struct hash128 after, uint32_t count,
+                                       struct arena *arena,
+                                       struct customer_profiles *out);
+
 /* The SKU id behind a hash that some event named; false when none did. Borrowed from the
  * shard, until it is freed. */
 bool customer_sku_id(const struct customer_shard *shard, uint64_t sku_hash,

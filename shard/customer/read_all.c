@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Everybody's events, customer by customer, a page at a time. */
+/* Everybody's events and profiles, customer by customer, a page at a time. */
 #include "shard/customer/customer_private.h"
 
 enum {
     /* Customers looked at for one page: each may cost a search in the store. */
     READ_ALL_CUSTOMERS_MAX = 256,
+    /* Bounds of one page of profiles; most rows are visitors, which have none. */
+    READ_ALL_ROWS_MAX = 8192,
+    READ_ALL_PROFILE_BYTES_MAX = 512 * 1024,
 };
 
 /* Customers go by the rank of their lower half, which outlasts the growing of the map. */
@@ -86,6 +89,35 @@ enum status customer_events(const struct customer_shard *shard,
             TRY(events_of(shard, row, room - out->event_count, arena, &out->next, out));
         } else {
             out->next = (struct customer_place){row->id, 0};
+        }
+    }
+    return STATUS_OK;
+}
+
+enum status customer_profiles(const struct customer_shard *shard, struct hash128 after,
+                              uint32_t count, struct arena *arena,
+                              struct customer_profiles *out)
+{
+    uint32_t room = count < CUSTOMER_HISTORY_MAX ? count : CUSTOMER_HISTORY_MAX;
+    size_t bytes = 0;
+    *out = (struct customer_profiles){.last = after};
+    out->profiles = arena_alloc(arena, (room + 1) * sizeof *out->profiles);
+    if (out->profiles == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (unsigned seen = 0; seen < READ_ALL_ROWS_MAX && out->count < room &&
+                            bytes < READ_ALL_PROFILE_BYTES_MAX;
+         seen++) {
+        const struct customer_row *row = customer_behind(shard, out->last);
+        if (row == NULL) {
+            out->complete = true;
+            break;
+        }
+        out->last = row->id;
+        if (row->profile != NULL) {
+            out->profiles[out->count++] = (struct customer_stored_profile){
+                slice_of(row->profile, row->profile_size), row->event_count};
+            bytes += row->profile_size;
         }
     }
     return STATUS_OK;

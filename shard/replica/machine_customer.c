@@ -12,6 +12,7 @@
 #include "shard/recommend/evidence.h"
 #include "shard/recommend/histories.h"
 #include "shard/replica/machine.h"
+#include "shard/replica/profile_page.h"
 
 struct machine_customer {
     struct machine machine;
@@ -363,7 +364,10 @@ static void customer_machine_read(const struct machine *machine,
         out->status = customer_machine_together(customer, query->together, arena, out);
         break;
     case REPLICA_QUERY_MESSAGE:
-        out->status = STATUS_UNIMPLEMENTED;
+        out->status = query->message.method == REPLICA_METHOD_PROFILES
+                          ? profile_page_serve(customer->shard, query->message.request,
+                                               arena, &out->response)
+                          : STATUS_UNIMPLEMENTED;
         break;
     case REPLICA_QUERY_STATUS:
     case REPLICA_QUERY_DIRECTORY:

@@ -82,6 +82,7 @@ enum replica_query_kind {
 enum replica_method {
     REPLICA_METHOD_FEATURE_LEVEL = 1, /* any shard; souk/internal/v1/upgrade.proto */
     REPLICA_METHOD_SUBSCRIBE = 2,     /* data shards; souk/internal/v1/subscribe.proto */
+    REPLICA_METHOD_PROFILES = 50,     /* customer shards; profile_page.h */
 };
 
 struct replica_message_query {

@@ -29,6 +29,7 @@ struct export_job {
     struct progress progress;
     struct souk_movement_list_request movements; /* ledger: what is wanted */
     int64_t promised;                            /* units of levels that holds have */
+    uint64_t anonymous;                          /* events whose actor has no profile */
 };
 
 /* --- Pages ------------------------------------------------------------------------------ */
@@ -149,6 +150,22 @@ static bool export_allotments(struct export_job *job)
     return export_levels(job, true);
 }
 
+static bool export_customers(struct export_job *job)
+{
+    const struct souk_customer_list_request request = {.page_size = CLI_PAGE_ROWS,
+                                                       .page_token = job->file.token};
+    struct souk_customer_list_reply *reply = NULL;
+    if (souk_customer_list(job->cli->client, &request, NULL, &reply, &job->cli->error) !=
+        SOUK_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < reply->customer_count; i++) {
+        export_put(job, export_customer(&reply->customers[i]));
+    }
+    return export_paged(job, reply->customer_count, &reply->stamp, 1,
+                        reply->next_page_token, reply);
+}
+
 static bool export_events(struct export_job *job)
 {
     const struct souk_event_list_request request = {.page_size = CLI_PAGE_ROWS,
@@ -159,6 +176,8 @@ static bool export_events(struct export_job *job)
         return false;
     }
     for (size_t i = 0; i < reply->event_count; i++) {
+        const char *visitor_id = reply->events[i].visitor_id;
+        job->anonymous += visitor_id != NULL && visitor_id[0] != '\0';
         export_put(job, export_event(&reply->events[i]));
     }
     return export_paged(job, reply->event_count, reply->stamps, reply->stamp_count,
@@ -236,6 +255,10 @@ static const struct export_kind export_kinds[] = {
       "safety_stock", "backorder_limit", "held", "committed", "available"},
      export_stock,
      export_total_levels},
+    {"customers",
+     {"customer_id", "personalization_consent", "evidence_consent", "attributes"},
+     export_customers,
+     NULL},
     {"events",
      {"time", "kind", "sku_id", "customer_id", "visitor_id", "session_id", "quantity",
       "price", "currency", "detail", "location_id", "event_id"},
@@ -372,6 +395,21 @@ static void export_say(const struct export_job *job)
 {
     fprintf(stderr, "%llu rows%s%s\n", (unsigned long long)job->file.rows,
             job->file.path[0] != '\0' ? " in " : "", job->file.path);
+    if (job->anonymous > 0) {
+        fprintf(stderr,
+                "souk: warning: %llu events belong to visitors, or to customers without "
+                "a profile. "
+                "Their ids are not stored, so the file names them anon:..., and after an "
+                "import these "
+                "histories no longer belong to their customers. To keep a customer's id, "
+                "create the "
+                "profile (souk import customers) and export again\n",
+                (unsigned long long)job->anonymous);
+    }
+    if (strcmp(job->kind->name, "events") == 0) {
+        fprintf(stderr, "consent is not in this file: import the file of souk export "
+                        "customers first\n");
+    }
     if (job->promised > 0) {
         fprintf(stderr,
                 "%lld levels have units that are held or committed. Holds are not in the "

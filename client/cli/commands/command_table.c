@@ -658,8 +658,9 @@ static const struct command table_commands[] = {
      "shard's log that was read. Running an interrupted export again resumes it. - writes to stdout.\n"
      "Writes continue during an export, so it is not a snapshot: each level is as of its page.\n"
      "\n"
-     "To copy a store into an empty node, use this order:\n"
-     "  kinds='locations products catalog identifiers stock allotments events'\n"
+     "An export is not a backup: it has no holds, ledger history or visitor ids. To copy the rest into\n"
+     "an empty node, use this order:\n"
+     "  kinds='locations products catalog identifiers stock allotments customers events'\n"
      "  for kind in $kinds; do souk export $kind $kind.csv; done\n"
      "  for kind in $kinds; do souk --address NEW import $kind $kind.csv; done\n",
      NULL, {{NULL, NULL, NULL}}, NULL},
@@ -678,6 +679,10 @@ static const struct command table_commands[] = {
     {"export stock", "FILE|-", 1, 1, "export all stock levels",
      "Holds are not exported. The held and committed columns are informational; import ignores them.\n",
      "  souk export stock stock.csv\n  souk export stock - | xz > stock.csv.xz\n", {EXPORT_OPTIONS}, cli_export},
+    {"export customers", "FILE|-", 1, 1, "export all customer profiles with their consent",
+     "Import this file before the events, so that withdrawn consent stays withdrawn. The file contains\n"
+     "personal data, and a later erasure does not remove it.\n",
+     "  souk export customers customers.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export events", "FILE|-", 1, 1, "export all customer events",
      "Visitors, and customers without a profile, appear as anon:... because their ids are not stored\n"
      "in clear text. The file contains personal data, and a later erasure does not remove it.\n",

@@ -123,6 +123,22 @@ json_t *export_level(const struct souk_stock_level *level)
     return row;
 }
 
+json_t *export_customer(const struct souk_customer *customer)
+{
+    json_t *row = json_object(), *whole = output_customer(customer);
+    json_t *attributes = json_object_get(whole, "attributes");
+    output_text(row, "customer_id", customer->customer_id);
+    json_object_set_new(row, "personalization_consent",
+                        json_boolean(!customer->personalization_withdrawn));
+    json_object_set_new(row, "evidence_consent",
+                        json_boolean(!customer->evidence_withdrawn));
+    if (attributes != NULL) {
+        json_object_set(row, "attributes", attributes);
+    }
+    json_decref(whole);
+    return row;
+}
+
 json_t *export_event(const struct souk_event *event)
 {
     json_t *row = json_object();

@@ -48,6 +48,21 @@ struct souk_customer_get_reply {
     struct souk_stamp stamp;
 };
 
+/* All profiles with their consent, page by page, in no particular order. */
+struct souk_customer_list_request {
+    int32_t page_size;
+    const char *page_token;
+    struct souk_read read;
+};
+
+struct souk_customer_list_reply {
+    struct souk_answer answer;
+    const struct souk_customer *customers; /* may be empty although a page follows */
+    size_t customer_count;
+    const char *next_page_token; /* empty on the last page */
+    struct souk_stamp stamp;
+};
+
 /* Erases one customer or visitor, and what follows from their history; souk.v1 says what
  * is left and until when. OK for somebody nobody knows. */
 struct souk_customer_erase_request {
@@ -111,6 +126,7 @@ SOUK_API enum souk_code souk_customer_export(
 
 SOUK_CALL(customer_upsert, souk_customer_upsert_request, souk_customer_upsert_reply);
 SOUK_CALL(customer_get, souk_customer_get_request, souk_customer_get_reply);
+SOUK_CALL(customer_list, souk_customer_list_request, souk_customer_list_reply);
 SOUK_CALL(customer_erase, souk_customer_erase_request, souk_customer_erase_reply);
 
 #ifdef __cplusplus

@@ -7,6 +7,7 @@
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
 #include "server/service/customer/customer_export.h"
+#include "server/service/customer/customer_list.h"
 #include "server/service/explain/answer_memory.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
@@ -277,6 +278,7 @@ void customer_service_register(struct service *service, struct rpc_server *serve
     static const struct souk__v1__customer_service__handlers handlers = {
         .upsert_customer = customer_upsert,
         .get_customer = customer_get_one,
+        .list_customers = customer_list_call,
         .erase_customer = customer_erase,
         .export_customer = {.open = customer_export_open,
                             .events = {.writable = customer_export_writable,
