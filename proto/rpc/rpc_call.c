@@ -415,6 +415,9 @@ grpc_op rpc_ending_op(struct rpc_ending *ending, struct rpc_call *call)
         trailer->value = rpc_bytes_borrowed(ending->details);
     }
     if (ending->status != STATUS_OK) {
+        grpc_metadata *trailer = &call->trailers[call->trailer_count++];
+        trailer->key = grpc_slice_from_static_string("souk-reason");
+        trailer->value = grpc_slice_from_static_string(status_name(ending->status));
         ending->text = rpc_bytes_borrowed(slice_from_string(ending->message));
         op.data.send_status_from_server.status =
             (grpc_status_code)status_code(ending->status);

@@ -250,7 +250,7 @@ struct rpc_call {
     struct list deadline_node; /* or in the worker's pool */
     void (*on_cancel)(struct rpc_call *call, void *user);
     void *on_cancel_user;
-    grpc_metadata trailers[RPC_CALL_TRAILERS_MAX + 1]; /* + grpc-status-details-bin */
+    grpc_metadata trailers[RPC_CALL_TRAILERS_MAX + 2]; /* + reason and details */
     size_t trailer_count;
     struct rpc_ending ending;
     enum status outcome;

@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "google/protobuf/descriptor.pb-c.h"
+#include "google/rpc/error_details.grpc-c.h"
+#include "google/rpc/status.grpc-c.h"
 #include "grpc/reflection/v1/reflection.grpc-c.h"
 #include "grpc/reflection/v1alpha/reflection.grpc-c.h"
 #include "proto/rpc/rpc_private.h"
@@ -454,6 +456,9 @@ void rpc_reflection_load(struct rpc_reflection *reflection)
     for (size_t i = 0; i < reflection->server->registration_count; i++) {
         load_file(reflection, reflection->server->registrations[i].service->file);
     }
+    /* No service imports these, but clients need them to decode the details of errors. */
+    load_file(reflection, &rpc_file_google_rpc_status_proto);
+    load_file(reflection, &rpc_file_google_rpc_error_details_proto);
 }
 
 void rpc_reflection_free(struct rpc_reflection *reflection)

@@ -3,6 +3,7 @@
  * A refusal on the wire: a gRPC code and message beside a google.rpc.Status in the
  * trailer `grpc-status-details-bin`, with ErrorInfo {reason = status_name(), domain
  * "souk.dev"}, RetryInfo, and BadRequest or PreconditionFailure for the fields named.
+ * The reason is also the plain trailer `souk-reason`, for clients that decode no details.
  * The serialized details always stay below RPC_STATUS_BYTES_MAX, because gRPC refuses
  * more than 8 KiB of metadata: violations, then metadata, are dropped from the end.
  *

@@ -428,9 +428,10 @@ def test_reflection_names_all_services_in_both_versions(world):
     for module, grpc_module in ((reflection1, reflection1_grpc), (reflection0, reflection0_grpc)):
         assert wanted <= list_services(module, grpc_module.ServerReflectionStub(channel))
     stub = reflection1_grpc.ServerReflectionStub(channel)
-    answer = next(stub.ServerReflectionInfo(iter([reflection1.ServerReflectionRequest(
-        file_containing_symbol="souk.v1.HoldService")])))
-    assert answer.file_descriptor_response.file_descriptor_proto
+    for symbol in ("souk.v1.HoldService", "google.rpc.Status", "google.rpc.ErrorInfo"):
+        answer = next(stub.ServerReflectionInfo(iter([reflection1.ServerReflectionRequest(
+            file_containing_symbol=symbol)])))
+        assert answer.file_descriptor_response.file_descriptor_proto, symbol
 
 
 # --- Sessions ---

@@ -73,6 +73,7 @@ class Refusal:
                 info = error_details_pb2.ErrorInfo.FromString(detail.value)
                 assert info.domain == "souk.dev"
                 self.reason, self.metadata = info.reason, dict(info.metadata)
+                same(self.trailers["souk-reason"], info.reason)
             elif detail.Is(error_details_pb2.BadRequest.DESCRIPTOR):
                 bad = error_details_pb2.BadRequest.FromString(detail.value)
                 self.fields = [violation.field for violation in bad.field_violations]
