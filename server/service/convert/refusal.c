@@ -154,6 +154,21 @@ enum status refusal_missing(struct problem *problem, const char *field, const ch
                        thing, shown, create);
 }
 
+/* "lines[1]: requested 5, available 3 of SKU 'MUG' at 'berlin'", as far as the request names
+ * them. The ids come last, so that long ones cannot cut off the numbers. */
+static void refusal_name_shortage(const struct refusal_names *names, struct problem *out)
+{
+    const struct problem bare = *out;
+    char sku[REFUSAL_ID_BYTES_MAX + 1], location[REFUSAL_ID_BYTES_MAX + 1];
+    bool of_hold = names->of_line || names->hold_id.size > 0;
+    int line_size = of_hold ? (int)strcspn(bare.field, ".") : 0;
+    refusal_show_id(names->sku_id, sku);
+    refusal_show_id(names->location_id, location);
+    problem_set(out, bare.status, bare.field, "%.*s%s%s%s%s%s%s%s", line_size, bare.field,
+                line_size > 0 ? ": " : "", bare.message, sku[0] ? " of SKU '" : "", sku,
+                location[0] ? "' at '" : "", location, sku[0] ? "'" : "");
+}
+
 void refusal_of_outcome(const struct inventory_outcome *outcome,
                         const struct refusal_names *names, struct problem *out)
 {
@@ -182,6 +197,9 @@ void refusal_of_outcome(const struct inventory_outcome *outcome,
         snprintf(field, sizeof field, "%s", path);
     }
     snprintf(out->field, sizeof out->field, "%s", field);
+    if (outcome->status == STATUS_INSUFFICIENT_STOCK && outcome->shortage_count > 0) {
+        refusal_name_shortage(names, out);
+    }
     if (outcome->status != STATUS_NOT_FOUND) {
         return;
     }

@@ -434,3 +434,22 @@ def test_a_settled_request_and_an_id_that_is_an_alias_are_told_why(world):
         outcome_pb2.GetOutcomeRequest(request_id=request_id, sku_id=sku))
     refusal = refused(lambda: server.adjust(sku, 1, request_id=request_id), "CANCELLED")
     assert "GetOutcome" in refusal.message, refusal
+
+
+def test_insufficient_stock_names_the_line_and_the_sku(world):
+    with world.server("--sku-shards", "4") as server:
+        server.location_id()
+        plenty = server.sku("plenty", 100)
+        for number in range(8):  # on the first line's shard, and on others
+            short = server.sku(f"short-{number}", 3)
+            lines = [hold_pb2.HoldLine(sku_id=plenty, quantity=1),
+                     hold_pb2.HoldLine(sku_id=short, location_id="main", quantity=5)]
+            refusal = refused(lambda: server.create_hold(None, lines=lines),
+                              "FAILED_PRECONDITION", "INSUFFICIENT_STOCK")
+            same(refusal.message,
+                 f"lines[1]: requested 5, available 3 of SKU '{short}' at 'main'")
+        held = server.create_hold(plenty, 2).hold
+        commit = hold_pb2.CommitHoldRequest(request_id=uuid7(), hold_id=held.hold_id, lines=[
+            hold_pb2.HoldLine(sku_id=plenty, quantity=3)])
+        refusal = refused(lambda: server.hold.CommitHold(commit), "FAILED_PRECONDITION")
+        same(refusal.message, "lines[0]: requested 3, available 2")

@@ -52,7 +52,7 @@ TEST(refusal, an_adjustment_has_no_lines)
     refusal_names_of_command(&command, 0, &names);
     refusal_of_outcome(&outcome, &names, &problem);
     EXPECT_STRING(problem.field, "adjustment.quantity");
-    EXPECT_STRING(problem.message, "requested 5, available 3");
+    EXPECT_STRING(problem.message, "requested 5, available 3 of SKU 'NOPE' at 'L1'");
     refuse(&command, STATUS_NOT_FOUND, INVENTORY_FIELD_SKU_ID, 0, &problem);
     EXPECT_STRING(problem.field, "adjustment.sku_id");
     EXPECT_STRING(problem.message, "no SKU 'NOPE'; create it with UpsertSku");
