@@ -54,6 +54,9 @@ for compiler in "cc -std=c99 -pedantic -Wall -Wextra -Werror $folder/shop.c" \
     "c++ -pedantic -Wall -Wextra -Werror $folder/shop.cc"; do
     $compiler -o "$folder/shop" "${flags[@]}"
 done
+read -r -a static <<< "$(pkg-config --static --libs souk)"
+cc "$folder/use.c" -o "$folder/static" $(pkg-config --cflags souk) "${static[@]/#-lsouk/-l:libsouk.a}"
+[ "$(LD_LIBRARY_PATH= "$folder/static")" = "$wanted" ]
 foreign=$(nm -D --defined-only "$LD_LIBRARY_PATH/libsouk.so" | awk '{print $3}' | grep -v '^souk_' || true)
 [ -z "$foreign" ] || {
     echo "libsouk.so shows more than souk_ symbols:" $(echo "$foreign" | head -n 20)
