@@ -3,6 +3,8 @@
  * soukd, a node of a Souk store: reads its settings, starts, waits for a signal, stops in
  * order. Exit codes: 0 after SIGTERM or SIGINT, 1 could not start, 2 usage.
  */
+#include <errno.h>
+#include <limits.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -80,19 +82,49 @@ static void *main_watch(void *argument)
     _exit(MAIN_EXIT_FAILED);
 }
 
-static int main_serve(const struct settings *settings)
+/* The signal that ends the node; 0: it wants to start again. */
+static int main_wait(const struct node *node, const sigset_t *signals)
+{
+    const struct timespec second = {.tv_sec = 1};
+    int number;
+    while ((number = sigtimedwait(signals, NULL, &second)) < 0) {
+        if (node_wants_restart(node)) {
+            return 0;
+        }
+    }
+    return number;
+}
+
+/* Keeps the process id, so that a supervisor notices nothing. Signals stay blocked and pending. */
+static int main_restart(struct node *node, char **argv)
+{
+    char program[PATH_MAX] = "";
+    log_event(LOG_INFO, "restarting", LOG_STRING("why", "to rejoin the cluster"));
+    node_stop(node);
+    if (readlink("/proc/self/exe", program, sizeof program - 1) > 0) {
+        execv(program, argv);
+    }
+    execvp(argv[0], argv); /* the file was replaced since the start */
+    fprintf(stderr, "soukd: cannot restart: %s; start it again to rejoin\n",
+            strerror(errno));
+    return MAIN_EXIT_FAILED;
+}
+
+static int main_serve(const struct settings *settings, char **argv)
 {
     struct node *node = NULL;
     struct problem problem;
     sigset_t signals;
     pthread_t watcher;
-    int number = 0;
     main_block_signals(&signals);
     if (node_start(settings, &problem, &node) != STATUS_OK) {
         fprintf(stderr, "soukd: cannot start: %s\n", problem.message);
         return MAIN_EXIT_FAILED;
     }
-    sigwait(&signals, &number);
+    int number = main_wait(node, &signals);
+    if (number == 0) {
+        return main_restart(node, argv);
+    }
     log_event(LOG_INFO, "stopping", LOG_STRING("signal", strsignal(number)));
     if (pthread_create(&watcher, NULL, main_watch, &signals) == 0) {
         pthread_detach(watcher);
@@ -121,5 +153,5 @@ int main(int argc, char **argv)
         return MAIN_EXIT_USAGE;
     }
 #endif
-    return main_serve(&settings);
+    return main_serve(&settings, argv);
 }

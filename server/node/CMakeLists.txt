@@ -8,7 +8,8 @@ souk_library(souk_config
 # Pure over the file interface: the simulator's nodes remember the cluster with it, too.
 souk_library(souk_roster SOURCES roster.c PUBLIC souk_placement souk_storage souk_base)
 souk_library(souk_node
-  SOURCES blocking_call.c client_tls.c cluster.c conductor.c descriptors.c disk.c gauges.c health.c
+  SOURCES blocking_call.c client_tls.c cluster.c cluster_identity.c cluster_join.c
+          conductor.c descriptors.c disk.c gauges.c health.c
           liveness.c newcomers.c node.c peer_tls.c ports.c
   PUBLIC souk_base souk_config souk_roster
   PRIVATE souk_admin souk_coordinator souk_peer souk_rpc souk_runtime souk_service souk_storage)

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/node/cluster.h"
-
+/* The peer port, and a member while it runs. */
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "proto/rpc/rpc_server.h"
+#include "server/node/cluster_private.h"
 #include "server/node/conductor.h"
 #include "server/node/descriptors.h"
 #include "server/node/peer_tls.h"
@@ -19,27 +15,6 @@
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
-
-struct cluster {
-    const struct settings *settings;
-    const struct folder *folder;
-    struct peers *peers;
-    struct runtime *runtime;
-    struct conductor *conductor;
-    struct directory directory; /* as known at the start */
-    struct peers_identity identity;
-    pthread_mutex_t lock; /* of the peer port and of ports.json */
-    struct rpc_tls *tls;  /* NULL: plain text, or not read yet */
-    struct rpc_threads *threads;
-    struct rpc_server *server;
-    uint16_t peer_port; /* bound, or that of the last time; 0: none */
-    uint16_t client_port;
-    uint16_t admin_port;
-    _Atomic(struct rpc_server *) clients; /* NULL: none are served yet */
-    _Atomic(bool) removed;
-    bool talking; /* peers_start was called */
-    bool behind;  /* a directory was heard that found no room; the directory's loop's */
-};
 
 struct cluster *cluster_new(const struct settings *settings, struct rpc_threads *threads)
 {
@@ -98,18 +73,24 @@ static enum status cluster_bind(struct cluster *cluster, uint16_t port,
     return STATUS_OK;
 }
 
+enum status cluster_open_tls(struct cluster *cluster, struct problem *problem)
+{
+    if (cluster->tls == NULL) {
+        TRY(peer_tls_open(cluster->settings, &cluster->tls, problem));
+        peers_set_tls(cluster->peers, cluster->tls);
+    }
+    return STATUS_OK;
+}
+
 /* The port of the settings; else the one of the last time, so that the others find this
  * node again; else any. */
-static enum status cluster_open_port(struct cluster *cluster, struct problem *problem)
+enum status cluster_open_port(struct cluster *cluster, struct problem *problem)
 {
     const struct settings *settings = cluster->settings;
     if (cluster->server != NULL) {
         return STATUS_OK;
     }
-    if (cluster->tls == NULL) {
-        TRY(peer_tls_open(settings, &cluster->tls, problem));
-        peers_set_tls(cluster->peers, cluster->tls);
-    }
+    TRY(cluster_open_tls(cluster, problem));
     uint16_t wanted =
         settings->peer_port != 0 ? (uint16_t)settings->peer_port : cluster->peer_port;
     enum status status = cluster_bind(cluster, wanted, problem);
@@ -124,180 +105,6 @@ static enum status cluster_open_port(struct cluster *cluster, struct problem *pr
                            settings->peer_listen, wanted);
     }
     return STATUS_OK;
-}
-
-/* --- Joining ------------------------------------------------------------------------- */
-
-static bool cluster_waits_for(enum status status)
-{
-    return status == STATUS_UNREACHABLE || status == STATUS_DRAINING ||
-           status == STATUS_QUORUM_LOST || status == STATUS_OUTCOME_UNKNOWN;
-}
-
-/* Signals are blocked, and nobody waits for them before the node runs. */
-static bool cluster_told_to_stop(void)
-{
-    sigset_t pending;
-    return sigpending(&pending) == 0 &&
-           (sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1);
-}
-
-/* Once for a folder: who asks again is the same. */
-static enum status cluster_draw_nonce(const char *dir, struct hash128 *out_nonce,
-                                      struct problem *problem)
-{
-    struct hash128 drawn;
-    ssize_t size = getrandom(&drawn, sizeof drawn, 0);
-    ASSERT(size == (ssize_t)sizeof drawn);
-    enum status status = roster_keep_nonce(file_system_posix(), dir, drawn, out_nonce);
-    if (status != STATUS_OK) {
-        return problem_set(problem, status, "dir",
-                           "%.200s/%s cannot be written, or is damaged; the folder above "
-                           "has to be there, and this one writable or empty",
-                           dir, ROSTER_NONCE_NAME);
-    }
-    return STATUS_OK;
-}
-
-bool cluster_joining(const char *dir)
-{
-    static const char *const names[] = {"identity", ROSTER_NAME, ROSTER_NONCE_NAME};
-    bool has[3];
-    for (size_t i = 0; i < 3; i++) {
-        char path[FILE_PATH_BYTES_MAX];
-        snprintf(path, sizeof path, "%s/%s", dir, names[i]);
-        has[i] = access(path, F_OK) == 0;
-    }
-    return !has[0] || (has[2] && !has[1]);
-}
-
-enum status cluster_join(struct cluster *cluster, struct folder_identity *out_identity,
-                         struct problem *problem)
-{
-    const struct settings *settings = cluster->settings;
-    const struct timespec pause = {.tv_sec = CLUSTER_JOIN_PAUSE_MS / 1000};
-    char client_address[DIRECTORY_ADDRESS_BYTES_MAX + 1];
-    struct peers_joining joining = {.address = settings->join,
-                                    .client_address = client_address,
-                                    .settings_digest = peers_settings_digest(settings)};
-    TRY(cluster_open_port(cluster, problem));
-    joining.tls = cluster->tls;
-    char peer_address[sizeof cluster->identity.peer_address];
-    memcpy(peer_address, cluster->identity.peer_address, sizeof peer_address);
-    joining.peer_address = peer_address;
-    /* A port that the system will choose is announced once it is known. */
-    snprintf(client_address, sizeof client_address, "%.200s:%lld",
-             peer_tls_host(settings, settings->listen), (long long)settings->port);
-    TRY(cluster_draw_nonce(settings->dir, &joining.nonce, problem));
-    enum status status = STATUS_UNREACHABLE;
-    for (unsigned i = 0; i < CLUSTER_JOIN_TRIES && cluster_waits_for(status); i++) {
-        if (i > 0) {
-            log_event(LOG_INFO, "waiting to join", LOG_STRING("address", settings->join),
-                      LOG_STRING("why", problem->message));
-            nanosleep(&pause, NULL);
-        }
-        if (cluster_told_to_stop()) {
-            return problem_set(problem, STATUS_CANCELLED, "join",
-                               "stopped by a signal while waiting to join");
-        }
-        status = peers_join(&joining, &cluster->identity, &cluster->directory, problem);
-    }
-    TRY(status);
-    memcpy(cluster->identity.peer_address, peer_address, sizeof peer_address);
-    *out_identity = (struct folder_identity){
-        .hash_seed = cluster->identity.hash_seed,
-        .node_id = cluster->identity.node_id,
-        .first_feature_level = cluster->identity.first_feature_level,
-        .sku_shards = cluster->identity.sku_shards,
-        .customer_shards = cluster->identity.customer_shards};
-    memcpy(out_identity->cluster_id, cluster->identity.cluster_id,
-           sizeof out_identity->cluster_id);
-    log_event(LOG_INFO, "joined a cluster", LOG_U64("node", out_identity->node_id));
-    return STATUS_OK;
-}
-
-/* The directory is behind a join, and this folder knows it from here on. */
-static enum status cluster_joined(struct cluster *cluster, const struct folder *folder,
-                                  struct problem *problem)
-{
-    const struct folder_identity *identity = folder_identity(folder);
-    if (cluster->identity.node_id != identity->node_id ||
-        memcmp(cluster->identity.cluster_id, identity->cluster_id,
-               PEERS_CLUSTER_ID_BYTES) != 0) {
-        return problem_set(problem, STATUS_INVALID, "dir",
-                           "%.200s is node %llu, which is not in that cluster any more; "
-                           "empty the folder and join again",
-                           folder_path(folder), (unsigned long long)identity->node_id);
-    }
-    enum status status = roster_write(file_system_posix(), folder_path(folder),
-                                      cluster->peer_port, &cluster->directory);
-    if (status != STATUS_OK) {
-        return problem_set(problem, status, "dir",
-                           "%.200s/%s cannot be written; start this node again once it "
-                           "can, as it was started now",
-                           folder_path(folder), ROSTER_NAME);
-    }
-    return STATUS_OK;
-}
-
-static enum status cluster_drop_nonce(const struct folder *folder,
-                                      struct problem *problem)
-{
-    enum status status = roster_drop_nonce(file_system_posix(), folder_path(folder));
-    if (status != STATUS_OK) {
-        return problem_set(problem, status, "dir", "%.200s/%s cannot be removed",
-                           folder_path(folder), ROSTER_NONCE_NAME);
-    }
-    return STATUS_OK;
-}
-
-static enum status cluster_read(struct cluster *cluster, const struct folder *folder,
-                                struct problem *problem)
-{
-    const char *dir = folder_path(folder);
-    uint16_t port = 0;
-    enum status status =
-        roster_read(file_system_posix(), dir, &port, &cluster->directory);
-    if (status == STATUS_NOT_FOUND && cluster->identity.node_id == 1) {
-        return cluster_drop_nonce(folder, problem); /* one node's alone */
-    }
-    if (status == STATUS_NOT_FOUND && cluster_joining(dir)) {
-        return problem_set(problem, status, "join",
-                           "%.200s has not joined to the end; start it with --join again",
-                           dir);
-    }
-    if (status != STATUS_OK) {
-        return problem_set(problem, status, "dir",
-                           "%.200s/%s is missing or damaged: this node does not know its "
-                           "replicas; empty the folder and join again",
-                           dir, ROSTER_NAME);
-    }
-    cluster->peer_port = port;
-    return cluster_drop_nonce(folder, problem);
-}
-
-enum status cluster_load(struct cluster *cluster, const struct folder *folder,
-                         struct problem *problem)
-{
-    const struct folder_identity *identity = folder_identity(folder);
-    char address[sizeof cluster->identity.peer_address];
-    cluster->folder = folder;
-    bool joined = cluster->directory.version > 0; /* just now */
-    if (joined) {
-        TRY(cluster_joined(cluster, folder, problem));
-    }
-    memcpy(address, cluster->identity.peer_address, sizeof address);
-    cluster->identity = (struct peers_identity){
-        .hash_seed = identity->hash_seed,
-        .node_id = identity->node_id,
-        .first_feature_level = identity->first_feature_level,
-        .sku_shards = identity->sku_shards,
-        .customer_shards = identity->customer_shards,
-        .settings_digest = peers_settings_digest(cluster->settings)};
-    memcpy(cluster->identity.cluster_id, identity->cluster_id, PEERS_CLUSTER_ID_BYTES);
-    memcpy(cluster->identity.peer_address, address, sizeof address);
-    return joined ? cluster_drop_nonce(folder, problem)
-                  : cluster_read(cluster, folder, problem);
 }
 
 /* --- Replicas ------------------------------------------------------------------------ */
@@ -365,15 +172,6 @@ const struct runtime_network *cluster_network(const struct cluster *cluster)
 
 /* --- Running ------------------------------------------------------------------------- */
 
-static void cluster_talk(struct cluster *cluster)
-{
-    if (!cluster->talking) {
-        cluster->talking = true;
-        peers_set_identity(cluster->peers, &cluster->identity);
-        peers_start(cluster->peers, cluster->runtime);
-    }
-}
-
 /* A removed node hears of no sale and no erasure any more. It still serves its peers, whose
  * groups may need its vote to let it go. */
 static void cluster_heed_removal(struct cluster *cluster,
@@ -389,6 +187,33 @@ static void cluster_heed_removal(struct cluster *cluster,
     if (clients != NULL && atomic_load(&cluster->removed)) {
         rpc_server_drain(clients);
     }
+}
+
+/* On the discovery thread. A node that was removed while it was down learns it only here. */
+static void cluster_found_removed(void *context, const struct directory *directory,
+                                  const struct probe_summary *summary)
+{
+    struct cluster *cluster = context;
+    cluster_heed_removal(cluster, directory);
+    if (cluster_should_rejoin(cluster, directory, summary)) {
+        atomic_store(&cluster->restart, true);
+    }
+}
+
+static void cluster_talk(struct cluster *cluster)
+{
+    if (!cluster->talking) {
+        cluster->talking = true;
+        peers_set_identity(cluster->peers, &cluster->identity);
+        peers_start(cluster->peers, cluster->runtime);
+        cluster->discovery =
+            discovery_start(cluster->peers, cluster_found_removed, cluster);
+    }
+}
+
+bool cluster_wants_restart(const struct cluster *cluster)
+{
+    return atomic_load(&cluster->restart);
 }
 
 void cluster_guard(struct cluster *cluster, struct rpc_server *clients)
@@ -422,6 +247,12 @@ static bool cluster_changed(void *context, const struct directory *directory)
     if (status != STATUS_OK) {
         runtime_give_up("cluster", "the file cluster was not written", status);
     }
+    if (cluster->creating &&
+        roster_drop_nonce(file_system_posix(), folder_path(cluster->folder)) !=
+            STATUS_OK) {
+        log_event(LOG_WARN, "a file is left until the next start",
+                  LOG_STRING("file", ROSTER_NONCE_NAME));
+    }
     cluster->behind = false;
     cluster_heed_removal(cluster, directory);
     peers_set_directory(cluster->peers, directory);
@@ -441,19 +272,29 @@ enum status cluster_run(struct cluster *cluster, struct runtime *runtime,
                         struct problem *problem)
 {
     cluster->runtime = runtime;
-    if (cluster->directory.version > 0) {
+    if (cluster_is_formed(cluster)) {
         TRY(cluster_open_port(cluster, problem));
         cluster_talk(cluster);
         peers_set_directory(cluster->peers, &cluster->directory);
     }
     const struct conductor_options options = {.runtime = runtime,
                                               .node_id = cluster->identity.node_id,
+                                              .name = cluster->settings->name,
+                                              .zone = cluster->settings->zone,
                                               .directory = &cluster->directory,
                                               .changed = cluster_changed,
                                               .counted = cluster_counted,
                                               .context = cluster};
     cluster->conductor = conductor_start(&options);
     return STATUS_OK;
+}
+
+static void cluster_client_address(const struct cluster *cluster,
+                                   char out[static DIRECTORY_ADDRESS_BYTES_MAX + 1])
+{
+    snprintf(out, DIRECTORY_ADDRESS_BYTES_MAX + 1, "%.200s:%u",
+             peer_tls_host(cluster->settings, cluster->settings->listen),
+             cluster->client_port);
 }
 
 static enum status cluster_tell(struct cluster *cluster, struct problem *problem)
@@ -463,9 +304,7 @@ static enum status cluster_tell(struct cluster *cluster, struct problem *problem
     TRY(ports_write(cluster->settings->dir, cluster->client_port, peer_port,
                     cluster->admin_port, problem));
     if (cluster->server != NULL) {
-        snprintf(client_address, sizeof client_address, "%.200s:%u",
-                 peer_tls_host(cluster->settings, cluster->settings->listen),
-                 cluster->client_port);
+        cluster_client_address(cluster, client_address);
         conductor_set_addresses(cluster->conductor, cluster->identity.peer_address,
                                 client_address);
     }
@@ -480,7 +319,13 @@ enum status cluster_serving(struct cluster *cluster, uint16_t client_port,
     cluster->admin_port = admin_port;
     enum status status = cluster_tell(cluster, problem);
     pthread_mutex_unlock(&cluster->lock);
-    return status;
+    if (status != STATUS_OK || !cluster->creating) {
+        return status;
+    }
+    char client_address[DIRECTORY_ADDRESS_BYTES_MAX + 1];
+    cluster_client_address(cluster, client_address);
+    cluster->joined = true; /* others may know of this node from here on */
+    return cluster_create(cluster, client_address, problem);
 }
 
 enum status cluster_begin(struct cluster *cluster, char *out_peer_address, size_t size,
@@ -499,7 +344,17 @@ enum status cluster_begin(struct cluster *cluster, char *out_peer_address, size_
 
 bool cluster_is_formed(const struct cluster *cluster)
 {
-    return cluster->directory.version > 0;
+    return cluster->directory.version > 0 || cluster->creating;
+}
+
+bool cluster_is_creating(const struct cluster *cluster)
+{
+    return cluster->creating;
+}
+
+bool cluster_has_joined(const struct cluster *cluster)
+{
+    return cluster->joined;
 }
 
 void cluster_directory(struct cluster *cluster, struct directory *out)
@@ -527,6 +382,7 @@ void cluster_retreat(struct cluster *cluster)
 void cluster_leave(struct cluster *cluster)
 {
     if (cluster->talking) {
+        discovery_stop(cluster->discovery);
         peers_stop(cluster->peers);
     }
     if (cluster->server != NULL) {

@@ -4,8 +4,8 @@
  * which replicas it opens, and the conductor that keeps it in step. A store of one node has
  * one, too, which does nothing until `souk cluster init`.
  *
- *     cluster_new
- *     cluster_join       an empty folder asks for an identity (setting join)
+ *     cluster_new, cluster_configure
+ *     cluster_enter      an empty data directory joins or creates a cluster (setting join)
  *     cluster_load       with the folder open: what was known when it stopped
  *     cluster_place      which replicas the runtime opens
  *     cluster_run        with the runtime: hears and calls the others
@@ -25,24 +25,24 @@
 #include "shard/base/setting.h"
 #include "shard/storage/folder.h"
 
-enum {
-    CLUSTER_JOIN_TRIES = 30,
-    CLUSTER_JOIN_PAUSE_MS = 1000,
-};
-
 struct cluster;
 
 /* The threads serve the peer port, and outlive it. */
 struct cluster *cluster_new(const struct settings *settings, struct rpc_threads *threads);
-/* Is this the folder of a node that has to ask to be taken in: an empty one, or one whose
- * joining was not finished? */
+/* Checks the settings name, zone and join. */
+MUST_USE enum status cluster_configure(struct cluster *cluster, struct problem *problem);
+/* Is this data directory empty, or has its node not finished joining or creating a cluster? */
 bool cluster_joining(const char *dir);
-/* Fills who this node is to be: each time the same, as long as the folder is not emptied. */
-MUST_USE enum status cluster_join(struct cluster *cluster,
-                                  struct folder_identity *out_identity,
+/* With seeds and an empty data directory: waits until the node has joined their cluster, and
+ * replaces `fresh` by its identity there; or until it is to create the cluster as `fresh`. */
+MUST_USE enum status cluster_enter(struct cluster *cluster, struct folder_identity *fresh,
+                                   struct problem *problem);
+/* Before log and state are opened. Refuses a copy of a running node's directory. A removed node
+ * that rejoins has another identity and no data afterwards. */
+MUST_USE enum status cluster_load(struct cluster *cluster, struct folder *folder,
                                   struct problem *problem);
-MUST_USE enum status cluster_load(struct cluster *cluster, const struct folder *folder,
-                                  struct problem *problem);
+/* Do other nodes know of an identity that this start made? Then a failure must not undo it. */
+bool cluster_has_joined(const struct cluster *cluster);
 /* Names the replicas of `shards` as the directory and what is on the disks do, 0 where none
  * shall be here, and adds the directory's own; room for one more than there are. */
 void cluster_place(const struct cluster *cluster, struct store *store,
@@ -69,8 +69,11 @@ MUST_USE enum status cluster_begin(struct cluster *cluster, char *out_peer_addre
 struct rpc_server;
 void cluster_guard(struct cluster *cluster, struct rpc_server *clients);
 bool cluster_is_removed(const struct cluster *cluster); /* any thread */
-/* Is this a node of a cluster? For the main thread, at the start. */
+/* Is this removed node to rejoin? It does so at its next start. Any thread. */
+bool cluster_wants_restart(const struct cluster *cluster);
+/* Did this node start as one of a cluster, and does this start create that cluster? */
 bool cluster_is_formed(const struct cluster *cluster);
+bool cluster_is_creating(const struct cluster *cluster);
 /* Replaces `out` (initialised) by the directory as it is known now. Any thread, once it runs. */
 void cluster_directory(struct cluster *cluster, struct directory *out);
 bool cluster_connected(struct cluster *cluster, uint64_t node_id);

@@ -9,6 +9,7 @@
 #include "server/runtime/system_clock.h"
 #include "server/runtime/thread.h"
 #include "shard/base/assert.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
@@ -144,25 +145,39 @@ static bool health_directory_current(struct health *health)
            health->directory.version >= progress->directory_version;
 }
 
+/* Of a shard without a replica here, the node follows what recommendations and watches need;
+ * below feature level 2 it cannot. */
+static enum health_lag health_shard_lag(struct health *health, uint64_t shard_id)
+{
+    struct runtime *runtime = health->options.runtime;
+    const struct directory_place *own =
+        directory_own_place(&health->directory, shard_id, health->options.node_id);
+    struct replica_status local;
+    if (own != NULL) {
+        return health_lag(health, own, &local);
+    }
+    return runtime_cluster_level(runtime) < FEATURE_LEVEL_2 ||
+                   runtime_standing(runtime, shard_id) != REPLICA_OUTSIDE
+               ? HEALTH_LAG_NONE
+               : HEALTH_LAG_NO_LEADER;
+}
+
 static bool health_shards_current(struct health *health)
 {
     struct health_progress *progress = &health->progress;
     for (size_t i = 0; i < health->directory.place_count; i++) {
-        const struct directory_place *place = &health->directory.places[i];
-        struct replica_status local;
-        if (place->node_id != health->options.node_id || place->leaving ||
-            place->shard_id <= progress->passed_shard_id ||
-            place->shard_id == DIRECTORY_SHARD_ID) {
+        uint64_t shard_id = health->directory.places[i].shard_id;
+        if (shard_id <= progress->passed_shard_id || shard_id == DIRECTORY_SHARD_ID) {
             continue;
         }
-        enum health_lag lag = health_lag(health, place, &local);
+        enum health_lag lag = health_shard_lag(health, shard_id);
         bool electing =
             system_clock_monotonic_us() < progress->directory_us + HEALTH_ELECTIONS_US;
         if (lag == HEALTH_LAG_BEHIND || (lag == HEALTH_LAG_NO_LEADER && electing) ||
             health_state(health) == HEALTH_STOPPING) {
             return false;
         }
-        progress->passed_shard_id = place->shard_id;
+        progress->passed_shard_id = shard_id;
     }
     return true;
 }
@@ -182,8 +197,11 @@ static enum health_state health_check(struct health *health)
     }
     if (!progress->done) {
         cluster_directory(health->options.cluster, &health->directory);
+        /* A new cluster invites no writes while they would have a single copy. */
+        bool alone = cluster_is_creating(health->options.cluster) &&
+                     health->directory.next_node_id <= 2;
         progress->done =
-            health_directory_current(health) && health_shards_current(health);
+            !alone && health_directory_current(health) && health_shards_current(health);
     }
     return progress->done ? HEALTH_READY : HEALTH_CATCHING_UP;
 }
@@ -213,8 +231,8 @@ void health_start(struct health *health, const struct health_options *options)
 {
     health->options = *options;
     if (!cluster_is_formed(options->cluster)) {
-        health->progress.done =
-            true; /* the log was replayed before the runtime started */
+        /* The log was replayed before the runtime started. */
+        health->progress.done = true;
         health_set(health, HEALTH_READY);
     }
     health->started = true;

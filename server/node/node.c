@@ -46,7 +46,6 @@ struct node {
     struct placement_table placements;
     struct rpc_threads *threads; /* of both ports, and of the way to other nodes */
     struct cluster *cluster;
-    bool joined; /* others know of it already: a start that fails leaves all in place */
     struct runtime *runtime;
     struct liveness *liveness;
     struct gauges *gauges;
@@ -138,17 +137,6 @@ static enum status node_check_buckets(const struct settings *settings, int64_t s
     return STATUS_OK;
 }
 
-/* A store of its own is not given up for another one. */
-static enum status node_check_join(const struct node *node, struct problem *problem)
-{
-    if (node->settings.join[0] == '\0' || cluster_is_formed(node->cluster)) {
-        return STATUS_OK;
-    }
-    return problem_set(problem, STATUS_INVALID, "join",
-                       "%.200s holds a store of its own; join with an empty folder",
-                       node->settings.dir);
-}
-
 /* Customers lie in buckets by a key made of both numbers, so both follow from the setting. */
 static void node_draw_identity(const struct settings *settings,
                                struct folder_identity *fresh)
@@ -183,14 +171,10 @@ static enum status node_open_folder(struct node *node, struct problem *problem)
     TRY(placement_parse(slice_from_string(settings->placements), &node->placements,
                         problem));
     node_draw_identity(settings, &fresh);
-    /* Whoever has been somebody does not join, but comes back as who it is. */
-    if (settings->join[0] != '\0' && cluster_joining(settings->dir)) {
-        TRY(cluster_join(node->cluster, &fresh, problem));
-        node->joined = true;
-    }
+    TRY(cluster_configure(node->cluster, problem));
+    TRY(cluster_enter(node->cluster, &fresh, problem));
     TRY(folder_open(file_system_posix(), settings->dir, &fresh, problem, &node->folder));
     TRY(cluster_load(node->cluster, node->folder, problem));
-    TRY(node_check_join(node, problem));
     node_check_shards(settings, folder_identity(node->folder));
     return node_check_buckets(settings, folder_identity(node->folder)->customer_shards,
                               problem);
@@ -476,9 +460,8 @@ enum status node_start(const struct settings *settings, struct problem *problem,
     made = access(settings->dir, F_OK) != 0;
     status = node_run(node, problem);
     if (status != STATUS_OK) {
-        bool fresh =
-            node->folder != NULL && folder_is_fresh(node->folder) && !node->joined;
-        bool joined = node->joined;
+        bool joined = node->cluster != NULL && cluster_has_joined(node->cluster);
+        bool fresh = node->folder != NULL && folder_is_fresh(node->folder) && !joined;
         node_stop(node);
         node_discard(settings->dir, made && !joined, fresh);
         return status;
@@ -494,6 +477,11 @@ enum status node_start(const struct settings *settings, struct problem *problem,
 uint16_t node_client_port(const struct node *node)
 {
     return rpc_server_port(node->server);
+}
+
+bool node_wants_restart(const struct node *node)
+{
+    return cluster_wants_restart(node->cluster);
 }
 
 uint16_t node_admin_port(const struct node *node)

@@ -28,6 +28,8 @@ MUST_USE enum status node_start(const struct settings *settings, struct problem 
                                 struct node **out_node);
 uint16_t node_client_port(const struct node *node);
 uint16_t node_admin_port(const struct node *node);
+/* Is this a removed node that will rejoin its cluster if it is stopped and started again? */
+bool node_wants_restart(const struct node *node);
 /*
  * Health turns NOT_SERVING, no new calls are taken, calls in progress have stop_grace_ms,
  * everything is flushed and closed. NULL is fine.

@@ -19,9 +19,17 @@ static const char *join_hint(const struct peers_joining *joining, enum status st
         return "; if that node speaks TLS, this one needs --peer-tls-certificate, too";
     }
     if (strstr(why, "Connection refused") != NULL) {
-        return "; a node opens its peer port at souk cluster init";
+        return "; that node is down, or was started without --join and needs souk "
+               "cluster init";
     }
     return "";
+}
+
+enum status peers_join_problem(const struct peers_joining *joining, enum status status,
+                               const char *why, struct problem *problem)
+{
+    return problem_set(problem, status, "join", "%.100s: %.300s%s", joining->address, why,
+                       join_hint(joining, status, why));
 }
 
 static enum status join_take(const PB(JoinResponse) * response,
@@ -71,6 +79,9 @@ enum status peers_join(const struct peers_joining *joining,
     struct rpc_client_call *call = NULL;
     char peer_address[DIRECTORY_ADDRESS_BYTES_MAX + 1];
     char client_address[DIRECTORY_ADDRESS_BYTES_MAX + 1];
+    char name[SPEC_LABEL_BYTES_MAX + 1], zone[SPEC_LABEL_BYTES_MAX + 1];
+    snprintf(name, sizeof name, "%s", joining->name);
+    snprintf(zone, sizeof zone, "%s", joining->zone);
     snprintf(peer_address, sizeof peer_address, "%s", joining->peer_address);
     snprintf(client_address, sizeof client_address, "%s", joining->client_address);
     request.version = PEERS_VERSION;
@@ -79,6 +90,8 @@ enum status peers_join(const struct peers_joining *joining,
     request.nonce_low = joining->nonce.low;
     request.peer_address = peer_address;
     request.client_address = client_address;
+    request.name = name;
+    request.zone = zone;
     request.settings_digest = joining->settings_digest;
     enum status status = souk__internal__v1__peer_service__join__wait(
         channel, &request, &options, &response, &call);
@@ -86,9 +99,8 @@ enum status peers_join(const struct peers_joining *joining,
         status = join_take(response, joining, out_identity, out_directory, problem);
     } else {
         const char *why = rpc_client_call_status(call)->message;
-        why = why != NULL ? why : status_text(status);
-        problem_set(problem, status, "join", "%.100s: %.300s%s", joining->address, why,
-                    join_hint(joining, status, why));
+        peers_join_problem(joining, status, why != NULL ? why : status_text(status),
+                           problem);
     }
     rpc_client_call_unref(call);
     rpc_channel_close(channel);

@@ -10,6 +10,7 @@
 #include "server/host/call_bytes.h"
 #include "server/peer/peer_pending.h"
 #include "server/peer/peer_queue.h"
+#include "server/peer/presence.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
@@ -42,6 +43,8 @@ struct peer_link {
     bool closing;
     bool told_connected;
     bool told_refused;
+    uint64_t instance; /* of the process that welcomed a lane last; 0: not known */
+    uint64_t heartbeat_us;
     struct rpc_channel *channel; /* NULL: none */
     struct link_lane lanes[PEER_LANES];
     struct peer_pending pending;
@@ -167,6 +170,25 @@ void link_set_address(struct peer_link *link, const char *address)
         link->stale = true;
         link_cut(link);
         link_forget_failures(link);
+    }
+    link_unlock(link);
+}
+
+void link_address(struct peer_link *link,
+                  char out[static DIRECTORY_ADDRESS_BYTES_MAX + 1])
+{
+    link_lock(link);
+    memcpy(out, link->address, sizeof link->address);
+    link_unlock(link);
+}
+
+void link_set_instance(struct peer_link *link, uint64_t instance)
+{
+    link_lock(link);
+    if (link->instance != 0 && link->instance != instance) {
+        link->instance = 0;
+        link->stale = true;
+        link_cut(link);
     }
     link_unlock(link);
 }
@@ -335,6 +357,7 @@ static void lane_on_message(struct rpc_stream *stream, const PB(TalkResponse) * 
     if (message->content_case == SOUK__INTERNAL__V1__TALK_RESPONSE__CONTENT_WELCOME) {
         lane->welcome = true;
         lane->failures = 0;
+        link->instance = message->welcome->instance;
         link_tell_connected(link);
     } else if (message->content_case ==
                SOUK__INTERNAL__V1__TALK_RESPONSE__CONTENT_FRAME) {
@@ -390,6 +413,8 @@ static void lane_on_done(struct rpc_stream *stream, const struct rpc_status *sta
     lane->stuck = false;
     lane->failures++;
     lane->retry_us = UINT64_MAX; /* the next tick knows the time */
+    /* A channel looks a name up again only every 30 s; a new one does so at once. */
+    link->stale |= link_all_closed(link);
     peer_queue_clear(&lane->queue);
     if (lane->number == PEER_LANE_CALLS) {
         link_give_back(link, UINT64_MAX);
@@ -419,6 +444,7 @@ static void lane_open(struct link_lane *lane)
     hello.cluster_id = (ProtobufCBinaryData){sizeof cluster_id, cluster_id};
     hello.from_node_id = identity->node_id;
     hello.to_node_id = link->options.node_id;
+    hello.instance = link->options.instance;
     hello.lane = lane->number;
     hello.peer_address = address;
     hello.settings_digest = identity->settings_digest;
@@ -457,10 +483,29 @@ static bool link_open_channel(struct peer_link *link)
     return true;
 }
 
+/* Followers say nothing to each other, and the other node must know that this one lives. */
+static void link_send_heartbeat(struct peer_link *link, uint64_t now_us)
+{
+    struct link_lane *lane = &link->lanes[PEER_LANE_CONTROL];
+    PB(TalkRequest) request = SOUK__INTERNAL__V1__TALK_REQUEST__INIT;
+    if (!lane->welcome || lane->stuck || link->instance == 0 ||
+        now_us < link->heartbeat_us) {
+        return;
+    }
+    link->heartbeat_us = now_us + PRESENCE_HEARTBEAT_US;
+    buffer_clear(&lane->frame);
+    frame_begin(&lane->frame, FRAME_LETTERS);
+    request.content_case = SOUK__INTERNAL__V1__TALK_REQUEST__CONTENT_FRAME;
+    request.frame = (ProtobufCBinaryData){lane->frame.size, lane->frame.data};
+    lane->stuck = souk__internal__v1__peer_service__talk__send_request(
+                      lane->stream, &request) != STATUS_OK;
+}
+
 void link_tick(struct peer_link *link, uint64_t now_us)
 {
     link_lock(link);
     link_give_back(link, now_us);
+    link_send_heartbeat(link, now_us);
     if (!link->closing && link_open_channel(link)) {
         for (uint32_t i = 0; i < PEER_LANES; i++) {
             struct link_lane *lane = &link->lanes[i];

@@ -39,7 +39,8 @@ struct link_options {
     struct rpc_client *client;
     const struct rpc_tls *tls; /* NULL: plain text */
     struct runtime *runtime;
-    uint64_t node_id; /* the other one */
+    uint64_t instance; /* of this process */
+    uint64_t node_id;  /* the other one */
 };
 
 struct peer_link;
@@ -53,11 +54,16 @@ void link_close(struct peer_link *link);
 uint64_t link_node_id(const struct peer_link *link);
 /* Where the node is reached from now on. */
 void link_set_address(struct peer_link *link, const char *address);
+void link_address(struct peer_link *link,
+                  char out[static DIRECTORY_ADDRESS_BYTES_MAX + 1]);
+/* This process speaks for the node now. Streams to an earlier one are cut: if its host died,
+ * nothing else would end them soon. */
+void link_set_instance(struct peer_link *link, uint64_t instance);
 bool link_is_at(struct peer_link *link, const char *address);
 /* The node has shown that it is there: the next tick opens what is closed, without a pause. */
 void link_hurry(struct peer_link *link);
 
-/* Opens what is closed and due, gives late calls back; about every 50 ms. */
+/* Opens what is closed and due, gives late calls back, sends heartbeats; about every 50 ms. */
 void link_tick(struct peer_link *link, uint64_t now_us);
 /* Both only queue; link_flush sends. */
 void link_send(struct peer_link *link, const struct host_message *message);

@@ -27,8 +27,9 @@ struct talk {
     _Atomic(unsigned) references;
     struct peers *peers;
     struct rpc_stream *stream;
-    bool greeted; /* the worker's */
-    bool letters; /* else calls */
+    bool greeted;                    /* the worker's */
+    struct presence_process process; /* once greeted */
+    bool letters;                    /* else calls */
     _Atomic(unsigned) calls;
     pthread_mutex_t lock; /* of what follows */
     bool ended;
@@ -263,6 +264,10 @@ static void talk_greet(struct talk *talk, const PB(TalkRequest) * message)
         .lane = hello->lane,
         .peer_address = hello->peer_address,
         .settings_digest = hello->settings_digest,
+        /* Processes of release 0.1 can be told apart only by their addresses. */
+        .instance = hello->instance != 0
+                        ? hello->instance
+                        : hash64(slice_from_string(hello->peer_address), 0),
     };
     if (peers_check_greeting(talk->peers, &greeting, &problem) != STATUS_OK) {
         log_event(LOG_INFO, "a node was refused", LOG_U64("node", greeting.from_node_id),
@@ -271,8 +276,10 @@ static void talk_greet(struct talk *talk, const PB(TalkRequest) * message)
         return;
     }
     talk->greeted = true;
+    talk->process = (struct presence_process){greeting.from_node_id, greeting.instance};
     talk->letters = greeting.lane != PEER_LANE_CALLS;
     welcome.version = PEERS_VERSION;
+    welcome.instance = talk->peers->instance;
     response.content_case = SOUK__INTERNAL__V1__TALK_RESPONSE__CONTENT_WELCOME;
     response.welcome = &welcome;
     if (souk__internal__v1__peer_service__talk__send(talk->stream, &response) !=
@@ -304,6 +311,12 @@ static void talk_message(struct rpc_stream *stream, const PB(TalkRequest) * mess
     }
     if (!atomic_load(&talk->peers->open)) {
         problem_set(&problem, STATUS_DRAINING, "", "this node is stopping");
+        talk_refuse(talk, &problem);
+        return;
+    }
+    if (!peers_heard(talk->peers, talk->process)) {
+        problem_set(&problem, STATUS_ALREADY_EXISTS, "",
+                    "another process has taken over as this node");
         talk_refuse(talk, &problem);
         return;
     }
@@ -347,6 +360,9 @@ static void talk_done(struct rpc_stream *stream, const struct rpc_status *status
     struct talk *talk = user;
     (void)stream;
     (void)status;
+    if (talk->greeted) {
+        peers_dismiss(talk->peers, talk->process);
+    }
     talk_lock(talk);
     talk->ended = true;
     pthread_mutex_unlock(&talk->lock);
@@ -374,6 +390,12 @@ static void join_refuse(struct join_call *join, enum status status)
     case STATUS_QUANTITY_LIMIT:
         problem_set(&problem, status, "", "a cluster takes %d nodes; remove one first",
                     DIRECTORY_NODES_MAX);
+        break;
+    case STATUS_ALREADY_EXISTS:
+        problem_set(
+            &problem, status, "name",
+            "the earlier node of this name has the only replica of a shard; bring "
+            "its data directory back, or join under another name");
         break;
     case STATUS_INVALID:
         problem_set(&problem, status, "peer_address", "not an address that others reach");
@@ -436,7 +458,28 @@ static enum status join_check(struct peers *peers, const PB(JoinRequest) * reque
             "make them equal: virtual_buckets, session_gap_s, session_items_max, "
             "bucket_sessions_max, walk_kinds, request_id_memory_max_bytes");
     }
+    const struct hash128 nonce = {.high = request->nonce_high, .low = request->nonce_low};
+    if (peers_name_taken(peers, request->name, 0, &nonce)) {
+        return problem_set(
+            problem, STATUS_ALREADY_EXISTS, "name",
+            "a running node already has the name '%.63s'; stop it, or choose "
+            "another --name",
+            request->name);
+    }
     return STATUS_OK;
+}
+
+/* Below level 2 the node joins without its name, and announces it after finalizing. A replica
+ * that still catches up may know names before it knows the level. */
+static bool join_is_named(struct peers *peers, const PB(JoinRequest) * request)
+{
+    pthread_rwlock_rdlock(&peers->lock);
+    const struct directory_node *node =
+        directory_find_name(&peers->directory, request->name);
+    bool known = node != NULL && node->name[0] != '\0';
+    pthread_rwlock_unlock(&peers->lock);
+    return request->name[0] != '\0' &&
+           (known || runtime_cluster_level(peers->runtime) >= FEATURE_LEVEL_2);
 }
 
 static void peer_join(struct rpc_call *rpc, const PB(JoinRequest) * request,
@@ -445,7 +488,7 @@ static void peer_join(struct rpc_call *rpc, const PB(JoinRequest) * request,
     struct peers *peers = context;
     struct arena *arena = rpc_call_arena(rpc);
     struct join_call *join = arena_zalloc(arena, sizeof *join);
-    const struct directory_command command = {
+    struct directory_command command = {
         .kind = DIRECTORY_JOIN,
         .nonce = {.high = request->nonce_high, .low = request->nonce_low},
         .peer_address = slice_from_string(request->peer_address),
@@ -455,6 +498,11 @@ static void peer_join(struct rpc_call *rpc, const PB(JoinRequest) * request,
     if (join_check(peers, request, &problem) != STATUS_OK) {
         rpc_call_fail(rpc, &problem);
         return;
+    }
+    if (join_is_named(peers, request)) {
+        command.kind = DIRECTORY_JOIN_NAMED;
+        command.name = slice_from_string(request->name);
+        command.zone = slice_from_string(request->zone);
     }
     if (join == NULL ||
         command_encode_directory(&command, arena, &join->command) != STATUS_OK) {
@@ -479,6 +527,7 @@ void peer_service_register(struct peers *peers, struct rpc_server *server)
 {
     static const struct souk__internal__v1__peer_service__handlers handlers = {
         .join = peer_join,
+        .probe = probe_serve,
         .talk = {.open = talk_open,
                  .message = talk_message,
                  .events = {.writable = talk_writable,

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 
 #include "server/peer/peers_private.h"
 #include "server/runtime/system_clock.h"
@@ -72,7 +73,7 @@ static void peers_mark_link(struct peer_link *link)
 
 /* --- Routes -------------------------------------------------------------------------- */
 
-static struct peer_link *peers_link_of_node(const struct peers *peers, uint64_t node_id)
+struct peer_link *peers_link_of_node(const struct peers *peers, uint64_t node_id)
 {
     for (size_t i = 0; i < peers->link_count; i++) {
         if (link_node_id(peers->links[i]) == node_id) {
@@ -150,6 +151,7 @@ static size_t peers_meet(struct peers *peers, uint64_t node_id)
                                          .client = peers->client,
                                          .tls = peers->tls,
                                          .runtime = peers->runtime,
+                                         .instance = peers->instance,
                                          .node_id = node_id};
     for (size_t i = 0; i < peers->link_count; i++) {
         if (link_node_id(peers->links[i]) == node_id) {
@@ -291,9 +293,18 @@ struct peers *peers_new(const struct settings *settings, struct rpc_threads *thr
                                               .holder = peers_holder,
                                               .context = peers};
     ASSERT(pthread_rwlock_init(&peers->lock, NULL) == 0);
+    int failed = pthread_mutex_init(&peers->identities_lock, NULL);
+    ssize_t drawn = getrandom(&peers->instance, sizeof peers->instance, 0);
+    ASSERT(failed == 0 && drawn == (ssize_t)sizeof peers->instance);
+    peers->instance |= 1;
     directory_init(&peers->directory);
     atomic_init(&peers->open, false);
     return peers;
+}
+
+void peers_set_seeds(struct peers *peers, const struct seeds *seeds)
+{
+    peers->seeds = *seeds;
 }
 
 void peers_register(struct peers *peers, struct rpc_server *server)
@@ -400,11 +411,26 @@ void peers_free(struct peers *peers)
     }
     free(peers->routes);
     directory_close(&peers->directory);
+    pthread_mutex_destroy(&peers->identities_lock);
     pthread_rwlock_destroy(&peers->lock);
     free(peers);
 }
 
 /* --- Greetings ----------------------------------------------------------------------- */
+
+void peers_suggest_address(struct peers *peers, uint64_t node_id, const char *address)
+{
+    if (address[0] == '\0' || strlen(address) > DIRECTORY_ADDRESS_BYTES_MAX) {
+        return;
+    }
+    pthread_rwlock_rdlock(&peers->lock);
+    struct peer_link *link = peers_link_of_node(peers, node_id);
+    if (link != NULL && !peers->stopped && peers_node_stays(peers, node_id) &&
+        !link_connected(link)) {
+        link_set_address(link, address);
+    }
+    pthread_rwlock_unlock(&peers->lock);
+}
 
 static void peers_heard_of(struct peers *peers, const struct peers_greeting *greeting)
 {
@@ -420,12 +446,15 @@ static void peers_heard_of(struct peers *peers, const struct peers_greeting *gre
             size_t at = peers_meet(peers, greeting->from_node_id);
             if (at < PEERS_LINKS_MAX) {
                 link_set_address(peers->links[at], greeting->peer_address);
+                link_set_instance(peers->links[at], greeting->instance);
                 link_hurry(peers->links[at]);
             }
         }
         if (!met) {
             peers_make_routes(peers);
         }
+    } else {
+        peers_note_contact(peers, greeting->peer_address);
     }
     pthread_rwlock_unlock(&peers->lock);
 }
@@ -442,12 +471,13 @@ enum status peers_check_greeting(struct peers *peers,
                            PEERS_VERSION, greeting->version);
     }
     if (!atomic_load(&peers->open)) {
+        if (atomic_load(&peers->empty)) {
+            peers_note_contact(peers, greeting->peer_address);
+        }
         return problem_set(problem, STATUS_DRAINING, "",
                            "this node is starting or stopping; try again");
     }
-    if (greeting->cluster_id.size != PEERS_CLUSTER_ID_BYTES ||
-        memcmp(greeting->cluster_id.data, identity->cluster_id, PEERS_CLUSTER_ID_BYTES) !=
-            0) {
+    if (!peers_same_cluster(identity, greeting->cluster_id)) {
         return problem_set(problem, STATUS_PERMISSION_DENIED, "cluster_id",
                            "this is a node of another cluster; check the addresses of "
                            "souk cluster status");
@@ -469,15 +499,19 @@ enum status peers_check_greeting(struct peers *peers,
     bool stays = peers_node_stays(peers, greeting->from_node_id);
     pthread_rwlock_unlock(&peers->lock);
     if (!stays) {
-        return problem_set(problem, STATUS_PERMISSION_DENIED, "from_node_id",
-                           "node %llu was removed from this cluster; empty its data "
-                           "folder and join again",
-                           (unsigned long long)greeting->from_node_id);
+        return problem_set(
+            problem, STATUS_PERMISSION_DENIED, "from_node_id",
+            "node %llu was removed from this cluster; restart it with --name "
+            "and --join, or empty its data directory and join again",
+            (unsigned long long)greeting->from_node_id);
     }
     if (greeting->lane >= PEER_LANES) {
         return problem_set(problem, STATUS_VERSION, "lane", "lane %u is not known here",
                            greeting->lane);
     }
+    TRY(peers_admit(peers,
+                    (struct presence_process){greeting->from_node_id, greeting->instance},
+                    problem));
     peers_heard_of(peers, greeting);
     return STATUS_OK;
 }

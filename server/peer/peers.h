@@ -21,6 +21,7 @@
 #include <stdint.h>
 
 #include "server/host/tend.h"
+#include "server/peer/seeds.h"
 #include "server/runtime/runtime.h"
 #include "shard/base/hash.h"
 #include "shard/base/setting.h"
@@ -61,6 +62,14 @@ uint64_t peers_settings_digest(const struct settings *settings);
 struct peers *peers_new(const struct settings *settings, struct rpc_threads *threads);
 /* How links are secured; NULL: plain text. Before peers_start; outlives the peers. */
 void peers_set_tls(struct peers *peers, const struct rpc_tls *tls);
+/* Before peers_register. Copied. */
+void peers_set_seeds(struct peers *peers, const struct seeds *seeds);
+/* Before peers_start: is this an empty node that waits for a cluster? Probes are told so. */
+void peers_set_empty(struct peers *peers, bool empty);
+/* Names this process among all that ever ran; never 0. */
+uint64_t peers_instance(const struct peers *peers);
+/* The address of a member that this node does not know and that made contact recently, or "". */
+void peers_contact(struct peers *peers, char out[static DIRECTORY_ADDRESS_BYTES_MAX + 1]);
 void peers_register(struct peers *peers, struct rpc_server *server);
 /* Once it is known, before peers_start. Copied. */
 void peers_set_identity(struct peers *peers, const struct peers_identity *identity);
@@ -87,7 +96,8 @@ bool peers_connected(struct peers *peers, uint64_t node_id);
  * For a node with an empty data folder: asks the node at `address` to be taken into its
  * cluster. Blocks for at most PEERS_JOIN_TRY_MS. The identity gets all but the address;
  * `out_directory` is initialised. The same nonce gets the same answer.
- * UNREACHABLE, NOT_FOUND (no cluster there), INVALID, VERSION, QUANTITY_LIMIT.
+ * UNREACHABLE, NOT_FOUND (no cluster there), INVALID, VERSION, QUANTITY_LIMIT,
+ * ALREADY_EXISTS (the name).
  */
 struct peers_joining {
     const char *address;
@@ -95,10 +105,15 @@ struct peers_joining {
     struct hash128 nonce;
     const char *peer_address; /* of this node */
     const char *client_address;
+    const char *name; /* may be empty, as the zone */
+    const char *zone;
     uint64_t settings_digest;
 };
 MUST_USE enum status peers_join(const struct peers_joining *joining,
                                 struct peers_identity *out_identity,
                                 struct directory *out_directory, struct problem *problem);
+/* Describes a failed call to `joining->address` in the problem, with the likely cause. */
+enum status peers_join_problem(const struct peers_joining *joining, enum status status,
+                               const char *why, struct problem *problem);
 
 #endif

@@ -7,8 +7,10 @@
 #include <semaphore.h>
 #include <stdatomic.h>
 
+#include "proto/souk/internal/v1/peer.pb-c.h"
 #include "server/peer/link.h"
 #include "server/peer/peers.h"
+#include "server/peer/presence.h"
 
 enum {
     PEERS_LINKS_MAX =
@@ -32,6 +34,14 @@ struct peers {
     const struct rpc_tls *tls;
     _Atomic(const struct shard_call_desk *) desk;
     _Atomic(bool) open; /* between peers_start and peers_stop */
+    _Atomic(bool) empty;
+    uint64_t instance;
+    struct seeds seeds;
+
+    pthread_mutex_t identities_lock; /* of the next three; nothing is locked under it */
+    struct presence presence;
+    char contact[DIRECTORY_ADDRESS_BYTES_MAX + 1];
+    uint64_t contact_until_us;
 
     pthread_rwlock_t lock; /* of what follows */
     struct directory directory;
@@ -53,11 +63,32 @@ struct peers {
 /* The service of the peer port. */
 void peer_service_register(struct peers *peers, struct rpc_server *server);
 
+void probe_serve(struct rpc_call *rpc, const Souk__Internal__V1__ProbeRequest *request,
+                 void *context);
+
+/* With the lock held. NULL: that node was never met. */
+struct peer_link *peers_link_of_node(const struct peers *peers, uint64_t node_id);
+/* The node is said to be at this address: used unless its link is connected. */
+void peers_suggest_address(struct peers *peers, uint64_t node_id, const char *address);
+
+/* identities.c; the first three are presence_open, presence_heard and presence_close. */
+MUST_USE enum status peers_admit(struct peers *peers, struct presence_process process,
+                                 struct problem *problem);
+bool peers_heard(struct peers *peers, struct presence_process process);
+void peers_dismiss(struct peers *peers, struct presence_process process);
+bool peers_identity_taken(struct peers *peers, struct presence_process process);
+/* Does a connected node have this name, other than the one with this id or (unless NULL) nonce? */
+bool peers_name_taken(struct peers *peers, const char *name, uint64_t node_id,
+                      const struct hash128 *nonce);
+bool peers_same_cluster(const struct peers_identity *identity, struct slice cluster_id);
+void peers_note_contact(struct peers *peers, const char *address);
+
 /* Something was queued on a loop's thread that is to be sent at the end of its turn. The
  * object is released by `flush`. */
 void peers_mark(void *object, void (*flush)(void *object));
 
-/* Is this another node's greeting that may be answered? `problem` says why not. */
+/* Is this another node's greeting that may be answered? `problem` says why not. After OK,
+ * peers_dismiss follows when the stream ends. */
 struct peers_greeting {
     uint32_t version;
     struct slice cluster_id;
@@ -66,6 +97,7 @@ struct peers_greeting {
     uint32_t lane;
     const char *peer_address;
     uint64_t settings_digest;
+    uint64_t instance;
 };
 MUST_USE enum status peers_check_greeting(struct peers *peers,
                                           const struct peers_greeting *greeting,

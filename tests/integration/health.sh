@@ -4,8 +4,9 @@
 # timeout: 120
 # parallel: yes
 # Both health checks mean "caught up and able to serve"; liveness answers from the start.
-# shellcheck source=/dev/null disable=SC2154
+# shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"
+# shellcheck source=probes.bash
 . "$(dirname "$0")/probes.bash"
 /usr/bin/python3 -c 'import grpc' 2> /dev/null || skip "python3-grpcio is missing; run deploy/install-deps"
 cluster_begin "$1"

@@ -7,6 +7,7 @@ probe() { # NODE PATH: prints the body, then the status code
   curl --silent --noproxy '*' --globoff --max-time 5 --write-out '%{http_code}' \
     "http://${node_host[$1]:-$loopback}:$((7410 + $1))$2" | tr '\n' ' '
 }
+# shellcheck disable=SC2053 # a pattern is meant
 probe_says() { [[ $(probe "$1" "$2") == $3 ]]; } # NODE PATH PATTERN
 is_ready() { probe_says "$1" /health/ready "ready 200"; }
 await_ready() { # NODE...

@@ -177,6 +177,29 @@ TEST(peers, a_node_that_moved_is_where_it_says_until_the_directory_says_somethin
     world_close(&world);
 }
 
+TEST(peers, a_second_process_of_a_connected_node_is_refused_and_moves_nothing)
+{
+    struct world world;
+    struct problem problem;
+    world_open(&world);
+    join(&world, 1);
+    EXPECT_OK(greets(&world, 2));
+    struct peers_greeting copy = {
+        .version = PEERS_VERSION,
+        .cluster_id = slice_of(world.peers->identity.cluster_id, PEERS_CLUSTER_ID_BYTES),
+        .from_node_id = 2,
+        .to_node_id = 1,
+        .peer_address = "127.0.0.1:2",
+        .instance = 7};
+    EXPECT_STATUS(peers_check_greeting(world.peers, &copy, &problem),
+                  STATUS_ALREADY_EXISTS);
+    EXPECT(link_is_at(world.peers->links[0], "127.0.0.1:1"));
+    peers_dismiss(world.peers, (struct presence_process){.node_id = 2});
+    EXPECT_OK(peers_check_greeting(world.peers, &copy, &problem));
+    EXPECT(link_is_at(world.peers->links[0], "127.0.0.1:2"));
+    world_close(&world);
+}
+
 TEST(peers, who_has_stopped_meets_nobody_any_more)
 {
     struct world world;

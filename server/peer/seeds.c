@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/peer/seeds.h"
+
+#include <string.h>
+
+#include "shard/base/hash.h"
+
+enum status seeds_parse(const char *text, struct seeds *out_seeds,
+                        struct problem *problem)
+{
+    struct seeds seeds = {0};
+    while (*(text += strspn(text, ", ")) != '\0') {
+        size_t size = strcspn(text, ", ");
+        if (seeds.count == SEEDS_MAX || size > DIRECTORY_ADDRESS_BYTES_MAX) {
+            return problem_set(problem, STATUS_INVALID, "join",
+                               "join takes at most %d addresses of at most %d bytes each",
+                               SEEDS_MAX, DIRECTORY_ADDRESS_BYTES_MAX);
+        }
+        char *address = seeds.addresses[seeds.count];
+        memcpy(address, text, size);
+        for (size_t i = 0; i < seeds.count; i++) {
+            if (strcmp(seeds.addresses[i], address) == 0) {
+                return problem_set(problem, STATUS_INVALID, "join",
+                                   "join lists %.200s twice", address);
+            }
+        }
+        seeds.digest = hash64(slice_of(text, size), seeds.digest);
+        seeds.count++;
+        text += size;
+    }
+    *out_seeds = seeds;
+    return STATUS_OK;
+}
+
+static bool seeds_include_self(const struct seeds_survey *survey)
+{
+    for (size_t i = 0; i < survey->seeds->count; i++) {
+        if (survey->views[i].state == SEED_EMPTY &&
+            survey->views[i].instance == survey->instance) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `members` are the views that belong to a cluster; there is at least one. */
+static struct seeds_verdict seeds_choose(const struct seeds_survey *survey,
+                                         const size_t *members, size_t count)
+{
+    uint64_t cluster = 0;
+    for (size_t i = 0; i < count; i++) {
+        uint64_t other = survey->views[members[i]].cluster;
+        if (cluster != 0 && other != 0 && other != cluster) {
+            return (struct seeds_verdict){SEEDS_WAIT_TWO_CLUSTERS, members[i]};
+        }
+        cluster = other != 0 ? other : cluster;
+    }
+    /* A new cluster takes a second seed before anyone else. Otherwise it could outlive the
+     * disk of its only seed, while all seeds are empty and create another. */
+    if (count == 1 && survey->views[members[0]].node_count == 1 &&
+        survey->seeds->count > 1 && !seeds_include_self(survey)) {
+        return (struct seeds_verdict){SEEDS_WAIT_SECOND_SEED, members[0]};
+    }
+    return (struct seeds_verdict){SEEDS_JOIN, members[survey->attempt % count]};
+}
+
+/* No view is a member. */
+static struct seeds_verdict seeds_consider_creating(const struct seeds_survey *survey)
+{
+    const struct seed_view *views = survey->views;
+    bool several = false;
+    for (size_t i = 0; i < survey->seeds->count; i++) {
+        if (views[i].state == SEED_SILENT) {
+            return (struct seeds_verdict){SEEDS_WAIT_SILENT, i};
+        }
+        if (views[i].contacted) {
+            return (struct seeds_verdict){SEEDS_WAIT_CONTACTED, i};
+        }
+        if (views[i].seeds_digest != survey->seeds->digest) {
+            return (struct seeds_verdict){SEEDS_WAIT_LISTS_DIFFER, i};
+        }
+        several = several || views[i].instance != views[0].instance;
+    }
+    if (!several) {
+        return (struct seeds_verdict){SEEDS_WAIT_ALONE, 0};
+    }
+    return (struct seeds_verdict){
+        views[0].instance == survey->instance ? SEEDS_CREATE : SEEDS_WAIT_FIRST, 0};
+}
+
+struct seeds_verdict seeds_decide(const struct seeds_survey *survey)
+{
+    size_t members[2 * SEEDS_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < survey->view_count && count < 2 * (size_t)SEEDS_MAX; i++) {
+        if (survey->views[i].state == SEED_MEMBER) {
+            members[count++] = i;
+        }
+    }
+    return count > 0 ? seeds_choose(survey, members, count)
+                     : seeds_consider_creating(survey);
+}
+
+const char *seeds_reason(enum seeds_action action)
+{
+    static const char *const reasons[] = {
+        [SEEDS_JOIN] = "is a member",
+        [SEEDS_CREATE] = "creates the cluster unless a member of one makes contact first",
+        [SEEDS_WAIT_SILENT] = "does not answer",
+        [SEEDS_WAIT_CONTACTED] = "is empty, but a member of a cluster has contacted it",
+        [SEEDS_WAIT_LISTS_DIFFER] =
+            "has a different seed list; give every node the same --join, seeds included",
+        [SEEDS_WAIT_ALONE] =
+            ("is the only seed and is empty; a new cluster needs two seeds "
+             "in --join, or souk cluster init on a node started without it"),
+        [SEEDS_WAIT_FIRST] = "is the first seed and has not created the cluster yet",
+        [SEEDS_WAIT_TWO_CLUSTERS] =
+            "belongs to a different cluster than another seed; correct --join",
+        [SEEDS_WAIT_SECOND_SEED] = "is the only member; a second seed has to join first",
+    };
+    return reasons[action];
+}
