@@ -143,7 +143,8 @@ struct customer_context {
     const uint64_t *clicks; /* its items, oldest first, with repeats; newest last */
     uint32_t click_count;   /* at most the `clicks_max` asked for: the newest */
     int64_t end_ms;         /* of its newest click */
-    /* Items that the customer does not want to see: not among the clicks either. */
+    /* Items that the customer does not want to see: dismissed (not among the clicks
+     * either), or returned with no unit kept. */
     const uint64_t *dismissed;
     uint32_t dismissed_count;
 };
@@ -171,6 +172,13 @@ struct customer_actions {
 MUST_USE enum status customer_actions(const struct customer_shard *shard,
                                       struct hash128 customer, struct arena *arena,
                                       struct customer_actions *out_actions);
+
+/* Puts the purchases that are too old to be kept in front of `actions`: one per item, with
+ * quantity 0 and no time. TOO_LARGE past the arena's limit. */
+MUST_USE enum status customer_actions_add_older(const struct customer_shard *shard,
+                                                struct hash128 customer,
+                                                struct arena *arena,
+                                                struct customer_actions *actions);
 
 struct customer_history {
     uint64_t before; /* the ordinal that it begins below, at most the one asked for */

@@ -20,6 +20,7 @@
 #include "shard/customer/customer.h"
 #include "shard/customer/event_ids.h"
 #include "shard/customer/row.h"
+#include "shard/customer/tally.h"
 
 enum {
     EVENT_BLOCK_BYTES_MAX = 256 * 1024, /* then the next one begins */
@@ -38,6 +39,7 @@ struct event_block {
 struct told_session {
     uint64_t session_hash;
     uint64_t content; /* hash of its end and items */
+    uint64_t marks;   /* hash of its ages and repeats */
 };
 
 /* The event ids that one customer's imported events came with, by hash: open addressing, 0
@@ -80,6 +82,7 @@ struct customer_row {
     uint32_t told_count;
     struct told_session *told; /* by session_hash */
     uint64_t told_history;     /* hash of the actions told; 0: none */
+    struct customer_habits told_habits;
     struct left_out *left_out; /* NULL: all events are kept, as of nearly everybody */
 };
 
@@ -121,6 +124,7 @@ struct customer_shard {
     struct list flying; /* blocks collected and not known to be stored, in that order */
     struct event_ids ids;
     struct session_cut cut; /* scratch */
+    struct tally tally;     /* scratch */
     uint64_t *items;        /* scratch of derive: the items of one session */
     size_t item_capacity;
     struct session_here *here; /* scratch of derive: the places of one session */

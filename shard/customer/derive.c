@@ -152,14 +152,16 @@ static uint32_t derive_session(struct customer_shard *shard, struct customer_row
         session.places = shard->here;
     }
     uint64_t content = session_content(&session);
+    uint64_t marks =
+        tally_session(&shard->tally, &shard->cut, place, row->events, &session);
     const struct told_session *told = told_find(row, session.session_hash);
-    if (told == NULL || told->content != content) {
+    if (told == NULL || told->content != content || told->marks != marks) {
         shard->sink.session_put(shard->sink.context, &session);
         shard->sessions += told == NULL;
     }
     memory_reserve((void **)&shard->told, &shard->told_capacity, (size_t)told_count + 1,
                    sizeof *shard->told);
-    shard->told[told_count] = (struct told_session){session.session_hash, content};
+    shard->told[told_count] = (struct told_session){session.session_hash, content, marks};
     return told_count + 1;
 }
 
@@ -195,6 +197,19 @@ static void derive_history(struct customer_shard *shard, struct customer_row *ro
     }
 }
 
+static void derive_habits(struct customer_shard *shard, struct customer_row *row)
+{
+    struct customer_habits habits = {0};
+    if (shard->sink.habits_change == NULL) {
+        return;
+    }
+    if (!row->evidence_withdrawn) {
+        habits = tally_habits(&shard->tally, &shard->cut, row->events);
+    }
+    shard->sink.habits_change(shard->sink.context, &row->told_habits, &habits);
+    row->told_habits = habits;
+}
+
 void customer_derive(struct customer_shard *shard, struct customer_row *row)
 {
     struct session_rules rules;
@@ -203,6 +218,8 @@ void customer_derive(struct customer_shard *shard, struct customer_row *row)
     session_cut_make(&shard->cut, row->id, row->events, row->event_kept, &rules);
     derive_history(shard, row);
     left_out_tell(shard, row);
+    derive_habits(shard, row);
+    tally_begin(&shard->tally, &shard->cut);
     for (uint32_t i = 0; i < shard->cut.session_count && !row->evidence_withdrawn; i++) {
         count = derive_session(shard, row, i, count);
     }

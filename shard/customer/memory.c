@@ -290,5 +290,6 @@ void customer_memory_close(struct customer_shard *shard)
     free(shard->items);
     free(shard->here);
     free(shard->told);
+    tally_close(&shard->tally);
     free(shard->actions);
 }

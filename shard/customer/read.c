@@ -52,6 +52,31 @@ static void context_dismissed(const struct customer_row *row, struct arena *aren
     }
 }
 
+/* Adds them to what is never shown. Unlike dismissed items they may still be seeds. */
+static void context_returned(const struct customer_row *row,
+                             const struct session_cut *cut, struct arena *arena,
+                             struct customer_context *context)
+{
+    uint32_t returns = 0, count = context->dismissed_count;
+    for (uint32_t i = 0; i < row->event_kept; i++) {
+        returns += row->events[i].kind == CUSTOMER_EVENT_RETURN;
+    }
+    uint64_t *items = returns > 0
+                          ? arena_alloc(arena, ((size_t)count + returns) * sizeof *items)
+                          : NULL;
+    if (items == NULL) {
+        return;
+    }
+    count = session_cut_returned(cut, row->events, row->event_kept, items);
+    for (uint32_t i = 0, returned = count; i < context->dismissed_count; i++) {
+        if (!dismissed_has(items, returned, context->dismissed[i])) {
+            items[count++] = context->dismissed[i];
+        }
+    }
+    context->dismissed = items;
+    context->dismissed_count = count;
+}
+
 static void context_clicks(const struct customer_row *row, const struct session_cut *cut,
                            uint32_t session, uint32_t clicks_max, struct arena *arena,
                            struct customer_context *context)
@@ -102,6 +127,9 @@ void customer_read_context(const struct customer_shard *shard,
          query->now_ms - cut.sessions[session].end_ms <= rules.gap_ms)) {
         context_clicks(row, &cut, session, query->clicks_max, arena, &context);
     }
+    if (!context.personalization_withdrawn) {
+        context_returned(row, &cut, arena, &context);
+    }
     session_cut_close(&cut);
     *out_context = context;
 }
@@ -147,6 +175,36 @@ enum status customer_actions(const struct customer_shard *shard, struct hash128 
     out_actions->actions = actions;
     out_actions->more = row->event_kept == CUSTOMER_EVIDENCE_EVENTS_MAX;
     session_cut_close(&cut);
+    return STATUS_OK;
+}
+
+enum status customer_actions_add_older(const struct customer_shard *shard,
+                                       struct hash128 customer, struct arena *arena,
+                                       struct customer_actions *actions)
+{
+    const struct customer_row *row = customer_find(shard, customer);
+    if (row == NULL || row->personalization_withdrawn || row->left_out == NULL) {
+        return STATUS_OK;
+    }
+    const struct left_out *older = row->left_out;
+    uint32_t count = 0;
+    struct customer_action *all =
+        arena_alloc(arena, ((size_t)older->count + actions->action_count) * sizeof *all);
+    if (all == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (uint32_t i = 0; i < older->count; i++) {
+        if (older->items[i].sku_hash != CUSTOMER_LEFT_OUT_ANY &&
+            (older->items[i].kinds >> CUSTOMER_EVENT_PURCHASE & 1) != 0) {
+            all[count++] = (struct customer_action){.sku_hash = older->items[i].sku_hash,
+                                                    .kind = CUSTOMER_EVENT_PURCHASE};
+        }
+    }
+    for (uint32_t i = 0; i < actions->action_count; i++) {
+        all[count++] = actions->actions[i];
+    }
+    actions->actions = all;
+    actions->action_count = count;
     return STATUS_OK;
 }
 

@@ -228,6 +228,37 @@ uint32_t session_cut_actions(const struct session_cut *cut,
     return count;
 }
 
+/* Whether the RETURN at `place` is the last of its item, and the customer keeps none of it. */
+static bool return_is_final(const struct session_cut *cut,
+                            const struct session_event *events, uint32_t event_count,
+                            uint32_t place)
+{
+    for (uint32_t i = 0; i < event_count; i++) {
+        const struct session_event *event = &events[i];
+        if (event->sku_hash == events[place].sku_hash &&
+            ((event->kind == CUSTOMER_EVENT_RETURN && i > place) ||
+             (event->kind == CUSTOMER_EVENT_PURCHASE &&
+              cut->taken[i] < event->quantity))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+uint32_t session_cut_returned(const struct session_cut *cut,
+                              const struct session_event *events, uint32_t event_count,
+                              uint64_t *out_items)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < event_count; i++) {
+        if (events[i].kind == CUSTOMER_EVENT_RETURN &&
+            return_is_final(cut, events, event_count, i)) {
+            out_items[count++] = events[i].sku_hash;
+        }
+    }
+    return count;
+}
+
 struct newest {
     uint64_t sku_hash;
     uint32_t place;

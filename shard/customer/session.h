@@ -9,8 +9,8 @@
  * and CLICK with an item are clicks; a CART_REMOVE takes back the newest standing CART_ADD of its
  * item before it, a RETURN as many units of the newest standing PURCHASEs before it as it
  * names (a purchase taken back whole is no click). A DISMISS hides its item from the
- * customer until the next click of it, and takes nothing back. All other events are history
- * only.
+ * customer until the next click of it, and takes nothing back. A RETURN hides its item
+ * while no purchase of it stands. All other events are history only.
  *
  * Clicks with an explicit session id form that session, whatever the pauses; the others
  * are cut where two neighbours lie more than the gap apart. A session with more distinct
@@ -24,6 +24,9 @@
 
 #include "shard/base/hash.h"
 #include "shard/customer/types.h"
+
+/* Popularity counts an actor once per item and period: a week, as in the degree tables. */
+#define SESSION_PERIOD_MS ((int64_t)7 * 24 * 60 * 60 * 1000)
 
 /* An item at a place (hash_place) where it was clicked. */
 struct session_here {
@@ -41,6 +44,19 @@ struct customer_session {
     /* Where its items were clicked, as far as events say; by place, then item; borrowed. */
     const struct session_here *places;
     uint32_t place_count;
+    /* Per item: moments from its newest click to the end. Clicks of one time are one moment. */
+    const uint16_t *ages;
+    /* Per item, and per place: an earlier session of this actor and period has it too. */
+    const bool *repeats;
+    const bool *place_repeats;
+};
+
+/* How often one actor returns to an item. */
+struct customer_habits {
+    uint16_t purchases; /* items per session, after the first session with a purchase */
+    uint16_t repeats;   /* those of them that an earlier session bought too */
+    uint16_t moves;     /* views of another item, after the first two of each session */
+    uint16_t revisits;  /* those of them that the session had viewed before */
 };
 
 /* An item of events that are too old to be kept as evidence. */
@@ -64,6 +80,9 @@ struct customer_sink {
      * place of what was told before; none: nothing is. Told when they changed. May be NULL. */
     void (*history_left_out)(void *context, struct hash128 customer,
                              const struct customer_left_out *items, uint32_t item_count);
+    /* One actor's habits, in the place of those told before; all zero: none. May be NULL. */
+    void (*habits_change)(void *context, const struct customer_habits *before,
+                          const struct customer_habits *after);
 };
 
 /* One event as sessions see it, 40 bytes. */
@@ -125,6 +144,11 @@ void session_cut_make(struct session_cut *cut, struct hash128 customer,
 uint32_t session_cut_actions(const struct session_cut *cut,
                              const struct session_event *events, uint32_t event_count,
                              struct customer_action *out_actions);
+/* The items that were returned and of which no purchase stands, each once, into `out_items`
+ * (which has room for every RETURN); returns how many. */
+uint32_t session_cut_returned(const struct session_cut *cut,
+                              const struct session_event *events, uint32_t event_count,
+                              uint64_t *out_items);
 /* The distinct items of one session, newest first, into `out_items` (which has room for
  * its click_count); returns how many. */
 uint32_t session_cut_items(const struct session_cut *cut, uint32_t session,

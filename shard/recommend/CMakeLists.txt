@@ -3,5 +3,6 @@
 souk_sources(sources)
 souk_library(souk_recommend
   SOURCES ${sources}
+          habits.c
   PUBLIC souk_base
   PRIVATE m)

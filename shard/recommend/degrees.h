@@ -4,6 +4,9 @@
  * customer shard owns its own vector and publishes what changed, versioned by its applied
  * index; whoever ranks adds the vectors of all shards in a degree_table.
  *
+ * An actor's sessions of one period count once for an item, so nobody makes an item popular
+ * by visiting it often.
+ *
  * Changes are counted per period of time (of the session's end), so the table also knows
  * what is popular of late: integer decay, halved per period.
  *

@@ -10,6 +10,7 @@
 
 enum {
     INDEX_HEADS_MIN = 64,
+    MARK_BITS = 16,
 };
 
 /* --- Index --------------------------------------------------------------------------- */
@@ -94,17 +95,19 @@ static uint32_t index_find(struct evidence *evidence, uint64_t session_hash)
 
 /* --- Degrees ------------------------------------------------------------------------- */
 
-/* One session more or less that holds the item. */
-static void degree_change(struct evidence *evidence, uint32_t item, int64_t end_ms,
-                          int change)
+/* One session more or less that holds the record's item number `index`. */
+static void degree_change(struct evidence *evidence, struct session_record *record,
+                          uint32_t index, int change)
 {
-    struct evidence_item *row = item_index_at(&evidence->items, item);
+    struct evidence_item *row = item_index_at(&evidence->items, record->items[index]);
     evidence->items_live += change > 0 && row->degree == 0;
     row->degree += change;
     evidence->items_live -= change < 0 && row->degree == 0;
     evidence->postings += (uint64_t)(int64_t)change;
-    degree_log_note(&evidence->degree_log, row->sku_hash, degree_log_period(end_ms),
-                    change);
+    if (session_counts(record, index)) {
+        degree_log_note(&evidence->degree_log, row->sku_hash,
+                        degree_log_period(record->end_ms), change);
+    }
 }
 
 static void places_of_session(struct evidence *evidence, struct session_record *record,
@@ -112,6 +115,9 @@ static void places_of_session(struct evidence *evidence, struct session_record *
 {
     const struct session_place *places = session_places(record);
     for (uint32_t i = 0; i < record->place_count; i++) {
+        if (places[i].repeat) {
+            continue;
+        }
         degree_log_note_at(&evidence->place_log, session_place_hash(&places[i]),
                            item_index_at(&evidence->items, places[i].item)->sku_hash,
                            degree_log_period(record->end_ms), change);
@@ -122,7 +128,7 @@ static void degrees_of_session(struct evidence *evidence, struct session_record 
                                int change)
 {
     for (uint32_t i = 0; i < record->item_count; i++) {
-        degree_change(evidence, record->items[i], record->end_ms, change);
+        degree_change(evidence, record, i, change);
     }
     places_of_session(evidence, record, change);
 }
@@ -136,11 +142,13 @@ static void degrees_of_change(struct evidence *evidence, struct session_record *
     while (i < from->item_count || j < to->item_count) {
         uint32_t a = i < from->item_count ? from->items[i] : ITEM_NONE;
         uint32_t b = j < to->item_count ? to->items[j] : ITEM_NONE;
-        if (a <= b && !(a == b && same_period)) {
-            degree_change(evidence, a, from->end_ms, -1);
+        bool same =
+            a == b && same_period && session_counts(from, i) == session_counts(to, j);
+        if (a <= b && !same) {
+            degree_change(evidence, from, i, -1);
         }
-        if (b <= a && !(a == b && same_period)) {
-            degree_change(evidence, b, to->end_ms, 1);
+        if (b <= a && !same) {
+            degree_change(evidence, to, j, 1);
         }
         i += a <= b;
         j += b <= a;
@@ -235,6 +243,7 @@ static uint32_t session_copy(struct evidence *evidence, uint32_t session)
     memcpy(to->items, from->items, from->item_count * sizeof *to->items);
     memcpy(session_places(to), session_places(from),
            from->place_count * sizeof(struct session_place));
+    memcpy(session_marks(to), session_marks(from), from->item_count * sizeof(uint16_t));
     return copy;
 }
 
@@ -307,7 +316,7 @@ static bool session_take(struct evidence *evidence, uint32_t session)
 
 static int item_number_compare(const void *left, const void *right)
 {
-    uint32_t a = *(const uint32_t *)left, b = *(const uint32_t *)right;
+    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
     return a < b ? -1 : a > b;
 }
 
@@ -319,13 +328,18 @@ static uint32_t put_items(struct evidence *evidence,
     memory_reserve((void **)&evidence->scratch, &evidence->scratch_capacity,
                    session->item_count, sizeof *evidence->scratch);
     for (uint32_t i = 0; i < session->item_count; i++) {
-        evidence->scratch[i] =
+        uint64_t number =
             item_index_find_or_add(&evidence->items, &evidence->epoch, session->items[i]);
+        uint64_t age = session->ages != NULL ? session->ages[i] & SESSION_MARK_AGE : 0;
+        bool repeat = session->repeats != NULL && session->repeats[i];
+        evidence->scratch[i] =
+            number << MARK_BITS | age | (repeat ? SESSION_MARK_REPEAT : 0);
     }
     qsort(evidence->scratch, session->item_count, sizeof *evidence->scratch,
           item_number_compare);
     for (uint32_t i = 0; i < session->item_count; i++) {
-        if (count == 0 || evidence->scratch[count - 1] != evidence->scratch[i]) {
+        if (count == 0 || evidence->scratch[count - 1] >> MARK_BITS !=
+                              evidence->scratch[i] >> MARK_BITS) {
             evidence->scratch[count++] = evidence->scratch[i];
         }
     }
@@ -351,12 +365,24 @@ static void put_places(struct evidence *evidence, const struct evidence_session 
         evidence->places[i] = (struct session_place){
             .place_high = (uint32_t)(place->place >> 32),
             .place_low = (uint32_t)place->place,
-            .item = item_index_find(&evidence->items, place->sku_hash)};
+            .item = item_index_find(&evidence->items, place->sku_hash),
+            .repeat = session->place_repeats != NULL && session->place_repeats[i]};
     }
     if (session->place_count > 1) {
         qsort(evidence->places, session->place_count, sizeof *evidence->places,
               place_compare);
     }
+}
+
+static bool put_has_items(const struct evidence *evidence, struct session_record *old)
+{
+    for (uint32_t i = 0; i < old->item_count; i++) {
+        if (evidence->scratch[i] !=
+            ((uint64_t)old->items[i] << MARK_BITS | session_marks(old)[i])) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool put_changes_nothing(const struct evidence *evidence,
@@ -365,8 +391,7 @@ static bool put_changes_nothing(const struct evidence *evidence,
 {
     return old->customer.high == session->customer.high &&
            old->customer.low == session->customer.low && old->end_ms == session->end_ms &&
-           old->item_count == count &&
-           memcmp(old->items, evidence->scratch, count * sizeof *old->items) == 0 &&
+           old->item_count == count && put_has_items(evidence, old) &&
            old->place_count == session->place_count &&
            (session->place_count == 0 ||
             memcmp(session_places(old), evidence->places,
@@ -383,7 +408,10 @@ static uint32_t put_record(struct evidence *evidence,
     record->end_ms = session->end_ms;
     record->birth = 0;
     atomic_init(&record->death, SESSION_STANDS);
-    memcpy(record->items, evidence->scratch, count * sizeof *record->items);
+    for (uint32_t i = 0; i < count; i++) {
+        record->items[i] = (uint32_t)(evidence->scratch[i] >> MARK_BITS);
+        session_marks(record)[i] = (uint16_t)evidence->scratch[i];
+    }
     if (session->place_count > 0) {
         memcpy(session_places(record), evidence->places,
                session->place_count * sizeof(struct session_place));

@@ -60,6 +60,11 @@ struct evidence_session {
     uint32_t item_count;                 /* at least 1 */
     const struct evidence_place *places; /* distinct; where items were clicked */
     uint32_t place_count;
+    /* As in struct customer_session; NULL: all zero. A repeat adds nothing to the published
+     * degrees, so that they count an actor once per item and period. */
+    const uint16_t *ages;
+    const bool *repeats;
+    const bool *place_repeats;
 };
 
 struct evidence *evidence_new(const struct evidence_options *options);
@@ -98,7 +103,7 @@ struct evidence_counters {
     uint64_t memory_bytes; /* about */
 };
 struct evidence_counters evidence_counters(const struct evidence *evidence);
-/* n_i of this shard: sessions that hold the item. The owner's thread. */
+/* Sessions of this shard that hold the item, repeats included. The owner's thread. */
 uint64_t evidence_degree(const struct evidence *evidence, uint64_t sku_hash);
 
 /* What changed in the degrees since the last call (everything, at the first), stamped

@@ -62,12 +62,12 @@ void evidence_take_all_degrees(struct evidence *evidence, uint64_t version,
     uint32_t session;
     degree_log_restart(&evidence->degree_log);
     while ((session = evidence_walk(evidence, &walk)) != SESSION_NONE) {
-        const struct session_record *record = session_pool_at(&evidence->pool, session);
+        struct session_record *record = session_pool_at(&evidence->pool, session);
         bool listed = is_listed(evidence, record, session);
         for (uint32_t i = 0; listed && i < record->item_count; i++) {
             degree_log_note(&evidence->degree_log,
                             item_index_at(&evidence->items, record->items[i])->sku_hash,
-                            degree_log_period(record->end_ms), 1);
+                            degree_log_period(record->end_ms), session_counts(record, i));
         }
     }
     evidence_take_degrees(evidence, version, out_delta);

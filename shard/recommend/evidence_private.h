@@ -49,7 +49,7 @@ struct evidence {
     uint64_t waiting;
     uint64_t items_live;
     uint64_t postings;
-    uint32_t *scratch; /* of evidence_put */
+    uint64_t *scratch; /* of evidence_put: item number << 16 | mark */
     size_t scratch_capacity;
 };
 

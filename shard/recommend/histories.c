@@ -452,8 +452,15 @@ static void customer_replace(struct histories *histories, struct history_custome
     customer_note(histories, row);
 }
 
+void histories_habit_move(struct histories *histories, enum habit habit, uint32_t from,
+                          uint32_t to)
+{
+    habits_move(&histories->habits, &histories->degree_log, habit, from, to);
+}
+
 static void customer_remove(struct histories *histories, struct history_customer *row)
 {
+    histories_habit_move(histories, HABIT_LENGTH, habit_length_bin(row->held_count), 0);
     customer_note(histories, row);
     customer_change(histories, row, 0);
     histories->steps -= row->step_count;
@@ -478,11 +485,13 @@ void histories_put(struct histories *histories, struct hash128 customer,
     if (row == NULL) {
         row = customer_add(histories, customer);
     }
+    uint32_t bin = habit_length_bin(row->held_count);
     if (scan.known > 0 && scan.counted <= HISTORIES_ACTIONS_MAX) {
         customer_extend(histories, row, actions, scan.known, action_count);
     } else {
         customer_replace(histories, row, actions, action_count);
     }
+    histories_habit_move(histories, HABIT_LENGTH, bin, habit_length_bin(row->held_count));
     row->told = scan.told;
     row->told_count = scan.counted;
 }
@@ -513,6 +522,7 @@ void histories_take_all_degrees(struct histories *histories, uint64_t version,
         }
     }
     histories_left_out_note_all(histories);
+    habits_note_all(&histories->habits, &histories->degree_log);
     histories_take_degrees(histories, version, out_delta);
 }
 

@@ -20,6 +20,7 @@
 
 #include "shard/base/hash.h"
 #include "shard/recommend/degrees.h"
+#include "shard/recommend/habits.h"
 
 struct histories;
 
@@ -62,6 +63,10 @@ struct histories_left_out {
 };
 void histories_left_out(struct histories *histories, struct hash128 customer,
                         const struct histories_left_out *items, uint32_t item_count);
+
+/* Moves one actor between two bins of a habit (habits.h). HABIT_LENGTH is counted here. */
+void histories_habit_move(struct histories *histories, enum habit habit, uint32_t from,
+                          uint32_t to);
 
 struct histories_counters {
     uint64_t customers;

@@ -77,6 +77,7 @@ struct histories {
     size_t hash_capacity;
     size_t change_capacity;
     struct degree_log degree_log;
+    struct habits habits;
     uint64_t items_live;
     uint64_t postings;
     uint64_t steps;

@@ -15,7 +15,7 @@ enum {
 static uint32_t units_of(uint32_t item_count, uint32_t place_count, unsigned *out_class)
 {
     size_t bytes = offsetof(struct session_record, items) +
-                   item_count * sizeof(uint32_t) +
+                   item_count * (sizeof(uint32_t) + sizeof(uint16_t)) +
                    place_count * sizeof(struct session_place);
     uint32_t units = (uint32_t)((bytes + UNIT_BYTES - 1) / UNIT_BYTES);
     if (units <= SESSION_POOL_EXACT_UNITS) {

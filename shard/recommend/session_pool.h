@@ -37,7 +37,7 @@ struct session_record {
     uint32_t place;          /* the writer's: in the bucket's heap */
     uint16_t item_count;
     uint16_t place_count;
-    uint32_t items[]; /* item numbers, ascending; behind them the places */
+    uint32_t items[]; /* item numbers, ascending; then the places, then the marks */
 };
 
 /* An item of the session at a place where it was clicked. In 32-bit parts, since it lies
@@ -45,13 +45,31 @@ struct session_record {
 struct session_place {
     uint32_t place_high;
     uint32_t place_low;
-    uint32_t item; /* its number */
+    uint32_t item;   /* its number */
+    uint32_t repeat; /* 1: not counted in the degrees */
 };
 
 /* By place, then item. */
 static inline struct session_place *session_places(struct session_record *record)
 {
     return (struct session_place *)(void *)(record->items + record->item_count);
+}
+
+/* A mark is an item's age in the session, with this bit if the degrees do not count it. */
+enum {
+    SESSION_MARK_REPEAT = 0x8000,
+    SESSION_MARK_AGE = SESSION_MARK_REPEAT - 1,
+};
+
+/* One per item. */
+static inline uint16_t *session_marks(struct session_record *record)
+{
+    return (uint16_t *)(void *)(session_places(record) + record->place_count);
+}
+
+static inline bool session_counts(struct session_record *record, uint32_t index)
+{
+    return (session_marks(record)[index] & SESSION_MARK_REPEAT) == 0;
 }
 
 static inline uint64_t session_place_hash(const struct session_place *place)

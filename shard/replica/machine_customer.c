@@ -42,6 +42,8 @@ enum {
         KINDS_PURCHASES | 1 << CUSTOMER_EVENT_CART_ADD | 1 << CUSTOMER_EVENT_WISHLIST,
 };
 
+_Static_assert(SESSION_PERIOD_MS == DEGREE_PERIOD_MS, "an actor counts once per period");
+
 static struct machine_customer *customer_of(struct machine *machine)
 {
     return CONTAINER_OF(machine, struct machine_customer, machine);
@@ -60,6 +62,9 @@ static void evidence_session_put(void *context, const struct customer_session *s
         .end_ms = session->end_ms,
         .items = session->items,
         .item_count = session->item_count,
+        .ages = session->ages,
+        .repeats = session->repeats,
+        .place_repeats = session->place_repeats,
     };
     struct machine_customer *machine = context;
     memory_reserve((void **)&machine->places, &machine->place_capacity,
@@ -111,6 +116,18 @@ static void histories_history_left_out(void *context, struct hash128 customer,
     }
     histories_left_out(machine->histories, customer, copies, item_count);
     free(copies);
+}
+
+static void histories_habits_change(void *context, const struct customer_habits *before,
+                                    const struct customer_habits *after)
+{
+    const struct machine_customer *machine = context;
+    histories_habit_move(machine->histories, HABIT_REPEATS,
+                         habit_share_bin(before->repeats, before->purchases),
+                         habit_share_bin(after->repeats, after->purchases));
+    histories_habit_move(machine->histories, HABIT_REVISITS,
+                         habit_share_bin(before->revisits, before->moves),
+                         habit_share_bin(after->revisits, after->moves));
 }
 
 static void customer_machine_free(struct machine *machine)
@@ -303,6 +320,9 @@ static enum status customer_machine_context(const struct machine_customer *custo
     }
     struct customer_actions *actions = &out->actions;
     TRY(customer_actions(customer->shard, about->customer, arena, actions));
+    if (about->actions_max > CUSTOMER_EVIDENCE_EVENTS_MAX) {
+        TRY(customer_actions_add_older(customer->shard, about->customer, arena, actions));
+    }
     if (actions->action_count > about->actions_max) {
         actions->actions += actions->action_count - about->actions_max;
         actions->action_count = about->actions_max;
@@ -504,6 +524,7 @@ struct machine *machine_customer_new(const struct replica_options *options)
         .session_remove = evidence_session_remove,
         .history_put = histories_history_put,
         .history_left_out = histories_history_left_out,
+        .habits_change = histories_habits_change,
     };
     customer->shard = customer_new(&shard, &sink);
     return &customer->machine;

@@ -126,10 +126,12 @@ struct replica_status {
 
 /* Of PROFILE, CONTEXT, HISTORY and EVENTS. */
 struct replica_customer_query {
-    struct hash128 customer;     /* EVENTS: with `before`, the place to go on from */
-    struct slice session_id;     /* CONTEXT */
-    uint32_t clicks_max;         /* CONTEXT */
-    uint32_t actions_max;        /* CONTEXT: the newest; 0: none are read */
+    struct hash128 customer; /* EVENTS: with `before`, the place to go on from */
+    struct slice session_id; /* CONTEXT */
+    uint32_t clicks_max;     /* CONTEXT */
+    /* CONTEXT: the newest; 0: none are read. Room beyond the events that are kept is for
+     * older purchases (customer_actions_add_older). */
+    uint32_t actions_max;
     bool actions_without_clicks; /* CONTEXT: only if there are none */
     uint64_t before;             /* HISTORY, EVENTS */
     uint32_t count;              /* HISTORY, EVENTS */

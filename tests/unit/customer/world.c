@@ -13,7 +13,10 @@ static void sink_put(void *context, const struct customer_session *session)
                                          .items = session->items,
                                          .item_count = session->item_count,
                                          .places = places,
-                                         .place_count = session->place_count};
+                                         .place_count = session->place_count,
+                                         .ages = session->ages,
+                                         .repeats = session->repeats,
+                                         .place_repeats = session->place_repeats};
     for (uint32_t i = 0; i < session->place_count; i++) {
         places[i] = (struct evidence_place){session->places[i].place,
                                             session->places[i].sku_hash};
@@ -53,6 +56,18 @@ static void sink_left_out(void *context, struct hash128 customer,
     histories_left_out(world->histories, customer, copies, item_count);
 }
 
+static void sink_habits(void *context, const struct customer_habits *before,
+                        const struct customer_habits *after)
+{
+    const struct world *world = context;
+    histories_habit_move(world->histories, HABIT_REPEATS,
+                         habit_share_bin(before->repeats, before->purchases),
+                         habit_share_bin(after->repeats, after->purchases));
+    histories_habit_move(world->histories, HABIT_REVISITS,
+                         habit_share_bin(before->revisits, before->moves),
+                         habit_share_bin(after->revisits, after->moves));
+}
+
 static void world_start(struct world *world)
 {
     const struct evidence_options evidence_options = {0};
@@ -63,7 +78,8 @@ static void world_start(struct world *world)
                                        .session_put = sink_put,
                                        .session_remove = sink_remove,
                                        .history_put = sink_history,
-                                       .history_left_out = sink_left_out};
+                                       .history_left_out = sink_left_out,
+                                       .habits_change = sink_habits};
     world->shard = customer_new(&world->options, &sink);
     EXPECT_OK(customer_load(world->shard));
 }
