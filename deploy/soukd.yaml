@@ -210,14 +210,17 @@ walk_then_window: 3
 # Walk: most recent items of a customer's history that are used as seeds (1..64 items)
 walk_seeds: 20
 
+# Walk: history items that one personalized answer may read, approximately; beyond it fewer customers are sampled and older seeds are dropped. 0 removes the limit (0..1000000000 items)
+walk_budget: 40000
+
 # Size of each customer shard's cache of walk results; an entry is invalidated when its inputs change (0..17179869184 bytes)
 walk_kept_max_bytes: 67108864
 
 # Walk: weight of each seed item relative to the next newer one (1..100 %)
-walk_seed_decay_percent: 100
+walk_seed_decay_percent: 80
 
-# Bought-together walk: weight of each seed item relative to the next newer one (1..100 %)
-walk_then_seed_decay_percent: 100
+# Bought-together walk and attribute similarity: weight of each seed item relative to the next newer one (1..100 %)
+walk_then_seed_decay_percent: 60
 
 # Buy again: purchases within one period of this length form one basket (1..8760 hours)
 buy_again_basket_hours: 24
@@ -232,7 +235,10 @@ buy_again_within_percent: 95
 buy_again_across_percent: 90
 
 # Buy again: score boost for an item whose usual repurchase interval has nearly elapsed (0..1000 %)
-buy_again_due_percent: 50
+buy_again_due_percent: 0
+
+# Buy again: what the most popular of a customer's items gains, in percent of one purchase; the others gain in proportion (0..1000 %)
+buy_again_popular_percent: 90
 
 # Similar items: an attribute value shared by more SKUs than this adds to scores but generates no candidates (1..1000000 SKUs)
 content_reach: 5000

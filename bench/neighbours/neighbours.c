@@ -133,7 +133,7 @@ static void generate(struct bench *bench, uint64_t clicks, uint64_t seed)
 }
 
 static uint32_t distinct(const struct bench *bench, const struct line *line,
-                         uint64_t *out_items)
+                         uint64_t *out_items, uint16_t *out_ages)
 {
     const uint64_t *items = bench->items + line->first;
     uint32_t count = 0;
@@ -143,6 +143,7 @@ static uint32_t distinct(const struct bench *bench, const struct line *line,
             n++;
         }
         if (n == count) {
+            out_ages[count] = (uint16_t)(line->count - 1 - i);
             out_items[count++] = items[i];
         }
     }
@@ -154,6 +155,7 @@ static void fill(struct bench *bench, uint32_t bucket_count)
     const struct evidence_options options = {.bucket_count = bucket_count};
     struct degree_delta delta;
     uint64_t items[4096];
+    uint16_t ages[4096];
     bench->evidence = evidence_new(&options);
     bench->degrees = degree_table_new();
     for (size_t i = 0; i + HELD_BACK < bench->line_count; i++) {
@@ -166,7 +168,8 @@ static void fill(struct bench *bench, uint32_t bucket_count)
             .customer = {hash_mix(hash_mix(i + 1)), i},
             .end_ms = (int64_t)i * 1000,
             .items = items,
-            .item_count = distinct(bench, line, items)};
+            .ages = ages,
+            .item_count = distinct(bench, line, items, ages)};
         evidence_put(bench->evidence, &session);
         bench->clicks += line->count;
     }
@@ -281,6 +284,7 @@ int main(int argc, char **argv)
         .candidates = (uint32_t)strtoul(argv[1], NULL, 10),
         .neighbours = (uint32_t)strtoul(argv[2], NULL, 10),
         .clicks_max = (uint32_t)strtoul(argv[3], NULL, 10),
+        .positional = true,
         .bucket_count = bucket_count,
         .buckets = bucket_count == 64 ? UINT64_MAX : ((uint64_t)1 << bucket_count) - 1};
     if (recommend_query_check(&bench.query) != STATUS_OK ||

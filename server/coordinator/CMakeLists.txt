@@ -5,4 +5,5 @@ souk_library(souk_coordinator
           recommend_context.c recommend_coverage.c recommend_flow.c recommend_hashes.c
           recommend_plan.c recommend_sources.c recommend_stages.c session_token.c shard_map.c
           sku_codes.c source_flow.c watch_token.c
+          recommend_seeds.c
   PUBLIC souk_base souk_customer souk_inventory souk_recommend)

@@ -44,7 +44,8 @@ bool recommend_context_wanted(const struct recommend_flow *flow)
     return flow->plan.has_actor && !flow->plan.no_personalization;
 }
 
-enum recommend_actions recommend_actions_wanted(const struct recommend_flow *flow)
+/* What sources and seeds need. */
+static enum recommend_actions actions_used(const struct recommend_flow *flow)
 {
     const struct recommend_plan *plan = &flow->plan;
     if (context_needs(flow, RECOMMEND_NEEDS_HISTORY)) {
@@ -57,6 +58,30 @@ enum recommend_actions recommend_actions_wanted(const struct recommend_flow *flo
     return RECOMMEND_ACTIONS_NONE;
 }
 
+enum recommend_actions recommend_actions_wanted(const struct recommend_flow *flow)
+{
+    return flow->plan.exclude_purchased ? RECOMMEND_ACTIONS_AND_OLDER
+                                        : actions_used(flow);
+}
+
+static bool context_take_purchased(struct recommend_flow *flow,
+                                   const struct customer_actions *actions)
+{
+    uint64_t *hashes = arena_alloc(flow->arena, actions->action_count * sizeof *hashes);
+    if (hashes == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < actions->action_count; i++) {
+        if (actions->actions[i].kind == CUSTOMER_EVENT_PURCHASE) {
+            hashes[flow->purchased_count++] = actions->actions[i].sku_hash;
+        }
+    }
+    recommend_hashes_sort(hashes, flow->purchased_count);
+    flow->purchased = hashes;
+    return true;
+}
+
+/* Older purchases stand in front with quantity 0; they are no history to recommend from. */
 static bool context_take_actions(struct recommend_flow *flow,
                                  const struct customer_actions *actions)
 {
@@ -65,6 +90,9 @@ static bool context_take_actions(struct recommend_flow *flow,
                          : HISTORIES_ACTIONS_MAX;
     const struct customer_action *newest =
         actions->actions + (actions->action_count - count);
+    for (; count > 0 && newest->quantity == 0; count--) {
+        newest++;
+    }
     flow->actions = arena_alloc(flow->arena, count * sizeof *flow->actions);
     if (flow->actions == NULL) {
         return false;
@@ -83,7 +111,7 @@ bool recommend_context_take(struct recommend_flow *flow,
                             const struct recommend_reply *reply)
 {
     const struct customer_context *context = reply->context;
-    enum recommend_actions wanted = recommend_actions_wanted(flow);
+    enum recommend_actions wanted = actions_used(flow);
     flow->context_heard = true;
     if (context->personalization_withdrawn) {
         flow->personal = RECOMMEND_PERSONAL_WITHDRAWN;
@@ -91,9 +119,13 @@ bool recommend_context_take(struct recommend_flow *flow,
     }
     flow->dismissed = context->dismissed;
     flow->dismissed_count = context->dismissed_count;
+    if (flow->plan.exclude_purchased && reply->actions != NULL &&
+        !context_take_purchased(flow, reply->actions)) {
+        return false;
+    }
+    bool omits = flow->dismissed_count > 0 || flow->purchased_count > 0;
     if (!context_of_use(flow)) {
-        flow->personal = flow->dismissed_count > 0 ? RECOMMEND_PERSONAL_USED
-                                                   : RECOMMEND_PERSONAL_NOT_NEEDED;
+        flow->personal = omits ? RECOMMEND_PERSONAL_USED : RECOMMEND_PERSONAL_NOT_NEEDED;
         return true;
     }
     flow->own_session = context->session_hash;
@@ -111,7 +143,7 @@ bool recommend_context_take(struct recommend_flow *flow,
         return false;
     }
     flow->actions_cut = flow->action_count > 0 && reply->actions->more;
-    if (flow->click_count > 0 || flow->action_count > 0 || flow->dismissed_count > 0) {
+    if (flow->click_count > 0 || flow->action_count > 0 || omits) {
         flow->personal = RECOMMEND_PERSONAL_USED;
     } else {
         flow->personal = context->known && wanted == RECOMMEND_ACTIONS_NONE
@@ -138,40 +170,10 @@ static void context_settle(struct recommend_flow *flow)
 
 /* --- Seeds ------------------------------------------------------------------------- */
 
-static void seed_add(struct recommend_flow *flow, uint64_t sku_hash,
-                     enum recommend_seed_origin origin)
-{
-    if (flow->seed_count == flow->plan.walk.seeds_max) {
-        return;
-    }
-    for (uint32_t i = 0; i < flow->seed_count; i++) {
-        if (flow->seed_hashes[i] == sku_hash) {
-            return;
-        }
-    }
-    flow->seed_hashes[flow->seed_count] = sku_hash;
-    flow->seeds[flow->seed_count++] = (struct recommend_seed){sku_hash, origin};
-}
-
-static enum recommend_seed_origin clicks_origin(const struct recommend_flow *flow)
+enum recommend_seed_origin recommend_clicks_origin(const struct recommend_flow *flow)
 {
     return flow->plan.session_item_count > 0 ? RECOMMEND_SEED_SESSION_ITEMS
                                              : RECOMMEND_SEED_RECORDED_SESSION;
-}
-
-static void seeds_make(struct recommend_flow *flow)
-{
-    const struct recommend_plan *plan = &flow->plan;
-    for (uint32_t i = 0; i < plan->seed_count; i++) {
-        seed_add(flow, plan->seeds[i], RECOMMEND_SEED_REQUEST);
-    }
-    for (uint32_t i = flow->click_count; plan->seed_count == 0 && i-- > 0;) {
-        seed_add(flow, flow->clicks[i], clicks_origin(flow));
-    }
-    for (uint32_t i = flow->action_count;
-         plan->seed_count == 0 && flow->click_count == 0 && i-- > 0;) {
-        seed_add(flow, flow->actions[i].sku_hash, RECOMMEND_SEED_HISTORY);
-    }
 }
 
 static bool neighbours_asked(const struct recommend_flow *flow)
@@ -196,7 +198,7 @@ void recommend_found_from_close(struct recommend_flow *flow)
         }
         if (n == flow->found_from_count) {
             flow->seeds[flow->found_from_count++] =
-                (struct recommend_seed){sku_hash, clicks_origin(flow)};
+                (struct recommend_seed){sku_hash, recommend_clicks_origin(flow)};
         }
     }
 }
@@ -211,7 +213,8 @@ static void query_make(struct recommend_flow *flow)
         memcpy(flow->query_clicks, flow->clicks + (flow->click_count - count),
                count * sizeof *flow->query_clicks);
     } else if (plan->seed_count > 0) {
-        count = flow->seed_count < most ? flow->seed_count : most;
+        count = recommend_seeds_count(flow, RECOMMEND_SEED_REQUEST);
+        count = count < most ? count : most;
         for (uint32_t i = 0; i < count; i++) {
             flow->query_clicks[i] = flow->seed_hashes[count - 1 - i];
         }
@@ -228,6 +231,7 @@ static void query_make(struct recommend_flow *flow)
         /* Who may not be known by a session is left out with all of them. */
         .exclude_customer = plan->has_actor && !flow->context_heard,
         .customer = plan->actor,
+        .positional = plan->neighbours.positional,
     };
 }
 
@@ -277,7 +281,8 @@ static uint32_t excluded_told(const struct recommend_flow *flow, uint64_t *out)
 static size_t excluded_most(const struct recommend_flow *flow)
 {
     return (size_t)flow->plan.excluded_count + flow->dismissed_count + flow->click_count +
-           flow->plan.session_item_count + flow->seed_count + flow->action_count + 2;
+           flow->plan.session_item_count + flow->seed_count + flow->action_count +
+           flow->purchased_count + 2;
 }
 
 static bool excluded_make(struct recommend_flow *flow)
@@ -297,6 +302,9 @@ static bool excluded_make(struct recommend_flow *flow)
     }
     for (uint32_t i = 0; i < flow->dismissed_count; i++) {
         flow->excluded[count++] = flow->dismissed[i];
+    }
+    for (uint32_t i = 0; i < flow->purchased_count; i++) {
+        flow->excluded[count++] = flow->purchased[i];
     }
     count += excluded_collect(flow, seen, current, flow->excluded + count);
     count += excluded_told(flow, flow->excluded + count);
@@ -339,6 +347,7 @@ bool recommend_withheld_make(struct recommend_flow *flow, const uint64_t **out_h
         if (recommend_hashes_has(flow->excluded, flow->excluded_count, all[i]) &&
             !withheld_has(plan->excluded, plan->excluded_count, all[i]) &&
             !withheld_has(flow->dismissed, flow->dismissed_count, all[i]) &&
+            !recommend_hashes_has(flow->purchased, flow->purchased_count, all[i]) &&
             !withheld_has(asked, asked_count, all[i]) &&
             !withheld_has(all, kept, all[i])) {
             all[kept++] = all[i];
@@ -354,7 +363,7 @@ bool recommend_context_close(struct recommend_flow *flow)
     if (!flow->context_heard) {
         context_settle(flow);
     }
-    seeds_make(flow);
+    recommend_seeds_make(flow, context_needs(flow, RECOMMEND_NEEDS_HISTORY));
     query_make(flow);
     return excluded_make(flow);
 }

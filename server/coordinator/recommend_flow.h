@@ -101,6 +101,7 @@ enum recommend_actions {
     RECOMMEND_ACTIONS_NONE,
     RECOMMEND_ACTIONS_WITHOUT_CLICKS, /* only if there is no session that goes on */
     RECOMMEND_ACTIONS_ALWAYS,
+    RECOMMEND_ACTIONS_AND_OLDER, /* and the purchases that are too old to be kept */
 };
 
 /* What the driver has to ask, of one shard. Lives in the flow's arena and never changes:
@@ -191,6 +192,7 @@ struct recommend_seed {
 /* One per source of the placement, in its order. */
 struct recommend_source_report {
     bool asked;
+    uint32_t weight;     /* as adapted, rounded, at least 1; 0: the placement's own */
     uint32_t candidates; /* that it named, before exclusions of the blend and stock */
 };
 /* Candidates that stood before the last one shown, by cause. */
@@ -282,9 +284,12 @@ struct recommend_flow {
     bool actions_cut;          /* older ones may have been there */
     const uint64_t *dismissed; /* never shown to who asks */
     uint32_t dismissed_count;
+    const uint64_t *purchased; /* for plan.exclude_purchased; ascending */
+    uint32_t purchased_count;
     struct recommend_query query; /* NEIGHBOURS: the newest clicks, or the seeds */
     bool neighbours_cut;          /* evidence of NEIGHBOURS may lie behind a cut-off */
     uint64_t seeds_cut;           /* bit i: that of seed i, in WALK and WALK_THEN */
+    uint32_t walk_customers;      /* m of the walks, within the budget */
     uint64_t query_clicks[RECOMMEND_CLICKS_MAX];
     uint64_t seed_hashes[RECOMMEND_FLOW_SEEDS_MAX];
     uint64_t *excluded; /* ascending */

@@ -54,12 +54,24 @@ bool recommend_context_take(struct recommend_flow *flow,
  * the arena's limit. */
 bool recommend_context_close(struct recommend_flow *flow);
 
+enum recommend_seed_origin recommend_clicks_origin(const struct recommend_flow *flow);
+
 /* The answer is done: counts what it was found from. */
 void recommend_found_from_close(struct recommend_flow *flow);
 /* What the placement alone leaves out, and nobody asked to: newest first, each once. False
  * past the arena's limit. */
 bool recommend_withheld_make(struct recommend_flow *flow, const uint64_t **out_hashes,
                              uint32_t *out_count);
+
+/* --- recommend_seeds.c: what the sources start from ---------------------------------- */
+
+/* Sets the seeds and walk_customers. `blend`: from all origins, not just the first. */
+void recommend_seeds_make(struct recommend_flow *flow, bool blend);
+uint32_t recommend_seeds_count(const struct recommend_flow *flow,
+                               enum recommend_seed_origin origin);
+/* One weight per seed. Each origin starts at RECOMMEND_FLOW_SEED_WEIGHT and decays. */
+void recommend_seeds_weights(const struct recommend_flow *flow, uint32_t decay_percent,
+                             uint32_t out_weights[static RECOMMEND_FLOW_SEEDS_MAX]);
 
 /* --- recommend_stages.c: what is asked of whom --------------------------------------- */
 

@@ -34,6 +34,7 @@ struct recommend_neighbours_options {
     uint32_t candidates; /* m, over all buckets */
     uint32_t neighbours; /* k, over all buckets */
     uint32_t clicks_max; /* L, 1 .. RECOMMEND_CLICKS_MAX */
+    bool positional;     /* search.h; every node must be at FEATURE_LEVEL_2 */
 };
 struct recommend_walk_options {
     uint32_t customers;        /* m per seed, over all buckets */
@@ -44,7 +45,9 @@ struct recommend_walk_options {
     uint32_t seeds_max;        /* 1 .. RECOMMEND_FLOW_SEEDS_MAX; of every source */
     /* What a seed's voice keeps per seed before it, 1 .. 100: the newest matter most. */
     uint32_t decay_percent;
-    uint32_t then_decay_percent; /* of WALK_THEN */
+    uint32_t then_decay_percent; /* of WALK_THEN and CONTENT */
+    uint32_t
+        budget; /* history items that a personal answer's walk reads, about; 0: any */
 };
 /* As in struct personal_buy_again_options. */
 struct recommend_buy_again_options {
@@ -54,6 +57,7 @@ struct recommend_buy_again_options {
     uint32_t within_decay;
     uint32_t across_decay;
     uint32_t due_percent;
+    uint32_t popular_percent;
 };
 struct recommend_arrivals_options {
     uint32_t days;             /* older ones are no arrivals; 0: any age */

@@ -8,7 +8,9 @@
 
 #include "server/coordinator/recommend_flow_private.h"
 #include "shard/base/assert.h"
+#include "shard/recommend/adapt.h"
 #include "shard/recommend/blend.h"
+#include "shard/recommend/habits.h"
 
 #define RECOMMEND_DAY_MS ((int64_t)24 * 60 * 60 * 1000)
 
@@ -159,24 +161,17 @@ static enum status rank_neighbours(const struct recommend_flow *flow,
                                    const struct recommend_rank_options *options,
                                    struct recommend_ranked *out)
 {
+    struct recommend_rank_options boosted = *options;
     if (flow->merged->neighbours.bucket_count == 0) {
         return STATUS_OK; /* nobody answered */
     }
-    return recommend_rank(&flow->merged->neighbours, &flow->query,
-                          flow->tables.degrees[RECOMMEND_DEGREES_SESSIONS], options,
-                          flow->arena, out);
-}
-
-/* A fixed point with three digits; NULL, which is all alike, while nothing decays. */
-static const uint32_t *walk_seed_weights(uint32_t decay_percent,
-                                         uint32_t weights[static WALK_SEEDS_MAX])
-{
-    weights[0] = RECOMMEND_FLOW_SEED_WEIGHT;
-    for (uint32_t i = 1; i < WALK_SEEDS_MAX; i++) {
-        uint32_t kept = (weights[i - 1] * decay_percent + 50) / 100;
-        weights[i] = kept > 0 ? kept : 1;
+    if (flow->click_count > 1) {
+        boosted.revisit_boost = adapt_revisit_boost(habit_share(
+            flow->tables.degrees[RECOMMEND_DEGREES_CUSTOMERS], HABIT_REVISITS));
     }
-    return decay_percent < 100 ? weights : NULL;
+    return recommend_rank(&flow->merged->neighbours, &flow->query,
+                          flow->tables.degrees[RECOMMEND_DEGREES_SESSIONS], &boosted,
+                          flow->arena, out);
 }
 
 static enum status rank_walk(const struct recommend_flow *flow, bool then,
@@ -188,13 +183,14 @@ static enum status rank_walk(const struct recommend_flow *flow, bool then,
         then ? &flow->merged->walk_then : &flow->merged->walk;
     const struct recommend_walk_options *from = &flow->plan.walk;
     uint32_t weights[WALK_SEEDS_MAX];
-    const struct walk_rank_options walk = {
-        .rank = *options,
-        .nearest = from->nearest,
-        .power_hundredths = from->power_hundredths,
-        .seed_weights = walk_seed_weights(
-            then ? from->then_decay_percent : from->decay_percent, weights),
-        .kind = then ? RECOMMEND_REASON_THEN_BOUGHT : RECOMMEND_REASON_ALSO_BOUGHT};
+    recommend_seeds_weights(flow, then ? from->then_decay_percent : from->decay_percent,
+                            weights);
+    const struct walk_rank_options walk = {.rank = *options,
+                                           .nearest = from->nearest,
+                                           .power_hundredths = from->power_hundredths,
+                                           .seed_weights = weights,
+                                           .kind = then ? RECOMMEND_REASON_THEN_BOUGHT
+                                                        : RECOMMEND_REASON_ALSO_BOUGHT};
     if (merged->bucket_count == 0) {
         return STATUS_OK; /* nobody answered */
     }
@@ -241,6 +237,7 @@ static enum status rank_buy_again(const struct recommend_flow *flow,
         .within_decay = from->within_decay,
         .across_decay = from->across_decay,
         .due_percent = from->due_percent,
+        .popular_percent = from->popular_percent,
         .popular = flow->tables.degrees[RECOMMEND_DEGREES_CUSTOMERS]};
     return personal_buy_again(history, &again, flow->arena, out);
 }
@@ -405,12 +402,39 @@ static void list_keep_given(const struct recommend_flow *flow,
     list->item_count = kept;
 }
 
+/* `sources[l]` is the place of list l in the placement. */
+static void lists_adapt(struct recommend_flow *flow, struct blend_list *lists,
+                        const uint32_t *sources, size_t count)
+{
+    const struct placement_source *all = flow->plan.placement->sources;
+    struct adapt_facts facts = {
+        .repeat_share =
+            habit_share(flow->tables.degrees[RECOMMEND_DEGREES_CUSTOMERS], HABIT_REPEATS),
+        .clicks = flow->query.click_count,
+        .history_seeds = recommend_seeds_count(flow, RECOMMEND_SEED_HISTORY)};
+    for (size_t l = 0; l < count; l++) {
+        double best =
+            lists[l].ranked->item_count > 0 ? lists[l].ranked->items[0].score : 0;
+        if (all[sources[l]].source == RECOMMEND_SOURCE_WALK) {
+            facts.walk_best = best;
+        } else if (all[sources[l]].source == RECOMMEND_SOURCE_WALK_THEN) {
+            facts.walk_then_best = best / flow->plan.walk.window;
+        }
+    }
+    for (size_t l = 0; l < count; l++) {
+        double weight = lists[l].weight * adapt_factor(all[sources[l]].source, &facts);
+        flow->sources[sources[l]].weight = weight > 1 ? (uint32_t)(weight + 0.5) : 1;
+        lists[l].weight = weight / ADAPT_FACTOR_MAX; /* stays within BLEND_WEIGHT_MAX */
+    }
+}
+
 enum status recommend_sources_rank(struct recommend_flow *flow, bool whole,
                                    struct recommend_ranked *out_ranked)
 {
     const struct placement *placement = flow->plan.placement;
     struct recommend_ranked ranked[PLACEMENT_SOURCES_MAX] = {0};
     struct blend_list lists[PLACEMENT_SOURCES_MAX];
+    uint32_t sources[PLACEMENT_SOURCES_MAX];
     const struct recommend_rank_options options = {
         .count = whole ? RECOMMEND_COUNT_MAX : list_length(flow, RECOMMEND_FLOW_LIST_ONE),
         .excluded = flow->excluded,
@@ -433,7 +457,11 @@ enum status recommend_sources_rank(struct recommend_flow *flow, bool whole,
         if (tiers_many(flow)) {
             list_keep_given(flow, list);
         }
+        sources[count] = i;
         lists[count++] = (struct blend_list){list, source->weight, source->tier};
+    }
+    if (placement->adaptive) {
+        lists_adapt(flow, lists, sources, count);
     }
     TRY(recommend_blend(lists, count, &blend, flow->arena, out_ranked));
     flow->lists_cut |= !whole && out_ranked->item_count == options.count;

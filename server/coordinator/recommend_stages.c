@@ -168,6 +168,8 @@ static void content_query_make(struct recommend_flow *flow)
         .bucket_count = SHARD_MAP_VIRTUAL_BUCKETS,
         .buckets = UINT64_MAX,
     };
+    uint32_t weights[RECOMMEND_FLOW_SEEDS_MAX];
+    recommend_seeds_weights(flow, flow->plan.walk.then_decay_percent, weights);
     for (uint32_t i = 0; i < flow->seed_count && i < CONTENT_SEEDS_MAX; i++) {
         const struct recommend_tokens *tokens = &flow->seed_tokens[i];
         if (tokens->token_count > 0) {
@@ -175,7 +177,7 @@ static void content_query_make(struct recommend_flow *flow)
                 (struct content_seed){.sku_hash = flow->seed_hashes[i],
                                       .tokens = tokens->tokens,
                                       .token_count = tokens->token_count,
-                                      .weight = CONTENT_SEEDS_MAX - i};
+                                      .weight = weights[i]};
         }
     }
 }
@@ -231,7 +233,7 @@ static void neighbours_fit(struct recommend_flow *flow)
 /* One cut-off stands for all seeds: that of the seed which most people hold. */
 static uint32_t walk_fit(struct recommend_flow *flow)
 {
-    uint32_t cut = flow->plan.walk.customers;
+    uint32_t cut = flow->walk_customers;
     uint32_t most = cut_of_bucket(flow, cut, WALK_CUSTOMERS_MAX);
     uint32_t each = (cut + flow->plan.bucket_count - 1) / flow->plan.bucket_count;
     bool whole = true;
@@ -250,7 +252,7 @@ static uint32_t walk_fit(struct recommend_flow *flow)
 
 static void search_fill(struct recommend_flow *flow)
 {
-    uint32_t customers = flow->plan.walk.customers;
+    uint32_t customers = flow->walk_customers;
     if (source_has(flow, RECOMMEND_SOURCE_CONTENT)) {
         content_query_make(flow);
         if (flow->sku_search.content.seed_count == 0) {

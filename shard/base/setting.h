@@ -86,14 +86,16 @@
     N(walk_power_hundredths, 15, 0, 100,    "hundredths",           "Walk: exponent that discounts popular items, in hundredths (100b)") \
     N(walk_then_window,     3, 1, 8,        "steps",                "Walk: baskets or single events after a seed item within which another item counts as bought next") \
     N(walk_seeds,           20, 1, 64,      "items",                "Walk: most recent items of a customer's history that are used as seeds") \
+    N(walk_budget,          40000, 0, 1000000000, "items",          "Walk: history items that one personalized answer may read, approximately; beyond it fewer customers are sampled and older seeds are dropped. 0 removes the limit") \
     N(walk_kept_max_bytes,  67108864, 0, 17179869184, "bytes",      "Size of each customer shard's cache of walk results; an entry is invalidated when its inputs change") \
-    N(walk_seed_decay_percent, 100, 1, 100, "%",                    "Walk: weight of each seed item relative to the next newer one") \
-    N(walk_then_seed_decay_percent, 100, 1, 100, "%",               "Bought-together walk: weight of each seed item relative to the next newer one") \
+    N(walk_seed_decay_percent, 80, 1, 100, "%",                    "Walk: weight of each seed item relative to the next newer one") \
+    N(walk_then_seed_decay_percent, 60, 1, 100, "%",               "Bought-together walk and attribute similarity: weight of each seed item relative to the next newer one") \
     N(buy_again_basket_hours, 24, 1, 8760,  "hours",                "Buy again: purchases within one period of this length form one basket") \
     N(buy_again_group,      7, 1, 1000,     "baskets",              "Buy again: baskets per decay group") \
     N(buy_again_within_percent, 95, 1, 100, "%",                    "Buy again: weight of a basket relative to the next newer basket of its group") \
     N(buy_again_across_percent, 90, 1, 100, "%",                    "Buy again: weight of a group relative to the next newer group") \
-    N(buy_again_due_percent, 50, 0, 1000,    "%",                    "Buy again: score boost for an item whose usual repurchase interval has nearly elapsed") \
+    N(buy_again_due_percent, 0, 0, 1000,    "%",                    "Buy again: score boost for an item whose usual repurchase interval has nearly elapsed") \
+    N(buy_again_popular_percent, 90, 0, 1000, "%",                  "Buy again: what the most popular of a customer's items gains, in percent of one purchase; the others gain in proportion") \
     N(content_reach,        5000, 1, 1000000, "SKUs",               "Similar items: an attribute value shared by more SKUs than this adds to scores but generates no candidates") \
     N(arrivals_days,        30, 1, 3650,    "days",                 "Time for which a SKU counts as a new arrival") \
     N(arrivals_explored_percent, 10, 0, 100, "%",                   "Share of new-arrival results picked at random from all new SKUs instead of newest first") \

@@ -3,6 +3,6 @@
 souk_sources(sources)
 souk_library(souk_recommend
   SOURCES ${sources}
-          habits.c
+          adapt.c habits.c search_votes.c
   PUBLIC souk_base
   PRIVATE m)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/recommend/blend.h"
 
-#include <math.h>
 #include <stdlib.h>
 
 #include "shard/recommend/shared.h"
@@ -10,7 +9,7 @@
 struct blended {
     uint64_t sku_hash;
     const struct recommend_ranked_item *item;
-    uint64_t value; /* weight * q */
+    double value; /* weight * q */
     uint32_t tier;
     uint32_t list;
 };
@@ -18,7 +17,7 @@ struct blended {
 /* One item of the answer: a run of `blended` of one tier. */
 struct blend_row {
     uint64_t sku_hash;
-    uint64_t sum;
+    double sum;
     uint32_t tier;
     uint32_t first;
     uint32_t count;
@@ -42,16 +41,16 @@ static int row_compare(const void *left, const void *right)
     if (a->tier != b->tier) {
         return a->tier < b->tier ? -1 : 1;
     }
-    if (a->sum != b->sum) {
+    if (a->sum > b->sum || a->sum < b->sum) {
         return a->sum > b->sum ? -1 : 1;
     }
     return a->sku_hash < b->sku_hash ? -1 : a->sku_hash > b->sku_hash;
 }
 
-static uint64_t blend_scaled(double score, double highest)
+static double blend_scaled(double score, double highest)
 {
     double part = highest > 0 && score > 0 ? score / highest : 0.0;
-    return (uint64_t)llround(ldexp(part < 1.0 ? part : 1.0, BLEND_SCALE_BITS));
+    return part < 1.0 ? part : 1.0;
 }
 
 static uint32_t blend_collect(const struct blend_list *lists, size_t list_count,
@@ -109,8 +108,7 @@ static void blend_explain(const struct blend_row *row, const struct blended *all
     double total = 0;
     for (uint32_t i = row->first; i < row->first + row->count; i++) {
         /* Where nothing weighs anything, all lists weigh the same. */
-        double share = row->sum > 0 ? (double)all[i].value / (double)row->sum
-                                    : 1.0 / (double)row->count;
+        double share = row->sum > 0 ? all[i].value / row->sum : 1.0 / (double)row->count;
         for (uint32_t r = 0; r < all[i].item->reason_count; r++) {
             reasons[count] = all[i].item->reasons[r];
             reasons[count++].weight *= share;
@@ -136,7 +134,7 @@ static enum status blend_check(const struct blend_list *lists, size_t list_count
         return STATUS_INVALID;
     }
     for (size_t l = 0; l < list_count; l++) {
-        if (lists[l].weight < 1 || lists[l].weight > BLEND_WEIGHT_MAX ||
+        if (!(lists[l].weight > 0) || lists[l].weight > BLEND_WEIGHT_MAX ||
             lists[l].tier >= BLEND_TIERS ||
             lists[l].ranked->item_count > RECOMMEND_COUNT_MAX) {
             return STATUS_INVALID;
@@ -146,7 +144,7 @@ static enum status blend_check(const struct blend_list *lists, size_t list_count
 }
 
 static enum status blend_answer(const struct blended *all, const struct blend_row *rows,
-                                uint32_t row_count, const uint64_t *weights,
+                                uint32_t row_count, const double *weights,
                                 struct arena *arena, struct recommend_ranked *out_ranked)
 {
     struct recommend_ranked ranked = {.item_count = row_count};
@@ -156,8 +154,7 @@ static enum status blend_answer(const struct blended *all, const struct blend_ro
     }
     for (uint32_t i = 0; i < ranked.item_count; i++) {
         struct recommend_ranked_item *item = &ranked.items[i];
-        double part =
-            ldexp((double)rows[i].sum, -BLEND_SCALE_BITS) / (double)weights[rows[i].tier];
+        double part = rows[i].sum / weights[rows[i].tier];
         *item = (struct recommend_ranked_item){.sku_hash = rows[i].sku_hash,
                                                .tier = rows[i].tier};
         item->score = ((double)(BLEND_TIERS - 1 - rows[i].tier) + part) / BLEND_TIERS;
@@ -191,7 +188,7 @@ enum status recommend_blend(const struct blend_list *lists, size_t list_count,
                             const struct recommend_rank_options *options,
                             struct arena *arena, struct recommend_ranked *out_ranked)
 {
-    uint64_t weights[BLEND_TIERS] = {0};
+    double weights[BLEND_TIERS] = {0};
     size_t room = 0;
     TRY(blend_check(lists, list_count, options));
     for (size_t l = 0; l < list_count; l++) {

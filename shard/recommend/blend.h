@@ -2,13 +2,14 @@
 /*
  * Several ranked lists made one. Pure; the coordinator's.
  *
- * Scores of sources are not comparable, so each list is scaled to integers by its highest:
- * q = round(2^20 * score / highest), 0 when nothing is above 0. An item belongs to the
+ * Scores of sources are not comparable, so each list is scaled by its highest:
+ * q = score / highest, 0 when nothing is above 0. q is not rounded, so a source's own
+ * tie-breaks survive. An item belongs to the
  * lowest tier that names it, and only lists of that tier count for it: what fills in can
  * never reorder what was found, so a fallback that was not needed need not be asked.
  *
  *     order   tier ascending, sum of weight * q descending, SKU hash
- *     score   ((tiers - 1 - tier) + sum / (2^20 * weights of the tier)) / tiers, 0 .. 1
+ *     score   ((tiers - 1 - tier) + sum / weights of the tier) / tiers, 0 .. 1
  *
  * Reasons keep their kind and evidence; a list's share of the sum scales its weights, the
  * heaviest RECOMMEND_REASONS_MAX stay, and an item's parts add up to 1 again.
@@ -22,12 +23,11 @@ enum {
     BLEND_LISTS_MAX = 16,
     BLEND_TIERS = 8,
     BLEND_WEIGHT_MAX = 1000,
-    BLEND_SCALE_BITS = 20,
 };
 
 struct blend_list {
     const struct recommend_ranked *ranked; /* in its own order; distinct items */
-    uint32_t weight;                       /* 1 .. BLEND_WEIGHT_MAX */
+    double weight;                         /* above 0, up to BLEND_WEIGHT_MAX */
     uint32_t tier;                         /* below BLEND_TIERS */
 };
 

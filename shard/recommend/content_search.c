@@ -11,6 +11,7 @@
 
 enum {
     LOG_BITS = 16,
+    TOKEN_CACHE_SIZE = 1024,
 };
 
 uint32_t content_log2(uint64_t value)
@@ -134,46 +135,77 @@ struct content_search {
     const struct degree_table *degrees;
     const struct content_query *query;
     uint64_t seed_norms[CONTENT_SEEDS_MAX];
+    double seed_scales[CONTENT_SEEDS_MAX]; /* weight / root of the norm, in 2^30ths */
     uint64_t seed_squares[CONTENT_SEEDS_MAX][CONTENT_TOKENS_MAX];
+    /* Candidates share most of their tokens. By the low bits of the hash; a later token takes
+     * the place of an earlier one. */
+    struct token_facts {
+        uint64_t token; /* CONTENT_TOKEN_SKUS: free */
+        uint64_t square;
+        uint32_t seeds; /* bit s: seed s has it */
+    } tokens[TOKEN_CACHE_SIZE];
 };
 
 struct content_match {
-    int64_t part;
-    uint32_t common;
+    uint64_t norm;
+    uint64_t dots[CONTENT_SEEDS_MAX];
+    uint32_t common[CONTENT_SEEDS_MAX];
 };
 
-static struct content_match seed_match(const struct content_search *search, uint32_t s,
-                                       const struct content_sku *sku, uint64_t norm)
+static const struct token_facts *token_facts(struct content_search *search,
+                                             uint64_t token)
 {
-    const struct content_seed *seed = &search->query->seeds[s];
-    struct content_match match = {0};
-    uint64_t dot = 0;
-    uint32_t i = 0, j = 0;
-    while (i < seed->token_count && j < sku->token_count) {
-        uint64_t a = seed->tokens[i], b = sku->tokens[j];
-        if (a == b) {
-            dot += search->seed_squares[s][i];
-            match.common++;
-        }
-        i += a <= b;
-        j += b <= a;
+    struct token_facts *facts = &search->tokens[token % TOKEN_CACHE_SIZE];
+    if (facts->token == token) {
+        return facts;
     }
-    uint64_t root = shared_root((shared_wide)search->seed_norms[s] * norm);
-    if (root > 0) {
-        shared_wide sim = ((shared_wide)dot << CONTENT_SIM_BITS) / root;
-        match.part = (int64_t)sim * (int64_t)seed->weight;
+    *facts = (struct token_facts){.token = token,
+                                  .square = token_square(search->degrees, token)};
+    for (uint32_t s = 0; s < search->query->seed_count; s++) {
+        const struct content_seed *seed = &search->query->seeds[s];
+        const struct sku_set tokens = {.hashes = seed->tokens,
+                                       .count = seed->token_count};
+        facts->seeds |= (uint32_t)sku_set_has(&tokens, token) << s;
     }
-    return match;
+    return facts;
 }
 
-static uint64_t sku_norm(const struct content_search *search,
-                         const struct content_sku *sku)
+static void sku_match(struct content_search *search, const struct content_sku *sku,
+                      struct content_match *out)
 {
-    uint64_t norm = 0;
+    *out = (struct content_match){0};
     for (uint32_t i = 0; i < sku->token_count; i++) {
-        norm += token_square(search->degrees, sku->tokens[i]);
+        const struct token_facts *facts = token_facts(search, sku->tokens[i]);
+        out->norm += facts->square;
+        for (uint32_t seeds = facts->seeds; seeds != 0; seeds &= seeds - 1) {
+            out->dots[__builtin_ctz(seeds)] += facts->square;
+            out->common[__builtin_ctz(seeds)]++;
+        }
     }
-    return norm;
+}
+
+static int64_t match_part(const struct content_search *search,
+                          const struct content_match *match, uint32_t s)
+{
+    uint64_t root = match->dots[s] > 0
+                        ? shared_root((shared_wide)search->seed_norms[s] * match->norm)
+                        : 0;
+    shared_wide sim =
+        root > 0 ? ((shared_wide)match->dots[s] << CONTENT_SIM_BITS) / root : 0;
+    return (int64_t)sim * (int64_t)search->query->seeds[s].weight;
+}
+
+/* Whether the sum of the parts lies below `least` by far more than any rounding. It saves the
+ * exact arithmetic for most candidates and changes no result. */
+static bool match_below(const struct content_search *search,
+                        const struct content_match *match, double least)
+{
+    const double slack = 1.01;
+    double sum = 0;
+    for (uint32_t s = 0; s < search->query->seed_count; s++) {
+        sum += (double)match->dots[s] * search->seed_scales[s];
+    }
+    return sum * slack < least * sqrt((double)match->norm);
 }
 
 static bool sku_wanted(const struct content_query *query, uint64_t sku_hash)
@@ -195,6 +227,10 @@ static void content_prepare(struct content_search *search)
             uint64_t square = token_square(search->degrees, seed->tokens[i]);
             search->seed_squares[s][i] = square;
             search->seed_norms[s] += square;
+        }
+        if (search->seed_norms[s] > 0) {
+            search->seed_scales[s] = ldexp(seed->weight, CONTENT_SIM_BITS) /
+                                     sqrt((double)search->seed_norms[s]);
         }
     }
 }
@@ -229,7 +265,7 @@ static uint32_t content_candidates(const struct content_index *index,
 }
 
 static enum status content_answer(const struct content_index *index,
-                                  const struct content_search *search,
+                                  struct content_search *search,
                                   const struct best_item *best, uint32_t count,
                                   struct arena *arena, struct recommend_partial *out)
 {
@@ -247,13 +283,13 @@ static enum status content_answer(const struct content_index *index,
     }
     for (uint32_t i = 0; i < count; i++) {
         const struct content_sku *sku = index->skus[best[i].row];
-        uint64_t norm = sku_norm(search, sku);
+        struct content_match match;
+        sku_match(search, sku, &match);
         partial.items[i] = sku->sku_hash;
         for (uint32_t s = 0; s < query->seed_count; s++) {
-            struct content_match match = seed_match(search, s, sku, norm);
             partial.parts[(size_t)i * query->seed_count + s] =
-                match.common > 0 ? match.part : 0;
-            partial.evidence[(size_t)i * query->seed_count + s] = match.common;
+                match_part(search, &match, s);
+            partial.evidence[(size_t)i * query->seed_count + s] = match.common[s];
         }
     }
     *out = partial;
@@ -279,10 +315,14 @@ enum status content_search(const struct content_index *index,
     uint32_t found = content_candidates(index, search, marks, numbers), count = 0;
     for (uint32_t i = 0; i < found; i++) {
         const struct content_sku *sku = index->skus[numbers[i]];
-        uint64_t norm = sku_norm(search, sku);
+        struct content_match match;
         int64_t sum = 0;
+        sku_match(search, sku, &match);
+        if (count == query->count && match_below(search, &match, best[0].score)) {
+            continue;
+        }
         for (uint32_t s = 0; s < query->seed_count; s++) {
-            sum += seed_match(search, s, sku, norm).part;
+            sum += match_part(search, &match, s);
         }
         struct best_item item = {(double)sum, sku->sku_hash, numbers[i]}; /* exact */
         count = best_add(best, count, query->count, &item);

@@ -17,7 +17,8 @@ void recommend_query_encode(const struct recommend_query *query, struct buffer *
 {
     uint32_t count =
         query->click_count < query->clicks_max ? query->click_count : query->clicks_max;
-    encode_u8(out, RECOMMEND_QUERY_VERSION);
+    encode_u8(out, query->positional ? RECOMMEND_QUERY_VERSION_POSITIONAL
+                                     : RECOMMEND_QUERY_VERSION);
     encode_varint(out, query->clicks_max);
     encode_varint(out, query->candidates);
     encode_varint(out, query->neighbours);
@@ -40,9 +41,10 @@ enum status recommend_query_decode(struct slice bytes, struct arena *arena,
     struct recommend_query query = {0};
     reader_init(&reader, bytes);
     uint8_t version = read_u8(&reader);
-    if (version > RECOMMEND_QUERY_VERSION) {
+    if (version > RECOMMEND_QUERY_VERSION_POSITIONAL) {
         return STATUS_VERSION;
     }
+    query.positional = version == RECOMMEND_QUERY_VERSION_POSITIONAL;
     query.clicks_max = shared_read_small(&reader, RECOMMEND_CLICKS_MAX);
     query.candidates = shared_read_small(&reader, RECOMMEND_SESSIONS_MAX);
     query.neighbours = shared_read_small(&reader, RECOMMEND_SESSIONS_MAX);
@@ -62,7 +64,7 @@ enum status recommend_query_decode(struct slice bytes, struct arena *arena,
     }
     query.clicks = clicks;
     TRY(reader_finish(&reader));
-    if (version != RECOMMEND_QUERY_VERSION) {
+    if (version < RECOMMEND_QUERY_VERSION) {
         return STATUS_CHECKSUM;
     }
     TRY(recommend_query_check(&query));

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "shard/recommend/best.h"
+#include "shard/recommend/degrees_private.h"
 #include "shard/recommend/shared.h"
 
 enum {
@@ -24,6 +25,7 @@ struct personal_item {
     uint32_t baskets;
     uint32_t actions;
     uint64_t weight;
+    uint64_t popularity;
 };
 
 static bool personal_counts(uint32_t kinds, const struct histories_action *action)
@@ -129,7 +131,23 @@ static bool item_due(const struct personal_item *item, int64_t now_ms)
     return since >= interval - interval / 4 && since / INTERVALS_LATE_MAX <= interval;
 }
 
-static int64_t item_score(const struct personal_item *item,
+/* Returns the highest, or 1. */
+static uint64_t rows_popularity(struct personal_item *rows, uint32_t count,
+                                const struct degree_table *popular, int64_t now_ms)
+{
+    uint64_t highest = 1;
+    for (uint32_t i = 0; popular != NULL && i < count; i++) {
+        const struct degree_row *row = degree_table_row(popular, 0, rows[i].sku_hash);
+        if (row != NULL && row->sessions > 0) {
+            rows[i].popularity =
+                (uint64_t)degree_row_popularity(row, now_ms / DEGREE_PERIOD_MS);
+            highest = rows[i].popularity > highest ? rows[i].popularity : highest;
+        }
+    }
+    return highest;
+}
+
+static int64_t item_score(const struct personal_item *item, uint64_t popularity_max,
                           const struct personal_history *history,
                           const struct personal_buy_again_options *options)
 {
@@ -139,6 +157,8 @@ static int64_t item_score(const struct personal_item *item,
     if (item_due(item, history->now_ms)) {
         weight += weight * options->due_percent / 100;
     }
+    weight += (item->popularity << SCORE_BITS) / popularity_max *
+              options->popular_percent / 100;
     popular = popular < (1 << POPULAR_BITS) - 1 ? popular : (1 << POPULAR_BITS) - 1;
     return (int64_t)(weight << POPULAR_BITS) + (popular > 0 ? popular : 0);
 }
@@ -186,7 +206,8 @@ enum status personal_buy_again(const struct personal_history *history,
     if (history->action_count > HISTORIES_ACTIONS_MAX || options->basket_ms < 1 ||
         options->group_baskets < 1 || options->within_decay > PERSONAL_DECAY_ONE ||
         options->across_decay > PERSONAL_DECAY_ONE ||
-        options->due_percent > PERSONAL_DUE_PERCENT_MAX || rank->count < 1 ||
+        options->due_percent > PERSONAL_DUE_PERCENT_MAX ||
+        options->popular_percent > PERSONAL_DUE_PERCENT_MAX || rank->count < 1 ||
         rank->count > RECOMMEND_COUNT_MAX) {
         return STATUS_INVALID;
     }
@@ -202,8 +223,10 @@ enum status personal_buy_again(const struct personal_history *history,
         return STATUS_TOO_LARGE;
     }
     count = rows_fold(rows, count, weights);
+    uint64_t popularity_max =
+        rows_popularity(rows, count, options->popular, history->now_ms);
     for (uint32_t i = 0; i < count; i++) {
-        int64_t score = item_score(&rows[i], history, options);
+        int64_t score = item_score(&rows[i], popularity_max, history, options);
         struct best_item item = {ldexp((double)score, -(SCORE_BITS + POPULAR_BITS)),
                                  rows[i].sku_hash, i};
         if (!personal_excludes(history, rank, item.sku_hash)) {

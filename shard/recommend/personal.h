@@ -8,8 +8,9 @@
  * time bucket are a basket, baskets count from the newest, and a basket of place p weighs
  *     within^(p mod group) * across^(p / group),    both decays in 65536ths.
  * An item weighs the sum of its baskets. One whose mean repeat interval is nearly over
- * (three quarters to twice of it) gets `due_percent` on top. Ties fall to the popular,
- * then to the hash.
+ * (three quarters to twice of it) gets `due_percent` on top. The most popular of the
+ * customer's items gains `popular_percent` of one basket, the others in proportion; recent
+ * buyers count more (degree_popular.score). Ties fall to the popular, then to the hash.
  */
 #ifndef SOUK_SHARD_RECOMMEND_PERSONAL_H
 #define SOUK_SHARD_RECOMMEND_PERSONAL_H
@@ -40,7 +41,8 @@ struct personal_buy_again_options {
     uint32_t within_decay;  /* up to PERSONAL_DECAY_ONE */
     uint32_t across_decay;
     uint32_t due_percent;
-    const struct degree_table *popular; /* breaks ties; may be NULL */
+    uint32_t popular_percent;           /* up to PERSONAL_DUE_PERCENT_MAX */
+    const struct degree_table *popular; /* may be NULL */
 };
 
 /* Reason BUY_AGAIN, its evidence the actions with the item. INVALID, TOO_LARGE (arena). */

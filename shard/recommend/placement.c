@@ -12,7 +12,8 @@
 static const struct placement placements[] = {
 #define PLACEMENT_ROW(id, text, switches, ...)                                           \
     [PLACEMENT_##id] = {.name = text,                                                    \
-                        .exclusions = (switches),                                        \
+                        .exclusions = (switches) & ~PLACEMENT_ADAPTIVE,                  \
+                        .adaptive = ((switches)&PLACEMENT_ADAPTIVE) != 0,                \
                         .sources = {__VA_ARGS__},                                        \
                         .source_count = PLACEMENT_SOURCE_COUNT(__VA_ARGS__)},
     PLACEMENT_TABLE(PLACEMENT_ROW)
@@ -168,6 +169,10 @@ static enum status parse_source(struct placement_parser *parser, uint32_t tier,
     size_t at = parser->at;
     struct slice word = parse_word(parser);
     struct placement_source source = {.weight = 1, .tier = tier};
+    if (slice_equal(word, slice_from_string("adaptive"))) {
+        placement->adaptive = true;
+        return STATUS_OK;
+    }
     while (source.source < RECOMMEND_SOURCES &&
            !slice_equal(word, slice_from_string(sources[source.source].name))) {
         source.source++;

@@ -38,7 +38,7 @@ enum recommend_source {
 enum recommend_needs {
     RECOMMEND_NEEDS_NOTHING,
     RECOMMEND_NEEDS_CLICKS,  /* of the session that goes on */
-    RECOMMEND_NEEDS_SEEDS,   /* the clicks, else the newest of the customer's history */
+    RECOMMEND_NEEDS_SEEDS,   /* of the request, the session or the history */
     RECOMMEND_NEEDS_HISTORY, /* a customer who consents to personalization */
 };
 
@@ -46,16 +46,17 @@ enum recommend_needs {
 enum {
     PLACEMENT_EXCLUDE_CURRENT = 1, /* not the newest click or seed */
     PLACEMENT_EXCLUDE_SEEN = 2,    /* none of the clicks or seeds */
+    PLACEMENT_ADAPTIVE = 4,        /* in the table below: sets `adaptive` */
 };
 
 /* X(NAME, "name in calls", exclusion switches, sources: { source, weight, tier }...) */
 /* clang-format off */
 #define PLACEMENT_TABLE(X)                                                               \
-    X(FOR_YOU,         "for-you",         PLACEMENT_EXCLUDE_CURRENT,                     \
-      {RECOMMEND_SOURCE_WALK, 4, 0}, {RECOMMEND_SOURCE_WALK_THEN, 2, 0},                 \
-      {RECOMMEND_SOURCE_NEIGHBOURS, 4, 0}, {RECOMMEND_SOURCE_BUY_AGAIN, 1, 0},           \
-      {RECOMMEND_SOURCE_CONTENT, 1, 1}, {RECOMMEND_SOURCE_TRENDING, 1, 2},               \
-      {RECOMMEND_SOURCE_POPULAR, 1, 3})                                                  \
+    X(FOR_YOU,         "for-you",        PLACEMENT_EXCLUDE_CURRENT | PLACEMENT_ADAPTIVE, \
+      {RECOMMEND_SOURCE_WALK, 4, 0}, {RECOMMEND_SOURCE_WALK_THEN, 6, 0},                 \
+      {RECOMMEND_SOURCE_NEIGHBOURS, 8, 0}, {RECOMMEND_SOURCE_BUY_AGAIN, 1, 0},           \
+      {RECOMMEND_SOURCE_CONTENT, 3, 0}, {RECOMMEND_SOURCE_TRENDING, 1, 1},               \
+      {RECOMMEND_SOURCE_POPULAR, 1, 2})                                                  \
     X(SESSION,         "session",         0,                                             \
       {RECOMMEND_SOURCE_NEIGHBOURS, 1, 0}, {RECOMMEND_SOURCE_WALK, 1, 1},                \
       {RECOMMEND_SOURCE_CONTENT, 1, 2}, {RECOMMEND_SOURCE_POPULAR, 1, 3})                \
@@ -102,6 +103,7 @@ struct placement_source {
 struct placement {
     const char *name;
     uint32_t exclusions;
+    bool adaptive; /* weights are scaled by the shop's habits and the request: adapt.h */
     struct placement_source sources[PLACEMENT_SOURCES_MAX]; /* tiers ascending */
     uint32_t source_count;
 };
@@ -127,8 +129,8 @@ const struct placement *placement_table_find(const struct placement_table *table
  *
  *     for-you=!current,walk:4,walk-then:2/content/popular;session=neighbours
  *
- * ";" between placements; then a comma list of switches (!current, !seen) and sources,
- * "/" before the next tier. A weight is 1 .. PLACEMENT_WEIGHT_MAX, 1 when there is none.
+ * ";" between placements; then a comma list of switches (!current, !seen, adaptive) and
+ * sources, "/" before the next tier. A weight is 1 .. PLACEMENT_WEIGHT_MAX, 1 when there is none.
  * Popular stands in the last tier, and is put behind as one when it is named nowhere.
  * INVALID: `problem` names the byte; the table is as it was.
  */

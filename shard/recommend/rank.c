@@ -15,6 +15,10 @@ enum {
     RANK_ROWS_AHEAD = 8, /* whose degrees are fetched */
 };
 
+#define ROW_NONE UINT32_MAX
+
+static const double revisit_decay = 0.9; /* per click since */
+
 /* --- Merge --------------------------------------------------------------------------- */
 
 struct merge {
@@ -115,6 +119,14 @@ enum status recommend_merge(const struct recommend_partial *const *partials,
 struct ranking {
     const struct recommend_rank_options *options;
     struct recommend_items items;
+    /* Of recommend_rank. */
+    const struct degree_table *degrees;
+    double log_total;
+    double highest;                      /* score of any row, before boosts */
+    uint32_t rows[RECOMMEND_CLICKS_MAX]; /* of the query's items, or ROW_NONE */
+    double scores[RECOMMEND_CLICKS_MAX]; /* theirs, before boosts */
+    struct best_item *best;
+    uint32_t best_count;
 };
 
 static bool rank_excludes(const struct ranking *ranking, uint64_t sku_hash)
@@ -146,6 +158,9 @@ static void rank_explain(const struct ranking *ranking,
     int64_t total = 0;
     *out = (struct recommend_ranked_item){.sku_hash = scored->sku_hash,
                                           .score = scored->score};
+    if (scored->row == ROW_NONE) {
+        return;
+    }
     for (uint32_t q = 0; q < merged->related; q++) {
         total += merged->parts[first + q];
     }
@@ -179,53 +194,139 @@ static bool row_total(const struct recommend_partial *merged, uint32_t row,
     return true;
 }
 
+/* The item's number in the query if it is boosted, else 0: the newest is not. */
+static uint32_t rank_revisited(const struct ranking *ranking, uint64_t sku_hash)
+{
+    for (uint32_t q = 1; ranking->options->revisit_boost > 0 && q < ranking->items.count;
+         q++) {
+        if (ranking->items.sku_hash[q] == sku_hash) {
+            return q;
+        }
+    }
+    return 0;
+}
+
+static void rank_keep(struct ranking *ranking, const struct best_item *item)
+{
+    if (!rank_excludes(ranking, item->sku_hash)) {
+        ranking->best_count =
+            best_add(ranking->best, ranking->best_count, ranking->options->count, item);
+    }
+}
+
+/* Keeps the best rows; those that will be boosted are set aside. */
+static enum status rank_rows(struct ranking *ranking,
+                             const struct recommend_partial *merged)
+{
+    double norm = 10.0 * (double)(ranking->items.count ? ranking->items.count : 1);
+    for (uint32_t row = 0; row < merged->item_count; row++) {
+        struct best_item scored = {.sku_hash = merged->items[row], .row = row};
+        uint32_t revisited = rank_revisited(ranking, scored.sku_hash);
+        int64_t sum;
+        if (row + RANK_ROWS_AHEAD < merged->item_count) {
+            degree_table_prefetch(ranking->degrees, merged->items[row + RANK_ROWS_AHEAD]);
+        }
+        if (!row_total(merged, row, &sum)) {
+            return STATUS_QUANTITY_OVERFLOW;
+        }
+        /* No idf is above ln P: many rows need no look-up to be known as too low. */
+        if (revisited == 0 && ranking->best_count == ranking->options->count &&
+            sum >= 0 &&
+            (double)sum * ranking->log_total / norm < ranking->best[0].score) {
+            continue;
+        }
+        double idf =
+            ranking->log_total - degree_table_log(ranking->degrees, scored.sku_hash);
+        scored.score = (double)sum * (idf > 0 ? idf : 0.0) / norm;
+        ranking->highest =
+            scored.score > ranking->highest ? scored.score : ranking->highest;
+        if (revisited == 0) {
+            rank_keep(ranking, &scored);
+        } else {
+            ranking->rows[revisited] = row;
+            ranking->scores[revisited] = scored.score;
+        }
+    }
+    return STATUS_OK;
+}
+
+static void rank_revisits(struct ranking *ranking)
+{
+    for (uint32_t q = 1; ranking->options->revisit_boost > 0 && q < ranking->items.count;
+         q++) {
+        struct best_item item = {.score =
+                                     ranking->highest * ranking->options->revisit_boost,
+                                 .sku_hash = ranking->items.sku_hash[q],
+                                 .row = ranking->rows[q]};
+        for (uint32_t i = 0; i < ranking->items.position[q]; i++) {
+            item.score *= revisit_decay;
+        }
+        item.score += ranking->scores[q];
+        if (item.score > 0 || item.row != ROW_NONE) {
+            rank_keep(ranking, &item);
+        }
+    }
+}
+
+/* The boost becomes a reason of its own, in the place of the lightest if there is no room. */
+static void rank_explain_revisit(const struct recommend_query *query, double boost_part,
+                                 struct recommend_ranked_item *out)
+{
+    struct recommend_reason boost = {.kind = RECOMMEND_REASON_RECENTLY_VIEWED,
+                                     .weight = boost_part};
+    double rest = 0;
+    for (uint32_t i = 0; i < query->click_count; i++) {
+        boost.evidence_count += query->clicks[i] == out->sku_hash;
+    }
+    out->reason_count -= out->reason_count == RECOMMEND_REASONS_MAX;
+    for (uint32_t r = 0; r < out->reason_count; r++) {
+        rest += out->reasons[r].weight;
+    }
+    for (uint32_t r = 0; r < out->reason_count; r++) {
+        out->reasons[r].weight *= (1 - boost_part) / rest;
+    }
+    out->reasons[out->reason_count++] = boost;
+    shared_reasons_sort(out->reasons, out->reason_count);
+}
+
 enum status recommend_rank(const struct recommend_partial *merged,
                            const struct recommend_query *query,
                            const struct degree_table *degrees,
                            const struct recommend_rank_options *options,
                            struct arena *arena, struct recommend_ranked *out_ranked)
 {
-    struct ranking ranking = {.options = options};
-    uint32_t count = 0;
+    int64_t total = degree_table_total(degrees);
+    struct ranking ranking = {.options = options,
+                              .degrees = degrees,
+                              .log_total = log((double)(total > 0 ? total : 1))};
     recommend_query_items(query, &ranking.items);
     if (merged->related != ranking.items.count || options->count < 1 ||
         options->count > RECOMMEND_COUNT_MAX) {
         return STATUS_INVALID;
     }
-    struct best_item *best = arena_alloc(arena, options->count * sizeof *best);
-    if (best == NULL) {
+    for (uint32_t q = 0; q < RECOMMEND_CLICKS_MAX; q++) {
+        ranking.rows[q] = ROW_NONE;
+    }
+    ranking.best = arena_alloc(arena, options->count * sizeof *ranking.best);
+    if (ranking.best == NULL) {
         return STATUS_TOO_LARGE;
     }
-    int64_t total = degree_table_total(degrees);
-    double log_total = log((double)(total > 0 ? total : 1));
-    double norm = 10.0 * (double)(ranking.items.count ? ranking.items.count : 1);
-    for (uint32_t row = 0; row < merged->item_count; row++) {
-        struct best_item scored = {.sku_hash = merged->items[row], .row = row};
-        int64_t sum;
-        if (row + RANK_ROWS_AHEAD < merged->item_count) {
-            degree_table_prefetch(degrees, merged->items[row + RANK_ROWS_AHEAD]);
-        }
-        if (!row_total(merged, row, &sum)) {
-            return STATUS_QUANTITY_OVERFLOW;
-        }
-        /* No idf is above ln P: many rows need no look-up to be known as too low. */
-        if ((count == options->count && sum >= 0 &&
-             (double)sum * log_total / norm < best[0].score) ||
-            rank_excludes(&ranking, scored.sku_hash)) {
-            continue;
-        }
-        double idf = log_total - degree_table_log(degrees, scored.sku_hash);
-        scored.score = (double)sum * (idf > 0 ? idf : 0.0) / norm;
-        count = best_add(best, count, options->count, &scored);
-    }
-    best_sort(best, count);
-    struct recommend_ranked ranked = {.item_count = count};
-    ranked.items = arena_alloc(arena, count * sizeof *ranked.items);
+    TRY(rank_rows(&ranking, merged));
+    rank_revisits(&ranking);
+    best_sort(ranking.best, ranking.best_count);
+    struct recommend_ranked ranked = {.item_count = ranking.best_count};
+    ranked.items = arena_alloc(arena, ranked.item_count * sizeof *ranked.items);
     if (ranked.items == NULL) {
         return STATUS_TOO_LARGE;
     }
-    for (uint32_t i = 0; i < count; i++) {
-        rank_explain(&ranking, merged, &best[i], &ranked.items[i]);
+    for (uint32_t i = 0; i < ranked.item_count; i++) {
+        const struct best_item *item = &ranking.best[i];
+        uint32_t q = rank_revisited(&ranking, item->sku_hash);
+        rank_explain(&ranking, merged, item, &ranked.items[i]);
+        if (q != 0 && item->score > ranking.scores[q]) {
+            rank_explain_revisit(query, 1 - ranking.scores[q] / item->score,
+                                 &ranked.items[i]);
+        }
     }
     *out_ranked = ranked;
     return STATUS_OK;

@@ -78,6 +78,9 @@ struct recommend_rank_options {
     bool excluded_sorted;     /* they are ascending */
     bool exclude_current;     /* not the newest click */
     bool exclude_seen;        /* none of the query's distinct items */
+    /* recommend_rank: what the query's items before the newest gain, as a part of the best
+     * score, with reason RECENTLY_VIEWED. */
+    double revisit_boost;
     /* Ranks these SKUs alone; NULL: all. No cut applies before this restriction. */
     const struct sku_set *within;
 };

@@ -4,38 +4,13 @@
 #include <string.h>
 
 #include "shard/base/assert.h"
-#include "shard/recommend/evidence_private.h"
+#include "shard/recommend/search_private.h"
 
 enum {
     /* sim is a sum of distinct l - pos, at most 9 + 8 + ... + 1 */
     SIM_MAX = RECOMMEND_CLICKS_MAX * (RECOMMEND_CLICKS_MAX + 1) / 2,
-    TABLE_SIZE_MIN = 64,
     PREFETCH_CHUNKS = 4, /* buckets ahead */
     PREFETCH_ENTRIES = 2,
-};
-
-/* A session that holds query items. */
-struct candidate {
-    uint32_t session;
-    uint16_t sim;
-    uint16_t mask; /* bit i: it holds query item i */
-};
-
-struct search {
-    const struct evidence *evidence;
-    const struct session_pool *pool;
-    uint64_t version; /* what is read; newer and dead sessions are left out */
-    const struct recommend_query *query;
-    struct arena *arena;
-    struct recommend_items items;
-    const struct evidence_item *item[RECOMMEND_CLICKS_MAX]; /* NULL: never seen */
-    uint32_t bucket;                                        /* the one at hand */
-    bool mixed;                   /* its lists may hold what this version does not see */
-    uint32_t candidates_max;      /* per bucket */
-    uint32_t neighbours_max;      /* per bucket */
-    struct candidate *candidates; /* of the bucket at hand, newest first */
-    struct candidate *neighbours; /* of all buckets so far */
-    uint32_t neighbour_count;
 };
 
 /* The list heads of a bucket, being merged newest first. */
@@ -47,6 +22,8 @@ struct cursor {
 void recommend_query_items(const struct recommend_query *query,
                            struct recommend_items *out_items)
 {
+    /* 16 exp(-pos / 2); they add up to no more than SIM_MAX. */
+    static const uint32_t decayed[RECOMMEND_CLICKS_MAX] = {16, 10, 6, 4, 2, 1, 1, 1, 1};
     uint32_t length =
         query->click_count < query->clicks_max ? query->click_count : query->clicks_max;
     *out_items = (struct recommend_items){0};
@@ -58,7 +35,7 @@ void recommend_query_items(const struct recommend_query *query,
         }
         if (i == out_items->count) {
             out_items->sku_hash[i] = sku_hash;
-            out_items->weight[i] = length - pos;
+            out_items->weight[i] = query->positional ? decayed[pos] : length - pos;
             out_items->position[i] = pos;
             out_items->count++;
         }
@@ -287,121 +264,6 @@ static void bucket_neighbours(struct search *search, uint32_t count)
     }
 }
 
-/* --- Sums per item ------------------------------------------------------------------- */
-
-struct sums {
-    uint32_t *table; /* row + 1 by item number, 0 free */
-    uint32_t table_mask;
-    uint32_t *rows; /* item numbers */
-    uint32_t row_count;
-    uint32_t related;
-    /* Per row and query item: the sum of lambda in the upper half, the number of
-     * neighbours in the lower, so that one addition counts both. */
-    uint64_t *cells;
-};
-
-static uint32_t sums_row(struct sums *sums, uint32_t item)
-{
-    uint32_t place = (item * 0x9e3779b1u) & sums->table_mask;
-    while (sums->table[place] != 0) {
-        uint32_t row = sums->table[place] - 1;
-        if (sums->rows[row] == item) {
-            return row;
-        }
-        place = (place + 1) & sums->table_mask;
-    }
-    uint32_t row = sums->row_count++;
-    size_t first = (size_t)row * sums->related;
-    sums->table[place] = row + 1;
-    sums->rows[row] = item;
-    for (uint32_t q = 0; q < sums->related; q++) {
-        sums->cells[first + q] = 0;
-    }
-    return row;
-}
-
-static bool sums_init(struct sums *sums, const struct search *search)
-{
-    uint64_t rows = 0;
-    uint64_t size = TABLE_SIZE_MIN;
-    for (uint32_t i = 0; i < search->neighbour_count; i++) {
-        rows += session_pool_at(search->pool, search->neighbours[i].session)->item_count;
-    }
-    uint64_t items = item_index_count(&search->evidence->items);
-    rows = rows < items ? rows : items;
-    while (size < rows * 2) {
-        size *= 2;
-    }
-    *sums =
-        (struct sums){.table_mask = (uint32_t)(size - 1), .related = search->items.count};
-    size_t cells = (size_t)rows * sums->related;
-    sums->table = arena_zalloc(search->arena, (size_t)size * sizeof *sums->table);
-    sums->rows = arena_alloc(search->arena, (size_t)rows * sizeof *sums->rows);
-    sums->cells = arena_alloc(search->arena, cells * sizeof *sums->cells);
-    return sums->table != NULL && sums->rows != NULL && sums->cells != NULL;
-}
-
-/* No half can overflow: 10 - p and the number of neighbours are bounded. */
-_Static_assert((int64_t)(RECOMMEND_SESSIONS_MAX + EVIDENCE_BUCKETS_MAX) * 10 < UINT32_MAX,
-               "a cell's halves fit");
-
-static void sums_add(struct sums *sums, const struct search *search,
-                     const struct candidate *neighbour)
-{
-    const struct session_record *record =
-        session_pool_at(search->pool, neighbour->session);
-    /* Query items are numbered newest first: the lowest bit is the newest. */
-    uint32_t newest = (uint32_t)__builtin_ctz(neighbour->mask);
-    uint64_t lambda = 10 - (search->items.position[newest] + 1);
-    uint64_t both = lambda << 32 | 1;
-    for (uint32_t n = 0; n < record->item_count; n++) {
-        size_t first = (size_t)sums_row(sums, record->items[n]) * sums->related;
-        for (uint32_t mask = neighbour->mask; mask != 0; mask &= mask - 1) {
-            sums->cells[first + (uint32_t)__builtin_ctz(mask)] += both;
-        }
-    }
-}
-
-static bool sums_unpack(const struct sums *sums, const struct search *search,
-                        struct recommend_partial *out)
-{
-    size_t cells = (size_t)sums->row_count * sums->related;
-    out->items = arena_alloc(search->arena, sums->row_count * sizeof *out->items);
-    out->parts = arena_alloc(search->arena, cells * sizeof *out->parts);
-    out->evidence = arena_alloc(search->arena, cells * sizeof *out->evidence);
-    if (out->items == NULL || out->parts == NULL || out->evidence == NULL) {
-        return false;
-    }
-    size_t cell = 0;
-    for (uint32_t row = 0; row < sums->row_count; row++) {
-        out->items[row] =
-            item_index_at(&search->evidence->items, sums->rows[row])->sku_hash;
-        for (uint32_t q = 0; q < sums->related; q++, cell++) {
-            out->parts[cell] =
-                (int64_t)((sums->cells[cell] >> 32) * search->items.weight[q]);
-            out->evidence[cell] = (uint32_t)sums->cells[cell];
-        }
-    }
-    out->item_count = sums->row_count;
-    return true;
-}
-
-static enum status search_sum(struct search *search, struct recommend_partial *out)
-{
-    struct sums sums;
-    if (!sums_init(&sums, search)) {
-        return STATUS_TOO_LARGE;
-    }
-    for (uint32_t i = 0; i < search->neighbour_count; i++) {
-        sums_add(&sums, search, &search->neighbours[i]);
-    }
-    if (!sums_unpack(&sums, search, out)) {
-        return STATUS_TOO_LARGE;
-    }
-    out->neighbours = search->neighbour_count;
-    return STATUS_OK;
-}
-
 static bool search_init(struct search *search)
 {
     size_t candidates = search->candidates_max;
@@ -434,6 +296,7 @@ static enum status search_run(const struct evidence *evidence, uint64_t version,
     recommend_query_items(query, &search.items);
     for (uint32_t i = 0; i < search.items.count; i++) {
         uint32_t item = item_index_find(&evidence->items, search.items.sku_hash[i]);
+        search.number[i] = item;
         search.item[i] = item != ITEM_NONE ? item_index_at(&evidence->items, item) : NULL;
     }
     if (!search_init(&search)) {

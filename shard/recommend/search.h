@@ -14,6 +14,16 @@
  *     where p = 1 + pos of the newest query item in n.
  * (The candidate rule of the paper, which goes list by list with replacement, ends at
  * exactly these sessions: a session that is pushed out can never come back.)
+ *
+ * A `positional` query follows STAN (Garg, Gupta, Malhotra, Vig, Shroff: "Sequence and Time
+ * Aware Neighborhood for Session-based Recommendations", SIGIR 2019), in integer tables:
+ *     weight(q)  = exp(-pos / 2), and exp(-pos / 3) stands for 10 - p
+ *     a vote is divided by the fourth root of the neighbour's length, and multiplied by
+ *     exp(-(d - 1) / 8) for an item d moments after the newest query item in the neighbour;
+ *     by 0.8 of that before it, and by 0.4 for that item itself
+ *     an actor votes once for each pair of query item and item, by the newest such session;
+ *     the others count as evidence only.
+ *
  * Only rank.h, at the coordinator, multiplies by ln(P / n_i) and normalises.
  */
 #ifndef SOUK_SHARD_RECOMMEND_SEARCH_H
@@ -36,6 +46,7 @@ enum {
     RECOMMEND_CLICKS_MAX = 9,        /* L; lambda = 1 - p/10 stays above 0 */
     RECOMMEND_SESSIONS_MAX = 100000, /* m and k */
     RECOMMEND_QUERY_VERSION = 1,
+    RECOMMEND_QUERY_VERSION_POSITIONAL = 2, /* the same layout; needs FEATURE_LEVEL_2 */
     RECOMMEND_PARTIAL_VERSION = 1,
     RECOMMEND_PARTIAL_ITEMS_MAX = 1 << 20,
 };
@@ -50,13 +61,14 @@ struct recommend_query {
     uint64_t buckets;         /* the set asked for, bit b = bucket b */
     uint64_t exclude_session; /* session_hash of the asker's own session; 0 none */
     bool exclude_customer;    /* leave out all sessions of `customer` */
+    bool positional;
     struct hash128 customer;
 };
 
 /* Distinct items of the query, newest first, as partials number them. */
 struct recommend_items {
     uint64_t sku_hash[RECOMMEND_CLICKS_MAX];
-    uint32_t weight[RECOMMEND_CLICKS_MAX];   /* l - pos */
+    uint32_t weight[RECOMMEND_CLICKS_MAX];   /* l - pos, or exp(-pos / 2) */
     uint32_t position[RECOMMEND_CLICKS_MAX]; /* pos, from 0 */
     uint32_t count;                          /* u */
 };

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/recommend/shared.h"
 
+#include <math.h>
 #include <stdlib.h>
 
 enum {
@@ -17,14 +18,19 @@ uint32_t shared_read_small(struct reader *reader, uint32_t max)
     return (uint32_t)value;
 }
 
+/* Floating point only guesses; integers decide, so every machine agrees. */
 uint64_t shared_root(shared_wide value)
 {
-    shared_wide root = 0;
-    for (int bit = 63; bit >= 0; bit--) {
-        shared_wide next = root | (shared_wide)1 << bit;
-        if (next * next <= value) {
-            root = next;
-        }
+    shared_wide root = (shared_wide)sqrt((double)value);
+    if (root >> 48 != 0) {
+        root = (root + value / root) / 2; /* Newton: a double has too few digits */
+    }
+    root = root < UINT64_MAX ? root : UINT64_MAX;
+    while (root * root > value) {
+        root--;
+    }
+    while (root < UINT64_MAX && (root + 1) * (root + 1) <= value) {
+        root++;
     }
     return (uint64_t)root;
 }

@@ -277,7 +277,8 @@ static void answer_tell_sources(const struct answer_record *record, struct reply
         souk__v1__answer_source__init(&sources[i]);
         sources[i].source =
             reply_text(reply, slice_from_string(recommend_source_name(source->source)));
-        sources[i].weight = source->weight;
+        sources[i].weight =
+            record->sources[i].weight > 0 ? record->sources[i].weight : source->weight;
         sources[i].tier = source->tier;
         sources[i].asked = record->sources[i].asked;
         sources[i].candidates = record->sources[i].candidates;

@@ -282,14 +282,15 @@ static uint32_t recommend_decay(int64_t percent)
 }
 
 /* What the node's settings say of the sources. */
-static void recommend_options(struct recommend_plan *plan,
-                              const struct settings *settings)
+static void recommend_options(struct recommend_plan *plan, const struct service *service)
 {
+    const struct settings *settings = service->settings;
     plan->bucket_count = plan->map->virtual_buckets;
     plan->neighbours = (struct recommend_neighbours_options){
         .candidates = (uint32_t)settings->neighbours_candidates,
         .neighbours = (uint32_t)settings->neighbours_kept,
-        .clicks_max = (uint32_t)settings->neighbours_clicks};
+        .clicks_max = (uint32_t)settings->neighbours_clicks,
+        .positional = service_cluster_level(service) >= FEATURE_LEVEL_2};
     plan->walk = (struct recommend_walk_options){
         .customers = (uint32_t)settings->walk_customers,
         .nearest = (uint32_t)settings->walk_nearest,
@@ -298,12 +299,14 @@ static void recommend_options(struct recommend_plan *plan,
         .window = (uint32_t)settings->walk_then_window,
         .seeds_max = (uint32_t)settings->walk_seeds,
         .decay_percent = (uint32_t)settings->walk_seed_decay_percent,
-        .then_decay_percent = (uint32_t)settings->walk_then_seed_decay_percent};
+        .then_decay_percent = (uint32_t)settings->walk_then_seed_decay_percent,
+        .budget = (uint32_t)settings->walk_budget};
     plan->buy_again.basket_ms = settings->buy_again_basket_hours * 60 * 60 * 1000;
     plan->buy_again.group_baskets = (uint32_t)settings->buy_again_group;
     plan->buy_again.within_decay = recommend_decay(settings->buy_again_within_percent);
     plan->buy_again.across_decay = recommend_decay(settings->buy_again_across_percent);
     plan->buy_again.due_percent = (uint32_t)settings->buy_again_due_percent;
+    plan->buy_again.popular_percent = (uint32_t)settings->buy_again_popular_percent;
     plan->content_reach = (uint32_t)settings->content_reach;
     plan->arrivals.days = (uint32_t)settings->arrivals_days;
     plan->arrivals.explored_percent = (uint32_t)settings->arrivals_explored_percent;
@@ -369,7 +372,7 @@ enum status recommend_intake(struct recommend_run *run,
     struct recommend_plan *plan = &run->plan;
     struct recommend_hash_list cart;
     recommend_plan_init(plan, service->map);
-    recommend_options(plan, service->settings);
+    recommend_options(plan, service);
     TRY(recommend_placement(run, request->placement, PLACEMENT_SESSION, problem));
     if (request->actor_case == SOUK__V1__RECOMMEND_REQUEST__ACTOR_CUSTOMER_ID) {
         TRY(recommend_actor(run, "customer_id", request->customer_id,
@@ -462,7 +465,7 @@ enum status recommend_intake_rank(struct recommend_run *run,
         .budget = request->budget,
         .read = request->read};
     recommend_plan_init(&run->plan, service->map);
-    recommend_options(&run->plan, service->settings);
+    recommend_options(&run->plan, service);
     TRY(recommend_placement(run, request->placement, PLACEMENT_FOR_YOU, problem));
     if (request->actor_case == SOUK__V1__RANK_ITEMS_REQUEST__ACTOR_CUSTOMER_ID) {
         TRY(recommend_actor(run, "customer_id", request->customer_id,

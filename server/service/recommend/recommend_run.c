@@ -214,11 +214,13 @@ static struct replica_query recommend_context_query(const struct recommend_run *
                                                     const struct recommend_ask *ask)
 {
     bool actions = ask->actions != RECOMMEND_ACTIONS_NONE;
+    uint32_t older =
+        ask->actions == RECOMMEND_ACTIONS_AND_OLDER ? CUSTOMER_LEFT_OUT_MAX : 0;
     return (struct replica_query){
         .kind = REPLICA_QUERY_CONTEXT,
         .customer = {.customer = run->plan.actor,
                      .clicks_max = RECOMMEND_FLOW_CLICKS_MAX,
-                     .actions_max = actions ? HISTORIES_ACTIONS_MAX : 0,
+                     .actions_max = actions ? HISTORIES_ACTIONS_MAX + older : 0,
                      .actions_without_clicks =
                          ask->actions == RECOMMEND_ACTIONS_WITHOUT_CLICKS}};
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/unit/coordinator/flow_reference.h"
 
+#include "shard/recommend/adapt.h"
 #include "shard/recommend/blend.h"
+#include "shard/recommend/habits.h"
 
 enum {
     REFERENCE_MOST = 4000,
@@ -17,6 +19,11 @@ struct asker {
     uint32_t action_count;
     uint64_t seeds[RECOMMEND_FLOW_SEEDS_MAX];
     uint32_t seed_count;
+    uint32_t clicks_first; /* where the seeds of each origin begin */
+    uint32_t history_first;
+    uint32_t customers; /* of the walks */
+    uint64_t purchased[WORLD_ACTIONS_MAX];
+    uint32_t purchased_count;
     uint64_t query[RECOMMEND_CLICKS_MAX];
     uint32_t query_count;
     uint64_t excluded[REFERENCE_MOST];
@@ -74,6 +81,13 @@ static void reference_person(struct reference *reference)
     }
     asker->dismissed = world->context.dismissed;
     asker->dismissed_count = world->context.dismissed_count;
+    for (uint32_t i = 0; plan->exclude_purchased && i < world->actions.action_count;
+         i++) {
+        if (world->actions.actions[i].kind == CUSTOMER_EVENT_PURCHASE) {
+            asker->purchased[asker->purchased_count++] =
+                world->actions.actions[i].sku_hash;
+        }
+    }
     asker->own_session = world->context.session_hash;
     if (plan->session_item_count == 0) {
         asker->clicks = world->context.clicks;
@@ -96,22 +110,56 @@ static void reference_seed(struct asker *asker, uint64_t hash, uint32_t most)
     }
 }
 
+static bool reference_over_budget(const struct reference *reference)
+{
+    const struct degree_table *degrees =
+        reference->world->tables.degrees[RECOMMEND_DEGREES_CUSTOMERS];
+    const struct asker *asker = &reference->asker;
+    double visits = 0;
+    for (uint32_t i = 0; i < asker->seed_count; i++) {
+        double held = (double)degree_table_items(degrees, asker->seeds[i]);
+        visits += held < asker->customers ? held : asker->customers;
+    }
+    return reference->plan->walk.budget > 0 && asker->seed_count > 1 &&
+           visits > reference->plan->walk.budget / habit_length(degrees);
+}
+
+static void reference_weights(const struct asker *asker, uint32_t percent, uint32_t *out)
+{
+    for (uint32_t i = 0, weight = 1000; i < asker->seed_count; i++) {
+        weight = i == asker->clicks_first || i == asker->history_first ? 1000 : weight;
+        out[i] = weight > 0 ? weight : 1;
+        weight = (out[i] * percent + 50) / 100;
+    }
+}
+
 static void reference_seeds(struct reference *reference)
 {
     const struct recommend_plan *plan = reference->plan;
     struct asker *asker = &reference->asker;
     uint32_t most = plan->walk.seeds_max, length = plan->neighbours.clicks_max;
-    if (plan->seed_count > 0) {
-        for (uint32_t i = 0; i < plan->seed_count; i++) {
-            reference_seed(asker, plan->seeds[i], most);
-        }
-    } else if (asker->click_count > 0) {
-        for (uint32_t i = asker->click_count; i-- > 0;) {
-            reference_seed(asker, asker->clicks[i], most);
-        }
-    } else {
-        for (uint32_t i = asker->action_count; i-- > 0;) {
-            reference_seed(asker, asker->actions[i].sku_hash, most);
+    bool blend = placement_needs(plan->placement, RECOMMEND_NEEDS_HISTORY);
+    for (uint32_t i = 0; i < plan->seed_count; i++) {
+        reference_seed(asker, plan->seeds[i], most);
+    }
+    asker->clicks_first = asker->seed_count;
+    for (uint32_t i = asker->click_count; (blend || plan->seed_count == 0) && i-- > 0;) {
+        reference_seed(asker, asker->clicks[i],
+                       blend && asker->action_count > 0 ? (most + 1) / 2 : most);
+    }
+    asker->history_first = asker->seed_count;
+    bool history = blend || asker->seed_count == 0;
+    for (uint32_t i = asker->action_count; history && i-- > 0;) {
+        reference_seed(asker, asker->actions[i].sku_hash, most);
+    }
+    asker->customers = plan->walk.customers;
+    while (history && reference_over_budget(reference)) {
+        if (asker->customers > 64) {
+            asker->customers -= asker->customers / 2;
+        } else if (asker->seed_count > asker->history_first + 3) {
+            asker->seed_count--;
+        } else {
+            break;
         }
     }
     if (asker->click_count > 0) {
@@ -120,7 +168,7 @@ static void reference_seeds(struct reference *reference)
             asker->query[asker->query_count++] = asker->clicks[i];
         }
     } else if (plan->seed_count > 0) {
-        uint32_t use = asker->seed_count < length ? asker->seed_count : length;
+        uint32_t use = asker->clicks_first < length ? asker->clicks_first : length;
         for (uint32_t i = use; i-- > 0;) {
             asker->query[asker->query_count++] = asker->seeds[i];
         }
@@ -145,6 +193,9 @@ static void reference_excluded(struct reference *reference)
     }
     for (uint32_t i = 0; i < asker->dismissed_count; i++) {
         reference_exclude(asker, asker->dismissed[i]);
+    }
+    for (uint32_t i = 0; i < asker->purchased_count; i++) {
+        reference_exclude(asker, asker->purchased[i]);
     }
     for (uint32_t i = 0; seen && i < asker->click_count; i++) {
         reference_exclude(asker, asker->clicks[i]);
@@ -198,8 +249,13 @@ static void list_neighbours(struct reference *reference, uint32_t count,
     struct world *world = reference->world;
     const struct asker *asker = &reference->asker;
     const struct recommend_neighbours_options *from = &reference->plan->neighbours;
-    const struct recommend_rank_options options = reference_options(reference, count);
-    struct recommend_query query = {.clicks = asker->query,
+    struct recommend_rank_options options = reference_options(reference, count);
+    if (asker->click_count > 0) {
+        options.revisit_boost = adapt_revisit_boost(habit_share(
+            world->tables.degrees[RECOMMEND_DEGREES_CUSTOMERS], HABIT_REVISITS));
+    }
+    struct recommend_query query = {.positional = from->positional,
+                                    .clicks = asker->query,
                                     .click_count = asker->query_count,
                                     .clicks_max = from->clicks_max,
                                     .candidates = from->candidates,
@@ -229,7 +285,7 @@ static void list_walk(struct reference *reference, bool then, uint32_t count,
     const struct asker *asker = &reference->asker;
     struct walk_query query = {.seeds = asker->seeds,
                                .seed_count = asker->seed_count,
-                               .customers = from->customers,
+                               .customers = asker->customers,
                                .power_quarters = from->power_quarters,
                                .window = then ? from->window : 0,
                                .bucket_count = 64,
@@ -239,7 +295,7 @@ static void list_walk(struct reference *reference, bool then, uint32_t count,
     bool small = true;
     for (uint32_t i = 0; i < asker->seed_count; i++) {
         small = small &&
-                from->customers >=
+                asker->customers >=
                     reference_crowd(world->tables.degrees[RECOMMEND_DEGREES_CUSTOMERS],
                                     &asker->seeds[i], 1);
     }
@@ -248,12 +304,9 @@ static void list_walk(struct reference *reference, bool then, uint32_t count,
     }
     uint32_t percent = then ? from->then_decay_percent : from->decay_percent;
     uint32_t weights[WALK_SEEDS_MAX];
-    for (uint32_t i = 0, weight = 1000; i < WALK_SEEDS_MAX; i++) {
-        weights[i] = weight > 0 ? weight : 1;
-        weight = (weights[i] * percent + 50) / 100;
-    }
+    reference_weights(asker, percent, weights);
     const struct walk_rank_options options = {
-        .seed_weights = percent == 100 ? NULL : weights,
+        .seed_weights = weights,
         .rank = reference_options(reference, count),
         .nearest = from->nearest,
         .power_hundredths = from->power_hundredths,
@@ -268,13 +321,15 @@ static void list_walk(struct reference *reference, bool then, uint32_t count,
 static void content_seeds(const struct reference *reference, struct content_query *query)
 {
     const struct asker *asker = &reference->asker;
+    uint32_t weights[WALK_SEEDS_MAX];
+    reference_weights(asker, reference->plan->walk.then_decay_percent, weights);
     for (uint32_t i = 0; i < asker->seed_count && i < CONTENT_SEEDS_MAX; i++) {
         uint32_t count;
         const uint64_t *tokens =
             content_tokens(reference->world->content[0], asker->seeds[i], &count);
         if (count > 0) {
-            query->seeds[query->seed_count++] = (struct content_seed){
-                asker->seeds[i], tokens, count, CONTENT_SEEDS_MAX - i};
+            query->seeds[query->seed_count++] =
+                (struct content_seed){asker->seeds[i], tokens, count, weights[i]};
         }
     }
 }
@@ -330,6 +385,7 @@ static void list_personal(struct reference *reference, bool again, uint32_t coun
         .within_decay = from->within_decay,
         .across_decay = from->across_decay,
         .due_percent = from->due_percent,
+        .popular_percent = from->popular_percent,
         .popular = world->tables.degrees[RECOMMEND_DEGREES_CUSTOMERS]};
     if (again) {
         EXPECT_OK(personal_buy_again(&history, &options, &world->arena, out));
@@ -561,12 +617,37 @@ static void reference_add(struct reference *reference, struct recommend_ranked_i
         (struct recommend_shown){.item = item, .fallback = fallback};
 }
 
+static void reference_adapt(const struct reference *reference,
+                            const enum recommend_source *sources,
+                            struct blend_list *lists, uint32_t count)
+{
+    const struct asker *asker = &reference->asker;
+    double best[RECOMMEND_SOURCES] = {0};
+    for (uint32_t i = 0; i < count; i++) {
+        best[sources[i]] =
+            lists[i].ranked->item_count > 0 ? lists[i].ranked->items[0].score : 0;
+    }
+    const struct adapt_facts facts = {
+        .repeat_share = habit_share(
+            reference->world->tables.degrees[RECOMMEND_DEGREES_CUSTOMERS], HABIT_REPEATS),
+        .clicks = asker->query_count,
+        .history_seeds = asker->seed_count - asker->history_first,
+        .walk_best = best[RECOMMEND_SOURCE_WALK],
+        .walk_then_best =
+            best[RECOMMEND_SOURCE_WALK_THEN] / reference->plan->walk.window};
+    for (uint32_t i = 0; i < count; i++) {
+        lists[i].weight =
+            lists[i].weight * adapt_factor(sources[i], &facts) / ADAPT_FACTOR_MAX;
+    }
+}
+
 /* One tier, blended: cut at first, or whole. */
 static void reference_tier(struct reference *reference, uint32_t tier, bool whole)
 {
     const struct placement *placement = reference->plan->placement;
     struct recommend_ranked ranked[PLACEMENT_SOURCES_MAX], blended;
     struct blend_list lists[PLACEMENT_SOURCES_MAX];
+    enum recommend_source sources[PLACEMENT_SOURCES_MAX];
     uint32_t ready = 0, count = 0, cut;
     for (uint32_t i = 0; i < placement->source_count; i++) {
         ready += placement->sources[i].tier == tier &&
@@ -578,8 +659,11 @@ static void reference_tier(struct reference *reference, uint32_t tier, bool whol
         if (source->tier == tier && reference_ready(reference, source->source)) {
             reference_list(reference, source->source, cut, whole, &ranked[count]);
             lists[count] = (struct blend_list){&ranked[count], source->weight, tier};
-            count++;
+            sources[count++] = source->source;
         }
+    }
+    if (placement->adaptive) {
+        reference_adapt(reference, sources, lists, count);
     }
     const struct recommend_rank_options options = {.count = whole ? 1000 : cut};
     EXPECT_OK(

@@ -131,6 +131,10 @@ static void world_add_person(struct world *world, struct world_person *person,
                                                .kind = person->actions[i].kind};
     }
     histories_put(world->histories[shard], person->who, actions, person->action_count);
+    histories_habit_move(world->histories[shard], HABIT_REPEATS, 0,
+                         habit_share_bin((uint32_t)(person->session_hash % 2), 32));
+    histories_habit_move(world->histories[shard], HABIT_REVISITS, 0,
+                         habit_share_bin((uint32_t)(person->session_hash % 3), 8));
 }
 
 static void world_publish(struct world *world, const struct world_options *options)

@@ -52,20 +52,21 @@ TEST(recommend_sources, one_frame_per_shard_carries_all_sources_of_a_tier)
     EXPECT_EQ(ask->actions, RECOMMEND_ACTIONS_ALWAYS);
     EXPECT(recommend_flow_next(&flow) == NULL);
     world_answer(&world, &flow, ask);
-    while ((ask = recommend_flow_next(&flow)) != NULL) {
+    while ((ask = recommend_flow_next(&flow)) != NULL && ask->kind != RECOMMEND_RANK) {
+        if (ask->table == SHARD_MAP_SKU) { /* the seeds' attributes, then CONTENT */
+            world_answer(&world, &flow, ask);
+            continue;
+        }
         EXPECT_EQ(ask->kind, RECOMMEND_SEARCH);
-        EXPECT_EQ(ask->table, SHARD_MAP_CUSTOMER);
         EXPECT_EQ(ask->customer_search->sources, 1u << RECOMMEND_SOURCE_NEIGHBOURS |
                                                      1u << RECOMMEND_SOURCE_WALK |
                                                      1u << RECOMMEND_SOURCE_WALK_THEN);
         frames++;
         world_answer(&world, &flow, ask);
-        if (flow.state != RECOMMEND_SEARCH) {
-            break;
-        }
     }
     EXPECT_EQ(frames, 3);
     EXPECT_EQ(flow.state, RECOMMEND_RANK);
+    world_answer(&world, &flow, ask);
     world_run(&world, &flow);
     EXPECT(flow_reasons(&flow, RECOMMEND_REASON_ALSO_BOUGHT) > 0);
     EXPECT(flow_reasons(&flow, RECOMMEND_REASON_NEIGHBOURS) > 0);

@@ -50,7 +50,7 @@ static void case_make(struct rng *rng, struct case_ *made)
 struct wanted {
     uint64_t sku;
     uint32_t tier;
-    uint64_t sum;
+    double sum;
     double score;
     uint32_t lists;
 };
@@ -72,7 +72,7 @@ static int wanted_order(const void *left, const void *right)
     if (a->tier != b->tier) {
         return a->tier < b->tier ? -1 : 1;
     }
-    if (a->sum != b->sum) {
+    if (a->sum > b->sum || a->sum < b->sum) {
         return a->sum > b->sum ? -1 : 1;
     }
     return a->sku < b->sku ? -1 : 1;
@@ -83,7 +83,7 @@ static int reference(const struct case_ *made, struct wanted *out)
     int count = 0;
     for (uint64_t sku = 0; sku <= 13; sku++) {
         struct wanted item = {.sku = sku, .tier = BLEND_TIERS};
-        uint64_t weights = 0;
+        double weights = 0;
         for (size_t l = 0; l < made->list_count; l++) {
             if (find(&made->ranked[l], sku) && made->lists[l].tier < item.tier) {
                 item.tier = made->lists[l].tier;
@@ -99,16 +99,11 @@ static int reference(const struct case_ *made, struct wanted *out)
             if (found != NULL) {
                 item.lists++;
                 item.sum +=
-                    highest > 0
-                        ? made->lists[l].weight *
-                              (uint64_t)llround(found->score / highest * 1048576.0)
-                        : 0;
+                    highest > 0 ? made->lists[l].weight * (found->score / highest) : 0;
             }
         }
         if (item.tier < BLEND_TIERS) {
-            item.score = ((double)(7 - item.tier) +
-                          (double)item.sum / 1048576.0 / (double)weights) /
-                         8;
+            item.score = ((double)(7 - item.tier) + item.sum / weights) / 8;
             out[count++] = item;
         }
     }

@@ -31,7 +31,13 @@ TEST(bytes, a_query_is_the_golden_one_and_returns)
     EXPECT_OK(recommend_query_decode(buffer_slice(&bytes), &arena, &back));
     EXPECT_EQ(back.click_count, 3);
     EXPECT(back.clicks[1] == 6 && back.buckets == query.buckets);
-    EXPECT(back.exclude_customer && back.customer.low == 2);
+    EXPECT(back.exclude_customer && back.customer.low == 2 && !back.positional);
+    query.positional = true;
+    buffer_clear(&bytes);
+    recommend_query_encode(&query, &bytes);
+    golden_expect("golden/recommend/query_positional.bin", buffer_slice(&bytes));
+    EXPECT_OK(recommend_query_decode(buffer_slice(&bytes), &arena, &back));
+    EXPECT(back.positional);
     bytes.data[0]++;
     EXPECT_STATUS(recommend_query_decode(buffer_slice(&bytes), &arena, &back),
                   STATUS_VERSION);

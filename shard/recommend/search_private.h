@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One neighbour search: search.c finds the neighbours, search_votes.c adds up their votes. */
+#ifndef SOUK_SHARD_RECOMMEND_SEARCH_PRIVATE_H
+#define SOUK_SHARD_RECOMMEND_SEARCH_PRIVATE_H
+
+#include "shard/recommend/evidence_private.h"
+#include "shard/recommend/search.h"
+
+/* A session that holds query items. */
+struct candidate {
+    uint32_t session;
+    uint16_t sim;
+    uint16_t mask; /* bit i: it holds query item i */
+};
+
+struct search {
+    const struct evidence *evidence;
+    const struct session_pool *pool;
+    uint64_t version; /* what is read; newer and dead sessions are left out */
+    const struct recommend_query *query;
+    struct arena *arena;
+    struct recommend_items items;
+    const struct evidence_item *item[RECOMMEND_CLICKS_MAX]; /* NULL: never seen */
+    uint32_t number[RECOMMEND_CLICKS_MAX]; /* of each item, or ITEM_NONE */
+    uint32_t bucket;                       /* the one at hand */
+    bool mixed;                   /* its lists may hold what this version does not see */
+    uint32_t candidates_max;      /* per bucket */
+    uint32_t neighbours_max;      /* per bucket */
+    struct candidate *candidates; /* of the bucket at hand, newest first */
+    struct candidate *neighbours; /* of all buckets so far */
+    uint32_t neighbour_count;
+};
+
+/* Fills the rows of the partial from the neighbours. TOO_LARGE past the arena's limit. */
+MUST_USE enum status search_sum(const struct search *search,
+                                struct recommend_partial *out);
+
+#endif

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The votes of a search's neighbours, added up per item and query item (search.h). */
+#include "shard/recommend/search_private.h"
+#include "shard/recommend/shared.h"
+
+enum {
+    TABLE_SIZE_MIN = 64,
+    COUNT_BITS = 20, /* of a cell */
+    DISTANCES = 32,  /* further items count as the last of these */
+    FACTOR_ONE = 64, /* of a vote's factor for distance, and for length */
+    FACTOR_ITSELF = 26,
+    LAMBDA_MAX = 16,
+};
+
+#define NEIGHBOUR_NONE UINT32_MAX
+
+struct sums {
+    uint32_t *table; /* row + 1 by item number, 0 free */
+    uint32_t table_mask;
+    uint32_t *rows; /* item numbers */
+    uint32_t row_count;
+    uint32_t related;
+    /* Per row and query item: the sum of votes in the upper bits, the number of
+     * neighbours in the lower COUNT_BITS, so that one addition counts both. */
+    uint64_t *cells;
+    /* Per row: the last actor with several neighbours who voted for it, and for which
+     * query items. */
+    struct row_voter {
+        uint32_t actor;
+        uint32_t mask;
+    } * voters;
+};
+
+static uint32_t sums_row(struct sums *sums, uint32_t item)
+{
+    uint32_t place = (item * 0x9e3779b1u) & sums->table_mask;
+    while (sums->table[place] != 0) {
+        uint32_t row = sums->table[place] - 1;
+        if (sums->rows[row] == item) {
+            return row;
+        }
+        place = (place + 1) & sums->table_mask;
+    }
+    uint32_t row = sums->row_count++;
+    size_t first = (size_t)row * sums->related;
+    sums->table[place] = row + 1;
+    sums->rows[row] = item;
+    sums->voters[row].actor = NEIGHBOUR_NONE;
+    for (uint32_t q = 0; q < sums->related; q++) {
+        sums->cells[first + q] = 0;
+    }
+    return row;
+}
+
+static bool sums_init(struct sums *sums, const struct search *search)
+{
+    uint64_t rows = 0;
+    uint64_t size = TABLE_SIZE_MIN;
+    for (uint32_t i = 0; i < search->neighbour_count; i++) {
+        rows += session_pool_at(search->pool, search->neighbours[i].session)->item_count;
+    }
+    uint64_t items = item_index_count(&search->evidence->items);
+    rows = rows < items ? rows : items;
+    while (size < rows * 2) {
+        size *= 2;
+    }
+    *sums =
+        (struct sums){.table_mask = (uint32_t)(size - 1), .related = search->items.count};
+    size_t cells = (size_t)rows * sums->related;
+    sums->table = arena_zalloc(search->arena, (size_t)size * sizeof *sums->table);
+    sums->rows = arena_alloc(search->arena, (size_t)rows * sizeof *sums->rows);
+    sums->cells = arena_alloc(search->arena, cells * sizeof *sums->cells);
+    sums->voters = arena_alloc(search->arena, (size_t)rows * sizeof *sums->voters);
+    return sums->voters != NULL && sums->table != NULL && sums->rows != NULL &&
+           sums->cells != NULL;
+}
+
+_Static_assert(RECOMMEND_SESSIONS_MAX + EVIDENCE_BUCKETS_MAX < 1 << COUNT_BITS &&
+                   LAMBDA_MAX * FACTOR_ONE * FACTOR_ONE < 1 << (63 - 2 * COUNT_BITS),
+               "both parts of a cell fit");
+
+/* What a neighbour gives before each item's distance counts. Query items are numbered newest
+ * first. */
+static uint64_t neighbour_vote(const struct search *search, uint32_t newest,
+                               uint32_t item_count)
+{
+    /* 16 exp(-pos / 3) */
+    static const uint8_t lambdas[RECOMMEND_CLICKS_MAX] = {16, 11, 8, 6, 4, 3, 2, 2, 1};
+    uint32_t position = search->items.position[newest];
+    if (!search->query->positional) {
+        return 10 - (position + 1);
+    }
+    uint32_t one = FACTOR_ONE * FACTOR_ONE * FACTOR_ONE * FACTOR_ONE;
+    return lambdas[position] * shared_root(shared_root(one / item_count));
+}
+
+/* Ages count from the session's end: a lower one came later. Items of one moment, such as the
+ * lines of an order, are as near as the next click. */
+static uint64_t distance_factor(uint32_t age, uint32_t anchor_age)
+{
+    /* 64 exp(-(d - 1) / 8) */
+    static const uint8_t factors[DISTANCES] = {64, 64, 56, 50, 44, 39, 34, 30, 27, 24, 21,
+                                               18, 16, 14, 13, 11, 10, 9,  8,  7,  6,  5,
+                                               5,  4,  4,  3,  3,  2,  2,  2,  2,  2};
+    uint32_t distance = age > anchor_age ? age - anchor_age : anchor_age - age;
+    uint64_t factor = factors[distance < DISTANCES ? distance : DISTANCES - 1];
+    return age > anchor_age ? factor * 4 / 5 : factor;
+}
+
+/* The query items for which the actor has not voted for this row yet. */
+static uint32_t voter_claim(struct row_voter *voter, uint32_t actor, uint32_t mask)
+{
+    uint32_t before = voter->actor == actor ? voter->mask : 0;
+    *voter = (struct row_voter){.actor = actor, .mask = before | mask};
+    return mask & ~before;
+}
+
+/* `actor` names an actor with several neighbours, which are added in a row; or is NONE. */
+static void sums_add(struct sums *sums, const struct search *search,
+                     const struct candidate *neighbour, uint32_t actor)
+{
+    struct session_record *record = session_pool_at(search->pool, neighbour->session);
+    const uint16_t *marks = session_marks(record);
+    uint32_t newest = (uint32_t)__builtin_ctz(neighbour->mask), anchor = 0;
+    uint64_t base = neighbour_vote(search, newest, record->item_count);
+    while (record->items[anchor] != search->number[newest]) {
+        anchor++;
+    }
+    for (uint32_t n = 0; n < record->item_count; n++) {
+        uint32_t row = sums_row(sums, record->items[n]), voting = neighbour->mask;
+        uint64_t *cells = &sums->cells[(size_t)row * sums->related], vote = base;
+        if (search->query->positional) {
+            vote *= n == anchor ? FACTOR_ITSELF
+                                : distance_factor(marks[n] & SESSION_MARK_AGE,
+                                                  marks[anchor] & SESSION_MARK_AGE);
+        }
+        if (actor != NEIGHBOUR_NONE) {
+            voting = voter_claim(&sums->voters[row], actor, voting);
+        }
+        for (uint32_t mask = neighbour->mask; mask != 0; mask &= mask - 1) {
+            uint32_t q = (uint32_t)__builtin_ctz(mask);
+            cells[q] += (voting >> q & 1) * vote << COUNT_BITS | 1;
+        }
+    }
+}
+
+/* A neighbour's place among those of its actor. */
+struct actor_link {
+    uint32_t next; /* older, or NEIGHBOUR_NONE */
+    bool follows;  /* there is a newer one */
+};
+
+static struct hash128 neighbour_actor(const struct search *search, uint32_t neighbour)
+{
+    return session_pool_at(search->pool, search->neighbours[neighbour].session)->customer;
+}
+
+/* An actor's neighbours lie in one bucket, newest first. NULL past the arena's limit. */
+static struct actor_link *actors_link(const struct search *search)
+{
+    size_t size = TABLE_SIZE_MIN;
+    while (size < (size_t)search->neighbour_count * 2) {
+        size *= 2;
+    }
+    uint32_t *last = arena_zalloc(search->arena, size * sizeof *last); /* neighbour + 1 */
+    struct actor_link *links =
+        arena_alloc(search->arena, search->neighbour_count * sizeof *links);
+    if (last == NULL || links == NULL) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i < search->neighbour_count; i++) {
+        struct hash128 actor = neighbour_actor(search, i);
+        size_t slot = (size_t)actor.low & (size - 1);
+        links[i] = (struct actor_link){.next = NEIGHBOUR_NONE};
+        for (; search->query->positional && last[slot] != 0;
+             slot = (slot + 1) & (size - 1)) {
+            struct hash128 other = neighbour_actor(search, last[slot] - 1);
+            if (other.high == actor.high && other.low == actor.low) {
+                links[last[slot] - 1].next = i;
+                links[i].follows = true;
+                break;
+            }
+        }
+        last[slot] = i + 1;
+    }
+    return links;
+}
+
+static bool sums_unpack(const struct sums *sums, const struct search *search,
+                        struct recommend_partial *out)
+{
+    size_t cells = (size_t)sums->row_count * sums->related;
+    out->items = arena_alloc(search->arena, sums->row_count * sizeof *out->items);
+    out->parts = arena_alloc(search->arena, cells * sizeof *out->parts);
+    out->evidence = arena_alloc(search->arena, cells * sizeof *out->evidence);
+    if (out->items == NULL || out->parts == NULL || out->evidence == NULL) {
+        return false;
+    }
+    size_t cell = 0;
+    for (uint32_t row = 0; row < sums->row_count; row++) {
+        out->items[row] =
+            item_index_at(&search->evidence->items, sums->rows[row])->sku_hash;
+        for (uint32_t q = 0; q < sums->related; q++, cell++) {
+            out->parts[cell] =
+                (int64_t)((sums->cells[cell] >> COUNT_BITS) * search->items.weight[q]);
+            out->evidence[cell] = (uint32_t)sums->cells[cell] & ((1u << COUNT_BITS) - 1);
+        }
+    }
+    out->item_count = sums->row_count;
+    return true;
+}
+
+enum status search_sum(const struct search *search, struct recommend_partial *out)
+{
+    struct sums sums;
+    const struct actor_link *links = actors_link(search);
+    if (links == NULL || !sums_init(&sums, search)) {
+        return STATUS_TOO_LARGE;
+    }
+    for (uint32_t i = 0; i < search->neighbour_count; i++) {
+        uint32_t actor = links[i].next != NEIGHBOUR_NONE ? i : NEIGHBOUR_NONE;
+        for (uint32_t n = i; !links[i].follows && n != NEIGHBOUR_NONE;
+             n = links[n].next) {
+            sums_add(&sums, search, &search->neighbours[n], actor);
+        }
+    }
+    if (!sums_unpack(&sums, search, out)) {
+        return STATUS_TOO_LARGE;
+    }
+    out->neighbours = search->neighbour_count;
+    return STATUS_OK;
+}
