@@ -2,16 +2,19 @@
 """How good the answers are: public splits, all items ranked, asked of a running node.
 
 `bench/run quality SET` starts a node, brings the set in with souk import, asks every question
-over the public API and judges the answers; README.md has the figures and the files' formats.
+over the public API and judges the answers, at default settings, beside popularity and
+personal frequency. README.md describes the measures and the files' formats.
 """
 import dataclasses
 import os
 import pathlib
 import random
 
+import baselines
+import invoices
 import sets
 import split
-from lib import Case, Sample, Unavailable
+from lib import Case, Peer, Sample, Unavailable
 
 TITLE = "quality of recommendations on public sets (quality SET; --help)"
 ROUNDS = 1  # unless --rounds says more: each round is a fresh node
@@ -19,6 +22,8 @@ ROUNDS = 1  # unless --rounds says more: each round is a fresh node
 SEED = 1
 TINY_THEMES, TINY_ITEMS, TINY_SESSIONS = 20, 12, 600
 IMPORT_S, EVALUATE_S = 900, 1800
+POPULARITY, FREQUENCY = "popularity", "personal frequency"
+INVOICES_CPU_US_MAX = 2000
 
 
 def arguments(parser):
@@ -33,7 +38,10 @@ def arguments(parser):
     parser.add_argument("--placement", help="instead of the set's own")
     parser.add_argument("--clicks", type=int, help="newest clicks of a session that are sent")
     parser.add_argument("--setting", action="append", default=[], metavar="NAME=VALUE",
-                        help="of the node, beside the set's own")
+                        help="of the node, in place of its default")
+    parser.add_argument("--tuned", action="store_true",
+                        help="after the defaults, also report settings chosen for each set")
+    parser.add_argument("--queries", type=int, metavar="N", help="ask a fixed sample of N")
     parser.add_argument("--places", type=pathlib.Path, help="a file for the place of each target")
 
 
@@ -60,21 +68,25 @@ class Work:
     train: pathlib.Path
     options: list  # of souk import
     questions: pathlib.Path
-    count: int
+    asked: list
+    known: baselines.Baselines
     label: str  # "", or "validation"
 
 
 class Quality:
     """One set. Its measures share the nodes: a round evaluates once."""
 
-    def __init__(self, context, each):
+    def __init__(self, context, each, tuned=False):
         self.context = context
         self.set = each
         self.given = context.options
-        self.folder = context.folder / each.name
+        self.tuned = tuned
+        self.name = each.name + (" tuned" if tuned else "")
+        self.folder = context.folder / self.name.replace(" ", "-")
         self.folder.mkdir()
         self.work = None
         self.rounds = []
+        self.baselines = {}
         self.failed = None  # why; the other measures fail alike
 
     def file(self, name):
@@ -121,6 +133,26 @@ class Quality:
         return split.ask_histories(test, had), train, []
 
     def prepare(self):
+        if self.set.kind == sets.INVOICES:
+            train, options = self.folder / "head.csv", []
+            label = "validation" if self.given.validation else ""
+            cut = invoices.VALIDATION_FROM if label else invoices.TEST_FROM
+            asked, trained = invoices.write_head(self.training_file(), train, cut)
+        else:
+            asked, train, options, label = self.split()
+            trained = split.trained(train, self.set.kind, int(options[1]) if options else 0)
+        if self.set.attributes and not self.given.train:
+            options = options + ["--attributes", str(self.file(self.set.attributes))]
+        asked = list(asked)
+        if self.given.queries and self.given.queries < len(asked):
+            asked = random.Random(SEED).sample(asked, self.given.queries)
+        questions = self.folder / "questions.tsv"
+        split.write_questions(asked, questions)
+        self.work = Work(train, options + self.set.options, questions, asked,
+                         baselines.Baselines(trained), label)
+
+    def split(self):
+        """Questions, the training file, its --hold-out option if any, and the label."""
         train, test = self.training_file(), self.test_file()
         label = ""
         if self.given.train and not test and not self.given.validation:
@@ -134,14 +166,10 @@ class Quality:
         else:
             label = "validation"
             asked, train, options = self.held_back(train)
-        if self.set.attributes and not self.given.train:
-            options = options + ["--attributes", str(self.file(self.set.attributes))]
-        questions = self.folder / "questions.tsv"
-        count = split.write_questions(asked, questions)
-        self.work = Work(train, options + self.set.options, questions, count, label)
+        return asked, train, options, label
 
     def start_node(self, number):
-        settings = dict(self.set.settings)
+        settings = dict(self.set.tuned if self.tuned else {})
         settings.update(pair.split("=", 1) for pair in self.given.setting)
         options = [part for name, value in settings.items()
                    for part in (f"--{name.replace('_', '-')}", str(value))]
@@ -165,15 +193,52 @@ class Quality:
         command = [self.context.build / "bin" / "bench_evaluate", "--address", address,
                    "--placement", self.given.placement or self.set.placement,
                    "--count", str(self.set.count), "--window", str(self.given.window),
-                   "--stock", self.given.stock, self.work.questions]
+                   "--stock", self.given.stock, "--answers", self.folder / "answers.txt",
+                   self.work.questions]
         command += ["--exclude-current"] if self.set.exclude_current else []
         command += ["--exclude-seen"] if self.set.exclude_seen else []
         command += ["--places", self.given.places] if self.given.places else []
         found, _ = self.context.run_json(command, timeout_s=EVALUATE_S)
-        found["cpu_us"] = (self.context.cpu_s([process.pid]) - before_s) * 1e6 / self.work.count
+        used_s = self.context.cpu_s([process.pid]) - before_s
+        found["cpu_us"] = used_s * 1e6 / len(self.work.asked)
+        lines = (self.folder / "answers.txt").read_text(encoding="utf-8").splitlines()
+        found.update(self.discovery([line.split() for line in lines]))
         found["rows_per_s"] = seen["rows_per_s"]
-        self.context.say(f"{self.set.name}, node {number}: {found}")
+        self.context.say(f"{self.name}, node {number}: {found}")
         return found
+
+    def judge(self, asked, answers):
+        questions, given = self.folder / "judged.tsv", self.folder / "judged.txt"
+        split.write_questions(asked, questions)
+        given.write_text("".join(" ".join(items) + "\n" for items in answers), encoding="utf-8")
+        return self.context.run_json([self.context.build / "bin" / "bench_evaluate", "--count",
+                                      self.set.count, "--judge", given, questions])[0]
+
+    def discovery(self, answers):
+        """Recall of the targets that are new to the actor, and the share of the catalogue that
+        any answer shows."""
+        known = self.work.known
+        pairs = [(question, items)
+                 for question, items in zip(map(known.unseen, self.work.asked), answers)
+                 if question[3]]
+        shown = {item for items in answers for item in items} & known.holders.keys()
+        return {"unseen": self.judge(*zip(*pairs))["recall"] if pairs else 0.0,
+                "coverage": len(shown) / len(known.holders)}
+
+    def baseline(self, name):
+        if self.work is None:
+            self.prepare()
+        if name not in self.baselines:
+            known = self.work.known
+            rank = known.popularity if name == POPULARITY else known.personal_frequency
+            answers = []
+            for question in self.work.asked:
+                _, session, excluded, _ = question
+                current = session[-1:] if self.set.exclude_current else []
+                omitted = excluded + (session if self.set.exclude_seen else current)
+                answers.append(baselines.first(rank(question), omitted, self.set.count))
+            self.baselines[name] = self.judge(self.work.asked, answers) | self.discovery(answers)
+        return self.baselines[name]
 
     def round(self, number):
         if self.failed:
@@ -204,15 +269,33 @@ class Quality:
             extra["label"] = self.work.label or "test"
             if self.set.seeds > 1:
                 extra["seeds"] = values
-            return Sample(min(values), cpu_us=found[0]["cpu_us"], extra=extra)
+            worst = max if key == "cpu_us" else min
+            return Sample(worst(values), cpu_us=found[0]["cpu_us"], extra=extra)
+
+        def peer(name, bar):
+            return Peer(name, lambda _seconds: Sample(self.baseline(name)[key]), bar=bar)
 
         own = not (self.given.train or self.given.validation)
-        bar = self.set.bars.get(label) if own else None
-        kind = "" if own and (self.set.test or self.set.hold_out) or not self.set.train else \
+        by_date = self.set.kind == sets.INVOICES
+        tested = self.set.test or self.set.hold_out or by_date
+        kind = "" if own and tested or not self.set.train else \
             " (given)" if self.given.test else " (validation)"
         worst = f", worst of {self.set.seeds} seeds" if self.set.seeds > 1 else ""
-        return Case(f"{self.set.name} {label}{kind}{worst}", "", run,
-                    bar=f"ours >= {bar:g}" if bar else "", optional=self.set.name != "tiny")
+        name, optional = f"{self.name} {label}{kind}{worst}", self.set.name != "tiny"
+        if key == "cpu_us":
+            return Case(name, "us", run, optional=optional,
+                        bar=f"ours <= {INVOICES_CPU_US_MAX}" if by_date else "")
+        least = self.set.bars.get(label) if own else None
+        bar = f"ours >= {least:g}" if least else ""
+        beats = "ratio >= 1" if by_date and label in self.set.measures else bar
+        return Case(name, "", run, [peer(POPULARITY, bar), peer(FREQUENCY, beats)],
+                    optional=optional)
+
+    def cases(self):
+        measures = self.set.measures | {f"unseen recall@{self.set.count}": "unseen",
+                                        "catalogue coverage": "coverage",
+                                        "CPU per answer": "cpu_us"}
+        return [self.case(label, key) for label, key in measures.items()]
 
 
 def start(context):
@@ -227,6 +310,8 @@ def start(context):
         raise Unavailable(f"there is no set {unknown[0]}; there are {', '.join(sets.BY_NAME)}")
     if (context.options.train or context.options.test) and len(names) != 1:
         raise Unavailable("--train and --test go with one SET")
-    return [quality.case(label, key)
-            for quality in (Quality(context, sets.BY_NAME[name]) for name in names)
-            for label, key in quality.set.measures.items()]
+    chosen = [sets.BY_NAME[name] for name in names]
+    runs = [Quality(context, each) for each in chosen]
+    runs += [Quality(context, each, tuned=True)
+             for each in chosen if context.options.tuned and each.tuned]
+    return [case for quality in runs for case in quality.cases()]

@@ -3,7 +3,7 @@
  * Asks a running node every question of a file (quality_queries.h) through libsouk, so
  * many at a time, judges the answers (quality_metrics.h) and prints the means as one JSON
  * object. An answer that fails or was not whole ends it: a mean over what happened to
- * come would flatter.
+ * come would flatter. With --judge it asks no node and scores the answers of a file.
  */
 #include <getopt.h>
 #include <inttypes.h>
@@ -15,6 +15,7 @@
 #include "bench/quality/quality_metrics.h"
 #include "bench/quality/quality_queries.h"
 #include "client/include/souk/souk.h"
+#include "shard/base/buffer.h"
 #include "shard/base/memory.h"
 
 enum {
@@ -27,6 +28,9 @@ struct options {
     const char *address;
     const char *placement;
     const char *places; /* a file: the place of the first target, one line per query */
+    const char
+        *answers;      /* a file to write: the SKUs of each answer, one line per query */
+    const char *judge; /* such a file, to score in place of asking */
     long count;
     long window;
     enum souk_stock_mode stock;
@@ -51,6 +55,7 @@ struct asked {
     struct evaluation *evaluation;
     const struct quality_query *query;
     struct quality quality;
+    struct buffer answer; /* its line of --answers */
 };
 
 static void evaluate_judge(struct asked *asked, const struct souk_recommend_reply *reply)
@@ -59,6 +64,8 @@ static void evaluate_judge(struct asked *asked, const struct souk_recommend_repl
     size_t count = 0;
     while (count < reply->item_count && count < EVALUATE_COUNT_MAX) {
         ranked[count] = reply->items[count].sku_id;
+        buffer_append(&asked->answer, ranked[count], strlen(ranked[count]));
+        buffer_append(&asked->answer, " ", 1);
         count++;
     }
     asked->quality =
@@ -128,8 +135,6 @@ static void evaluate_ask(struct evaluation *evaluation, struct asked *asked)
 static bool evaluate_run(struct evaluation *evaluation)
 {
     bool fine = true;
-    evaluation->asked =
-        memory_zalloc((evaluation->queries.count + 1) * sizeof *evaluation->asked);
     for (size_t i = 0; i < evaluation->queries.count && fine; i++) {
         struct asked *asked = &evaluation->asked[i];
         asked->evaluation = evaluation;
@@ -156,6 +161,18 @@ static bool evaluate_places(const struct evaluation *evaluation)
         fprintf(file, "%" PRIu32 "\n", evaluation->asked[i].quality.place);
     }
     return fclose(file) == 0;
+}
+
+static bool evaluate_answers(const struct evaluation *evaluation)
+{
+    const char *path = evaluation->options.answers;
+    FILE *file = path ? fopen(path, "w") : NULL;
+    for (size_t i = 0; file != NULL && i < evaluation->queries.count; i++) {
+        const struct buffer *answer = &evaluation->asked[i].answer;
+        fprintf(file, "%.*s\n", (int)answer->size,
+                answer->size > 0 ? (const char *)answer->data : "");
+    }
+    return path == NULL || (file != NULL && fclose(file) == 0);
 }
 
 /* In the order of the file, so that the same answers give the same digits. */
@@ -185,6 +202,36 @@ static double now_s(void)
     return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
 }
 
+static int evaluate_file(struct evaluation *evaluation)
+{
+    FILE *file = fopen(evaluation->options.judge, "r");
+    char *line = NULL, *rest;
+    size_t size = 0, done = 0;
+    double start_s = now_s();
+    while (file != NULL && done < evaluation->queries.count &&
+           getline(&line, &size, file) > 0) {
+        const struct quality_list *targets = &evaluation->queries.queries[done].targets;
+        const char *ranked[EVALUATE_COUNT_MAX];
+        size_t count = 0;
+        for (char *word = strtok_r(line, " \n", &rest);
+             word != NULL && count < EVALUATE_COUNT_MAX;
+             word = strtok_r(NULL, " \n", &rest)) {
+            ranked[count++] = word;
+        }
+        evaluation->asked[done++].quality =
+            quality_of(ranked, count, targets->items, targets->count,
+                       (size_t)evaluation->options.count);
+    }
+    free(line);
+    if (file == NULL || fclose(file) != 0 || done < evaluation->queries.count) {
+        fprintf(stderr, "%s does not have one line per query\n",
+                evaluation->options.judge);
+        return 1;
+    }
+    evaluate_print(evaluation, now_s() - start_s);
+    return 0;
+}
+
 static int evaluate(struct evaluation *evaluation)
 {
     const struct souk_client_options options = {.addresses = evaluation->options.address};
@@ -202,6 +249,9 @@ static int evaluate(struct evaluation *evaluation)
                                     : evaluation->error.message);
     } else if (!evaluate_places(evaluation)) {
         fprintf(stderr, "%s cannot be written\n", evaluation->options.places);
+        fine = false;
+    } else if (!evaluate_answers(evaluation)) {
+        fprintf(stderr, "%s cannot be written\n", evaluation->options.answers);
         fine = false;
     } else {
         evaluate_print(evaluation, now_s() - start_s);
@@ -234,6 +284,8 @@ static bool options_read(struct options *options, int argc, char *argv[])
     static const struct option table[] = {{"address", required_argument, NULL, 'a'},
                                           {"placement", required_argument, NULL, 'p'},
                                           {"places", required_argument, NULL, 'f'},
+                                          {"answers", required_argument, NULL, 'o'},
+                                          {"judge", required_argument, NULL, 'j'},
                                           {"count", required_argument, NULL, 'k'},
                                           {"window", required_argument, NULL, 'w'},
                                           {"stock", required_argument, NULL, 's'},
@@ -249,6 +301,8 @@ static bool options_read(struct options *options, int argc, char *argv[])
     while (fine && (name = getopt_long(argc, argv, "", table, NULL)) != -1) {
         options->address = name == 'a' ? optarg : options->address;
         options->placement = name == 'p' ? optarg : options->placement;
+        options->answers = name == 'o' ? optarg : options->answers;
+        options->judge = name == 'j' ? optarg : options->judge;
         options->places = name == 'f' ? optarg : options->places;
         options->exclude_current = options->exclude_current || name == 'c';
         options->exclude_seen = options->exclude_seen || name == 'e';
@@ -271,7 +325,7 @@ int main(int argc, char *argv[])
         fprintf(stderr, "bench_evaluate [--address A] [--placement P] [--count K] "
                         "[--window N] [--stock none|indexed|verified]\n"
                         "    [--exclude-current] [--exclude-seen] [--places FILE] "
-                        "QUERIES\n");
+                        "[--answers FILE | --judge FILE] QUERIES\n");
         return 2;
     }
     file = fopen(argv[optind], "r");
@@ -286,7 +340,13 @@ int main(int argc, char *argv[])
     } else if (evaluation.queries.count == 0) {
         fprintf(stderr, "%s asks nothing\n", argv[optind]);
     } else {
-        result = evaluate(&evaluation);
+        evaluation.asked =
+            memory_zalloc(evaluation.queries.count * sizeof *evaluation.asked);
+        result =
+            evaluation.options.judge ? evaluate_file(&evaluation) : evaluate(&evaluation);
+        for (size_t i = 0; i < evaluation.queries.count; i++) {
+            buffer_close(&evaluation.asked[i].answer);
+        }
     }
     fclose(file);
     free(evaluation.asked);

@@ -143,6 +143,18 @@ def write_histories_head(path, out, exclude):
     return asked
 
 
+def trained(path, kind, hold_out):
+    """What souk import KIND learns of a file: each actor ("" for a session) with its items."""
+    if kind == "sessions":
+        return [("", items) for items in sessions_of(path)]
+    if begins(path).lstrip().startswith("{"):
+        return [(f"c:{customer}", [item for basket in baskets[:max(0, len(baskets) - hold_out)]
+                                   for item in dict.fromkeys(basket)])
+                for customer, baskets in baskets_of(path).items()]
+    return [(f"c:{customer}", items[:max(0, len(items) - hold_out)])
+            for customer, items in histories_of(path).items()]
+
+
 def write_questions(asked, out):
     count = 0
     with open(out, "w", encoding="utf-8") as target:
