@@ -34,9 +34,8 @@ static bool main_globals(struct cli *cli)
     };
     if (cli->tls.authority == NULL &&
         (cli->tls.certificate != NULL || cli->tls.key != NULL)) {
-        cli_usage(cli,
-                  "--tls-certificate and --tls-key need --tls-authority, who signed the "
-                  "nodes' certificates");
+        cli_usage(cli, "--tls-certificate and --tls-key need --tls-authority, the CA "
+                       "certificate of the nodes");
         return false;
     }
     cli->deadline_ms = CLI_DEADLINE_MS;

@@ -34,7 +34,7 @@ enum status list_walk_begin(struct list_walk *walk, const struct shard_map *map,
     TRY(page_token_read(&question->query, page_token, arena, &key, problem));
     if (key.size < LIST_WALK_HASH_BYTES) {
         return problem_set(problem, STATUS_BAD_TOKEN, "page_token",
-                           "leave page_token empty to begin anew");
+                           "leave page_token empty to start again");
     }
     if (question->only == NULL) {
         walk->shard = shard_map_find(map, table, load_be64(key.data));

@@ -107,9 +107,9 @@ enum status page_token_read(const struct page_query *query, const char *text,
     if (body == 0 || bytes[0] != PAGE_TOKEN_VERSION || bytes[1] != query->list ||
         load_be64(bytes + 2) != query->fingerprint ||
         load_be64(bytes + body) != page_token_check(query, bytes, body)) {
-        return problem_set(problem, STATUS_BAD_TOKEN, "page_token",
-                           "use next_page_token of the same call with the same "
-                           "arguments, or leave it empty to begin anew");
+        return problem_set(
+            problem, STATUS_BAD_TOKEN, "page_token",
+            "use next_page_token of the same request, or leave it empty to start again");
     }
     *out_key = arena_slice(
         arena, slice_of(bytes + PAGE_TOKEN_HEAD_BYTES, body - PAGE_TOKEN_HEAD_BYTES));

@@ -191,8 +191,8 @@ void source_flow_answered(struct source_flow *flow, struct source_part *part,
     } else {
         part->state = SOURCE_PART_WAITS;
         flow_break(flow, status,
-                   "a shard cannot take what this stream sends; open a new "
-                   "stream and go on behind the last acknowledged update");
+                   "a shard cannot accept this stream's updates; open a new stream and "
+                   "resume after the last acknowledged update");
     }
 }
 

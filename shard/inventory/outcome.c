@@ -55,27 +55,25 @@ void inventory_outcome_problem(const struct inventory_outcome *outcome,
     } else if (outcome->field == INVENTORY_FIELD_REPLACES &&
                outcome->status == STATUS_NOT_FOUND) {
         problem_set(out_problem, outcome->status, path,
-                    "%s: no such hold of this owner; ListHolds shows those there are",
-                    path);
+                    "%s: no such hold of this owner; see ListHolds", path);
     } else if (outcome->field == INVENTORY_FIELD_REPLACES &&
                outcome->status == STATUS_INVALID) {
         problem_set(out_problem, outcome->status, path,
-                    "%s: it sells through another channel; release it by itself", path);
+                    "%s: that hold uses another channel; release it separately", path);
     } else if (outcome->status == STATUS_QUOTA &&
                outcome->field == INVENTORY_FIELD_OWNER) {
-        problem_set(
-            out_problem, outcome->status, path,
-            "the owner has as many open holds as the server's owner_holds_max "
-            "allows (unowned_holds_max if none is named); fulfil or release some");
+        problem_set(out_problem, outcome->status, path,
+                    "the owner's open holds have reached owner_holds_max "
+                    "(unowned_holds_max without an owner); fulfil or release some");
     } else if (outcome->status == STATUS_QUANTITY_LIMIT &&
                outcome->field == INVENTORY_FIELD_TTL) {
         problem_set(out_problem, outcome->status, path,
-                    "the hold has the longest life that the server's hold_ttl_max_s "
-                    "allows already; commit it, or create another");
+                    "the hold has reached its maximum lifetime (hold_ttl_max_s); commit "
+                    "it, or create another");
     } else if (outcome->status == STATUS_CANCELLED) {
         problem_set(out_problem, outcome->status, path,
-                    "GetOutcome has settled that this request is never applied; use a "
-                    "new request_id");
+                    "GetOutcome reported this request as not applied, so it never will "
+                    "be; use a new request_id");
     } else if (outcome->status == STATUS_ALREADY_EXISTS &&
                outcome->field == INVENTORY_FIELD_SKU_ID) {
         problem_set(out_problem, outcome->status, path,

@@ -211,10 +211,12 @@ enum command_exit cli_stock_count_submit(struct cli *cli)
     enum command_exit result;
     json_t *object;
     if ((file != NULL) == (cli->line.argument_count > 1)) {
-        return cli_usage(cli, "what was counted? SKU=UNITS, or --file FILE");
+        return cli_usage(cli, "SKU=UNITS arguments or --file FILE are required");
     }
     if (file != NULL && cli_option(cli, "request-id") != NULL) {
-        return cli_usage(cli, "--request-id is of one call; a file may be several");
+        return cli_usage(
+            cli,
+            "--request-id cannot be used with --file, which may take several requests");
     }
     if (cli_client(cli) == NULL) {
         return COMMAND_USAGE;

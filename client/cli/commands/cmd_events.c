@@ -19,7 +19,7 @@ static bool events_options(struct cli *cli, struct souk_event *event)
     event->customer_id = cli_option(cli, "customer");
     event->visitor_id = cli_option(cli, "visitor");
     if ((event->customer_id == NULL) == (event->visitor_id == NULL)) {
-        cli_usage(cli, "who was it? --customer or --visitor");
+        cli_usage(cli, "--customer or --visitor is required");
         return false;
     }
     if (time != NULL && !text_time_ms(time, &event->occurred_time_ms)) {

@@ -373,8 +373,7 @@ static enum command_exit export_stopped(struct export_job *job, bool fine)
     bool saved = !file_failed && export_file_save(&job->file, &problem) == STATUS_OK;
     if (job->file.path[0] != '\0' && saved) {
         fprintf(stderr,
-                "souk: %llu rows are written; run the same command again to go on behind "
-                "them\n",
+                "souk: %llu rows are written; run the same command again to resume\n",
                 (unsigned long long)job->file.rows);
     }
     if (file_failed) {
@@ -385,7 +384,7 @@ static enum command_exit export_stopped(struct export_job *job, bool fine)
         return (enum command_exit)130;
     }
     if (strcmp(job->cli->error.reason, "BAD_TOKEN") == 0 && job->file.resumed) {
-        fprintf(stderr, "souk: %s.part is of another cluster; --restart begins anew\n",
+        fprintf(stderr, "souk: %s.part is from another cluster; --restart starts again\n",
                 job->file.path);
     }
     return cli_failed(job->cli);
@@ -422,7 +421,7 @@ static enum command_exit export_run(struct export_job *job)
 {
     bool fine;
     if (job->file.resumed) {
-        fprintf(stderr, "going on behind %llu rows of %s; --restart begins anew\n",
+        fprintf(stderr, "resuming after %llu rows of %s; --restart starts again\n",
                 (unsigned long long)job->file.rows, job->file.begun);
     }
     progress_init(&job->progress, stderr, isatty(STDERR_FILENO) == 1);

@@ -213,7 +213,7 @@ enum command_exit cli_hold_list(struct cli *cli)
     unsigned states;
     json_t *rows;
     if (!cli_switch(cli, "owner")) {
-        return cli_usage(cli, "whose holds? --owner OWNER");
+        return cli_usage(cli, "--owner OWNER is required");
     }
     if (!hold_states_option(cli, &states) ||
         !cli_option_number(cli, "limit", 1, INT64_MAX, &limit) ||
@@ -239,7 +239,7 @@ enum command_exit cli_hold_extend(struct cli *cli)
     enum souk_code code;
     const char *ttl = cli_argument(cli, 1);
     if ((ttl == NULL) == !cli_switch(cli, "ttl")) {
-        return cli_usage(cli, "until when? --ttl DURATION, once");
+        return cli_usage(cli, "give the TTL once, as an argument or as --ttl DURATION");
     }
     if (ttl != NULL && !text_duration_ms(ttl, &request.ttl_ms)) {
         return cli_usage(cli, "TTL is a duration like 90s, 15m or 1h30m, not '%s'", ttl);

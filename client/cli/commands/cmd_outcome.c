@@ -24,8 +24,8 @@ static bool outcome_time(struct cli *cli, struct souk_outcome_get_request *reque
     int64_t ms;
     if (time == NULL && !uuid7_time_ms(slice_from_string(request->request_id), &ms)) {
         cli_usage(cli,
-                  "when was '%s' first said? --request-time TIME, in UTC like "
-                  "2025-11-30T08:26:00Z; only a UUIDv7 tells it itself",
+                  "'%s' is not a UUIDv7, so --request-time TIME is required, in UTC like "
+                  "2025-11-30T08:26:00Z",
                   request->request_id);
         return false;
     }
@@ -46,9 +46,9 @@ enum command_exit cli_outcome(struct cli *cli)
                   (request.hold_id != NULL);
     json_t *object;
     if (anchors != 1) {
-        return cli_usage(cli,
-                         "what was the call about? --sku SKU, --location LOCATION or "
-                         "--hold HOLD, one of them");
+        return cli_usage(
+            cli,
+            "exactly one of --sku SKU, --location LOCATION and --hold HOLD is required");
     }
     if (!outcome_time(cli, &request) || cli_client(cli) == NULL) {
         return COMMAND_USAGE;

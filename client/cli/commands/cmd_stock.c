@@ -160,10 +160,10 @@ static enum command_exit stock_show_sku(struct cli *cli, const char *sku_id)
             return cli_failed(cli);
         }
         souk_reply_free(reply);
-        fprintf(
-            stderr,
-            "%s lies nowhere; try: souk stock adjust %s LOCATION +N --reason receipt\n",
-            sku_id, sku_id);
+        fprintf(stderr,
+                "%s has no stock at any location; try: souk stock adjust %s LOCATION +N "
+                "--reason receipt\n",
+                sku_id, sku_id);
     }
     stock_show(cli, rows);
     return COMMAND_OK;

@@ -274,8 +274,8 @@ static void cli_say_retry(const struct cli *cli)
     char time[TEXT_TIME_BYTES];
     text_time_format(cli->request_time_ms, time);
     fprintf(stderr,
-            "  whether it was applied is not known; the same command with "
-            "--request-id %s%s%s tells, and applies it at most once\n",
+            "  whether it was applied is not known; repeat the command with --request-id "
+            "%s%s%s to apply it at most once\n",
             cli->error.request_id, time[0] != '\0' ? " --request-time " : "", time);
 }
 

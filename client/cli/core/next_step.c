@@ -114,9 +114,9 @@ static const char *next_by_reason(const char *reason)
         const char *step;
     } steps[] = {
         {"INSUFFICIENT_STOCK", "souk stock list --sku %S   shows where units are"},
-        {"HOLD_EXPIRED", "souk hold create ...   asks for the units again"},
-        {"HOLD_ALREADY_COMMITTED", "souk hold cancel %H   takes a committed hold back"},
-        {"HOLD_ALREADY_RELEASED", "souk hold create ...   asks for the units again"},
+        {"HOLD_EXPIRED", "souk hold create ...   reserves the units again"},
+        {"HOLD_ALREADY_COMMITTED", "souk hold cancel %H   returns its units to stock"},
+        {"HOLD_ALREADY_RELEASED", "souk hold create ...   reserves the units again"},
         {"HOLD_NOT_COMMITTED", "souk hold commit %H   comes first"},
         {"SKU_NOT_ACTIVE", "souk sku put %S --state active"},
         {"SKU_IN_USE", "souk sku put %S --state retired   keeps its history"},
@@ -179,15 +179,13 @@ static const char *next_by_code(const struct souk_error *error, const char *path
 {
     if (next_path_begins(path, "import") &&
         (error->code == SOUK_UNAVAILABLE || error->code == SOUK_DEADLINE_EXCEEDED)) {
-        return "start the server, or point --address at one, and run it again: rows "
-               "already taken are not taken twice; --outage 10m waits longer for a "
-               "server";
+        return "start the server, or point --address at one, and run it again: no row is "
+               "applied twice; --outage 10m waits longer for a server";
     }
     if (error->code == SOUK_UNAVAILABLE && (strstr(error->message, "handshake") != NULL ||
                                             strstr(error->message, "Hostname") != NULL)) {
-        return "--tls-authority FILE   names who signed the node's certificate, which "
-               "has to be "
-               "for the host of --address: souk cert node DIR NAME --host HOST";
+        return "--tls-authority FILE   names the CA of the node's certificate, which "
+               "must match the host of --address: souk cert node DIR NAME --host HOST";
     }
     if (error->code == SOUK_UNAVAILABLE &&
         strstr(error->message, "Socket closed") != NULL) {
@@ -196,8 +194,8 @@ static const char *next_by_code(const struct souk_error *error, const char *path
                "too, if it asks for a certificate";
     }
     if (strcmp(error->reason, "QUORUM_LOST") == 0) {
-        return "souk status   shows which nodes are silent; a shard needs most of its "
-               "own";
+        return "souk status   shows which nodes are down; a shard needs a majority of "
+               "its replicas";
     }
     if (error->code == SOUK_UNAVAILABLE) {
         return "souk demo   starts a node; or point --address (SOUK_ADDRESS) at one";
@@ -207,7 +205,7 @@ static const char *next_by_code(const struct souk_error *error, const char *path
                "well";
     }
     return error->code == SOUK_NOT_FOUND ? next_when_missing(path, next_field(error))
-                                         : "souk %P --help   shows what it takes";
+                                         : "souk %P --help   shows the usage";
 }
 
 /* Of a hold that is held: the server asks for a commit, which is not what was wanted. */
@@ -251,8 +249,8 @@ static const char *next_by_command(const struct command_line *line,
     }
     if (strcmp(words->path, "hold commit") == 0) {
         if (strcmp(error->reason, "HOLD_EXPIRED") == 0) {
-            return "souk hold commit %H --retake   takes its units again, if they are "
-                   "there";
+            return "souk hold commit %H --retake   reserves its units again, if they are "
+                   "available";
         }
         if (next_is_beyond_hold(line, error)) {
             return "souk hold get %H   shows what it holds";
@@ -260,7 +258,7 @@ static const char *next_by_command(const struct command_line *line,
     }
     if (strcmp(words->path, "stock stream") == 0 &&
         next_path_begins(error->message, "update ")) {
-        return "mend that row; the same command goes on with it";
+        return "correct that row; the same command resumes at it";
     }
     return strcmp(error->reason, "INSUFFICIENT_STOCK") == 0 &&
                    strcmp(words->sku_id, NEXT_SKU) == 0

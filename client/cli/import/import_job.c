@@ -33,13 +33,12 @@ static void import_job_say_far(struct import_job *job)
     pthread_mutex_lock(&job->mutex);
     pass = job->pass_count > 0 ? import_job_pass(job) : NULL;
     if (pass != NULL) {
-        fprintf(
-            stderr,
-            "%ssouk: %llu of %llu rows of '%s' are done; run the same command again to "
-            "go on: rows already taken are not taken twice\n",
-            job->progress.terminal && job->progress.shown ? "\n" : "",
-            (unsigned long long)(pass->applied + pass->duplicates + pass->refused),
-            (unsigned long long)pass->total, pass->name);
+        fprintf(stderr,
+                "%ssouk: %llu of %llu rows of '%s' are done; run the same command again "
+                "to resume: no row is applied twice\n",
+                job->progress.terminal && job->progress.shown ? "\n" : "",
+                (unsigned long long)(pass->applied + pass->duplicates + pass->refused),
+                (unsigned long long)pass->total, pass->name);
     }
     pthread_mutex_unlock(&job->mutex);
 }
@@ -346,13 +345,11 @@ static void import_job_say(const struct import_job *job, const struct import_pas
     if (changed == 0 && all->duplicates > 0) {
         fprintf(stderr,
                 all->refused == 0
-                    ? "nothing changed: all of this file had been taken before\n"
-                    : "nothing changed: the rest of this file had been taken before\n");
+                    ? "nothing changed: this file was already imported\n"
+                    : "nothing changed: the rest of this file was already imported\n");
         if (strcmp(job->passes[0].name, "stock") == 0) {
-            fprintf(
-                stderr,
-                "souk: its values were not written again: what has come and gone since "
-                "stands. To write them once more, name the occasion: --again NAME\n");
+            fprintf(stderr, "souk: its values were not written again, so later changes "
+                            "are kept. To write them again, pass --again NAME\n");
         }
     }
 }
@@ -389,9 +386,8 @@ static void import_job_say_refused(const struct import_job *job, uint64_t refuse
     }
     fprintf(
         stderr,
-        "souk: %llu %s refused; %s in %s. Where a SKU or a location was missing, add it "
-        "and run the same command again: it takes what was refused, and nothing twice. "
-        "A row that is wrong itself goes, corrected, into a file of its own\n",
+        "souk: %llu %s refused; %s in %s. If a SKU or location was missing, create it "
+        "and run the same command again. Import corrected rows as a separate file\n",
         (unsigned long long)refused, one ? "row was" : "rows were",
         one ? "it is" : "they are", job->rejects.path);
 }

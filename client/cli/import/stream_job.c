@@ -208,13 +208,11 @@ static bool stream_counts(struct stream_job *job, bool *out_fine)
     job->hash = hash64(buffer_slice(&job->text), job->hash);
     *out_fine = true;
     if (job->count == job->server_marked && job->hash != job->server_mark) {
-        problem_set(
-            &job->problem, STATUS_INVALID, "",
-            "its first %llu rows are not those that were taken from this source: it "
-            "is another file, or was changed. Nothing of it was sent. A file of its "
-            "own needs a --source of its own; --epoch with a higher number takes all "
-            "rows anew, also those taken before",
-            (unsigned long long)job->count);
+        problem_set(&job->problem, STATUS_INVALID, "",
+                    "its first %llu rows differ from those already applied for this "
+                    "source, so nothing was sent. A different file needs a --source of "
+                    "its own; a higher --epoch applies all rows again",
+                    (unsigned long long)job->count);
         job->update_count = 0;
         *out_fine = false;
         return false;
@@ -379,8 +377,8 @@ static bool stream_options(struct stream_job *job,
     int64_t epoch = 1;
     options->source_id = cli_option(cli, "source");
     if (options->source_id == NULL) {
-        cli_usage(cli, "--source names the system that counts these rows, "
-                       "as in --source wms-berlin");
+        cli_usage(cli, "--source is required: the id of the sending system, as in "
+                       "--source wms-berlin");
         return false;
     }
     job->follow = cli_switch(cli, "follow");
@@ -431,18 +429,17 @@ static void stream_say(struct stream_job *job, bool whole)
                 job->path);
     }
     if (job->problem.status == STATUS_OK && !whole) {
-        fprintf(stderr,
-                "souk: row %llu and all before it are taken; the same command goes on "
-                "behind it\n",
-                (unsigned long long)through);
+        fprintf(
+            stderr,
+            "souk: rows up to %llu are applied; the same command resumes after them\n",
+            (unsigned long long)through);
     } else if (whole && job->sent == 0 && job->last > 0) {
-        fprintf(stderr, "nothing new: all of %s had been taken before\n", job->path);
+        fprintf(stderr, "nothing new: all of %s was already applied\n", job->path);
     }
     if (job->refused > 0) {
         fprintf(stderr,
-                "souk: %llu rows were refused; they are in %s. Mended there, that file "
-                "can be "
-                "streamed with a --source of its own\n",
+                "souk: %llu rows were rejected; they are in %s. Correct them there and "
+                "stream that file under a new --source\n",
                 (unsigned long long)job->refused, job->rejects.path);
     }
 }
@@ -454,13 +451,11 @@ static bool stream_short(struct stream_job *job)
     bool less = job->count < taken && !job->follow && !cli_interrupted();
     if (less) {
         job->update_count = 0;
-        problem_set(
-            &job->problem, STATUS_INVALID, "",
-            "it has %llu rows, and %llu were taken from this source before: it is "
-            "another file, or begins anew. Nothing of it was sent. A file of its own "
-            "needs a --source of its own; --epoch with a higher number takes all rows "
-            "anew",
-            (unsigned long long)job->count, (unsigned long long)taken);
+        problem_set(&job->problem, STATUS_INVALID, "",
+                    "it has %llu rows, but %llu were already applied for this source, so "
+                    "nothing was sent. A different file needs a --source of its own; a "
+                    "higher --epoch applies all rows again",
+                    (unsigned long long)job->count, (unsigned long long)taken);
     }
     return less;
 }
@@ -511,7 +506,7 @@ static enum command_exit stream_run(struct stream_job *job,
         return cli_failed(job->cli);
     }
     if (job->last > 0) {
-        fprintf(stderr, "%s is known up to row %llu; going on behind it\n",
+        fprintf(stderr, "%s is applied up to row %llu; resuming after it\n",
                 options->source_id, (unsigned long long)job->last);
     }
     job->server_mark = job->kind->mark(job->stream, &job->server_marked);

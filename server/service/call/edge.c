@@ -54,9 +54,8 @@ void edge_fail_status(struct edge *edge, enum status status)
 void edge_fail_memory(struct edge *edge)
 {
     struct problem problem;
-    problem_set(
-        &problem, STATUS_TOO_LARGE, "",
-        "the call needs more memory than one call may take; ask for less at once");
+    problem_set(&problem, STATUS_TOO_LARGE, "",
+                "the request needs too much memory; split it into smaller ones");
     edge_fail(edge, &problem);
 }
 

@@ -135,10 +135,11 @@ static void sku_write_spread(struct sku_write *write, struct inventory_command *
 static enum status sku_write_holder(const char *path, struct slice named,
                                     struct slice holder, struct problem *problem)
 {
-    return problem_set(problem, STATUS_ALREADY_EXISTS, path,
-                       "%s: '%.*s' is the SKU '%.*s' already, and stays so", path,
-                       (int)named.size, (const char *)named.data, (int)holder.size,
-                       (const char *)holder.data);
+    return problem_set(
+        problem, STATUS_ALREADY_EXISTS, path,
+        "%s: '%.*s' already belongs to the SKU '%.*s' and cannot be reassigned", path,
+        (int)named.size, (const char *)named.data, (int)holder.size,
+        (const char *)holder.data);
 }
 
 /* The refusal names the identifier as it was written, and whose it is. */

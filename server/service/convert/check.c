@@ -69,15 +69,15 @@ enum status check_text(const char *field, const char *text, size_t bytes_max,
     struct slice slice = slice_from_string(text);
     if (slice.size > bytes_max) {
         return problem_set(problem, STATUS_INVALID, field,
-                           "%s: %zu bytes, at most %zu are taken", field, slice.size,
+                           "%s: %zu bytes exceeds the limit of %zu", field, slice.size,
                            bytes_max);
     }
     for (size_t i = 0; i < slice.size; i++) {
         if (slice.data[i] < 0x20 || slice.data[i] == 0x7f) {
-            return problem_set(problem, STATUS_INVALID, field,
-                               "%s: byte %zu is the control character 0x%02x; none is "
-                               "taken",
-                               field, i, slice.data[i]);
+            return problem_set(
+                problem, STATUS_INVALID, field,
+                "%s: byte %zu is the control character 0x%02x, which is not allowed",
+                field, i, slice.data[i]);
         }
     }
     *out = slice;
@@ -89,8 +89,8 @@ enum status check_count(const char *field, size_t count, size_t least, size_t mo
 {
     if (count < least || count > most) {
         return problem_set(problem, STATUS_INVALID, field,
-                           "%s: %zu items, from %zu to %zu are taken", field, count,
-                           least, most);
+                           "%s: has %zu items; must have %zu to %zu", field, count, least,
+                           most);
     }
     return STATUS_OK;
 }
@@ -99,7 +99,7 @@ enum status check_page_size(int32_t page_size, uint32_t *out, struct problem *pr
 {
     if (page_size < 0 || page_size > CHECK_PAGE_SIZE_MAX) {
         return problem_set(problem, STATUS_INVALID, "page_size",
-                           "page_size: 1 to %d, or 0 for %d", CHECK_PAGE_SIZE_MAX,
+                           "page_size: must be 1 to %d, or 0 for %d", CHECK_PAGE_SIZE_MAX,
                            CHECK_PAGE_SIZE_DEFAULT);
     }
     *out = page_size == 0 ? CHECK_PAGE_SIZE_DEFAULT : (uint32_t)page_size;
@@ -112,7 +112,7 @@ enum status check_time(const char *field, const Google__Protobuf__Timestamp *tim
     if (time->seconds < check_time_least_s || time->seconds > check_time_most_s ||
         time->nanos < 0 || time->nanos >= CHECK_NANOS_END) {
         return problem_set(problem, STATUS_INVALID, field,
-                           "%s: not a time of the years 1 to 9999", field);
+                           "%s: must be a time in the years 1 to 9999", field);
     }
     *out_ms = time->seconds * 1000 + time->nanos / 1000000;
     return STATUS_OK;
@@ -131,7 +131,7 @@ enum status check_duration(const char *field, const Google__Protobuf__Duration *
     ms = whole ? duration->seconds * 1000 + (duration->nanos + 999999) / 1000000 : 0;
     if (!whole || ms <= 0 || ms > most_ms) {
         return problem_set(problem, STATUS_INVALID, field,
-                           "%s: above 0 and at most %lld.%03lld s", field,
+                           "%s: must be above 0 and at most %lld.%03lld s", field,
                            (long long)(most_ms / 1000), (long long)(most_ms % 1000));
     }
     *out_ms = ms;
@@ -143,7 +143,7 @@ enum status check_ttl(const char *field, const Google__Protobuf__Duration *durat
 {
     TRY(check_duration(field, duration, most_ms, out_ms, problem));
     if (duration->seconds == 0 && duration->nanos < CHECK_NANOS_OF_MS) {
-        return problem_set(problem, STATUS_INVALID, field, "%s: no less than 0.001 s",
+        return problem_set(problem, STATUS_INVALID, field, "%s: must be at least 0.001 s",
                            field);
     }
     return STATUS_OK;
@@ -158,19 +158,20 @@ enum status check_identity(const char *request_id,
     int64_t ms = 0;
     if (id.size == 0) {
         return problem_set(problem, STATUS_REQUEST_ID_REQUIRED, "request_id",
-                           "request_id: a fresh UUIDv7 for every new call, the same one "
-                           "for every retry");
+                           "request_id is required: use a new UUIDv7 as the idempotency "
+                           "key of each request, and repeat it in every retry");
     }
     if (!request_id_valid(id)) {
-        return problem_set(problem, STATUS_INVALID, "request_id",
-                           "request_id: 1 to %d printable characters without blanks",
-                           REQUEST_ID_BYTES_MAX);
+        return problem_set(
+            problem, STATUS_INVALID, "request_id",
+            "request_id: must be 1 to %d printable ASCII characters without spaces",
+            REQUEST_ID_BYTES_MAX);
     }
     if (!uuid7_time_ms(id, &ms)) {
         if (request_time == NULL) {
             return problem_set(problem, STATUS_REQUEST_ID_REQUIRED, "request_time",
-                               "request_time: needed beside a request_id that is no "
-                               "UUIDv7; repeat it in every retry");
+                               "request_time is required unless request_id is a UUIDv7; "
+                               "repeat it in every retry");
         }
         TRY(check_time("request_time", request_time, &ms, problem));
     }
@@ -207,18 +208,20 @@ enum status check_money(const char *field, const Souk__V1__Money *money,
     if (!check_currency(money->currency)) {
         snprintf(path, sizeof path, "%s.currency", field);
         return problem_set(problem, STATUS_INVALID, path,
-                           "%s: three capital letters of ISO 4217, such as EUR", path);
+                           "%s: must be three capital letters (ISO 4217), such as EUR",
+                           path);
     }
     if (money->nanos <= -CHECK_NANOS_END || money->nanos >= CHECK_NANOS_END ||
         (money->units > 0 && money->nanos < 0) ||
         (money->units < 0 && money->nanos > 0)) {
         snprintf(path, sizeof path, "%s.nanos", field);
         return problem_set(problem, STATUS_INVALID, path,
-                           "%s: below 10^9 and of the sign of units", path);
+                           "%s: must be below 10^9 and have the sign of units", path);
     }
     if (!signed_money && (money->units < 0 || money->nanos < 0)) {
         snprintf(path, sizeof path, "%s.units", field);
-        return problem_set(problem, STATUS_INVALID, path, "%s: not below 0", path);
+        return problem_set(problem, STATUS_INVALID, path, "%s: must not be negative",
+                           path);
     }
     memcpy(out->currency, money->currency, sizeof out->currency);
     out->units = money->units;

@@ -165,7 +165,7 @@ static enum status intake_attributes(Souk__V1__Attribute **attributes, size_t co
         for (size_t j = 0; j < i; j++) {
             if (slice_equal(items[j].name, items[i].name)) {
                 return problem_set(problem, STATUS_INVALID, field,
-                                   "%s: this name stands at %zu already", field, j);
+                                   "%s: duplicates the name at index %zu", field, j);
             }
         }
     }
@@ -300,7 +300,7 @@ static enum status intake_identifiers(const struct inventory_sku *sku,
         for (uint32_t j = 0; j < i; j++) {
             if (slice_equal(seen[j], seen[i])) {
                 return problem_set(problem, STATUS_INVALID, field,
-                                   "%s: the same identifier stands before it", field);
+                                   "%s: duplicates an earlier identifier", field);
             }
         }
     }
@@ -403,7 +403,7 @@ static enum status intake_axis(const Souk__V1__OptionAxis *message, const char *
         for (uint32_t j = 0; j < i; j++) {
             if (slice_equal(values.items[i], values.items[j])) {
                 return problem_set(problem, STATUS_INVALID, field,
-                                   "%s: value %u stands at %u already", field, i, j);
+                                   "%s: value %u duplicates value %u", field, i, j);
             }
         }
     }
@@ -428,7 +428,7 @@ static enum status intake_axes(const Souk__V1__Product *product, struct arena *a
         for (size_t j = 0; j < i; j++) {
             if (slice_equal(axes[j].name, axes[i].name)) {
                 return problem_set(problem, STATUS_INVALID, field,
-                                   "%s: this name stands at %zu already", field, j);
+                                   "%s: duplicates the name at index %zu", field, j);
             }
         }
     }
@@ -493,8 +493,8 @@ static enum status intake_time_zone(const char *text, bool written, struct slice
     if (out->size > 0 &&
         !(written ? time_zone_known(text) : time_zone_well_formed(text))) {
         return problem_set(problem, STATUS_INVALID, "location.time_zone",
-                           "location.time_zone: a name of the server's tz database, like "
-                           "Europe/Berlin");
+                           "location.time_zone: must be a name in the server's tz "
+                           "database, like Europe/Berlin");
     }
     return STATUS_OK;
 }
@@ -515,7 +515,7 @@ static enum status intake_channels(const Souk__V1__Location *location,
         for (uint32_t j = 0; j < i; j++) {
             if (slice_equal(channels.items[i], channels.items[j])) {
                 return problem_set(problem, STATUS_INVALID, field,
-                                   "%s: this channel stands at %u already", field, j);
+                                   "%s: duplicates the channel at index %u", field, j);
             }
         }
     }

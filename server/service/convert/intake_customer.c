@@ -63,7 +63,7 @@ static enum status intake_customer_attributes(const Souk__V1__Customer *customer
         for (size_t j = 0; j < i; j++) {
             if (slice_equal(items[j].name, items[i].name)) {
                 return problem_set(problem, STATUS_INVALID, field,
-                                   "%s: this name stands at %zu already", field, j);
+                                   "%s: duplicates the name at index %zu", field, j);
             }
         }
     }
@@ -119,7 +119,7 @@ enum status intake_person(const struct service *service, const char *customer_id
         return STATUS_OK;
     }
     return problem_set(problem, STATUS_INVALID, "customer_id",
-                       "customer_id: give it, or a visitor_id");
+                       "customer_id or visitor_id is required");
 }
 
 static enum status intake_actor(const struct service *service,
@@ -149,8 +149,8 @@ static enum status intake_event_id(const Souk__V1__Event *event, uint64_t line,
     if (line == 0 || out->event_id.size > 0) {
         if (!request_id_valid(out->event_id)) {
             return problem_set(problem, STATUS_INVALID, "event_id",
-                               "event_id: 1 to %d printable characters without blanks, "
-                               "unique in the shop",
+                               "event_id: must be a unique id of 1 to %d printable ASCII "
+                               "characters without spaces",
                                REQUEST_ID_BYTES_MAX);
         }
     }
@@ -169,8 +169,8 @@ static enum status intake_occurred(const Souk__V1__Event *event, uint64_t line,
     TRY(check_time("occurred_time", event->occurred_time, out_ms, problem));
     if (line == 0 && *out_ms < now_ms - INTAKE_BEHIND_MS) {
         return problem_set(problem, STATUS_INVALID, "occurred_time",
-                           "occurred_time: more than 10 years ago; a history comes in by "
-                           "ImportRows (souk import events), which keeps its dates");
+                           "occurred_time: more than 10 years ago; load old events with "
+                           "ImportRows (souk import events)");
     }
     return STATUS_OK;
 }
@@ -201,8 +201,9 @@ enum status intake_event(const struct service *service, const Souk__V1__Event *e
     TRY(service_require_id(service, "sku_id", out->sku_id, problem));
     TRY(service_require_id(service, "location_id", out->location_id, problem));
     if (event->quantity < 0) {
-        return problem_set(problem, STATUS_INVALID, "quantity",
-                           "quantity: not below 0; a return is an event of its own kind");
+        return problem_set(
+            problem, STATUS_INVALID, "quantity",
+            "quantity: must not be negative; record a return with the kind RETURN");
     }
     TRY(check_money("price", event->price, true, &price, problem));
     memcpy(out->price.currency, price.currency, sizeof out->price.currency);
@@ -214,8 +215,7 @@ enum status intake_event(const struct service *service, const Souk__V1__Event *e
     }
     if (out->sku_id.size == 0 && strcmp(refusal.field, "sku_id") == 0) {
         return problem_set(problem, refusal.status, "sku_id",
-                           "sku_id: missing; only a search or a visit to a store goes "
-                           "without one");
+                           "sku_id is required except for a search or a store visit");
     }
     return problem_set(problem, refusal.status, refusal.field, "%s: %s", refusal.field,
                        refusal.message);

@@ -36,7 +36,7 @@ enum status intake_adjustment(const Souk__V1__StockAdjustment *adjustment,
     }
     if ((unsigned)adjustment->reason >= STOCK_REASON_HOLD) {
         return problem_set(problem, STATUS_INVALID, "adjustment.reason",
-                           "adjustment.reason: this one is written by the server alone");
+                           "adjustment.reason: only the server may use this reason");
     }
     out->bucket = adjustment->bucket == 0 ? STOCK_BUCKET_ON_HAND
                                           : (enum stock_bucket)adjustment->bucket;
@@ -56,7 +56,8 @@ static enum status intake_bucket(struct inventory_stock_set *out,
                                  int64_t value, struct problem *problem)
 {
     if (value < 0) {
-        return problem_set(problem, STATUS_INVALID, field, "%s: not below 0", field);
+        return problem_set(problem, STATUS_INVALID, field, "%s: must not be negative",
+                           field);
     }
     out->mask |= 1u << bucket;
     out->buckets[bucket] = value;
@@ -122,7 +123,7 @@ enum status intake_move(const Souk__V1__MoveStockRequest *request,
     }
     if ((unsigned)request->reason >= STOCK_REASON_HOLD) {
         return problem_set(problem, STATUS_INVALID, "reason",
-                           "reason: this one is written by the server alone");
+                           "reason: only the server may use this reason");
     }
     if (out->to_location_id.size == 0) {
         out->to_location_id = out->location_id;
@@ -149,7 +150,7 @@ enum status intake_set(const Souk__V1__SetStockRequest *request,
     }
     if ((unsigned)request->reason >= STOCK_REASON_HOLD) {
         return problem_set(problem, STATUS_INVALID, "reason",
-                           "reason: this one is written by the server alone");
+                           "reason: only the server may use this reason");
     }
     TRY(intake_set_buckets(request, out, problem));
     out->reason = (enum stock_reason)request->reason;
@@ -181,7 +182,8 @@ static enum status intake_line(const Souk__V1__HoldLine *line, size_t index,
     if (line->quantity <= 0) {
         char field[INTAKE_FIELD_BYTES];
         snprintf(field, sizeof field, "lines[%zu].quantity", index);
-        return problem_set(problem, STATUS_INVALID, field, "%s: above 0", field);
+        return problem_set(problem, STATUS_INVALID, field, "%s: must be greater than 0",
+                           field);
     }
     out->quantity = line->quantity;
     out->granted = 0;
@@ -237,11 +239,10 @@ enum status intake_near(const Souk__V1__GeoPoint *point, struct geo_point *out,
     if (point != NULL) {
         *out = (struct geo_point){point->latitude_e7, point->longitude_e7};
     }
-    return geo_on_globe(*out)
-               ? STATUS_OK
-               : problem_set(problem, STATUS_INVALID, "near",
-                             "near: off the globe; degrees times 10^7, latitude within "
-                             "90, longitude within 180");
+    return geo_on_globe(*out) ? STATUS_OK
+                              : problem_set(problem, STATUS_INVALID, "near",
+                                            "near: out of range; degrees times 10^7, "
+                                            "latitude within 90, longitude within 180");
 }
 
 enum status intake_hold(const Souk__V1__CreateHoldRequest *request,

@@ -375,7 +375,7 @@ static void hold_list(struct rpc_call *rpc, const Souk__V1__ListHoldsRequest *re
         return;
     }
     if (owner.size == 0) {
-        problem_set(&problem, STATUS_INVALID, "owner", "owner: whose holds to list");
+        problem_set(&problem, STATUS_INVALID, "owner", "owner is required");
         edge_fail(&list->edge, &problem);
         return;
     }

@@ -31,14 +31,14 @@ static enum status outcome_anchor(const struct service *service,
         TRY(check_plain_id("hold_id", request->hold_id, &id, problem));
         if (inventory_hold_id_parse(id, &hold) != STATUS_OK) {
             return problem_set(problem, STATUS_INVALID, "hold_id",
-                               "hold_id: not an id of a hold");
+                               "hold_id: not a valid hold id");
         }
         *out_anchor = hold.anchor;
         return STATUS_OK;
     default:
         return problem_set(problem, STATUS_INVALID, "anchor",
-                           "anchor: name the sku_id, location_id or hold_id that the "
-                           "call was about");
+                           "anchor is required: the sku_id, location_id or hold_id of "
+                           "the original request");
     }
 }
 

@@ -259,15 +259,16 @@ static void catalog_explain_taken(const struct inventory_sku *sku, struct slice 
         struct slice named = gtin ? sku->gtins[place] : sku->aliases[place];
         if (slice_equal(inventory_identifier_canonical(named, arena), taken)) {
             snprintf(path, sizeof path, "sku.%s[%u]", gtin ? "gtins" : "aliases", place);
-            problem_set(out, STATUS_ALREADY_EXISTS, path,
-                        "%s: '%.*s' is another SKU's already, and stays so", path,
-                        (int)named.size, (const char *)named.data);
+            problem_set(
+                out, STATUS_ALREADY_EXISTS, path,
+                "%s: '%.*s' already belongs to another SKU and cannot be reassigned",
+                path, (int)named.size, (const char *)named.data);
             return;
         }
     }
     if (taken.size > 0) {
         problem_set(out, STATUS_ALREADY_EXISTS, "sku.sku_id",
-                    "sku.sku_id: '%.*s' is a GTIN of another SKU already, and stays so",
+                    "sku.sku_id: '%.*s' is already a GTIN of another SKU",
                     (int)sku->sku_id.size, (const char *)sku->sku_id.data);
     }
 }

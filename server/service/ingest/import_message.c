@@ -249,7 +249,7 @@ static void import_name_holder(const struct inventory_outcome *outcome,
     if (outcome->status == STATUS_ALREADY_EXISTS && outcome->has_alias) {
         snprintf(field, sizeof field, "%s", problem->field);
         problem_set(problem, STATUS_ALREADY_EXISTS, field,
-                    "'%.*s' is the SKU '%.*s' already, and stays so",
+                    "'%.*s' already belongs to the SKU '%.*s' and cannot be reassigned",
                     (int)alias->identifier.size, (const char *)alias->identifier.data,
                     (int)alias->sku_id.size, (const char *)alias->sku_id.data);
     }

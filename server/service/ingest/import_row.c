@@ -36,7 +36,7 @@ static enum status import_take_buckets(const Souk__V1__ImportStock *stock,
     for (size_t i = 0; i < sizeof buckets / sizeof buckets[0]; i++) {
         if (buckets[i].set && buckets[i].value < 0) {
             return problem_set(problem, STATUS_INVALID, buckets[i].field,
-                               "%s: not below 0", buckets[i].field);
+                               "%s: must not be negative", buckets[i].field);
         }
         if (buckets[i].set) {
             out->mask |= 1u << buckets[i].bucket;

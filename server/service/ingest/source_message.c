@@ -24,15 +24,14 @@ static enum status source_take_change(const Souk__V1__StockUpdate *update,
     case SOUK__V1__STOCK_UPDATE__CHANGE_QUANTITY:
         if (update->quantity < 0) {
             return problem_set(problem, STATUS_INVALID, "quantity",
-                               "quantity: not below 0");
+                               "quantity: must not be negative");
         }
         out->absolute = true;
         out->quantity = update->quantity;
         return STATUS_OK;
     case SOUK__V1__STOCK_UPDATE__CHANGE_DELTA:
         if (update->delta == 0 || update->delta == INT64_MIN) {
-            return problem_set(problem, STATUS_INVALID, "delta",
-                               "delta: what came (above 0) or went (below 0)");
+            return problem_set(problem, STATUS_INVALID, "delta", "delta: must not be 0");
         }
         out->quantity = update->delta;
         return STATUS_OK;
@@ -40,7 +39,7 @@ static enum status source_take_change(const Souk__V1__StockUpdate *update,
         break;
     }
     return problem_set(problem, STATUS_INVALID, "change",
-                       "change: give the new quantity, or a delta");
+                       "change: quantity or delta is required");
 }
 
 static enum status source_take_update(const struct service *service,
@@ -58,7 +57,7 @@ static enum status source_take_update(const struct service *service,
     TRY(source_take_change(update, out, problem));
     if ((unsigned)update->reason >= STOCK_REASON_HOLD) {
         return problem_set(problem, STATUS_INVALID, "reason",
-                           "reason: this one is written by the server alone");
+                           "reason: only the server may use this reason");
     }
     if (update->occurred_time != NULL) {
         TRY(check_time("occurred_time", update->occurred_time, &out->occurred_ms,
@@ -197,8 +196,7 @@ enum status source_message_follows(const struct source_intake *intake, uint64_t 
     if (first > intake->next) {
         return problem_set(
             problem, STATUS_SEQUENCE_GAP, "batch.first_sequence",
-            "batch.first_sequence: %llu comes where %llu is expected; go on "
-            "from there",
+            "batch.first_sequence: got %llu, but %llu is expected; resume from there",
             (unsigned long long)first, (unsigned long long)intake->next);
     }
     if (first == 0 || count > INT64_MAX - first) {

@@ -67,10 +67,9 @@ static void source_open_failed(struct source_run *run, enum status status)
         return;
     }
     if (status == STATUS_QUANTITY_LIMIT) {
-        problem_set(
-            &run->open_problem, status, "open.source_id",
-            "as many sources are known as setting sources_max allows; use a known "
-            "source_id, or raise the setting");
+        problem_set(&run->open_problem, status, "open.source_id",
+                    "the number of sources has reached the setting sources_max; use an "
+                    "existing source_id, or raise the setting");
     } else {
         problem_set(&run->open_problem, status,
                     status == STATUS_SOURCE_SUPERSEDED ? "open.source_epoch" : "", "%s",

@@ -22,7 +22,7 @@ static enum status allot_intake(struct edge *edge,
     if (inventory_etag_parse(slice_from_string(request->etag), &allot->etag) !=
         STATUS_OK) {
         return problem_set(problem, STATUS_ETAG_MISMATCH, "etag",
-                           "etag: no level has this one; read the level again");
+                           "etag: malformed; read the level again");
     }
     TRY(check_count("allotments", request->n_allotments, 1, INVENTORY_ALLOTMENTS_MAX,
                     problem));

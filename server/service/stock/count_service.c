@@ -274,7 +274,8 @@ static enum status count_lines(struct edge_many *many,
         TRY(check_id(field, line->sku_id, NULL, problem));
         snprintf(field, sizeof field, "lines[%zu].counted", i);
         if (line->counted < 0) {
-            return problem_set(problem, STATUS_INVALID, field, "%s: not below 0", field);
+            return problem_set(problem, STATUS_INVALID, field, "%s: must not be negative",
+                               field);
         }
         sku_ids[i] = line->sku_id;
     }

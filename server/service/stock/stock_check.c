@@ -39,7 +39,8 @@ static enum status check_lines_take(struct edge_many *many,
         TRY(check_id_or_empty(field, line->location_id, &lines[i].location_id, problem));
         snprintf(field, sizeof field, "lines[%zu].quantity", i);
         if (line->quantity <= 0) {
-            return problem_set(problem, STATUS_INVALID, field, "%s: above 0", field);
+            return problem_set(problem, STATUS_INVALID, field,
+                               "%s: must be greater than 0", field);
         }
         lines[i].quantity = line->quantity;
         sku_ids[i] = line->sku_id;

@@ -287,7 +287,7 @@ static enum status stock_movements_wanted(const Souk__V1__ListMovementsRequest *
         TRY(check_time("end_time", request->end_time, &wanted->end_ms, problem));
         if (wanted->end_ms <= wanted->start_ms || wanted->end_ms <= 0) {
             return problem_set(problem, STATUS_INVALID, "end_time",
-                               "end_time: not after start_time, nothing lies between");
+                               "end_time: must be after start_time");
         }
     }
     if (wanted->reference.size == 0 && wanted->start_ms == 0 && wanted->end_ms == 0 &&

@@ -94,8 +94,8 @@ static void watch_finish_compacted(struct watch *watch, const struct watch_part 
 {
     struct problem problem;
     problem_set(&problem, STATUS_RESUME_POINT_COMPACTED, "resume_token",
-                "older than setting watch_keep_s lets a watch go back; go on from "
-                "oldest_token, or begin with a snapshot");
+                "older than the setting watch_keep_s allows; resume from oldest_token, "
+                "or start with a snapshot");
     watch->places[part->place] = part->answer.inventory.next;
     watch_end(watch, &problem, "oldest_token");
 }
@@ -476,8 +476,8 @@ enum status watch_take_token(struct watch *watch, const char *token,
         }
         if (at == count) {
             return problem_set(problem, STATUS_BAD_TOKEN, "resume_token",
-                               "it does not cover all that is asked for; go on with "
-                               "the same, or with less");
+                               "the token does not cover this filter; resume with the "
+                               "original filter or a narrower one");
         }
         part->phase = WATCH_CHANGES;
         part->next = watch->places[p] = places[at];

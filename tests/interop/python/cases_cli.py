@@ -318,7 +318,7 @@ def test_ctrl_c_says_how_far_an_import_came_and_how_it_goes_on(world):
     _, said = running.communicate(timeout=CALL_SECONDS)
     same(running.returncode, 130)
     assert "of 200000 rows of 'events' are done" in said, said
-    assert "rows already taken are not taken twice" in said and "interrupted" in said, said
+    assert "no row is applied twice" in said and "interrupted" in said, said
     assert not list(path.parent.glob(path.name + ".*")), "rejects of an import without any"
 
 
@@ -329,7 +329,7 @@ def test_an_import_whose_server_goes_away_says_how_it_goes_on(world):
     _, said = running.communicate(timeout=3 * CALL_SECONDS)
     same(running.returncode in (4, 5), True)
     assert "rows of 'events' are done" in said and "--outage" in said, said
-    assert "rows already taken are not taken twice" in said, said
+    assert "no row is applied twice" in said, said
 
 
 def test_variants_are_made_of_a_product_by_hand(world):

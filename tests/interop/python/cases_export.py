@@ -223,7 +223,7 @@ def test_an_export_goes_on_behind_what_its_note_counts(world):
             "stamps": []}))
         path.unlink()
         told, said = souk(server, "export", "events", str(path))
-        assert "going on behind 1000 rows" in said, said
+        assert "resuming after 1000 rows" in said, said
         same((told["rows"], path.read_bytes() == whole), (6000, True))
         assert not part.exists() and not note.exists()
         # Another list under the same name is no beginning of this one.
@@ -251,7 +251,7 @@ def test_an_interrupted_export_says_how_it_goes_on(world):
         assert run.returncode == 130 and "run the same command again" in said, said
         assert not path.exists()
         told, said = souk(server, "export", "events", str(path))
-        assert "going on" in said, said
+        assert "resuming" in said, said
         lines = path.read_text().splitlines()
         same((told["rows"], len(lines), len(set(lines))), (1000, 1001, 1001))
 

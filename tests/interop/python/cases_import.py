@@ -136,7 +136,7 @@ def test_bad_rows_are_named_and_the_others_taken(world):
           (22, "INVALID", "sku_id"), (23, "INVALID", "sku.name"),
           (24, "INVALID", "update_mask"), (25, "INVALID", "update_mask")])
     same(ack.failures[2].status.message, "no SKU 'not-there'; create it with UpsertSku")
-    assert ack.failures[5].status.message.startswith("sku_id: missing")
+    assert ack.failures[5].status.message.startswith("sku_id is required")
     same((ack.applied, ack.through_line), (2, 25))
     same(server.level(f"{prefix}-1", f"{prefix}-shop").on_hand, 7)
 

@@ -95,7 +95,7 @@ def test_an_identifier_that_is_another_skus_is_refused_and_named(world):
     rows = str(write(world, f"identifier,sku_id\n{name},{sku}\n{name},{other}\n"))
     done, said = souk(server, "import", "identifiers", rows, code=1)
     same((done["applied"], done["rejected"]), (1, 1))
-    assert f"'{name}' is the SKU '{sku}'" in said, said
+    assert f"'{name}' already belongs to the SKU '{sku}'" in said, said
     for missing in ("channel", "allotted"):  # and what is lacking in a file of allotments
         columns = {"sku_id": sku, "location_id": "main", "channel": "web", "allotted": "5%"}
         columns[missing] = ""

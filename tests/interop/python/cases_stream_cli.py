@@ -39,7 +39,7 @@ def test_a_file_is_streamed_once_and_goes_on_as_it_grows(world):
         more.write(rows(sku, 30, 1200))
     summary, err = run(world, server, file, "--source", source)
     same((summary["sent"], summary["applied"], summary["through"]), (30, 30, 1230))
-    assert f"{source} is known up to row 1200" in err, err
+    assert f"{source} is applied up to row 1200" in err, err
     same(server.level(sku).on_hand, 1230)
 
 
@@ -134,7 +134,7 @@ def test_refused_rows_are_mended_in_their_own_file_and_streamed_again(world):
     same(lines[0], "line,reason,message," + HEADER.strip())
     same([line.rsplit('",', 1)[1] for line in lines[1:]],
          [f"{late},main,3,,,x y,", f"{sku},main,bad,,,,"])
-    assert "Mended there" in err, err
+    assert "Correct them there" in err, err
     server.sku(late)
     rejects.write_text(rejects.read_text().replace("main,bad", "main,2"))
     summary, _ = run(world, server, rejects, "--source", source + "-mended")
@@ -147,10 +147,10 @@ def test_another_file_under_the_name_of_a_source_is_refused_before_it_is_passed_
     file.write_text(HEADER + rows(sku, 5))
     run(world, server, file, "--source", source)
     for text, told in ((HEADER + rows(sku, 4) + f"{sku},main,+9,,receipt,row 5,\n" + rows(sku, 9, 5),
-                        "first 5 rows are not those"),
-                       (HEADER + f"{sku},main,+9,,,,\n", "has 1 rows, and 5 were taken"),
+                        "first 5 rows differ from those"),
+                       (HEADER + f"{sku},main,+9,,,,\n", "has 1 rows, but 5 were already applied"),
                        (HEADER.replace("delta,quantity", "quantity,delta") + rows(sku, 7),
-                        "first 5 rows are not those")):
+                        "first 5 rows differ from those")):
         file.write_text(text)
         _, err = run(world, server, file, "--source", source, code=1)
         assert told in err and "--epoch" in err, err
@@ -181,7 +181,7 @@ def test_another_file_is_refused_though_the_first_one_was_stopped(world):
     file.write_text(HEADER + f"{sku},main,+9,,,,\n" * 5)
     for words in ((), ("--stop-on-error",)):
         _, err = run(world, server, file, "--source", source, *words, code=1)
-        assert "first 2 rows are not those" in err, err
+        assert "first 2 rows differ from those" in err, err
     same(server.level(sku).on_hand, 2)
 
 
@@ -193,11 +193,11 @@ def test_another_file_is_refused_though_the_first_one_was_killed(world):
     text = HEADER + "".join(f"{skus[i % 8]},main,+1,,,row {i},\n" for i in range(700))
     killed_once(server, ("stock", "stream", "-", "--source", source, "--rejects",
                          str(world.work / "rejects.csv")), text, lambda: total() == 700)
-    for other, told in ((text.replace("row 0", "row x") + rows(skus[0], 900), "are not those"),
-                        (HEADER + rows(skus[0], 9), "has 9 rows, and 700 were taken")):
+    for other, told in ((text.replace("row 0", "row x") + rows(skus[0], 900), "differ from those"),
+                        (HEADER + rows(skus[0], 9), "has 9 rows, but 700 were already applied")):
         file.write_text(other)
         _, err = run(world, server, file, "--source", source, code=1)
-        assert told in err and "Nothing of it was sent" in err, err
+        assert told in err and "nothing was sent" in err, err
         same(total(), 700)
     file.write_text(text + rows(skus[0], 900))
     run(world, server, file, "--source", source)
@@ -216,7 +216,7 @@ def test_another_catalogue_is_refused_though_the_first_one_was_killed(world):
     file.write_text("sku_id,name\n" + "".join(f"{name}-{i},x\n" for i in range(5, 9)))
     process = start_souk(server, "sku", "stream", str(file), "--source", source)
     _, err = process.communicate(timeout=60)
-    assert process.returncode == 1 and "first 2 rows are not those" in err, err
+    assert process.returncode == 1 and "first 2 rows differ from those" in err, err
     same(there(f"{name}-8"), False)
 
 
@@ -253,7 +253,7 @@ def test_a_refused_row_stops_the_stream_by_choice_and_is_taken_once_mended(world
     words = (file, "--source", source, "--stop-on-error")
     _, err = run(world, server, *words, code=1)
     assert "update 3: no SKU" in err and late in err, err
-    assert "connection is lost" not in err and "1 rows were refused" in err, err
+    assert "connection is lost" not in err and "1 rows were rejected" in err, err
     server.sku(late)
     summary, _ = run(world, server, *words)
     same((summary["known_before"], summary["through"]), (2, 5))

@@ -44,7 +44,7 @@ TEST(next_step, fills_in_what_was_typed)
         "souk hold commit H1   comes first");
     EXPECT_STRING(
         after("hold commit H1", SOUK_FAILED_PRECONDITION, "HOLD_EXPIRED", ""),
-        "souk hold commit H1 --retake   takes its units again, if they are there");
+        "souk hold commit H1 --retake   reserves its units again, if they are available");
 }
 
 TEST(next_step, names_the_list_of_what_is_missing)
@@ -80,7 +80,7 @@ TEST(next_step, of_an_import_without_a_server_is_to_run_it_again)
 {
     EXPECT(strstr(after("import stock f.csv", SOUK_UNAVAILABLE, "", ""), "--outage") !=
            NULL);
-    EXPECT(strstr(step, "not taken twice") != NULL);
+    EXPECT(strstr(step, "no row is applied twice") != NULL);
 }
 
 TEST(next_step, of_a_hold_looks_at_the_hold)
@@ -122,7 +122,7 @@ TEST(next_step, of_a_request_settled_as_not_applied_is_a_new_one)
 TEST(next_step, is_there_for_every_failure)
 {
     EXPECT_STRING(after("stock get a/b", SOUK_INVALID_ARGUMENT, "INVALID", "sku_id"),
-                  "souk stock get --help   shows what it takes");
+                  "souk stock get --help   shows the usage");
     for (int code = SOUK_CANCELLED; code <= SOUK_UNAUTHENTICATED; code++) {
         EXPECT(after("sku list", (enum souk_code)code, "", "")[0] != '\0');
     }
