@@ -28,6 +28,7 @@ pkg_check_modules(PROTOBUF_C REQUIRED IMPORTED_TARGET libprotobuf-c)
 pkg_check_modules(LIBUV REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
+find_library(ROARING_LIBRARY roaring REQUIRED)
 
 # Some sixty programs link gRPC: a fifth of the time with this linker, where it is there.
 include(CheckLinkerFlag)

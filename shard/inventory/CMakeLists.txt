@@ -3,4 +3,5 @@
 souk_sources(sources)
 souk_library(souk_inventory
   SOURCES ${sources}
-  PUBLIC souk_base souk_storage)
+  PUBLIC souk_base souk_storage
+  PRIVATE ${ROARING_LIBRARY})

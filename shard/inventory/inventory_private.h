@@ -19,6 +19,7 @@
 #include "shard/inventory/allot.h"
 #include "shard/inventory/hold.h"
 #include "shard/inventory/inventory.h"
+#include "shard/inventory/sku_index.h"
 #include "shard/inventory/source_lane.h"
 #include "shard/inventory/table.h"
 #include "shard/storage/store.h"
@@ -132,10 +133,12 @@ struct level_row {
     int64_t claim;                       /* scratch of one command; 0 between commands */
     struct level_stamps *stamps;         /* NULL: no source has told of it with a time */
     struct level_allotments *allotments; /* NULL: none */
+    bool indexed[SKU_STOCK_TERMS];       /* the stock terms that the index has of it */
 };
 
 struct sku_row {
     struct table_node node;
+    struct sku_index_entry indexed;
     struct list dirty;
     uint8_t *document; /* as stored */
     size_t document_size;
@@ -211,6 +214,7 @@ struct apply_context {
 struct inventory {
     struct inventory_options options;
     struct table skus;
+    struct sku_index *index;
     struct table locations;
     struct table aliases;
     struct table products;

@@ -121,6 +121,7 @@ static void catalog_sku_store(struct inventory *inventory, struct sku_row *row,
     struct buffer document;
     buffer_init(&document);
     rows_sku_encode(&document, sku);
+    sku_index_forget(inventory->index, row);
     inventory->row_bytes -= row->document_size;
     free(row->document);
     row->document = memory_copy(document.data, document.size);
@@ -130,6 +131,7 @@ static void catalog_sku_store(struct inventory *inventory, struct sku_row *row,
     row->etag = sku->etag;
     buffer_close(&document);
     state_dirty(inventory, &inventory->dirty_skus, &row->dirty, row->document_size);
+    sku_index_put(inventory->index, row, sku);
     state_tell_put(inventory, row, sku);
 }
 
@@ -299,6 +301,7 @@ void catalog_sku_delete(struct inventory *inventory,
         inventory->level_count--;
     }
     flush_delete_sku(inventory, row);
+    sku_index_remove(inventory->index, row);
     state_tell_remove(inventory, row);
     list_remove(&row->dirty);
     table_remove(&inventory->skus, &row->node);

@@ -4,60 +4,7 @@
 #include <stdio.h>
 
 #include "shard/base/assert.h"
-
-enum filter_field {
-    FILTER_SKU_ID,
-    FILTER_PRODUCT_ID,
-    FILTER_NAME,
-    FILTER_BRAND,
-    FILTER_CATEGORY,
-    FILTER_PRICE,
-    FILTER_CURRENCY,
-    FILTER_ATTRIBUTE,
-};
-
-enum filter_compare {
-    FILTER_EQUAL,
-    FILTER_NOT_EQUAL,
-    FILTER_LESS,
-    FILTER_LESS_EQUAL,
-    FILTER_GREATER,
-    FILTER_GREATER_EQUAL,
-    FILTER_HAS,
-    FILTER_PRESENT, /* ":*" */
-};
-
-/* units + nanos / 1e9, both of one sign. */
-struct filter_number {
-    int64_t units;
-    int32_t nanos;
-};
-
-struct filter_value {
-    struct slice text; /* as written, without quotes */
-    bool is_number;
-    bool is_flag;
-    bool flag;
-    struct filter_number number;
-};
-
-enum filter_kind {
-    FILTER_AND,
-    FILTER_OR,
-    FILTER_TEST,
-};
-
-struct filter {
-    enum filter_kind kind;
-    bool negated;
-    struct filter *next;  /* of the parent's parts */
-    struct filter *parts; /* AND, OR: at least one */
-    /* TEST */
-    enum filter_field field;
-    enum filter_compare compare;
-    struct slice name; /* ATTRIBUTE */
-    struct filter_value value;
-};
+#include "shard/inventory/query/filter_private.h"
 
 /* --- Words ------------------------------------------------------------------------- */
 
@@ -118,8 +65,11 @@ static enum status filter_read_quoted(struct filter_parser *parser)
     const uint8_t *data = parser->text.data;
     size_t at = parser->next;
     uint8_t quote = data[at++];
-    uint8_t *plain = arena_alloc(parser->arena, parser->text.size - at + 1);
-    size_t size = 0;
+    size_t size = 0, end = at;
+    while (end < parser->text.size && data[end] != quote) {
+        end += data[end] == '\\' ? 2 : 1;
+    }
+    uint8_t *plain = arena_alloc(parser->arena, end - at + 1);
     if (plain == NULL) {
         return filter_memory(parser);
     }
@@ -229,11 +179,20 @@ static bool filter_number_read(struct slice text, struct filter_number *out)
     return digits > 0 && i == text.size;
 }
 
+bool filter_prefixed(struct slice field, const char *prefix, struct slice *out_name)
+{
+    size_t size = strlen(prefix);
+    if (field.size < size || memcmp(field.data, prefix, size) != 0) {
+        return false;
+    }
+    *out_name = slice_of(field.data + size, field.size - size);
+    return true;
+}
+
 static enum status filter_read_field(struct filter_parser *parser, struct filter *test)
 {
     static const char *const names[] = {
         "sku_id", "product_id", "name", "brand", "category", "price", "price.currency"};
-    static const char prefix[] = "attributes.";
     struct slice word = parser->token.text;
     if (parser->token.kind != FILTER_WORD) {
         return filter_fail(parser, parser->token.at,
@@ -245,21 +204,21 @@ static enum status filter_read_field(struct filter_parser *parser, struct filter
             return filter_advance(parser);
         }
     }
-    if (word.size < sizeof prefix - 1 ||
-        memcmp(word.data, prefix, sizeof prefix - 1) != 0) {
+    bool option = filter_prefixed(word, "options.", &test->name);
+    if (!option && !filter_prefixed(word, "attributes.", &test->name)) {
         return filter_fail(parser, parser->token.at,
                            "one of sku_id, product_id, name, brand, category, price, "
-                           "price.currency and attributes.NAME");
+                           "price.currency, options.NAME and attributes.NAME");
     }
-    test->field = FILTER_ATTRIBUTE;
-    test->name = slice_of(word.data + sizeof prefix - 1, word.size - sizeof prefix + 1);
+    test->field = option ? FILTER_OPTION : FILTER_ATTRIBUTE;
     TRY(filter_advance(parser));
     if (test->name.size > 0) {
         return STATUS_OK;
     }
     if (parser->token.kind != FILTER_QUOTED || parser->token.text.size == 0) {
         return filter_fail(parser, parser->token.at,
-                           "the attribute's name after \"attributes.\"");
+                           option ? "the option's name after \"options.\""
+                                  : "the attribute's name after \"attributes.\"");
     }
     test->name = parser->token.text;
     return filter_advance(parser);
@@ -438,8 +397,13 @@ static bool filter_ordered(enum filter_compare compare, int order)
 
 static bool filter_holds(struct slice text, struct slice part)
 {
-    for (size_t i = 0; i + part.size <= text.size; i++) {
-        if (part.size == 0 || memcmp(text.data + i, part.data, part.size) == 0) {
+    if (part.size == 0 || part.size > text.size) {
+        return part.size == 0;
+    }
+    const uint8_t *end = text.data + (text.size - part.size) + 1;
+    for (const uint8_t *at = text.data;
+         (at = memchr(at, part.data[0], (size_t)(end - at))) != NULL; at++) {
+        if (memcmp(at, part.data, part.size) == 0) {
             return true;
         }
     }
@@ -491,10 +455,11 @@ static bool filter_flag(const struct filter *test, bool flag)
     return filter_ordered(test->compare, (int)flag - (int)test->value.flag);
 }
 
-static bool filter_attribute(const struct filter *test, const struct inventory_sku *sku)
+static bool filter_attribute(const struct filter *test,
+                             const struct inventory_attribute *attributes, uint32_t count)
 {
-    for (uint32_t i = 0; i < sku->attribute_count; i++) {
-        const struct inventory_attribute *attribute = &sku->attributes[i];
+    for (uint32_t i = 0; i < count; i++) {
+        const struct inventory_attribute *attribute = &attributes[i];
         if (!slice_equal(attribute->name, test->name)) {
             continue;
         }
@@ -556,7 +521,9 @@ static bool filter_test(const struct filter *test, const struct inventory_sku *s
         return filter_number(test,
                              (struct filter_number){sku->price.units, sku->price.nanos});
     case FILTER_ATTRIBUTE:
-        return filter_attribute(test, sku);
+        return filter_attribute(test, sku->attributes, sku->attribute_count);
+    case FILTER_OPTION:
+        return filter_attribute(test, sku->options, sku->option_count);
     }
     UNREACHABLE();
 }
@@ -578,4 +545,20 @@ bool filter_match(const struct filter *filter, const struct inventory_sku *sku)
         }
     }
     return match != filter->negated;
+}
+
+struct filter_measures filter_measure(const struct filter *filter)
+{
+    struct filter_measures sum = {0};
+    if (filter != NULL && filter->kind == FILTER_TEST) {
+        return (struct filter_measures){.tests = 1,
+                                        .options = filter->field == FILTER_OPTION};
+    }
+    for (const struct filter *part = filter != NULL ? filter->parts : NULL; part != NULL;
+         part = part->next) {
+        struct filter_measures measures = filter_measure(part);
+        sum.tests += measures.tests;
+        sum.options = sum.options || measures.options;
+    }
+    return sum;
 }

@@ -9,7 +9,7 @@
  *     term        = [ "NOT" | "-" ] simple
  *     simple      = "(" expression ")" | field comparator value
  *     field       = "sku_id" | "product_id" | "name" | "brand" | "category" | "price"
- *                 | "price.currency" | "attributes." name
+ *                 | "price.currency" | "attributes." name | "options." name
  *     comparator  = "=" | "!=" | "<" | "<=" | ">" | ">=" | ":"
  *     value       = quoted text | number | "true" | "false" | bare text | "*" (after ":")
  *     name        = bare text | quoted text
@@ -52,5 +52,14 @@ MUST_USE enum status filter_parse(struct slice text, struct arena *arena,
                                   struct problem *problem);
 /* NULL matches every SKU. */
 bool filter_match(const struct filter *filter, const struct inventory_sku *sku);
+
+struct filter_measures {
+    uint32_t tests; /* comparisons */
+    bool options;   /* one of them is on options.NAME, which needs feature level 2 */
+};
+struct filter_measures filter_measure(const struct filter *filter);
+
+/* Whether a field begins with a prefix such as "options."; `out_name` is what follows it. */
+bool filter_prefixed(struct slice field, const char *prefix, struct slice *out_name);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Queries: pure functions of the applied log. */
 #include "shard/inventory/inventory_private.h"
-#include "shard/inventory/query/filter.h"
+#include "shard/inventory/query/row_scan.h"
 
 uint32_t read_page_size(const struct inventory_query *query)
 {
@@ -118,45 +118,29 @@ static enum status read_identifier(const struct inventory *inventory,
     return STATUS_OK;
 }
 
-static bool read_is_sellable(const struct inventory_query *query,
-                             const struct sku_row *sku)
-{
-    const struct inventory_demand *demand = &query->demand;
-    for (uint32_t i = 0; i < sku->level_count && sku->state == SKU_STATE_ACTIVE; i++) {
-        const struct level_row *level = sku->levels[i];
-        if (read_location_wanted(query, level) &&
-            read_channel_served(level->location->view, demand->channel) &&
-            level_room(level, demand->channel, demand->allow_backorder) >=
-                (demand->quantity > 0 ? demand->quantity : 1)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static enum status read_sku_list(struct read_page *page)
+/* Only matches take memory, and a filtered page ends after a bounded amount of work. */
+static enum status read_sku_page(struct read_page *page, struct row_scan *scan)
 {
     const struct inventory_query *query = page->query;
-    struct inventory_sku *skus =
-        read_page_items(page, page->inventory->skus.count, sizeof *skus);
+    struct inventory_sku *skus = NULL;
     struct table_node *node = read_page_start(page, &page->inventory->skus);
-    const struct filter *filter = NULL;
-    struct problem problem;
     uint32_t count = 0, looked = 0;
-    if (skus == NULL) {
-        return STATUS_TOO_LARGE;
-    }
-    TRY(filter_parse(query->filter, page->arena, &filter, &problem));
-    for (; node != NULL && !read_page_full(page, count) &&
+    for (; node != NULL && !read_page_full(page, count) && !row_scan_exhausted(scan) &&
            (query->look_max == 0 || looked < query->look_max);
          node = table_next(&page->inventory->skus, node)) {
         const struct sku_row *sku = CONTAINER_OF(node, struct sku_row, node);
         looked++;
-        if (query->sellable && !read_is_sellable(query, sku)) {
+        if ((query->sellable && !row_scan_sellable(scan, query, sku)) ||
+            !row_scan_match(scan, sku)) {
             continue;
         }
-        TRY(view_sku(sku, page->arena, &skus[count]));
-        count += filter_match(filter, &skus[count]) ? 1 : 0;
+        if (skus == NULL) {
+            skus = read_page_items(page, page->inventory->skus.count, sizeof *skus);
+        }
+        if (skus == NULL) {
+            return STATUS_TOO_LARGE;
+        }
+        TRY(view_sku(sku, page->arena, &skus[count++]));
     }
     page->out->looked = looked;
     if (node != NULL) {
@@ -167,6 +151,17 @@ static enum status read_sku_list(struct read_page *page)
     page->out->skus = skus;
     page->out->sku_count = count;
     return STATUS_OK;
+}
+
+static enum status read_sku_list(struct read_page *page)
+{
+    struct row_scan scan;
+    enum status status = row_scan_init(&scan, page->query->filter);
+    if (status == STATUS_OK) {
+        status = read_sku_page(page, &scan);
+    }
+    row_scan_close(&scan);
+    return status;
 }
 
 static enum status read_product(const struct inventory *inventory,
@@ -414,7 +409,8 @@ static void read_counters(const struct inventory *inventory,
         .request_bytes = inventory->request_bytes,
         .imports = inventory->lanes.lanes.count,
         .imports_refused = inventory->lanes.refused_count,
-        .memory_bytes = inventory->row_bytes + inventory->request_bytes,
+        .memory_bytes = inventory->row_bytes + inventory->request_bytes +
+                        sku_index_memory_bytes(inventory->index),
     };
 }
 

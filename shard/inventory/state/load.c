@@ -102,6 +102,7 @@ static enum status load_sku(struct load *load, const struct key_state *key,
     row->state = sku.state;
     row->etag = sku.etag;
     load->sku = row;
+    sku_index_put(inventory->index, row, &sku);
     state_tell_put(inventory, row, &sku);
     return STATUS_OK;
 }
@@ -157,6 +158,7 @@ static enum status load_level(struct load *load, const struct key_state *key,
     }
     level = state_level_add(inventory, sku, location);
     memcpy(level->buckets, stored.buckets, sizeof level->buckets);
+    sku_index_level(inventory->index, level);
     level->etag = stored.etag;
     level->update_ms = stored.update_ms;
     level->movement_sequence = stored.movement_sequence;

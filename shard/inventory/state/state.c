@@ -28,6 +28,7 @@ struct inventory *inventory_new(const struct inventory_options *options)
     inventory->options = *options;
     table_init(&inventory->skus, options->range.start,
                options->range.end - options->range.start);
+    inventory->index = sku_index_new(options->hash_seed);
     table_init(&inventory->locations, 0, 0);
     table_init(&inventory->aliases, options->range.start,
                options->range.end - options->range.start);
@@ -118,6 +119,7 @@ void inventory_free(struct inventory *inventory)
             LIST_ENTRY(list_pop(&inventory->blocks), struct ledger_block, blocks));
     }
     table_close(&inventory->skus);
+    sku_index_free(inventory->index);
     table_close(&inventory->locations);
     table_close(&inventory->aliases);
     table_close(&inventory->products);

@@ -100,6 +100,7 @@ static void level_become(struct inventory *inventory, struct level_row *level,
     inventory->units_on_hand +=
         (wide)buckets[STOCK_BUCKET_ON_HAND] - level->buckets[STOCK_BUCKET_ON_HAND];
     memcpy(level->buckets, buckets, sizeof level->buckets);
+    sku_index_level(inventory->index, level);
     level->movement = movement->position;
     level->movement_sequence = movement->sequence;
     level->etag = state_etag_mint(inventory);

@@ -201,9 +201,10 @@ TEST(filter, that_is_wrong_is_refused_with_the_column_and_what_was_expected)
     expect_refused("price = 9223372036854775808",
                    "filter, column 9: expected a number with up to 9 decimals, such as "
                    "19.90");
-    expect_refused("größe = 1", "filter, column 1: expected one of sku_id, product_id, "
-                                "name, brand, category, price, price.currency and "
-                                "attributes.NAME");
+    expect_refused("größe = 1",
+                   "filter, column 1: expected one of sku_id, product_id, "
+                   "name, brand, category, price, price.currency, options.NAME and "
+                   "attributes.NAME");
     expect_refused("name = ö weight = 1",
                    "filter, column 10: expected AND, OR or the end");
     expect_refused("(name = a", "filter, column 10: expected AND, OR or )");

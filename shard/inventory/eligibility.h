@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Which SKUs of a shard may be recommended: ACTIVE, matching a filter, and in stock as
+ * demanded. The bitmaps of the shard's index select candidates; whatever they cannot decide
+ * (substrings, ranges, quantities, allotments) is checked row by row.
+ *
+ * One call reads one slice, in the order of SKU hashes, with bounded work and memory. The
+ * cursor is a hash, so the next slice may be read from any replica.
+ *
+ * Called between log entries, on the loop that owns the shard.
+ */
+#ifndef SOUK_SHARD_INVENTORY_ELIGIBILITY_H
+#define SOUK_SHARD_INVENTORY_ELIGIBILITY_H
+
+#include "shard/base/arena.h"
+#include "shard/inventory/query.h"
+
+struct inventory;
+
+enum {
+    ELIGIBILITY_SLICE_MAX = 2048,  /* SKUs that one slice returns */
+    ELIGIBILITY_TERMS_MAX = 2048,  /* of `without` */
+    ELIGIBILITY_LOOKUP_MAX = 8192, /* hashes of one lookup */
+};
+
+struct eligibility_query {
+    struct slice filter; /* query/filter.h */
+    bool in_stock;       /* false: the locations and the demand do not restrict */
+    const struct slice *location_ids; /* none: all */
+    uint32_t location_count;
+    struct inventory_demand demand;
+    const uint64_t *without; /* terms (sku_term.h) whose SKUs are omitted */
+    uint32_t without_count;
+    uint64_t from;           /* the lowest SKU hash of the slice */
+    uint32_t limit;          /* 1 .. ELIGIBILITY_SLICE_MAX */
+    uint32_t candidates_max; /* with more candidates they are only counted; 0: no limit */
+    bool with_create_ms;
+};
+
+struct eligibility_slice {
+    /* SKUs of the whole shard that the bitmaps select: an upper bound of the eligible. Its
+     * sum over the shards does not depend on how many shards there are. */
+    uint64_t candidates;
+    const uint64_t *hashes;   /* ascending */
+    const int64_t *create_ms; /* beside `hashes`, if requested */
+    uint32_t count;
+    bool more;
+    uint64_t next;             /* with `more`: the next slice's `from` */
+    bool channel_unserved;     /* no location at all serves the demand's channel */
+    uint32_t location_missing; /* 1 + the index of an unknown location; 0: all exist */
+};
+
+/* The slice lives in the arena. INVALID (a limit), BAD_FILTER, TOO_LARGE (arena). */
+MUST_USE enum status inventory_eligible(const struct inventory *inventory,
+                                        const struct eligibility_query *query,
+                                        struct arena *arena,
+                                        struct eligibility_slice *out);
+
+struct eligibility_identity {
+    uint64_t sku_hash; /* 0: the hash is of no SKU id, alias or GTIN of this shard */
+    uint64_t
+        product; /* the SKU's product term; 0 without one, and for an alias or GTIN */
+};
+
+/* Identifies the SKU whose id, or whose canonical alias or GTIN, has this hash. */
+struct eligibility_identity inventory_identify(const struct inventory *inventory,
+                                               uint64_t hash);
+
+#endif

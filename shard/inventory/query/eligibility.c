@@ -1,0 +1,312 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/inventory/eligibility.h"
+
+#include <roaring/roaring.h>
+#include <stdlib.h>
+
+#include "shard/inventory/query/filter_private.h"
+#include "shard/inventory/query/row_scan.h"
+#include "shard/inventory/state/rows.h"
+
+enum {
+    /* With more locations, "in stock anywhere" selects and the rows decide. */
+    ELIGIBILITY_LOCATIONS_UNITED_MAX = 32,
+    /* Few candidates are sorted by hash. Many are met by walking the table in hash order,
+     * which stops as soon as the slice is full. */
+    ELIGIBILITY_SORTED_MAX = 4096,
+    ELIGIBILITY_SPARSE_RATIO = 4,
+    ELIGIBILITY_WALK_WORK = 3, /* of stepping to a row */
+};
+
+/* One slice being read. */
+struct reading {
+    const struct inventory *inventory;
+    const struct eligibility_query *query;
+    struct inventory_query stock; /* the locations and the demand */
+    struct row_scan scan;
+    roaring_bitmap_t *candidates;
+    bool exact; /* every candidate matches the filter */
+    uint64_t *hashes;
+    int64_t *create_ms;
+    struct eligibility_slice *out;
+};
+
+/* --- Locations ----------------------------------------------------------------------- */
+
+static const struct location_row *location_next(const struct inventory *inventory,
+                                                const struct location_row *row)
+{
+    struct table_node *node =
+        table_next(&inventory->locations, row != NULL ? &row->node : NULL);
+    return node != NULL ? CONTAINER_OF(node, struct location_row, node) : NULL;
+}
+
+/* The first location after `row` (NULL: the first of all) that serves the channel. */
+static const struct location_row *location_serving(const struct inventory *inventory,
+                                                   const struct location_row *row,
+                                                   struct slice channel)
+{
+    do {
+        row = location_next(inventory, row);
+    } while (row != NULL && !read_channel_served(row->view, channel));
+    return row;
+}
+
+static void locations_check(const struct reading *reading)
+{
+    const struct eligibility_query *query = reading->query;
+    for (uint32_t i = query->location_count; i > 0; i--) {
+        if (state_location_find(reading->inventory, query->location_ids[i - 1]) == NULL) {
+            reading->out->location_missing = i;
+        }
+    }
+    reading->out->channel_unserved =
+        query->demand.channel.size > 0 &&
+        location_serving(reading->inventory, NULL, query->demand.channel) == NULL;
+}
+
+/* The locations whose stock counts. False: all do, or too many to list. */
+static bool locations_list(const struct reading *reading,
+                           struct slice out_ids[ELIGIBILITY_LOCATIONS_UNITED_MAX],
+                           uint32_t *out_count)
+{
+    const struct eligibility_query *query = reading->query;
+    const struct location_row *row = NULL;
+    uint32_t count = query->location_count;
+    if (count > ELIGIBILITY_LOCATIONS_UNITED_MAX ||
+        (count == 0 && query->demand.channel.size == 0)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        out_ids[i] = query->location_ids[i];
+    }
+    while (query->location_count == 0 &&
+           (row = location_serving(reading->inventory, row, query->demand.channel)) !=
+               NULL) {
+        if (count == ELIGIBILITY_LOCATIONS_UNITED_MAX) {
+            return false;
+        }
+        out_ids[count++] = row->node.id;
+    }
+    *out_count = count;
+    return true;
+}
+
+/* --- Candidates ---------------------------------------------------------------------- */
+
+static void candidates_intersect(struct reading *reading, roaring_bitmap_t *other)
+{
+    roaring_bitmap_and_inplace(reading->candidates, other);
+    roaring_bitmap_free(other);
+}
+
+static roaring_bitmap_t *candidates_in_stock(const struct reading *reading)
+{
+    const struct inventory *inventory = reading->inventory;
+    struct slice ids[ELIGIBILITY_LOCATIONS_UNITED_MAX];
+    uint32_t count = 0;
+    uint64_t anywhere = sku_term_present(
+        inventory->options.hash_seed,
+        reading->query->demand.allow_backorder ? SKU_TERM_ORDERABLE : SKU_TERM_IN_STOCK,
+        (struct slice){0});
+    roaring_bitmap_t *bitmap = roaring_bitmap_create();
+    ASSERT(bitmap != NULL);
+    if (!locations_list(reading, ids, &count)) {
+        sku_index_unite(inventory->index, anywhere, bitmap);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        sku_index_unite(inventory->index, sku_term_text(anywhere, ids[i]), bitmap);
+    }
+    return bitmap;
+}
+
+static void candidates_select(struct reading *reading)
+{
+    const struct inventory *inventory = reading->inventory;
+    const struct eligibility_query *query = reading->query;
+    sku_index_unite(inventory->index,
+                    sku_term_present(inventory->options.hash_seed, SKU_TERM_ACTIVE,
+                                     (struct slice){0}),
+                    reading->candidates);
+    if (reading->scan.filter != NULL) {
+        candidates_intersect(
+            reading, filter_candidates(reading->scan.filter, inventory, &reading->exact));
+    }
+    if (query->in_stock) {
+        candidates_intersect(reading, candidates_in_stock(reading));
+    }
+    for (uint32_t i = 0; i < query->without_count; i++) {
+        sku_index_subtract(inventory->index, query->without[i], reading->candidates);
+    }
+}
+
+/* --- The slice ----------------------------------------------------------------------- */
+
+/* False when the slice ends before this row. */
+static bool slice_has_room(struct reading *reading, const struct sku_row *row)
+{
+    struct eligibility_slice *out = reading->out;
+    out->more = out->count == reading->query->limit || row_scan_exhausted(&reading->scan);
+    out->next = out->more ? row->node.hash : 0;
+    return !out->more;
+}
+
+static void slice_consider(struct reading *reading, const struct sku_row *row)
+{
+    if ((!reading->exact && !row_scan_match(&reading->scan, row)) ||
+        (reading->query->in_stock &&
+         !row_scan_sellable(&reading->scan, &reading->stock, row))) {
+        return;
+    }
+    if (reading->create_ms != NULL) {
+        struct inventory_sku sku;
+        row_scan_decode(&reading->scan, row, &sku);
+        reading->create_ms[reading->out->count] = sku.create_ms;
+    }
+    reading->hashes[reading->out->count++] = row->node.hash;
+}
+
+static void slice_walk(struct reading *reading)
+{
+    const struct table *skus = &reading->inventory->skus;
+    for (const struct table_node *node =
+             table_seek(skus, reading->query->from, (struct slice){0});
+         node != NULL; node = table_next(skus, node)) {
+        const struct sku_row *row = CONTAINER_OF(node, const struct sku_row, node);
+        if (!slice_has_room(reading, row)) {
+            return;
+        }
+        reading->scan.work += ELIGIBILITY_WALK_WORK;
+        if (roaring_bitmap_contains(reading->candidates, row->indexed.number)) {
+            slice_consider(reading, row);
+        }
+    }
+}
+
+struct sorted_row {
+    uint64_t hash;
+    const struct sku_row *row;
+};
+
+static int sorted_row_compare(const void *left, const void *right)
+{
+    const struct sorted_row *a = left;
+    const struct sorted_row *b = right;
+    return (a->hash > b->hash) - (a->hash < b->hash);
+}
+
+static void slice_sort(struct reading *reading)
+{
+    size_t candidates = (size_t)reading->out->candidates;
+    uint32_t *numbers = memory_alloc(candidates * sizeof *numbers);
+    struct sorted_row *rows = memory_alloc(candidates * sizeof *rows);
+    size_t count = 0;
+    roaring_bitmap_to_uint32_array(reading->candidates, numbers);
+    for (size_t i = 0; i < candidates; i++) {
+        const struct sku_row *row = sku_index_row(reading->inventory->index, numbers[i]);
+        rows[count] = (struct sorted_row){.hash = row->node.hash, .row = row};
+        count += row->node.hash >= reading->query->from;
+    }
+    qsort(rows, count, sizeof *rows, sorted_row_compare);
+    for (size_t i = 0; i < count && slice_has_room(reading, rows[i].row); i++) {
+        slice_consider(reading, rows[i].row);
+    }
+    free(rows);
+    free(numbers);
+}
+
+static enum status slice_read(struct reading *reading, struct arena *arena)
+{
+    const struct eligibility_query *query = reading->query;
+    struct eligibility_slice *out = reading->out;
+    locations_check(reading);
+    candidates_select(reading);
+    out->candidates = roaring_bitmap_get_cardinality(reading->candidates);
+    out->more = query->candidates_max > 0 && out->candidates > query->candidates_max;
+    if (out->more || out->candidates == 0) {
+        out->next = out->more ? query->from : 0;
+        return STATUS_OK;
+    }
+    size_t room = out->candidates < query->limit ? (size_t)out->candidates : query->limit;
+    out->hashes = reading->hashes = arena_alloc(arena, room * sizeof *reading->hashes);
+    if (query->with_create_ms) {
+        out->create_ms = reading->create_ms =
+            arena_alloc(arena, room * sizeof *reading->create_ms);
+    }
+    if (out->hashes == NULL || (query->with_create_ms && out->create_ms == NULL)) {
+        return STATUS_TOO_LARGE;
+    }
+    if (out->candidates <= ELIGIBILITY_SORTED_MAX &&
+        out->candidates * ELIGIBILITY_SPARSE_RATIO <= reading->inventory->skus.count) {
+        slice_sort(reading);
+    } else {
+        slice_walk(reading);
+    }
+    return STATUS_OK;
+}
+
+enum status inventory_eligible(const struct inventory *inventory,
+                               const struct eligibility_query *query, struct arena *arena,
+                               struct eligibility_slice *out)
+{
+    if (query->limit < 1 || query->limit > ELIGIBILITY_SLICE_MAX ||
+        query->without_count > ELIGIBILITY_TERMS_MAX ||
+        query->location_count > INVENTORY_QUERY_IDS_MAX) {
+        return STATUS_INVALID;
+    }
+    struct reading reading = {.inventory = inventory,
+                              .query = query,
+                              .stock = {.location_ids = query->location_ids,
+                                        .location_count = query->location_count,
+                                        .demand = query->demand},
+                              .candidates = roaring_bitmap_create(),
+                              .exact = true,
+                              .out = out};
+    ASSERT(reading.candidates != NULL);
+    *out = (struct eligibility_slice){0};
+    enum status status = row_scan_init(&reading.scan, query->filter);
+    if (status == STATUS_OK) {
+        status = slice_read(&reading, arena);
+    }
+    row_scan_close(&reading.scan);
+    roaring_bitmap_free(reading.candidates);
+    return status;
+}
+
+/* --- Identities ---------------------------------------------------------------------- */
+
+static uint64_t row_product(const struct inventory *inventory, const struct sku_row *row)
+{
+    _Alignas(16) uint8_t block[ROW_SCAN_SCRATCH_BYTES];
+    struct inventory_sku sku;
+    struct arena scratch;
+    uint64_t product = 0;
+    arena_init(&scratch, block, sizeof block, 0);
+    if (rows_sku_decode(slice_of(row->document, row->document_size), &scratch, &sku) ==
+        STATUS_OK) {
+        product = sku_term_of(inventory->options.hash_seed, &sku, SKU_TERM_PRODUCT,
+                              (struct slice){0});
+    }
+    arena_close(&scratch);
+    return product;
+}
+
+struct eligibility_identity inventory_identify(const struct inventory *inventory,
+                                               uint64_t hash)
+{
+    struct eligibility_identity identity = {0};
+    if (!state_owns(inventory, hash)) {
+        return identity;
+    }
+    const struct table_node *sku = table_find_hash(&inventory->skus, hash);
+    const struct table_node *alias = table_find_hash(&inventory->aliases, hash);
+    if (sku != NULL) {
+        identity.sku_hash = hash;
+        identity.product =
+            row_product(inventory, CONTAINER_OF(sku, const struct sku_row, node));
+    } else if (alias != NULL) {
+        identity.sku_hash = state_hash(
+            inventory, CONTAINER_OF(alias, const struct alias_row, node)->sku_id);
+    }
+    return identity;
+}

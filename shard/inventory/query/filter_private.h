@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The tree of a parsed filter, and its evaluation on the index. Stays in this folder. */
+#ifndef SOUK_SHARD_INVENTORY_QUERY_FILTER_PRIVATE_H
+#define SOUK_SHARD_INVENTORY_QUERY_FILTER_PRIVATE_H
+
+#include "shard/inventory/query/filter.h"
+
+struct inventory;
+struct roaring_bitmap_s;
+
+enum filter_field {
+    FILTER_SKU_ID,
+    FILTER_PRODUCT_ID,
+    FILTER_NAME,
+    FILTER_BRAND,
+    FILTER_CATEGORY,
+    FILTER_PRICE,
+    FILTER_CURRENCY,
+    FILTER_ATTRIBUTE,
+    FILTER_OPTION,
+};
+
+enum filter_compare {
+    FILTER_EQUAL,
+    FILTER_NOT_EQUAL,
+    FILTER_LESS,
+    FILTER_LESS_EQUAL,
+    FILTER_GREATER,
+    FILTER_GREATER_EQUAL,
+    FILTER_HAS,
+    FILTER_PRESENT, /* ":*" */
+};
+
+/* units + nanos / 1e9, both of one sign. */
+struct filter_number {
+    int64_t units;
+    int32_t nanos;
+};
+
+struct filter_value {
+    struct slice text; /* as written, without quotes */
+    bool is_number;
+    bool is_flag;
+    bool flag;
+    struct filter_number number;
+};
+
+enum filter_kind {
+    FILTER_AND,
+    FILTER_OR,
+    FILTER_TEST,
+};
+
+struct filter {
+    enum filter_kind kind;
+    bool negated;
+    struct filter *next;  /* of the parent's parts */
+    struct filter *parts; /* AND, OR: at least one */
+    /* TEST */
+    enum filter_field field;
+    enum filter_compare compare;
+    struct slice name; /* ATTRIBUTE, OPTION */
+    struct filter_value value;
+};
+
+/* Returns a new bitmap (sku_index.h) that has every ACTIVE SKU that the filter matches.
+ * Clears *exact if it may also have ACTIVE SKUs that do not match. */
+struct roaring_bitmap_s *filter_candidates(const struct filter *filter,
+                                           const struct inventory *inventory,
+                                           bool *exact);
+
+#endif

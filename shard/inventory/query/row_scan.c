@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/inventory/query/row_scan.h"
+
+#include "shard/inventory/state/rows.h"
+
+enum {
+    WORK_ROW = 8, /* the cache misses of reaching a row's levels or document */
+    WORK_LOCATIONS_PER_UNIT = 4,
+    WORK_BYTES_PER_UNIT = 128, /* of a document, decoded or searched once */
+};
+
+enum status row_scan_init(struct row_scan *scan, struct slice filter)
+{
+    struct problem problem;
+    scan->filter = NULL;
+    scan->work = 0;
+    arena_init(&scan->parsed, NULL, 0, 0);
+    arena_init(&scan->scratch, scan->block, sizeof scan->block, 0);
+    enum status status = filter_parse(filter, &scan->parsed, &scan->filter, &problem);
+    scan->filter_tests = filter_measure(scan->filter).tests;
+    return status;
+}
+
+void row_scan_close(struct row_scan *scan)
+{
+    arena_close(&scan->parsed);
+    arena_close(&scan->scratch);
+}
+
+bool row_scan_exhausted(const struct row_scan *scan)
+{
+    return scan->work >= ROW_SCAN_SLICE_WORK;
+}
+
+bool row_scan_sellable(struct row_scan *scan, const struct inventory_query *query,
+                       const struct sku_row *row)
+{
+    const struct inventory_demand *demand = &query->demand;
+    scan->work += WORK_ROW;
+    for (uint32_t i = 0; i < row->level_count && row->state == SKU_STATE_ACTIVE; i++) {
+        const struct level_row *level = row->levels[i];
+        scan->work += 1 + query->location_count / WORK_LOCATIONS_PER_UNIT;
+        if (read_location_wanted(query, level) &&
+            read_channel_served(level->location->view, demand->channel) &&
+            level_room(level, demand->channel, demand->allow_backorder) >=
+                (demand->quantity > 0 ? demand->quantity : 1)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An embedding is skipped, not read. */
+static uint64_t document_work(const struct sku_row *row, const struct inventory_sku *sku)
+{
+    return 1 + (row->document_size - sku->embedding.size) / WORK_BYTES_PER_UNIT;
+}
+
+void row_scan_decode(struct row_scan *scan, const struct sku_row *row,
+                     struct inventory_sku *out_sku)
+{
+    arena_reset(&scan->scratch);
+    enum status status = rows_sku_decode(slice_of(row->document, row->document_size),
+                                         &scan->scratch, out_sku);
+    ASSERT(status == STATUS_OK); /* it was decoded or encoded when it was put */
+    out_sku->sku_id = row->node.id;
+    scan->work += WORK_ROW + document_work(row, out_sku);
+}
+
+bool row_scan_match(struct row_scan *scan, const struct sku_row *row)
+{
+    struct inventory_sku sku;
+    if (scan->filter == NULL) {
+        return true;
+    }
+    row_scan_decode(scan, row, &sku);
+    scan->work += scan->filter_tests * document_work(row, &sku);
+    return filter_match(scan->filter, &sku);
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Tests SKU rows one by one against a filter and a demand, in constant memory, and counts
+ * the work so that a scan can yield the shard's loop. Stays in this folder.
+ */
+#ifndef SOUK_SHARD_INVENTORY_QUERY_ROW_SCAN_H
+#define SOUK_SHARD_INVENTORY_QUERY_ROW_SCAN_H
+
+#include "shard/inventory/inventory_private.h"
+#include "shard/inventory/query/filter.h"
+
+enum {
+    /* A unit of work takes about 20 ns, so a slice takes about a millisecond. */
+    ROW_SCAN_SLICE_WORK = 50000,
+    ROW_SCAN_SCRATCH_BYTES = 2048,
+};
+
+struct row_scan {
+    const struct filter *filter;
+    uint32_t filter_tests;
+    uint64_t work;
+    struct arena parsed;  /* the filter */
+    struct arena scratch; /* one document */
+    _Alignas(16) uint8_t block[ROW_SCAN_SCRATCH_BYTES];
+};
+
+/* BAD_FILTER. Close the scan whatever this returns. */
+MUST_USE enum status row_scan_init(struct row_scan *scan, struct slice filter);
+void row_scan_close(struct row_scan *scan);
+bool row_scan_exhausted(const struct row_scan *scan);
+
+/* Whether the SKU is ACTIVE and one of the query's locations can meet its demand. */
+bool row_scan_sellable(struct row_scan *scan, const struct inventory_query *query,
+                       const struct sku_row *row);
+/* The result borrows from the row, and from the scan until the next call. */
+void row_scan_decode(struct row_scan *scan, const struct sku_row *row,
+                     struct inventory_sku *out_sku);
+bool row_scan_match(struct row_scan *scan, const struct sku_row *row);
+
+#endif

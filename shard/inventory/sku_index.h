@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The inverted index of a shard's SKUs: one Roaring bitmap per term (sku_term.h), over dense
+ * SKU numbers (Chambi, Lemire, Kaser, Godin: "Better bitmap performance with Roaring
+ * bitmaps", 2016). It holds the catalogue terms of ACTIVE SKUs, and the stock terms of all.
+ *
+ * The index is derived from the rows and rebuilt on load. SKU numbers differ between
+ * replicas, so they are never stored, sent or used as an order.
+ *
+ * Private to shard/inventory. Owner: the loop that owns the shard.
+ */
+#ifndef SOUK_SHARD_INVENTORY_SKU_INDEX_H
+#define SOUK_SHARD_INVENTORY_SKU_INDEX_H
+
+#include "shard/inventory/sku_term.h"
+
+struct sku_index;
+struct sku_row;
+struct level_row;
+struct roaring_bitmap_s;
+
+enum {
+    SKU_STOCK_TERMS = 2, /* IN_STOCK and ORDERABLE */
+};
+
+/* The index's part of a SKU row. */
+struct sku_index_entry {
+    uint32_t number;                  /* from 1; 0 until the SKU is indexed */
+    uint32_t levels[SKU_STOCK_TERMS]; /* how many of its levels have each stock term */
+};
+
+struct sku_index *sku_index_new(uint64_t hash_seed);
+void sku_index_free(struct sku_index *index);
+
+/* Call before the row's document is replaced. Does nothing for a new row. */
+void sku_index_forget(struct sku_index *index, const struct sku_row *row);
+/* Call after the row's document was set to `sku`. */
+void sku_index_put(struct sku_index *index, struct sku_row *row,
+                   const struct inventory_sku *sku);
+/* Call before a row is deleted, once its levels are empty. */
+void sku_index_remove(struct sku_index *index, struct sku_row *row);
+/* Call after a level's buckets changed. */
+void sku_index_level(struct sku_index *index, struct level_row *level);
+
+/* Adds the numbers of the SKUs with this term to a bitmap, or removes them from it. */
+void sku_index_unite(const struct sku_index *index, uint64_t term,
+                     struct roaring_bitmap_s *bitmap);
+void sku_index_subtract(const struct sku_index *index, uint64_t term,
+                        struct roaring_bitmap_s *bitmap);
+/* `number` comes from a bitmap of this index. */
+const struct sku_row *sku_index_row(const struct sku_index *index, uint32_t number);
+/* An estimate. */
+uint64_t sku_index_memory_bytes(const struct sku_index *index);
+
+#endif

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/inventory/sku_term.h"
+
+#include "shard/base/hash.h"
+
+/* Keep values of different kinds apart. */
+enum {
+    TERM_SALT_TEXT = 1,
+    TERM_SALT_NUMBER = 2,
+    TERM_SALT_FLAG = 3,
+};
+
+static uint64_t term_nonzero(uint64_t hash)
+{
+    return hash != 0 ? hash : 1;
+}
+
+uint64_t sku_term_present(uint64_t seed, enum sku_term_field field, struct slice name)
+{
+    uint64_t hash = hash_mix(seed + field);
+    return term_nonzero(name.size > 0 ? hash64(name, hash) : hash);
+}
+
+uint64_t sku_term_text(uint64_t present, struct slice text)
+{
+    return term_nonzero(hash64(text, present + TERM_SALT_TEXT));
+}
+
+uint64_t sku_term_number(uint64_t present, int64_t units, int32_t nanos)
+{
+    uint64_t hash = hash_mix(hash_mix(present + TERM_SALT_NUMBER) ^ (uint64_t)units);
+    return term_nonzero(hash_mix(hash ^ (uint32_t)nanos));
+}
+
+uint64_t sku_term_flag(uint64_t present, bool flag)
+{
+    return term_nonzero(hash_mix(hash_mix(present + TERM_SALT_FLAG) ^ flag));
+}
+
+static uint64_t term_attribute(uint64_t present,
+                               const struct inventory_attribute *attribute)
+{
+    if (attribute->kind == INVENTORY_ATTRIBUTE_TEXT) {
+        return sku_term_text(present, attribute->text);
+    }
+    return attribute->kind == INVENTORY_ATTRIBUTE_NUMBER
+               ? sku_term_number(present, attribute->number, 0)
+               : sku_term_flag(present, attribute->number != 0);
+}
+
+static uint64_t term_named(uint64_t present, const struct inventory_attribute *attributes,
+                           uint32_t count, struct slice name)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (slice_equal(attributes[i].name, name)) {
+            return term_attribute(present, &attributes[i]);
+        }
+    }
+    return 0;
+}
+
+static uint64_t term_optional(uint64_t present, struct slice text)
+{
+    return text.size > 0 ? sku_term_text(present, text) : 0;
+}
+
+static uint64_t term_path(uint64_t present, const struct inventory_sku *sku)
+{
+    uint64_t term = present;
+    for (uint32_t i = 0; i < sku->category_count; i++) {
+        term = sku_term_text(term, sku->categories[i]);
+    }
+    return sku->category_count > 0 ? term : 0;
+}
+
+uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
+                     enum sku_term_field field, struct slice name)
+{
+    uint64_t present = sku_term_present(seed, field, name);
+    switch (field) {
+    case SKU_TERM_PRODUCT:
+        return term_optional(present, sku->product_id);
+    case SKU_TERM_NAME:
+        return term_optional(present, sku->name);
+    case SKU_TERM_BRAND:
+        return term_optional(present, sku->brand);
+    case SKU_TERM_CATEGORY_PATH:
+        return term_path(present, sku);
+    case SKU_TERM_PRICE:
+        return sku->price.currency[0] != '\0'
+                   ? sku_term_number(present, sku->price.units, sku->price.nanos)
+                   : 0;
+    case SKU_TERM_CURRENCY:
+        return term_optional(present, slice_from_string(sku->price.currency));
+    case SKU_TERM_ATTRIBUTE:
+        return term_named(present, sku->attributes, sku->attribute_count, name);
+    case SKU_TERM_OPTION:
+        return term_named(present, sku->options, sku->option_count, name);
+    case SKU_TERM_CATEGORY:
+    case SKU_TERM_ACTIVE:
+    case SKU_TERM_IN_STOCK:
+    case SKU_TERM_ORDERABLE:
+        break;
+    }
+    return 0;
+}
+
+void sku_terms_each(uint64_t seed, const struct inventory_sku *sku, sku_term_visit *visit,
+                    void *context)
+{
+    static const enum sku_term_field single[] = {SKU_TERM_PRODUCT, SKU_TERM_NAME,
+                                                 SKU_TERM_BRAND,   SKU_TERM_CATEGORY_PATH,
+                                                 SKU_TERM_PRICE,   SKU_TERM_CURRENCY};
+    const struct slice none = {0};
+    uint64_t category = sku_term_present(seed, SKU_TERM_CATEGORY, none);
+    for (size_t i = 0; i < sizeof single / sizeof single[0]; i++) {
+        uint64_t term = sku_term_of(seed, sku, single[i], none);
+        if (term != 0) {
+            visit(context, sku_term_present(seed, single[i], none));
+            visit(context, term);
+        }
+    }
+    for (uint32_t i = 0; i < sku->category_count; i++) {
+        if (i == 0) {
+            visit(context, category);
+        }
+        visit(context, sku_term_text(category, sku->categories[i]));
+    }
+    for (uint32_t i = 0; i < sku->attribute_count + sku->option_count; i++) {
+        bool option = i >= sku->attribute_count;
+        const struct inventory_attribute *attribute =
+            option ? &sku->options[i - sku->attribute_count] : &sku->attributes[i];
+        uint64_t present = sku_term_present(
+            seed, option ? SKU_TERM_OPTION : SKU_TERM_ATTRIBUTE, attribute->name);
+        visit(context, present);
+        visit(context, term_attribute(present, attribute));
+    }
+}

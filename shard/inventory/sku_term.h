@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Terms: 64-bit hashes of facts about a SKU, such as "brand is acme". A shard keeps a bitmap
+ * of SKUs per term (sku_index.h), and a coordinator names groups of SKUs by their terms.
+ *
+ * Terms are hashed with the cluster's seed, so clients cannot choose colliding values. No
+ * term is 0. They travel between nodes, so the numbers and the hashing must not change.
+ *
+ * Pure; any thread.
+ */
+#ifndef SOUK_SHARD_INVENTORY_SKU_TERM_H
+#define SOUK_SHARD_INVENTORY_SKU_TERM_H
+
+#include "shard/inventory/types.h"
+
+enum sku_term_field {
+    SKU_TERM_PRODUCT = 1,
+    SKU_TERM_NAME = 2,
+    SKU_TERM_BRAND = 3,
+    SKU_TERM_CATEGORY = 4,      /* one element of the path */
+    SKU_TERM_CATEGORY_PATH = 5, /* the whole path */
+    SKU_TERM_PRICE = 6,
+    SKU_TERM_CURRENCY = 7,
+    SKU_TERM_ATTRIBUTE = 8,
+    SKU_TERM_OPTION = 9,
+    SKU_TERM_ACTIVE = 10,
+    SKU_TERM_IN_STOCK = 11,  /* at the location that is the value, or anywhere */
+    SKU_TERM_ORDERABLE = 12, /* likewise, counting the backorder limit */
+};
+
+/* The term "the SKU has this field". `name` is that of an attribute or option, else empty. */
+uint64_t sku_term_present(uint64_t seed, enum sku_term_field field, struct slice name);
+
+/* The terms "the field has this value", derived from the field's `present` term. */
+uint64_t sku_term_text(uint64_t present, struct slice text);
+uint64_t sku_term_number(uint64_t present, int64_t units, int32_t nanos);
+uint64_t sku_term_flag(uint64_t present, bool flag);
+
+/* The term of the SKU's value of a single-valued field (not CATEGORY); 0 if it has none. */
+uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
+                     enum sku_term_field field, struct slice name);
+
+/* Visits the SKU's terms, except those of stock. A term may be visited twice. */
+typedef void sku_term_visit(void *context, uint64_t term);
+void sku_terms_each(uint64_t seed, const struct inventory_sku *sku, sku_term_visit *visit,
+                    void *context);
+
+#endif

@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The bitmap index must select what a plain look at every SKU selects. */
+#include <stdio.h>
+
+#include "shard/base/hash.h"
+#include "shard/base/rng.h"
+#include "shard/inventory/eligibility.h"
+#include "shard/inventory/query/filter.h"
+#include "shard/inventory/sku_term.h"
+#include "tests/lib/test.h"
+#include "tests/unit/inventory/world.h"
+
+enum {
+    SKUS = 60,
+    ID_BYTES = 16,
+    FILTER_BYTES = 1024,
+    SCANNED_SKUS = 1500,
+};
+
+#define PICK(rng, list) ((list)[rng_below((rng), sizeof(list) / sizeof((list)[0]))])
+
+static const char *const words[] = {"", "red", "dark red", "42", "true", "blue"};
+static const char *const places[] = {"north", "south", "web-only"};
+
+static const char *sku_id(unsigned number, char out[static ID_BYTES])
+{
+    (void)snprintf(out, ID_BYTES, "S%u", number);
+    return out;
+}
+
+static struct inventory_attribute random_attribute(struct rng *rng, const char *name)
+{
+    struct inventory_attribute attribute = {
+        .name = S(name), .kind = (enum inventory_attribute_kind)(1 + rng_below(rng, 3))};
+    if (attribute.kind == INVENTORY_ATTRIBUTE_TEXT) {
+        attribute.text = S(PICK(rng, words));
+    } else {
+        attribute.number = (int64_t)rng_below(rng, 2) *
+                           (attribute.kind == INVENTORY_ATTRIBUTE_NUMBER ? 42 : 1);
+    }
+    return attribute;
+}
+
+static void random_sku(struct world *world, struct rng *rng, const char *id)
+{
+    const struct inventory_attribute attributes[] = {random_attribute(rng, "a"),
+                                                     random_attribute(rng, "b")};
+    const struct inventory_attribute option = random_attribute(rng, "a");
+    const struct slice path[] = {S(words[1 + rng_below(rng, 2)]),
+                                 S(words[1 + rng_below(rng, 3)])};
+    struct inventory_command command = world_sku_command(id);
+    struct inventory_sku *sku = &command.sku_upsert.sku;
+    sku->state = rng_below(rng, 8) == 0 ? SKU_STATE_RETIRED : SKU_STATE_ACTIVE;
+    sku->name = S(PICK(rng, words));
+    sku->brand = S(PICK(rng, words));
+    sku->product_id = S(rng_below(rng, 2) == 0 ? "red" : "");
+    sku->attributes = attributes;
+    sku->attribute_count = (uint32_t)rng_below(rng, 3);
+    sku->options = &option;
+    sku->option_count = (uint32_t)rng_below(rng, 2);
+    sku->categories = path;
+    sku->category_count = (uint32_t)rng_below(rng, 3);
+    if (rng_below(rng, 4) > 0) {
+        sku->price = (struct inventory_money){"EUR", 41 + (int64_t)rng_below(rng, 2),
+                                              rng_below(rng, 2) == 0 ? 500000000 : 0};
+    }
+    enum status status = world_apply(world, command)->status;
+    EXPECT(status == STATUS_OK || status == STATUS_SKU_IN_USE);
+}
+
+/* Commands about SKUs that do not exist, or lack the stock, are refused; that is fine. */
+static void random_change(struct world *world, struct rng *rng)
+{
+    char id[ID_BYTES];
+    const char *place = PICK(rng, places);
+    const struct inventory_allotment allotment = {.channel = S("web"), .units = 2};
+    struct inventory_command command = world_set_command(
+        sku_id((unsigned)rng_below(rng, SKUS), id), place, (int64_t)rng_below(rng, 4));
+    switch (rng_below(rng, 10)) {
+    case 0:
+        command = (struct inventory_command){.kind = INVENTORY_SKU_DELETE,
+                                             .sku_delete = {.sku_id = S(id)}};
+        break;
+    case 1:
+        command = (struct inventory_command){.kind = INVENTORY_STOCK_ALLOT,
+                                             .stock_allot = {.sku_id = S(id),
+                                                             .location_id = S(place),
+                                                             .allotments = &allotment,
+                                                             .allotment_count = 1}};
+        break;
+    case 2:
+        command.stock_set.mask |= 1U << STOCK_BUCKET_BACKORDER_LIMIT;
+        command.stock_set.buckets[STOCK_BUCKET_BACKORDER_LIMIT] =
+            (int64_t)rng_below(rng, 3);
+        break;
+    case 3:
+        (void)world_hold(world, id, place, 1);
+        world->now_ms += WORLD_TTL_MS / 8;
+        return;
+    case 4:
+    case 5:
+    case 6:
+        random_sku(world, rng, id);
+        return;
+    default:
+        break;
+    }
+    (void)world_apply(world, command);
+}
+
+static void random_filter(struct rng *rng, char out[static FILTER_BYTES])
+{
+    static const char *const fields[] = {
+        "sku_id",       "product_id",   "name",      "brand",          "category",
+        "attributes.a", "attributes.b", "options.a", "price.currency", "price"};
+    static const char *const signs[] = {"=", "=", "=", "!=", ":", "<", ">="};
+    static const char *const values[] = {"42",  "41.5",       "0",    "\"42\"",
+                                         "red", "'dark red'", "true", "false",
+                                         "S7",  "EUR",        "\"\""};
+    static const char *const joins[] = {" AND ", " OR ", ") OR NOT (", ") AND NOT ("};
+    size_t size = (size_t)snprintf(out, FILTER_BYTES, "(");
+    for (uint64_t left = 1 + rng_below(rng, 3); left > 0; left--) {
+        const char *field = PICK(rng, fields);
+        const char *value = values[rng_below(
+            rng, strcmp(field, "price") == 0 ? 3 : sizeof values / sizeof *values)];
+        bool present = rng_below(rng, 8) == 0;
+        size += (size_t)snprintf(out + size, FILTER_BYTES - size, "%s%s %s %s%s",
+                                 rng_below(rng, 4) == 0 ? "NOT " : "", field,
+                                 present ? ":" : PICK(rng, signs), present ? "*" : value,
+                                 left > 1 ? PICK(rng, joins) : ")");
+    }
+}
+
+/* All slices; returns how many SKUs they hold. */
+static uint32_t read_all(struct world *world, struct eligibility_query query,
+                         uint64_t *out, uint32_t *out_slices)
+{
+    struct eligibility_slice slice = {.more = true};
+    uint32_t count = 0;
+    for (*out_slices = 0; slice.more; ++*out_slices) {
+        query.from = slice.next;
+        EXPECT_OK(inventory_eligible(world->inventory, &query, &world->arena, &slice));
+        for (uint32_t i = 0; i < slice.count; i++) {
+            EXPECT(count == 0 || out[count - 1] < slice.hashes[i]);
+            out[count++] = slice.hashes[i];
+        }
+    }
+    EXPECT(slice.candidates >= count);
+    return count;
+}
+
+/* Judges each SKU as the RANK stage does. Returns how many are eligible. */
+static uint32_t expect_as_one_by_one(struct world *world,
+                                     const struct eligibility_query *query)
+{
+    const struct filter *filter = NULL;
+    struct problem problem;
+    uint64_t found[SKUS];
+    uint32_t slices = 0;
+    uint32_t expected = 0;
+    uint32_t count = read_all(world, *query, found, &slices);
+    EXPECT_OK(filter_parse(query->filter, &world->arena, &filter, &problem));
+    for (unsigned number = 0; number < SKUS; number++) {
+        char text[ID_BYTES];
+        struct slice id = S(sku_id(number, text));
+        const struct inventory_availability *one =
+            world_read(world,
+                       (struct inventory_query){.kind = INVENTORY_QUERY_AVAILABILITY,
+                                                .sku_ids = &id,
+                                                .sku_count = 1,
+                                                .location_ids = query->location_ids,
+                                                .location_count = query->location_count,
+                                                .demand = query->demand})
+                ->availabilities;
+        bool eligible = one->found && one->sku->state == SKU_STATE_ACTIVE &&
+                        (one->sellable || !query->in_stock) &&
+                        filter_match(filter, one->sku);
+        bool listed = false;
+        for (uint32_t i = 0; i < count; i++) {
+            listed = listed || found[i] == one->sku_hash;
+        }
+        if (listed != eligible) {
+            test_fail(__FILE__, __LINE__, "%s is listed: %d, by %.*s", text, listed,
+                      (int)query->filter.size, (const char *)query->filter.data);
+        }
+        expected += eligible;
+    }
+    EXPECT_EQ(count, expected);
+    return count;
+}
+
+static void open_with_locations(struct world *world)
+{
+    const struct slice web = S("web");
+    struct inventory_command command = world_location_command(places[2]);
+    world_open(world);
+    command.location_upsert.location.channels = &web;
+    command.location_upsert.location.channel_count = 1;
+    EXPECT_OK(world_apply(world, command)->status);
+}
+
+TEST(eligibility, agrees_with_a_look_at_every_sku_after_any_changes_and_a_reload)
+{
+    static const char *const channels[] = {"", "", "web", "till"};
+    const struct slice locations[] = {S(places[2]), S(places[0])};
+    struct world world;
+    struct rng rng;
+    uint32_t eligible = 0;
+    rng_init(&rng, 21);
+    open_with_locations(&world);
+    world_location(&world, places[0]);
+    world_location(&world, places[1]);
+    for (unsigned round = 0; round < 1500; round++) {
+        char filter[FILTER_BYTES];
+        random_change(&world, &rng);
+        if (round % 400 == 399) {
+            world_reload(&world);
+        }
+        random_filter(&rng, filter);
+        const struct eligibility_query query = {
+            .filter = S(round % 5 == 0 ? "" : filter),
+            .in_stock = rng_below(&rng, 2) == 0,
+            .location_ids = locations,
+            .location_count = (uint32_t)rng_below(&rng, 3),
+            .demand = {.channel = S(PICK(&rng, channels)),
+                       .quantity = (int64_t)rng_below(&rng, 3),
+                       .allow_backorder = rng_below(&rng, 2) == 0},
+            .limit = 1 + (uint32_t)rng_below(&rng, 20)};
+        eligible += expect_as_one_by_one(&world, &query);
+    }
+    EXPECT(eligible > 5000);
+    world_close(&world);
+}
+
+static void put_branded(struct world *world, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        char id[ID_BYTES];
+        struct inventory_command command = world_sku_command(sku_id(i, id));
+        command.sku_upsert.sku.brand = S(i < 3 ? "rare" : "common");
+        EXPECT_OK(world_apply(world, command)->status);
+    }
+}
+
+TEST(eligibility, an_equality_reads_its_matches_alone_and_closed_groups_are_omitted)
+{
+    struct world world;
+    struct eligibility_slice slice;
+    struct eligibility_query query = {.filter = S("brand = zz"), .limit = 100};
+    world_open(&world);
+    put_branded(&world, SKUS);
+    const uint64_t common = sku_term_text(
+        sku_term_present(world.options.hash_seed, SKU_TERM_BRAND, S("")), S("common"));
+    size_t used = world.arena.used_bytes;
+    EXPECT_OK(inventory_eligible(world.inventory, &query, &world.arena, &slice));
+    EXPECT(slice.candidates == 0 && !slice.more && world.arena.used_bytes == used);
+
+    query = (struct eligibility_query){.limit = 100, .candidates_max = 10};
+    EXPECT_OK(inventory_eligible(world.inventory, &query, &world.arena, &slice));
+    EXPECT(slice.candidates == SKUS && slice.count == 0 && slice.more);
+
+    query.without = &common;
+    query.without_count = 1;
+    EXPECT_OK(inventory_eligible(world.inventory, &query, &world.arena, &slice));
+    EXPECT(slice.candidates == 3 && slice.count == 3 && !slice.more);
+    world_close(&world);
+}
+
+TEST(eligibility, a_costly_filter_is_scanned_in_slices_without_keeping_what_fails)
+{
+    static uint64_t found[SCANNED_SKUS];
+    char filter[FILTER_BYTES_MAX] = "sku_id:S1499";
+    struct world world;
+    uint32_t slices = 0;
+    world_open(&world);
+    put_branded(&world, SCANNED_SKUS);
+    for (unsigned i = 0; i < 130; i++) {
+        size_t size = strlen(filter);
+        (void)snprintf(filter + size, sizeof filter - size, " OR name:z%u", i);
+    }
+    EXPECT_EQ(read_all(&world,
+                       (struct eligibility_query){.filter = S(filter), .limit = 10},
+                       found, &slices),
+              1);
+    EXPECT(slices >= 4);
+
+    /* The SKU list, which serves feature level 1, is bounded in the same way. */
+    size_t used = world.arena.used_bytes;
+    const struct inventory_answer *page = world_read(
+        &world,
+        (struct inventory_query){.kind = INVENTORY_QUERY_SKU_LIST,
+                                 .filter = S(filter + strlen("sku_id:S1499 OR "))});
+    EXPECT(page->looked > 0 && page->looked < SCANNED_SKUS / 3);
+    EXPECT(page->next_page_token.size > 0 && world.arena.used_bytes - used < 256);
+    world_close(&world);
+}
+
+TEST(eligibility, names_an_unknown_location_and_a_channel_that_no_location_serves)
+{
+    const struct slice locations[] = {S(places[2]), S("nowhere")};
+    struct world world;
+    struct eligibility_slice slice;
+    struct eligibility_query query = {.location_ids = locations,
+                                      .location_count = 2,
+                                      .demand.channel = S("wbe"),
+                                      .limit = 1};
+    open_with_locations(&world);
+    EXPECT_OK(inventory_eligible(world.inventory, &query, &world.arena, &slice));
+    EXPECT(slice.channel_unserved && slice.location_missing == 2);
+    query.demand.channel = S("web");
+    query.location_count = 1;
+    EXPECT_OK(inventory_eligible(world.inventory, &query, &world.arena, &slice));
+    EXPECT(!slice.channel_unserved && slice.location_missing == 0);
+
+    query.filter = S("brand =");
+    EXPECT_STATUS(inventory_eligible(world.inventory, &query, &world.arena, &slice),
+                  STATUS_BAD_FILTER);
+    query.limit = ELIGIBILITY_SLICE_MAX + 1;
+    EXPECT_STATUS(inventory_eligible(world.inventory, &query, &world.arena, &slice),
+                  STATUS_INVALID);
+    world_close(&world);
+}
