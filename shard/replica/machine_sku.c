@@ -9,6 +9,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/replica/eligibility_message.h"
 #include "shard/replica/machine.h"
 
 enum {
@@ -174,6 +175,25 @@ static enum status sku_read_tokens(const struct machine_sku *sku,
     }
     *out_tokens = all;
     return STATUS_OK;
+}
+
+static enum status sku_read_message(const struct machine_sku *sku,
+                                    const struct replica_read *read)
+{
+    struct slice request = read->query->message.request;
+    struct slice *response = &read->answer->response;
+    switch (read->query->message.method) {
+    case REPLICA_METHOD_ELIGIBLE:
+        return eligible_serve(sku->inventory, request, read->arena, response);
+    case REPLICA_METHOD_IDENTIFY:
+        return identify_serve(sku->inventory, request, read->arena, response);
+    case REPLICA_METHOD_SIMILAR:
+        return similar_serve(sku->content,
+                             sku_tokens_known(sku, read->tokens) ? read->tokens : NULL,
+                             request, read->arena, response);
+    default:
+        return STATUS_UNIMPLEMENTED;
+    }
 }
 
 /* --- The machine --------------------------------------------------------------------- */
@@ -391,7 +411,7 @@ static void sku_read(const struct machine *machine, const struct replica_read *r
         out->status = sku_read_tokens(sku, &query->tokens, read->arena, &out->tokens);
         break;
     case REPLICA_QUERY_MESSAGE:
-        out->status = STATUS_UNIMPLEMENTED;
+        out->status = sku_read_message(sku, read);
         break;
     case REPLICA_QUERY_STATUS:
     case REPLICA_QUERY_DIRECTORY:
