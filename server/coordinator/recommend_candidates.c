@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The list that an answer is shown from: names that reasons need, then candidates tier by
- * tier, each SKU once. Its order is the answer's; judging only drops.
+ * tier, each SKU once. Its order is the answer's, but for variants that are put aside.
  */
 #include <string.h>
 
@@ -255,21 +255,19 @@ static bool candidate_add_listed(struct recommend_flow *flow, uint64_t sku_hash)
     return candidate_add(flow, item, true);
 }
 
-bool recommend_candidates_list(struct recommend_flow *flow,
-                               const struct recommend_reply *reply)
+bool recommend_candidate_fresh(const struct recommend_flow *flow, uint64_t sku_hash)
 {
-    for (uint32_t i = 0; i < reply->sku_count; i++) {
-        uint64_t sku_hash = hash64(reply->skus[i].sku_id, flow->plan.map->hash_seed);
-        if (reply->skus[i].state == SKU_STATE_ACTIVE &&
-            !candidate_known(flow, sku_hash) &&
-            !recommend_hashes_has(flow->excluded, flow->excluded_count, sku_hash) &&
-            !candidate_add_listed(flow, sku_hash)) {
-            return false;
-        }
-    }
-    return true;
+    return !candidate_known(flow, sku_hash) &&
+           !recommend_hashes_has(flow->excluded, flow->excluded_count, sku_hash);
 }
 
+bool recommend_candidate_list(struct recommend_flow *flow, uint64_t sku_hash)
+{
+    return !recommend_candidate_fresh(flow, sku_hash) ||
+           candidate_add_listed(flow, sku_hash);
+}
+
+/* Nothing is shown so far, so all is judged again: now their other variants may be, too. */
 bool recommend_candidates_withheld(struct recommend_flow *flow)
 {
     const uint64_t *hashes;
@@ -283,70 +281,13 @@ bool recommend_candidates_withheld(struct recommend_flow *flow)
             return false;
         }
     }
-    flow->dropped.excluded -= count;
+    recommend_products_release(flow, hashes, count);
+    flow->candidate_judge = flow->name_count;
+    flow->dropped = (struct recommend_dropped){.excluded = flow->excluded_count - count};
     return true;
 }
 
 /* --- Judging ----------------------------------------------------------------------- */
-
-static const struct inventory_attribute *
-diversity_attribute(const struct recommend_flow *flow, const struct inventory_sku *sku)
-{
-    for (uint32_t i = 0; i < sku->attribute_count; i++) {
-        if (slice_equal(sku->attributes[i].name, flow->plan.diversity_attribute)) {
-            return &sku->attributes[i];
-        }
-    }
-    return NULL;
-}
-
-static bool attribute_equal(const struct inventory_attribute *a,
-                            const struct inventory_attribute *b)
-{
-    return a != NULL && b != NULL && a->kind == b->kind && a->number == b->number &&
-           slice_equal(a->text, b->text);
-}
-
-static bool category_equal(const struct inventory_sku *a, const struct inventory_sku *b)
-{
-    bool equal = a->category_count > 0 && a->category_count == b->category_count;
-    for (uint32_t i = 0; equal && i < a->category_count; i++) {
-        equal = slice_equal(a->categories[i], b->categories[i]);
-    }
-    return equal;
-}
-
-/* Of one group? */
-static bool diversity_same(const struct recommend_flow *flow,
-                           const struct inventory_sku *a, const struct inventory_sku *b)
-{
-    switch (flow->plan.diversity) {
-    case RECOMMEND_DIVERSITY_BRAND:
-        return a->brand.size > 0 && slice_equal(a->brand, b->brand);
-    case RECOMMEND_DIVERSITY_CATEGORY:
-        return category_equal(a, b);
-    case RECOMMEND_DIVERSITY_PRODUCT:
-        return a->product_id.size > 0 && slice_equal(a->product_id, b->product_id);
-    case RECOMMEND_DIVERSITY_ATTRIBUTE:
-    default:
-        return attribute_equal(diversity_attribute(flow, a),
-                               diversity_attribute(flow, b));
-    }
-}
-
-/* Whether as many of its group are shown as may be. */
-static bool diversity_full(const struct recommend_flow *flow,
-                           const struct inventory_sku *sku)
-{
-    uint32_t group = 0;
-    if (flow->plan.diversity_group_items_max == 0) {
-        return false;
-    }
-    for (uint32_t i = 0; i < flow->shown_count; i++) {
-        group += diversity_same(flow, sku, flow->shown[i].stock->sku);
-    }
-    return group >= flow->plan.diversity_group_items_max;
-}
 
 static bool candidate_sellable(const struct recommend_flow *flow,
                                const struct inventory_availability *stock)
@@ -375,7 +316,12 @@ static uint32_t *candidate_cause(struct recommend_flow *flow,
         !flow->plan.filter(flow->plan.filter_context, stock->sku)) {
         return &flow->dropped.filtered;
     }
-    return diversity_full(flow, stock->sku) ? &flow->dropped.not_diverse : NULL;
+    if (recommend_product_excluded(flow, recommend_product_of(flow, stock->sku))) {
+        return &flow->dropped.excluded;
+    }
+    return recommend_group_full(flow, recommend_group_of(flow, stock->sku))
+               ? &flow->dropped.not_diverse
+               : NULL;
 }
 
 /* Known to be there, and to be had as it was asked for. */
@@ -430,14 +376,19 @@ static uint32_t reasons_left_out(const struct recommend_flow *flow,
 static void candidate_show(struct recommend_flow *flow,
                            const struct recommend_candidate *candidate)
 {
-    flow->shown[flow->shown_count++] =
-        (struct recommend_shown){.item = candidate->item,
-                                 .fallback = candidate->fallback,
-                                 .sellable = candidate_listed_sellable(flow, candidate),
-                                 .left_out = reasons_left_out(flow, candidate->item),
-                                 .stock = candidate->stock,
-                                 .reply = candidate->reply,
-                                 .shard = candidate->shard};
+    const struct inventory_sku *sku =
+        candidate->stock != NULL ? candidate->stock->sku : NULL;
+    flow->variants.changes++;
+    flow->shown[flow->shown_count++] = (struct recommend_shown){
+        .item = candidate->item,
+        .fallback = candidate->fallback,
+        .sellable = candidate_listed_sellable(flow, candidate),
+        .left_out = reasons_left_out(flow, candidate->item),
+        .stock = candidate->stock,
+        .reply = candidate->reply,
+        .shard = candidate->shard,
+        .product = sku != NULL ? recommend_product_of(flow, sku) : 0,
+        .group = sku != NULL ? recommend_group_of(flow, sku) : 0};
 }
 
 /* What could not be shown stands behind what could; both in their order. */
@@ -461,8 +412,7 @@ void recommend_candidates_judge(struct recommend_flow *flow)
         return;
     }
     while (flow->candidate_judge < flow->candidate_next) {
-        const struct recommend_candidate *candidate =
-            &flow->candidates[flow->candidate_judge];
+        struct recommend_candidate *candidate = &flow->candidates[flow->candidate_judge];
         uint32_t *cause;
         if (flow->shown_count == flow->plan.count) {
             return;
@@ -471,8 +421,43 @@ void recommend_candidates_judge(struct recommend_flow *flow)
         flow->candidate_judge++;
         if (cause != NULL) {
             (*cause)++;
+        } else if (recommend_product_shown(
+                       flow, recommend_product_of(flow, candidate->stock->sku))) {
+            candidate->deferred = true;
+            flow->variants.deferred_count++;
+            flow->variants.changes++;
         } else {
             candidate_show(flow, candidate);
         }
     }
+}
+
+void recommend_candidates_fill(struct recommend_flow *flow)
+{
+    for (uint32_t i = flow->name_count;
+         i < flow->candidate_judge && flow->shown_count < flow->plan.count; i++) {
+        const struct recommend_candidate *candidate = &flow->candidates[i];
+        if (candidate->deferred &&
+            !recommend_group_full(flow,
+                                  recommend_group_of(flow, candidate->stock->sku))) {
+            candidate_show(flow, candidate);
+        }
+    }
+}
+
+bool recommend_candidates_close(struct recommend_flow *flow)
+{
+    uint32_t first = flow->shown_count;
+    recommend_candidates_fill(flow);
+    for (uint32_t i = first; i < flow->shown_count; i++) {
+        struct recommend_ranked_item *item =
+            arena_copy(flow->arena, flow->shown[i].item, sizeof *item);
+        if (item == NULL) {
+            return false;
+        }
+        double before = flow->shown[i - 1].item->score;
+        item->score = item->score < before ? item->score : before;
+        flow->shown[i].item = item;
+    }
+    return true;
 }

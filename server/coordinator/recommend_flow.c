@@ -6,15 +6,20 @@
 
 #define MOVE(state) (1u << RECOMMEND_##state)
 
+/* Where recommend_next may go. */
+#define MOVES_NEXT                                                                       \
+    (MOVE(TOKENS) | MOVE(SEARCH) | MOVE(MERGE) | MOVE(RANK) | MOVE(ELIGIBLE) |           \
+     MOVE(CATALOGUE) | MOVE(DONE))
+
 /* The picture of the header as a table: from where to where. */
 static const uint32_t recommend_moves[RECOMMEND_STATES] = {
     [RECOMMEND_CONTEXT] = MOVE(TOKENS) | MOVE(SEARCH) | MOVE(MERGE) | MOVE(DONE),
     [RECOMMEND_TOKENS] = MOVE(SEARCH) | MOVE(MERGE) | MOVE(DONE),
     [RECOMMEND_SEARCH] = MOVE(MERGE) | MOVE(DONE),
-    [RECOMMEND_MERGE] = MOVE(TOKENS) | MOVE(SEARCH) | MOVE(MERGE) | MOVE(RANK) |
-                        MOVE(CATALOGUE) | MOVE(DONE),
-    [RECOMMEND_RANK] = MOVE(TOKENS) | MOVE(SEARCH) | MOVE(MERGE) | MOVE(RANK) |
-                       MOVE(CATALOGUE) | MOVE(DONE),
+    [RECOMMEND_MERGE] = MOVES_NEXT,
+    [RECOMMEND_RANK] = MOVES_NEXT | MOVE(LOOKUP),
+    [RECOMMEND_LOOKUP] = MOVES_NEXT,
+    [RECOMMEND_ELIGIBLE] = MOVES_NEXT,
     [RECOMMEND_CATALOGUE] = MOVE(RANK) | MOVE(CATALOGUE) | MOVE(DONE),
     [RECOMMEND_DONE] = 0,
 };
@@ -51,8 +56,7 @@ static uint64_t recommend_part_first(const struct recommend_flow *flow, uint64_t
            (flow->grace_used ? recommend_grace_us(flow) : 0);
 }
 
-/* When one ends that begins now: a part of what is left. */
-static uint64_t recommend_part_left(const struct recommend_flow *flow, uint64_t percent)
+uint64_t recommend_part_left(const struct recommend_flow *flow, uint64_t percent)
 {
     uint64_t limit_us = recommend_limit_us(flow);
     uint64_t left_us = limit_us > flow->now_us ? limit_us - flow->now_us : 0;
@@ -74,8 +78,11 @@ static uint64_t recommend_stage_end(const struct recommend_flow *flow,
                    ? recommend_part_first(flow, RECOMMEND_FLOW_SEARCH_PERCENT)
                    : recommend_part_left(flow, RECOMMEND_FLOW_LATER_SEARCH_PERCENT);
     case RECOMMEND_RANK:
-    case RECOMMEND_CATALOGUE:
+    case RECOMMEND_LOOKUP:
         return recommend_part_left(flow, RECOMMEND_FLOW_RANK_PERCENT);
+    case RECOMMEND_ELIGIBLE:
+    case RECOMMEND_CATALOGUE:
+        return flow->eligible.end_us; /* all slices share it */
     case RECOMMEND_MERGE:
     case RECOMMEND_DONE:
         return recommend_limit_us(flow);
@@ -155,10 +162,11 @@ struct recommend_ask *recommend_ask_add(struct recommend_flow *flow,
 
 /* --- What comes next --------------------------------------------------------------- */
 
-/* No time was left to ask any owner. */
-static void recommend_note_unranked(struct recommend_flow *flow)
+/* The budget has run out: no SKU shard could be asked for all that it has. */
+static void recommend_note_skus(struct recommend_flow *flow,
+                                enum coverage_outcome outcome)
 {
-    const struct coverage_range late = {.outcome = COVERAGE_TIMED_OUT};
+    const struct coverage_range late = {.outcome = outcome};
     coverage_ask(&flow->coverage, SHARD_MAP_SKU);
     for (unsigned i = 0; i < shard_map_count(flow->plan.map, SHARD_MAP_SKU); i++) {
         coverage_note(&flow->coverage, SHARD_MAP_SKU, i, &late);
@@ -189,10 +197,29 @@ static void recommend_note_unheard_actor(struct recommend_flow *flow)
     }
 }
 
+static bool recommend_skus_all_heard(const struct recommend_flow *flow)
+{
+    for (unsigned i = 0; i < shard_map_count(flow->plan.map, SHARD_MAP_SKU); i++) {
+        enum coverage_outcome outcome = flow->coverage.ranges[SHARD_MAP_SKU][i].outcome;
+        if (outcome > COVERAGE_COMPLETE && outcome != COVERAGE_SKIPPED) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* `late`: the time, the rounds or the scan ran out. A short answer must say so. */
 static void recommend_done(struct recommend_flow *flow, bool late)
 {
-    if (late && flow->rounds_ranked == 0) {
-        recommend_note_unranked(flow);
+    if (!recommend_candidates_close(flow)) {
+        recommend_fail(flow, STATUS_TOO_LARGE);
+        return;
+    }
+    if (late && flow->rounds_ranked == 0 && !flow->catalogue.used) {
+        recommend_note_skus(flow, COVERAGE_TIMED_OUT);
+    } else if (late && flow->shown_count < flow->plan.count &&
+               recommend_skus_all_heard(flow)) {
+        recommend_note_skus(flow, COVERAGE_PARTIAL);
     }
     recommend_note_lacking(flow);
     recommend_note_unheard_actor(flow);
@@ -207,8 +234,15 @@ static void recommend_done(struct recommend_flow *flow, bool late)
 static uint32_t recommend_wanted(const struct recommend_flow *flow)
 {
     uint32_t missing = flow->plan.count - flow->shown_count;
-    return flow->catalogue_used ? RECOMMEND_FLOW_CATALOGUE_PAGE
-                                : missing + missing / 4 + 4;
+    uint32_t least = missing + missing / 4 + 4;
+    if (!recommend_pushes_down(flow)) {
+        return flow->catalogue.used ? RECOMMEND_FLOW_CATALOGUE_PAGE : least;
+    }
+    /* As many more as the share that has passed so far suggests. */
+    uint32_t judged = flow->candidate_judge - flow->name_count;
+    uint64_t wanted = (uint64_t)least * (judged + 1) / (flow->shown_count + 1);
+    wanted = wanted < RECOMMEND_FLOW_ROUND_MAX ? wanted : RECOMMEND_FLOW_ROUND_MAX;
+    return wanted > least ? (uint32_t)wanted : least;
 }
 
 static void recommend_rank_next(struct recommend_flow *flow, uint32_t wanted)
@@ -230,10 +264,16 @@ static void recommend_next_given(struct recommend_flow *flow)
     }
     flow->candidate_next = flow->candidate_count;
     recommend_candidates_judge(flow);
+    /* If nothing can be had, a probe tells whether the channel is the cause. */
+    if (!late && recommend_pushes_down(flow) && flow->plan.demand.channel.size > 0 &&
+        !flow->shown[0].sellable && flow->state != RECOMMEND_ELIGIBLE) {
+        recommend_eligible_enter(flow, false);
+        return;
+    }
     recommend_done(flow, late);
 }
 
-/* The catalogue has no more either. */
+/* No source and no shard has more candidates. */
 static void recommend_next_last(struct recommend_flow *flow)
 {
     if (flow->shown_count == 0 && !flow->withheld_used &&
@@ -242,40 +282,85 @@ static void recommend_next_last(struct recommend_flow *flow)
     } else if (flow->candidate_next < flow->candidate_count) {
         recommend_rank_next(flow, flow->candidate_count - flow->candidate_next);
     } else {
-        recommend_done(flow, false);
+        recommend_candidates_judge(flow);
+        recommend_done(flow, flow->catalogue.unfinished);
     }
+}
+
+/* Candidates that have not been judged. */
+static uint32_t recommend_left(const struct recommend_flow *flow)
+{
+    return flow->candidate_count - flow->candidate_judge;
+}
+
+/* Takes more of the tier's lists while too few candidates are left. Sets *out_entered if
+ * that began a stage. */
+static enum status recommend_lengthen(struct recommend_flow *flow, bool *out_entered)
+{
+    if (!recommend_pushes_down(flow)) {
+        return recommend_left(flow) < recommend_wanted(flow) && flow->lists_cut
+                   ? recommend_candidates_add(flow, true)
+                   : STATUS_OK;
+    }
+    while (!*out_entered && recommend_left(flow) == 0 && flow->lists_cut &&
+           !recommend_eligible_exhausted(flow)) {
+        TRY(recommend_widen(flow, out_entered));
+    }
+    return STATUS_OK;
+}
+
+/* All tiers are used up. True if CATALOGUE has begun or the flow has failed. */
+static bool recommend_fall_back(struct recommend_flow *flow, uint32_t missing)
+{
+    if (recommend_left(flow) >= (recommend_pushes_down(flow) ? missing : 1)) {
+        return false;
+    }
+    if (flow->eligible.knowledge != RECOMMEND_ELIGIBLE_ALL) {
+        return recommend_catalogue_enter(flow);
+    }
+    if (!recommend_eligible_list(flow)) {
+        recommend_fail(flow, STATUS_TOO_LARGE);
+        return true;
+    }
+    return false;
 }
 
 /* After MERGE, and after each round: more candidates, a round of RANK, the next tier, the
  * catalogue, or the end. */
 static void recommend_next(struct recommend_flow *flow)
 {
-    bool late = flow->now_us >= recommend_limit_us(flow) ||
-                flow->rounds_ranked >= RECOMMEND_FLOW_ROUNDS_MAX;
+    bool entered = false;
+    bool late = flow->now_us >= recommend_limit_us(flow);
+    if (!late && flow->state == RECOMMEND_RANK && recommend_products_enter(flow)) {
+        return;
+    }
     recommend_candidates_judge(flow);
     uint32_t missing = flow->plan.count - flow->shown_count;
-    uint32_t wanted = recommend_wanted(flow);
-    uint32_t left = flow->candidate_count - flow->candidate_judge;
+    late = late || flow->rounds_ranked >= RECOMMEND_FLOW_ROUNDS_MAX;
     if (missing == 0 || late) {
         recommend_done(flow, late);
         return;
     }
-    if (left < wanted && flow->lists_cut) {
-        enum status status = recommend_candidates_add(flow, true);
-        if (status != STATUS_OK) {
-            recommend_fail(flow, status);
-            return;
-        }
-        left = flow->candidate_count - flow->candidate_judge;
+    enum status status = recommend_lengthen(flow, &entered);
+    if (status != STATUS_OK) {
+        recommend_fail(flow, status);
     }
+    if (status != STATUS_OK || entered) {
+        return;
+    }
+    uint32_t wanted = recommend_wanted(flow);
+    uint32_t left = recommend_left(flow);
+    bool more = !flow->lists_cut && !recommend_eligible_exhausted(flow);
     /* Where too few are at hand for certain, or it costs nothing, RANK can wait. */
-    if (flow->tier_end < flow->tier_count &&
+    if (more && flow->tier_end < flow->tier_count &&
         (left < missing ||
          (left < wanted && recommend_tier_local(flow, flow->tier_end)))) {
         recommend_tier_enter(flow);
-    } else if (left > 0) {
+    } else if (more && recommend_fall_back(flow, missing)) {
+        return;
+    } else if (recommend_left(flow) > 0) {
         recommend_rank_next(flow, wanted);
-    } else if (!recommend_catalogue_enter(flow)) {
+    } else {
         recommend_next_last(flow);
     }
 }
@@ -283,11 +368,13 @@ static void recommend_next(struct recommend_flow *flow)
 static void recommend_merge_step(struct recommend_flow *flow)
 {
     enum status status = recommend_sources_merge(flow);
-    if (status == STATUS_OK && flow->tier == 0 && !recommend_names_add(flow)) {
+    if (status == STATUS_OK && flow->tier == 0 && !flow->eligible.content_again &&
+        !recommend_names_add(flow)) {
         status = STATUS_TOO_LARGE;
     }
     if (status == STATUS_OK) {
-        status = recommend_candidates_add(flow, false);
+        status =
+            recommend_candidates_add(flow, flow->eligible.depth != RECOMMEND_DEPTH_SHORT);
     }
     if (status != STATUS_OK) {
         recommend_fail(flow, status);
@@ -303,6 +390,7 @@ static void recommend_step(struct recommend_flow *flow)
 {
     switch (flow->state) {
     case RECOMMEND_CONTEXT:
+        recommend_lookup_close(flow);
         if (!recommend_context_close(flow)) {
             recommend_fail(flow, STATUS_TOO_LARGE);
             return;
@@ -318,8 +406,17 @@ static void recommend_step(struct recommend_flow *flow)
     case RECOMMEND_MERGE:
         recommend_merge_step(flow);
         return;
+    case RECOMMEND_LOOKUP:
+        recommend_lookup_close(flow);
+        recommend_products_close(flow);
+        recommend_next(flow);
+        return;
+    case RECOMMEND_ELIGIBLE:
     case RECOMMEND_RANK:
     case RECOMMEND_CATALOGUE:
+        if (flow->state == RECOMMEND_ELIGIBLE && recommend_eligible_continue(flow)) {
+            return;
+        }
         if (flow->plan.given_count > 0) {
             recommend_next_given(flow);
         } else {
@@ -367,6 +464,28 @@ static bool recommend_prepare(struct recommend_flow *flow)
     return flow->shown != NULL && coverage_init(&flow->coverage, plan->map, flow->arena);
 }
 
+/* Asks for the actor's context and for the SKUs behind aliases, as far as they are needed. */
+static void recommend_context_enter(struct recommend_flow *flow)
+{
+    const struct recommend_plan *plan = &flow->plan;
+    bool actor = recommend_context_wanted(flow);
+    if (!actor && flow->lookup.count == 0) {
+        return;
+    }
+    recommend_stage_begin(flow, RECOMMEND_CONTEXT);
+    if (flow->lookup.count > 0) {
+        recommend_lookup_ask(flow);
+    } else {
+        (void)recommend_asks_reserve(flow, 1);
+    }
+    if (actor && flow->state == RECOMMEND_CONTEXT) {
+        recommend_ask_add(
+            flow, SHARD_MAP_CUSTOMER,
+            shard_map_find(plan->map, SHARD_MAP_CUSTOMER, customer_hash(plan->actor)))
+            ->actions = recommend_actions_wanted(flow);
+    }
+}
+
 void recommend_flow_start(struct recommend_flow *flow, const struct recommend_plan *plan,
                           const struct recommend_tables *tables, struct arena *arena,
                           struct moment now)
@@ -380,19 +499,11 @@ void recommend_flow_start(struct recommend_flow *flow, const struct recommend_pl
                                     .now_us = now.monotonic_us,
                                     .stage_start_us = now.monotonic_us,
                                     .wall_ms = now.wall_ms};
-    if (!recommend_prepare(flow)) {
+    if (!recommend_prepare(flow) || !recommend_aliases_collect(flow)) {
         recommend_fail(flow, STATUS_TOO_LARGE);
         return;
     }
-    if (recommend_context_wanted(flow)) {
-        recommend_stage_begin(flow, RECOMMEND_CONTEXT);
-        if (recommend_asks_reserve(flow, 1)) {
-            recommend_ask_add(
-                flow, SHARD_MAP_CUSTOMER,
-                shard_map_find(plan->map, SHARD_MAP_CUSTOMER, customer_hash(plan->actor)))
-                ->actions = recommend_actions_wanted(flow);
-        }
-    }
+    recommend_context_enter(flow);
     recommend_run(flow);
 }
 
@@ -402,6 +513,12 @@ const struct recommend_ask *recommend_flow_next(struct recommend_flow *flow)
         return NULL;
     }
     return &flow->asks[flow->ask_next++];
+}
+
+bool recommend_flow_scans(const struct recommend_flow *flow)
+{
+    return flow->state != RECOMMEND_DONE && flow->ask_next < flow->ask_count &&
+           flow->asks[flow->ask_next].scans;
 }
 
 static void recommend_note(struct recommend_flow *flow, const struct recommend_ask *ask,
@@ -417,8 +534,14 @@ static void recommend_note(struct recommend_flow *flow, const struct recommend_a
     } else if (ask->kind == RECOMMEND_RANK) {
         what.candidates = ask->sku_hash_count;
     }
+    /* A shard whose scan or alias lookup ran out of time is still asked for stock. */
+    bool aliases = ask->kind == RECOMMEND_LOOKUP && flow->state == RECOMMEND_CONTEXT;
+    if ((ask->scans && outcome == COVERAGE_TIMED_OUT) || aliases) {
+        what.outcome = COVERAGE_PARTIAL;
+    }
     /* The context is one row of a shard, no part of what was searched. */
-    if (ask->kind != RECOMMEND_CONTEXT) {
+    if (aliases ? outcome != COVERAGE_COMPLETE && recommend_lookup_mattered(flow, ask)
+                : ask->kind != RECOMMEND_CONTEXT) {
         coverage_note(&flow->coverage, ask->table, ask->shard, &what);
     }
 }
@@ -440,7 +563,12 @@ static bool recommend_take(struct recommend_flow *flow, const struct recommend_a
     case RECOMMEND_RANK:
         return recommend_stock_take(flow, ask, reply);
     case RECOMMEND_CATALOGUE:
-        return recommend_catalogue_take(flow, reply);
+        recommend_catalogue_take(flow, reply);
+        return true;
+    case RECOMMEND_LOOKUP:
+        return recommend_lookup_take(flow, ask, reply);
+    case RECOMMEND_ELIGIBLE:
+        return recommend_eligible_take(flow, ask, reply);
     case RECOMMEND_MERGE:
     case RECOMMEND_DONE:
     case RECOMMEND_STATES:
@@ -491,6 +619,7 @@ static bool recommend_take_grace(struct recommend_flow *flow)
     }
     flow->grace_used = true;
     flow->stage_end_us += recommend_grace_us(flow);
+    flow->eligible.end_us += recommend_grace_us(flow);
     return true;
 }
 

@@ -5,12 +5,12 @@
  *     CONTEXT --> TOKENS --> SEARCH --> MERGE --> RANK --> DONE
  *        |           |         |        ^ | ^     | | ^
  *        +-----------+---------+--------+ | +-----+ v |
- *          (nothing to ask of a stage)    |     CATALOGUE
+ *          (nothing to ask of a stage)    |     LOOKUP, ELIGIBLE, CATALOGUE
  *                                         +--> the next tier: TOKENS, SEARCH or MERGE
  *
  *   CONTEXT    the owner of the actor: consent, what was dismissed, the session that was
  *              recorded and, where a source or the seeds need them, the customer's standing
- *              actions
+ *              actions. Beside it, the SKU shards resolve aliases and GTINs
  *   TOKENS     owners of the seeds: their attributes; only before CONTENT is searched
  *   SEARCH     one frame per customer shard (NEIGHBOURS, WALK, WALK_THEN) and one per SKU
  *              shard (CONTENT, ARRIVALS), of those sources of the tier that have what
@@ -19,6 +19,9 @@
  *   RANK       the owners of the best candidates: live stock, name, price, attributes;
  *              again with the next ones while too few can be had, and there is time;
  *              then, still too few, the next tier
+ *   LOOKUP     the owners of excluded SKUs: their products, once a candidate has one
+ *   ELIGIBLE   when a tier's lists run out: the SKUs that pass the filter and are in stock,
+ *              so that the sources rank within them (recommend_eligible.h)
  *   CATALOGUE  when all that fell short: what the SKU shards list, through RANK, so that
  *              an answer is as long as it can be. When it is empty still, what the
  *              placement alone leaves out is shown after all: what the call leaves out is not
@@ -28,7 +31,8 @@
  *
  * Candidates of a tier stand behind those of the tiers before it. A tier's lists are cut
  * short at first (RECOMMEND_FLOW_LIST_*); what the long ones add comes behind, when it is
- * needed. The order is final before stock is asked: stock, filter, diversity only drop.
+ * needed. Stock, filter and diversity only drop candidates. Further variants of a product
+ * are put aside, and fill the answer when nothing else does.
  *
  * One deadline is split over the stages: a shard that is late for its stage costs
  * coverage, never the answer, and is not asked again. An actor whose consent could not be
@@ -46,18 +50,20 @@
 #define SOUK_SERVER_COORDINATOR_RECOMMEND_FLOW_H
 
 #include "server/coordinator/recommend_coverage.h"
+#include "server/coordinator/recommend_eligible.h"
 #include "server/coordinator/recommend_plan.h"
 #include "shard/base/arena.h"
 #include "shard/base/clock.h"
 #include "shard/customer/customer.h"
-#include "shard/inventory/query.h"
+#include "shard/inventory/eligibility.h"
 #include "shard/recommend/personal.h"
 #include "shard/recommend/trending.h"
 
 enum {
     RECOMMEND_FLOW_ROUNDS_MAX = 64, /* of RANK */
+    RECOMMEND_FLOW_ROUND_MAX = 256, /* candidates of one round, unless more are missing */
     RECOMMEND_FLOW_CATALOGUE_PAGE = 200,
-    /* So many SKUs are looked at: to find anything at all, and to fill an answer up. */
+    /* At feature level 1 so many SKUs are looked at: to find any, and to fill an answer. */
     RECOMMEND_FLOW_CATALOGUE_MAX = 200000,
     RECOMMEND_FLOW_CATALOGUE_FILL_MAX = 10000,
     RECOMMEND_FLOW_CATALOGUE_LOOK_MAX = 2000, /* of one page: some 300 us of a loop */
@@ -85,6 +91,8 @@ enum {
     X(SEARCH, "search")                                                                  \
     X(MERGE, "merge")                                                                    \
     X(RANK, "rank")                                                                      \
+    X(LOOKUP, "lookup")                                                                  \
+    X(ELIGIBLE, "eligible")                                                              \
     X(CATALOGUE, "catalogue")                                                            \
     X(DONE, "done")
 
@@ -107,7 +115,7 @@ enum recommend_actions {
 /* What the driver has to ask, of one shard. Lives in the flow's arena and never changes:
  * a shard may read it for as long as the flow's memory stands. */
 struct recommend_ask {
-    enum recommend_state kind; /* CONTEXT, TOKENS, SEARCH, RANK or CATALOGUE */
+    enum recommend_state kind; /* any but MERGE and DONE */
     uint32_t round;            /* counts the stages: answers of an older one are late */
     uint32_t slot;
     enum shard_map_table table; /* of SEARCH: which of the two frames it is */
@@ -120,12 +128,15 @@ struct recommend_ask {
     /* SEARCH of SHARD_MAP_SKU: shared by all shards. Ranges of SKUs do not end between
      * buckets, so all buckets are asked of each shard: it answers for the SKUs it has. */
     const struct recommend_sku_search *sku_search;
-    const uint64_t *sku_hashes; /* TOKENS, RANK */
+    const uint64_t *sku_hashes; /* TOKENS, RANK, LOOKUP */
     uint32_t sku_hash_count;
     const uint32_t *candidates; /* RANK: which candidates these are. TOKENS: seeds */
     enum recommend_stock stock; /* RANK */
     struct slice page_token;    /* CATALOGUE */
     uint32_t look_max;          /* CATALOGUE: SKUs that the shard may look at */
+    /* ELIGIBLE, and CATALOGUE from feature level 2. The flow keeps nothing of the reply. */
+    const struct eligibility_query *eligibility;
+    bool scans; /* a slice of a long scan: the driver bounds how many run at once */
 };
 
 /* What came back. Members of other kinds are ignored. */
@@ -143,10 +154,13 @@ struct recommend_reply {
     const struct recommend_sku_found *sku;               /* SEARCH, SKU shard */
     const struct inventory_availability *availabilities; /* RANK, as asked */
     uint32_t availability_count;
+    struct slice location_missing;    /* RANK: a location that the shard does not know */
     const struct inventory_sku *skus; /* CATALOGUE */
     uint32_t sku_count;
     uint32_t looked; /* CATALOGUE: SKUs looked at, to find these */
     struct slice next_page_token;
+    const struct eligibility_slice *eligible;      /* of an ask with `eligibility` */
+    const struct eligibility_identity *identities; /* LOOKUP, as asked */
 };
 
 /* --- The result -------------------------------------------------------------------- */
@@ -163,6 +177,8 @@ struct recommend_shown {
     const struct inventory_availability *stock;
     const struct recommend_reply *reply; /* what its stock was read from */
     unsigned shard;
+    uint64_t product; /* terms of its product and its diversity group; 0: it has none */
+    uint64_t group;
 };
 
 /* Numbered as souk.v1.AnswerPersonal. */
@@ -225,6 +241,7 @@ struct recommend_candidate {
     const struct recommend_ranked_item *item; /* NULL: its name alone is wanted */
     uint64_t sku_hash;
     bool fallback;
+    bool deferred; /* a further variant of a product that is shown */
     const struct inventory_availability *stock;
     const struct recommend_reply *reply;
     unsigned shard;
@@ -238,6 +255,37 @@ struct recommend_hash_set {
     uint32_t count;
 };
 
+/* The hashes of one LOOKUP, and where the results go. */
+struct recommend_lookup {
+    uint64_t *hashes;
+    uint64_t **targets;
+    struct eligibility_identity *found;
+    uint32_t count;
+};
+
+struct recommend_variants {
+    uint64_t *products; /* terms beside flow.excluded, 0 for none; NULL until needed */
+    uint64_t *excluded; /* the same without the zeros, ascending */
+    uint32_t excluded_count;
+    uint32_t deferred_count;
+    const uint64_t *closed; /* terms of the products and groups that have no more room */
+    uint32_t closed_count;
+    uint32_t changes;        /* counts what can change `closed` */
+    uint32_t closed_changes; /* when it was made */
+};
+
+struct recommend_catalogue {
+    bool used;
+    bool unfinished; /* some shard has not been listed to its end */
+    unsigned shard;
+    uint64_t from; /* where the shard's next slice begins */
+    bool scans;    /* its last slice ended for the work it took */
+    /* At feature level 1. */
+    struct slice token;
+    uint32_t most; /* SKUs to look at: the same on any number of shards */
+    uint32_t looked;
+};
+
 struct recommend_flow {
     /* The result, once DONE. */
     enum status status; /* OK, or COVERAGE_BELOW_MINIMUM, TOO_LARGE (arena),
@@ -245,6 +293,8 @@ struct recommend_flow {
     struct recommend_shown *shown;
     uint32_t shown_count;
     struct coverage coverage;
+    struct slice location_missing; /* one of the plan's that does not exist; or empty */
+    bool channel_unserved;         /* no location serves the plan's channel */
     enum recommend_personal personal;
     /* What it was found from: the seeds and, behind them, what else NEIGHBOURS asked with. */
     struct recommend_seed seeds[RECOMMEND_FLOW_SEEDS_MAX + RECOMMEND_CLICKS_MAX];
@@ -318,11 +368,10 @@ struct recommend_flow {
     struct recommend_hash_set known; /* candidates, but for names */
     struct recommend_hash_set given;
     bool withheld_used; /* what the placement alone leaves out is among the candidates */
-    bool catalogue_used;
-    uint32_t catalogue_most; /* SKUs to look at: the same on any number of shards */
-    uint32_t catalogue_looked;
-    unsigned catalogue_shard;
-    struct slice catalogue_token;
+    struct recommend_lookup lookup;
+    struct recommend_variants variants;
+    struct recommend_eligible eligible;
+    struct recommend_catalogue catalogue;
 };
 
 /* `tables` are read and must be the calling thread's, as for every call. */
@@ -340,6 +389,8 @@ void recommend_flow_answer(struct recommend_flow *flow, const struct recommend_a
 void recommend_flow_tick(struct recommend_flow *flow, struct moment now);
 /* When recommend_flow_tick is of use (monotonic). */
 uint64_t recommend_flow_due(const struct recommend_flow *flow);
+/* Whether asks wait to be handed out that are slices of a long scan. */
+bool recommend_flow_scans(const struct recommend_flow *flow);
 bool recommend_flow_done(const struct recommend_flow *flow);
 /* Whether a cut-off was met where the reason's evidence was counted: then there are at
  * least so many. */

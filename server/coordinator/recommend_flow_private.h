@@ -4,6 +4,7 @@
 #define SOUK_SERVER_COORDINATOR_RECOMMEND_FLOW_PRIVATE_H
 
 #include "server/coordinator/recommend_flow.h"
+#include "shard/base/feature_level.h"
 
 /* Sources that are asked of shards; the others are answered at home. */
 #define RECOMMEND_SOURCE_BIT(source) (1u << (source))
@@ -41,6 +42,14 @@ struct recommend_ask *recommend_ask_add(struct recommend_flow *flow,
                                         enum shard_map_table table, unsigned shard);
 /* When everything ends. */
 uint64_t recommend_limit_us(const struct recommend_flow *flow);
+/* When a stage ends that begins now and may use this part of the time left. */
+uint64_t recommend_part_left(const struct recommend_flow *flow, uint64_t percent);
+
+/* Whether the SKU shards know the queries of eligibility.proto. */
+static inline bool recommend_pushes_down(const struct recommend_flow *flow)
+{
+    return flow->plan.feature_level >= FEATURE_LEVEL_2;
+}
 
 /* --- recommend_context.c: consent, session, seeds ------------------------------------ */
 
@@ -75,6 +84,13 @@ void recommend_seeds_weights(const struct recommend_flow *flow, uint32_t decay_p
 
 /* --- recommend_stages.c: what is asked of whom --------------------------------------- */
 
+/* Whether the shard has failed this answer once; it is not waited for again. */
+bool recommend_shard_lost(const struct recommend_flow *flow, enum shard_map_table table,
+                          unsigned shard);
+/* Asks the owners of `count` SKUs, `hashes[i]` standing for the place first + i. Leaves room
+ * for one more ask. */
+void recommend_owners_ask(struct recommend_flow *flow, const uint64_t *hashes,
+                          uint32_t first, uint32_t count);
 /* Whether nothing of tier `tier` has to be asked of a shard. */
 bool recommend_tier_local(const struct recommend_flow *flow, uint32_t tier);
 /* Begins the next tier (with given items: all of them): TOKENS, SEARCH or MERGE. */
@@ -83,6 +99,8 @@ void recommend_tier_enter(struct recommend_flow *flow);
 void recommend_tier_narrow(struct recommend_flow *flow, uint32_t tier);
 /* Begins SEARCH, or MERGE where there is nothing to search. */
 void recommend_search_enter(struct recommend_flow *flow);
+/* Begins a SEARCH of CONTENT alone, at the tier's present depth. */
+void recommend_content_enter(struct recommend_flow *flow);
 /* Answers of TOKENS and SEARCH; false when something that was asked is not in it. */
 bool recommend_tokens_take(struct recommend_flow *flow, const struct recommend_ask *ask,
                            const struct recommend_reply *reply);
@@ -95,9 +113,75 @@ uint64_t recommend_search_candidates(const struct recommend_ask *ask,
 void recommend_rank_enter(struct recommend_flow *flow, uint32_t count);
 bool recommend_stock_take(struct recommend_flow *flow, const struct recommend_ask *ask,
                           const struct recommend_reply *reply);
+
+/* --- recommend_eligible.c: eligibility, pushed down ---------------------------------- */
+
+/* Adds an ask for a slice; the caller sets its cursor and limit. NULL: the flow has failed. */
+struct eligibility_query *recommend_slice_ask(struct recommend_flow *flow, unsigned shard,
+                                              bool scans);
+/* Whether the time or the number of slices is used up. */
+bool recommend_slices_spent(const struct recommend_flow *flow);
+/* Notes what a slice says about the request's locations and channel. */
+void recommend_slice_note(struct recommend_flow *flow,
+                          const struct eligibility_slice *slice);
+/* Begins ELIGIBLE: a probe or the scan. */
+void recommend_eligible_enter(struct recommend_flow *flow, bool scan);
+bool recommend_eligible_take(struct recommend_flow *flow, const struct recommend_ask *ask,
+                             const struct recommend_reply *reply);
+/* A round of ELIGIBLE is over. True: the next has begun. False: the pass is over. */
+bool recommend_eligible_continue(struct recommend_flow *flow);
+/* Whether every eligible SKU is known to be among the candidates. */
+bool recommend_eligible_exhausted(struct recommend_flow *flow);
+/* Adds a page of the known eligible SKUs to the candidates. False past the arena's limit. */
+bool recommend_eligible_list(struct recommend_flow *flow);
+/* Sets the depth at which a new tier begins. TOO_LARGE. */
+MUST_USE enum status recommend_eligible_tier_begin(struct recommend_flow *flow);
+/* All candidates are judged, and the tier's lists were cut: adds candidates, or begins a
+ * stage and sets *out_entered. TOO_LARGE, QUANTITY_OVERFLOW. */
+MUST_USE enum status recommend_widen(struct recommend_flow *flow, bool *out_entered);
+
+/* --- recommend_lookup.c: aliases, GTINs, products ------------------------------------ */
+
+/* Makes room for `count` hashes. False past the arena's limit. */
+bool recommend_lookup_reserve(struct recommend_flow *flow, uint32_t count);
+void recommend_lookup_add(struct recommend_flow *flow, uint64_t hash, uint64_t *target);
+void recommend_lookup_ask(struct recommend_flow *flow);
+bool recommend_lookup_take(struct recommend_flow *flow, const struct recommend_ask *ask,
+                           const struct recommend_reply *reply);
+/* Writes what was found to the targets: in CONTEXT the SKUs' hashes, else their products. */
+void recommend_lookup_close(struct recommend_flow *flow);
+/* Prepares the lookup of the ids that may be aliases or GTINs. False past the arena's limit. */
+bool recommend_aliases_collect(struct recommend_flow *flow);
+/* Whether one of the ask's ids is likely to be an alias, so that a failure costs coverage. */
+bool recommend_lookup_mattered(const struct recommend_flow *flow,
+                               const struct recommend_ask *ask);
+
+/* --- recommend_variants.c: products and diversity groups ----------------------------- */
+
+/* Terms; 0 for none. */
+uint64_t recommend_product_of(const struct recommend_flow *flow,
+                              const struct inventory_sku *sku);
+uint64_t recommend_group_of(const struct recommend_flow *flow,
+                            const struct inventory_sku *sku);
+bool recommend_group_full(const struct recommend_flow *flow, uint64_t group);
+/* False if the request separates variants. */
+bool recommend_product_shown(const struct recommend_flow *flow, uint64_t product);
+bool recommend_product_excluded(const struct recommend_flow *flow, uint64_t product);
+/* Finds the products of the excluded SKUs, if the candidates to be judged need them. True:
+ * LOOKUP has begun (or the flow has failed), and recommend_products_close follows it. */
+bool recommend_products_enter(struct recommend_flow *flow);
+void recommend_products_close(struct recommend_flow *flow);
+/* These SKUs no longer exclude their products. */
+void recommend_products_release(struct recommend_flow *flow, const uint64_t *sku_hashes,
+                                uint32_t count);
+/* Brings flow->variants.closed up to date. False past the arena's limit. */
+bool recommend_closed_terms_update(struct recommend_flow *flow);
+
+/* --- recommend_catalogue.c: the last fallback ---------------------------------------- */
+
 /* Begins CATALOGUE; false when every SKU shard has been listed, or as much as may be. */
 bool recommend_catalogue_enter(struct recommend_flow *flow);
-bool recommend_catalogue_take(struct recommend_flow *flow,
+void recommend_catalogue_take(struct recommend_flow *flow,
                               const struct recommend_reply *reply);
 /* The shard that is being listed does not answer: the next one. */
 void recommend_catalogue_skip(struct recommend_flow *flow);
@@ -106,6 +190,11 @@ void recommend_catalogue_skip(struct recommend_flow *flow);
 
 /* How much of CONTENT is searched for; all that it will ever have. */
 uint32_t recommend_content_length(const struct recommend_flow *flow);
+/* What TRENDING or POPULAR counts: at the request's locations, or everywhere. */
+struct trending_query recommend_trending_query(const struct recommend_flow *flow,
+                                               bool here, bool popular);
+/* SKUs created earlier are no arrivals. */
+int64_t recommend_arrivals_from_ms(const struct recommend_flow *flow);
 /* Adds up what was heard into flow->merged. TOO_LARGE, QUANTITY_OVERFLOW. */
 MUST_USE enum status recommend_sources_merge(struct recommend_flow *flow);
 /* The blended list of the tiers at hand, cut at first or long; says whether it was cut.
@@ -119,13 +208,18 @@ MUST_USE enum status recommend_sources_rank(struct recommend_flow *flow, bool wh
 bool recommend_names_add(struct recommend_flow *flow);
 /* Adds the tiers' candidates: the short lists, or what the long ones add to them. */
 MUST_USE enum status recommend_candidates_add(struct recommend_flow *flow, bool whole);
-/* Adds what a SKU shard lists. False past the arena's limit. */
-bool recommend_candidates_list(struct recommend_flow *flow,
-                               const struct recommend_reply *reply);
+/* Whether the SKU is neither a candidate nor excluded. */
+bool recommend_candidate_fresh(const struct recommend_flow *flow, uint64_t sku_hash);
+/* Adds a SKU that no source names, if it is fresh. False past the arena's limit. */
+bool recommend_candidate_list(struct recommend_flow *flow, uint64_t sku_hash);
 /* Adds what the placement alone leaves out. False past the arena's limit. */
 bool recommend_candidates_withheld(struct recommend_flow *flow);
 /* Decides about the candidates that have been asked for, in order. */
 void recommend_candidates_judge(struct recommend_flow *flow);
+/* Fills the answer with the variants that were put aside. */
+void recommend_candidates_fill(struct recommend_flow *flow);
+/* The same for good: their scores are lowered to their places. False past the arena's limit. */
+bool recommend_candidates_close(struct recommend_flow *flow);
 
 /* --- recommend_hashes.c -------------------------------------------------------------- */
 

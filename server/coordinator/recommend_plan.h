@@ -12,7 +12,7 @@
 
 #include "server/coordinator/shard_map.h"
 #include "shard/base/hash.h"
-#include "shard/inventory/types.h"
+#include "shard/inventory/query.h"
 #include "shard/recommend/sources.h"
 #include "shard/recommend/trending.h"
 
@@ -78,6 +78,7 @@ typedef bool recommend_filter(const void *context, const struct inventory_sku *s
 /* What makes SKUs one group; a SKU that has none of it is a group of its own. */
 enum recommend_diversity {
     RECOMMEND_DIVERSITY_ATTRIBUTE,
+    RECOMMEND_DIVERSITY_OPTION,
     RECOMMEND_DIVERSITY_BRAND,
     RECOMMEND_DIVERSITY_CATEGORY, /* the whole path */
     RECOMMEND_DIVERSITY_PRODUCT,
@@ -87,6 +88,9 @@ struct recommend_plan {
     const struct shard_map *map;
     const struct placement *placement;
     uint32_t bucket_count; /* V of evidence and histories */
+    /* Of the cluster. Below 2, nothing is pushed down to the SKU shards, aliases are not
+     * resolved and variants are not grouped. */
+    uint32_t feature_level;
 
     bool has_actor;
     struct hash128 actor;          /* pseudonym */
@@ -96,6 +100,7 @@ struct recommend_plan {
     /* As they were asked with, for reasons that name what no catalog knows; or NULL. */
     const struct slice *session_item_ids;
     const struct slice *seed_ids;
+    const struct slice *excluded_ids;
     const uint64_t *seeds; /* the one that matters most first; context, not personal */
     uint32_t seed_count;   /* what is past seeds_max is not looked at */
 
@@ -110,14 +115,17 @@ struct recommend_plan {
     const uint64_t *given;  /* order these and no others as an answer of `count` would; */
     uint32_t given_count;   /* drop none: what that leaves out stands behind. 0: all */
     enum recommend_stock stock;
+    const struct slice *location_ids; /* whose stock counts; none: all */
+    uint32_t location_count;
+    struct inventory_demand demand;
     /* Each once: where TRENDING and POPULAR count first. None: everywhere. */
     const struct recommend_place *places;
     uint32_t place_count;
     recommend_filter *filter; /* NULL: every SKU */
     const void *filter_context;
-    struct slice filter_text; /* the same, for those who look for more (CATALOGUE) */
+    struct slice filter_text;           /* the same, for the SKU shards */
     enum recommend_diversity diversity; /* SKUs of one value of it are a group */
-    struct slice diversity_attribute;   /* which attribute */
+    struct slice diversity_attribute;   /* which attribute or option */
     uint32_t diversity_group_items_max; /* 0: no limit */
 
     struct recommend_neighbours_options neighbours;

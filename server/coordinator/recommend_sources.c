@@ -19,6 +19,17 @@ static uint32_t list_length(const struct recommend_flow *flow, uint32_t one)
     bool many = (flow->asked & (flow->asked - 1)) != 0;
     uint32_t length = many ? RECOMMEND_FLOW_LIST_MANY + 4 * flow->plan.count
                            : one + 2 * flow->plan.count;
+    const struct recommend_eligible *eligible = &flow->eligible;
+    if (eligible->depth == RECOMMEND_DEPTH_LONG) {
+        return RECOMMEND_COUNT_MAX;
+    }
+    for (uint32_t i = 0; i < eligible->within_rounds && length < RECOMMEND_COUNT_MAX;
+         i++) {
+        length *= 4;
+    }
+    if (eligible->within != NULL && length > eligible->within->count) {
+        length = eligible->within->count + 1; /* a list that is not full was not cut */
+    }
     return length < RECOMMEND_COUNT_MAX ? length : RECOMMEND_COUNT_MAX;
 }
 
@@ -126,6 +137,9 @@ static bool source_asked(const struct recommend_flow *flow, enum recommend_sourc
 enum status recommend_sources_merge(struct recommend_flow *flow)
 {
     struct heard_lists lists;
+    if (flow->eligible.content_again) {
+        return content_join(flow, &flow->merged->content);
+    }
     if ((flow->asked & (RECOMMEND_CUSTOMER_SOURCES | RECOMMEND_SKU_SOURCES)) == 0) {
         return STATUS_OK;
     }
@@ -208,7 +222,8 @@ static enum status rank_content(const struct recommend_flow *flow,
     const struct content_query *query = &flow->sku_search.content;
     uint32_t wanted = recommend_content_length(flow) + (uint32_t)options->excluded_count;
     const struct recommend_rank_options all = {
-        .count = wanted < query->count && !tiers_many(flow) ? wanted : query->count};
+        .count = wanted < query->count && !tiers_many(flow) ? wanted : query->count,
+        .within = options->within};
     struct recommend_ranked ranked;
     uint32_t kept = 0;
     TRY(content_rank(&flow->merged->content, query, &all, flow->arena, &ranked));
@@ -242,16 +257,31 @@ static enum status rank_buy_again(const struct recommend_flow *flow,
     return personal_buy_again(history, &again, flow->arena, out);
 }
 
+struct trending_query recommend_trending_query(const struct recommend_flow *flow,
+                                               bool here, bool popular)
+{
+    struct trending_query query = {
+        .tables = {{.table = flow->tables.degrees[RECOMMEND_DEGREES_SESSIONS],
+                    .weight = 1}},
+        .table_count = here ? flow->plan.place_count : 1,
+        .popular = popular,
+        .now_ms = flow->wall_ms};
+    for (uint32_t i = 0; here && i < flow->plan.place_count; i++) {
+        query.tables[i] = (struct trending_table){
+            .table = flow->tables.degrees[RECOMMEND_DEGREES_PLACES],
+            .place = flow->plan.places[i].place,
+            .weight = 1};
+    }
+    return query;
+}
+
 /* What rises, or is popular: counted everywhere. */
 static enum status rank_everywhere(const struct recommend_flow *flow, bool popular,
                                    const struct recommend_rank_options *options,
                                    struct recommend_ranked *out)
 {
     struct degree_table *sessions = flow->tables.degrees[RECOMMEND_DEGREES_SESSIONS];
-    const struct trending_query query = {.tables = {{.table = sessions, .weight = 1}},
-                                         .table_count = 1,
-                                         .popular = popular,
-                                         .now_ms = flow->wall_ms};
+    const struct trending_query query = recommend_trending_query(flow, false, popular);
     return popular && options->within == NULL
                ? recommend_popular(sessions, flow->wall_ms, NULL, options, flow->arena,
                                    out)
@@ -263,15 +293,7 @@ static enum status rank_here(const struct recommend_flow *flow, bool popular,
                              const struct recommend_rank_options *options,
                              struct recommend_ranked *out)
 {
-    struct trending_query query = {.table_count = flow->plan.place_count,
-                                   .popular = popular,
-                                   .now_ms = flow->wall_ms};
-    for (uint32_t i = 0; i < flow->plan.place_count; i++) {
-        query.tables[i] = (struct trending_table){
-            .table = flow->tables.degrees[RECOMMEND_DEGREES_PLACES],
-            .place = flow->plan.places[i].place,
-            .weight = 1};
-    }
+    const struct trending_query query = recommend_trending_query(flow, true, popular);
     return trending_rank(flow->tables.trending, &query, options, flow->arena, out);
 }
 
@@ -328,22 +350,28 @@ static enum status rank_rising(const struct recommend_flow *flow, bool popular,
     return STATUS_OK;
 }
 
+int64_t recommend_arrivals_from_ms(const struct recommend_flow *flow)
+{
+    uint32_t days = flow->plan.arrivals.days;
+    return days > 0 ? flow->wall_ms - days * RECOMMEND_DAY_MS : INT64_MIN;
+}
+
 /* At first no more than are shown, the drawn ones among them; behind them all the rest. */
 static enum status rank_arrivals(const struct recommend_flow *flow, bool whole,
                                  const struct recommend_rank_options *options,
                                  struct recommend_ranked *out)
 {
     const struct recommend_arrivals_options *from = &flow->plan.arrivals;
-    struct arrivals_options arrivals = {
-        .rank = *options,
-        .from_ms =
-            from->days > 0 ? flow->wall_ms - from->days * RECOMMEND_DAY_MS : INT64_MIN,
-        .seed = from->seed};
+    struct arrivals_options arrivals = {.rank = *options,
+                                        .from_ms = recommend_arrivals_from_ms(flow),
+                                        .seed = from->seed};
     if (!whole) {
         arrivals.rank.count = flow->plan.count;
         arrivals.explored = flow->plan.count * from->explored_percent / 100;
     }
-    return arrivals_rank(&flow->merged->arrivals, &arrivals, flow->arena, out);
+    return arrivals_rank(options->within != NULL ? &flow->eligible.arrivals
+                                                 : &flow->merged->arrivals,
+                         &arrivals, flow->arena, out);
 }
 
 static enum status rank_source(const struct recommend_flow *flow,
@@ -380,12 +408,26 @@ static enum status rank_source(const struct recommend_flow *flow,
     UNREACHABLE();
 }
 
-/* Where a list of this source is cut at first. */
-static uint32_t list_limit(const struct recommend_flow *flow,
-                           enum recommend_source source,
-                           const struct recommend_rank_options *options)
+/* Whether the flow can get past the long lists (recommend_eligible.h). */
+static bool lists_widen(const struct recommend_flow *flow)
 {
-    return source == RECOMMEND_SOURCE_ARRIVALS ? flow->plan.count : options->count;
+    return recommend_pushes_down(flow) && flow->plan.given_count == 0;
+}
+
+/* Whether the source has more than this list. Trending, popular and new SKUs are cut at
+ * RECOMMEND_COUNT_MAX before the excluded are left out. */
+static bool list_cut(const struct recommend_flow *flow, enum recommend_source source,
+                     bool whole, const struct recommend_rank_options *options,
+                     const struct recommend_ranked *list)
+{
+    bool full = list->item_count == (source == RECOMMEND_SOURCE_ARRIVALS && !whole
+                                         ? flow->plan.count
+                                         : options->count);
+    if (!lists_widen(flow)) {
+        return full && !whole;
+    }
+    return full || (options->within == NULL && list->item_count > 0 &&
+                    list->item_count + options->excluded_count >= RECOMMEND_COUNT_MAX);
 }
 
 /* Of given items alone, in their order; the first stays, since scores are parts of its. */
@@ -436,13 +478,19 @@ enum status recommend_sources_rank(struct recommend_flow *flow, bool whole,
     struct blend_list lists[PLACEMENT_SOURCES_MAX];
     uint32_t sources[PLACEMENT_SOURCES_MAX];
     const struct recommend_rank_options options = {
-        .count = whole ? RECOMMEND_COUNT_MAX : list_length(flow, RECOMMEND_FLOW_LIST_ONE),
+        .count = whole && flow->eligible.within == NULL
+                     ? RECOMMEND_COUNT_MAX
+                     : list_length(flow, RECOMMEND_FLOW_LIST_ONE),
+        .within = flow->eligible.within,
         .excluded = flow->excluded,
         .excluded_count = flow->excluded_count,
         .excluded_sorted = true};
     const struct recommend_rank_options blend = {.count = options.count};
     size_t count = 0;
-    flow->lists_cut = false;
+    flow->eligible.content_cut =
+        lists_widen(flow) && source_asked(flow, RECOMMEND_SOURCE_CONTENT) &&
+        flow->merged->content.item_count >= flow->sku_search.content.count;
+    flow->lists_cut = flow->eligible.content_cut;
     for (uint32_t i = 0; i < placement->source_count; i++) {
         const struct placement_source *source = &placement->sources[i];
         struct recommend_ranked *list = &ranked[count];
@@ -451,9 +499,9 @@ enum status recommend_sources_rank(struct recommend_flow *flow, bool whole,
             continue;
         }
         TRY(rank_source(flow, source->source, whole, &options, list));
-        flow->sources[i].candidates = list->item_count;
-        flow->lists_cut |=
-            !whole && list->item_count == list_limit(flow, source->source, &options);
+        flow->sources[i].candidates =
+            list->item_count + (options.within != NULL ? flow->sources[i].candidates : 0);
+        flow->lists_cut |= list_cut(flow, source->source, whole, &options, list);
         if (tiers_many(flow)) {
             list_keep_given(flow, list);
         }
@@ -464,6 +512,7 @@ enum status recommend_sources_rank(struct recommend_flow *flow, bool whole,
         lists_adapt(flow, lists, sources, count);
     }
     TRY(recommend_blend(lists, count, &blend, flow->arena, out_ranked));
-    flow->lists_cut |= !whole && out_ranked->item_count == options.count;
+    flow->lists_cut |=
+        (!whole || lists_widen(flow)) && out_ranked->item_count == options.count;
     return STATUS_OK;
 }

@@ -9,9 +9,8 @@
 
 _Static_assert(RECOMMEND_FLOW_SEEDS_MAX <= 64, "a bit for each seed");
 
-/* A shard that failed this answer once is not waited for again. */
-static bool shard_lost(const struct recommend_flow *flow, enum shard_map_table table,
-                       unsigned shard)
+bool recommend_shard_lost(const struct recommend_flow *flow, enum shard_map_table table,
+                          unsigned shard)
 {
     enum coverage_outcome outcome = flow->coverage.ranges[table][shard].outcome;
     return outcome == COVERAGE_TIMED_OUT || outcome == COVERAGE_UNREACHABLE ||
@@ -75,9 +74,8 @@ void recommend_tier_narrow(struct recommend_flow *flow, uint32_t tier)
 
 /* --- One frame to each owner of some hashes ---------------------------------------- */
 
-/* Asks the owners of `count` SKUs, `hashes[i]` standing for the place first + i. */
-static void owners_ask(struct recommend_flow *flow, const uint64_t *hashes,
-                       uint32_t first, uint32_t count)
+void recommend_owners_ask(struct recommend_flow *flow, const uint64_t *hashes,
+                          uint32_t first, uint32_t count)
 {
     const struct shard_map *map = flow->plan.map;
     unsigned shard_count = shard_map_count(map, SHARD_MAP_SKU);
@@ -96,13 +94,13 @@ static void owners_ask(struct recommend_flow *flow, const uint64_t *hashes,
         recommend_fail(flow, STATUS_TOO_LARGE);
         return;
     }
-    if (!recommend_asks_reserve(flow, groups.count)) {
+    if (!recommend_asks_reserve(flow, groups.count + 1)) {
         return;
     }
     coverage_ask(&flow->coverage, SHARD_MAP_SKU);
     for (unsigned g = 0, filled = 0; g < groups.count; g++) {
         const struct fan_group *group = &groups.groups[g];
-        if (shard_lost(flow, SHARD_MAP_SKU, group->shard)) {
+        if (recommend_shard_lost(flow, SHARD_MAP_SKU, group->shard)) {
             continue;
         }
         struct recommend_ask *ask = recommend_ask_add(flow, SHARD_MAP_SKU, group->shard);
@@ -127,12 +125,17 @@ void recommend_tier_enter(struct recommend_flow *flow)
     flow->tier_end = flow->plan.given_count > 0 ? flow->tier_count : flow->tier + 1;
     flow->asked = tier_sources(flow, flow->tier, flow->tier_end);
     ASSERT(first || flow->plan.given_count == 0);
+    enum status status = recommend_eligible_tier_begin(flow);
+    if (status != STATUS_OK) {
+        recommend_fail(flow, status);
+        return;
+    }
     if (source_has(flow, RECOMMEND_SOURCE_CONTENT) && !flow->tokens_asked) {
         uint32_t count =
             flow->seed_count < CONTENT_SEEDS_MAX ? flow->seed_count : CONTENT_SEEDS_MAX;
         flow->tokens_asked = true;
         recommend_move(flow, RECOMMEND_TOKENS);
-        owners_ask(flow, flow->seed_hashes, 0, count);
+        recommend_owners_ask(flow, flow->seed_hashes, 0, count);
         return;
     }
     recommend_search_enter(flow);
@@ -260,6 +263,10 @@ static void search_fill(struct recommend_flow *flow)
         }
     }
     flow->sku_search.sources = flow->asked & RECOMMEND_SKU_SOURCES;
+    flow->sku_search.content.within = flow->eligible.within;
+    if (flow->eligible.within != NULL) {
+        flow->sku_search.sources &= ~RECOMMEND_SOURCE_BIT(RECOMMEND_SOURCE_ARRIVALS);
+    }
     flow->sku_search.arrivals_pool = flow->plan.arrivals.pool;
     flow->customer_search.sources = flow->asked & RECOMMEND_CUSTOMER_SOURCES;
     if (source_has(flow, RECOMMEND_SOURCE_NEIGHBOURS)) {
@@ -303,7 +310,7 @@ static void search_ask_customers(struct recommend_flow *flow)
             shard_map_range(plan->map, SHARD_MAP_CUSTOMER, i);
         uint64_t buckets =
             evidence_bucket_mask(range->start, range->end - 1, plan->bucket_count);
-        if (shard_lost(flow, SHARD_MAP_CUSTOMER, i)) {
+        if (recommend_shard_lost(flow, SHARD_MAP_CUSTOMER, i)) {
             continue;
         }
         frames[i] = flow->customer_search;
@@ -325,18 +332,17 @@ static void search_ask_skus(struct recommend_flow *flow)
     }
     coverage_ask(&flow->coverage, SHARD_MAP_SKU);
     for (unsigned i = 0; i < shard_map_count(flow->plan.map, SHARD_MAP_SKU); i++) {
-        if (!shard_lost(flow, SHARD_MAP_SKU, i)) {
+        if (!recommend_shard_lost(flow, SHARD_MAP_SKU, i)) {
             recommend_ask_add(flow, SHARD_MAP_SKU, i)->sku_search = frame;
         }
     }
 }
 
-void recommend_search_enter(struct recommend_flow *flow)
+/* Sends the frames that have sources. */
+static void search_ask(struct recommend_flow *flow)
 {
     const struct shard_map *map = flow->plan.map;
     uint32_t most = 0;
-    search_fill(flow);
-    search_note_asked(flow);
     flow->heard_count = 0;
     if (flow->customer_search.sources != 0) {
         most += shard_map_count(map, SHARD_MAP_CUSTOMER);
@@ -363,6 +369,23 @@ void recommend_search_enter(struct recommend_flow *flow)
     if (flow->state == RECOMMEND_SEARCH && flow->sku_search.sources != 0) {
         search_ask_skus(flow);
     }
+}
+
+void recommend_search_enter(struct recommend_flow *flow)
+{
+    search_fill(flow);
+    search_note_asked(flow);
+    search_ask(flow);
+}
+
+void recommend_content_enter(struct recommend_flow *flow)
+{
+    content_query_make(flow);
+    flow->eligible.content_again = true;
+    flow->sku_search.content.within = flow->eligible.within;
+    flow->sku_search.sources = RECOMMEND_SOURCE_BIT(RECOMMEND_SOURCE_CONTENT);
+    flow->customer_search.sources = 0;
+    search_ask(flow);
 }
 
 /* Sums of another shape can be of no use, and must not spoil what the others said. */
@@ -480,7 +503,7 @@ void recommend_rank_enter(struct recommend_flow *flow, uint32_t count)
     }
     flow->rounds_ranked++;
     flow->candidate_next = first + count;
-    owners_ask(flow, hashes, first, count);
+    recommend_owners_ask(flow, hashes, first, count);
 }
 
 bool recommend_stock_take(struct recommend_flow *flow, const struct recommend_ask *ask,
@@ -496,58 +519,8 @@ bool recommend_stock_take(struct recommend_flow *flow, const struct recommend_as
         candidate->reply = copy;
         candidate->shard = ask->shard;
     }
-    return true;
-}
-
-/* --- CATALOGUE --------------------------------------------------------------------- */
-
-bool recommend_catalogue_enter(struct recommend_flow *flow)
-{
-    unsigned shards = shard_map_count(flow->plan.map, SHARD_MAP_SKU);
-    while (flow->catalogue_shard < shards &&
-           shard_lost(flow, SHARD_MAP_SKU, flow->catalogue_shard)) {
-        recommend_catalogue_skip(flow);
-    }
-    if (flow->catalogue_shard >= shards ||
-        (flow->catalogue_used && flow->catalogue_looked >= flow->catalogue_most)) {
-        return false;
-    }
-    if (!flow->catalogue_used) {
-        flow->catalogue_most = flow->shown_count > 0 ? RECOMMEND_FLOW_CATALOGUE_FILL_MAX
-                                                     : RECOMMEND_FLOW_CATALOGUE_MAX;
-    }
-    flow->catalogue_used = true;
-    coverage_ask(&flow->coverage, SHARD_MAP_SKU);
-    recommend_move(flow, RECOMMEND_CATALOGUE);
-    if (recommend_asks_reserve(flow, 1)) {
-        struct recommend_ask *ask =
-            recommend_ask_add(flow, SHARD_MAP_SKU, flow->catalogue_shard);
-        uint32_t left = flow->catalogue_most - flow->catalogue_looked;
-        ask->page_token = flow->catalogue_token;
-        ask->stock = flow->plan.stock;
-        ask->look_max = left < RECOMMEND_FLOW_CATALOGUE_LOOK_MAX
-                            ? left
-                            : RECOMMEND_FLOW_CATALOGUE_LOOK_MAX;
+    if (reply->location_missing.size > 0) {
+        flow->location_missing = reply->location_missing;
     }
     return true;
-}
-
-bool recommend_catalogue_take(struct recommend_flow *flow,
-                              const struct recommend_reply *reply)
-{
-    flow->catalogue_token = reply->next_page_token;
-    flow->catalogue_looked += reply->looked;
-    if (flow->catalogue_token.size == 0) {
-        flow->catalogue_shard++;
-    }
-    if (!recommend_candidates_list(flow, reply)) {
-        recommend_fail(flow, STATUS_TOO_LARGE);
-    }
-    return true;
-}
-
-void recommend_catalogue_skip(struct recommend_flow *flow)
-{
-    flow->catalogue_shard++;
-    flow->catalogue_token = slice_of(NULL, 0);
 }

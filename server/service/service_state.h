@@ -11,6 +11,7 @@ struct answer_memory;
 struct erasures;
 struct hedge;
 struct rpc_server;
+struct scan_gate;
 
 enum {
     SERVICE_ADDRESS_BYTES = 128,
@@ -32,6 +33,7 @@ struct service {
     struct shard_call_desk desk;
     struct hedge *hedges; /* one for each loop, which owns it */
     unsigned hedge_count;
+    struct scan_gate *scan_gates; /* likewise */
     struct log_limit slow_log;
     struct log_limit given_up_log;
     struct log_limit retry_log; /* refusals that say "try again" */

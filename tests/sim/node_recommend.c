@@ -6,7 +6,9 @@
  */
 #include <stdlib.h>
 
+#include "server/coordinator/recommend_call.h"
 #include "shard/base/assert.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/memory.h"
 #include "tests/sim/world.h"
 
@@ -148,6 +150,7 @@ void node_flow_start(struct sim_node *node, const struct sim_packet *packet)
     flow->attempt = packet->attempt;
     recommend_plan_init(&plan, &world->map);
     plan.placement = placement_at(names[rng_below(&node->rng, 3)]);
+    plan.feature_level = packet->request.sku % 4 == 0 ? FEATURE_LEVEL_1 : FEATURE_LEVEL_2;
     plan.has_actor = true;
     plan.actor = world_customer(packet->request.customer);
     flow->session[0] = world->sku_hashes[packet->request.sku];
@@ -175,42 +178,6 @@ void node_flow_tick(struct node_flow *flow)
 
 /* --- At the node of the shard ---------------------------------------------------------- */
 
-static void ask_fill(const struct node_flow *flow, const struct recommend_ask *ask,
-                     struct replica_query *query)
-{
-    *query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY};
-    if (ask->kind == RECOMMEND_CONTEXT) {
-        bool actions = ask->actions != RECOMMEND_ACTIONS_NONE;
-        query->kind = REPLICA_QUERY_CONTEXT;
-        query->customer = (struct replica_customer_query){
-            .customer = flow->flow.plan.actor,
-            .clicks_max = RECOMMEND_FLOW_CLICKS_MAX,
-            .actions_max = actions ? HISTORIES_ACTIONS_MAX : 0,
-            .actions_without_clicks = ask->actions == RECOMMEND_ACTIONS_WITHOUT_CLICKS};
-    } else if (ask->kind == RECOMMEND_TOKENS) {
-        query->kind = REPLICA_QUERY_TOKENS;
-        query->tokens = (struct replica_tokens_query){
-            .sku_hashes = ask->sku_hashes, .sku_hash_count = ask->sku_hash_count};
-    } else if (ask->kind == RECOMMEND_SEARCH && ask->table == SHARD_MAP_CUSTOMER) {
-        query->kind = REPLICA_QUERY_SEARCH;
-        query->customer_search = ask->customer_search;
-    } else if (ask->kind == RECOMMEND_SEARCH) {
-        query->kind = REPLICA_QUERY_SKU_SEARCH;
-        query->sku_search = ask->sku_search;
-    } else if (ask->kind == RECOMMEND_RANK) {
-        query->inventory =
-            (struct inventory_query){.kind = INVENTORY_QUERY_AVAILABILITY,
-                                     .sku_hashes = ask->sku_hashes,
-                                     .sku_hash_count = ask->sku_hash_count};
-    } else {
-        ASSERT(ask->kind == RECOMMEND_CATALOGUE);
-        query->inventory =
-            (struct inventory_query){.kind = INVENTORY_QUERY_SKU_LIST,
-                                     .page_size = RECOMMEND_FLOW_CATALOGUE_PAGE,
-                                     .page_token = ask->page_token};
-    }
-}
-
 void node_flow_ask(struct sim_node *node, const struct sim_packet *packet)
 {
     struct node_flow *flow = packet->part.flow;
@@ -223,7 +190,9 @@ void node_flow_ask(struct sim_node *node, const struct sim_packet *packet)
     call->flow = flow;
     call->ask = ask;
     call->from = packet->from;
-    ask_fill(flow, ask, &call->query);
+    enum status status =
+        recommend_call_query(&flow->flow.plan, ask, &flow->arena, &call->query);
+    ASSERT(status == STATUS_OK);
     uint64_t shard_id =
         shard_map_range(&node->world->map, ask->table, ask->shard)->shard_id;
     shard_call_init_read(&call->call, shard_id, &call->query, &call->answer);
@@ -245,30 +214,6 @@ void node_flow_part_done(struct node_call *call)
     packet->part.ask = call->ask;
     packet->call = call;
     network_send(&world->network, world->now_us, packet);
-}
-
-static void answer_fill(const struct node_call *call, struct recommend_reply *reply)
-{
-    const struct replica_answer *answer = &call->answer;
-    const struct recommend_ask *ask = call->ask;
-    if (ask->kind == RECOMMEND_CONTEXT) {
-        reply->context = &answer->context;
-        reply->actions = &answer->actions;
-    } else if (ask->kind == RECOMMEND_TOKENS) {
-        reply->tokens = answer->tokens;
-        reply->tokens_count = ask->sku_hash_count;
-    } else if (ask->kind == RECOMMEND_SEARCH && ask->table == SHARD_MAP_CUSTOMER) {
-        reply->customer = answer->customer_found;
-    } else if (ask->kind == RECOMMEND_SEARCH) {
-        reply->sku = answer->sku_found;
-    } else if (ask->kind == RECOMMEND_RANK) {
-        reply->availabilities = answer->inventory.availabilities;
-        reply->availability_count = answer->inventory.availability_count;
-    } else {
-        reply->skus = answer->inventory.skus;
-        reply->sku_count = answer->inventory.sku_count;
-        reply->next_page_token = answer->inventory.next_page_token;
-    }
 }
 
 /* The flow and its questions may read the answer for as long as they live, so the flow
@@ -297,7 +242,7 @@ void node_flow_answer(struct node_flow *flow, const struct recommend_ask *ask,
         .log_time_ms = done->stamp.log_time_ms,
     };
     if (reply.status == STATUS_OK) {
-        answer_fill(call, &reply);
+        reply.status = recommend_call_reply(ask, &call->answer, &flow->arena, &reply);
     }
     recommend_flow_answer(&flow->flow, ask, &reply, node_now(flow->node));
     flow_pump(flow);

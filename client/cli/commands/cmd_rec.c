@@ -236,17 +236,23 @@ static enum souk_code rec_answer(struct cli *cli,
                                  const struct souk_recommend_request *request,
                                  struct souk_recommend_reply **out_reply)
 {
-    struct souk_recommend_request again = *request;
+    struct souk_recommend_with_flags_request call = {.request = *request};
+    if (cli_switch(cli, "exclude-purchased")) {
+        call.flags |= SOUK_RECOMMEND_EXCLUDE_PURCHASED;
+    }
+    if (cli_switch(cli, "separate-variants")) {
+        call.flags |= SOUK_RECOMMEND_SEPARATE_VARIANTS;
+    }
     enum souk_code code =
-        souk_recommend(cli->client, request, NULL, out_reply, &cli->error);
+        souk_recommend_with_flags(cli->client, &call, NULL, out_reply, &cli->error);
     if (code != SOUK_OK || (*out_reply)->item_count > 0 || (*out_reply)->coverage < 1 ||
         !request->exclude_current || cli_switch(cli, "exclude-current")) {
         return code;
     }
     souk_reply_free(*out_reply);
     *out_reply = NULL;
-    again.exclude_current = false;
-    return souk_recommend(cli->client, &again, NULL, out_reply, &cli->error);
+    call.request.exclude_current = false;
+    return souk_recommend_with_flags(cli->client, &call, NULL, out_reply, &cli->error);
 }
 
 static enum command_exit rec_ask(struct cli *cli,

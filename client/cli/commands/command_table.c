@@ -385,7 +385,7 @@ static const struct command table_commands[] = {
      "placement finds too few items, fallbacks fill the list and are labelled.\n"
      "\n"
      "FILTER example: price < 20 AND (attributes.colour = \"red\" OR brand = acme) AND NOT name:mug\n"
-     "Fields: sku_id product_id name brand category price price.currency attributes.NAME\n"
+     "Fields: sku_id product_id name brand category price price.currency options.NAME attributes.NAME\n"
      "Comparators: = != < <= > >= and : (contains; field:* tests presence)\n"
      "OR binds tighter than AND. Text comparison is case-sensitive.\n",
      "  souk rec C-00017                                  for this customer\n"
@@ -397,14 +397,16 @@ static const struct command table_commands[] = {
      "  souk rec C-00017 -o json | jq '.items[].reasons'\n",
      {{"placement", "PLACEMENT", "kind of recommendation (for-you or session)"}, {"customer", "CUSTOMER", "alternative to the CUSTOMER argument"},
       {"visitor", "VISITOR", "anonymous visitor id, such as a cookie"}, {"session", "SKU,SKU...", "the session so far, oldest first, up to " REC_TEXT(REC_IDS_MAX)},
-      {"seed", "SKU,SKU...", "context items, such as a product page, up to " REC_TEXT(REC_SEEDS_MAX)}, {"filter", "FILTER", "only items that match"},
-      {"diversity", "FIELD:N", "at most N items of one brand, category, product_id or attribute"}, {"count", "N", "items, 1 to " REC_TEXT(REC_ITEMS_MAX) " (10)"},
-      {"cart", "SKU,SKU...", "SKUs to exclude"}, {"location", "LOCATION,...", "require stock at these locations and prefer their trends (all)"},
+      {"seed", "SKU,SKU...", "context items (ids, aliases or GTINs), such as a product page, up to " REC_TEXT(REC_SEEDS_MAX)}, {"filter", "FILTER", "only items that match"},
+      {"diversity", "FIELD:N", "at most N items of one brand, category, product_id, options.NAME or attribute"}, {"count", "N", "items, 1 to " REC_TEXT(REC_ITEMS_MAX) " (10)"},
+      {"cart", "SKU,SKU...", "SKUs to exclude; the seeds of bought-together if there are no others"}, {"location", "LOCATION,...", "require stock at these locations and prefer their trends (all)"},
       {"stock", "MODE", "verified (default), indexed, none"}, {"min-quantity", "N", "units required at a single location (1); the table shows the total"},
       {"channel", "CHANNEL", "count the stock available to this sales channel"},
       {"backorder", NULL, "count the backorder limit as available"},
       {"budget", "DURATION", "return partial results after this time, such as 50ms (80% of --deadline)"},
       {"exclude-seen", NULL, "exclude the session's items"},
+      {"exclude-purchased", NULL, "exclude what the customer has bought"},
+      {"separate-variants", NULL, "treat each variant as a product (default: distinct products first)"},
       {"exclude-current", NULL, "exclude the current item (the default with --session or --seed)"},
       {"include-current", NULL, "with --session or --seed, allow the current item"},
       {"no-personalization", NULL, "ignore the customer's own history"},

@@ -73,7 +73,7 @@ static const char *slow_log_step_key(unsigned step)
         RECOMMEND_STATE_TABLE(SLOW_LOG_STEP)
 #undef SLOW_LOG_STEP
     };
-    _Static_assert((int)RECOMMEND_STATES <= (int)TIMELINE_STEPS_MAX, "a place for each");
+    _Static_assert((int)RECOMMEND_DONE <= (int)TIMELINE_STEPS_MAX, "a place for each");
     return step < RECOMMEND_STATES ? keys[step] : "step_us";
 }
 

@@ -111,6 +111,7 @@ substitutes_question(const Souk__V1__CreateHoldRequest *hold,
     request->placement = placement;
     request->count = hold->substitutes;
     request->no_personalization = true;
+    request->separate_variants = true; /* another colour is often the best substitute */
     request->cart = cart;
     request->n_cart = hold->n_lines;
     request->seeds = (char **)(uintptr_t)&line->sku_id; /* read alone */

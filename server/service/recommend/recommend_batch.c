@@ -43,9 +43,6 @@ struct batch_message;
 struct batch_item {
     const struct problem *problem; /* why there is no answer; NULL: there is one */
     struct recommend_plan plan;
-    struct slice *location_ids;
-    uint32_t location_count;
-    struct inventory_demand demand;
     struct session_token *seen;
     bool wants_fresh;
     Souk__V1__RecommendResponse answer;
@@ -230,9 +227,6 @@ static struct batch_run *batch_run_new(struct batch_wave *wave, struct batch_ite
                  .seen = item->seen},
         .plan = item->plan,
         .wants_fresh = item->wants_fresh || message->stream->bears_token,
-        .location_ids = item->location_ids,
-        .location_count = item->location_count,
-        .demand = item->demand,
         .finish = batch_run_finish,
         .leave = batch_run_leave};
     mine->run.plan.soft_us += late_us;
@@ -318,9 +312,6 @@ static void batch_intake(struct batch_message *message, struct recommend_run *ru
         return;
     }
     item->plan = run->plan;
-    item->location_ids = run->location_ids;
-    item->location_count = run->location_count;
-    item->demand = run->demand;
     item->wants_fresh = run->wants_fresh;
     item->seen = run->edge.seen;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "server/service/call/service_private.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
 #include "shard/inventory/query/filter.h"
 
@@ -110,9 +111,9 @@ static enum status recommend_places(struct recommend_run *run, struct problem *p
     if (places == NULL) {
         return recommend_memory("stock", problem);
     }
-    for (uint32_t i = 0; i < run->location_count; i++) {
+    for (uint32_t i = 0; i < run->plan.location_count; i++) {
         uint64_t place =
-            hash_place(run->location_ids[i], run->edge.service->map->hash_seed);
+            hash_place(run->plan.location_ids[i], run->edge.service->map->hash_seed);
         uint32_t n = 0;
         while (n < count && places[n].place != place) {
             n++;
@@ -121,7 +122,7 @@ static enum status recommend_places(struct recommend_run *run, struct problem *p
             return STATUS_OK;
         }
         if (n == count) {
-            places[count++] = (struct recommend_place){place, run->location_ids[i]};
+            places[count++] = (struct recommend_place){place, run->plan.location_ids[i]};
         }
     }
     run->plan.places = places;
@@ -146,21 +147,22 @@ static enum status recommend_stock(struct recommend_run *run,
     }
     TRY(check_count("stock.location_ids", filter->n_location_ids, 0,
                     (size_t)run->edge.service->settings->batch_max_items, problem));
-    run->location_ids = arena_alloc(run->edge.arena, (filter->n_location_ids + 1) *
-                                                         sizeof *run->location_ids);
-    if (run->location_ids == NULL) {
+    struct slice *ids =
+        arena_alloc(run->edge.arena, (filter->n_location_ids + 1) * sizeof *ids);
+    if (ids == NULL) {
         return recommend_memory("stock", problem);
     }
     for (size_t i = 0; i < filter->n_location_ids; i++) {
         snprintf(path, sizeof path, "stock.location_ids[%zu]", i);
-        TRY(check_id(path, filter->location_ids[i], &run->location_ids[i], problem));
+        TRY(check_id(path, filter->location_ids[i], &ids[i], problem));
     }
-    run->location_count = (uint32_t)filter->n_location_ids;
+    run->plan.location_ids = ids;
+    run->plan.location_count = (uint32_t)filter->n_location_ids;
     TRY(recommend_places(run, problem));
     TRY(check_text("stock.channel", filter->channel, IDENTIFIER_BYTES_MAX,
-                   &run->demand.channel, problem));
-    run->demand.quantity = filter->min_quantity;
-    run->demand.allow_backorder = filter->allow_backorder;
+                   &run->plan.demand.channel, problem));
+    run->plan.demand.quantity = filter->min_quantity;
+    run->plan.demand.allow_backorder = filter->allow_backorder;
     return STATUS_OK;
 }
 
@@ -214,6 +216,10 @@ static enum status recommend_filter_text(struct recommend_run *run, const char *
         return STATUS_OK;
     }
     TRY(filter_parse(slice_from_string(text), run->edge.arena, &filter, problem));
+    if (filter_measure(filter).options) {
+        TRY(service_require_level(run->edge.service, FEATURE_LEVEL_2,
+                                  "options.NAME in a filter", problem));
+    }
     if (filter != NULL) {
         run->plan.filter = recommend_filter_match;
         run->plan.filter_context = filter;
@@ -222,7 +228,7 @@ static enum status recommend_filter_text(struct recommend_run *run, const char *
     return STATUS_OK;
 }
 
-/* A field of SKUs, or an attribute by its name or as attributes.NAME, as filters have it. */
+/* A field of SKUs, or an attribute by its name or as attributes.NAME, or options.NAME, as filters have it. */
 static enum status recommend_diversity_field(struct recommend_plan *plan,
                                              struct problem *problem)
 {
@@ -232,7 +238,6 @@ static enum status recommend_diversity_field(struct recommend_plan *plan,
         [RECOMMEND_DIVERSITY_PRODUCT] = "product_id",
     };
     static const char *const others[] = {"sku_id", "name", "price", "price.currency"};
-    static const char prefix[] = "attributes.";
     struct slice name = plan->diversity_attribute;
     for (unsigned i = RECOMMEND_DIVERSITY_BRAND; i < sizeof groups / sizeof groups[0];
          i++) {
@@ -243,15 +248,19 @@ static enum status recommend_diversity_field(struct recommend_plan *plan,
     }
     for (unsigned i = 0; i < sizeof others / sizeof others[0]; i++) {
         if (slice_equal(name, slice_from_string(others[i]))) {
-            return problem_set(problem, STATUS_INVALID, "diversity.attribute",
-                               "diversity.attribute: %s makes no groups; one of brand, "
-                               "category, product_id, or the name of an attribute",
-                               others[i]);
+            return problem_set(
+                problem, STATUS_INVALID, "diversity.attribute",
+                "diversity.attribute: %s makes no groups; one of brand, "
+                "category, product_id, options.NAME, or the name of an attribute",
+                others[i]);
         }
     }
-    if (name.size >= sizeof prefix && memcmp(name.data, prefix, sizeof prefix - 1) == 0) {
-        plan->diversity_attribute =
-            slice_of(name.data + sizeof prefix - 1, name.size - (sizeof prefix - 1));
+    struct slice rest;
+    if (filter_prefixed(name, "attributes.", &rest) && rest.size > 0) {
+        plan->diversity_attribute = rest;
+    } else if (filter_prefixed(name, "options.", &rest) && rest.size > 0) {
+        plan->diversity = RECOMMEND_DIVERSITY_OPTION;
+        plan->diversity_attribute = rest;
     }
     return STATUS_OK;
 }
@@ -346,6 +355,7 @@ static enum status recommend_common(struct recommend_run *run,
     run->plan.seeds = seeds.hashes;
     run->plan.seed_ids = seeds.ids;
     run->plan.seed_count = seeds.count;
+    run->plan.feature_level = service_cluster_level(run->edge.service);
     recommend_chance(&run->plan);
     TRY(recommend_stock(run, common->stock, problem));
     TRY(recommend_budget(run, common->budget, problem));
@@ -353,6 +363,23 @@ static enum status recommend_common(struct recommend_run *run,
         common->read != NULL &&
         common->read->consistency_case == SOUK__V1__READ_OPTIONS__CONSISTENCY_STRONG;
     return edge_read_options(&run->edge, common->read, problem);
+}
+
+/* Placements that start from items use the cart if the request names no others. For
+ * bought-together it also takes the place of the actor's session and history. */
+static void recommend_cart_as_seeds(struct recommend_plan *plan)
+{
+    bool together =
+        strcmp(plan->placement->name, placement_at(PLACEMENT_BOUGHT_TOGETHER)->name) == 0;
+    bool from_items = (plan->placement->exclusions & PLACEMENT_EXCLUDE_SEEN) != 0;
+    if (plan->seed_count == 0 && plan->session_item_count == 0 &&
+        (together || (from_items && (!plan->has_actor || plan->no_personalization)))) {
+        plan->seeds = plan->excluded;
+        plan->seed_ids = plan->excluded_ids;
+        plan->seed_count = plan->excluded_count < RECOMMEND_SEEDS_MAX
+                               ? plan->excluded_count
+                               : RECOMMEND_SEEDS_MAX;
+    }
 }
 
 enum status recommend_intake(struct recommend_run *run,
@@ -395,10 +422,13 @@ enum status recommend_intake(struct recommend_run *run,
     plan->no_personalization = request->no_personalization;
     TRY(recommend_hashes(&run->edge, &given_cart, &cart, problem));
     plan->excluded = cart.hashes;
+    plan->excluded_ids = cart.ids;
     plan->excluded_count = cart.count;
     TRY(recommend_filter_text(run, request->filter, problem));
     TRY(recommend_diversity(run, request->diversity, problem));
-    return recommend_common(run, &common, problem);
+    TRY(recommend_common(run, &common, problem));
+    recommend_cart_as_seeds(plan);
+    return STATUS_OK;
 }
 
 struct recommend_given {

@@ -231,19 +231,34 @@ static enum status recommend_check_places(const struct recommend_run *run,
 {
     char path[64];
     uint32_t i = 0;
-    if (run->location_missing.size == 0 || run->plan.stock == RECOMMEND_STOCK_NONE) {
+    if (run->flow.location_missing.size == 0 || run->plan.stock == RECOMMEND_STOCK_NONE) {
         return STATUS_OK;
     }
-    while (i < run->location_count &&
-           !slice_equal(run->location_ids[i], run->location_missing)) {
+    while (i < run->plan.location_count &&
+           !slice_equal(run->plan.location_ids[i], run->flow.location_missing)) {
         i++;
     }
     snprintf(path, sizeof path, "stock.location_ids[%u]", i);
-    return problem_set(
-        problem, STATUS_NOT_FOUND, path,
-        "there is no location '%.*s'; ListLocations has those there are",
-        (int)(run->location_missing.size < 64 ? run->location_missing.size : 64),
-        (const char *)run->location_missing.data);
+    return problem_set(problem, STATUS_NOT_FOUND, path,
+                       "there is no location '%.*s'; ListLocations has those there are",
+                       (int)(run->flow.location_missing.size < 64
+                                 ? run->flow.location_missing.size
+                                 : 64),
+                       (const char *)run->flow.location_missing.data);
+}
+
+static enum status recommend_check_channel(const struct recommend_run *run,
+                                           struct problem *problem)
+{
+    struct slice channel = run->plan.demand.channel;
+    if (!run->flow.channel_unserved || run->plan.stock == RECOMMEND_STOCK_NONE) {
+        return STATUS_OK;
+    }
+    return problem_set(problem, STATUS_NOT_FOUND, "stock.channel",
+                       "no location serves the channel '%.*s'; ListLocations shows the "
+                       "channels of each",
+                       (int)(channel.size < 64 ? channel.size : 64),
+                       (const char *)channel.data);
 }
 
 enum status recommend_check(const struct recommend_run *run, struct problem *problem)
@@ -259,6 +274,7 @@ enum status recommend_check(const struct recommend_run *run, struct problem *pro
         return problem_set(problem, flow->status, "", "%s", status_text(flow->status));
     }
     TRY(recommend_check_places(run, problem));
+    TRY(recommend_check_channel(run, problem));
     for (enum shard_map_table table = SHARD_MAP_SKU; table <= SHARD_MAP_CUSTOMER;
          table++) {
         for (unsigned i = 0; i < shard_map_count(flow->plan.map, table); i++) {

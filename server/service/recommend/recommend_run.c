@@ -2,6 +2,7 @@
 #include "server/service/recommend/recommend_run_private.h"
 
 #include "server/coordinator/hedge.h"
+#include "server/coordinator/recommend_call.h"
 #include "server/service/call/service_private.h"
 #include "shard/base/assert.h"
 #include "shard/base/metric.h"
@@ -32,43 +33,22 @@ static void recommend_run_leave(struct recommend_run *run)
     run->leave(run);
 }
 
-/* What an OK answer holds, for the flow. */
-static void recommend_question_reply(const struct recommend_question *question,
-                                     struct recommend_reply *reply)
+/* The flow keeps nothing of a slice, so a scan of any length needs one question per shard. */
+static void recommend_question_recycle(struct recommend_question *question)
 {
-    const struct replica_answer *answer = &question->answer;
-    const struct recommend_ask *ask = question->ask;
-    switch (ask->kind) {
-    case RECOMMEND_CONTEXT:
-        reply->context = &answer->context;
-        reply->actions = &answer->actions;
-        break;
-    case RECOMMEND_TOKENS:
-        reply->tokens = answer->tokens;
-        reply->tokens_count = ask->sku_hash_count;
-        break;
-    case RECOMMEND_SEARCH:
-        if (ask->table == SHARD_MAP_CUSTOMER) {
-            reply->customer = answer->customer_found;
-        } else {
-            reply->sku = answer->sku_found;
-        }
-        break;
-    case RECOMMEND_RANK:
-        reply->availabilities = answer->inventory.availabilities;
-        reply->availability_count = answer->inventory.availability_count;
-        break;
-    case RECOMMEND_CATALOGUE:
-        reply->skus = answer->inventory.skus;
-        reply->sku_count = answer->inventory.sku_count;
-        reply->looked = answer->inventory.looked;
-        reply->next_page_token = answer->inventory.next_page_token;
-        break;
-    case RECOMMEND_MERGE:
-    case RECOMMEND_DONE:
-    case RECOMMEND_STATES:
-        UNREACHABLE();
+    struct recommend_run *run = question->run;
+    struct recommend_question **link = &run->questions;
+    if (question->ask->eligibility == NULL || question->hedged ||
+        question->late != NULL) {
+        return;
     }
+    while (*link != question) {
+        link = &(*link)->older;
+    }
+    *link = question->older;
+    arena_close(&question->arena);
+    question->older = run->spare;
+    run->spare = question;
 }
 
 /* --- Late questions ------------------------------------------------------------------ */
@@ -182,14 +162,11 @@ static void recommend_run_take(struct recommend_question *question, struct momen
     }
     if (reply.status == STATUS_OK) {
         recommend_question_heard(question, now);
-        if (question->ask->kind == RECOMMEND_RANK &&
-            answer->inventory.missing_count > 0) {
-            run->location_missing = answer->inventory.missing[0];
-        }
-        recommend_question_reply(question, &reply);
+        reply.status = recommend_call_reply(question->ask, answer, call->arena, &reply);
     }
     if (!run->finished) {
         recommend_flow_answer(&run->flow, question->ask, &reply, now);
+        recommend_question_recycle(question);
         recommend_run_pump(run, now);
     }
     recommend_run_leave(run);
@@ -208,74 +185,6 @@ static void recommend_question_done(struct shard_call *call)
     question->back.run = recommend_question_back;
     runtime_post(question->run->edge.service->runtime, question->run->home,
                  &question->back);
-}
-
-static struct replica_query recommend_context_query(const struct recommend_run *run,
-                                                    const struct recommend_ask *ask)
-{
-    bool actions = ask->actions != RECOMMEND_ACTIONS_NONE;
-    uint32_t older =
-        ask->actions == RECOMMEND_ACTIONS_AND_OLDER ? CUSTOMER_LEFT_OUT_MAX : 0;
-    return (struct replica_query){
-        .kind = REPLICA_QUERY_CONTEXT,
-        .customer = {.customer = run->plan.actor,
-                     .clicks_max = RECOMMEND_FLOW_CLICKS_MAX,
-                     .actions_max = actions ? HISTORIES_ACTIONS_MAX + older : 0,
-                     .actions_without_clicks =
-                         ask->actions == RECOMMEND_ACTIONS_WITHOUT_CLICKS}};
-}
-
-static void recommend_question_fill(struct recommend_question *question)
-{
-    const struct recommend_run *run = question->run;
-    const struct recommend_ask *ask = question->ask;
-    struct replica_query *query = &question->query;
-    *query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY};
-    switch (ask->kind) {
-    case RECOMMEND_CONTEXT:
-        *query = recommend_context_query(run, ask);
-        break;
-    case RECOMMEND_TOKENS:
-        query->kind = REPLICA_QUERY_TOKENS;
-        query->tokens = (struct replica_tokens_query){
-            .sku_hashes = ask->sku_hashes, .sku_hash_count = ask->sku_hash_count};
-        break;
-    case RECOMMEND_SEARCH:
-        if (ask->table == SHARD_MAP_CUSTOMER) {
-            query->kind = REPLICA_QUERY_SEARCH;
-            query->customer_search = ask->customer_search;
-        } else {
-            query->kind = REPLICA_QUERY_SKU_SEARCH;
-            query->sku_search = ask->sku_search;
-        }
-        break;
-    case RECOMMEND_RANK:
-        query->inventory =
-            (struct inventory_query){.kind = INVENTORY_QUERY_AVAILABILITY,
-                                     .sku_hashes = ask->sku_hashes,
-                                     .sku_hash_count = ask->sku_hash_count,
-                                     .location_ids = run->location_ids,
-                                     .location_count = run->location_count,
-                                     .demand = run->demand,
-                                     .as_known = ask->stock != RECOMMEND_STOCK_VERIFIED};
-        break;
-    case RECOMMEND_CATALOGUE:
-        query->inventory =
-            (struct inventory_query){.kind = INVENTORY_QUERY_SKU_LIST,
-                                     .location_ids = run->location_ids,
-                                     .location_count = run->location_count,
-                                     .demand = run->demand,
-                                     .sellable = ask->stock != RECOMMEND_STOCK_NONE,
-                                     .filter = run->plan.filter_text,
-                                     .look_max = ask->look_max,
-                                     .page_size = RECOMMEND_FLOW_CATALOGUE_PAGE,
-                                     .page_token = ask->page_token};
-        break;
-    case RECOMMEND_MERGE:
-    case RECOMMEND_DONE:
-    case RECOMMEND_STATES:
-        UNREACHABLE();
-    }
 }
 
 /* Where a shard's answer goes. In a batch, small ones of a shard on the home loop share the
@@ -299,27 +208,36 @@ static struct recommend_question *recommend_question_new(struct recommend_run *r
                                                          const struct recommend_ask *ask)
 {
     const struct service *service = run->edge.service;
-    struct recommend_question *question = arena_zalloc(run->edge.arena, sizeof *question);
+    struct recommend_question *question = run->spare;
     if (question != NULL) {
-        question->run = run;
-        question->ask = ask;
-        recommend_question_fill(question);
-        arena_init(&question->arena, NULL, 0, RECOMMEND_ANSWER_BYTES_MAX);
-        shard_call_init_read(
-            &question->call,
-            shard_map_range(service->map, ask->table, ask->shard)->shard_id,
-            &question->query, &question->answer);
-        question->call.deadline_us = ask->deadline_us;
-        question->call.arena = recommend_question_arena(question);
-        question->call.done = recommend_question_done;
+        run->spare = question->older;
+    } else if ((question = arena_alloc(run->edge.arena, sizeof *question)) == NULL) {
+        return NULL;
     }
+    *question = (struct recommend_question){.run = run, .ask = ask};
+    arena_init(&question->arena, NULL, 0, RECOMMEND_ANSWER_BYTES_MAX);
+    if (recommend_call_query(&run->plan, ask, &question->arena, &question->query) !=
+        STATUS_OK) {
+        arena_close(&question->arena);
+        return NULL;
+    }
+    shard_call_init_read(&question->call,
+                         shard_map_range(service->map, ask->table, ask->shard)->shard_id,
+                         &question->query, &question->answer);
+    question->call.deadline_us = ask->deadline_us;
+    question->call.arena = recommend_question_arena(question);
+    question->call.done = recommend_question_done;
     return question;
 }
 
 static enum status recommend_question_submit(struct recommend_question *question)
 {
     struct recommend_run *run = question->run;
-    TRY(runtime_submit(run->edge.service->runtime, &question->call));
+    enum status status = runtime_submit(run->edge.service->runtime, &question->call);
+    if (status != STATUS_OK) {
+        arena_close(&question->arena);
+        return status;
+    }
     question->older = run->questions;
     run->questions = question;
     run->asks_open++;
@@ -376,7 +294,7 @@ static void recommend_run_note_stages(const struct recommend_run *run)
             metric_observe_us(shown[i].metric, stages[shown[i].state].elapsed_us);
         }
     }
-    for (unsigned state = 0; run->edge.rpc != NULL && state < RECOMMEND_STATES; state++) {
+    for (unsigned state = 0; run->edge.rpc != NULL && state < RECOMMEND_DONE; state++) {
         timeline_set_step(rpc_call_timeline(run->edge.rpc), state,
                           stages[state].elapsed_us);
     }
@@ -405,10 +323,26 @@ static void recommend_run_fire(struct runtime_timer *timer, struct moment now)
     recommend_run_leave(run);
 }
 
+/* Whether the flow's asks may be sent. A round of a scan waits for its turn, and gives the
+ * turn up when the flow moves on. */
+static bool recommend_run_admitted(struct recommend_run *run, struct moment now)
+{
+    struct scan_gate *gate = &run->edge.service->scan_gates[run->home];
+    if (run->scan_round != run->flow.round) {
+        struct scan_ticket *next = scan_gate_leave(gate, &run->scan);
+        run->scan_round = run->flow.round;
+        if (next != NULL) {
+            recommend_run_go_on(CONTAINER_OF(next, struct recommend_run, scan), now);
+        }
+    }
+    return !recommend_flow_scans(&run->flow) || scan_gate_enter(gate, &run->scan);
+}
+
 static void recommend_run_pump(struct recommend_run *run, struct moment now)
 {
     const struct recommend_ask *ask;
-    while ((ask = recommend_flow_next(&run->flow)) != NULL) {
+    while (recommend_run_admitted(run, now) &&
+           (ask = recommend_flow_next(&run->flow)) != NULL) {
         recommend_run_send(run, ask, now);
     }
     if (recommend_flow_done(&run->flow)) {

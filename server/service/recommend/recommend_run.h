@@ -8,6 +8,7 @@
 #define SOUK_SERVER_SERVICE_RECOMMEND_RUN_H
 
 #include "server/coordinator/recommend_flow.h"
+#include "server/coordinator/scan_gate.h"
 #include "server/runtime/runtime.h"
 #include "server/service/call/edge.h"
 
@@ -16,11 +17,6 @@ struct recommend_run {
     const void *request;
     struct recommend_plan plan;
     bool wants_fresh; /* it says `strong`, or its stream bears a session token */
-    /* Which units count, for RANK. */
-    struct slice *location_ids;
-    uint32_t location_count;
-    struct slice location_missing; /* one of them that no shard knows; or {NULL, 0} */
-    struct inventory_demand demand;
     /* Both on the home loop, once each. The answer is there; answers that come later are
      * still written into the run's memory. */
     void (*finish)(struct recommend_run *run);
@@ -37,6 +33,9 @@ struct recommend_run {
     unsigned asks_open;  /* home loop only */
     bool finished;
     struct recommend_question *questions; /* all that were asked, newest first */
+    struct recommend_question *spare;     /* of slices that are over, to be used again */
+    struct scan_ticket scan;
+    uint32_t scan_round; /* the flow's round that the ticket is for */
 };
 
 /* The runs lie in memory that is theirs until `leave`, filled up to `next`. Those of a chain

@@ -12,6 +12,7 @@
 #include "proto/souk/v1/recommend.pb-c.h"
 #include "proto/souk/v1/stock.pb-c.h"
 #include "server/coordinator/hedge.h"
+#include "server/coordinator/scan_gate.h"
 #include "server/service/call/service_private.h"
 #include "server/service/explain/answer_desk.h"
 #include "server/service/explain/answer_memory.h"
@@ -37,7 +38,10 @@ struct service *service_new(const struct service_options *options)
     log_limit_init(&service->retry_log);
     service->hedge_count = runtime_loop_count(service->runtime);
     service->hedges = memory_zalloc(service->hedge_count * sizeof *service->hedges);
+    service->scan_gates =
+        memory_alloc(service->hedge_count * sizeof *service->scan_gates);
     for (unsigned i = 0; i < service->hedge_count; i++) {
+        scan_gate_init(&service->scan_gates[i]);
         hedge_init(&service->hedges[i], service->map,
                    (uint32_t)service->settings->hedge_percent);
     }
@@ -64,6 +68,7 @@ void service_free(struct service *service)
             hedge_close(&service->hedges[i]);
         }
         free(service->hedges);
+        free(service->scan_gates);
         log_limit_close(&service->slow_log);
         log_limit_close(&service->given_up_log);
         log_limit_close(&service->retry_log);

@@ -424,6 +424,8 @@ void world_answer(struct world *world, struct recommend_flow *flow,
     case RECOMMEND_CATALOGUE:
         answer_list(world, ask, &reply);
         break;
+    case RECOMMEND_LOOKUP:
+    case RECOMMEND_ELIGIBLE:
     case RECOMMEND_MERGE:
     case RECOMMEND_DONE:
     case RECOMMEND_STATES:
