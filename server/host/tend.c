@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/host/tend.h"
 
+#include "shard/placement/rollout.h"
+
 /* --- Nodes that were removed ---------------------------------------------------------- */
 
 bool tend_counts(const struct tend_counted *counted, uint64_t node_id)
@@ -65,11 +67,30 @@ void tend_see(const struct replica_status *status, struct placement_group *out)
             const struct raft_follower *follower = &status->followers[k];
             if (follower->replica_id == member->replica_id) {
                 seen->active = follower->active;
+                seen->silent = !follower->active;
                 seen->caught_up = follower->state == RAFT_REPLICATE &&
                                   follower->match + TEND_LAG_MAX >= status->commit_index;
             }
         }
     }
+}
+
+uint32_t tend_under_replicated(const struct shard_host *host,
+                               const struct directory *directory)
+{
+    uint32_t count = 0;
+    for (size_t i = 0; directory->generation > 0 && i < host_replica_count(host); i++) {
+        const struct replica *replica = host_replica_at(host, i);
+        if (replica_shard_id(replica) != DIRECTORY_SHARD_ID &&
+            replica_leader(replica) == replica_id(replica)) {
+            struct replica_status status;
+            struct placement_group group;
+            replica_status(replica, &status);
+            tend_see(&status, &group);
+            count += rollout_under_replicated(directory, &group);
+        }
+    }
+    return count;
 }
 
 struct placement_step tend_next(const struct replica *replica,
@@ -110,6 +131,26 @@ bool tend_claims(const struct replica *replica, const struct directory *director
            replica_standing(replica) == REPLICA_IN_TOUCH;
 }
 
+bool tend_preferred(const struct replica *replica, const struct directory *directory)
+{
+    const struct directory_place *place =
+        directory_own_place(directory, replica_shard_id(replica),
+                            replica_node_of(replica, replica_id(replica)));
+    return place != NULL && place->preferred &&
+           place->replica_id == replica_id(replica) && !directory->spec.paused &&
+           replica_leader(replica) != replica_id(replica) &&
+           replica_standing(replica) == REPLICA_IN_TOUCH;
+}
+
+bool tend_may_lead(const struct replica_status *leader, const struct replica *replica)
+{
+    struct placement_group group;
+    tend_see(leader, &group);
+    const struct placement_member *member = placement_find_member(&group, replica_id(replica));
+    return member != NULL && member->voter && member->active && member->caught_up &&
+           replica_applied_index(replica) + TEND_LAG_MAX >= leader->commit_index;
+}
+
 bool tend_let_go(const struct replica_status *group, uint64_t replica_id)
 {
     return group->members.count > 0 && group->members.version == group->members_applied &&
@@ -131,6 +172,9 @@ enum status tend_take(struct shard_host *host, struct moment now, uint64_t shard
         break;
     case PLACEMENT_PROMOTE:
         change.kind = RAFT_PROMOTE;
+        break;
+    case PLACEMENT_DEMOTE:
+        change.kind = RAFT_DEMOTE;
         break;
     case PLACEMENT_REMOVE:
         change.kind = RAFT_REMOVE;

@@ -33,6 +33,9 @@ void tend_count(const struct shard_host *host, const struct directory *directory
 
 /* A group as the one who leads it sees it. */
 void tend_see(const struct replica_status *status, struct placement_group *out_group);
+/* How many of the shards that this host leads are under-replicated. */
+uint32_t tend_under_replicated(const struct shard_host *host,
+                               const struct directory *directory);
 /*
  * The next change of the replica's group; NOTHING unless it leads. `learnt_us`: when the
  * node got this directory (monotonic); only a voter that has answered since is relied on,
@@ -49,6 +52,14 @@ struct placement_step tend_next(const struct replica *replica,
  * that its own leader has no replica of.
  */
 bool tend_claims(const struct replica *replica, const struct directory *directory);
+/*
+ * Is this follower its shard's preferred leader? It then reads the leader's status and, if
+ * tend_may_lead agrees, asks for leadership. The follower asks, and not the planner, because
+ * only its own node knows that it is neither full nor stopping.
+ */
+bool tend_preferred(const struct replica *replica, const struct directory *directory);
+/* A transfer to a replica that lags would stop the shard's writes until it has caught up. */
+bool tend_may_lead(const struct replica_status *leader, const struct replica *replica);
 /* Does a group, as REPLICA_QUERY_MEMBERS told of it, do without that replica for good? Only what
  * is applied holds: a change on its way may be undone. */
 bool tend_let_go(const struct replica_status *group, uint64_t replica_id);

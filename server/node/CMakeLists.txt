@@ -10,7 +10,7 @@ souk_library(souk_roster SOURCES roster.c PUBLIC souk_placement souk_storage sou
 souk_library(souk_node
   SOURCES blocking_call.c client_tls.c cluster.c cluster_identity.c cluster_join.c
           conductor.c descriptors.c disk.c gauges.c health.c
-          liveness.c newcomers.c node.c peer_tls.c ports.c
+          liveness.c newcomers.c node.c peer_tls.c ports.c reconciler.c
   PUBLIC souk_base souk_config souk_roster
   PRIVATE souk_admin souk_coordinator souk_peer souk_rpc souk_runtime souk_service souk_storage)
 target_compile_definitions(souk_node PRIVATE SOUK_VERSION="${PROJECT_VERSION}")

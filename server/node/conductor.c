@@ -8,11 +8,13 @@
 #include <time.h>
 
 #include "server/node/newcomers.h"
+#include "server/node/reconciler.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/assert.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "shard/base/metric.h"
 #include "shard/replica/command.h"
 
 enum {
@@ -29,6 +31,7 @@ struct conductor_loop {
     uint64_t claim_us;       /* when leads are claimed next */
     uint64_t full_from_us;   /* when handing over for want of room began last */
     _Atomic(size_t) leads;   /* groups that others could lead, at the last tick */
+    uint32_t under_replicated; /* shards led by this loop; the lock's */
     _Atomic(bool) retreated; /* a tick has seen that the node stops */
 };
 
@@ -36,6 +39,7 @@ struct conductor {
     struct conductor_options options;
     struct conductor_loop *loops;
     unsigned loop_count;
+    struct reconciler *reconciler; /* on the directory's loop */
     _Atomic(bool) stopping;
     pthread_mutex_t lock; /* of what follows */
     struct directory directory;
@@ -248,8 +252,8 @@ static void conductor_tend(struct conductor_loop *self, struct shard_host *host,
                            struct moment now, const struct replica *replica)
 {
     struct conductor *conductor = self->conductor;
-    static const char *const names[] = {"nothing", "add a learner", "give a vote",
-                                        "remove", "hand over the lead"};
+    static const char *const names[] = {"nothing", "add a learner",      "give a vote",
+                                        "remove",  "hand over the lead", "take a vote"};
     uint64_t shard_id = replica_shard_id(replica);
     bool retreats = conductor_retreats(self, now);
     ASSERT(pthread_mutex_lock(&conductor->lock) == 0);
@@ -265,9 +269,14 @@ static void conductor_tend(struct conductor_loop *self, struct shard_host *host,
     }
 }
 
-/* Over before the next round, which asks again if it was in vain. */
+/* A follower's request for leadership. It is over before the next round, which asks again if
+ * it was in vain. Its calls end on the shard's loop. */
 struct conductor_claim {
+    struct conductor_loop *loop;
+    uint64_t replica_id;
     struct shard_call call;
+    struct replica_query query;
+    struct replica_answer answer;
     struct arena arena;
 };
 
@@ -278,27 +287,73 @@ static void conductor_claimed(struct shard_call *call)
     free(claim);
 }
 
-static void conductor_claim(struct conductor *conductor, struct moment now,
-                            const struct replica *replica)
+static void conductor_claim_send(struct conductor_claim *claim, shard_call_done *done)
 {
-    ASSERT(pthread_mutex_lock(&conductor->lock) == 0);
-    bool claims = tend_claims(replica, &conductor->directory);
-    pthread_mutex_unlock(&conductor->lock);
-    if (!claims) {
-        return;
-    }
-    log_event(LOG_INFO, "a removed node is asked for the lead",
-              LOG_U64("shard", replica_shard_id(replica)));
-    struct conductor_claim *claim = memory_zalloc(sizeof *claim);
-    arena_init(&claim->arena, NULL, 0, 0);
-    shard_call_init_transfer(&claim->call, replica_shard_id(replica),
-                             replica_id(replica));
     claim->call.arena = &claim->arena;
-    claim->call.deadline_us = now.monotonic_us + TEND_CLAIM_US / 2;
-    claim->call.done = conductor_claimed;
-    if (runtime_submit(conductor->options.runtime, &claim->call) != STATUS_OK) {
+    claim->call.deadline_us = system_clock_monotonic_us() + TEND_CLAIM_US / 2;
+    claim->call.done = done;
+    if (runtime_submit(claim->loop->conductor->options.runtime, &claim->call) !=
+        STATUS_OK) {
         conductor_claimed(&claim->call);
     }
+}
+
+/* The leader has said how far the preferred replica is. */
+static void conductor_claim_checked(struct shard_call *call)
+{
+    struct conductor_claim *claim = CONTAINER_OF(call, struct conductor_claim, call);
+    const struct conductor *conductor = claim->loop->conductor;
+    const struct replica *replica = NULL;
+    if (call->status == STATUS_OK && !atomic_load(&conductor->stopping)) {
+        replica = host_replica(
+            runtime_host(conductor->options.runtime, claim->loop->loop), call->shard_id);
+    }
+    if (replica == NULL || !tend_may_lead(&claim->answer.replica, replica)) {
+        conductor_claimed(call);
+        return;
+    }
+    shard_call_init_transfer(call, call->shard_id, claim->replica_id);
+    conductor_claim_send(claim, conductor_claimed);
+}
+
+static void conductor_claim(struct conductor_loop *self, const struct replica *replica)
+{
+    struct conductor *conductor = self->conductor;
+    uint64_t shard_id = replica_shard_id(replica);
+    ASSERT(pthread_mutex_lock(&conductor->lock) == 0);
+    bool orphaned = tend_claims(replica, &conductor->directory);
+    bool preferred = tend_preferred(replica, &conductor->directory);
+    pthread_mutex_unlock(&conductor->lock);
+    if (!orphaned && (!preferred || runtime_disk_full(conductor->options.runtime))) {
+        return;
+    }
+    struct conductor_claim *claim = memory_zalloc(sizeof *claim);
+    claim->loop = self;
+    claim->replica_id = replica_id(replica);
+    arena_init(&claim->arena, NULL, 0, 0);
+    if (orphaned) {
+        log_event(LOG_INFO, "a removed node is asked for the lead",
+                  LOG_U64("shard", shard_id));
+        shard_call_init_transfer(&claim->call, shard_id, claim->replica_id);
+        conductor_claim_send(claim, conductor_claimed);
+    } else {
+        claim->query =
+            (struct replica_query){.kind = REPLICA_QUERY_STATUS, .at_leader = true};
+        shard_call_init_read(&claim->call, shard_id, &claim->query, &claim->answer);
+        conductor_claim_send(claim, conductor_claim_checked);
+    }
+}
+
+/* With the lock held. */
+static void conductor_measure(struct conductor_loop *self, const struct shard_host *host)
+{
+    const struct conductor *conductor = self->conductor;
+    int64_t total = 0;
+    self->under_replicated = tend_under_replicated(host, &conductor->directory);
+    for (unsigned i = 0; i < conductor->loop_count; i++) {
+        total += conductor->loops[i].under_replicated;
+    }
+    metric_gauge_set(METRIC_SHARDS_UNDER_REPLICATED, total);
 }
 
 static void conductor_tick(struct runtime_timer *timer, struct moment now)
@@ -328,13 +383,18 @@ static void conductor_tick(struct runtime_timer *timer, struct moment now)
     if (now.monotonic_us >= self->claim_us && !atomic_load(&conductor->stopping)) {
         self->claim_us = now.monotonic_us + TEND_CLAIM_US;
         for (size_t i = 0; i < host_replica_count(host); i++) {
-            conductor_claim(conductor, now, host_replica_at(host, i));
+            conductor_claim(self, host_replica_at(host, i));
         }
     }
     atomic_store(&self->leads, leads);
     atomic_store(&self->retreated, atomic_load(&conductor->stopping));
     ASSERT(pthread_mutex_lock(&conductor->lock) == 0);
+    conductor_measure(self, host);
     newcomers_tick(self->newcomers, now, &conductor->directory);
+    const struct replica *directory = host_replica(host, DIRECTORY_SHARD_ID);
+    if (directory != NULL) {
+        reconciler_tick(conductor->reconciler, now, directory, &conductor->directory);
+    }
     pthread_mutex_unlock(&conductor->lock);
     runtime_timer_set(conductor->options.runtime, self->loop, timer,
                       now.monotonic_us + CONDUCTOR_TICK_MS * MILLISECOND_US);
@@ -359,6 +419,7 @@ struct conductor *conductor_start(const struct conductor_options *options)
     directory_copy(&conductor->directory, options->directory);
     arena_init(&conductor->read_arena, NULL, 0, 0);
     arena_init(&conductor->announce_arena, NULL, 0, 0);
+    conductor->reconciler = reconciler_new(options->runtime);
     conductor->loop_count = count;
     conductor->loops = memory_zalloc(count * sizeof *conductor->loops);
     for (unsigned i = 0; i < count; i++) {
@@ -381,6 +442,7 @@ void conductor_free(struct conductor *conductor)
     for (unsigned i = 0; i < conductor->loop_count; i++) {
         newcomers_free(conductor->loops[i].newcomers);
     }
+    reconciler_free(conductor->reconciler);
     directory_close(&conductor->directory);
     arena_close(&conductor->read_arena);
     arena_close(&conductor->announce_arena);

@@ -20,6 +20,7 @@ enum {
 struct gauges {
     struct runtime *runtime;
     const struct shard_map *map;
+    uint64_t node_id;
     _Atomic bool stopped;
     _Atomic bool asking;
     struct runtime_task start;
@@ -85,6 +86,7 @@ static void gauges_ask(struct gauges *gauges)
                                          sku ? gauges->shard : gauges->shard - skus)
                              ->shard_id,
                          &gauges->query, &gauges->answer);
+    gauges->call.at_node = gauges->node_id; /* a shard without a replica here adds nothing */
     gauges->call.arena = &gauges->arena;
     gauges->call.done = gauges_answered;
     if (runtime_submit(gauges->runtime, &gauges->call) != STATUS_OK) {
@@ -134,11 +136,12 @@ static void gauges_begin(struct runtime_task *task, struct moment now)
     gauges_tick(CONTAINER_OF(task, struct gauges, start), now);
 }
 
-struct gauges *gauges_start(struct runtime *runtime, const struct shard_map *map)
+struct gauges *gauges_start(struct runtime *runtime, const struct shard_map *map, uint64_t node_id)
 {
     struct gauges *gauges = memory_zalloc(sizeof *gauges);
     gauges->runtime = runtime;
     gauges->map = map;
+    gauges->node_id = node_id;
     gauges->start.run = gauges_begin;
     gauges->timer.fire = gauges_fire;
     arena_init(&gauges->arena, NULL, 0, 0);

@@ -6,12 +6,14 @@
 #ifndef SOUK_SERVER_NODE_GAUGES_H
 #define SOUK_SERVER_NODE_GAUGES_H
 
+#include <stdint.h>
+
 struct gauges;
 struct runtime;
 struct shard_map;
 
 /* Both outlive the gauges. */
-struct gauges *gauges_start(struct runtime *runtime, const struct shard_map *map);
+struct gauges *gauges_start(struct runtime *runtime, const struct shard_map *map, uint64_t node_id);
 /* Before runtime_stop. NULL is fine. */
 void gauges_stop(struct gauges *gauges);
 /* After runtime_stop. NULL is fine. */

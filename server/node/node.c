@@ -407,7 +407,8 @@ static enum status node_run(struct node *node, struct problem *problem)
     TRY(node_start_runtime(node, problem));
     TRY(cluster_run(node->cluster, node->runtime, problem));
     node->liveness = liveness_start(node->runtime);
-    node->gauges = gauges_start(node->runtime, &node->map);
+    node->gauges =
+        gauges_start(node->runtime, &node->map, folder_identity(node->folder)->node_id);
     return node_start_doors(node, problem);
 }
 

@@ -46,6 +46,7 @@
     X(CALLS_FROM_ELSEWHERE, COUNTER,   "souk_calls_from_elsewhere_total",  "Shard requests received from other nodes") \
     X(SHARDS_LED,           GAUGE,     "souk_shards_led",                  "SKU and customer shards led by this node") \
     X(SHARDS_LEADERLESS,    GAUGE,     "souk_shards_leaderless",           "SKU and customer shards whose local replica knows no leader") \
+    X(SHARDS_UNDER_REPLICATED, GAUGE,  "souk_shards_under_replicated",     "Shards led by this node with fewer responsive voters than the manifest's replication factor") \
     X(RAFT_TERMS,           COUNTER,   "souk_raft_terms_total",            "New Raft terms seen by local replicas, from elections and leadership transfers") \
     X(REPLICA_LAG,          GAUGE,     "souk_replica_lag_entries",         "Largest follower lag among the shards led by this node, in log entries") \
     X(HOLDS_OPEN,           GAUGE,     "souk_holds_open",                  "Holds (reservations) that have neither ended nor expired") \

@@ -651,6 +651,13 @@ static enum status directory_decide(struct directory *directory,
     return STATUS_INVALID;
 }
 
+enum status directory_try(struct directory *directory,
+                          const struct directory_command *command)
+{
+    struct directory_outcome outcome = {0};
+    return directory_decide(directory, command, &outcome);
+}
+
 void directory_apply(struct directory *directory, const struct directory_command *command,
                      struct arena *arena, struct directory_outcome *out)
 {

@@ -166,6 +166,10 @@ struct directory_outcome {
 void directory_apply(struct directory *directory, const struct directory_command *command,
                      struct arena *arena, struct directory_outcome *out);
 
+/* As directory_apply, for planning on a copy: returns the status alone. */
+MUST_USE enum status directory_try(struct directory *directory,
+                                   const struct directory_command *command);
+
 /* NULL when there is none. */
 const struct directory_node *directory_find_node(const struct directory *directory,
                                                  uint64_t node_id);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/placement/placement_step.h"
 
+#include "shard/placement/topology.h"
+
 static bool is_leaving(const struct directory *directory,
                        const struct placement_group *group,
                        const struct placement_member *member)
@@ -14,8 +16,8 @@ static bool is_leaving(const struct directory *directory,
     return false;
 }
 
-static const struct placement_member *find_member(const struct placement_group *group,
-                                                  uint64_t replica_id)
+const struct placement_member *placement_find_member(const struct placement_group *group,
+                                                     uint64_t replica_id)
 {
     for (uint32_t i = 0; i < group->member_count; i++) {
         if (group->members[i].replica_id == replica_id) {
@@ -32,21 +34,77 @@ static struct placement_step step_of(enum placement_action action,
         .action = action, .replica_id = member->replica_id, .node_id = member->node_id};
 }
 
-static struct placement_step next_promotion(const struct directory *directory,
-                                            const struct placement_group *group)
+/* The votes of a group: those it has, and those the directory wants it to have. */
+struct votes {
+    bool wanted[PLACEMENT_MEMBERS_MAX]; /* by member */
+    uint32_t voters;
+    uint32_t wanted_voters; /* of these */
+    uint32_t goal;          /* voters, once every replica that is to stay has caught up */
+};
+
+/* Under a spec, the directory's group, which is on every node, chooses its voters by zone. */
+static struct votes votes_of(const struct directory *directory,
+                             const struct placement_group *group)
 {
-    uint32_t voters = 0;
-    for (uint32_t i = 0; i < group->member_count; i++) {
-        voters += group->members[i].voter;
+    bool chosen = group->shard_id == DIRECTORY_SHARD_ID && directory->generation > 0;
+    node_set nodes = chosen ? topology_voters(directory, PLACEMENT_VOTERS_MAX) : 0;
+    struct votes votes = {.goal = node_set_count(nodes)};
+    size_t first, count = directory_shard_places(directory, group->shard_id, &first);
+    for (size_t i = first; !chosen && i < first + count; i++) {
+        votes.goal += !directory->places[i].leaving && votes.goal < PLACEMENT_VOTERS_MAX;
+    }
+    if (!chosen && votes.goal < directory->spec.replication_factor &&
+        !directory->spec.paused) {
+        /* The planner is about to add what is missing, as far as there are nodes for it. */
+        struct topology topology;
+        topology_init(&topology, directory);
+        while (votes.goal < directory->spec.replication_factor &&
+               votes.goal < node_set_count(topology.serving)) {
+            votes.goal++;
+        }
     }
     for (uint32_t i = 0; i < group->member_count; i++) {
         const struct placement_member *member = &group->members[i];
-        if (!member->voter && member->active && member->caught_up &&
-            voters < PLACEMENT_VOTERS_MAX && !is_leaving(directory, group, member)) {
+        node_set node = topology_node(directory, member->node_id);
+        /* A member that this copy of the directory does not know yet is left as it is. */
+        bool passed_over = chosen && (node != 0 ? (node & nodes) == 0 : !member->voter);
+        votes.wanted[i] = !is_leaving(directory, group, member) && !passed_over;
+        votes.voters += member->voter;
+        votes.wanted_voters += member->voter && votes.wanted[i];
+    }
+    return votes;
+}
+
+static struct placement_step next_promotion(const struct placement_group *group,
+                                            const struct votes *votes)
+{
+    for (uint32_t i = 0; i < group->member_count; i++) {
+        const struct placement_member *member = &group->members[i];
+        if (!member->voter && member->active && member->caught_up && votes->wanted[i] &&
+            votes->wanted_voters < PLACEMENT_VOTERS_MAX &&
+            votes->voters <= PLACEMENT_VOTERS_MAX) {
             return step_of(PLACEMENT_PROMOTE, member);
         }
     }
     return (struct placement_step){.action = PLACEMENT_NOTHING};
+}
+
+/*
+ * Does a voter that is to go have to wait for its replacement? Not if it is in the
+ * replacement's way, and not if it is silent and the group tolerates more failures without it.
+ */
+static bool awaits_replacement(const struct directory *directory,
+                               const struct placement_group *group,
+                               const struct votes *votes,
+                               const struct placement_member *member)
+{
+    const struct directory_place *successor =
+        directory_own_place(directory, group->shard_id, member->node_id);
+    bool in_the_way =
+        (successor != NULL && successor->replica_id != member->replica_id) ||
+        group->member_count == PLACEMENT_MEMBERS_MAX;
+    return member->voter && votes->voters <= votes->goal && !in_the_way &&
+           !(member->silent && votes->voters % 2 == 0);
 }
 
 /* Would the voters that are heard from be a quorum without this one? */
@@ -68,14 +126,13 @@ static bool can_go(const struct placement_group *group,
 }
 
 /* Whoever else can lead. */
-static struct placement_step next_leader(const struct directory *directory,
-                                         const struct placement_group *group)
+static struct placement_step next_leader(const struct placement_group *group,
+                                         const struct votes *votes)
 {
     for (uint32_t i = 0; i < group->member_count; i++) {
         const struct placement_member *member = &group->members[i];
         if (member->replica_id != group->leader_replica_id && member->voter &&
-            member->active && member->caught_up &&
-            !is_leaving(directory, group, member)) {
+            member->active && member->caught_up && votes->wanted[i]) {
             return step_of(PLACEMENT_TRANSFER, member);
         }
     }
@@ -83,20 +140,23 @@ static struct placement_step next_leader(const struct directory *directory,
 }
 
 static struct placement_step next_farewell(const struct directory *directory,
-                                           const struct placement_group *group)
+                                           const struct placement_group *group,
+                                           const struct votes *votes)
 {
     for (uint32_t i = 0; i < group->member_count; i++) {
         const struct placement_member *member = &group->members[i];
-        if (!is_leaving(directory, group, member) || !can_go(group, member)) {
+        bool leaving = is_leaving(directory, group, member);
+        if (votes->wanted[i] || (!leaving && !member->voter) || !can_go(group, member) ||
+            awaits_replacement(directory, group, votes, member)) {
             continue;
         }
         if (member->replica_id != group->leader_replica_id) {
             if (member->counted) {
                 continue;
             }
-            return step_of(PLACEMENT_REMOVE, member);
+            return step_of(leaving ? PLACEMENT_REMOVE : PLACEMENT_DEMOTE, member);
         }
-        struct placement_step step = next_leader(directory, group);
+        struct placement_step step = next_leader(group, votes);
         if (step.action != PLACEMENT_NOTHING) {
             return step;
         }
@@ -111,7 +171,7 @@ static struct placement_step next_arrival(const struct directory *directory,
     for (size_t i = first; i < first + count; i++) {
         const struct directory_place *place = &directory->places[i];
         if (!place->leaving && group->member_count < PLACEMENT_MEMBERS_MAX &&
-            find_member(group, place->replica_id) == NULL) {
+            placement_find_member(group, place->replica_id) == NULL) {
             return (struct placement_step){.action = PLACEMENT_ADD_LEARNER,
                                            .replica_id = place->replica_id,
                                            .node_id = place->node_id};
@@ -125,14 +185,15 @@ struct placement_step placement_next(const struct directory *directory,
                                      const struct placement_group *group)
 {
     struct placement_step step = {.action = PLACEMENT_NOTHING};
+    const struct votes votes = votes_of(directory, group);
     if (group->retreats) {
-        step = next_leader(directory, group);
+        step = next_leader(group, &votes);
     }
     if (step.action == PLACEMENT_NOTHING) {
-        step = next_promotion(directory, group);
+        step = next_promotion(group, &votes);
     }
     if (step.action == PLACEMENT_NOTHING) {
-        step = next_farewell(directory, group);
+        step = next_farewell(directory, group, &votes);
     }
     if (step.action == PLACEMENT_NOTHING) {
         step = next_arrival(directory, group);
@@ -168,7 +229,7 @@ struct placement_own placement_own(const struct directory *directory,
 
 bool placement_may_open(const struct placement_group *group, uint64_t replica_id)
 {
-    const struct placement_member *taken = find_member(group, replica_id);
+    const struct placement_member *taken = placement_find_member(group, replica_id);
     for (uint32_t i = 0; taken != NULL && i < group->member_count; i++) {
         const struct placement_member *member = &group->members[i];
         if (member != taken && member->node_id == taken->node_id) {

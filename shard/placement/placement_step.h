@@ -18,6 +18,7 @@ struct placement_member {
     uint64_t node_id;
     bool voter;
     bool active;    /* known to answer; the leader itself is */
+    bool silent;    /* known not to answer */
     bool caught_up; /* lags by little enough to vote, or to lead */
     bool counted;   /* other groups count on its node still: it goes from them first */
 };
@@ -37,6 +38,7 @@ enum placement_action {
     PLACEMENT_PROMOTE,
     PLACEMENT_REMOVE,
     PLACEMENT_TRANSFER, /* lead no more: to this replica */
+    PLACEMENT_DEMOTE,
 };
 
 struct placement_step {
@@ -45,6 +47,10 @@ struct placement_step {
     uint64_t node_id;
 };
 
+/* NULL when the replica is no member. */
+const struct placement_member *placement_find_member(const struct placement_group *group,
+                                              uint64_t replica_id);
+/* A voter that is to go keeps its vote until its replacement has one. */
 struct placement_step placement_next(const struct directory *directory,
                                      const struct placement_group *group);
 

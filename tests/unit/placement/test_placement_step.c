@@ -95,6 +95,30 @@ TEST(placement_step, a_replacement_votes_before_the_old_one_goes)
     EXPECT_EQ(step.replica_id, 4);
 }
 
+TEST(placement_step, a_voter_stays_until_its_replacement_has_the_data)
+{
+    struct directory directory = directory_of(2);
+    place(&directory, 3, true);
+    place(&directory, 4, false);
+    struct placement_group group = group_of(3);
+    EXPECT_EQ(placement_next(&directory, &group).action, PLACEMENT_ADD_LEARNER);
+    group.members[group.member_count++] =
+        (struct placement_member){.replica_id = 4, .node_id = 4, .active = true};
+    EXPECT_EQ(placement_next(&directory, &group).action, PLACEMENT_NOTHING);
+    group.members[3].voter = true;
+    EXPECT_EQ(placement_next(&directory, &group).action, PLACEMENT_REMOVE);
+}
+
+TEST(placement_step, a_voter_goes_first_if_its_replacement_needs_its_node)
+{
+    struct directory directory = directory_of(2);
+    place(&directory, 3, true);
+    place(&directory, 13, false);
+    directory.places[3].node_id = 3;
+    struct placement_group group = group_of(3);
+    EXPECT_EQ(placement_next(&directory, &group).action, PLACEMENT_REMOVE);
+}
+
 TEST(placement_step, a_leader_that_leaves_hands_over_first)
 {
     struct directory directory = {.version = 1};
@@ -113,12 +137,11 @@ TEST(placement_step, a_node_that_others_count_on_goes_later_even_if_it_is_silent
 {
     struct directory directory = directory_of(2);
     place(&directory, 3, true);
-    place(&directory, 4, false);
     struct placement_group group = group_of(3);
     group.members[2].counted = true;
-    EXPECT_EQ(placement_next(&directory, &group).action, PLACEMENT_ADD_LEARNER);
+    EXPECT_EQ(placement_next(&directory, &group).action, PLACEMENT_NOTHING);
     group.members[2].active = false; /* it may come back, and lead them */
-    EXPECT_EQ(placement_next(&directory, &group).action, PLACEMENT_ADD_LEARNER);
+    EXPECT_EQ(placement_next(&directory, &group).action, PLACEMENT_NOTHING);
     group.members[2].counted = false;
     EXPECT_EQ(placement_next(&directory, &group).action, PLACEMENT_REMOVE);
 }
