@@ -68,6 +68,7 @@ enum status_retry {
     X(SEQUENCE_GAP,           FAILED_PRECONDITION, REREAD, "an earlier sequence number is missing; the message says where to resume") \
     X(CONSENT_MISSING,        FAILED_PRECONDITION, NEVER,  "the customer did not consent to this purpose") \
     X(QUANTITY_LIMIT,         FAILED_PRECONDITION, NEVER,  "a quantity or count limit is reached; the message names it") \
+    X(PLACEMENT_MANAGED,      FAILED_PRECONDITION, NEVER,  "the cluster's manifest places replicas and leaders; apply it with paused: true to change them by hand") \
     X(UPGRADE_PENDING,        FAILED_PRECONDITION, NEVER,  "the cluster has not finished a rolling upgrade; upgrade every node, then run souk cluster finalize") \
     X(ETAG_MISMATCH,          ABORTED,             REREAD, "the resource changed since it was read; read it again") \
     X(STOCK_COMPARE_FAILED,   ABORTED,             REREAD, "the stock level differs from the expected value; the message gives the current value") \

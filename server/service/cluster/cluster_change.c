@@ -32,6 +32,7 @@ struct cluster_change {
     struct replica_answer answer;
     uint64_t shard_id;
     uint64_t node_id;
+    void (*allowed)(struct cluster_change *change); /* continues a manual change */
 };
 
 static struct cluster_change *change_new(struct service *service, struct rpc_call *rpc)
@@ -155,22 +156,70 @@ static void change_done(struct shard_call *call)
     }
 }
 
-static void change_submit(struct cluster_change *change)
+static void change_send(struct cluster_change *change, shard_call_done *done)
 {
-    struct arena *arena = change->edge.arena;
-    if (command_encode_directory(&change->command, arena, &change->bytes) != STATUS_OK) {
+    change->call.arena = change->edge.arena;
+    change->call.deadline_us = change->edge.deadline_us;
+    change->call.done = done;
+    enum status status = runtime_submit(change->edge.service->runtime, &change->call);
+    if (status != STATUS_OK) {
+        edge_fail_status(&change->edge, status);
+    }
+}
+
+static void change_propose(struct cluster_change *change,
+                           const struct directory_command *command, shard_call_done *done)
+{
+    if (command_encode_directory(command, change->edge.arena, &change->bytes) != STATUS_OK) {
         edge_fail_memory(&change->edge);
         return;
     }
     shard_call_init_propose(&change->call, DIRECTORY_SHARD_ID, &change->bytes, 1,
                             &change->outcome);
-    change->call.arena = arena;
-    change->call.deadline_us = change->edge.deadline_us;
-    change->call.done = change_done;
-    enum status status = runtime_submit(change->edge.service->runtime, &change->call);
+    change_send(change, done);
+}
+
+static void change_submit(struct cluster_change *change)
+{
+    change_propose(change, &change->command, change_done);
+}
+
+/* This node's copy of the directory may predate a pause, so a refusal is confirmed through the
+ * log. */
+static void change_guard_read(struct shard_call *call)
+{
+    struct cluster_change *change = CONTAINER_OF(call, struct cluster_change, call);
+    bool confirmed = call->kind == SHARD_CALL_PROPOSE;
+    struct directory directory;
+    directory_init(&directory);
+    enum status status = call->status;
+    if (status == STATUS_OK) {
+        status = directory_decode(confirmed ? change->outcome.directory.bytes
+                                            : change->answer.directory,
+                                  &directory);
+    }
+    bool managed = directory.generation > 0 && !directory.spec.paused;
+    directory_close(&directory);
     if (status != STATUS_OK) {
         edge_fail_status(&change->edge, status);
+    } else if (!managed) {
+        change->allowed(change);
+    } else if (confirmed) {
+        edge_fail_status(&change->edge, STATUS_PLACEMENT_MANAGED);
+    } else {
+        change_propose(change, &(struct directory_command){.kind = DIRECTORY_TICK},
+                       change_guard_read);
     }
+}
+
+/* Refuses a manual change that the planner would undo. */
+static void change_guard(struct cluster_change *change,
+                         void (*allowed)(struct cluster_change *change))
+{
+    change->allowed = allowed;
+    change->query = (struct replica_query){.kind = REPLICA_QUERY_DIRECTORY};
+    shard_call_init_read(&change->call, DIRECTORY_SHARD_ID, &change->query, &change->answer);
+    change_send(change, change_guard_read);
 }
 
 static enum status change_add_places(struct cluster_change *change)
@@ -245,7 +294,11 @@ static void change_one(struct rpc_call *rpc, void *context, enum cluster_change_
     }
     change->kind = kind;
     change->command = *command;
-    change_submit(change);
+    if (kind == CLUSTER_CHANGE_REMOVE_NODE) {
+        change_submit(change);
+    } else {
+        change_guard(change, change_submit);
+    }
 }
 
 void cluster_remove_node(struct rpc_call *rpc, const Souk__V1__RemoveNodeRequest *request,
@@ -285,17 +338,6 @@ static void transfer_done(struct shard_call *call)
         return;
     }
     souk__v1__cluster_service__transfer_leader__reply(change->edge.rpc, &response);
-}
-
-static void transfer_submit(struct cluster_change *change, shard_call_done *done)
-{
-    change->call.arena = change->edge.arena;
-    change->call.deadline_us = change->edge.deadline_us;
-    change->call.done = done;
-    enum status status = runtime_submit(change->edge.service->runtime, &change->call);
-    if (status != STATUS_OK) {
-        edge_fail_status(&change->edge, status);
-    }
 }
 
 static bool transfer_is_silent(const struct replica_status *leader, uint64_t replica_id)
@@ -339,7 +381,15 @@ static void transfer_asked(struct shard_call *call)
         return;
     }
     shard_call_init_transfer(&change->call, change->shard_id, replica_id);
-    transfer_submit(change, transfer_done);
+    change_send(change, transfer_done);
+}
+
+static void transfer_begin(struct cluster_change *change)
+{
+    change->query =
+        (struct replica_query){.kind = REPLICA_QUERY_STATUS, .at_leader = true};
+    shard_call_init_read(&change->call, change->shard_id, &change->query, &change->answer);
+    change_send(change, transfer_asked);
 }
 
 void cluster_transfer(struct rpc_call *rpc,
@@ -360,9 +410,5 @@ void cluster_transfer(struct rpc_call *rpc,
     change->node_id = request->node_id;
     change->command = (struct directory_command){.shard_id = request->shard_id,
                                                  .node_id = request->node_id};
-    change->query =
-        (struct replica_query){.kind = REPLICA_QUERY_STATUS, .at_leader = true};
-    shard_call_init_read(&change->call, request->shard_id, &change->query,
-                         &change->answer);
-    transfer_submit(change, transfer_asked);
+    change_guard(change, transfer_begin);
 }

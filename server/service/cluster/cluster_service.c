@@ -4,6 +4,7 @@
 #include "proto/souk/v1/cluster.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/cluster_change.h"
+#include "server/service/cluster/cluster_spec.h"
 #include "server/service/convert/reply.h"
 #include "shard/base/metric.h"
 #include "shard/placement/directory.h"
@@ -456,6 +457,8 @@ void cluster_service_register(struct service *service, struct rpc_server *server
         .remove_replica = cluster_remove_replica,
         .transfer_leader = cluster_transfer,
         .verify_shard = cluster_verify,
+        .apply_cluster_spec = cluster_apply_spec,
+        .get_placement = cluster_get_placement,
     };
     souk__v1__cluster_service__register(server, &handlers, service);
 }

@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* GetPlacement: compares this node's directory with what the shards' leaders report. Its parts
+ * are the data shards by id, then the directory's group, then the directory itself. */
+#include <stdio.h>
+
+#include "server/host/tend.h"
+#include "server/service/call/edge.h"
+#include "server/service/call/service_private.h"
+#include "server/service/cluster/cluster_spec.h"
+#include "shard/placement/plan.h"
+#include "shard/placement/rollout.h"
+
+enum {
+    PLACEMENT_LEADER_WAIT_US = 1000 * 1000,
+    PLACEMENT_WAITING_BYTES = 200,
+};
+
+struct placement_report {
+    const struct edge_many *many;
+    const struct directory *directory;
+    unsigned shard_count;
+    struct reply reply;
+    Souk__V1__GetPlacementResponse response;
+    /* The first shard of each kind; 0: none. */
+    uint64_t leaderless_shard_id;
+    uint64_t misled_shard_id;
+};
+
+static struct placement_group report_group(const struct placement_report *report,
+                                           unsigned index)
+{
+    const struct edge_part *part = &report->many->parts[index];
+    struct placement_group group = {.shard_id = part->call.shard_id};
+    if (part->call.status == STATUS_OK) {
+        tend_see(&part->answer.replica, &group);
+    }
+    return group;
+}
+
+static void report_nodes(struct placement_report *report)
+{
+    const struct directory *directory = report->directory;
+    Souk__V1__GetPlacementResponse *response = &report->response;
+    struct reply *reply = &report->reply;
+    for (uint32_t i = 0; i < directory->node_count; i++) {
+        const struct directory_node *known = &directory->nodes[i];
+        Souk__V1__NodePlacement *node = response->nodes[response->n_nodes++];
+        souk__v1__node_placement__init(node);
+        node->node_id = known->node_id;
+        node->name = cluster_reply_name(reply, directory, known->node_id);
+        node->zone =
+            reply_text(reply, slice_from_string(directory_zone(directory, known)));
+        node->state =
+            reply_text(reply, slice_from_string(rollout_node_state(directory, known)));
+        node->address = reply_text(reply, slice_from_string(known->client_address));
+    }
+    for (uint32_t i = 0; i < directory->spec.node_count; i++) {
+        const struct spec_node *listed = &directory->spec.nodes[i];
+        if (directory_find_name(directory, listed->name) == NULL) {
+            Souk__V1__NodePlacement *node = response->nodes[response->n_nodes++];
+            souk__v1__node_placement__init(node);
+            node->name = reply_text(reply, slice_from_string(listed->name));
+            node->zone = reply_text(reply, slice_from_string(listed->zone));
+            node->state = reply_text(reply, slice_from_string("missing"));
+        }
+    }
+}
+
+static void report_shard(struct placement_report *report, unsigned index)
+{
+    const struct directory *directory = report->directory;
+    Souk__V1__GetPlacementResponse *response = &report->response;
+    struct placement_group group = report_group(report, index);
+    const struct placement_member *leader =
+        placement_find_member(&group, group.leader_replica_id);
+    bool sku = index < shard_map_count(report->many->edge.service->map, SHARD_MAP_SKU);
+    for (uint32_t i = 0; i < directory->node_count; i++) {
+        Souk__V1__NodePlacement *node = response->nodes[i];
+        *(sku ? &node->sku_replicas : &node->customer_replicas) +=
+            directory_own_place(directory, group.shard_id, node->node_id) != NULL;
+        *(sku ? &node->sku_leaders : &node->customer_leaders) +=
+            leader != NULL && leader->node_id == node->node_id;
+    }
+    if (directory->generation == 0) {
+        return;
+    }
+    if (rollout_under_replicated(directory, &group)) {
+        response->under_replicated_shard_ids[response->n_under_replicated_shard_ids++] =
+            group.shard_id;
+    }
+    if (leader != NULL && !plan_converged(directory, &group)) {
+        response->changing_shard_ids[response->n_changing_shard_ids++] = group.shard_id;
+    }
+    if (leader == NULL && report->leaderless_shard_id == 0) {
+        report->leaderless_shard_id = group.shard_id;
+    }
+    if (rollout_misled(directory, &group) && report->misled_shard_id == 0) {
+        report->misled_shard_id = group.shard_id;
+    }
+}
+
+/* A listed member that the directory's leader does not hear, and that is not dead yet. */
+static const char *report_silent_node(const struct placement_report *report,
+                                      const struct placement_group *group)
+{
+    for (uint32_t i = 0; i < group->member_count; i++) {
+        const struct directory_node *node =
+            directory_find_node(report->directory, group->members[i].node_id);
+        const struct spec_node *listed =
+            node != NULL ? directory_listed(report->directory, node) : NULL;
+        if (listed != NULL && !listed->drain && !node->dead && group->members[i].silent) {
+            return listed->name;
+        }
+    }
+    return NULL;
+}
+
+/* Names the most important thing that keeps the cluster from its spec; empty: nothing does. */
+static void report_waiting(const struct placement_report *report,
+                           char out[static PLACEMENT_WAITING_BYTES])
+{
+    const struct directory *directory = report->directory;
+    const Souk__V1__GetPlacementResponse *response = &report->response;
+    const struct placement_group group = report_group(report, report->shard_count);
+    const char *silent = report_silent_node(report, &group), *what = NULL;
+    bool paused = directory->spec.paused;
+    uint64_t shard_id = 0;
+    struct topology topology;
+    topology_init(&topology, directory);
+    out[0] = '\0';
+    if (report->leaderless_shard_id != 0 || group.member_count == 0) {
+        what = "a leader of";
+        shard_id = report->leaderless_shard_id != 0 ? report->leaderless_shard_id
+                                                    : (uint64_t)DIRECTORY_SHARD_ID;
+    } else if (!paused && topology.missing != NULL) {
+        (void)snprintf(out, PLACEMENT_WAITING_BYTES, "node %s to join", topology.missing);
+    } else if (!paused && silent != NULL) {
+        (void)snprintf(out, PLACEMENT_WAITING_BYTES,
+                       "node %s to respond, or to count as dead after %llu s", silent,
+                       (unsigned long long)directory->spec.dead_after_ms / 1000);
+    } else if (response->n_changing_shard_ids > 0) {
+        what = "a replica change of";
+        shard_id = response->changing_shard_ids[0];
+    } else if (response->steps_remaining > 0) {
+        (void)snprintf(out, PLACEMENT_WAITING_BYTES, "the next step");
+    } else if (!paused && response->n_under_replicated_shard_ids > 0) {
+        what = "a node that can hold the missing replica of";
+        shard_id = response->under_replicated_shard_ids[0];
+    } else if (report->misled_shard_id != 0) {
+        what = "the preferred leader to take over";
+        shard_id = report->misled_shard_id;
+    } else if (!paused && !rollout_directory_settled(directory, &group)) {
+        what = "a change of voters in";
+        shard_id = DIRECTORY_SHARD_ID;
+    }
+    if (what != NULL) {
+        (void)snprintf(out, PLACEMENT_WAITING_BYTES, "%s shard %llu", what,
+                       (unsigned long long)shard_id);
+    }
+}
+
+static void report_progress(struct placement_report *report)
+{
+    Souk__V1__GetPlacementResponse *response = &report->response;
+    size_t limit = cluster_preview_limit(&report->directory->spec);
+    char waiting[PLACEMENT_WAITING_BYTES];
+    struct directory copy;
+    directory_init(&copy);
+    directory_copy(&copy, report->directory);
+    size_t steps = plan_preview(&copy, limit, NULL, NULL);
+    directory_close(&copy);
+    response->more_steps = steps > limit;
+    response->steps_remaining = (uint32_t)(steps > limit ? limit : steps);
+    report_waiting(report, waiting);
+    response->reached = waiting[0] == '\0';
+    response->waiting_for = reply_text(&report->reply, slice_from_string(waiting));
+}
+
+static void report_send(struct edge_many *many, const struct directory *directory)
+{
+    struct placement_report report = {.many = many,
+                                      .directory = directory,
+                                      .shard_count = many->part_count - 2,
+                                      .reply = {.arena = many->edge.arena},
+                                      .response = SOUK__V1__GET_PLACEMENT_RESPONSE__INIT};
+    Souk__V1__GetPlacementResponse *response = &report.response;
+    struct reply *reply = &report.reply;
+    response->generation = directory->generation;
+    response->spec = cluster_reply_spec(reply, directory);
+    response->nodes = (Souk__V1__NodePlacement **)reply_array(
+        reply, DIRECTORY_NODES_MAX + SPEC_NODES_MAX, sizeof **response->nodes);
+    response->under_replicated_shard_ids =
+        reply_alloc(reply, report.shard_count * sizeof(uint64_t));
+    response->changing_shard_ids =
+        reply_alloc(reply, report.shard_count * sizeof(uint64_t));
+    if (!reply->failed) {
+        report_nodes(&report);
+        for (unsigned i = 0; i < report.shard_count; i++) {
+            report_shard(&report, i);
+        }
+    }
+    if (!reply->failed && directory->generation > 0) {
+        report_progress(&report);
+    }
+    if (reply->failed) {
+        edge_fail_memory(&many->edge);
+    } else {
+        souk__v1__cluster_service__get_placement__reply(many->edge.rpc, response);
+    }
+}
+
+static void report_gathered(struct edge_many *many)
+{
+    const struct edge_part *last = &many->parts[many->part_count - 1];
+    struct directory directory;
+    directory_init(&directory);
+    enum status status = last->call.status;
+    if (status == STATUS_OK) {
+        status = directory_decode(last->answer.directory, &directory);
+    }
+    if (status == STATUS_OK) {
+        report_send(many, &directory);
+    } else {
+        edge_fail_status(&many->edge, status);
+    }
+    directory_close(&directory);
+    edge_many_done(many);
+}
+
+void cluster_get_placement(struct rpc_call *rpc,
+                           const Souk__V1__GetPlacementRequest *request, void *context)
+{
+    struct service *service = context;
+    struct edge_many *many = edge_many_new(service, rpc, request);
+    unsigned skus = shard_map_count(service->map, SHARD_MAP_SKU);
+    unsigned shards = skus + shard_map_count(service->map, SHARD_MAP_CUSTOMER);
+    struct fan_groups groups = {.count = shards + 2};
+    if (many == NULL) {
+        return;
+    }
+    groups.groups = arena_zalloc(many->edge.arena, groups.count * sizeof *groups.groups);
+    if (groups.groups == NULL || !edge_many_parts(many, &groups, SHARD_MAP_SKU)) {
+        edge_fail_memory(&many->edge);
+        return;
+    }
+    for (unsigned i = 0; i < groups.count; i++) {
+        struct edge_part *part = &many->parts[i];
+        part->call.shard_id = DIRECTORY_SHARD_ID;
+        if (i < shards) {
+            part->call.shard_id =
+                shard_map_range(service->map,
+                                i < skus ? SHARD_MAP_SKU : SHARD_MAP_CUSTOMER,
+                                i < skus ? i : i - skus)
+                    ->shard_id;
+        }
+        part->query.kind = i <= shards ? REPLICA_QUERY_STATUS : REPLICA_QUERY_DIRECTORY;
+        part->query.at_leader = i <= shards;
+    }
+    uint64_t wait_us = service_now().monotonic_us + PLACEMENT_LEADER_WAIT_US;
+    if (wait_us < many->edge.deadline_us) {
+        many->edge.deadline_us = wait_us;
+    }
+    edge_many_submit(many, report_gathered);
+}

@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ApplyClusterSpec: reads the directory through its log, checks the spec against it, previews
+ * the steps on a copy, and stores the spec if the generation is still the one it read.
+ */
+#include "server/service/cluster/cluster_spec.h"
+
+#include <stdio.h>
+
+#include "server/service/call/edge.h"
+#include "server/service/call/service_private.h"
+#include "shard/base/feature_level.h"
+#include "shard/placement/plan.h"
+#include "shard/replica/command.h"
+
+enum {
+    SPEC_FACTOR_DEFAULT = 3,
+    PREVIEW_WORK_MAX = 100000, /* steps times shards */
+};
+#define SPEC_DEAD_AFTER_MS_MAX (INT64_C(365) * 24 * 60 * 60 * 1000)
+
+struct spec_apply {
+    struct edge edge;
+    const Souk__V1__ApplyClusterSpecRequest *request;
+    struct spec spec;
+    struct shard_call call;
+    struct slice command;
+    struct replica_outcome outcome;
+    struct reply reply;
+    Souk__V1__ApplyClusterSpecResponse response;
+};
+
+size_t cluster_preview_limit(const struct spec *spec)
+{
+    return PREVIEW_WORK_MAX / ((size_t)spec->sku_shards + spec->customer_shards + 1);
+}
+
+/* --- Messages -------------------------------------------------------------------------- */
+
+static enum status spec_take_label(char out[static SPEC_LABEL_BYTES_MAX + 1],
+                                   const char *text, size_t index, const char *key,
+                                   struct problem *problem)
+{
+    char field[sizeof problem->field];
+    bool required = strcmp(key, "name") == 0;
+    if (spec_label_set(out, slice_from_string(text)) && (!required || text[0] != '\0')) {
+        return STATUS_OK;
+    }
+    (void)snprintf(field, sizeof field, "spec.nodes[%zu].%s", index, key);
+    return problem_set(problem, STATUS_INVALID, field,
+                       "a node's %s is 1 to %d letters, digits, '.', '-' and '_'", key,
+                       SPEC_LABEL_BYTES_MAX);
+}
+
+static enum status spec_take(const struct shard_map *map, const Souk__V1__ClusterSpec *in,
+                             struct spec *out, struct problem *problem)
+{
+    int64_t dead_after_ms = SPEC_DEAD_AFTER_MS_DEFAULT;
+    if (in == NULL) {
+        return problem_set(problem, STATUS_INVALID, "spec", "spec is required");
+    }
+    if (in->n_nodes == 0 || in->n_nodes > SPEC_NODES_MAX) {
+        return problem_set(problem, STATUS_INVALID, "spec.nodes",
+                           "list 1 to %d nodes, not %zu", SPEC_NODES_MAX, in->n_nodes);
+    }
+    if (in->dead_after != NULL) {
+        TRY(check_duration("spec.dead_after", in->dead_after, SPEC_DEAD_AFTER_MS_MAX,
+                           &dead_after_ms, problem));
+    }
+    const Souk__V1__ShardCounts *shards = in->shards;
+    *out = (struct spec){
+        .replication_factor =
+            in->_replication_factor_case ? in->replication_factor : SPEC_FACTOR_DEFAULT,
+        .sku_shards = shards != NULL && shards->_sku_case
+                          ? shards->sku
+                          : shard_map_count(map, SHARD_MAP_SKU),
+        .customer_shards = shards != NULL && shards->_customer_case
+                               ? shards->customer
+                               : shard_map_count(map, SHARD_MAP_CUSTOMER),
+        .dead_after_ms = (uint64_t)dead_after_ms,
+        .paused = in->paused,
+        .node_count = (uint32_t)in->n_nodes};
+    for (size_t i = 0; i < in->n_nodes; i++) {
+        TRY(spec_take_label(out->nodes[i].name, in->nodes[i]->name, i, "name", problem));
+        TRY(spec_take_label(out->nodes[i].zone, in->nodes[i]->zone, i, "zone", problem));
+        out->nodes[i].drain = in->nodes[i]->drain;
+    }
+    return STATUS_OK;
+}
+
+Souk__V1__ClusterSpec *cluster_reply_spec(struct reply *reply,
+                                          const struct directory *directory)
+{
+    const struct spec *spec = &directory->spec;
+    if (directory->generation == 0) {
+        return NULL;
+    }
+    Souk__V1__ClusterSpec *out = reply_alloc(reply, sizeof *out);
+    Souk__V1__ShardCounts *shards = reply_alloc(reply, sizeof *shards);
+    Souk__V1__NodeSpec **nodes =
+        (Souk__V1__NodeSpec **)reply_array(reply, spec->node_count, sizeof **nodes);
+    if (reply->failed) {
+        return NULL;
+    }
+    souk__v1__shard_counts__init(shards);
+    shards->_sku_case = SOUK__V1__SHARD_COUNTS___SKU_SKU;
+    shards->sku = spec->sku_shards;
+    shards->_customer_case = SOUK__V1__SHARD_COUNTS___CUSTOMER_CUSTOMER;
+    shards->customer = spec->customer_shards;
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        souk__v1__node_spec__init(nodes[i]);
+        nodes[i]->name = reply_text(reply, slice_from_string(spec->nodes[i].name));
+        nodes[i]->zone = reply_text(reply, slice_from_string(spec->nodes[i].zone));
+        nodes[i]->drain = spec->nodes[i].drain;
+    }
+    souk__v1__cluster_spec__init(out);
+    out->_replication_factor_case =
+        SOUK__V1__CLUSTER_SPEC___REPLICATION_FACTOR_REPLICATION_FACTOR;
+    out->replication_factor = spec->replication_factor;
+    out->shards = shards;
+    out->nodes = nodes;
+    out->n_nodes = spec->node_count;
+    out->dead_after = reply_duration_us(reply, spec->dead_after_ms * 1000);
+    out->paused = spec->paused;
+    return out;
+}
+
+char *cluster_reply_name(struct reply *reply, const struct directory *directory,
+                         uint64_t node_id)
+{
+    const struct directory_node *node = directory_find_node(directory, node_id);
+    char id[sizeof "18446744073709551615"] = "";
+    if (node_id != 0) {
+        (void)snprintf(id, sizeof id, "%llu", (unsigned long long)node_id);
+    }
+    return reply_text(
+        reply,
+        slice_from_string(node != NULL && node->name[0] != '\0' ? node->name : id));
+}
+
+static void apply_add_step(void *context, const struct directory *directory,
+                           const struct plan_step *planned)
+{
+    struct spec_apply *apply = context;
+    struct reply *reply = &apply->reply;
+    Souk__V1__PlacementStep *step = reply_alloc(reply, sizeof *step);
+    if (reply->failed) {
+        return;
+    }
+    souk__v1__placement_step__init(step);
+    step->action =
+        reply_text(reply, slice_from_string(plan_action_name(planned->step.action)));
+    step->reason =
+        reply_text(reply, slice_from_string(plan_reason_name(planned->reason)));
+    step->shard_id = planned->step.shard_id;
+    step->node = cluster_reply_name(reply, directory, planned->step.node_id);
+    step->from_node = cluster_reply_name(reply, directory, planned->step.from_node_id);
+    apply->response.steps[apply->response.n_steps++] = step;
+}
+
+/* --- The call -------------------------------------------------------------------------- */
+
+static void apply_propose(struct spec_apply *apply,
+                          const struct directory_command *command, shard_call_done *done)
+{
+    if (command_encode_directory(command, apply->edge.arena, &apply->command) !=
+        STATUS_OK) {
+        edge_fail_memory(&apply->edge);
+        return;
+    }
+    shard_call_init_propose(&apply->call, DIRECTORY_SHARD_ID, &apply->command, 1,
+                            &apply->outcome);
+    apply->call.arena = apply->edge.arena;
+    apply->call.deadline_us = apply->edge.deadline_us;
+    apply->call.done = done;
+    enum status status = runtime_submit(apply->edge.service->runtime, &apply->call);
+    if (status != STATUS_OK) {
+        edge_fail_status(&apply->edge, status);
+    }
+}
+
+static enum status apply_status(const struct spec_apply *apply)
+{
+    return apply->call.status != STATUS_OK ? apply->call.status : apply->outcome.status;
+}
+
+static void apply_stored(struct shard_call *call)
+{
+    struct spec_apply *apply = CONTAINER_OF(call, struct spec_apply, call);
+    if (apply_status(apply) != STATUS_OK) {
+        edge_fail_status(&apply->edge, apply_status(apply));
+        return;
+    }
+    souk__v1__cluster_service__apply_cluster_spec__reply(apply->edge.rpc,
+                                                         &apply->response);
+}
+
+/* Fills the response by applying `command` to `directory`, a copy. */
+static enum status apply_preview(struct spec_apply *apply, struct directory *directory,
+                                 const struct directory_command *command,
+                                 struct problem *problem)
+{
+    const struct shard_map *map = apply->edge.service->map;
+    Souk__V1__ApplyClusterSpecResponse *response = &apply->response;
+    struct reply *reply = &apply->reply;
+    uint64_t generation = directory->generation;
+    size_t limit = cluster_preview_limit(&apply->spec);
+    if (directory->version == 0) {
+        return problem_set(problem, STATUS_NOT_FOUND, "",
+                           "this node is standalone; run souk cluster init first");
+    }
+    TRY(topology_check_spec(directory, &apply->spec, shard_map_count(map, SHARD_MAP_SKU),
+                            shard_map_count(map, SHARD_MAP_CUSTOMER), problem));
+    response->previous_spec = cluster_reply_spec(reply, directory);
+    if (directory_try(directory, command) != STATUS_OK) {
+        return problem_set(problem, STATUS_ETAG_MISMATCH, "expected_generation",
+                           "the stored spec has generation %llu; read it again",
+                           (unsigned long long)generation);
+    }
+    response->generation = directory->generation;
+    response->changed = directory->generation != generation;
+    response->spec = cluster_reply_spec(reply, directory);
+    response->missing_nodes = reply_alloc(reply, SPEC_NODES_MAX * sizeof(char *));
+    response->steps = reply_alloc(reply, (limit + 1) * sizeof(void *));
+    for (uint32_t i = 0; i < apply->spec.node_count && !reply->failed; i++) {
+        char *name = apply->spec.nodes[i].name;
+        if (directory_find_name(directory, name) == NULL && !apply->spec.nodes[i].drain) {
+            response->missing_nodes[response->n_missing_nodes++] = name;
+        }
+    }
+    response->more_steps = plan_preview(directory, limit, apply_add_step, apply) > limit;
+    return reply->failed ? problem_set(problem, STATUS_TOO_LARGE, "",
+                                       "the list of steps does not fit into a response")
+                         : STATUS_OK;
+}
+
+static void apply_read(struct shard_call *call)
+{
+    struct spec_apply *apply = CONTAINER_OF(call, struct spec_apply, call);
+    const Souk__V1__ApplyClusterSpecRequest *request = apply->request;
+    struct directory directory;
+    struct problem problem;
+    directory_init(&directory);
+    enum status status = apply_status(apply);
+    if (status == STATUS_OK) {
+        status = directory_decode(apply->outcome.directory.bytes, &directory);
+    }
+    if (status != STATUS_OK) {
+        /* Only a read has failed, whatever became of its log entry. */
+        edge_fail_status(&apply->edge,
+                         status == STATUS_OUTCOME_UNKNOWN ? STATUS_QUORUM_LOST : status);
+        return;
+    }
+    const struct directory_command command = {
+        .kind = DIRECTORY_SET_SPEC,
+        .expected = request->_expected_generation_case ? request->expected_generation
+                                                       : directory.generation,
+        .spec = &apply->spec};
+    status = apply_preview(apply, &directory, &command, &problem);
+    directory_close(&directory);
+    if (status != STATUS_OK) {
+        edge_fail(&apply->edge, &problem);
+    } else if (request->validate_only || !apply->response.changed) {
+        apply_stored(call);
+    } else {
+        apply_propose(apply, &command, apply_stored);
+    }
+}
+
+void cluster_apply_spec(struct rpc_call *rpc,
+                        const Souk__V1__ApplyClusterSpecRequest *request, void *context)
+{
+    struct service *service = context;
+    struct problem problem;
+    struct edge edge;
+    if (!edge_begin(&edge, service, rpc)) {
+        return;
+    }
+    struct spec_apply *apply = arena_zalloc(edge.arena, sizeof *apply);
+    if (apply == NULL) {
+        edge_fail_memory(&edge);
+        return;
+    }
+    apply->edge = edge;
+    apply->request = request;
+    apply->reply.arena = edge.arena;
+    souk__v1__apply_cluster_spec_response__init(&apply->response);
+    if (service_require_level(service, FEATURE_LEVEL_2, "a cluster manifest", &problem) !=
+            STATUS_OK ||
+        spec_take(service->map, request->spec, &apply->spec, &problem) != STATUS_OK) {
+        edge_fail(&apply->edge, &problem);
+        return;
+    }
+    apply_propose(apply, &(struct directory_command){.kind = DIRECTORY_TICK}, apply_read);
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The handlers of ClusterService for placement by spec. Private to this directory. */
+#ifndef SOUK_SERVER_SERVICE_CLUSTER_SPEC_H
+#define SOUK_SERVER_SERVICE_CLUSTER_SPEC_H
+
+#include "proto/souk/v1/cluster.grpc-c.h"
+#include "server/service/convert/reply.h"
+#include "shard/placement/directory.h"
+
+/* cluster_spec.c */
+void cluster_apply_spec(struct rpc_call *rpc,
+                        const Souk__V1__ApplyClusterSpecRequest *request, void *context);
+/* NULL when the directory has no spec. */
+Souk__V1__ClusterSpec *cluster_reply_spec(struct reply *reply,
+                                          const struct directory *directory);
+/* The name by which a manifest lists the node. */
+char *cluster_reply_name(struct reply *reply, const struct directory *directory,
+                         uint64_t node_id);
+/* How many steps a handler previews. It runs on a shard's loop, and a step costs more the more
+ * shards there are. */
+size_t cluster_preview_limit(const struct spec *spec);
+
+/* cluster_placement.c */
+void cluster_get_placement(struct rpc_call *rpc,
+                           const Souk__V1__GetPlacementRequest *request, void *context);
+
+#endif
