@@ -4,13 +4,14 @@ pkg_check_modules(SMARTCOLS REQUIRED IMPORTED_TARGET smartcols)
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 pkg_check_modules(LIBARCHIVE REQUIRED IMPORTED_TARGET libarchive)
 pkg_check_modules(LIBCRYPTO REQUIRED IMPORTED_TARGET libcrypto)
+pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 find_library(CSV_LIBRARY csv REQUIRED)
 
 souk_sources(sources)
 souk_library(souk_cli
   SOURCES ${sources}
   PUBLIC souk_client souk_base PkgConfig::JANSSON
-  PRIVATE PkgConfig::SMARTCOLS PkgConfig::LIBARCHIVE PkgConfig::LIBCRYPTO ${CSV_LIBRARY})
+  PRIVATE PkgConfig::YAML PkgConfig::SMARTCOLS PkgConfig::LIBARCHIVE PkgConfig::LIBCRYPTO ${CSV_LIBRARY})
 souk_program(souk SOURCES main.c LINKS souk_cli)
 install(TARGETS souk RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 

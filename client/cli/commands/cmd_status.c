@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/core/cli.h"
+#include "client/cli/core/cli_rpc.h"
 
 static void status_totals(json_t *object, const struct souk_totals *totals)
 {
@@ -128,8 +128,64 @@ static json_t *status_shards(const struct souk_cluster_get_reply *reply)
     return shards;
 }
 
+/* NULL for a standalone node, and for a server that does not report it. */
+static json_t *status_placement(struct cli *cli,
+                                const struct souk_cluster_get_reply *reply)
+{
+    json_t *placement = NULL;
+    if (reply->node_count > 0 && reply->nodes[0].peer_address[0] != '\0' &&
+        cli_rpc_try(cli, "ClusterService/GetPlacement", json_object(), &placement) !=
+            COMMAND_OK) {
+        souk_error_clear(&cli->error);
+    }
+    return placement;
+}
+
+/* Adds each node's name, zone, state and counts of replicas and leaders. */
+static json_t *status_placed_nodes(const struct souk_cluster_get_reply *reply,
+                                   const json_t *placement)
+{
+    json_t *nodes = status_nodes(reply), *node, *placed;
+    size_t i, k;
+    json_array_foreach(nodes, i, node)
+    {
+        json_array_foreach(json_object_get(placement, "nodes"), k, placed)
+        {
+            if (json_equal(json_object_get(node, "node_id"),
+                           json_object_get(placed, "node_id"))) {
+                json_object_update_missing(node, placed);
+            }
+        }
+    }
+    return nodes;
+}
+
+static void status_manifest(struct cli *cli, const json_t *placement, size_t short_count)
+{
+    long long generation = json_integer_value(json_object_get(placement, "generation"));
+    const char *waiting = json_string_value(json_object_get(placement, "waiting_for"));
+    if (generation == 0 || waiting == NULL) {
+        return;
+    }
+    fprintf(cli->output.data, "\nmanifest generation %lld%s: %s%s\n", generation,
+            json_is_true(json_object_get(json_object_get(placement, "spec"), "paused"))
+                ? " (paused)"
+                : "",
+            waiting[0] != '\0' ? "waiting for " : "reached", waiting);
+    if (short_count > 0) {
+        fprintf(cli->output.data, "under-replicated shards: %zu\n", short_count);
+    }
+}
+
 static void status_tables(struct cli *cli, json_t *nodes, json_t *shards)
 {
+    static const struct output_column placed_columns[] = {
+        {"NODE", "node_id", true},       {"NAME", "name", false},
+        {"ZONE", "zone", false},         {"STATE", "state", false},
+        {"ADDRESS", "address", false},   {"READY", "ready", false},
+        {"VERSION", "version", false},   {"SINCE", "start_time", false},
+        {"PEER", "peer_address", false}, {NULL, NULL, false},
+    };
     static const struct output_column node_columns[] = {
         {"NODE", "node_id", true},
         {"ADDRESS", "address", false},
@@ -158,7 +214,9 @@ static void status_tables(struct cli *cli, json_t *nodes, json_t *shards)
         {NULL, NULL, false},
     };
     fputc('\n', cli->output.data);
-    output_rows(&cli->output, "nodes", node_columns, nodes, NULL);
+    bool placed = json_object_get(json_array_get(nodes, 0), "name") != NULL;
+    output_rows(&cli->output, "nodes", placed ? placed_columns : node_columns, nodes,
+                NULL);
     fputc('\n', cli->output.data);
     output_rows(&cli->output, "shards", shard_columns, shards, NULL);
 }
@@ -182,14 +240,22 @@ enum command_exit cli_status(struct cli *cli)
     for (size_t i = 0; i < reply->shard_count; i++) {
         unled += !reply->shards[i].from_leader;
     }
+    json_t *placement = status_placement(cli, reply);
+    json_t *nodes = status_placed_nodes(reply, placement);
+    size_t short_count =
+        json_array_size(json_object_get(placement, "under_replicated_shard_ids"));
     object = json_object();
     output_text(object, "cluster_id", reply->cluster_id);
     status_totals(object, &reply->totals);
     if (cli->output.format == OUTPUT_TABLE) {
         output_object(&cli->output, object);
-        status_tables(cli, status_nodes(reply), status_shards(reply));
+        status_tables(cli, nodes, status_shards(reply));
+        status_manifest(cli, placement, short_count);
     } else {
-        json_object_set_new(object, "nodes", status_nodes(reply));
+        json_object_set_new(object, "nodes", nodes);
+        if (placement != NULL) {
+            json_object_set(object, "placement", placement);
+        }
         json_object_set_new(object, "shards", status_shards(reply));
         output_object(&cli->output, object);
     }
@@ -203,7 +269,8 @@ enum command_exit cli_status(struct cli *cli)
                 unled, reply->shard_count);
     }
     souk_reply_free(reply);
-    return unled > 0 ? COMMAND_UNHEALTHY : result;
+    json_decref(placement);
+    return unled > 0 || short_count > 0 ? COMMAND_UNHEALTHY : result;
 }
 
 enum command_exit cli_version(struct cli *cli)

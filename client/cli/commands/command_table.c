@@ -90,7 +90,8 @@ static const struct command table_commands[] = {
     {"status", "", 0, 0, "show nodes, shards and totals",
      "APPLIED is a shard's last log entry that is durable and visible to reads. FLUSHED is the last\n"
      "entry that a restart need not replay; it catches up within 30 seconds (setting\n"
-     "persist_interval_ms).\n",
+     "persist_interval_ms). Exit 3: a node is not ready, a shard has no leader, or a shard has fewer\n"
+     "responsive voters than the manifest's replication factor.\n",
      "  souk status\n  souk status -o json\n", {{NULL, NULL, NULL}}, cli_status},
 
     {"top", "", 0, 0, "monitor all nodes live",
@@ -106,6 +107,19 @@ static const struct command table_commands[] = {
      "its count and mean.\n",
      "  souk node 2\n  souk node 2 -o json | jq '.metrics[] | select(.name == \"souk_replica_lag_entries\")'\n",
      {{NULL, NULL, NULL}}, cli_node},
+
+    {"diff", "", 0, 0, "show what applying a manifest would change",
+     "Prints the changes to the spec and the steps that the cluster would take. Changes nothing.\n"
+     "Exit 0: no difference; 1: some; above 1: an error.\n",
+     "  souk diff -f deploy/cluster-6.yaml\n",
+     {{"file", "FILE", "the manifest, or - for stdin; also -f"}}, cli_diff},
+    {"apply", "", 0, 0, "store a manifest, which the cluster then works towards",
+     "A Cluster manifest lists the nodes, their zones and the replication factor. The cluster moves\n"
+     "replicas and leaders while it serves. A node dropped from the list is drained, then removed.\n",
+     "  souk apply -f deploy/cluster-6.yaml --wait\n",
+     {{"file", "FILE", "the manifest, or - for stdin; also -f"},
+      {"wait", NULL, "show progress until the cluster matches the manifest"},
+      {"timeout", "DURATION", "stop waiting after this long and exit 1 (default: no limit)"}}, cli_apply},
 
     {"cluster", "", 0, 0, "create and manage a cluster", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"cluster init", "", 0, 0, "turn a standalone node into a cluster that others can join",

@@ -102,6 +102,7 @@ const char *cli_rec_placement(const struct souk_recommend_request *request);
 bool cli_confirms(FILE *in, FILE *talk, const char *question);
 
 /* The commands, one per leaf of the table. */
+enum command_exit cli_apply(struct cli *cli);
 enum command_exit cli_bench(struct cli *cli);
 enum command_exit cli_call(struct cli *cli);
 enum command_exit cli_cert_authority(struct cli *cli);
@@ -117,6 +118,7 @@ enum command_exit cli_customer_get(struct cli *cli);
 enum command_exit cli_customer_put(struct cli *cli);
 enum command_exit cli_demo(struct cli *cli);
 enum command_exit cli_demo_store(struct cli *cli);
+enum command_exit cli_diff(struct cli *cli);
 enum command_exit cli_events_record(struct cli *cli);
 enum command_exit cli_export(struct cli *cli);
 enum command_exit cli_help(struct cli *cli);

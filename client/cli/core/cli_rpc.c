@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-enum command_exit cli_rpc(struct cli *cli, const char *method, json_t *request,
-                          json_t **out_response)
+enum command_exit cli_rpc_try(struct cli *cli, const char *method, json_t *request,
+                              json_t **out_response)
 {
     char *text = json_dumps(request, JSON_COMPACT);
     const char *request_id = cli_option(cli, "request-id");
@@ -23,7 +23,7 @@ enum command_exit cli_rpc(struct cli *cli, const char *method, json_t *request,
     } else if (cli_client(cli) == NULL) {
         result = COMMAND_USAGE;
     } else if (souk_json_call(cli->client, &call, NULL, &reply, &cli->error) != SOUK_OK) {
-        result = cli_failed(cli);
+        result = COMMAND_FAILED;
     } else {
         *out_response = json_loads(reply->json, 0, NULL);
     }
@@ -31,4 +31,11 @@ enum command_exit cli_rpc(struct cli *cli, const char *method, json_t *request,
     json_decref(request);
     free(text);
     return result;
+}
+
+enum command_exit cli_rpc(struct cli *cli, const char *method, json_t *request,
+                          json_t **out_response)
+{
+    enum command_exit result = cli_rpc_try(cli, method, request, out_response);
+    return result == COMMAND_FAILED ? cli_failed(cli) : result;
 }

@@ -15,5 +15,8 @@
  */
 enum command_exit cli_rpc(struct cli *cli, const char *method, json_t *request,
                           json_t **out_response);
+/* As cli_rpc, but a call that fails returns COMMAND_FAILED unreported, with cli->error. */
+enum command_exit cli_rpc_try(struct cli *cli, const char *method, json_t *request,
+                              json_t **out_response);
 
 #endif

@@ -77,6 +77,7 @@ static bool command_parse_option(struct command_words *words, struct command_lin
     const char *word = words->words[words->at];
     const char *name = strcmp(word, "-o") == 0   ? "output"
                        : strcmp(word, "-h") == 0 ? "help"
+                       : strcmp(word, "-f") == 0 ? "file"
                                                  : word + strspn(word, "-");
     size_t size = strcspn(name, "=");
     const struct command_option *option = command_option_known(words, line, name, size);

@@ -161,6 +161,7 @@ static const char *next_when_missing(const char *path, const char *field)
            : next_field_is(field, "identifier") ? "souk sku list   shows what there is"
            : strcmp(path, "stock movements") == 0
                ? "souk stock movements %S --deleted   if it was deleted"
+           : strcmp(path, "apply") == 0 || strcmp(path, "diff") == 0 ? "souk cluster init"
            : next_path_begins(path, "cluster") || next_path_begins(path, "shard")
                ? "souk cluster status   lists nodes and shards"
            : next_path_begins(path, "customer")

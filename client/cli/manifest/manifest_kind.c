@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/manifest/manifest_kind.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "client/cli/core/cli_rpc.h"
+
+enum command_exit manifest_refuse(struct cli *cli, const struct manifest *manifest,
+                                  const char *path, const char *message)
+{
+    struct manifest_position at = manifest_locate(manifest, path);
+    char shown[MANIFEST_PATH_BYTES]; /* in camelCase, as manifests are written */
+    size_t size = 0;
+    for (const char *c = path; *c != '\0' && size + 1 < sizeof shown; c++) {
+        if (c[0] == '_' && islower((unsigned char)c[1])) {
+            shown[size++] = (char)toupper((unsigned char)*++c);
+        } else {
+            shown[size++] = isprint((unsigned char)*c) ? *c : (char)'?';
+        }
+    }
+    shown[size] = '\0';
+    return cli_problem(cli, "%s:%zu:%zu: %s: %s", manifest->file_name, at.line, at.column,
+                       shown, message);
+}
+
+enum command_exit manifest_rpc(struct cli *cli, const struct manifest *manifest,
+                               const char *method, json_t *request, json_t **out_response)
+{
+    enum command_exit result = cli_rpc_try(cli, method, request, out_response);
+    if (result != COMMAND_FAILED) {
+        return result;
+    }
+    const struct souk_field_violation *violation =
+        cli->error.violation_count > 0 ? &cli->error.violations[0] : NULL;
+    if (violation == NULL || strncmp(violation->field, "spec", strlen("spec")) != 0) {
+        return cli_failed(cli);
+    }
+    const char *message = violation->description;
+    size_t size = strlen(violation->field);
+    if (strncmp(message, violation->field, size) == 0 &&
+        strncmp(message + size, ": ", 2) == 0) {
+        message += size + 2;
+    }
+    return manifest_refuse(cli, manifest, violation->field, message);
+}
