@@ -18,6 +18,7 @@ struct plan_shard {
     node_set silent;    /* holders that the shard's leader does not hear */
     uint64_t newest_replica_id;
     bool answered;
+    bool learning; /* a holder does not vote yet */
     bool converged;
 };
 
@@ -102,7 +103,9 @@ static void plan_add_place(struct plan *plan, struct plan_shard *shard,
     if (group != NULL) {
         const struct placement_member *member =
             placement_find_member(group, place->replica_id);
-        plan->receiving |= member == NULL || !member->voter ? node : 0;
+        bool learns = member == NULL || !member->voter;
+        plan->receiving |= learns ? node : 0;
+        shard->learning |= learns;
         shard->silent |= member == NULL || !member->active ? node : 0;
     }
 }
@@ -221,10 +224,11 @@ static bool plan_move(struct plan *plan, const struct plan_shard *shard, unsigne
         step.action = DIRECTORY_ACTION_MOVE;
         step.from_node_id = plan->directory->nodes[from].node_id;
     }
-    /* A further replica on a node whose old one still votes would cost that vote. */
-    bool urgent =
-        reason == PLAN_REPAIR && (from != NO_NODE || !node_set_has(shard->departing, to));
-    bool ready = urgent ? shard->answered : shard->converged;
+    /* A further replica displaces an old one on its node, so the others must vote first. */
+    bool displaces = from == NO_NODE && node_set_has(shard->departing, to);
+    bool ready = reason == PLAN_REPAIR
+                     ? shard->answered && (!displaces || !shard->learning)
+                     : shard->converged;
     return plan_take(plan, ready && node_set_has(plan->heard & ~plan->receiving, to),
                      reason, step);
 }

@@ -170,9 +170,12 @@ static bool group_tick(struct model *model, struct placement_group *group)
         break;
     }
     if (group->shard_id != DIRECTORY_SHARD_ID && group_voters(group, true) < healthy) {
-        /* A spec that raises the factor does not undo a removal that was decided before. */
+        /* A spec that raises the factor does not undo a removal that was decided before: it
+         * may take that node again, but only once every other replica votes. */
+        bool displaced =
+            directory_own_place(&model->directory, group->shard_id, step.node_id) != NULL;
         EXPECT(group_voters(group, true) >= model->directory.spec.replication_factor ||
-               plan_converged(&model->directory, group));
+               (displaced && group_voters(group, true) == group->member_count));
     }
     for (uint32_t i = 0; i < group->member_count; i++) {
         learns = learns || (group->members[i].active && !group->members[i].caught_up);
