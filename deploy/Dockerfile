@@ -15,7 +15,7 @@ FROM ${BASE}
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libarchive13 libcsv3 libgrpc29 libjansson4 \
        libmicrohttpd12 libprotobuf-c1 libroaring0 librocksdb7.8 libsmartcols1 libssl3 libuv1 libxxhash0 \
-       libyaml-0-2 tzdata \
+       libyaml-0-2 libzstd1 tzdata \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --home-dir /var/lib/souk souk \
     && install -d -o souk -g souk -m 700 /var/lib/souk /certs

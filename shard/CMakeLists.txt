@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 add_subdirectory(base)
+add_subdirectory(backup)
 add_subdirectory(inventory)
 add_subdirectory(customer)
 add_subdirectory(recommend)

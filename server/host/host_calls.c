@@ -145,6 +145,9 @@ void host_submit(struct shard_host *host, struct moment now, struct shard_call *
     }
     host_harvest(host, shard);
     host_follow(host, shard);
+    if (call->kind == SHARD_CALL_READ && call->query->kind == REPLICA_QUERY_MESSAGE) {
+        host_note_dirty(host, shard, now); /* a backup wants its state written */
+    }
 }
 
 size_t host_finish(struct shard_host *host)

@@ -31,6 +31,7 @@ struct service_options {
     const struct placement_table *placements;
     struct runtime *runtime;
     uint8_t cluster_id[SERVICE_CLUSTER_ID_BYTES];
+    uint64_t pseudonym_mask; /* as in folder_identity */
     uint64_t node_id;
     const char *version;
     int64_t start_ms;

@@ -18,13 +18,20 @@ enum {
     SERVICE_DIGEST_BYTES = 32,
 };
 
+void service_pseudonym_id(const struct service *service,
+                          uint8_t out_id[SERVICE_CLUSTER_ID_BYTES])
+{
+    memcpy(out_id, service->options.cluster_id, SERVICE_CLUSTER_ID_BYTES);
+    store_le64(out_id, load_le64(out_id) ^ service->options.pseudonym_mask);
+}
+
 /* The cluster's secret is its random hash seed and id, stretched to a key. */
 void service_make_secret(struct service *service)
 {
     uint8_t material[SERVICE_CLUSTER_ID_BYTES + 8];
     unsigned size = SERVICE_SECRET_BYTES;
     static const char label[] = "souk pseudonym v1";
-    memcpy(material, service->options.cluster_id, SERVICE_CLUSTER_ID_BYTES);
+    service_pseudonym_id(service, material);
     store_be64(material + SERVICE_CLUSTER_ID_BYTES, service->map->hash_seed);
     if (HMAC(EVP_sha256(), material, sizeof material, (const uint8_t *)label,
              sizeof label - 1, service->secret, &size) == NULL) {

@@ -56,6 +56,9 @@ MUST_USE enum status service_check_command(const struct service *service,
 MUST_USE enum status service_require_id(const struct service *service, const char *field,
                                         struct slice id, struct problem *problem);
 
+/* The id of the cluster that this data was first written by, also after a restore. */
+void service_pseudonym_id(const struct service *service,
+                          uint8_t out_id[SERVICE_CLUSTER_ID_BYTES]);
 /* Derives `secret` from the cluster id and the hash seed. */
 void service_make_secret(struct service *service);
 

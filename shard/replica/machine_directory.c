@@ -29,7 +29,7 @@ static const struct machine_directory *directory_of_const(const struct machine *
     return (const struct machine_directory *)(const void *)machine; /* first member */
 }
 
-static void directory_row_key(struct buffer *key)
+void replica_membership_key(struct buffer *key)
 {
     key_append_state(key, &(struct key_state){.table = KEY_TABLE_DIRECTORY,
                                               .kind = DIRECTORY_ROW_KIND});
@@ -48,7 +48,7 @@ static enum status directory_machine_load(struct machine *machine, uint64_t inde
     (void)index;
     buffer_init(&key);
     buffer_init(&value);
-    directory_row_key(&key);
+    replica_membership_key(&key);
     enum status status = store_get(directory->store, NULL, buffer_slice(&key), &value);
     if (status == STATUS_OK) {
         status = directory_decode(buffer_slice(&value), &directory->directory);
@@ -180,7 +180,7 @@ static void directory_machine_collect(struct machine *machine, struct store_batc
     directory->dirty = false;
     buffer_init(&key);
     buffer_init(&value);
-    directory_row_key(&key);
+    replica_membership_key(&key);
     directory_encode(&directory->directory, &value);
     store_batch_put(batch, buffer_slice(&key), buffer_slice(&value));
     buffer_close(&key);

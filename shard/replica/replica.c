@@ -115,6 +115,7 @@ void replica_close(struct replica *replica)
     raft_free(replica->raft);
     install_close(&replica->install);
     sending_close(&replica->sending);
+    store_snapshot_close(replica->backup.snapshot);
     buffer_close(&replica->payload);
     buffer_close(&replica->mail.bytes);
     free(replica->mail.letters);
@@ -138,6 +139,7 @@ bool replica_state_urgent(const struct replica *replica)
 {
     return replica->failed == STATUS_OK &&
            (install_state_ready(&replica->install) ||
+            replica_backup_wants_state(replica) ||
             (replica->sending.stage == SENDING_WANTED && replica->applied_index > 0 &&
              !install_freezes(&replica->install)));
 }
@@ -229,6 +231,7 @@ uint64_t replica_collect_state(struct replica *replica, struct store_batch *batc
         if (replica->applied_index > 0) {
             replica_collect_snapshot(replica, batch);
         }
+        replica_backup_collect_state(replica, batch);
     }
     if (install_state_ready(&replica->install)) {
         install_collect_state(&replica->install, batch);
@@ -240,6 +243,7 @@ uint64_t replica_collect_state(struct replica *replica, struct store_batch *batc
 void replica_state_written(struct replica *replica, struct moment now, uint64_t index)
 {
     sending_state_written(&replica->sending);
+    replica_backup_state_written(replica);
     replica->machine->ops->flushed(replica->machine, index);
     if (!replica->install_collected) {
         return;

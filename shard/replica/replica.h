@@ -126,6 +126,15 @@ struct replica_options {
 MUST_USE enum status replica_open(const struct replica_options *options,
                                   struct moment now, struct problem *problem,
                                   struct replica **out_replica);
+enum {
+    REPLICA_ROW_RANGES_MAX = 2
+};
+/* The key ranges that hold the shard's rows, ascending, as start and end in initialised
+ * buffers; returns how many. Uses the options' kind, shard_id and range. */
+size_t replica_row_ranges(const struct replica_options *options,
+                          struct buffer out_bounds[REPLICA_ROW_RANGES_MAX][2]);
+/* Appends the key of the directory's row of nodes and replicas, which a restore drops. */
+void replica_membership_key(struct buffer *key);
 /* Whose state of a shard lies in the store; 0: nobody's. CHECKSUM when that cannot be read. */
 MUST_USE enum status replica_stored_id(struct store *store, uint64_t shard_id,
                                        uint64_t *out_replica_id);

@@ -179,6 +179,9 @@ void replica_serve_read(struct replica *replica, struct moment now,
     } else if (read->query->kind == REPLICA_QUERY_MESSAGE &&
                read->query->message.method == REPLICA_METHOD_FEATURE_LEVEL) {
         read->answer->status = replica_serve_level(replica, read);
+    } else if (read->query->kind == REPLICA_QUERY_MESSAGE &&
+               read->query->message.method == REPLICA_METHOD_BACKUP) {
+        read->answer->status = replica_backup_serve(replica, now, read);
     } else {
         replica->machine->ops->read(replica->machine, read,
                                     replica_bounded_ms(replica, now));
@@ -420,6 +423,7 @@ void replica_tick(struct replica *replica, struct moment now)
     replica_drop_late_reads(replica, &replica->index_reads, now);
     replica_serve_outcomes(replica, now);
     replica_free_retired(replica);
+    replica_backup_tick(replica, now);
     if (replica->gather_until_us <= now.monotonic_us) {
         replica->gather_until_us = 0;
     }
@@ -490,6 +494,10 @@ uint64_t replica_next_tick_us(const struct replica *replica, struct moment now)
     }
     if (replica_gathers(replica) && replica->gather_until_us < next_us) {
         next_us = replica->gather_until_us;
+    }
+    if (replica->backup.paused_until_us != 0 &&
+        replica->backup.paused_until_us < next_us) {
+        next_us = replica->backup.paused_until_us;
     }
     uint64_t install_us = install_next_us(&replica->install);
     next_us = install_us < next_us ? install_us : next_us;

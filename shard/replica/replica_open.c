@@ -208,8 +208,8 @@ static enum status open_dispensable(struct replica *replica, struct problem *pro
         options->healthy_voters < raft_members_quorum(&replica->members)) {
         return problem_set(problem, STATUS_INVALID, "",
                            "shard %llu is damaged here, and %u healthy voters of %u are "
-                           "no quorum: it is not rebuilt by itself; run souk cluster "
-                           "recover on the node whose copy counts",
+                           "no quorum: it is not rebuilt by itself; run soukd --recover "
+                           "on the surviving data directories",
                            (unsigned long long)options->shard_id, options->healthy_voters,
                            raft_members_voter_count(&replica->members));
     }

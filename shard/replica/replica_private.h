@@ -10,6 +10,7 @@
 #include "shard/replica/machine.h"
 #include "shard/replica/peer.h"
 #include "shard/replica/replica.h"
+#include "shard/replica/replica_backup.h"
 #include "shard/replica/sending.h"
 #include "shard/storage/meta_row.h"
 
@@ -80,6 +81,7 @@ struct replica {
         bool taken;
         _Atomic(bool) running; /* `machine` and `status` are another thread's */
     } load;
+    struct replica_backup backup;
     struct log_time clock;
     struct replica_pressure pressure;
     enum status failed; /* not OK: an entry could not be applied; it does nothing more */

@@ -98,3 +98,15 @@ enum status replica_discard(const struct replica_options *options)
     }
     return status;
 }
+
+size_t replica_row_ranges(const struct replica_options *options,
+                          struct buffer out_bounds[REPLICA_ROW_RANGES_MAX][2])
+{
+    enum key_table table = replica_table(options->kind);
+    size_t order = table > KEY_TABLE_ORDER ? 0 : 1;
+    key_bounds_order(options->shard_id, 0, 0, &out_bounds[order][0],
+                     &out_bounds[order][1]);
+    key_bounds_range(table, options->range, &out_bounds[1 - order][0],
+                     &out_bounds[1 - order][1]);
+    return 2;
+}

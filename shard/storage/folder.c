@@ -14,7 +14,8 @@
 /*
  * The identity file, little endian:
  *      0 magic "SOUK"   4 version   5 zero (3)   8 cluster id (16)   24 hash seed
- *     32 node id   40 SKU shards (4)   44 customer shards (4)   48 zero   56 checksum
+ *     32 node id   40 SKU shards (4)   44 customer shards (4)   48 pseudonym mask
+ *     56 checksum
  * The checksum (XXH3-64 of bytes 0 to 55) stays where it is in all versions.
  */
 enum {
@@ -50,6 +51,7 @@ void folder_identity_encode(const struct folder_identity *identity,
     store_le64(out_bytes + 32, identity->node_id);
     store_le32(out_bytes + 40, identity->sku_shards);
     store_le32(out_bytes + 44, identity->customer_shards);
+    store_le64(out_bytes + 48, identity->pseudonym_mask);
     store_le64(out_bytes + IDENTITY_CHECKED_BYTES,
                hash64(slice_of(out_bytes, IDENTITY_CHECKED_BYTES), identity_seed));
 }
@@ -73,6 +75,7 @@ enum status folder_identity_decode(struct slice bytes,
     identity.node_id = load_le64(bytes.data + 32);
     identity.sku_shards = load_le32(bytes.data + 40);
     identity.customer_shards = load_le32(bytes.data + 44);
+    identity.pseudonym_mask = load_le64(bytes.data + 48);
     if (bytes.size != FOLDER_IDENTITY_BYTES || identity.node_id == 0) {
         return STATUS_CHECKSUM;
     }

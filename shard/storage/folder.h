@@ -36,6 +36,9 @@ struct folder_identity {
     uint32_t sku_shards;          /* as the folder was made; settings do not change it */
     uint32_t customer_shards;     /* likewise */
     uint32_t first_feature_level; /* at which the cluster was created; 0 is stored as 1 */
+    /* A restored cluster has a new id but must derive the old pseudonyms: XOR of the first 8
+     * bytes of cluster_id (little endian) with this gives the original id. Else 0. */
+    uint64_t pseudonym_mask;
 };
 
 struct folder;

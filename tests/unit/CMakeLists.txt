@@ -2,6 +2,7 @@
 # One folder here for each folder of the source, one file for each module.
 add_subdirectory(base)
 add_subdirectory(recommend)
+add_subdirectory(backup)
 add_subdirectory(raft)
 add_subdirectory(placement)
 add_subdirectory(rpc)

@@ -140,6 +140,16 @@ static const struct command table_commands[] = {
      "data directory, join a new node with an empty directory, then remove the old one.\n",
      "  souk cluster remove-node 3\n", {{"yes", NULL, "skip the confirmation, even if one replica or no majority would remain"}}, cli_cluster_remove_node},
 
+    {"backup", "", 0, 0, "create and verify backups", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
+    {"backup create", "DIR|-", 1, 1, "back up the running cluster to a directory or to standard output",
+     "The backup is one consistent cut of all shards, compressed and checksummed. Writes pause for less\n"
+     "than a second. It holds all customer data, so keep it secret. Restore it with soukd --restore.\n",
+     "  souk backup create /backups/$(date +%F)\n  souk backup create - | rclone rcat remote:souk/$(date +%F).souk\n",
+     {{NULL, NULL, NULL}}, cli_backup_create},
+    {"backup verify", "DIR|FILE|-", 1, 1, "check that a backup is complete and undamaged",
+     "Reads the whole backup. It needs no server.\n",
+     "  souk backup verify /backups/2026-03-01\n", {{NULL, NULL, NULL}}, cli_backup_verify},
+
     {"cert", "", 0, 0, "create TLS certificates for nodes and clients", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"cert authority", "DIR", 1, 1, "create a certificate authority (CA) for a cluster",
      "Writes DIR/authority.pem, which every node needs, and the signing key DIR/authority.key, which\n"

@@ -196,7 +196,7 @@ static const char *next_by_code(const struct souk_error *error, const char *path
     }
     if (strcmp(error->reason, "QUORUM_LOST") == 0) {
         return "souk status   shows which nodes are down; a shard needs a majority of "
-               "its replicas";
+               "its replicas. If they are lost for good, see soukd --recover";
     }
     if (error->code == SOUK_UNAVAILABLE) {
         return "souk demo   starts a node; or point --address (SOUK_ADDRESS) at one";
