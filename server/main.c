@@ -14,6 +14,7 @@
 
 #include "server/node/config.h"
 #include "server/node/node.h"
+#include "server/restore/restore.h"
 #include "shard/base/log.h"
 #include "shard/base/mutant.h"
 
@@ -134,6 +135,34 @@ static int main_serve(const struct settings *settings, char **argv)
     return EXIT_SUCCESS;
 }
 
+/* Set for the process that main_restart becomes: it has the same arguments. */
+#define MAIN_RESTORED_VARIABLE "SOUKD_RESTORED"
+
+static bool main_restore(const struct settings *settings,
+                         const struct config_flags *flags)
+{
+    const struct recover_options options = {flags->recover_from,
+                                            flags->accept_missing_shards};
+    struct problem problem;
+    enum status status;
+    if ((flags->restore == NULL && !flags->recover) ||
+        getenv(MAIN_RESTORED_VARIABLE) != NULL) {
+        return true;
+    }
+    if (settings->dir[0] == '\0') {
+        status = problem_set(&problem, STATUS_INVALID, "dir",
+                             "name the data directory with --dir DIR");
+    } else {
+        status = flags->recover ? restore_survivors(settings, &options, &problem)
+                                : restore_backup(settings, flags->restore, &problem);
+    }
+    if (status != STATUS_OK) {
+        fprintf(stderr, "soukd: cannot %s: %s\n", flags->recover ? "recover" : "restore",
+                problem.message);
+    }
+    return status == STATUS_OK && setenv(MAIN_RESTORED_VARIABLE, "1", 1) == 0;
+}
+
 int main(int argc, char **argv)
 {
     struct settings settings;
@@ -153,5 +182,8 @@ int main(int argc, char **argv)
         return MAIN_EXIT_USAGE;
     }
 #endif
-    return main_serve(&settings, argv);
+    if (!main_restore(&settings, &flags)) {
+        return MAIN_EXIT_FAILED;
+    }
+    return flags.no_serve ? EXIT_SUCCESS : main_serve(&settings, argv);
 }

@@ -64,6 +64,7 @@ static void identity_from_folder(struct cluster *cluster)
     memcpy(identity->cluster_id, stored->cluster_id, PEERS_CLUSTER_ID_BYTES);
     identity->hash_seed = stored->hash_seed;
     identity->node_id = stored->node_id;
+    identity->pseudonym_mask = stored->pseudonym_mask;
     identity->sku_shards = stored->sku_shards;
     identity->customer_shards = stored->customer_shards;
     identity->first_feature_level = stored->first_feature_level;
@@ -75,6 +76,7 @@ static struct folder_identity identity_for_folder(const struct peers_identity *i
     struct folder_identity stored = {.hash_seed = identity->hash_seed,
                                      .node_id = identity->node_id,
                                      .first_feature_level = identity->first_feature_level,
+                                     .pseudonym_mask = identity->pseudonym_mask,
                                      .sku_shards = identity->sku_shards,
                                      .customer_shards = identity->customer_shards};
     memcpy(stored.cluster_id, identity->cluster_id, sizeof stored.cluster_id);
@@ -152,7 +154,7 @@ static enum status identity_settle(struct cluster *cluster, struct problem *prob
          !identity_has(dir, IDENTITY_REJOINING_NAME))) {
         return problem_set(problem, STATUS_INVALID, "dir",
                            "%.140s is node %llu, which is not in that cluster any more; "
-                           "empty the directory and join again",
+                           "move the directory aside and join with an empty one",
                            dir, (unsigned long long)stored->node_id);
     }
     return identity_checked(identity_store(cluster), dir, problem);
@@ -295,7 +297,8 @@ static enum status identity_read_roster(struct cluster *cluster, struct problem 
     if (status != STATUS_OK && !standalone) {
         return problem_set(problem, status, "dir",
                            "%.140s/%s is missing or damaged: this node does not know its "
-                           "replicas; empty the directory and join again",
+                           "replicas; move the directory aside and join with an empty "
+                           "one, or use --recover if the cluster is lost",
                            dir, ROSTER_NAME);
     }
     if (standalone && cluster->seeds.count > 0) {

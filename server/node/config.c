@@ -299,10 +299,26 @@ static bool config_take_switch(const struct config_flag *flag, struct config_fla
         out->version = true;
     } else if (strcmp(flag->name, "print_config") == 0) {
         out->print_config = true;
+    } else if (strcmp(flag->name, "recover") == 0) {
+        out->recover = true;
+    } else if (strcmp(flag->name, "accept_missing_shards") == 0) {
+        out->accept_missing_shards = true;
+    } else if (strcmp(flag->name, "no_serve") == 0) {
+        out->no_serve = true;
     } else {
         return false;
     }
     return true;
+}
+
+/* Where the value of a flag goes that is no setting; NULL for any other. */
+static const char **config_action_value(const struct config_flag *flag,
+                                        struct config_flags *flags)
+{
+    if (strcmp(flag->name, "restore") == 0) {
+        return &flags->restore;
+    }
+    return strcmp(flag->name, "recover_from") == 0 ? &flags->recover_from : NULL;
 }
 
 static enum status config_set_flag(struct settings *settings,
@@ -335,7 +351,8 @@ static enum status config_pass(struct settings *settings, int argc, char *const 
         if (config_take_switch(&flag, out_flags)) {
             continue;
         }
-        if (!is_file && config_find(flag.name) == setting_count()) {
+        const char **action = config_action_value(&flag, out_flags);
+        if (!is_file && action == NULL && config_find(flag.name) == setting_count()) {
             const char *nearest = config_nearest(flag.name);
             return config_fail(error, "there is no flag '%.64s'%s%s%s", argv[i],
                                nearest ? "; did you mean '--"
@@ -349,7 +366,9 @@ static enum status config_pass(struct settings *settings, int argc, char *const 
             }
             flag.value = argv[++i];
         }
-        if (files && is_file) {
+        if (action != NULL) {
+            *action = flag.value;
+        } else if (files && is_file) {
             TRY(config_read_file(settings, flag.value, error));
         } else if (!files && !is_file) {
             TRY(config_set_flag(settings, &flag, argument, error));
@@ -363,5 +382,16 @@ enum status config_read_flags(struct settings *settings, int argc, char *const a
 {
     *out_flags = (struct config_flags){0};
     TRY(config_pass(settings, argc, argv, true, out_flags, error));
+    if (out_flags->restore != NULL && out_flags->recover) {
+        return config_fail(error, "--restore and --recover exclude each other");
+    }
+    if (!out_flags->recover &&
+        (out_flags->recover_from != NULL || out_flags->accept_missing_shards)) {
+        return config_fail(error,
+                           "--recover-from and --accept-missing-shards need --recover");
+    }
+    if (out_flags->no_serve && !out_flags->recover && out_flags->restore == NULL) {
+        return config_fail(error, "--no-serve needs --restore or --recover");
+    }
     return config_pass(settings, argc, argv, false, out_flags, error);
 }

@@ -29,6 +29,12 @@ struct config_flags {
     bool help;
     bool version;
     bool print_config;
+    /* What to do once, before the node starts. Not settings, so that no file repeats them. */
+    const char *restore;      /* NULL: not given */
+    const char *recover_from; /* likewise */
+    bool recover;
+    bool accept_missing_shards;
+    bool no_serve;
 };
 
 /* Reads a YAML file into the settings. INVALID with a position, NOT_FOUND, IO. */

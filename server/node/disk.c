@@ -116,8 +116,8 @@ static void disk_report(const struct disk *disk, const struct segment_log_report
                      (unsigned long long)report->damage_segment);
         }
         log_event(LOG_ERROR,
-                  "the log is damaged; restore the data folder from a backup, with one "
-                  "node nothing else holds the data",
+                  "the log is damaged; other nodes rebuild its shards. Without them, use "
+                  "soukd --restore or --recover",
                   LOG_STRING("folder", folder_log_path(disk->folder)),
                   LOG_STRING("file", file), LOG_U64("offset", report->damage_offset),
                   LOG_U64("shards_damaged", report->groups_damaged));

@@ -304,6 +304,7 @@ static void node_make_service(struct node *node)
                                       .placements = &node->placements,
                                       .runtime = node->runtime,
                                       .node_id = identity->node_id,
+                                      .pseudonym_mask = identity->pseudonym_mask,
                                       .version = node_version(),
                                       .start_ms = system_clock_wall_ms(),
                                       .ready = node_is_ready,

@@ -52,6 +52,7 @@ static enum status join_take(const PB(JoinResponse) * response,
     *out_identity = (struct peers_identity){
         .hash_seed = response->hash_seed,
         .node_id = response->node_id,
+        .pseudonym_mask = response->pseudonym_mask,
         .first_feature_level = response->first_feature_level != 0
                                    ? response->first_feature_level
                                    : FEATURE_LEVEL_1,

@@ -423,6 +423,7 @@ static void join_done(struct shard_call *call)
     response.cluster_id = (ProtobufCBinaryData){sizeof cluster_id, cluster_id};
     response.hash_seed = identity->hash_seed;
     response.node_id = outcome->node_id;
+    response.pseudonym_mask = identity->pseudonym_mask;
     response.first_feature_level = identity->first_feature_level;
     response.sku_shards = identity->sku_shards;
     response.customer_shards = identity->customer_shards;

@@ -502,7 +502,7 @@ enum status peers_check_greeting(struct peers *peers,
         return problem_set(
             problem, STATUS_PERMISSION_DENIED, "from_node_id",
             "node %llu was removed from this cluster; restart it with --name "
-            "and --join, or empty its data directory and join again",
+            "and --join, or move its data directory aside and join with an empty one",
             (unsigned long long)greeting->from_node_id);
     }
     if (greeting->lane >= PEER_LANES) {

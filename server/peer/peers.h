@@ -50,6 +50,7 @@ struct peers_identity {
     uint64_t node_id;
     uint32_t sku_shards;
     uint32_t customer_shards;
+    uint64_t pseudonym_mask;      /* as in folder_identity */
     uint32_t first_feature_level; /* at which the cluster was created */
     uint64_t settings_digest;     /* peers_settings_digest */
     char peer_address[DIRECTORY_ADDRESS_BYTES_MAX + 1];

@@ -187,9 +187,9 @@ static enum status runtime_open_known(struct runtime *runtime,
     }
     if (status == STATUS_CHECKSUM && shard->dispensable) {
         return problem_set(problem, status, "dir",
-                           "shard %llu is damaged on this disk, and other nodes have it: "
-                           "empty the folder, start with --join, then souk cluster "
-                           "remove-node %llu",
+                           "shard %llu is damaged on this disk. If the cluster is up: "
+                           "move the directory aside, start with --join, then souk "
+                           "cluster remove-node %llu. If it is lost: soukd --recover",
                            (unsigned long long)shard->shard_id,
                            (unsigned long long)options.node_id);
     }

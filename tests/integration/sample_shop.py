@@ -14,17 +14,18 @@ def fill(node):
     node.UpsertLocation(location={"location_id": "a"})
     for number, sku in enumerate(SKUS):
         colour = {"name": "colour", "text": f"c{number % 4}"}
-        node.UpsertSku(sku=dict(sku_id=sku, name=sku, brand=f"b{number % 3}", attributes=[colour]))
+        node.UpsertSku(sku={"sku_id": sku, "name": sku, "brand": f"b{number % 3}",
+                            "attributes": [colour]})
         node.SetStock(sku_id=sku, location_id="a", on_hand=number % 5)
     events = [
-        dict(
-            event_id=f"e{visit}-{step}",
-            customer_id=f"c{visit % 50}",
-            kind=chance.choice(["EVENT_KIND_VIEW", "EVENT_KIND_PURCHASE"]),
-            sku_id=sku,
-            quantity=1,
-            occurred_time={"seconds": NOW - (200 - visit) * 20000 + step},
-        )
+        {
+            "event_id": f"e{visit}-{step}",
+            "customer_id": f"c{visit % 50}",
+            "kind": chance.choice(["EVENT_KIND_VIEW", "EVENT_KIND_PURCHASE"]),
+            "sku_id": sku,
+            "quantity": 1,
+            "occurred_time": {"seconds": NOW - (200 - visit) * 20000 + step},
+        }
         for visit in range(200)
         for step, sku in enumerate(chance.sample(SKUS, 4))
     ]

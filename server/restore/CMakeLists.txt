@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: Apache-2.0
+# Layer 7: what soukd does offline, before it starts a node.
+souk_sources(sources)
+souk_library(souk_restore
+  SOURCES ${sources}
+  PUBLIC souk_base
+  PRIVATE souk_backup souk_coordinator souk_node souk_replica souk_runtime souk_storage)

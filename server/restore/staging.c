@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/restore/staging.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <ftw.h>
+#include <string.h>
+#include <sys/random.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "server/node/disk.h"
+#include "server/runtime/system_clock.h"
+#include "shard/base/assert.h"
+#include "shard/base/encode.h"
+#include "shard/base/log.h"
+#include "shard/storage/meta_row.h"
+
+/* Etags and ledger positions derive from log indexes. The old cluster may have handed out
+ * indexes after the copy was made, and those must not come up again. */
+#define STAGING_INDEX_GAP (UINT64_C(1) << 32)
+
+enum {
+    STAGING_PROGRESS_US = 5 * 1000 * 1000,
+    STAGING_STALL_NS = 2 * 1000 * 1000,
+    STAGING_OPEN_DIRECTORIES = 8,
+};
+
+struct path {
+    char text[FILE_PATH_BYTES_MAX];
+};
+
+static struct path path_join(const char *dir, const char *name)
+{
+    struct path path;
+    int size = snprintf(path.text, sizeof path.text, "%s/%s", dir, name);
+    if (size < 0 || (size_t)size >= sizeof path.text) {
+        path.text[0] = '\0'; /* names nothing, rather than something else */
+    }
+    return path;
+}
+
+bool staging_exists(const char *dir, const char *name)
+{
+    return access(path_join(dir, name).text, F_OK) == 0;
+}
+
+static int staging_remove_one(const char *path, const struct stat *found, int kind,
+                              struct FTW *walk)
+{
+    (void)found;
+    (void)kind;
+    (void)walk;
+    return remove(path);
+}
+
+static bool staging_remove(const char *dir, const char *name)
+{
+    return !staging_exists(dir, name) ||
+           nftw(path_join(dir, name).text, staging_remove_one, STAGING_OPEN_DIRECTORIES,
+                FTW_DEPTH | FTW_PHYS) == 0;
+}
+
+static enum status staging_failed(struct problem *problem, const char *dir)
+{
+    return problem_set(
+        problem, STATUS_IO, "dir",
+        "%.200s cannot be changed: %s; fix that and run the same command again", dir,
+        strerror(errno));
+}
+
+/* What makes up a new data directory, in the order in which it moves into place. */
+static const char *const staging_parts[] = {"state", "log", "log_identity", "identity"};
+
+enum status staging_clean(const char *dir, struct problem *problem)
+{
+    struct path staged = path_join(dir, STAGING_NAME);
+    /* The marker is written when nothing of an old data directory is left in `dir`. */
+    bool moving =
+        staging_exists(staged.text, "moving") && !staging_exists(dir, "identity");
+    for (size_t i = 0; moving && i < sizeof staging_parts / sizeof staging_parts[0];
+         i++) {
+        if (!staging_remove(dir, staging_parts[i])) {
+            return staging_failed(problem, dir);
+        }
+    }
+    return staging_remove(dir, STAGING_NAME) ? STATUS_OK : staging_failed(problem, dir);
+}
+
+static struct folder_identity staging_identity(const struct backup_header *header)
+{
+    struct folder_identity identity = {.hash_seed = header->hash_seed,
+                                       .node_id = 1,
+                                       .first_feature_level = FEATURE_LEVEL_NEWEST};
+    ssize_t drawn =
+        getrandom(&identity.pseudonym_mask, sizeof identity.pseudonym_mask, 0);
+    ASSERT(drawn == (ssize_t)sizeof identity.pseudonym_mask);
+    memcpy(identity.cluster_id, header->pseudonym_id, sizeof identity.cluster_id);
+    store_le64(identity.cluster_id,
+               load_le64(identity.cluster_id) ^ identity.pseudonym_mask);
+    for (size_t i = 0; i < header->shard_count; i++) {
+        identity.sku_shards += header->shards[i].table == KEY_TABLE_SKU;
+        identity.customer_shards += header->shards[i].table == KEY_TABLE_CUSTOMER;
+    }
+    return identity;
+}
+
+enum status staging_open(struct staging *staging, const struct backup_header *header)
+{
+    const struct settings *settings = staging->settings;
+    const struct folder_identity identity = staging_identity(header);
+    if (file_system_ensure_folder(file_system_posix(), settings->dir) != STATUS_OK) {
+        return staging_failed(staging->problem, settings->dir);
+    }
+    staging->shown_us = system_clock_monotonic_us();
+    TRY(folder_open(file_system_posix(), path_join(settings->dir, STAGING_NAME).text,
+                    &identity, staging->problem, &staging->folder));
+    return disk_open(staging->folder, (uint64_t)settings->log_segment_bytes,
+                     staging->problem, &staging->store, &staging->log);
+}
+
+struct replica_options staging_replica(const struct staging *staging,
+                                       const struct backup_shard *shard)
+{
+    enum replica_kind other =
+        shard->table == KEY_TABLE_CUSTOMER ? REPLICA_CUSTOMER : REPLICA_DIRECTORY;
+    return (struct replica_options){
+        .store = staging->store,
+        .log = staging->log,
+        .settings = staging->settings,
+        .kind = shard->table == KEY_TABLE_SKU ? REPLICA_SKU : other,
+        .shard_id = shard->shard_id,
+        .replica_id = shard->shard_id,
+        .node_id = 1,
+        .range = {.start = shard->range_start, .end = shard->range_end},
+        .range_epoch = 1,
+        .hash_seed = folder_identity(staging->folder)->hash_seed,
+    };
+}
+
+static enum status staging_unwritten(const struct staging *staging, enum status status)
+{
+    return status == STATUS_OK ? STATUS_OK
+                               : problem_set(staging->problem, status, "dir",
+                                             "%.200s cannot be written: %s; fix that and "
+                                             "run the same command again",
+                                             staging->settings->dir, status_text(status));
+}
+
+enum status staging_write(struct staging *staging, struct store_batch *batch)
+{
+    enum status status;
+    while ((status = store_write(staging->store, batch)) == STATUS_OVERLOADED) {
+        nanosleep(&(struct timespec){.tv_nsec = STAGING_STALL_NS}, NULL);
+    }
+    staging->row_bytes += store_batch_bytes(batch);
+    store_batch_clear(batch);
+    uint64_t now_us = system_clock_monotonic_us();
+    if (now_us - staging->shown_us >= STAGING_PROGRESS_US) {
+        staging->shown_us = now_us;
+        log_event(LOG_INFO, "copying rows", LOG_U64("mib", staging->row_bytes >> 20));
+    }
+    return staging_unwritten(staging, status);
+}
+
+enum status staging_place(struct staging *staging, const struct backup_shard *shard,
+                          uint32_t feature_level)
+{
+    const struct meta_descriptor descriptor = {
+        .shard_id = shard->shard_id,
+        .replica_id = shard->shard_id,
+        .table = (enum key_table)shard->table,
+        .feature_level = feature_level,
+        .range = {.start = shard->range_start, .end = shard->range_end},
+        .range_version = 1};
+    const struct meta_applied applied = {
+        .index = shard->index, .term = shard->term, .log_time_ms = shard->log_time_ms};
+    struct buffer key = {0}, value = {0};
+    struct store_batch rows;
+    struct log_batch log;
+    store_batch_init(&rows);
+    key_append_meta(&key, &(struct key_meta){shard->shard_id, META_DESCRIPTOR});
+    meta_descriptor_encode(&value, &descriptor);
+    store_batch_put(&rows, buffer_slice(&key), buffer_slice(&value));
+    buffer_clear(&key);
+    buffer_clear(&value);
+    key_append_meta(&key, &(struct key_meta){shard->shard_id, META_APPLIED});
+    meta_applied_encode(&value, &applied);
+    store_batch_put(&rows, buffer_slice(&key), buffer_slice(&value));
+    enum status status = staging_write(staging, &rows);
+    store_batch_close(&rows);
+    buffer_close(&key);
+    buffer_close(&value);
+    if (status != STATUS_OK || shard->index == 0) {
+        return status;
+    }
+    log_batch_init(&log);
+    log_batch_add_state(&log, shard->shard_id, shard->term, 0, shard->index);
+    log_batch_add_reset(&log, shard->shard_id, shard->index, shard->term);
+    status = log_store_append(staging->log, &log);
+    log_batch_close(&log);
+    return staging_unwritten(staging, status);
+}
+
+enum status staging_seal(struct staging *staging, const struct backup_header *header)
+{
+    struct buffer key = {0};
+    struct store_batch batch;
+    for (size_t i = 0; i < header->shard_count; i++) {
+        struct backup_shard shard = header->shards[i];
+        shard.index += STAGING_INDEX_GAP;
+        shard.term++;
+        TRY(staging_place(staging, &shard, FEATURE_LEVEL_NEWEST));
+    }
+    store_batch_init(&batch);
+    replica_membership_key(&key);
+    store_batch_delete(&batch, buffer_slice(&key));
+    batch.flush = true;
+    enum status status = staging_write(staging, &batch);
+    store_batch_close(&batch);
+    buffer_close(&key);
+    return status;
+}
+
+static bool staging_move(const char *from, const char *to, const char *name)
+{
+    return rename(path_join(from, name).text, path_join(to, name).text) == 0 &&
+           file_system_sync_folder(file_system_posix(), to) == STATUS_OK &&
+           file_system_sync_folder(file_system_posix(), from) == STATUS_OK;
+}
+
+/* The identity moves first, so that nothing starts on a part of the directory. */
+static bool staging_set_aside(const char *dir)
+{
+    struct path old = path_join(dir, STAGING_OLD_NAME);
+    bool moved =
+        file_system_ensure_folder(file_system_posix(), old.text) == STATUS_OK &&
+        (!staging_exists(dir, "identity") || staging_move(dir, old.text, "identity"));
+    return moved && staging_finish_setting_aside(dir);
+}
+
+bool staging_finish_setting_aside(const char *dir)
+{
+    static const char *const stays[] = {".",          "..",         "LOCK",
+                                        "lost+found", STAGING_NAME, STAGING_OLD_NAME};
+    struct path old = path_join(dir, STAGING_OLD_NAME);
+    DIR *listing = opendir(dir);
+    const struct dirent *entry;
+    bool moved = listing != NULL;
+    while (moved && (entry = readdir(listing)) != NULL) {
+        bool skip = false;
+        for (size_t i = 0; i < sizeof stays / sizeof stays[0]; i++) {
+            skip = skip || strcmp(entry->d_name, stays[i]) == 0;
+        }
+        moved = skip || staging_move(dir, old.text, entry->d_name);
+    }
+    if (listing != NULL) {
+        closedir(listing);
+    }
+    return moved;
+}
+
+static void staging_release(struct staging *staging)
+{
+    store_close(staging->store);
+    log_store_close(staging->log);
+    folder_close(staging->folder);
+    staging->store = NULL;
+    staging->log = NULL;
+    staging->folder = NULL;
+}
+
+enum status staging_commit(struct staging *staging)
+{
+    const char *dir = staging->settings->dir;
+    struct path staged = path_join(dir, STAGING_NAME);
+    staging_release(staging);
+    bool moved = (!staging_exists(dir, "identity") || staging_set_aside(dir)) &&
+                 file_system_replace(file_system_posix(), staged.text, "moving",
+                                     slice_from_string("")) == STATUS_OK;
+    for (size_t i = 0; moved && i < sizeof staging_parts / sizeof staging_parts[0]; i++) {
+        moved = staging_move(staged.text, dir, staging_parts[i]);
+    }
+    return moved ? staging_clean(dir, staging->problem)
+                 : staging_failed(staging->problem, dir);
+}
+
+void staging_close(struct staging *staging)
+{
+    struct problem ignored;
+    bool open = staging->folder != NULL;
+    staging_release(staging);
+    if (open && staging_clean(staging->settings->dir, &ignored) != STATUS_OK) {
+        log_event(LOG_WARN, "the unfinished copy remains",
+                  LOG_STRING("why", ignored.message));
+    }
+}
