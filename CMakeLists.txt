@@ -30,6 +30,12 @@ pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
 find_library(ROARING_LIBRARY roaring REQUIRED)
 
+find_program(CCACHE ccache)
+if(CCACHE AND NOT DEFINED CMAKE_C_COMPILER_LAUNCHER)
+  set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+endif()
+
 # Some sixty programs link gRPC: a fifth of the time with this linker, where it is there.
 include(CheckLinkerFlag)
 check_linker_flag(C -fuse-ld=mold SOUK_HAS_MOLD)
@@ -121,3 +127,23 @@ install(FILES ${CMAKE_BINARY_DIR}/souk.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pk
 if(SOUK_BENCH)
   install(TARGETS souk-load RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 endif()
+
+# --- What test scripts run --------------------------------------------------------------
+# `programs` is `all` without the unit tests and the C++ peer of the RPC benchmark.
+add_custom_target(programs)
+function(souk_collect_programs directory)
+  get_directory_property(targets DIRECTORY ${directory} BUILDSYSTEM_TARGETS)
+  list(FILTER targets EXCLUDE REGEX "^(test_|fuzz_|bench_rpc_cpp$)")
+  foreach(target ${targets})
+    get_target_property(type ${target} TYPE)
+    get_target_property(excluded ${target} EXCLUDE_FROM_ALL)
+    if(NOT excluded AND type MATCHES "EXECUTABLE|SHARED|MODULE|UTILITY")
+      add_dependencies(programs ${target})
+    endif()
+  endforeach()
+  get_directory_property(children DIRECTORY ${directory} SUBDIRECTORIES)
+  foreach(child ${children})
+    souk_collect_programs(${child})
+  endforeach()
+endfunction()
+souk_collect_programs(${CMAKE_SOURCE_DIR})

@@ -4,9 +4,10 @@ import argparse
 import concurrent.futures
 import dataclasses
 import fcntl
+import os
 import sys
 
-from . import builds, groups, jobs, places
+from . import builds, groups, jobs, places, programs
 from .report import Report
 
 QUICK_GROUPS = ["check", "unit"]
@@ -18,10 +19,11 @@ def parse():
         description="Builds what the tests need and runs them.",
         epilog="NAME is a group (check, unit, unit-asan, fuzz, interop, ...), or part of the "
                "name of a program, a script, or one test. Programs are then taken from the "
-               "release build alone; say unit-asan/NAME for the other.")
+               "release build alone; say unit-asan/NAME for the other. A NAME also selects "
+               "tests that otherwise run only with --all, and builds only what they need.")
     parser.add_argument("names", nargs="*", metavar="NAME")
     parser.add_argument("--quick", action="store_true", help="checks and unit tests, no sanitizers")
-    parser.add_argument("--all", action="store_true", help="everything, with long fuzz and soak times")
+    parser.add_argument("--all", action="store_true", help="also TSan, fuzzing, coverage, mutants, benchmarks and long fault runs")
     parser.add_argument("--repeat", type=int, default=1, metavar="N",
                         help="each test N times; SOUK_JOBS + 1 run side by side")
     parser.add_argument("--list", action="store_true", help="names what would run; builds nothing")
@@ -38,7 +40,9 @@ def groups_wanted(options):
     """The groups to look into: whole ones, and those that free names may lie in."""
     known = groups.all_groups()
     if not options.names:
-        return QUICK_GROUPS if options.quick else known
+        if options.quick:
+            return QUICK_GROUPS
+        return [group for group in known if options.all or group not in groups.LONG_GROUPS]
     wanted = []
     for name in options.names:
         head = name.partition("/")[0]
@@ -51,52 +55,46 @@ def groups_wanted(options):
     return [group for group in known if group in wanted]
 
 
-def pick(job, names, known):
-    """The job, or the part of it that a name asks for, or None."""
-    if not names or any(name == job.group or name in job.full_name for name in names):
-        return job
-    # A group's own name must not pick single tests of the other groups.
-    free = [name.rpartition("/")[2] for name in names
-            if name not in known and name.partition("/")[0] in (name, job.group)]
-    if job.kind == "unit" and free:
-        only = [test for test in jobs.list_unit_tests(job.command[0])
-                if any(name.replace(",", "::") in test for name in free)]
-        if only:
-            return dataclasses.replace(job, only=only)
-    return None
-
-
 def is_named(job, names):
-    """By itself, not by its group."""
-    return any(job.name in name or name in job.name for name in names)
+    return any(name == job.group or name in job.full_name for name in names)
 
 
-def find_jobs(options, group_names):
-    found = []
-    known = groups.all_groups()
-    for group in group_names:
-        for job in groups.jobs_of(group, options.preset, options.quick, options.all):
-            picked = pick(job, options.names, known)
-            if picked and (options.all or not job.all_only or is_named(job, options.names)):
-                found.append(picked)
-    return found
+def test_names(job, names):
+    """The names that may mean single tests of this job."""
+    if job.kind != "unit":
+        return []
+    # A group's own name must not pick single tests of the other groups.
+    return [name.rpartition("/")[2].replace(",", "::") for name in names
+            if name not in groups.all_groups() and name.partition("/")[0] in (name, job.group)]
 
 
-def build_all(options, group_names, report):
-    """Builds each preset once; answers the names of those that are unusable."""
-    unusable = set()
-    wanted = []
-    for group in group_names:
-        needed = groups.presets_of(group, options.preset)
-        # The static checks read objects when there are some, but do not ask for a build.
-        if group != "check" or len(group_names) > 1:
-            wanted += needed
-    for preset in dict.fromkeys(wanted):
-        result, cpu_s = builds.build(preset, whole=preset == options.preset)
-        report.built(result, cpu_s)
-        if result.result != jobs.PASS:
-            unusable.add(preset)
-    return unusable
+def candidates(options, group_names):
+    """The jobs of the tier, or those that the names may select; nothing has to be built."""
+    found = [job for group in group_names
+             for job in groups.jobs_of(group, options.preset, options.quick, options.all)]
+    if not options.names:
+        return [job for job in found if options.all or not job.all_only]
+    return [job for job in found if is_named(job, options.names) or any(
+        programs.may_have_test(places.folder_of(preset), job.name, name)
+        for name in test_names(job, options.names) for preset in job.needs)]
+
+
+def narrowed(found, names):
+    """Reduces the programs that no name selects whole to the tests that the names select."""
+    kept = []
+    for job in found:
+        if not names or is_named(job, names):
+            kept.append(job)
+        elif os.path.exists(job.command[0]):
+            only = [test for test in jobs.list_unit_tests(job.command[0])
+                    if any(name in test for name in test_names(job, names))]
+            kept += [dataclasses.replace(job, only=only)] if only else []
+    return kept
+
+
+def presets_to_configure(options, group_names):
+    return dict.fromkeys(preset for group in group_names
+                         for preset in groups.presets_to_configure(group, options.preset))
 
 
 def repeated(found, rounds):
@@ -127,11 +125,11 @@ def run_jobs(found, report):
 
 
 def list_only(options, group_names):
-    for job in find_jobs(options, group_names):
+    for job in narrowed(candidates(options, group_names), options.names):
         print(job.full_name)
         for test in job.only:
             print(f"{job.full_name}::{test}")
-    for preset in {name for group in group_names for name in groups.presets_of(group, options.preset)}:
+    for preset in presets_to_configure(options, group_names):
         if not (places.folder_of(preset) / "build.ninja").exists():
             print(f"(build/{preset} does not exist yet; its programs are not listed)",
                   file=sys.stderr)
@@ -157,18 +155,17 @@ def main():
         return list_only(options, group_names)
     lock = lock_build_root()
     report = Report(options.strict)
-    unusable = build_all(options, group_names, report)
-    found = find_jobs(options, group_names)
-    if options.names and not found:
+    built = builds.Builds(report)
+    built.configure(presets_to_configure(options, group_names))
+    found = candidates(options, group_names)
+    built.build_for(found)
+    blocked = [job for job in found if built.unusable.intersection(job.needs)]
+    for group in dict.fromkeys(job.group for job in blocked):
+        print(f"== {group}: tests that need {', '.join(sorted(built.unusable))} are not run")
+    ready = narrowed([job for job in found if job not in blocked], options.names)
+    if options.names and not ready and not built.unusable:
         report.add(jobs.Result(" ".join(options.names), jobs.FAIL, 0.0,
-                               "nothing is called this; tests/run --list names all"))
-    ready = []
-    for group in group_names:
-        blocked = unusable.intersection(groups.presets_of(group, options.preset))
-        if blocked and group != "check":
-            print(f"== {group}: not run, {', '.join(sorted(blocked))} did not build")
-        else:
-            ready += [job for job in found if job.group == group]
+                               "nothing is called this; tests/run --all --list names all"))
     run_jobs(repeated(ready, options.repeat), report)
     lock.close()
     return report.close(options.json)

@@ -7,7 +7,7 @@ import subprocess
 import sys
 import time
 
-from . import groups, jobs, places
+from . import jobs, places
 
 PROGRESS_EVERY_S = 10
 
@@ -16,16 +16,6 @@ def processor_s():
     """What all that ended so far took of the cores."""
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     return usage.ru_utime + usage.ru_stime
-
-
-def targets_of(preset):
-    """What the tests run of it; nothing named is everything."""
-    programs = {"asan": ["test_programs"], "tsan": groups.tsan_programs(),
-                "fuzz": ["fuzz_targets"]}.get(preset, [])
-    scripts = groups.targets_of_scripts(preset)
-    if [] in scripts:
-        return []
-    return programs + sorted({name for targets in scripts for name in targets})
 
 
 def run_shown(command, log_path):
@@ -45,35 +35,66 @@ def run_shown(command, log_path):
         return process.wait()
 
 
-def build(preset, whole=False):
-    """One result, named build/<preset>, and the processor time it took."""
-    before = processor_s()
-    result = configure_and_build(preset, [] if whole else targets_of(preset))
+def log_of(preset):
+    return places.LOGS / f"build-{preset}.log"
+
+
+def failure(preset, program, code):
+    steps_left_out = [line for line in log_of(preset).read_text(errors="replace").splitlines()
+                      if not line.startswith("[")]
+    return jobs.Result(f"build/{preset}", jobs.FAIL, 0.0,
+                       f"{program} ended with {code}\n" + "\n".join(steps_left_out[-50:]))
+
+
+def measured(step, *arguments):
+    """The step's result with its seconds, and the processor time it took."""
+    started, before = time.monotonic(), processor_s()
+    result = step(*arguments)
+    result.seconds = time.monotonic() - started
     return result, processor_s() - before
 
 
-def configure_and_build(preset, targets):
-    name = f"build/{preset}"
-    started = time.monotonic()
-    log_path = places.LOGS / f"build-{preset}.log"
-    log_path.parent.mkdir(parents=True, exist_ok=True)
-    log_path.write_text("")
+def configure(preset):
     if preset == "fuzz" and shutil.which("clang") is None:
-        return jobs.Result(name, jobs.SKIP, 0.0, "probe failed: no clang on the PATH")
+        return jobs.Result("build/fuzz", jobs.SKIP, 0.0, "probe failed: no clang on the PATH")
+    print(f"== configure {preset}", flush=True)
+    places.LOGS.mkdir(parents=True, exist_ok=True)
+    with open(log_of(preset), "w", encoding="utf-8") as log:
+        code = subprocess.run(["cmake", "--preset", preset, "-B", str(places.folder_of(preset))],
+                              cwd=places.TOP, stdout=log, stderr=subprocess.STDOUT,
+                              check=False).returncode
+    return failure(preset, "cmake", code) if code else jobs.Result(f"build/{preset}", jobs.PASS, 0.0)
+
+
+def build(preset, targets):
     print(f"== build {preset}", flush=True)
-    with open(log_path, "a", encoding="utf-8") as log:
-        configured = subprocess.run(["cmake", "--preset", preset, "-B",
-                                     str(places.folder_of(preset))], cwd=places.TOP, stdout=log,
-                                    stderr=subprocess.STDOUT, check=False).returncode
-    code = configured
-    if configured == 0:
-        code = run_shown(["ninja", "-C", str(places.folder_of(preset)),
-                          f"-j{places.JOBS}"]
-                         + targets, log_path)
-    seconds = time.monotonic() - started
-    if code == 0:
-        return jobs.Result(name, jobs.PASS, seconds)
-    why = f"{'ninja' if configured == 0 else 'cmake'} ended with {code}\n"
-    steps_left_out = [line for line in log_path.read_text(errors="replace").splitlines()
-                      if not line.startswith("[")]
-    return jobs.Result(name, jobs.FAIL, seconds, why + "\n".join(steps_left_out[-50:]))
+    code = run_shown(["ninja", "-C", str(places.folder_of(preset)), f"-j{places.JOBS}", *targets],
+                     log_of(preset))
+    return failure(preset, "ninja", code) if code else jobs.Result(f"build/{preset}", jobs.PASS, 0.0)
+
+
+class Builds:
+    """Configures each preset once, builds what jobs need, and remembers what failed."""
+
+    def __init__(self, report):
+        self.report = report
+        self.configured = set()
+        self.unusable = set()
+
+    def configure(self, presets):
+        for preset in presets:
+            if preset not in self.configured:
+                self.configured.add(preset)
+                self.record(preset, *measured(configure, preset), final=False)
+
+    def build_for(self, found):
+        for preset in dict.fromkeys(preset for job in found for preset in job.needs):
+            self.configure([preset])
+            if preset not in self.unusable:
+                targets = sorted({name for job in found for name in job.needs.get(preset, [])})
+                self.record(preset, *measured(build, preset, targets), final=True)
+
+    def record(self, preset, result, cpu_s, final):
+        if result.result != jobs.PASS:
+            self.unusable.add(preset)
+        self.report.built(result, cpu_s, counted=final or result.result != jobs.PASS)

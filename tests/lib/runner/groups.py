@@ -9,12 +9,15 @@
     <folder>   tests/<folder>/*.sh that are executable
 """
 import os
-import re
 
-from . import jobs, places
+from . import jobs, places, programs
 
 NOT_SCRIPTS = {"lib", "check", "unit", "fuzz"}
 UNIT_PRESETS = {"unit": "release", "unit-asan": "asan", "unit-tsan": "tsan"}
+# Run only with --all or by name, like the scripts marked `# all: only`.
+LONG_GROUPS = {"unit-tsan", "fuzz", "bench"}
+# The checks that read a build; the simulator links every library that must be pure.
+CHECK_TARGETS = {"symbols": ["souk-sim"], "lint": ["souk_proto"]}
 FUZZ_TOTAL_S = 40
 FUZZ_TOTAL_LONG_S = 600
 
@@ -56,55 +59,31 @@ def all_groups():
     return groups
 
 
-def presets_of(group, preset):
-    """Which builds a group needs; `preset` stands in for release when it is given."""
-    if group == "check":
-        return ["release"]
+def presets_to_configure(group, preset):
+    """The build that has to be configured before the group's programs are known."""
     if group in UNIT_PRESETS:
-        return [preset or "release"] if group == "unit" else [UNIT_PRESETS[group]]
-    if group == "fuzz":
-        return ["fuzz"]
-    if group == "bench":
-        return ["release"]
-    needed = []
-    for script in executables(places.TESTS / group, "*.sh"):
-        wanted = jobs.header_of(script).get("presets", "release").split()
-        needed += [preset or "release" if name == "release" else name for name in wanted]
-    return list(dict.fromkeys(needed))
-
-
-def targets_of_scripts(preset):
-    """For each script that asks for the preset, what it runs of it."""
-    headers = [jobs.header_of(script) for group in script_groups()
-               for script in executables(places.TESTS / group, "*.sh")]
-    return [header.get("targets", "").split() for header in headers
-            if preset in header.get("presets", "release").split()]
+        return [preset if preset and group == "unit" else UNIT_PRESETS[group]]
+    return ["fuzz"] if group == "fuzz" else []
 
 
 def check_jobs():
     found = []
     for path in executables(places.TESTS / "check", "*.py"):
         command = ["/usr/bin/python3", str(path)]
-        found.append(jobs.Job("check", path.stem, command, "script"))
+        needs = {"release": CHECK_TARGETS[path.stem]} if path.stem in CHECK_TARGETS else {}
+        found.append(jobs.Job("check", path.stem, command, "script", needs=needs))
         found.append(jobs.Job("check", f"{path.stem}-can-fail", command + ["--self-test"],
                               "script"))
     return found
 
 
 def unit_jobs(group, preset, quick, long):
-    folder = places.folder_of(preset) / "bin" / "tests"
-    programs = executables(folder, "test_*")
-    # Stale programs of a deleted test stay in the build folder; only declared ones count.
-    declared = declared_programs(places.folder_of(preset))
-    if declared:
-        programs = [path for path in programs if path.name in declared]
+    build = places.folder_of(preset)
+    names = programs.declared(build, "tests")
     if group == "unit-tsan":
-        wanted = tsan_programs()
-        programs = [path for path in programs if path.name in wanted]
-    if not has_public_sets():
-        programs = [path for path in programs if not path.name.endswith("_data")]
+        names = [name for name in names if name in tsan_programs()]
     if quick:
-        programs = [path for path in programs if not path.name.endswith("_slow")]
+        names = [name for name in names if not name.endswith("_slow")]
     environment = {
         "ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1",
         "UBSAN_OPTIONS": "print_stacktrace=1",
@@ -113,30 +92,20 @@ def unit_jobs(group, preset, quick, long):
     suppressions = places.TESTS / "tsan.suppressions"
     environment["TSAN_OPTIONS"] = "ignore_noninstrumented_modules=1" + (
         f":suppressions={suppressions}" if suppressions.exists() else "")
-    return [jobs.Job(group, path.name, [str(path)], "unit", environment=environment,
-                     timeout_s=places.TIMEOUT_S * (10 if long else 2), presets=(preset,)) for path in programs]
-
-
-def has_public_sets():
-    """Whether there is what tests/unit/recommend/clicks.c reads; the project ships none."""
-    return os.path.isdir(os.environ.get("SOUK_DATA") or places.TOP / "../../shared/data")
-
-
-def declared_programs(build):
-    """The test programs that CMake knows now."""
-    ninja = build / "build.ninja"
-    if not ninja.exists():
-        return set()
-    return set(re.findall(r"^build bin/tests/(test_\w+):", ninja.read_text(), re.MULTILINE))
+    return [jobs.Job(group, name, [str(build / "bin" / "tests" / name)], "unit",
+                     environment=environment, timeout_s=places.TIMEOUT_S * (10 if long else 2),
+                     needs={preset: [name]}) for name in names]
 
 
 def fuzz_jobs(long):
-    programs = executables(places.folder_of("fuzz") / "bin" / "fuzz", "fuzz_*")
+    build = places.folder_of("fuzz")
+    names = programs.declared(build, "fuzz")
     total = FUZZ_TOTAL_LONG_S if long else FUZZ_TOTAL_S
-    each = max(1, min(60 if long else 5, total * places.JOBS // max(1, len(programs))))
-    return [jobs.Job("fuzz", path.name,
-                     [str(path), f"-max_total_time={each}", "-timeout=10", "-rss_limit_mb=2048"],
-                     "fuzz", timeout_s=each + 60, presets=("fuzz",)) for path in programs]
+    each = max(1, min(60 if long else 5, total * places.JOBS // max(1, len(names))))
+    return [jobs.Job("fuzz", name,
+                     [str(build / "bin" / "fuzz" / name), f"-max_total_time={each}", "-timeout=10",
+                      "-rss_limit_mb=2048"],
+                     "fuzz", timeout_s=each + 60, needs={"fuzz": [name]}) for name in names]
 
 
 def script_jobs(group, preset, long):
@@ -145,20 +114,22 @@ def script_jobs(group, preset, long):
     environment = {"SOUK_BUILD_ROOT": str(places.BUILD), "SOUK_TEST_LONG": "1" if long else ""}
     for path in executables(places.TESTS / group, "*.sh"):
         header = jobs.header_of(path)
+        presets = [preset or "release" if name == "release" else name
+                   for name in header.get("presets", "release").split()]
         found.append(jobs.Job(
             group, path.stem, [str(path), str(build)], "script",
             timeout_s=float(header.get("timeout", places.TIMEOUT_S)) * (10 if long else 1),
             environment=environment, alone=header.get("parallel") != "yes",
             all_only=header.get("all") == "only",
             length_s=float(header.get("timeout", places.TIMEOUT_S)),
-            presets=tuple(header.get("presets", "release").split())))
+            needs=dict.fromkeys(presets, header.get("targets", "programs").split())))
     return found
 
 
 def bench_jobs():
     folders = sorted(path.parent.name for path in (places.TOP / "bench").glob("*/bench.py"))
     return [jobs.Job("bench", name, ["/usr/bin/python3", "-m", "runner.bench_smoke", name], "script",
-                     alone=True) for name in folders]
+                     alone=True, needs={"release": ["all"]}) for name in folders]
 
 
 def jobs_of(group, preset=None, quick=False, long=False):

@@ -41,8 +41,8 @@ class Job:
     environment: dict = dataclasses.field(default_factory=dict)
     only: list = dataclasses.field(default_factory=list)  # names of single tests
     alone: bool = False  # wants the machine for itself
-    presets: tuple = ("release",)
-    all_only: bool = False  # runs with --all, and when its own name is asked for
+    needs: dict = dataclasses.field(default_factory=dict)  # targets to build, by preset
+    all_only: bool = False  # runs with --all, and when a NAME selects it
     length_s: float = 0.0  # rather too much; the longest start first
     round: int = 0  # from 1 on when it is repeated: each has its own name and log
     cpu_s: float = 0.0  # what it took of the cores, known when it has ended

@@ -8,27 +8,21 @@ TESTS = TOP / "tests"
 BUILD = pathlib.Path(os.environ.get("SOUK_BUILD_ROOT") or TOP / "build").resolve()
 LOGS = BUILD / "test-logs"
 
-# Seconds on two cores, together a quarter of an hour from an empty build folder. A group
-# over its budget is marked in the closing table; it does not fail, because a shared machine
-# is not the fault of the code.
+# Seconds on two cores for plain `tests/run`, together 12 minutes from an empty build folder
+# and an empty ccache. A group over its budget is marked in the closing table; it does not
+# fail, because a shared machine is not the fault of the code.
 BUDGET_S = {
     "build": 280,
-    "check": 15,
+    "check": 30,
     "unit": 45,
-    "unit-asan": 140,
-    "unit-tsan": 15,
-    "fuzz": 30,
-    "coverage": 20,
+    "unit-asan": 150,
+    "sim": 30,
     "crash": 15,
-    "demo": 50,
     "golden": 5,
     "install": 5,
-    "integration": 130,
-    "interop": 35,
-    "model": 10,
-    "mutants": 15,
-    "sim": 40,
-    "bench": 90,
+    "interop": 45,
+    "demo": 45,
+    "integration": 70,
 }
 
 JOBS = int(os.environ.get("SOUK_JOBS") or max(1, len(os.sched_getaffinity(0))))

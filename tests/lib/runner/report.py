@@ -29,11 +29,12 @@ class Report:
         elif result.result == jobs.SKIP:
             print(f"SKIP {result.name}: {result.why}", flush=True)
 
-    def built(self, result, cpu_s):
+    def built(self, result, cpu_s, counted):
         self.group_seconds["build"] += result.seconds
         self.group_cpu_s["build"] += cpu_s
         print(f"   {result.name}: {result.seconds:.1f} s, {cpu_s:.1f} of processor", flush=True)
-        self.add(result)
+        if counted:
+            self.add(result)
 
     def finished(self, job, outcome, done, total):
         """One line for each program or script, whatever its tests said."""
@@ -74,8 +75,9 @@ class Report:
             mark = "  over its budget" if budget and seconds > budget else ""
             print(f"{name:<16} {seconds:7.1f} {budget or '-':>7} "
                   f"{self.group_cpu_s[name]:10.1f}{mark}")
+        budget = sum(places.BUDGET_S.get(name, 0) for name in self.group_seconds)
         print(f"{'all':<16} {time.monotonic() - self.started:7.1f} "
-              f"{sum(places.BUDGET_S.values()):>7} {sum(self.group_cpu_s.values()):10.1f}")
+              f"{budget:>7} {sum(self.group_cpu_s.values()):10.1f}")
         failed = [result.name for result in self.results if result.result == jobs.FAIL]
         if failed:
             print("\nfailed:")
