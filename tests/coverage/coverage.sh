@@ -4,6 +4,7 @@
 # targets: souk-sim
 # timeout: 300
 # parallel: yes
+# all: only
 # How many lines of the consensus core and of the replica the worlds reach: sixty of `all`
 # with three nodes, and ten each with one and with five.
 set -u

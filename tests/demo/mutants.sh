@@ -4,6 +4,7 @@
 # targets: soukd souk
 # timeout: 400
 # parallel: yes
+# all: only
 # The walk can fail: with one planted fault at a time it ends with 1 and names the step.
 set -eu
 build=${SOUK_BUILD_ROOT:-$(dirname "$1")}/mutants

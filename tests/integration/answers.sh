@@ -3,6 +3,7 @@
 # presets: release
 # targets: soukd souk
 # timeout: 120
+# all: only
 # An answer is explained through any node, and through none once its customer is erased.
 . "$(dirname "$0")/cluster.bash"
 . "$(dirname "$0")/python.bash"

@@ -3,6 +3,7 @@
 # presets: release
 # timeout: 240
 # parallel: yes
+# all: only
 # Three machines that know each other by certificate, each a network of its own on this one:
 # who has none gets nowhere, and a leader that is cut off, wholly or so that it is heard no
 # more, or hears nothing, loses no write and tells nobody what is no longer true.

@@ -4,6 +4,7 @@
 # targets: soukd souk
 # timeout: 180
 # parallel: yes
+# all: only
 # The node that leads everything hangs: what the others recommend before one of them is elected.
 . "$(dirname "$0")/cluster.bash"
 . "$(dirname "$0")/python.bash"

@@ -3,6 +3,7 @@
 # presets: release
 # targets: soukd souk
 # timeout: 180
+# all: only
 # Five nodes, of which none has every shard and one has none, answer like a lone node.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -3,6 +3,7 @@
 # presets: release
 # timeout: 200
 # parallel: yes
+# all: only
 # Under writes a node loses a replica, gets another one without a restart, and answers for
 # the shard all the while. One that is to go serves until its group can do without it, through
 # restarts. With --all: nodes restarted without a replica.

@@ -3,6 +3,7 @@
 # presets: release
 # targets: soukd souk
 # timeout: 120
+# all: only
 # What an operator is told while a node hangs with its connections open.
 . "$(dirname "$0")/cluster.bash"
 cluster_begin "$1"

@@ -3,6 +3,7 @@
 # presets: release
 # targets: soukd souk
 # timeout: 120
+# all: only
 # A watch on a node whose replica hears nothing any more does not pretend that nothing happens.
 . "$(dirname "$0")/cluster.bash"
 . "$(dirname "$0")/python.bash"

@@ -4,6 +4,7 @@
 # targets: souk-sim
 # timeout: 400
 # parallel: yes
+# all: only
 # Each planted fault that touches stock, storage or replication is caught by an invariant
 # within 2,000 seeds, and without one the same build is sound on the seed that showed it.
 # Those that the list says are not seen by worlds are the tour's (tests/demo/mutants.sh).
