@@ -399,6 +399,10 @@ enum status message_json_read(const ProtobufCMessageDescriptor *descriptor,
     struct reader reader = {.arena = arena, .problem.status = STATUS_INVALID};
     ProtobufCMessage *message = message_new(descriptor, arena);
     json_error_t error;
+    /* Some Windows editors start a file with a byte order mark; RFC 8259 lets us skip it. */
+    if (text.size >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0) {
+        text = slice_of(text.data + 3, text.size - 3);
+    }
     json_t *json = json_loadb(text.size > 0 ? (const char *)text.data : "", text.size,
                               JSON_DECODE_ANY | JSON_REJECT_DUPLICATES, &error);
     enum status status = STATUS_INVALID;

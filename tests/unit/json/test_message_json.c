@@ -84,6 +84,7 @@ TEST(message_json, other_spellings_become_canonical)
          "{'i64':'9007199254740993','skuId':'a'}"},
         {"{'i32':'1e3','u32':5.0,'real':'2.5'}", "{'i32':1000,'u32':5,'real':2.5}"},
         {"{'i32':0,'flag':false,'numbers':[],'time':null,'word':null}", "{}"},
+        {"\xef\xbb\xbf{}\r\n", "{}"},
         {"{'token':'-_8','colour':1}", "{'token':'+/8=','colour':'COLOUR_RED'}"},
         {"{'time':'2024-03-01T01:00:00.5+02:00'}", "{'time':'2024-02-29T23:00:00.500Z'}"},
         {"{'ttl':'1.5s','mask':'sku_id'}", "{'ttl':'1.500s','mask':'skuId'}"},
