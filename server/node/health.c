@@ -145,6 +145,26 @@ static bool health_directory_current(struct health *health)
            health->directory.version >= progress->directory_version;
 }
 
+/* Is the planner about to add a replica of this shard, here if no other node can take it? A node
+ * that replaces a wiped one must wait for that, or an orchestrator would stop the next node while
+ * shards have only two replicas. */
+static bool health_awaits_repair(const struct health *health, uint64_t shard_id)
+{
+    const struct directory *directory = &health->directory;
+    const struct directory_node *node =
+        directory_find_node(directory, health->options.node_id);
+    const struct spec_node *listed =
+        node != NULL ? directory_listed(directory, node) : NULL;
+    size_t first = 0;
+    size_t count = directory_shard_places(directory, shard_id, &first);
+    uint32_t staying = 0;
+    for (size_t i = first; i < first + count; i++) {
+        staying += !directory->places[i].leaving;
+    }
+    return listed != NULL && !listed->drain && !directory->spec.paused &&
+           staying < directory->spec.replication_factor;
+}
+
 /* Of a shard without a replica here, the node follows what recommendations and watches need;
  * below feature level 2 it cannot. */
 static enum health_lag health_shard_lag(struct health *health, uint64_t shard_id)
@@ -155,6 +175,11 @@ static enum health_lag health_shard_lag(struct health *health, uint64_t shard_id
     struct replica_status local;
     if (own != NULL) {
         return health_lag(health, own, &local);
+    }
+    if (health_awaits_repair(health, shard_id)) {
+        return health_query(health, shard_id, REPLICA_QUERY_MEMBERS, &local)
+                   ? HEALTH_LAG_BEHIND
+                   : HEALTH_LAG_NO_LEADER;
     }
     return runtime_cluster_level(runtime) < FEATURE_LEVEL_2 ||
                    runtime_standing(runtime, shard_id) != REPLICA_OUTSIDE

@@ -8,9 +8,10 @@
  *         '--------- a standalone node ------------->'
  *
  * A node has caught up when its replica of the directory, and then each of its other
- * replicas, has applied what its leader had committed when asked. Replicas that arrive later
- * do not make it unready, and neither does one shard without a quorum: that shard fails alike
- * on every node, and the other shards still work.
+ * replicas, has applied what its leader had committed when asked; that includes replicas
+ * which it is about to get for shards that lack one. Replicas that arrive later do not make
+ * it unready, and neither does one shard without a quorum: that shard fails alike on every
+ * node, and the other shards still work.
  *
  * Runs on a thread of its own. health_state is for any thread, the rest for the main thread.
  */

@@ -84,6 +84,30 @@ await_ready 5
 await_whole 1 5
 echo "ok - a node removed while it was down keeps its data until no shard can need it, then rejoins"
 
+apply() { # NODE...
+  {
+    printf 'apiVersion: souk.dev/v1\nkind: Cluster\nspec:\n  replicationFactor: 3\n  nodes:\n'
+    printf '    - name: n%s\n' "$@"
+  } | souk_at 1 apply -f - --wait --timeout 60s > "$folder/apply.log" 2>&1 || fail "apply for nodes $*"
+}
+apply 1 2 3 4 5
+apply 1 2 3
+await "node 5 to know that it was removed" 20 probe_says 5 /health/ready "removed*503"
+node_kill 2
+rm -r "$folder/node2"
+start 2
+end=$((SECONDS + 60))
+until is_ready 2; do [ $SECONDS -lt $end ] || fail "node 2 never became ready"; done
+cluster_is 1 "all(any(r['node_id'] == $(id_of 2) for r in s['replicas']) for s in c['shards'])" > /dev/null ||
+  fail "a wiped node was ready while shards still lacked their third replica"
+echo "ok - under a manifest, a wiped node is ready only when its shards are whole again"
+
+cluster_is 1 "len(c['nodes']) == 3" > /dev/null || fail "a node that the manifest dropped came back unasked"
+apply 1 2 3 4 5
+await_ready 4 5
+has_stock 5 100
+echo "ok - running nodes that the manifest dropped rejoin when it lists them again"
+
 kill -STOP "${node_pid[4]}"
 cp -r "$folder/node4" "$folder/node6"
 node_start 6 --name n4
