@@ -24,8 +24,8 @@ enum {
     JOIN_LOG_GAP_US = 10 * 1000 * 1000,
     /* A node with one seed and no name was started by hand, and gives up after this. */
     JOIN_BY_HAND_US = 30 * 1000 * 1000,
-    /* Members redial a missing node at least every two seconds. The first seed listens for
-     * longer than that before it creates a cluster. */
+    /* Members redial a missing node at least every two seconds. All seeds must stay reachable
+     * and uncontacted for longer than that before a cluster is created. */
     JOIN_LISTEN_US = 2500 * 1000,
     JOIN_CREATE_MS = 60000,
 };
@@ -33,6 +33,8 @@ enum {
 struct join_search {
     bool may_create;
     uint64_t began_us;
+    uint64_t
+        create_us; /* since when it has been this node's turn to create; 0: it is not */
     uint64_t name_taken_us; /* when that was first the answer; 0: it was not */
     uint64_t log_us;
     enum seeds_action logged;
@@ -183,8 +185,13 @@ static enum status join_search(struct cluster *cluster, struct join_search *sear
                                struct problem *problem)
 {
     for (;;) {
-        bool listened = system_clock_monotonic_us() > search->began_us + JOIN_LISTEN_US;
+        uint64_t asked_us = system_clock_monotonic_us();
         struct seeds_verdict verdict = join_survey(cluster, search);
+        if (verdict.action != SEEDS_CREATE || search->create_us == 0) {
+            search->create_us =
+                verdict.action == SEEDS_CREATE ? system_clock_monotonic_us() : 0;
+        }
+        bool listened = asked_us > search->create_us + JOIN_LISTEN_US;
         enum status status = join_act(cluster, search, verdict, listened, problem);
         uint64_t now_us = system_clock_monotonic_us();
         if (!join_goes_on(cluster, search, status, now_us)) {

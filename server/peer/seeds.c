@@ -93,6 +93,9 @@ struct seeds_verdict seeds_decide(const struct seeds_survey *survey)
     size_t members[2 * SEEDS_MAX];
     size_t count = 0;
     for (size_t i = 0; i < survey->view_count && count < 2 * (size_t)SEEDS_MAX; i++) {
+        if (i == survey->seeds->count && count > 0) {
+            break; /* whoever else made contact does not overrule the seeds */
+        }
         if (survey->views[i].state == SEED_MEMBER) {
             members[count++] = i;
         }

@@ -81,6 +81,7 @@ TEST(seeds, one_member_is_enough_to_join)
 {
     EXPECT_EQ(decide("a,b,c", "esm", 0).action, SEEDS_JOIN);
     EXPECT_EQ(decide("a,b,c", "ceem", 0).action, SEEDS_JOIN);
+    EXPECT_EQ(decide("a,b,c", "cmmo", 0).action, SEEDS_JOIN);
     EXPECT_EQ(decide("a", "1", 9).action, SEEDS_JOIN);
 }
 
