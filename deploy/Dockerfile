@@ -10,18 +10,24 @@ COPY . /souk
 RUN cmake --preset release -DSOUK_TESTS=OFF -DSOUK_BENCH=OFF -DCMAKE_INSTALL_PREFIX=/usr \
     && cmake --build --preset release \
     && DESTDIR=/out cmake --install build/release --strip
+# The packages of the libraries that the programs link; their names differ between releases.
+RUN objdump -p /out/usr/bin/souk /out/usr/bin/soukd \
+    | sed -n "s|^ *NEEDED *|*/$(gcc -dumpmachine)/|p" | xargs dpkg -S | cut -d: -f1 | sort -u > /libraries \
+    && grep -q grpc /libraries
 
 FROM ${BASE}
+COPY --from=build /libraries /tmp/
+# curl is for health checks and, with jq, for the Job of deploy/kubernetes.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends libarchive13 libcsv3 libgrpc29 libjansson4 \
-       libmicrohttpd12 libprotobuf-c1 libroaring0 librocksdb7.8 libsmartcols1 libssl3 libuv1 libxxhash0 \
-       libyaml-0-2 libzstd1 tzdata \
-    && rm -rf /var/lib/apt/lists/* \
-    && useradd --system --home-dir /var/lib/souk souk \
+    && xargs apt-get install -y --no-install-recommends curl jq tzdata < /tmp/libraries \
+    && rm -rf /var/lib/apt/lists/* /tmp/libraries \
+    && groupadd --system --gid 999 souk \
+    && useradd --system --uid 999 --gid souk --home-dir /var/lib/souk souk \
     && install -d -o souk -g souk -m 700 /var/lib/souk /certs
 COPY --from=build /out /
-USER souk
+# By number, so that Kubernetes can tell that it is not root.
+USER 999:999
 VOLUME ["/var/lib/souk", "/certs"]
-# Clients, other nodes.
-EXPOSE 7400 7401
+# Clients, other nodes, probes and metrics.
+EXPOSE 7400 7401 7402
 ENTRYPOINT ["soukd", "--dir", "/var/lib/souk", "--listen", "0.0.0.0"]

@@ -1,77 +1,84 @@
 # SPDX-License-Identifier: Apache-2.0
-# Three nodes that hold one store, each in a container:
-#     docker compose -f deploy/compose.yaml up -d
+# A cluster of three nodes, each in a container:
+#     docker compose -f deploy/compose.yaml up --detach --wait
 #     souk --address 127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403 status
-# The image is built from this source, or taken from SOUK_IMAGE. Certificates are made at the
-# first start, in the volume `certs`. Clients speak plain text, so the ports are open on this
-# machine alone, unless SOUK_HOST names another of its addresses.
+# The image is built from this source, or taken from SOUK_IMAGE. Clients use plaintext, so the
+# ports are published on loopback unless SOUK_HOST names another address of this machine.
 x-node: &node
   image: ${SOUK_IMAGE:-souk}
   restart: on-failure
   stop_grace_period: 30s
+  depends_on: {certs: {condition: service_completed_successfully}}
+  entrypoint:
+    - soukd
+    - --dir=/var/lib/souk
+    - --listen=0.0.0.0
+    - --peer-listen=0.0.0.0
+    - --peer-port=7401
+    - --admin-listen=0.0.0.0
+    - --admin-port=7402
+    - --peer-tls-authority=/certs/authority.pem
+    - --peer-tls-certificate=/certs/node.pem
+    - --peer-tls-key=/certs/node.key
+    - --join=node1:7401,node2:7401,node3:7401
+  healthcheck:
+    test: [CMD, curl, --silent, --fail-with-body, "http://127.0.0.1:7402/health/ready"]
+    interval: 2s
+    timeout: 2s
+    retries: 3
+    start_period: 10m # replay and catching up
 
 services:
+  # Creates the CA at the first start. Only this container mounts the CA's key; each node gets a
+  # volume with nothing but its own certificate and key and the CA's certificate.
   certs:
     image: ${SOUK_IMAGE:-souk}
     build: {context: .., dockerfile: deploy/Dockerfile}
+    user: root # owns the new volumes
+    network_mode: none
     entrypoint: ["/bin/sh", "-ec"]
     command:
       - |
         [ -e /certs/authority.pem ] || souk cert authority /certs
         for node in node1 node2 node3; do
           [ -e /certs/$$node.pem ] || souk cert node /certs $$node
+          chown souk:souk /mnt/$$node
+          install -m 644 /certs/authority.pem /mnt/$$node/authority.pem
+          install -m 644 /certs/$$node.pem /mnt/$$node/node.pem
+          install -m 600 -o souk -g souk /certs/$$node.key /mnt/$$node/node.key
         done
-    volumes: ["certs:/certs"]
+    volumes:
+      - certs:/certs
+      - node1-certs:/mnt/node1
+      - node2-certs:/mnt/node2
+      - node3-certs:/mnt/node3
 
   node1:
     <<: *node
     hostname: node1
-    command:
-      - --peer-listen=0.0.0.0
-      - --peer-port=7401
-      - --peer-advertise=node1
-      - --peer-tls-authority=/certs/authority.pem
-      - --peer-tls-certificate=/certs/node1.pem
-      - --peer-tls-key=/certs/node1.key
+    command: [--name=node1, --peer-advertise=node1]
     ports: ["${SOUK_HOST:-127.0.0.1}:7401:7400"]
-    volumes: ["certs:/certs:ro", "node1:/var/lib/souk"]
-    depends_on: {certs: {condition: service_completed_successfully}}
-
-  # Makes the store of node1 one that others can join; says so, too, when it is one already.
-  cluster:
-    image: ${SOUK_IMAGE:-souk}
-    restart: on-failure
-    entrypoint: ["souk", "--address", "node1:7400", "cluster", "init"]
-    depends_on: [node1]
+    volumes: ["node1-certs:/certs:ro", "node1:/var/lib/souk"]
 
   node2:
     <<: *node
     hostname: node2
-    command:
-      - --peer-listen=0.0.0.0
-      - --peer-port=7401
-      - --peer-advertise=node2
-      - --peer-tls-authority=/certs/authority.pem
-      - --peer-tls-certificate=/certs/node2.pem
-      - --peer-tls-key=/certs/node2.key
-      - --join=node1:7401
+    command: [--name=node2, --peer-advertise=node2]
     ports: ["${SOUK_HOST:-127.0.0.1}:7402:7400"]
-    volumes: ["certs:/certs:ro", "node2:/var/lib/souk"]
-    depends_on: [cluster]
+    volumes: ["node2-certs:/certs:ro", "node2:/var/lib/souk"]
 
   node3:
     <<: *node
     hostname: node3
-    command:
-      - --peer-listen=0.0.0.0
-      - --peer-port=7401
-      - --peer-advertise=node3
-      - --peer-tls-authority=/certs/authority.pem
-      - --peer-tls-certificate=/certs/node3.pem
-      - --peer-tls-key=/certs/node3.key
-      - --join=node1:7401
+    command: [--name=node3, --peer-advertise=node3]
     ports: ["${SOUK_HOST:-127.0.0.1}:7403:7400"]
-    volumes: ["certs:/certs:ro", "node3:/var/lib/souk"]
-    depends_on: [cluster]
+    volumes: ["node3-certs:/certs:ro", "node3:/var/lib/souk"]
 
-volumes: {certs: , node1: , node2: , node3: }
+volumes:
+  certs:
+  node1-certs:
+  node2-certs:
+  node3-certs:
+  node1:
+  node2:
+  node3:
