@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: Apache-2.0
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: souk
+spec:
+  podSelector:
+    matchLabels: {app.kubernetes.io/name: souk, app.kubernetes.io/component: node}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: peer}]
+      from:
+        - podSelector:
+            matchLabels: {app.kubernetes.io/name: souk, app.kubernetes.io/component: node}
+    - ports: [{port: grpc}]
+      from:
+        - podSelector:
+            matchLabels: {souk.dev/client: "true"}
+        - namespaceSelector:
+            matchLabels: {souk.dev/client: "true"}
+    - ports: [{port: admin}]
+      from:
+        - namespaceSelector:
+            matchLabels: {souk.dev/monitoring: "true"}

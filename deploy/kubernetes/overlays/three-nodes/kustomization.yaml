@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: Apache-2.0
+# Three nodes, which may share a machine. To scale, edit cluster.yaml.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+namespace: souk
+resources: [../../base]
+images:
+  - {name: souk, newName: registry.example/souk, newTag: dev}
+configMapGenerator:
+  - name: souk-manifest
+    behavior: merge
+    files: [cluster.yaml]
