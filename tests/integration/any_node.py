@@ -68,6 +68,7 @@ def customers_come_and_go(node):
     assert node.GetCustomer(customer_id="ann").customer.event_count == 3
     assert sum(len(part.events) for part in node.ExportCustomer(customer_id="ann")) == 3
     assert node.ListEvents().stamps
+    assert node.ListCustomers().stamp.log_index > 0
     answer = node.Recommend(placement="also-bought", seeds=["S0"], count=2)
     assert {item.sku_id for item in answer.items} == {"S1", "S2"}
     assert len(node.ExplainAnswer(answer_id=answer.answer_id).items) == 2

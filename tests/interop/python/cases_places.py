@@ -112,7 +112,7 @@ def test_an_event_may_name_a_location_that_comes_later(world):
 
 def test_a_location_id_that_cannot_be_one_is_refused_by_its_field(world):
     server, (a, *_) = world.shared, shop(world, "badplace")
-    for bad in ("no blanks", "x" * 129, "tab\t", "ä"):
+    for bad in (" blank", "x" * 129, "tab\t", ".."):
         failure, = happen(server, world.name("person"), a, bad).failures
         same((failure.status.reason, failure.status.field), ("INVALID", "location_id"))
 
