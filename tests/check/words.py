@@ -13,6 +13,8 @@ MACHINE = [r"/ho" + r"me/\w+", r"/ro" + r"ot/\w+", r"/wo" + r"rk/\w+", r"/Us" + 
            r"/tmp/" + r"w/\w*"]
 PATTERN = re.compile(r"\b(?:" + "|".join(UNFINISHED) + r")\b|(?i:" + "|".join(LATER) + r")|(?:" +
                      "|".join(MACHINE) + ")")
+# Alone in quotes, one of these words is the ISO 4217 code for "no currency".
+CURRENCY = re.compile(r"([\"`])X{3}\1")
 BINARY = (".bin", ".xz", ".gz", ".png")
 LEFT_OUT = ("LICENSE", "tests/fuzz/corpus/", "tests/golden/")
 
@@ -23,7 +25,7 @@ def violations(tree):
         if path.endswith(BINARY) or path.startswith(LEFT_OUT):
             continue
         for number, line in enumerate(tree.read(path).splitlines(), 1):
-            match = PATTERN.search(line)
+            match = PATTERN.search(CURRENCY.sub("", line))
             if match:
                 found.append(f"{path}:{number}: '{match.group(0)}'")
     return found
@@ -31,10 +33,12 @@ def violations(tree):
 
 PLANTED = {
     "unfinished": ({"a.c": "/* TO" + "DO: later */\n"}, "a.c:1"),
+    "marked": ({"a.c": "/* XX" + "X: later */\n"}, "a.c:1"),
     "later": ({"README.md": "\nThis is a place" + "holder.\n"}, "README.md:2"),
     "machine": ({"run.sh": "cd /ho" + "me/somebody/souk\n"}, "run.sh:1"),
 }
 CLEAN = {"a.c": "/* A stub generated for each service; hackles, mastodons. */\n",
+         "c.c": 'const char *none = "XX' + 'X";\n',
          "b.md": "Data lies in /var/lib/souk.\n"}
 
 if __name__ == "__main__":
