@@ -15,6 +15,7 @@ struct souk_import {
     struct window window;
     struct souk_import_options options;
     char import_id[IDENTIFIER_BYTES_MAX + 1];
+    _Atomic uint32_t feature_level;
     Souk__V1__ImportOpen open;
     Souk__V1__ImportRowsRequest greeting;
 };
@@ -52,6 +53,7 @@ static void import_message(struct rpc_stream *stream,
 {
     struct window *window = user;
     if (message->message_case == SOUK__V1__IMPORT_ROWS_RESPONSE__MESSAGE_OPENED) {
+        import_of(window)->feature_level = message->opened->feature_level;
         window_greeted(window, message->opened->credit);
     } else if (message->message_case == SOUK__V1__IMPORT_ROWS_RESPONSE__MESSAGE_ACK) {
         /* Told first, so that nobody sees the import drained before its last ack. */
@@ -121,6 +123,12 @@ enum souk_code souk_import_open(struct souk_client *client,
     }
     *out_import = import;
     return SOUK_OK;
+}
+
+uint32_t souk_import_feature_level(const struct souk_import *import)
+{
+    uint32_t level = import->feature_level;
+    return level > 0 ? level : 1;
 }
 
 /* A oneof of one field, so that 0 is told from nothing. */

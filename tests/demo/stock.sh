@@ -85,7 +85,7 @@ refused 1 'line 2 is not SKU,UNITS' stock count submit INV-1 --file "$work/count
 printf 'POT,10\n"PAN,9\n' > "$work/counted.csv"
 refused 1 'line 2 is not SKU,UNITS: .*quote' stock count submit INV-1 --file "$work/counted.csv"
 printf 'POT,10,11\n' > "$work/counted.csv"
-refused 1 'line 1 is not SKU,UNITS' stock count submit INV-1 --file "$work/counted.csv"
+refused 1 'line 1: sku_id is missing' stock count submit INV-1 --file "$work/counted.csv"
 refused 1 'No such file' stock count submit INV-1 --file "$work/none.csv"
 refused 1 'lines\[1\].sku_id' stock count submit INV-1 MUG=1 NOTHING=1
 refused 1 NOT_FOUND stock count submit INV-9 MUG=1

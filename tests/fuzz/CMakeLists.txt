@@ -38,8 +38,9 @@ souk_fuzz(fuzz_intake SOURCES fuzz_intake.c ${SERVICE}/convert/intake_catalog.c 
           ${SERVICE}/convert/check.c ${SERVICE}/convert/refusal.c ${SERVICE}/convert/time_zone.c
           LINKS souk_replica souk_rpc souk_stubs)
 souk_fuzz(fuzz_csv
-  SOURCES fuzz_csv.c ${CLI}/formats/csv_reader.c ${CLI}/datasets/retail_line.c ${CLI}/core/text.c
+  SOURCES fuzz_csv.c ${CLI}/formats/csv_reader.c
   LINKS souk_base ${CSV_LIBRARY})
+souk_fuzz(fuzz_reader SOURCES fuzz_reader.c LINKS souk_cli)
 souk_fuzz(fuzz_sets
   SOURCES fuzz_sets.c ${CLI}/formats/json_members.c ${CLI}/formats/line_reader.c ${CLI}/datasets/set_plan.c
           ${CLI}/datasets/set_reader.c ${CLI}/core/text.c

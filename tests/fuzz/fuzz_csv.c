@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Any bytes as a file to import. Lines only grow, no row is wider than promised, and it
- * makes no difference in which pieces the file comes; rows are tried as retail lines.
+ * makes no difference in which pieces the file comes.
  */
-#include "client/cli/datasets/import_retail.h"
 #include "client/cli/formats/csv_reader.h"
 #include "shard/base/assert.h"
 #include "shard/base/hash.h"
@@ -17,9 +16,7 @@ struct heard {
 
 static bool hear_row(void *context, const struct csv_row *row)
 {
-    static const struct retail_columns columns = {0, 1, 2, 3, 4, 5, 6, 7};
     struct heard *heard = context;
-    struct retail_line line;
     ASSERT(row->line > heard->line);
     ASSERT(row->count > 0 && row->count <= CSV_FIELDS_MAX);
     heard->line = row->line;
@@ -27,15 +24,13 @@ static bool hear_row(void *context, const struct csv_row *row)
     for (size_t i = 0; i < row->count; i++) {
         heard->digest = hash64(slice_from_string(row->fields[i]), heard->digest);
     }
-    if (retail_line_read(&columns, row, &line) == RETAIL_SALE) {
-        ASSERT(line.quantity > 0 && line.sku_id[0] != '\0');
-    }
     return true;
 }
 
-static bool hear_bad(void *context, uint64_t line, const char *reason)
+static bool hear_bad(void *context, uint64_t line, const char *reason, struct slice text)
 {
     struct heard *heard = context;
+    (void)text;
     ASSERT(line >= heard->line);
     heard->line = line;
     heard->digest = hash64(slice_from_string(reason), heard->digest ^ line);

@@ -5,7 +5,7 @@
 
 #include "client/cli/core/cli.h"
 #include "client/cli/core/text.h"
-#include "client/cli/import/import_file.h"
+#include "client/cli/reader/reader_cli.h"
 #include "shard/base/arena.h"
 #include "shard/base/memory.h"
 
@@ -158,29 +158,24 @@ static enum command_exit count_arguments(struct count_batch *batch)
     return count_send(batch) ? COMMAND_OK : cli_failed(cli);
 }
 
-static bool count_bad(void *context, uint64_t line, const char *reason)
+static bool count_row(void *context, struct row *row)
 {
     struct count_batch *batch = context;
-    batch->result =
-        cli_problem(batch->cli,
-                    "%s: line %llu is not SKU,UNITS%s%s; the lines before the last %zu "
-                    "are submitted, and may be again",
-                    batch->file, (unsigned long long)line, reason != NULL ? ": " : "",
-                    reason != NULL ? reason : "", batch->count);
-    return false;
-}
-
-static bool count_row(void *context, const struct csv_row *row)
-{
-    struct count_batch *batch = context;
-    if (row->line == 1 && row->count == 2 && strcmp(row->fields[0], "sku_id") == 0 &&
-        strcmp(row->fields[1], "counted") == 0) {
+    struct souk_counted_line *line = &batch->lines[batch->count];
+    if (row->skip != NULL) {
         return true;
     }
-    if (row->count != 2 ||
-        !count_add(batch, slice_from_string(row->fields[0]), row->fields[1])) {
-        return count_bad(batch, row->line, NULL);
+    if (row->bad || !row_id(row, "sku_id", true, &line->sku_id) ||
+        (row_value(row, "counted") == NULL && !row_bad(row, "counted", "is missing")) ||
+        !row_number(row, "counted", 0, &line->counted)) {
+        batch->result = cli_problem(
+            batch->cli,
+            "%s: line %llu is not SKU,UNITS: %s; the lines before the last %zu "
+            "are submitted, and may be again",
+            batch->file, (unsigned long long)row->line, row->message, batch->count);
+        return false;
     }
+    batch->count++;
     if (batch->count == SOUK_BATCH_MAX && !count_send(batch)) {
         batch->result = cli_failed(batch->cli);
         return false;
@@ -190,11 +185,26 @@ static bool count_row(void *context, const struct csv_row *row)
 
 static enum command_exit count_file(struct count_batch *batch)
 {
-    const struct csv_callbacks callbacks = {
-        .row = count_row, .bad = count_bad, .context = batch};
+    static const struct schema schema = {
+        .kind = "counts",
+        .headless = true,
+        .fields = {{"sku_id", SCHEMA_REQUIRED, SCHEMA_SKU},
+                   {"counted", SCHEMA_REQUIRED, "units|count|quantity|qty"}}};
+    struct warnings warnings = {.count = 0};
+    const struct reader_pass pass = {.row = count_row,
+                                     .context = batch,
+                                     .arena = &batch->arena,
+                                     .warnings = &warnings};
     const char *path = strcmp(batch->file, "-") == 0 ? NULL : batch->file;
+    struct file_reader *reader = file_reader_open(batch->cli, &schema);
     struct problem problem = {.message = ""};
-    enum status status = import_file_read(path, &callbacks, NULL, &problem);
+    enum status status;
+    if (reader == NULL) {
+        return COMMAND_USAGE;
+    }
+    status = file_reader_read(reader, path, &pass, NULL, &problem);
+    file_reader_free(reader);
+    warnings_print(&warnings, true);
     if (status == STATUS_CANCELLED) {
         return batch->result;
     }

@@ -4,6 +4,7 @@
 
 #include "client/cli/core/cli.h"
 #include "client/cli/core/text.h"
+#include "client/cli/reader/notation.h"
 
 enum {
     EVENTS_MAX = 200,
@@ -22,7 +23,8 @@ static bool events_options(struct cli *cli, struct souk_event *event)
         cli_usage(cli, "--customer or --visitor is required");
         return false;
     }
-    if (time != NULL && !text_time_ms(time, &event->occurred_time_ms)) {
+    if (time != NULL && notation_time(&(struct notation){.stated = 0}, time,
+                                      &event->occurred_time_ms) != NOTATION_OK) {
         cli_usage(cli, "--time is UTC like 2025-11-30T08:26:00Z, not '%s'", time);
         return false;
     }

@@ -8,6 +8,7 @@
 #include "client/cli/core/text.h"
 #include "client/cli/export/export_file.h"
 #include "client/cli/export/export_rows.h"
+#include "client/cli/reader/notation.h"
 
 struct export_job;
 
@@ -444,7 +445,8 @@ static enum command_exit export_run(struct export_job *job)
 static bool export_time(struct cli *cli, const char *name, int64_t *out_ms)
 {
     const char *text = cli_option(cli, name);
-    if (text != NULL && !text_time_ms(text, out_ms)) {
+    if (text != NULL &&
+        notation_time(&(struct notation){.stated = 0}, text, out_ms) != NOTATION_OK) {
         cli_usage(cli, "--%s is UTC like 2026-11-30 or 2026-11-30T08:26:00Z, not '%s'",
                   name, text);
         return false;

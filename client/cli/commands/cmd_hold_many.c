@@ -9,23 +9,18 @@
 #include "shard/base/arena.h"
 #include "shard/base/memory.h"
 
-enum hold_column {
-    HOLD_LINES,
-    HOLD_OWNER,
-    HOLD_TTL,
-    HOLD_REFERENCE,
-    HOLD_CHANNEL,
-    HOLD_NEAR,
-    HOLD_BEST_EFFORT,
-    HOLD_BACKORDER,
-    HOLD_REQUEST_ID,
-    HOLD_REQUEST_TIME,
-    HOLD_COLUMNS,
-};
-
-static const char *const hold_columns[HOLD_COLUMNS] = {
-    "lines", "owner",       "ttl",       "reference",  "channel",
-    "near",  "best_effort", "backorder", "request_id", "request_time"};
+static const struct schema hold_schema = {
+    .kind = "holds",
+    .fields = {{"lines", SCHEMA_REQUIRED, NULL},
+               {"owner", SCHEMA_OPTIONAL, NULL},
+               {"ttl", SCHEMA_OPTIONAL, NULL},
+               {"reference", SCHEMA_OPTIONAL, NULL},
+               {"channel", SCHEMA_OPTIONAL, NULL},
+               {"near", SCHEMA_OPTIONAL, NULL},
+               {"best_effort", SCHEMA_OPTIONAL, NULL},
+               {"backorder", SCHEMA_OPTIONAL, NULL},
+               {"request_id", SCHEMA_OPTIONAL, NULL},
+               {"request_time", SCHEMA_OPTIONAL, NULL}}};
 
 struct hold_job {
     struct many many;
@@ -40,11 +35,6 @@ struct hold_job {
 };
 
 /* --- Rows ------------------------------------------------------------------------------ */
-
-static const char *hold_text(struct hold_job *job, const char *field)
-{
-    return field[0] != '\0' ? arena_string(&job->arena, field) : NULL;
-}
 
 /* "MUG-RED:2 TEA-GREEN@berlin"; NULL: what is wrong is `why`. */
 static const char *hold_lines(struct hold_job *job, const char *field,
@@ -73,44 +63,30 @@ static const char *hold_lines(struct hold_job *job, const char *field,
     return request->line_count == 0 ? "lines: is missing" : NULL;
 }
 
-/* Yes or no, as CSV or JSON have it. */
-static bool hold_flag(const char *field, bool *out)
-{
-    *out = strcmp(field, "true") == 0 || strcmp(field, "yes") == 0;
-    return *out || field[0] == '\0' || strcmp(field, "false") == 0 ||
-           strcmp(field, "no") == 0;
-}
-
 /* NULL, or what is wrong with the row. */
-static const char *hold_request(struct hold_job *job, const char *const *fields,
+static const char *hold_request(struct hold_job *job, struct row *row,
                                 struct souk_hold_create_request *out)
 {
-    bool best_effort;
-    *out = (struct souk_hold_create_request){
-        .request_id = hold_text(job, fields[HOLD_REQUEST_ID]),
-        .owner = hold_text(job, fields[HOLD_OWNER]),
-        .reference = hold_text(job, fields[HOLD_REFERENCE]),
-        .channel = hold_text(job, fields[HOLD_CHANNEL]),
-    };
-    if (!hold_flag(fields[HOLD_BEST_EFFORT], &best_effort) ||
-        !hold_flag(fields[HOLD_BACKORDER], &out->allow_backorder)) {
-        return "best_effort and backorder: yes or no";
+    const char *ttl = row_value(row, "ttl"), *near = row_value(row, "near"),
+               *lines = row_value(row, "lines");
+    bool best_effort = false;
+    *out = (struct souk_hold_create_request){.nearest = near != NULL};
+    if (!many_request(row, &out->request_id, &out->request_time_ms) ||
+        !row_text(row, "owner", &out->owner) ||
+        !row_text(row, "reference", &out->reference) ||
+        !row_text(row, "channel", &out->channel) ||
+        !row_flag(row, "best_effort", &best_effort) ||
+        !row_flag(row, "backorder", &out->allow_backorder)) {
+        return row->message;
     }
-    if (fields[HOLD_TTL][0] != '\0' &&
-        !text_duration_ms(fields[HOLD_TTL], &out->ttl_ms)) {
+    if (ttl != NULL && !text_duration_ms(ttl, &out->ttl_ms)) {
         return "ttl: a duration like 90s, 15m or 1h30m";
     }
-    out->nearest = fields[HOLD_NEAR][0] != '\0';
-    if (out->nearest &&
-        !text_place(fields[HOLD_NEAR], &out->latitude_e7, &out->longitude_e7)) {
+    if (near != NULL && !text_place(near, &out->latitude_e7, &out->longitude_e7)) {
         return "near: LATITUDE,LONGITUDE in degrees, as in 52.52,13.40";
     }
-    if (!many_request_time(fields[HOLD_REQUEST_ID], fields[HOLD_REQUEST_TIME],
-                           &out->request_time_ms)) {
-        return "request_time: a time in UTC like 2026-05-01T08:26:00Z";
-    }
     out->mode = best_effort ? SOUK_HOLD_BEST_EFFORT : SOUK_HOLD_ALL_OR_NOTHING;
-    return hold_lines(job, fields[HOLD_LINES], out);
+    return hold_lines(job, lines != NULL ? lines : "", out);
 }
 
 /* --- Answers --------------------------------------------------------------------------- */
@@ -189,10 +165,11 @@ static bool hold_flush(struct hold_job *job)
     return sent;
 }
 
-static bool hold_row(void *context, uint64_t number, const char *const *fields)
+static bool hold_row(void *context, uint64_t number, struct row *row)
 {
     struct hold_job *job = context;
-    const char *why = hold_request(job, fields, &job->requests[job->count]);
+    const char *why =
+        row->bad ? row->message : hold_request(job, row, &job->requests[job->count]);
     if (why != NULL) {
         many_bad(&job->many, number, why);
         return true;
@@ -200,13 +177,6 @@ static bool hold_row(void *context, uint64_t number, const char *const *fields)
     job->many.rows++;
     job->numbers[job->count++] = number;
     return job->count < SOUK_BATCH_MAX || hold_flush(job);
-}
-
-static bool hold_bad(void *context, uint64_t number, const char *reason)
-{
-    struct hold_job *job = context;
-    many_bad(&job->many, number, reason);
-    return true;
 }
 
 /* Whoever sends row by row sees at once which were wrong. */
@@ -236,17 +206,14 @@ static void hold_line(const json_t *answer)
 static enum command_exit hold_run(struct hold_job *job, bool streamed)
 {
     const struct row_file file = {
-        .columns = hold_columns,
-        .column_count = HOLD_COLUMNS,
-        .required = 1,
         .row = hold_row,
-        .bad = hold_bad,
+        .arena = &job->arena,
         .rest = streamed ? hold_rest : NULL,
         .context = job,
     };
     struct cli *cli = job->many.view.cli;
     struct problem problem;
-    enum status read = row_file_read(job->many.path, &file, &problem);
+    enum status read = row_file_read(job->many.reader, job->many.path, &file, &problem);
     bool fine = cli->error.code == SOUK_OK && hold_flush(job);
     if (fine && streamed) {
         /* What it may say is in cli->error. */
@@ -267,7 +234,7 @@ static enum command_exit hold_many(struct cli *cli, bool streamed)
         (struct watch_view){.cli = cli, .title = hold_title, .line = hold_line};
     job->many.done_word = "held";
     arena_init(&job->arena, NULL, 0, 0);
-    if (many_open(&job->many) &&
+    if (many_open(&job->many, &hold_schema) &&
         cli_option_number(cli, "window", 1, SOUK_HOLD_STREAM_WINDOW_MAX, &window) &&
         cli_option_duration(cli, "outage", &options.outage_max_ms)) {
         options.window = (uint32_t)window;

@@ -4,24 +4,22 @@
 
 #include "client/cli/commands/many.h"
 #include "client/cli/import/stream_rows.h"
-#include "shard/base/assert.h"
 #include "shard/base/memory.h"
 
-enum batch_column {
-    BATCH_DELTA = 2, /* behind the two ids */
-    BATCH_REQUEST_ID = 7,
-    BATCH_REQUEST_TIME,
-    BATCH_COLUMNS,
-};
-
-/* Up to `time` those that stream_rows reads. */
-static const char *const batch_columns[BATCH_COLUMNS] = {
-    "sku_id",    "location_id", "delta",      "bucket",      "reason",
-    "reference", "time",        "request_id", "request_time"};
+static const struct schema batch_schema = {
+    .kind = "adjustments",
+    .fields = {{"sku_id", SCHEMA_REQUIRED, SCHEMA_SKU},
+               {"location_id", SCHEMA_REQUIRED, SCHEMA_LOCATION},
+               {"delta", SCHEMA_REQUIRED, "change|adjustment"},
+               {"bucket", SCHEMA_OPTIONAL, NULL},
+               {"reason", SCHEMA_OPTIONAL, NULL},
+               {"reference", SCHEMA_OPTIONAL, NULL},
+               {"time", SCHEMA_OPTIONAL, "timestamp|occurred_time"},
+               {"request_id", SCHEMA_OPTIONAL, NULL},
+               {"request_time", SCHEMA_OPTIONAL, NULL}}};
 
 struct batch_job {
     struct many many;
-    struct stream_rows rows;
     struct souk_stock_adjust_request requests[SOUK_BATCH_MAX];
     uint64_t numbers[SOUK_BATCH_MAX]; /* their rows */
     size_t count;
@@ -61,19 +59,13 @@ static bool batch_flush(struct batch_job *job)
     return true;
 }
 
-/* NULL, or what is wrong with the row. */
-static const char *batch_request(struct batch_job *job, const char *const *fields,
-                                 struct souk_stock_adjust_request *out)
+static bool batch_request(struct row *row, struct souk_stock_adjust_request *out)
 {
-    const struct csv_row row = {.fields = fields, .count = BATCH_REQUEST_ID};
-    const char *request_id = fields[BATCH_REQUEST_ID];
     struct souk_stock_update update;
-    if (!stream_rows_update(&job->rows, &row, &job->arena, &update)) {
-        return job->rows.message;
+    if (!stream_rows_update(row, &update)) {
+        return false;
     }
     *out = (struct souk_stock_adjust_request){
-        .request_id =
-            request_id[0] != '\0' ? arena_string(&job->arena, request_id) : NULL,
         .sku_id = update.sku_id,
         .location_id = update.location_id,
         .quantity = update.quantity,
@@ -82,30 +74,19 @@ static const char *batch_request(struct batch_job *job, const char *const *field
         .reference = update.reference,
         .occurred_time_ms = update.occurred_time_ms,
     };
-    return many_request_time(request_id, fields[BATCH_REQUEST_TIME],
-                             &out->request_time_ms)
-               ? NULL
-               : "request_time: a time in UTC like 2026-05-01T08:26:00Z";
+    return many_request(row, &out->request_id, &out->request_time_ms);
 }
 
-static bool batch_row(void *context, uint64_t number, const char *const *fields)
+static bool batch_row(void *context, uint64_t number, struct row *row)
 {
     struct batch_job *job = context;
-    const char *why = batch_request(job, fields, &job->requests[job->count]);
-    if (why != NULL) {
-        many_bad(&job->many, number, why);
+    if (row->bad || !batch_request(row, &job->requests[job->count])) {
+        many_bad(&job->many, number, row->message);
         return true;
     }
     job->many.rows++;
     job->numbers[job->count++] = number;
     return job->count < SOUK_BATCH_MAX || batch_flush(job);
-}
-
-static bool batch_bad(void *context, uint64_t number, const char *reason)
-{
-    struct batch_job *job = context;
-    many_bad(&job->many, number, reason);
-    return true;
 }
 
 static void batch_title(void)
@@ -132,19 +113,9 @@ static void batch_line(const json_t *answer)
 
 static enum command_exit batch_run(struct batch_job *job)
 {
-    const struct row_file file = {
-        .columns = batch_columns,
-        .column_count = BATCH_COLUMNS,
-        .required = BATCH_DELTA + 1,
-        .row = batch_row,
-        .bad = batch_bad,
-        .context = job,
-    };
-    const struct csv_row names = {.fields = batch_columns, .count = BATCH_REQUEST_ID};
+    const struct row_file file = {.row = batch_row, .context = job, .arena = &job->arena};
     struct problem problem;
-    enum status status = stream_rows_header(&job->rows, &names, &problem);
-    ASSERT(status == STATUS_OK); /* they are its own */
-    status = row_file_read(job->many.path, &file, &problem);
+    enum status status = row_file_read(job->many.reader, job->many.path, &file, &problem);
     if (job->many.view.cli->error.code == SOUK_OK) {
         (void)batch_flush(job); /* what it may say is in cli->error */
     }
@@ -159,7 +130,7 @@ enum command_exit cli_stock_batch(struct cli *cli)
         (struct watch_view){.cli = cli, .title = batch_title, .line = batch_line};
     job->many.done_word = "adjusted";
     arena_init(&job->arena, NULL, 0, 0);
-    if (many_open(&job->many)) {
+    if (many_open(&job->many, &batch_schema)) {
         result = batch_run(job);
     }
     many_close(&job->many);

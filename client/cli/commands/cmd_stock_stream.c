@@ -3,22 +3,13 @@
 #include "client/cli/import/stream_job.h"
 #include "client/cli/import/stream_rows.h"
 
-static enum status stock_header(void *rows, const struct csv_row *row,
-                                struct problem *problem)
+static bool stock_convert(void *rows, struct row *row, void *out_update)
 {
-    return stream_rows_header(rows, row, problem);
+    (void)rows;
+    return stream_rows_update(row, out_update);
 }
 
-static bool stock_convert(void *rows, const struct csv_row *row, struct arena *arena,
-                          void *out_update, char message[STREAM_MESSAGE_BYTES])
-{
-    struct stream_rows *ours = rows;
-    bool good = stream_rows_update(ours, row, arena, out_update);
-    snprintf(message, STREAM_MESSAGE_BYTES, "%s", good ? "" : ours->message);
-    return good;
-}
-
-static enum souk_code stock_open(struct souk_client *client,
+static enum souk_code stock_open(void *rows, struct souk_client *client,
                                  const struct souk_stock_stream_options *options,
                                  void **out_stream, uint64_t *out_last,
                                  struct souk_error *out_error)
@@ -26,6 +17,7 @@ static enum souk_code stock_open(struct souk_client *client,
     struct souk_stock_stream *stream = NULL;
     enum souk_code code =
         souk_stock_stream_open(client, options, &stream, out_last, out_error);
+    (void)rows;
     *out_stream = stream;
     return code;
 }
@@ -57,7 +49,6 @@ enum command_exit cli_stock_stream(struct cli *cli)
     static const struct stream_kind kind = {
         .update_size = sizeof(struct souk_stock_update),
         .mark_at = offsetof(struct souk_stock_update, mark),
-        .header = stock_header,
         .convert = stock_convert,
         .open = stock_open,
         .send = stock_send,
@@ -65,6 +56,5 @@ enum command_exit cli_stock_stream(struct cli *cli)
         .mark = stock_mark,
         .close = stock_close,
     };
-    struct stream_rows rows = {.header_seen = false};
-    return stream_job(cli, &kind, &rows);
+    return stream_job(cli, &stream_rows_schema, &kind, NULL);
 }

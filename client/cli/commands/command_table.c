@@ -35,12 +35,30 @@ static const struct command_option table_globals[] = {
     {NULL, NULL, NULL},
 };
 
-#define IMPORT_OPTIONS                                                                   \
-    {                                                                                    \
-        {"rejects", "FILE", "file for rejected rows (FILE.rejects.csv)"},                \
-            {"batch", "ROWS", "rows per message, 1 to 1000 (750)"},                      \
-            {"outage", "DURATION", "how long to keep reconnecting (60s)"},               \
-    }
+/* clang-format off */
+/* Of every command that reads rows from a file. */
+#define NOTATION_OPTIONS \
+    {"decimal", "MARK", "point or comma; settles numbers like 1.299"}, \
+    {"date-order", "ORDER", "dmy or mdy; settles dates like 03/04/2025"}, \
+    {"encoding", "NAME", "encoding, if not UTF-8, UTF-16 or Windows-1252"}
+#define READER_OPTIONS \
+    {"map", "FIELD=COLUMN", "read a field from this column; A|B takes B where A is blank"}, \
+    {"set", "FIELD=VALUE", "give a field this value in every row"}, \
+    {"ignore", "COLUMN", "leave out this column, or those of A|B"}, \
+    {"replace", "FIELD:OLD=NEW", "replace one value of a field"}, \
+    {"skip", "FIELD=VALUE", "skip the rows with this value"}, \
+    {"time-zone", "ZONE", "zone of times without an offset (UTC)"}, \
+    NOTATION_OPTIONS
+#define DRY_RUN_OPTION {"dry-run", NULL, "show how the file is understood, and send nothing"}
+
+#define IMPORT_JOB_OPTIONS \
+    {"rejects", "FILE", "file for rejected rows (FILE.rejects.csv)"}, \
+    {"batch", "ROWS", "rows per message, 1 to 1000 (750)"}, \
+    {"outage", "DURATION", "how long to keep reconnecting (60s)"}
+#define IMPORT_OPTIONS \
+    DRY_RUN_OPTION, READER_OPTIONS, \
+    {"again", "NAME", "apply an already imported file again, once per NAME"}, IMPORT_JOB_OPTIONS
+/* clang-format on */
 
 #define EXPORT_OPTIONS                                                                   \
     {"format", "FORMAT", "csv or jsonl (jsonl if FILE ends in .jsonl, else csv)"},       \
@@ -225,7 +243,7 @@ static const struct command table_commands[] = {
      "stream, which deduplicates and resumes by row number.\n",
      "  souk stock batch receipts.csv\n"
      "  echo '{\"sku_id\": \"MUG-RED\", \"location_id\": \"berlin\", \"delta\": 5}' | souk stock batch -\n",
-     {{NULL, NULL, NULL}}, cli_stock_batch},
+     {READER_OPTIONS}, cli_stock_batch},
     {"stock set", "SKU LOCATION [ON-HAND]", 2, 3, "set absolute stock values",
      "Without ON-HAND, writes only the buckets given as options.\n",
      "  souk stock set MUG-RED berlin 40 --reason count\n"
@@ -283,7 +301,7 @@ static const struct command table_commands[] = {
      "unchanged.\n",
      "  souk stock count submit INV-26 MUG-RED=11 TEA-GREEN=0\n"
      "  souk stock count submit INV-26 --file counted.csv\n",
-     {{"file", "FILE|-", "lines of SKU,UNITS; - is stdin"}, OPTION_REQUEST_ID}, cli_stock_count_submit},
+     {{"file", "FILE|-", "lines of SKU,UNITS; - is stdin"}, OPTION_REQUEST_ID, READER_OPTIONS}, cli_stock_count_submit},
     {"stock count get", "COUNT", 1, 1, "show a count's progress and the differences it would post",
      "Lists up to 1,000 SKUs that differ from the baseline, so that you can recount before closing.\n",
      "  souk stock count get INV-26\n", {{NULL, NULL, NULL}}, cli_stock_count_get},
@@ -315,7 +333,7 @@ static const struct command table_commands[] = {
       {"on-missing", "RULE", "for an unknown SKU: refuse (default), skip, create (as a draft)"},
       {"stop-on-error", NULL, "stop at the first rejected row; much slower"},
       {"rejects", "FILE", "file for rejected rows (FILE.rejects.csv)"}, {"batch", "ROWS", "rows per message, 1 to 1000 (500; 50 with --stop-on-error)"},
-      {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_stock_stream},
+      {"outage", "DURATION", "how long to keep reconnecting (60s)"}, DRY_RUN_OPTION, READER_OPTIONS}, cli_stock_stream},
 
     {"stock watch", "[SKU...]", 0, COMMAND_ARGUMENTS_MAX, "stream current levels, then every change",
      "Watches the given SKUs, or all, until Ctrl-C, and resumes automatically after a lost connection.\n"
@@ -394,10 +412,10 @@ static const struct command table_commands[] = {
      "  tail -f carts.jsonl | souk hold stream - -o jsonl\n"
      "  echo '{\"lines\": \"MUG-RED:2 TEA-GREEN\", \"owner\": \"cart-19\"}' | souk hold stream -\n",
      {{"window", "N", "holds in flight, 1 to 1024 (512)"},
-      {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_hold_stream},
+      {"outage", "DURATION", "how long to keep reconnecting (60s)"}, READER_OPTIONS}, cli_hold_stream},
     {"hold batch", "FILE|-", 1, 1, "create many holds in batches of up to 1000",
      "Reads the same rows as souk hold stream. Results are in row order.\n",
-     "  souk hold batch carts.csv -o json | jq .held\n", {{NULL, NULL, NULL}}, cli_hold_batch},
+     "  souk hold batch carts.csv -o json | jq .held\n", {READER_OPTIONS}, cli_hold_batch},
 
     {"rec", "[CUSTOMER]", 0, 1, "recommend in-stock SKUs for a customer or session",
      "Computes recommendations from live histories and checks each item against current stock. Every\n"
@@ -493,7 +511,7 @@ static const struct command table_commands[] = {
       {"on-missing", "RULE", "for deleting an unknown SKU: refuse (default), skip"},
       {"stop-on-error", NULL, "stop at the first rejected row; much slower"},
       {"rejects", "FILE", "file for rejected rows (FILE.rejects.csv)"}, {"batch", "ROWS", "rows per message, 1 to 1000 (500; 50 with --stop-on-error)"},
-      {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_sku_stream},
+      {"outage", "DURATION", "how long to keep reconnecting (60s)"}, DRY_RUN_OPTION, READER_OPTIONS}, cli_sku_stream},
     {"sku delete", "SKU", 1, 1, "delete a SKU that has neither stock nor holds", NULL, "  souk sku delete MUG-RED\n",
      {{"etag", "ETAG", "fail unless the current etag matches"}, OPTION_REQUEST_ID}, cli_sku_delete},
 
@@ -577,65 +595,73 @@ static const struct command table_commands[] = {
       {"event-id", "ID", "idempotency key of a single event"}}, cli_events_record},
 
     {"import", "", 0, 0, "import files; each row is applied exactly once",
-     "A row is identified by the digest of the file's content and its line number. Importing a file\n"
-     "again, even after an interruption or with different compression, applies nothing twice. Files\n"
-     "can be plain, .xz, .gz or .zst. Rejected rows go to FILE.rejects.csv with line number and\n"
-     "reason; after creating a missing SKU or location, run the same command to apply them. Columns\n"
-     "are matched by header name, in any order. Souk's own formats can also be JSON Lines with the\n"
-     "same names; souk export writes both.\n",
+     "Files are CSV, JSON Lines or a JSON array, plain or compressed. Columns are matched by name, in any\n"
+     "order, case and spacing. Exports of Shopify, WooCommerce, Magento, Google Merchant, Amazon\n"
+     "Personalize and Gorse are recognised by their header; for other files use --map and --set. Start\n"
+     "with --dry-run, which shows how the file is understood.\n"
+     "\n"
+     "Importing a file again, even after an interruption, applies nothing twice. Rejected rows go to\n"
+     "FILE.rejects.csv with their reason; correct them there and import that file. After creating a\n"
+     "missing SKU or location, run the same command again.\n",
      NULL, {{NULL, NULL, NULL}}, NULL},
     {"import online-retail", "FILE", 1, 1, "import the UCI Online Retail invoices",
-     "Creates SKUs (most frequent description, last price), the location 'main', opening stock (one\n"
+     "Creates SKUs (most frequent description and price), the location 'main', opening stock (one\n"
      "average month of sales), customers with their country, and a purchase or return event per line.\n"
      "An invoice without a customer becomes a visitor's session. Postage, fees, discounts, samples and\n"
      "stock corrections are skipped.\n",
-     "  souk import online-retail online_retail.csv.xz\n", IMPORT_OPTIONS, cli_import},
+     "  souk import online-retail online_retail.csv.xz\n", {NOTATION_OPTIONS, IMPORT_JOB_OPTIONS}, cli_import},
     {"import locations", "FILE", 1, 1, "import locations",
      "Columns: location_id,name,type,address,time_zone,latitude,longitude,channels\n"
      "Fields without a column are unchanged. Coordinates are decimal degrees. Separate channels with\n"
-     "';'.\n", "  souk import locations locations.csv\n", IMPORT_OPTIONS, cli_import},
+     "';'.\n", "  souk import locations locations.csv\n", {IMPORT_OPTIONS}, cli_import},
     {"import products", "FILE", 1, 1, "import products",
      "Columns: product_id,name,brand,category,axes\n"
      "axes is a JSON object that maps each axis name to its values. Fields without a column are\n"
      "unchanged. No SKUs are created; use souk sku generate.\n",
-     "  souk import products products.csv\n", IMPORT_OPTIONS, cli_import},
+     "  souk import products products.csv\n", {IMPORT_OPTIONS}, cli_import},
     {"import catalog", "FILE", 1, 1, "import SKUs",
      "Columns: sku_id,name,state,brand,category,price,currency\n"
      "Also accepted: product_id, cost, cost_currency, unit, unit_exponent, gtins and aliases\n"
-     "(separated by ';'), attributes and options (JSON objects). category is a path with slashes.\n"
-     "Other columns become text attributes, which are replaced as a set. Fields without a column are\n"
-     "unchanged.\n",
-     "  souk import catalog catalog.csv.gz\n", IMPORT_OPTIONS, cli_import},
+     "(separated by ';'), attributes and options (JSON objects). category is a path with '/' or '>'.\n"
+     "Any other column sets the text attribute of its name. A field without a column is unchanged, and\n"
+     "so is a blank name or state. A row with neither updates an existing SKU, as in a price list.\n"
+     "Also reads Shopify, WooCommerce and Magento product exports, and Google Merchant feeds.\n",
+     "  souk import catalog catalog.csv.gz\n"
+     "  souk import catalog products_export.csv --set currency=USD --dry-run\n"
+     "  souk import catalog artikel.csv --map sku_id=Nummer --map price=Preis --decimal comma\n", {IMPORT_OPTIONS}, cli_import},
     {"import identifiers", "FILE", 1, 1, "restore the history of aliases and GTINs",
      "Columns: identifier,sku_id\n"
      "Restores the output of souk export identifiers. Each identifier is assigned to its SKU\n"
      "permanently, even if the SKU does not exist or list it. To add new aliases, import the catalog\n"
-     "instead.\n", "  souk import identifiers identifiers.csv\n", IMPORT_OPTIONS, cli_import},
+     "instead.\n", "  souk import identifiers identifiers.csv\n", {IMPORT_OPTIONS}, cli_import},
     {"import allotments", "FILE", 1, 1, "import sales channel allotments",
      "Columns: sku_id,location_id,channel,allotted,taken,sold\n"
      "allotted is a number of units (20) or a share (12.5%), as in souk stock allot. taken and sold\n"
      "are the units that holds have used through this channel and in total; 0 for a new allotment.\n",
-     "  souk import allotments allotments.csv\n", IMPORT_OPTIONS, cli_import},
+     "  souk import allotments allotments.csv\n", {IMPORT_OPTIONS}, cli_import},
     {"import stock", "FILE", 1, 1, "import stock levels",
      "Columns: sku_id,location_id,on_hand,reference\n"
      "Also sets damaged, quality_control, incoming, safety_stock and backorder_limit if those columns\n"
      "exist, and ignores held, committed and available. A file that was already imported changes\n"
-     "nothing; --again NAME applies it again, once per name.\n",
+     "nothing; --again NAME applies it again, once per name. A location can be given by its name.\n"
+     "Also reads Shopify inventory, Magento source items, and the quantities in product exports.\n",
      "  souk import stock stock.csv\n  souk import stock stock.csv --again 2026-12-01\n",
-     {{"again", "NAME", "apply an already imported file again, once per NAME"},
-      {"rejects", "FILE", "file for rejected rows (FILE.rejects.csv)"}, {"batch", "ROWS", "rows per message, 1 to 1000 (750)"},
-      {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_import},
+     {{"negative", "RULE", "for stock below 0: reject, or zero (the default for vendor formats)"},
+      {"repeated", "RULE", "for a level that is in the file twice: reject (default), sum, last"},
+      IMPORT_OPTIONS}, cli_import},
     {"import customers", "FILE", 1, 1, "import customer profiles",
-     "Columns: customer_id, then one column per attribute.\n"
-     "Attributes are replaced as a set. Consent is unchanged.\n", "  souk import customers customers.csv\n", IMPORT_OPTIONS, cli_import},
+     "Columns: customer_id,personalization_consent,evidence_consent,attributes\n"
+     "Any other column sets the text attribute of its name. Consent is yes or no, and is unchanged where\n"
+     "the row gives none.\n", "  souk import customers customers.csv\n", {IMPORT_OPTIONS}, cli_import},
     {"import events", "FILE", 1, 1,
      "import customer events",
      "Columns:\n"
      "  event_id,customer_id,visitor_id,kind,sku_id,session_id,quantity,price,currency,time,detail,location_id\n"
-     "Fill either customer_id or visitor_id. An event_id is deduplicated across all files; a row\n"
-     "without one is identified by its file and line. Times are UTC: 2025-11-30T08:26:00Z or\n"
-     "'2025-11-30 08:26:00'. location_id is optional. Unknown SKUs and locations are accepted.\n",
-     "  souk import events events.csv.xz\n", IMPORT_OPTIONS, cli_import},
+     "Fill customer_id or visitor_id. Each event counts once across all files: by its event_id, or else\n"
+     "by its content. Equal rows within one file are separate events. Times are RFC 3339 with any offset,\n"
+     "or Unix time. Unknown SKUs and locations are accepted. Also reads Shopify orders, Amazon Personalize\n"
+     "interactions and Gorse feedback.\n",
+     "  souk import events events.csv.xz\n", {IMPORT_OPTIONS}, cli_import},
     {"import sessions", "FILE", 1, 1, "import a session data set",
      "Format lines has one session per line, oldest first (Diginetica, YOOCHOOSE 1/64):\n"
      "    9 10\n"

@@ -6,14 +6,16 @@
 #include <unistd.h>
 
 #include "client/cli/core/text.h"
+#include "client/cli/reader/reader_cli.h"
 #include "shard/base/identifier.h"
 
-bool many_open(struct many *many)
+bool many_open(struct many *many, const struct schema *schema)
 {
     struct cli *cli = many->view.cli;
     many->path = cli_argument(cli, 0);
     pthread_mutex_init(&many->mutex, NULL);
-    if (!watch_view_open(&many->view)) {
+    many->reader = file_reader_open(cli, schema);
+    if (many->reader == NULL || !watch_view_open(&many->view)) {
         return false;
     }
     many->start_us = progress_now_us();
@@ -25,6 +27,7 @@ bool many_open(struct many *many)
 void many_close(struct many *many)
 {
     watch_view_close(&many->view);
+    file_reader_free(many->reader);
     pthread_mutex_destroy(&many->mutex);
 }
 
@@ -71,17 +74,15 @@ void many_bad(struct many *many, uint64_t row, const char *reason)
     many_answered(many, row, &status, false, NULL);
 }
 
-bool many_request_time(const char *request_id, const char *text, int64_t *out_ms)
+bool many_request(struct row *row, const char **out_id, int64_t *out_time_ms)
 {
+    const char *id = row_value(row, "request_id");
     int64_t ms;
-    *out_ms = 0;
-    if (text[0] != '\0') {
-        return text_time_ms(text, out_ms);
-    }
-    if (request_id[0] != '\0' && !uuid7_time_ms(slice_from_string(request_id), &ms)) {
-        *out_ms = (int64_t)time(NULL) * 1000;
-    }
-    return true;
+    *out_id = id != NULL ? arena_string(row->arena, id) : NULL;
+    *out_time_ms = id != NULL && !uuid7_time_ms(slice_from_string(id), &ms)
+                       ? (int64_t)time(NULL) * 1000
+                       : 0;
+    return row_time(row, "request_time", out_time_ms);
 }
 
 const char *many_refusal(const json_t *answer)

@@ -15,6 +15,7 @@
 struct many {
     struct watch_view view; /* `cli`, `title` and `line` are set before many_open */
     const char *path;
+    struct file_reader *reader;
     const char *done_word; /* "held": what becomes of a row that is not refused */
     pthread_mutex_t mutex; /* of all below; answers may come on the library's thread */
     uint64_t rows;         /* sent, or refused before */
@@ -26,7 +27,7 @@ struct many {
 };
 
 /* False: said what is wrong. To be closed in any case. */
-bool many_open(struct many *many);
+bool many_open(struct many *many, const struct schema *schema);
 void many_close(struct many *many);
 
 /* A row's answer; `answer` (taken) has what there is to say of it, if it was not refused. */
@@ -39,9 +40,8 @@ void many_bad(struct many *many, uint64_t row, const char *reason);
 enum command_exit many_end(struct many *many, enum status read,
                            const struct problem *problem);
 
-/* When a row's request was first made, as cli_request_options would have it of --request-id
- * and --request-time; texts may be "". False: `time` is none. */
-bool many_request_time(const char *request_id, const char *time, int64_t *out_ms);
+/* A row's request_id and request_time, as cli_request_options has them of its options. */
+bool many_request(struct row *row, const char **out_id, int64_t *out_time_ms);
 
 /* Why an answer is a refusal, or "". */
 const char *many_refusal(const json_t *answer);

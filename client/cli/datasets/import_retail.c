@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/import/import_file.h"
 #include "client/cli/import/import_job.h"
 #include "shard/base/hash.h"
 #include "shard/base/map.h"
@@ -13,12 +12,19 @@
 enum {
     RETAIL_SKUS_MAX = 1000000,
     RETAIL_CUSTOMERS_MAX = 5000000,
-    RETAIL_NAMES_MAX = 8, /* spellings of one SKU that are counted */
+    RETAIL_NAMES_MAX = 8,    /* spellings of one SKU that are counted */
+    RETAIL_PRICES_MAX = 256, /* prices of one SKU that are counted */
     RETAIL_MONTH_DAYS = 30,
     RETAIL_VISITOR_BYTES = RETAIL_INVOICE_BYTES + 8,
 };
 
 #define RETAIL_LOCATION "main"
+
+struct retail_price {
+    struct retail_price *next;
+    struct souk_money amount;
+    uint64_t sales;
+};
 
 struct retail_sku {
     struct map_node node;
@@ -28,7 +34,7 @@ struct retail_sku {
         uint64_t count;
     } names[RETAIL_NAMES_MAX];
     unsigned name_count;
-    struct souk_money price; /* of the last sale that had one */
+    struct retail_price *prices; /* in the order they came */
     int64_t units_sold;
 };
 
@@ -41,8 +47,7 @@ struct retail_customer {
 /* All that the first pass keeps: one entry per SKU and per customer. */
 struct retail {
     struct import_job *job;
-    struct retail_columns columns;
-    bool header_seen;
+    char ambiguity[ROW_MESSAGE_BYTES + 32]; /* of the first row that has one */
     bool sending;
     const char *failure; /* why reading was ended; NULL: see job->cli->error */
     struct arena arena;
@@ -139,6 +144,34 @@ static const char *retail_name(const struct retail_sku *sku)
     return sku->name_count > 0 ? sku->names[best].text : sku->sku_id;
 }
 
+static void retail_price_count(struct retail *retail, struct retail_sku *sku,
+                               const struct souk_money *amount)
+{
+    struct retail_price **price = &sku->prices;
+    unsigned count = 0;
+    for (; *price != NULL; price = &(*price)->next, count++) {
+        if ((*price)->amount.units == amount->units &&
+            (*price)->amount.nanos == amount->nanos) {
+            (*price)->sales++;
+            return;
+        }
+    }
+    if (count < RETAIL_PRICES_MAX) {
+        *price = arena_alloc(&retail->arena, sizeof **price);
+        **price = (struct retail_price){.amount = *amount, .sales = 1};
+    }
+}
+
+/* The most frequent price; the first of equals. */
+static struct souk_money retail_price(const struct retail_sku *sku)
+{
+    const struct retail_price *best = sku->prices;
+    for (const struct retail_price *price = best; price != NULL; price = price->next) {
+        best = price->sales > best->sales ? price : best;
+    }
+    return best != NULL ? best->amount : (struct souk_money){.units = 0};
+}
+
 static bool retail_note(struct retail *retail, const struct retail_line *line,
                         enum retail_outcome outcome)
 {
@@ -153,7 +186,7 @@ static bool retail_note(struct retail *retail, const struct retail_line *line,
             sku->units_sold = INT64_MAX;
         }
         if (line->price.units != 0 || line->price.nanos != 0) {
-            sku->price = line->price;
+            retail_price_count(retail, sku, &line->price);
         }
     }
     if (retail->events == 0 || line->time_ms < retail->first_ms) {
@@ -167,11 +200,11 @@ static bool retail_note(struct retail *retail, const struct retail_line *line,
 }
 
 static bool retail_send(struct retail *retail, const struct retail_line *line,
-                        enum retail_outcome outcome, uint64_t number)
+                        enum retail_outcome outcome, const struct table_row *source)
 {
     struct import_job *job = retail->job;
     char visitor[RETAIL_VISITOR_BYTES];
-    struct souk_import_row row = {.line = number, .kind = SOUK_IMPORT_EVENT};
+    struct souk_import_row row = {.line = source->line, .kind = SOUK_IMPORT_EVENT};
     struct souk_event *event = &row.record.event;
     snprintf(visitor, sizeof visitor, "invoice-%s", line->invoice);
     if (line->customer_id[0] != '\0') {
@@ -185,54 +218,33 @@ static bool retail_send(struct retail *retail, const struct retail_line *line,
     event->quantity = line->quantity;
     event->price = line->price;
     event->occurred_time_ms = line->time_ms;
-    return import_job_add(job, &row);
+    return import_job_add_row(job, &row, source);
 }
 
-static bool retail_row(void *context, const struct csv_row *row)
+static bool retail_row(void *context, struct row *row)
 {
     struct retail *retail = context;
-    struct retail_line line;
-    enum retail_outcome outcome;
-    if (!retail->header_seen) {
-        retail->header_seen = true;
-        if (!retail_columns_find(row, &retail->columns)) {
-            retail->failure =
-                "the first line names no InvoiceNo, StockCode, Description, Quantity, "
-                "InvoiceDate, UnitPrice, CustomerID, Country";
-        }
-        return retail->failure == NULL;
-    }
+    struct retail_line line = {.why = row->skip};
+    enum retail_outcome outcome = row->bad            ? RETAIL_BAD
+                                  : row->skip != NULL ? RETAIL_SKIP
+                                                      : retail_line_read(row, &line);
     retail->rows++;
-    outcome = retail_line_read(&retail->columns, row, &line);
-    if (outcome == RETAIL_SKIP || outcome == RETAIL_BAD) {
-        /* Counted once, in the second pass. */
-        if (retail->sending && outcome == RETAIL_SKIP) {
-            import_job_skip(retail->job, line.why);
-        } else if (retail->sending) {
-            import_job_reject(retail->job, row->line, "INVALID", line.why);
-        }
-        return true;
+    if (outcome == RETAIL_SALE || outcome == RETAIL_RETURN) {
+        return retail->sending
+                   ? retail_send(retail, &line, outcome, row->source)
+                   : retail_note(retail, &line, outcome) && import_job_drop(retail->job);
     }
-    return retail->sending ? retail_send(retail, &line, outcome, row->line)
-                           : retail_note(retail, &line, outcome);
-}
-
-static bool retail_bad_row(void *context, uint64_t line, const char *reason)
-{
-    struct retail *retail = context;
-    if (retail->sending) {
-        import_job_reject(retail->job, line, "INVALID", reason);
+    if (row->ambiguous && retail->ambiguity[0] == '\0') {
+        snprintf(retail->ambiguity, sizeof retail->ambiguity, "line %llu: %s",
+                 (unsigned long long)row->line, row->message);
     }
-    return true;
-}
-
-static void retail_blank(void *context, uint64_t line)
-{
-    struct retail *retail = context;
-    (void)line;
-    if (retail->sending) {
-        import_job_skip(retail->job, IMPORT_SKIP_EMPTY);
+    /* Counted once, in the last pass. */
+    if (retail->sending && outcome == RETAIL_SKIP) {
+        import_job_skip(retail->job, line.why);
+    } else if (retail->sending) {
+        import_job_reject_row(retail->job, row, "INVALID");
     }
+    return import_job_drop(retail->job);
 }
 
 static bool retail_send_location(struct retail *retail)
@@ -262,7 +274,7 @@ static bool retail_send_skus(struct retail *retail)
             .record.sku = {.sku_id = sku->sku_id,
                            .name = retail_name(sku),
                            .state = SOUK_SKU_ACTIVE,
-                           .price = sku->price},
+                           .price = retail_price(sku)},
         };
         if (!import_job_add(retail->job, &row)) {
             return false;
@@ -326,38 +338,35 @@ static bool retail_send_customers(struct retail *retail)
     return import_job_end(retail->job);
 }
 
-static enum command_exit retail_failed(const struct retail *retail, enum status status,
-                                       const struct problem *problem)
+static enum command_exit retail_pass(struct retail *retail)
 {
     struct import_job *job = retail->job;
+    const struct reader_pass pass = {.row = retail_row,
+                                     .context = retail,
+                                     .arena = &job->arena,
+                                     .warnings = retail->sending ? &job->warnings : NULL};
+    struct problem problem;
+    enum status status;
+    retail->rows = 0;
+    status = file_reader_read(job->reader, job->path, &pass,
+                              job->digest[0] == '\0' ? job->digest : NULL, &problem);
     if (retail->failure != NULL) {
         return cli_problem(job->cli, "%s: %s", job->path, retail->failure);
     }
-    if (status == STATUS_CANCELLED) {
-        return import_job_failed(job);
-    }
-    if (retail->rows == 0) {
-        return cli_problem(job->cli, "%s: %s", job->path, problem->message);
-    }
-    return cli_problem(job->cli, "%s: %s (after %llu rows)", job->path, problem->message,
-                       (unsigned long long)retail->rows);
+    return import_job_read(job, status, retail->rows, &problem);
 }
 
 static enum command_exit retail_run(struct retail *retail)
 {
-    struct csv_callbacks callbacks = {.row = retail_row,
-                                      .bad = retail_bad_row,
-                                      .blank = retail_blank,
-                                      .context = retail};
     struct import_job *job = retail->job;
-    struct problem problem;
-    enum status status = import_file_read(job->path, &callbacks, job->digest, &problem);
-    if (status != STATUS_OK) {
-        return retail_failed(retail, status, &problem);
-    }
-    if (!retail->header_seen) {
+    enum command_exit result;
+    if (file_reader_empty(job->reader)) {
         return cli_problem(job->cli, "%s: the file is empty: no first line, no rows",
                            job->path);
+    }
+    if (retail->ambiguity[0] != '\0') {
+        return cli_problem(job->cli, "%s: %s. Nothing was imported", job->path,
+                           retail->ambiguity);
     }
     job->derived = true;
     if (!retail_send_location(retail) || !retail_send_skus(retail) ||
@@ -369,27 +378,45 @@ static enum command_exit retail_run(struct retail *retail)
         return import_job_failed(job);
     }
     retail->sending = true;
-    retail->header_seen = false;
-    retail->rows = 0;
-    status = import_file_read(job->path, &callbacks, NULL, &problem);
-    if (status != STATUS_OK) {
-        return retail_failed(retail, status, &problem);
+    result = retail_pass(retail);
+    if (result != COMMAND_OK) {
+        return result;
     }
     return import_job_end(job) ? import_job_report(job) : import_job_failed(job);
 }
 
+static void retail_init(struct retail *retail, struct import_job *job)
+{
+    *retail = (struct retail){.job = job};
+    arena_init(&retail->arena, NULL, 0, 0);
+    map_init(&retail->sku_map);
+    map_init(&retail->customer_map);
+}
+
+static void retail_close(struct retail *retail)
+{
+    map_close(&retail->sku_map);
+    map_close(&retail->customer_map);
+    free(retail->skus);
+    free(retail->customers);
+    arena_close(&retail->arena);
+}
+
 enum command_exit import_retail(struct import_job *job)
 {
-    struct retail retail = {.job = job};
+    struct retail retail;
     enum command_exit result;
-    arena_init(&retail.arena, NULL, 0, 0);
-    map_init(&retail.sku_map);
-    map_init(&retail.customer_map);
-    result = retail_run(&retail);
-    map_close(&retail.sku_map);
-    map_close(&retail.customer_map);
-    free(retail.skus);
-    free(retail.customers);
-    arena_close(&retail.arena);
+    retail_init(&retail, job);
+    result = retail_pass(&retail);
+    if (result == COMMAND_OK && file_reader_learnt(job->reader) &&
+        retail.ambiguity[0] != '\0') {
+        retail_close(&retail);
+        retail_init(&retail, job);
+        result = retail_pass(&retail);
+    }
+    if (result == COMMAND_OK) {
+        result = retail_run(&retail);
+    }
+    retail_close(&retail);
     return result;
 }

@@ -7,12 +7,13 @@
  *   - without CustomerID, a sale's invoice is one visitor's session
  *   - stock codes are goods when they begin with five digits, or are gift vouchers
  *     (gift_*), "DCGS*" or "PADS"; the rest (POST, DOT, M, D, S, C2, CRUK, B, fees) are
- *     services. Case does not tell two goods apart: 85123a is 85123A.
+ *     services, as are 23444 and 23574 (carriage, packing).
+ *     Case does not tell two goods apart: 85123a is 85123A.
  */
 #ifndef SOUK_CLIENT_CLI_IMPORT_RETAIL_H
 #define SOUK_CLIENT_CLI_IMPORT_RETAIL_H
 
-#include "client/cli/formats/csv_reader.h"
+#include "client/cli/reader/row.h"
 #include "client/include/souk/souk.h"
 
 enum {
@@ -25,7 +26,7 @@ enum retail_outcome {
     RETAIL_SALE,
     RETAIL_RETURN,
     RETAIL_SKIP, /* line->why is the reason, a literal */
-    RETAIL_BAD,  /* line->why says what is wrong, a literal */
+    RETAIL_BAD,  /* the row's message says what is wrong */
 };
 
 /* One line, understood. Texts are borrowed from the row, or lie in the struct. */
@@ -41,13 +42,9 @@ struct retail_line {
     const char *why;
 };
 
-/* The place of each column in the file; false when one is missing. */
-struct retail_columns {
-    int invoice, code, description, quantity, date, price, customer, country;
-};
-bool retail_columns_find(const struct csv_row *header, struct retail_columns *out);
+extern const struct schema retail_schema;
 
-enum retail_outcome retail_line_read(const struct retail_columns *columns,
-                                     const struct csv_row *row, struct retail_line *out);
+/* For a row of that schema. */
+enum retail_outcome retail_line_read(struct row *row, struct retail_line *out);
 
 #endif

@@ -2,43 +2,31 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "client/cli/core/text.h"
 #include "client/cli/datasets/import_retail.h"
 #include "shard/base/identifier.h"
 
-bool retail_columns_find(const struct csv_row *header, struct retail_columns *out)
-{
-    const struct {
-        const char *name;
-        int *place;
-    } columns[] = {
-        {"InvoiceNo", &out->invoice},       {"StockCode", &out->code},
-        {"Description", &out->description}, {"Quantity", &out->quantity},
-        {"InvoiceDate", &out->date},        {"UnitPrice", &out->price},
-        {"CustomerID", &out->customer},     {"Country", &out->country},
-    };
-    for (size_t i = 0; i < sizeof columns / sizeof columns[0]; i++) {
-        *columns[i].place = -1;
-        for (size_t j = 0; j < header->count; j++) {
-            if (strcmp(header->fields[j], columns[i].name) == 0) {
-                *columns[i].place = (int)j;
-            }
-        }
-        if (*columns[i].place < 0) {
-            return false;
-        }
-    }
-    return true;
-}
+const struct schema retail_schema = {.kind = "online-retail",
+                                     .fields = {{"InvoiceNo", SCHEMA_REQUIRED, "Invoice"},
+                                                {"StockCode", SCHEMA_REQUIRED, NULL},
+                                                {"Description", SCHEMA_REQUIRED, NULL},
+                                                {"Quantity", SCHEMA_REQUIRED, NULL},
+                                                {"InvoiceDate", SCHEMA_REQUIRED, NULL},
+                                                {"UnitPrice", SCHEMA_REQUIRED, "Price"},
+                                                {"CustomerID", SCHEMA_REQUIRED, NULL},
+                                                {"Country", SCHEMA_REQUIRED, NULL}}};
 
-static const char *retail_field(const struct csv_row *row, int place)
+static const char *retail_field(const struct row *row, const char *field)
 {
-    return (size_t)place < row->count ? row->fields[place] : "";
+    const char *text = row->values[schema_find(&retail_schema, field)];
+    return text != NULL ? text : "";
 }
 
 /* Five digits first, or one of the goods with a name of letters. */
 static bool retail_is_goods(const char *code)
 {
+    if (strcmp(code, "23444") == 0 || strcmp(code, "23574") == 0) {
+        return false; /* carriage and packing charges, numbered like goods */
+    }
     return strspn(code, "0123456789") >= 5 || strncmp(code, "GIFT_", 5) == 0 ||
            strncmp(code, "DCGS", 4) == 0 || strcmp(code, "PADS") == 0;
 }
@@ -70,9 +58,9 @@ static bool retail_customer(const char *text, char *out, size_t size)
     return length == 0 || identifier_plain(slice_of(out, length));
 }
 
-static enum retail_outcome retail_bad(struct retail_line *out, const char *why)
+static enum retail_outcome retail_bad(struct row *row, const char *field, const char *why)
 {
-    out->why = why;
+    (void)row_bad(row, field, "%s", why);
     return RETAIL_BAD;
 }
 
@@ -82,7 +70,7 @@ static enum retail_outcome retail_skip(struct retail_line *out, const char *why)
     return RETAIL_SKIP;
 }
 
-static enum retail_outcome retail_judge(struct retail_line *line)
+static enum retail_outcome retail_judge(struct row *row, struct retail_line *line)
 {
     bool cancelled = line->invoice[0] == 'C';
     bool known = line->customer_id[0] != '\0';
@@ -100,7 +88,7 @@ static enum retail_outcome retail_judge(struct retail_line *line)
         return retail_skip(line, "stock correction");
     }
     if (!identifier_plain(slice_from_string(line->sku_id))) {
-        return retail_bad(line, "StockCode: not an id");
+        return retail_bad(row, "StockCode", "not an id");
     }
     if (cancelled && !known) {
         return retail_skip(line, "cancellation without a customer");
@@ -112,39 +100,35 @@ static enum retail_outcome retail_judge(struct retail_line *line)
     return RETAIL_SALE;
 }
 
-enum retail_outcome retail_line_read(const struct retail_columns *columns,
-                                     const struct csv_row *row, struct retail_line *out)
+enum retail_outcome retail_line_read(struct row *row, struct retail_line *out)
 {
-    memset(out, 0, sizeof *out);
-    out->description = retail_field(row, columns->description);
-    out->country = retail_field(row, columns->country);
-    if (!retail_upper(retail_field(row, columns->code), out->sku_id,
-                      sizeof out->sku_id)) {
-        return retail_bad(out, "StockCode: 1 to 31 characters");
+    *out = (struct retail_line){.description = "", .country = ""};
+    if (!retail_upper(retail_field(row, "StockCode"), out->sku_id, sizeof out->sku_id)) {
+        return retail_bad(row, "StockCode", "1 to 31 characters");
     }
-    if (!retail_upper(retail_field(row, columns->invoice), out->invoice,
+    if (!retail_upper(retail_field(row, "InvoiceNo"), out->invoice,
                       sizeof out->invoice) ||
         !identifier_plain(slice_from_string(out->invoice))) {
-        return retail_bad(out, "InvoiceNo: not an id");
+        return retail_bad(row, "InvoiceNo", "not an id");
     }
-    if (!retail_customer(retail_field(row, columns->customer), out->customer_id,
+    if (!retail_customer(retail_field(row, "CustomerID"), out->customer_id,
                          sizeof out->customer_id)) {
-        return retail_bad(out, "CustomerID: not an id");
+        return retail_bad(row, "CustomerID", "not an id");
     }
-    if (!text_number(retail_field(row, columns->quantity), &out->quantity) ||
-        out->quantity == 0 || out->quantity == INT64_MIN) {
-        return retail_bad(out, "Quantity: not a whole number other than 0");
+    if (!row_number(row, "Quantity", -INT64_MAX, &out->quantity) ||
+        !row_time(row, "InvoiceDate", &out->time_ms) ||
+        !row_amount(row, "UnitPrice", &out->price) ||
+        !row_text(row, "Description", &out->description) ||
+        !row_text(row, "Country", &out->country)) {
+        return RETAIL_BAD;
     }
-    if (!text_time_ms(retail_field(row, columns->date), &out->time_ms)) {
-        return retail_bad(out, "InvoiceDate: not like 2010-12-01 08:26:00");
+    if (out->quantity == 0) {
+        return retail_bad(row, "Quantity", "a whole number other than 0");
     }
-    if (!text_money(retail_field(row, columns->price), &out->price)) {
-        return retail_bad(out, "UnitPrice: not an amount");
+    if (out->time_ms == 0 || retail_field(row, "UnitPrice")[0] == '\0') {
+        return retail_bad(row, out->time_ms == 0 ? "InvoiceDate" : "UnitPrice",
+                          "is missing");
     }
     memcpy(out->price.currency, "GBP", 4);
-    if (!text_clean(slice_from_string(out->description)) ||
-        !text_clean(slice_from_string(out->country))) {
-        return retail_bad(out, "Description or Country: not clean UTF-8");
-    }
-    return retail_judge(out);
+    return retail_judge(row, out);
 }

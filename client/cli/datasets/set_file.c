@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/datasets/set_file.h"
 
+#include "client/cli/formats/decoder.h"
+
 static enum status import_set_pieces(struct source *source, struct set_reader *reader,
-                                     struct problem *problem)
+                                     struct decoder *decoder, struct problem *problem)
 {
-    struct slice piece;
+    struct slice piece, text;
     do {
         TRY(source_read(source, &piece, problem));
-        TRY(set_reader_feed(reader, piece, problem));
+        TRY(decoder_feed(decoder, piece, &text, problem));
+        TRY(set_reader_feed(reader, text, problem));
     } while (piece.size > 0);
     return set_reader_finish(reader, problem);
 }
@@ -18,10 +21,13 @@ enum status import_file_read_set(const char *path, enum set_format *format, bool
 {
     struct source *source = NULL;
     struct set_reader *reader;
+    struct decoder *decoder;
     enum status status;
-    TRY(source_open(path, &source, problem));
+    TRY(source_open(path, out_digest != NULL, &source, problem));
     reader = set_reader_new(*format, detect, callbacks);
-    status = import_set_pieces(source, reader, problem);
+    decoder = decoder_new(NULL);
+    status = import_set_pieces(source, reader, decoder, problem);
+    decoder_free(decoder);
     if (status == STATUS_OK && out_digest != NULL) {
         source_digest(source, out_digest);
     }

@@ -6,7 +6,7 @@
 #include "client/cli/datasets/set_reader.h"
 #include "client/cli/formats/source.h"
 
-/* `*format` becomes the detected format. `out_digest` is as in import_file_read. */
+/* `*format` becomes the detected format. `out_digest` is as in source_digest, and may be NULL. */
 MUST_USE enum status import_file_read_set(const char *path, enum set_format *format,
                                           bool detect,
                                           const struct set_callbacks *callbacks,

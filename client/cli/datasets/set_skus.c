@@ -154,7 +154,7 @@ enum status set_skus_attributes(struct set_skus *skus, const char *path,
     struct source *source = NULL;
     struct slice piece;
     enum status status;
-    TRY(source_open(path, &source, problem));
+    TRY(source_open(path, false, &source, problem));
     json_members_init(&members, &callbacks);
     do {
         status = source_read(source, &piece, problem);

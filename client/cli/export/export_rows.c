@@ -6,6 +6,7 @@
 
 #include "client/cli/core/output.h"
 #include "client/cli/core/text.h"
+#include "client/cli/formats/csv_writer.h"
 
 enum {
     /* Nine digits tell any two floats apart. */
@@ -188,24 +189,28 @@ json_t *export_movement(const struct souk_movement *movement, bool other)
 
 /* --- Lines ------------------------------------------------------------------------------ */
 
-/* RFC 4180; blanks at either end are kept by quotes, too. */
-static void export_field(FILE *out, const char *text)
+static void export_field(FILE *out, const char *text, bool guard)
 {
-    size_t size = strlen(text);
-    bool plain = strpbrk(text, ",\"\r\n") == NULL &&
-                 (size == 0 || (text[0] != ' ' && text[size - 1] != ' '));
-    if (plain) {
-        fputs(text, out);
-        return;
+    struct buffer cell;
+    buffer_init(&cell);
+    csv_write_cell(&cell, text, guard);
+    if (cell.size > 0) {
+        fwrite(cell.data, 1, cell.size, out);
     }
-    fputc('"', out);
-    for (; *text != '\0'; text++) {
-        if (*text == '"') {
-            fputc('"', out);
-        }
-        fputc(*text, out);
-    }
-    fputc('"', out);
+    buffer_close(&cell);
+}
+
+/* Numbers that are strings in JSON; a spreadsheet is to calculate with them. */
+static bool export_is_number(const char *column)
+{
+    return strcmp(column, "price") == 0 || strcmp(column, "cost") == 0 ||
+           strcmp(column, "latitude") == 0 || strcmp(column, "longitude") == 0;
+}
+
+/* Import trims the items of a list. */
+static bool export_is_trimmed(const char *item, size_t size)
+{
+    return item[0] != ' ' && item[size - 1] != ' ' && strstr(item, "\u00a0") == NULL;
 }
 
 /* A list as people write it, unless an item holds what would stand between them. */
@@ -216,7 +221,8 @@ static bool export_joined(FILE *out, const json_t *list, char between)
     for (size_t i = 0; i < json_array_size(list); i++) {
         const char *item = json_string_value(json_array_get(list, i));
         size_t more = item != NULL ? strlen(item) : 0;
-        if (more == 0 || strchr(item, between) != NULL || (i == 0 && item[0] == '[') ||
+        if (more == 0 || strchr(item, between) != NULL || strchr(item, '>') != NULL ||
+            !export_is_trimmed(item, more) || (i == 0 && item[0] == '[') ||
             size + more + 2 > sizeof text) {
             return false;
         }
@@ -226,7 +232,7 @@ static bool export_joined(FILE *out, const json_t *list, char between)
         memcpy(text + size, item, more + 1);
         size += more;
     }
-    export_field(out, text);
+    export_field(out, text, true);
     return true;
 }
 
@@ -237,7 +243,7 @@ static void export_cell(FILE *out, const char *column, const json_t *value)
         return;
     }
     if (json_is_string(value)) {
-        export_field(out, json_string_value(value));
+        export_field(out, json_string_value(value), !export_is_number(column));
         return;
     }
     if (json_is_array(value) &&
@@ -245,7 +251,7 @@ static void export_cell(FILE *out, const char *column, const json_t *value)
         return;
     }
     text = json_dumps(value, EXPORT_JSON_FLAGS | JSON_ENCODE_ANY);
-    export_field(out, text != NULL ? text : "");
+    export_field(out, text != NULL ? text : "", false);
     free(text);
 }
 

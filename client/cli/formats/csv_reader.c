@@ -3,6 +3,8 @@
 
 #include <csv.h>
 #include <stdlib.h>
+#include <string.h>
+#include <strings.h>
 
 #include "shard/base/assert.h"
 #include "shard/base/buffer.h"
@@ -17,27 +19,28 @@ struct csv_reader {
     size_t offsets[CSV_FIELDS_MAX];
     const char *fields[CSV_FIELDS_MAX];
     size_t field_count;
-    size_t column_count; /* fields of the first row; 0 before it */
-    uint8_t separator;   /* 0 before the first line */
-    const char *fault;   /* why the row is bad; NULL while it is fine */
-    uint64_t line;       /* of the line being fed */
-    uint64_t row_line;   /* where the row being read begins; 0 between rows */
-    bool row_ended;      /* a row ended within the line being fed */
-    bool skipping;       /* to the end of a line that is too long */
-    bool stopped;        /* a callback wanted no more */
+    bool separator_named; /* by a "sep=" line */
+    bool repaired;
+    uint8_t separator; /* 0 before the first line */
+    const char *fault; /* why the row is bad; NULL while it is fine */
+    uint64_t line;     /* of the line being fed */
+    uint64_t row_line; /* where the row being read begins; 0 between rows */
+    bool row_ended;    /* a row ended within the line being fed */
+    bool skipping;     /* to the end of a line that is too long */
+    bool stopped;      /* a callback wanted no more */
 };
 
-static const char csv_reader_long[] = "longer than 65536 bytes; is a quote left open?";
+static const char csv_reader_long[] = "longer than 1 MiB; is a quote left open?";
 
 static void csv_reader_field(void *data, size_t size, void *context)
 {
     struct csv_reader *reader = context;
     if (reader->field_count == CSV_FIELDS_MAX) {
-        reader->fault = "more than 256 fields";
+        reader->fault = "more than 1024 fields";
         return;
     }
     if (size > 0 && memchr(data, '\0', size) != NULL) {
-        reader->fault = "a NUL byte";
+        reader->fault = "a NUL byte in a field";
     }
     reader->offsets[reader->field_count++] = reader->text.size;
     if (size > 0) {
@@ -51,42 +54,40 @@ static void csv_reader_told(struct csv_reader *reader, bool go_on)
     reader->stopped = reader->stopped || !go_on;
 }
 
-/* A row that is cut, or has a comma too many, would put values where they do not belong, or
- * take away those that the first line names. */
-static void csv_reader_measure(struct csv_reader *reader)
+static struct slice csv_reader_first_line(const struct buffer *raw)
 {
-    if (reader->column_count == 0) {
-        reader->column_count = reader->field_count;
-    } else if (reader->field_count < reader->column_count) {
-        reader->fault = "fewer fields than the first line";
-    } else if (reader->field_count > reader->column_count) {
-        reader->fault = "more fields than the first line";
+    size_t size = 0;
+    while (size < raw->size && raw->data[size] != '\n') {
+        size++;
     }
+    return slice_of(raw->data, size - (size > 0 && raw->data[size - 1] == '\r'));
 }
 
 static void csv_reader_row_end(int terminator, void *context)
 {
     struct csv_reader *reader = context;
-    struct csv_row row = {
-        .line = reader->row_line, .fields = reader->fields, .count = reader->field_count};
+    struct csv_row row = {.line = reader->row_line,
+                          .fields = reader->fields,
+                          .count = reader->field_count,
+                          .separator = (char)reader->separator,
+                          .repaired = reader->repaired};
     (void)terminator;
     if (reader->row_ended) {
         reader->fault = "a carriage return in the middle of a line";
-    }
-    if (reader->fault == NULL && reader->field_count > 0) {
-        csv_reader_measure(reader);
     }
     for (size_t i = 0; i < reader->field_count; i++) {
         reader->fields[i] = (const char *)reader->text.data + reader->offsets[i];
     }
     if (!reader->stopped && reader->fault != NULL) {
-        csv_reader_told(reader, reader->callbacks.bad(reader->callbacks.context,
-                                                      reader->row_line, reader->fault));
+        csv_reader_told(reader, reader->callbacks.bad(
+                                    reader->callbacks.context, reader->row_line,
+                                    reader->fault, csv_reader_first_line(&reader->row)));
     } else if (!reader->stopped && reader->field_count > 0) {
         csv_reader_told(reader, reader->callbacks.row(reader->callbacks.context, &row));
     }
     reader->row_ended = true;
     reader->fault = NULL;
+    reader->repaired = false;
     reader->field_count = 0;
     buffer_clear(&reader->text);
 }
@@ -128,6 +129,7 @@ static void csv_reader_restart(struct csv_reader *reader)
     reader->row_line = 0;
     reader->field_count = 0;
     reader->fault = NULL;
+    reader->repaired = false;
     buffer_clear(&reader->row);
     buffer_clear(&reader->text);
 }
@@ -143,10 +145,34 @@ static bool csv_reader_blank(struct slice line)
     return true;
 }
 
+/* Strict, except that a quote inside an unquoted field is an ordinary character. */
+static bool csv_reader_parse(struct csv_reader *reader, struct slice line)
+{
+    struct csv_parser *parser = &reader->parser;
+    size_t at = 0;
+    for (;;) {
+        at += csv_parse(parser, line.data + at, line.size - at, csv_reader_field,
+                        csv_reader_row_end, reader);
+        if (at == line.size || parser->quoted) {
+            return at == line.size;
+        }
+        reader->repaired = true;
+        csv_set_opts(parser, 0);
+        size_t taken = csv_parse(parser, line.data + at++, 1, csv_reader_field,
+                                 csv_reader_row_end, reader);
+        ASSERT(taken == 1);
+        csv_set_opts(parser, CSV_STRICT | CSV_STRICT_FINI);
+    }
+}
+
+static void csv_reader_separate(struct csv_reader *reader, struct slice line);
+
 /* Feeds one line with its line feed; NULL, or why the row it belongs to is broken. */
 static const char *csv_reader_line(struct csv_reader *reader, struct slice line)
 {
-    size_t taken;
+    if (reader->row_line == 0 && reader->separator == 0 && !csv_reader_blank(line)) {
+        csv_reader_separate(reader, line);
+    }
     if (reader->row_line == 0) {
         reader->row_line = reader->line;
     }
@@ -155,10 +181,9 @@ static const char *csv_reader_line(struct csv_reader *reader, struct slice line)
     }
     buffer_append_slice(&reader->row, line);
     reader->row_ended = false;
-    taken = csv_parse(&reader->parser, line.data, line.size, csv_reader_field,
-                      csv_reader_row_end, reader);
-    if (taken != line.size) {
-        return "a quote in the middle of a field";
+    if (!csv_reader_parse(reader, line)) {
+        return "text follows the closing quote of a field; write a quote inside a field "
+               "twice";
     }
     /* A line of blanks ends no row, but leaves none open either. */
     if (reader->row_ended || (reader->row.size == line.size && csv_reader_blank(line))) {
@@ -183,7 +208,8 @@ static void csv_reader_break(struct csv_reader *reader, const char *reason)
     buffer_init(&reader->row);
     if (!reader->stopped) {
         csv_reader_told(reader,
-                        reader->callbacks.bad(reader->callbacks.context, first, reason));
+                        reader->callbacks.bad(reader->callbacks.context, first, reason,
+                                              csv_reader_first_line(&raw)));
     }
     csv_reader_restart(reader);
     next = raw.size > 0 ? memchr(raw.data, '\n', raw.size) : NULL;
@@ -221,23 +247,52 @@ static void csv_reader_too_long(struct csv_reader *reader)
         csv_reader_break(reader, csv_reader_long);
     }
     if (!reader->stopped) {
-        csv_reader_told(reader, reader->callbacks.bad(reader->callbacks.context,
-                                                      reader->line, csv_reader_long));
+        csv_reader_told(reader,
+                        reader->callbacks.bad(reader->callbacks.context, reader->line,
+                                              csv_reader_long, slice_of(NULL, 0)));
     }
 }
 
-/* The first line tells: commas, or else tabs, or else semicolons, outside of quotes. */
 static void csv_reader_separate(struct csv_reader *reader, struct slice line)
 {
-    bool quoted = false, tab = false, semicolon = false, comma = false;
-    for (size_t i = 0; i < line.size; i++) {
-        quoted = quoted != (line.data[i] == '"');
-        comma = comma || (!quoted && line.data[i] == ',');
-        tab = tab || (!quoted && line.data[i] == '\t');
-        semicolon = semicolon || (!quoted && line.data[i] == ';');
+    static const uint8_t candidates[] = {',', '\t', ';', '|'};
+    size_t most = 0;
+    reader->separator = ',';
+    for (size_t c = 0; c < sizeof candidates; c++) {
+        size_t count = 0;
+        bool quoted = false;
+        for (size_t i = 0; i < line.size; i++) {
+            quoted = quoted != (line.data[i] == '"');
+            count += !quoted && line.data[i] == candidates[c];
+        }
+        if (count > most) {
+            most = count;
+            reader->separator = candidates[c];
+        }
     }
-    reader->separator = comma || (!tab && !semicolon) ? ',' : tab ? '\t' : ';';
     csv_set_delim(&reader->parser, reader->separator);
+}
+
+void csv_reader_detect_again(struct csv_reader *reader)
+{
+    if (!reader->separator_named) {
+        reader->separator = 0;
+    }
+}
+
+/* Excel's first line "sep=;". */
+static bool csv_reader_names_separator(struct csv_reader *reader, struct slice line)
+{
+    size_t at = line.size > 0 && line.data[0] == '"';
+    if (line.size < at + sizeof "sep=" ||
+        strncasecmp((const char *)line.data + at, "sep=", 4) != 0 ||
+        line.data[at + 4] == 0 || strchr(",;\t|:^~", line.data[at + 4]) == NULL) {
+        return false;
+    }
+    reader->separator = line.data[at + 4];
+    reader->separator_named = true;
+    csv_set_delim(&reader->parser, reader->separator);
+    return true;
 }
 
 /* A whole line came together. */
@@ -249,10 +304,9 @@ static void csv_reader_complete(struct csv_reader *reader, struct slice line)
         memcmp(line.data, mark, sizeof mark) == 0) {
         line = slice_of(line.data + sizeof mark, line.size - sizeof mark);
     }
-    if (reader->separator == 0 && !csv_reader_blank(line)) {
-        csv_reader_separate(reader, line);
+    if (reader->line > 1 || !csv_reader_names_separator(reader, line)) {
+        csv_reader_take(reader, line);
     }
-    csv_reader_take(reader, line);
 }
 
 enum status csv_reader_feed(struct csv_reader *reader, struct slice piece)

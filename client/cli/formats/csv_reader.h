@@ -3,8 +3,8 @@
  * Rows of a CSV file with the line each begins on, in bounded memory. libcsv (strict)
  * takes a line at a time; the lines of a row that is not complete are kept, so that a row
  * that turns out to be broken costs itself alone: reading goes on with the line after its
- * first. Fields lie between commas; in a file whose first line has none, between tabs or
- * semicolons. A row with fewer or more fields than the first one is bad.
+ * first. The separator is a comma, tab, semicolon or bar: the one that a "sep=" line names,
+ * or else the most frequent one of the first line.
  */
 #ifndef SOUK_CLIENT_CLI_CSV_READER_H
 #define SOUK_CLIENT_CLI_CSV_READER_H
@@ -16,15 +16,19 @@
 #include "shard/base/status.h"
 
 enum {
-    CSV_ROW_BYTES_MAX = 64 * 1024, /* over all its lines */
-    CSV_FIELDS_MAX = 256,
+    CSV_ROW_BYTES_MAX = 1024 * 1024, /* over all its lines */
+    CSV_FIELDS_MAX = 1024,
 };
 
 struct csv_row {
     uint64_t line;             /* where it begins, from 1 */
     const char *const *fields; /* NUL-terminated, free of NUL inside */
     size_t count;
-    const char *const *names; /* of a row that names its own columns (json_rows.h) */
+    char separator;
+    bool repaired; /* an unquoted field has a quote, as in 12" */
+    /* Of a JSON row (json_rows.h). */
+    const char *const *names;
+    const char *text;
 };
 
 /*
@@ -34,9 +38,9 @@ struct csv_row {
  */
 struct csv_callbacks {
     bool (*row)(void *context, const struct csv_row *row);
-    bool (*bad)(void *context, uint64_t line, const char *reason);
+    /* `text` is the first line of the row; empty if it was too long to keep. */
+    bool (*bad)(void *context, uint64_t line, const char *reason, struct slice text);
     void (*blank)(void *context, uint64_t line); /* nothing but blanks; may be NULL */
-    bool names; /* rows that name their columns are welcome: import_file_read */
     void *context;
 };
 
@@ -44,6 +48,8 @@ struct csv_reader;
 
 struct csv_reader *csv_reader_new(const struct csv_callbacks *callbacks);
 MUST_USE enum status csv_reader_feed(struct csv_reader *reader, struct slice piece);
+/* The row just reported was a title: the next one tells the separator. */
+void csv_reader_detect_again(struct csv_reader *reader);
 /* Whether the last line came without its end: it may go on. */
 bool csv_reader_cut(const struct csv_reader *reader);
 /* The end of the file. */

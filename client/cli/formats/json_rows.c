@@ -1,46 +1,63 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/formats/json_rows.h"
 
-#include <ctype.h>
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/formats/line_reader.h"
 #include "shard/base/arena.h"
 #include "shard/base/memory.h"
+#include "shard/base/utf8.h"
 
 struct json_rows {
     struct csv_callbacks callbacks;
     struct line_reader lines;
     struct arena arena; /* of the row at hand */
+    /* Splitting of values: only brackets and strings are followed, jansson parses the rest. */
+    bool values;
+    bool begun;
+    bool in_array;
+    bool in_string;
+    bool escaped;
+    size_t depth;
+    uint64_t number;
+    struct buffer value;
 };
 
-/* What does not come as text is written as JSON. */
+static const char json_rows_long[] = "longer than 1 MiB";
+
 static const char *json_rows_field(struct json_rows *rows, const json_t *value)
 {
-    const char *kept = "";
-    if (json_is_string(value)) {
-        return json_string_value(value);
+    const char *kept;
+    char number[32], *text;
+    if (json_is_string(value) || json_is_null(value)) {
+        return json_is_null(value) ? "" : json_string_value(value);
     }
-    if (!json_is_null(value)) {
-        char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
-        kept = arena_string(&rows->arena, text != NULL ? text : "");
-        free(text);
+    if (json_is_real(value)) {
+        /* A double keeps 15 decimal digits, so 19.99 comes back as it was written. */
+        snprintf(number, sizeof number, "%.15g", json_real_value(value));
+        return arena_string(&rows->arena, number);
     }
+    text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+    kept = arena_string(&rows->arena, text != NULL ? text : "");
+    free(text);
     return kept;
 }
 
-static bool json_rows_tell(struct json_rows *rows, uint64_t line, json_t *object)
+static bool json_rows_tell(struct json_rows *rows, uint64_t line, json_t *object,
+                           struct slice text)
 {
     const char *names[CSV_FIELDS_MAX], *fields[CSV_FIELDS_MAX];
-    struct csv_row row = {.line = line, .names = names, .fields = fields};
+    struct csv_row row = {
+        .line = line, .names = names, .fields = fields, .text = (const char *)text.data};
     const char *key;
     json_t *value;
     bool go_on;
     if (json_object_size(object) > CSV_FIELDS_MAX) {
         return rows->callbacks.bad(rows->callbacks.context, line,
-                                   "more than 256 members");
+                                   "more than 1024 members", text);
     }
     json_object_foreach(object, key, value)
     {
@@ -52,53 +69,95 @@ static bool json_rows_tell(struct json_rows *rows, uint64_t line, json_t *object
     return go_on;
 }
 
-static bool json_rows_line(void *context, uint64_t line, char *text, size_t size)
+bool json_rows_parse(struct json_rows *rows, uint64_t line, struct slice text)
 {
-    struct json_rows *rows = context;
+    char reason[JSON_ERROR_TEXT_LENGTH + 16] = "not a JSON object";
     json_error_t error;
     json_t *object;
     bool go_on;
-    if (text[strspn(text, " \t")] == '\0' && strlen(text) == size) {
-        if (rows->callbacks.blank != NULL) {
-            rows->callbacks.blank(rows->callbacks.context, line);
-        }
-        return true;
+    if (text.size > CSV_ROW_BYTES_MAX) {
+        return rows->callbacks.bad(rows->callbacks.context, line, json_rows_long,
+                                   slice_of(NULL, 0));
     }
-    if (size > CSV_ROW_BYTES_MAX) {
-        return rows->callbacks.bad(rows->callbacks.context, line, "longer than 64 KiB");
+    object = json_loadb((const char *)text.data, text.size,
+                        JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
+    if (object == NULL) {
+        snprintf(reason, sizeof reason, "invalid JSON: %s", error.text);
+        utf8_repair(reason);
     }
-    object = json_loadb(text, size, JSON_REJECT_DUPLICATES, &error);
-    if (!json_is_object(object)) {
-        json_decref(object);
-        return rows->callbacks.bad(rows->callbacks.context, line,
-                                   object == NULL ? error.text : "no JSON object");
-    }
-    go_on = json_rows_tell(rows, line, object);
+    go_on = json_is_object(object)
+                ? json_rows_tell(rows, line, object, text)
+                : rows->callbacks.bad(rows->callbacks.context, line, reason, text);
     json_decref(object);
     return go_on;
+}
+
+static bool json_rows_line(void *context, uint64_t line, char *text, size_t size)
+{
+    struct json_rows *rows = context;
+    if (strspn(text, " \t") < size) {
+        return json_rows_parse(rows, line, slice_of(text, size));
+    }
+    if (rows->callbacks.blank != NULL) {
+        rows->callbacks.blank(rows->callbacks.context, line);
+    }
+    return true;
 }
 
 static bool json_rows_too_long(void *context, uint64_t line)
 {
     struct json_rows *rows = context;
-    return rows->callbacks.bad(rows->callbacks.context, line, "longer than 64 KiB");
+    return rows->callbacks.bad(rows->callbacks.context, line, json_rows_long,
+                               slice_of(NULL, 0));
 }
 
-bool json_rows_begin(struct slice piece)
+static bool json_rows_value_end(struct json_rows *rows)
 {
-    size_t i = piece.size >= 3 && memcmp(piece.data, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
-    while (i < piece.size && isspace(piece.data[i])) {
-        i++;
+    size_t size = rows->value.size;
+    if (size == 0) {
+        return true;
     }
-    return i < piece.size && piece.data[i] == '{';
+    buffer_append(&rows->value, "", 1);
+    buffer_clear(&rows->value);
+    return json_rows_parse(rows, ++rows->number, slice_of(rows->value.data, size));
 }
 
-struct json_rows *json_rows_new(const struct csv_callbacks *callbacks)
+static bool json_rows_byte(struct json_rows *rows, uint8_t byte)
+{
+    bool closes = false;
+    if (!rows->begun) {
+        rows->in_array = byte == '[';
+        rows->begun = byte == '[' || byte == '{';
+        if (byte != '{') {
+            return true;
+        }
+    }
+    if (rows->in_string) {
+        rows->in_string = rows->escaped || byte != '"';
+        rows->escaped = !rows->escaped && byte == '\\';
+    } else if (rows->depth == 0 && (byte == ',' || byte == ']' || byte <= ' ')) {
+        rows->in_array = rows->in_array && byte != ']';
+        return json_rows_value_end(rows);
+    } else if (byte == '"') {
+        rows->in_string = true;
+    } else if (byte == '{' || byte == '[') {
+        rows->depth++;
+    } else if ((byte == '}' || byte == ']') && rows->depth > 0) {
+        closes = --rows->depth == 0;
+    }
+    if (rows->value.size <= CSV_ROW_BYTES_MAX) {
+        *buffer_extend(&rows->value, 1) = byte;
+    }
+    return !closes || json_rows_value_end(rows);
+}
+
+struct json_rows *json_rows_new(const struct csv_callbacks *callbacks, bool values)
 {
     struct json_rows *rows = memory_zalloc(sizeof *rows);
     const struct line_callbacks lines = {
         .line = json_rows_line, .too_long = json_rows_too_long, .context = rows};
     rows->callbacks = *callbacks;
+    rows->values = values;
     line_reader_init(&rows->lines, &lines);
     arena_init(&rows->arena, NULL, 0, 0);
     return rows;
@@ -106,12 +165,30 @@ struct json_rows *json_rows_new(const struct csv_callbacks *callbacks)
 
 enum status json_rows_feed(struct json_rows *rows, struct slice piece)
 {
-    return line_reader_feed(&rows->lines, piece) ? STATUS_OK : STATUS_CANCELLED;
+    bool go_on = rows->values || line_reader_feed(&rows->lines, piece);
+    for (size_t i = 0; rows->values && go_on && i < piece.size; i++) {
+        go_on = json_rows_byte(rows, piece.data[i]);
+    }
+    return go_on ? STATUS_OK : STATUS_CANCELLED;
 }
 
 enum status json_rows_finish(struct json_rows *rows)
 {
-    return line_reader_finish(&rows->lines) ? STATUS_OK : STATUS_CANCELLED;
+    bool go_on;
+    if (rows->in_array && rows->value.size == 0) {
+        go_on = rows->callbacks.bad(rows->callbacks.context, ++rows->number,
+                                    "the file ends before the JSON array is closed",
+                                    slice_of(NULL, 0));
+    } else {
+        go_on =
+            rows->values ? json_rows_value_end(rows) : line_reader_finish(&rows->lines);
+    }
+    return go_on ? STATUS_OK : STATUS_CANCELLED;
+}
+
+bool json_rows_cut(const struct json_rows *rows)
+{
+    return rows->lines.kept.size > 0 || rows->value.size > 0 || rows->in_array;
 }
 
 void json_rows_free(struct json_rows *rows)
@@ -119,6 +196,7 @@ void json_rows_free(struct json_rows *rows)
     if (rows != NULL) {
         line_reader_close(&rows->lines);
         arena_close(&rows->arena);
+        buffer_close(&rows->value);
         free(rows);
     }
 }

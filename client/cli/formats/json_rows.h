@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Lines of JSON as rows: each line is an object, its keys are the names of the columns. So
- * what takes rows of a CSV file takes these too. A broken line costs itself alone.
+ * JSON objects as rows: the keys are the column names. Strings become fields as they are,
+ * null an empty field, and other values their JSON text. A broken object costs itself alone.
  */
 #ifndef SOUK_CLIENT_CLI_JSON_ROWS_H
 #define SOUK_CLIENT_CLI_JSON_ROWS_H
@@ -10,15 +10,16 @@
 
 struct json_rows;
 
-/* Whether a file that begins so holds lines of JSON: the first thing in it is an object, and
- * no CSV file of ours begins so. */
-bool json_rows_begin(struct slice piece);
-/* Rows have names; texts are fields as they are, all else as JSON says it, null is an empty
- * field. */
-struct json_rows *json_rows_new(const struct csv_callbacks *callbacks);
+/* Reads one object per line. With `values` it reads an array, or objects that span lines,
+ * and a row's "line" is its position from 1. */
+struct json_rows *json_rows_new(const struct csv_callbacks *callbacks, bool values);
 /* CANCELLED when a callback said so. */
 MUST_USE enum status json_rows_feed(struct json_rows *rows, struct slice piece);
 MUST_USE enum status json_rows_finish(struct json_rows *rows);
+/* Whether the last line has come without its end. */
+bool json_rows_cut(const struct json_rows *rows);
+/* Reports one object, whose text ends in a NUL; the result of the callback. */
+bool json_rows_parse(struct json_rows *rows, uint64_t line, struct slice text);
 void json_rows_free(struct json_rows *rows);
 
 #endif

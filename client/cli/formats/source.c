@@ -22,7 +22,6 @@ enum {
 struct source {
     int fd;
     struct archive *archive;
-    bool begun; /* a piece was read */
     bool empty; /* nothing at all in the file: not even an entry for libarchive */
     EVP_MD_CTX *digest;
 };
@@ -50,7 +49,7 @@ static enum status source_open_archive(struct source *source, struct problem *pr
     return STATUS_OK;
 }
 
-enum status source_open(const char *path, struct source **out_source,
+enum status source_open(const char *path, bool digest, struct source **out_source,
                         struct problem *problem)
 {
     struct source *source = memory_zalloc(sizeof *source);
@@ -71,26 +70,12 @@ enum status source_open(const char *path, struct source **out_source,
         source_close(source);
         return status;
     }
-    source->digest = EVP_MD_CTX_new();
-    ASSERT(source->digest != NULL);
-    ASSERT(EVP_DigestInit_ex(source->digest, EVP_sha256(), NULL) == 1);
-    *out_source = source;
-    return STATUS_OK;
-}
-
-/* Text of another encoding is told by its first bytes: the mark of UTF-16, or ASCII with a
- * NUL beside it. */
-static enum status source_first(const uint8_t *data, size_t size, struct problem *problem)
-{
-    bool marked = size >= 2 && ((data[0] == 0xff && data[1] == 0xfe) ||
-                                (data[0] == 0xfe && data[1] == 0xff));
-    bool wide = size >= 2 && (data[0] == 0) != (data[1] == 0);
-    if (marked || wide) {
-        return problem_set(
-            problem, STATUS_INVALID, "",
-            "this is UTF-16, and UTF-8 is wanted: iconv -f UTF-16 -t UTF-8 "
-            "FILE > NEW-FILE makes it");
+    if (digest) {
+        source->digest = EVP_MD_CTX_new();
+        ASSERT(source->digest != NULL);
+        ASSERT(EVP_DigestInit_ex(source->digest, EVP_sha256(), NULL) == 1);
     }
+    *out_source = source;
     return STATUS_OK;
 }
 
@@ -113,11 +98,7 @@ enum status source_read(struct source *source, struct slice *out_piece,
                            "the compressed data is damaged or ends early: %s",
                            why ? why : "no further reason given");
     }
-    if (!source->begun && size > 0) {
-        source->begun = true;
-        TRY(source_first(data, size, problem));
-    }
-    ASSERT(EVP_DigestUpdate(source->digest, data, size) == 1);
+    ASSERT(source->digest == NULL || EVP_DigestUpdate(source->digest, data, size) == 1);
     *out_piece = slice_of(data, size);
     /* A piece of no bytes is not the end. */
     return size > 0 ? STATUS_OK : source_read(source, out_piece, problem);

@@ -18,16 +18,15 @@ struct source;
 
 /* A path of NULL is standard input. NOT_FOUND or IO with a sentence in the problem, which
  * does not repeat the path. */
-MUST_USE enum status source_open(const char *path, struct source **out_source,
-                                 struct problem *problem);
+MUST_USE enum status source_open(const char *path, bool digest,
+                                 struct source **out_source, struct problem *problem);
 /*
  * The next piece, borrowed until the next call; empty at the end. CHECKSUM when the
- * compressed data is damaged or ends early, IO when it cannot be read, INVALID when it is
- * text of another encoding.
+ * compressed data is damaged or ends early, IO when it cannot be read.
  */
 MUST_USE enum status source_read(struct source *source, struct slice *out_piece,
                                  struct problem *problem);
-/* Of all that was read so far; once, at the end. */
+/* Of all that was read so far; once, at the end, if it was opened with `digest`. */
 void source_digest(struct source *source, char out_text[SOURCE_DIGEST_TEXT_BYTES + 1]);
 void source_close(struct source *source);
 

@@ -3,6 +3,7 @@
 
 #include "client/cli/core/text.h"
 
+#include <inttypes.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
@@ -147,7 +148,24 @@ void import_job_close(struct import_job *job)
     souk_import_close(job->stream);
     rejects_close(&job->rejects, false);
     arena_close(&job->arena);
+    stream_texts_close(&job->texts);
+    buffer_close(&job->text);
     pthread_mutex_destroy(&job->mutex);
+}
+
+/* Forgets the texts of the rows before `line`; its own text, or NULL. Under the mutex. */
+static const char *import_job_text_of(struct import_job *job, uint64_t line)
+{
+    const char *text;
+    while ((text = stream_texts_find(&job->texts, job->texts.first)) != NULL) {
+        uint64_t kept;
+        memcpy(&kept, text, sizeof kept);
+        if (kept >= line) {
+            return kept == line ? text + sizeof kept : NULL;
+        }
+        stream_texts_forget(&job->texts, job->texts.first);
+    }
+    return NULL;
 }
 
 /* Callback thread. */
@@ -155,13 +173,15 @@ static void import_job_acked(void *context, const struct souk_import_ack *ack)
 {
     struct import_job *job = context;
     job->outage_told = false;
+    pthread_mutex_lock(&job->mutex);
     for (size_t i = 0; i < ack->failure_count; i++) {
         char advice[TEXT_ADVICE_BYTES];
         text_advice(ack->failures[i].status.message, advice);
         rejects_add(&job->rejects, ack->failures[i].line >> job->line_shift,
-                    ack->failures[i].status.reason, advice, NULL);
+                    ack->failures[i].status.reason, advice,
+                    import_job_text_of(job, ack->failures[i].line));
     }
-    pthread_mutex_lock(&job->mutex);
+    (void)import_job_text_of(job, ack->through_line + 1);
     import_job_pass(job)->applied += ack->applied;
     import_job_pass(job)->duplicates += ack->duplicates;
     import_job_pass(job)->refused += ack->failure_count;
@@ -179,32 +199,62 @@ static void import_job_lost(void *context, const struct souk_error *error)
     job->outage_told = true;
 }
 
-bool import_job_begin(struct import_job *job, const char *pass, uint64_t total)
+bool import_feature_level(struct souk_client *client, int64_t outage_ms,
+                          uint32_t *out_level, struct souk_error *error)
 {
+    const struct souk_import_options options = {.import_id = "no rows",
+                                                .outage_max_ms = outage_ms};
+    struct souk_import *import = NULL;
+    if (souk_import_open(client, &options, &import, error) != SOUK_OK) {
+        return false;
+    }
+    *out_level = souk_import_feature_level(import);
+    souk_import_close(import);
+    return true;
+}
+
+bool import_job_resume(struct import_job *job)
+{
+    const char *prefix = job->prefix != NULL ? job->prefix : "",
+               *pass = import_job_pass(job)->name;
     char import_id[SOUK_ID_BYTES_MAX + 1];
-    struct souk_import_options options = {
+    const struct souk_import_options options = {
         .import_id = import_id,
         .on_ack = import_job_acked,
         .on_retry = import_job_lost,
         .context = job,
         .outage_max_ms = job->outage_ms,
     };
+    if (job->variant == 0) {
+        snprintf(import_id, sizeof import_id, "sha256:%s:%s%s", job->digest, prefix,
+                 pass);
+    } else {
+        snprintf(import_id, sizeof import_id, "sha256:%.40s:%016" PRIx64 ":%s%s",
+                 job->digest, job->variant, prefix, pass);
+    }
+    return souk_import_open(job->cli->client, &options, &job->stream, &job->cli->error) ==
+           SOUK_OK;
+}
+
+bool import_job_begin(struct import_job *job, const char *pass, uint64_t total)
+{
     ASSERT(job->pass_count < IMPORT_PASSES_MAX && job->stream == NULL);
     if (job->pass_count == 0) {
         job->rejects_error = rejects_open(&job->rejects);
         if (job->rejects_error != NULL) {
             return false;
         }
+        if (job->reader != NULL) {
+            table_write_header(job->reader->table, &job->text);
+            rejects_columns(&job->rejects, (const char *)job->text.data);
+        }
     }
     pthread_mutex_lock(&job->mutex);
     job->passes[job->pass_count++] =
         (struct import_pass){.name = pass, .total = total, .derived = job->derived};
     pthread_mutex_unlock(&job->mutex);
-    snprintf(import_id, sizeof import_id, "sha256:%s:%s%s", job->digest,
-             job->prefix ? job->prefix : "", pass);
     progress_begin(&job->progress, pass, total, progress_now_us());
-    return souk_import_open(job->cli->client, &options, &job->stream, &job->cli->error) ==
-           SOUK_OK;
+    return import_job_resume(job);
 }
 
 static bool import_job_flush(struct import_job *job)
@@ -214,6 +264,7 @@ static bool import_job_flush(struct import_job *job)
         code = souk_import_send(job->stream, job->rows, job->row_count, &job->cli->error);
     }
     job->row_count = 0;
+    job->text_bytes = 0;
     arena_reset(&job->arena);
     progress_update(&job->progress, import_job_done(job), progress_now_us());
     return code == SOUK_OK;
@@ -224,10 +275,47 @@ bool import_job_add(struct import_job *job, const struct souk_import_row *row)
     job->rows[job->row_count++] = *row;
     import_job_pass(job)->rows++;
     if (job->row_count == (size_t)job->batch ||
-        job->arena.used_bytes > IMPORT_MESSAGE_BYTES_MAX) {
+        job->arena.used_bytes + job->text_bytes > IMPORT_MESSAGE_BYTES_MAX) {
         return import_job_flush(job);
     }
     return true;
+}
+
+bool import_job_add_row(struct import_job *job, const struct souk_import_row *record,
+                        const struct table_row *source)
+{
+    buffer_clear(&job->text);
+    buffer_append(&job->text, &record->line, sizeof record->line);
+    table_write_row(source, &job->text);
+    pthread_mutex_lock(&job->mutex);
+    stream_texts_add(&job->texts, &job->text);
+    pthread_mutex_unlock(&job->mutex);
+    job->text_bytes += job->text.size;
+    return import_job_add(job, record);
+}
+
+bool import_job_drop(struct import_job *job)
+{
+    if (job->row_count == 0 && job->arena.used_bytes > IMPORT_DROPPED_BYTES_MAX) {
+        arena_reset(&job->arena);
+    }
+    return job->arena.used_bytes <= IMPORT_MESSAGE_BYTES_MAX || import_job_flush(job);
+}
+
+enum command_exit import_job_read(struct import_job *job, enum status status,
+                                  uint64_t rows, const struct problem *problem)
+{
+    if (status == STATUS_OK) {
+        return COMMAND_OK;
+    }
+    if (status == STATUS_CANCELLED) {
+        return import_job_failed(job);
+    }
+    if (rows == 0) {
+        return cli_problem(job->cli, "%s: %s", job->path, problem->message);
+    }
+    return cli_problem(job->cli, "%s: %s (after %llu rows)", job->path, problem->message,
+                       (unsigned long long)rows);
 }
 
 bool import_job_end(struct import_job *job)
@@ -236,7 +324,7 @@ bool import_job_end(struct import_job *job)
                 souk_import_drain(job->stream, &job->cli->error) == SOUK_OK;
     souk_import_close(job->stream);
     job->stream = NULL;
-    if (fine) {
+    if (fine && !job->continued) {
         progress_end(&job->progress, import_job_done(job), progress_now_us());
     }
     return fine;
@@ -277,6 +365,16 @@ void import_job_reject(struct import_job *job, uint64_t line, const char *reason
 {
     job->bad++;
     rejects_add(&job->rejects, line, reason, message, NULL);
+}
+
+void import_job_reject_row(struct import_job *job, const struct row *row,
+                           const char *reason)
+{
+    job->bad++;
+    buffer_clear(&job->text);
+    table_write_row(row->source, &job->text);
+    rejects_add(&job->rejects, row->line, reason, row->message,
+                (const char *)job->text.data);
 }
 
 static json_t *import_job_passes(const struct import_job *job)
@@ -347,7 +445,8 @@ static void import_job_say(const struct import_job *job, const struct import_pas
                 all->refused == 0
                     ? "nothing changed: this file was already imported\n"
                     : "nothing changed: the rest of this file was already imported\n");
-        if (strcmp(job->passes[0].name, "stock") == 0) {
+        if (job->pass_count == 1 && job->reader != NULL &&
+            strcmp(job->passes[0].name, "events") != 0) {
             fprintf(stderr, "souk: its values were not written again, so later changes "
                             "are kept. To write them again, pass --again NAME\n");
         }
@@ -372,6 +471,8 @@ static json_t *import_job_summary(struct import_job *job)
     output_number(summary, "rows_per_s",
                   seconds > 0 ? (int64_t)((double)all.rows / seconds) : 0);
     json_object_set_new(summary, "passes", import_job_passes(job));
+    warnings_output(&job->warnings, summary);
+    warnings_print(&job->warnings, true);
     import_job_say(job, &all, skipped);
     return summary;
 }
@@ -387,9 +488,11 @@ static void import_job_say_refused(const struct import_job *job, uint64_t refuse
     fprintf(
         stderr,
         "souk: %llu %s refused; %s in %s. If a SKU or location was missing, create it "
-        "and run the same command again. Import corrected rows as a separate file\n",
+        "and run the same command again. %s\n",
         (unsigned long long)refused, one ? "row was" : "rows were",
-        one ? "it is" : "they are", job->rejects.path);
+        one ? "it is" : "they are", job->rejects.path,
+        job->reader != NULL ? "Correct other rows in that file, and import it"
+                            : "Import corrected rows as a separate file");
 }
 
 enum command_exit import_job_report(struct import_job *job)

@@ -13,6 +13,8 @@
 #include "client/cli/core/progress.h"
 #include "client/cli/formats/source.h"
 #include "client/cli/import/rejects.h"
+#include "client/cli/import/stream_text.h"
+#include "client/cli/reader/file_reader.h"
 #include "shard/base/arena.h"
 
 enum {
@@ -22,10 +24,11 @@ enum {
     IMPORT_AGAIN_NAME_MAX = 32,
     IMPORT_AGAIN_BYTES = 48,
     IMPORT_MESSAGE_BYTES_MAX = 2 * 1024 * 1024, /* strings of one batch */
+    IMPORT_DROPPED_BYTES_MAX = 64 * 1024,
 };
 
 /* Why a line with nothing in it is no row. */
-#define IMPORT_SKIP_EMPTY "empty lines"
+#define IMPORT_SKIP_EMPTY READER_SKIP_EMPTY
 
 struct import_pass {
     const char *name; /* "events" */
@@ -43,6 +46,8 @@ struct import_job {
     char digest[SOURCE_DIGEST_TEXT_BYTES + 1];
     int64_t batch;
     int64_t outage_ms;
+    struct file_reader *reader; /* NULL for the data sets that are no tables */
+    struct warnings warnings;
     struct rejects rejects;
     const char *rejects_error; /* why its file cannot be made, NULL */
     struct progress progress;
@@ -61,9 +66,11 @@ struct import_job {
 
     char again[IMPORT_AGAIN_BYTES];
     const char *prefix;  /* of the passes' names in import ids; NULL: none */
+    uint64_t variant;    /* in import ids: another reading of the same file; 0: none */
     unsigned line_shift; /* rows are numbered line << line_shift plus something */
 
     bool outage_told; /* callback thread */
+    bool continued;   /* import_job_resume follows the next import_job_end */
     bool derived;     /* of the passes that begin now */
     uint64_t bad;     /* rows of the file that were not even sent */
 
@@ -74,6 +81,10 @@ struct import_job {
     pthread_mutex_t mutex; /* the passes: callbacks count into the last one */
     struct import_pass passes[IMPORT_PASSES_MAX];
     size_t pass_count;
+    struct stream_texts
+        texts; /* of unacknowledged rows, each after its number; under `mutex` */
+    struct buffer text;
+    size_t text_bytes; /* of the batch at hand */
 };
 
 /*
@@ -88,6 +99,16 @@ void import_job_close(struct import_job *job);
 bool import_job_begin(struct import_job *job, const char *pass, uint64_t total);
 bool import_job_add(struct import_job *job, const struct souk_import_row *row);
 bool import_job_end(struct import_job *job);
+/* import_job_add for a row of the reader, whose text goes to the rejects if it is refused. */
+bool import_job_add_row(struct import_job *job, const struct souk_import_row *record,
+                        const struct table_row *source);
+/* For a row that was converted in `arena` and not added. */
+bool import_job_drop(struct import_job *job);
+/* After import_job_end: continues that pass under the id of another `variant`. */
+bool import_job_resume(struct import_job *job);
+/* Reports how a pass of the reader failed, if it did, after so many rows; the exit code. */
+enum command_exit import_job_read(struct import_job *job, enum status status,
+                                  uint64_t rows, const struct problem *problem);
 /* What import_job_begin or _add or _end could not do, said; the exit code. */
 enum command_exit import_job_failed(struct import_job *job);
 
@@ -96,6 +117,8 @@ void import_job_skip(struct import_job *job, const char *reason);
 /* A row that is wrong. */
 void import_job_reject(struct import_job *job, uint64_t line, const char *reason,
                        const char *message);
+void import_job_reject_row(struct import_job *job, const struct row *row,
+                           const char *reason);
 /*
  * Says and shows what came of it all; the exit code. The rows of the file are those
  * applied, known before, refused and skipped.
@@ -105,7 +128,11 @@ enum command_exit import_job_report(struct import_job *job);
 /* Strings of the row being added, until it is sent. */
 const char *import_job_text(struct import_job *job, const char *text);
 
-/* The importers: each reads the file twice, first to know it whole. */
+/* Asks the cluster. False: `error` says why not. */
+bool import_feature_level(struct souk_client *client, int64_t outage_ms,
+                          uint32_t *out_level, struct souk_error *error);
+
+/* The importers: each reads the file at least twice, first to know it whole. */
 enum command_exit import_retail(struct import_job *job);
 enum command_exit import_souk(struct import_job *job, const char *kind);
 enum command_exit import_sets(struct import_job *job, const char *kind);

@@ -1,432 +1,494 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/import/import_record.h"
 
+#include <ctype.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "client/cli/core/output.h"
 #include "client/cli/core/text.h"
 #include "client/cli/import/import_value.h"
+#include "client/cli/reader/mapping.h"
+#include "shard/base/feature_level.h"
+#include "shard/base/hash.h"
+#include "shard/base/identifier.h"
 
 enum {
     IMPORT_EXPONENT_MAX = 9,
+    IMPORT_LOCATION_KEY_BYTES = 2 + ROW_TEXT_BYTES_MAX,
 };
 
-/* The columns of each kind. What export writes and no import can bring (units that holds
- * have, what follows from others) is known and passed over. */
-static const struct {
-    const char *name;
-    const char *columns[IMPORT_COLUMNS_MAX];
-    unsigned required; /* so many of the first */
-    bool attributes;   /* further columns are attributes */
-} import_kinds[IMPORT_KINDS] = {
-    {"locations",
-     {"location_id", "name", "type", "address", "time_zone", "latitude", "longitude",
-      "channels"},
-     1,
-     false},
-    {"products", {"product_id", "name", "brand", "category", "axes"}, 1, false},
-    {"catalog",
-     {"sku_id", "name", "state", "brand", "category", "price", "currency", "product_id",
-      "cost", "cost_currency", "unit", "unit_exponent", "gtins", "aliases", "attributes",
-      "options", "embedding"},
-     2,
-     true},
-    {"identifiers", {"identifier", "sku_id"}, 2, false},
-    {"stock",
-     {"sku_id", "location_id", "on_hand", "reference", "damaged", "quality_control",
-      "incoming", "safety_stock", "backorder_limit", "held", "committed", "available"},
-     3,
-     false},
-    {"allotments",
-     {"sku_id", "location_id", "channel", "allotted", "taken", "sold"},
-     4,
-     false},
-    {"customers", {"customer_id", "attributes"}, 1, true},
-    {"events",
-     {"kind", "sku_id", "customer_id", "visitor_id", "event_id", "session_id", "quantity",
-      "price", "currency", "time", "detail", "location_id"},
-     2,
-     false},
+/* clang-format off */
+#define MUST(name, synonyms) {name, SCHEMA_REQUIRED, synonyms}
+#define ALSO(name, synonyms) {name, SCHEMA_OPTIONAL, synonyms}
+#define MAY(name) {name, SCHEMA_OPTIONAL, NULL}
+
+/* Where other columns are attributes, only the id and the name have synonyms: any further one
+ * would turn an attribute into a field. Stock has fields that only an export fills. */
+static const struct schema import_schemas[IMPORT_KINDS] = {
+    {.kind = "locations", .fields = {
+        MUST("location_id", SCHEMA_LOCATION "|source_code|code|id"), ALSO("name", "location_name"), MAY("type"),
+        MAY("address"), MAY("time_zone"), ALSO("latitude", "lat"), ALSO("longitude", "lon|lng"), MAY("channels")}},
+    {.kind = "products", .fields = {
+        MUST("product_id", "handle|id"), ALSO("name", "title|product_name"), ALSO("brand", "vendor"),
+        ALSO("category", "category_path"), MAY("axes")}},
+    {.kind = "catalog", .attributes = true, .fields = {
+        MUST("sku_id", SCHEMA_SKU "|id"), ALSO("name", "title|product_name|item_name"), MAY("state"), MAY("brand"),
+        MAY("category"), MAY("price"), MAY("currency"), MAY("product_id"), MAY("cost"), MAY("cost_currency"),
+        MAY("unit"), MAY("unit_exponent"), MAY("gtins"), MAY("aliases"), MAY("attributes"), MAY("options"),
+        MAY("embedding")}},
+    {.kind = "identifiers", .fields = {MUST("identifier", "alias|gtin|barcode"), MUST("sku_id", SCHEMA_SKU)}},
+    {.kind = "stock", .fields = {
+        MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
+        MUST("on_hand", "quantity_on_hand|qty_on_hand|quantity|qty|stock|stock_quantity"), MAY("reference"),
+        MAY("damaged"), MAY("quality_control"), MAY("incoming"), MAY("safety_stock"), MAY("backorder_limit"),
+        MAY("held"), MAY("committed"), MAY("available")}},
+    {.kind = "allotments", .fields = {
+        MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION), MUST("channel", NULL),
+        MUST("allotted", NULL), MAY("taken"), MAY("sold")}},
+    {.kind = "customers", .attributes = true, .fields = {
+        MUST("customer_id", "user_id|id|email"), MAY("personalization_consent"), MAY("evidence_consent"),
+        MAY("attributes")}},
+    {.kind = "events", .fields = {
+        MUST("kind", "event_type|event|event_name|action|type"), MUST("sku_id", SCHEMA_SKU "|product_id"),
+        {"customer_id", SCHEMA_EITHER, "user_id|customer|email"}, {"visitor_id", SCHEMA_EITHER, "anonymous_id|visitor"},
+        MAY("event_id"), ALSO("session_id", "session|user_session|order_id|order_number"), ALSO("quantity", "qty"),
+        ALSO("price", "unit_price"), MAY("currency"), ALSO("time", SCHEMA_TIME), MAY("detail"),
+        ALSO("location_id", "store_id")}},
 };
+/* clang-format on */
 
 enum import_kind import_kind_of(const char *name)
 {
     enum import_kind kind = IMPORT_LOCATIONS;
-    while (strcmp(import_kinds[kind].name, name) != 0) {
+    while (strcmp(import_schemas[kind].kind, name) != 0) {
         kind++;
     }
     return kind;
 }
 
-/* -1: there is none. */
-int import_record_place(const struct import_record *record, const char *name)
+const struct schema *import_schema(enum import_kind kind)
 {
-    const char *const *columns = import_kinds[record->kind].columns;
-    for (unsigned i = 0; i < IMPORT_COLUMNS_MAX && columns[i] != NULL; i++) {
-        if (strcmp(columns[i], name) == 0) {
-            return record->places[i];
+    return &import_schemas[kind];
+}
+
+/* --- Masks ------------------------------------------------------------------------------ */
+
+/* Whether a field is written. One without a column is not. A blank cell clears a field,
+ * except one that cannot be empty. */
+static bool import_writes(struct row *row, const char *field)
+{
+    static const char *const kept[] = {"name", "state", "type"};
+    static const char *const never[] = {"currency", "cost_currency",
+                                        "personalization_consent", "evidence_consent",
+                                        "deleted"};
+    for (size_t i = 0; i < sizeof never / sizeof never[0]; i++) {
+        if (strcmp(field, never[i]) == 0) {
+            return false;
         }
     }
-    return -1;
-}
-
-static bool import_left_alone(struct import_record *record, const char *column)
-{
-    return record->changes && import_field(record, column) == NULL &&
-           (strcmp(column, "name") == 0 || strcmp(column, "state") == 0);
-}
-
-/* What a file has no column for stays as it is: pairs of a column and the field it fills. */
-static void import_mask(struct import_record *record, const char *const fields[][2],
-                        size_t count)
-{
-    const char *const *columns = import_kinds[record->kind].columns;
-    record->mask_count = 0;
-    for (size_t i = 0; i < count; i++) {
-        unsigned column = 0;
-        while (strcmp(columns[column], fields[i][0]) != 0) {
-            column++;
-        }
-        if ((record->places[column] >= 0 && !import_left_alone(record, fields[i][0])) ||
-            (record->attribute_count > 0 && strcmp(fields[i][0], "attributes") == 0)) {
-            record->mask[record->mask_count++] = fields[i][1];
+    for (size_t i = 0; i < sizeof kept / sizeof kept[0]; i++) {
+        if (strcmp(field, kept[i]) == 0) {
+            return row_value(row, field) != NULL;
         }
     }
-    record->out.update_mask = arena_copy(record->arena, record->mask,
-                                         record->mask_count * sizeof record->mask[0]);
-    record->out.update_mask_count = record->mask_count;
+    return true;
 }
 
-static bool import_location_row(struct import_record *record)
+static const char *import_mask_path(const char *field)
 {
-    static const char *const fields[][2] = {{"location_id", "location_id"},
-                                            {"name", "name"},
-                                            {"type", "type"},
-                                            {"address", "address"},
-                                            {"time_zone", "time_zone"},
-                                            {"latitude", "latitude_e7"},
-                                            {"longitude", "longitude_e7"},
-                                            {"channels", "channels"}};
-    static const char *const types[] = {"unspecified", "warehouse", "store",
+    static const char *const paths[][2] = {{"category", "category_path"},
+                                           {"latitude", "latitude_e7"},
+                                           {"longitude", "longitude_e7"}};
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+        if (strcmp(field, paths[i][0]) == 0) {
+            return paths[i][1];
+        }
+    }
+    return field;
+}
+
+/* The column `attributes` replaces all attributes; any other column writes only its own. */
+static void import_mask(const struct import_rules *rules, struct row *row,
+                        struct souk_import_row *out)
+{
+    const char *mask[SCHEMA_FIELDS_MAX + ROW_ATTRIBUTES_MAX];
+    size_t count = 0,
+           singly = row_has_column(row, "attributes") ? 0 : row->attribute_count;
+    for (size_t i = 0; row->schema->fields[i].name != NULL; i++) {
+        const char *field = row->schema->fields[i].name;
+        if ((row->values[i] != NULL && import_writes(row, field)) ||
+            (row->option_count > 0 && row->values[i] == NULL &&
+             strcmp(field, "options") == 0)) {
+            mask[count++] = import_mask_path(field);
+        }
+    }
+    if (singly > 0 && rules->feature_level < FEATURE_LEVEL_2) {
+        row_warn(row, "all attributes are replaced by those of the row, until souk "
+                      "cluster finalize ends the upgrade");
+        mask[count++] = "attributes";
+        singly = 0;
+    }
+    for (size_t i = 0; i < singly; i++) {
+        size_t size = sizeof "attributes." + strlen(row->attributes[i].name);
+        char *path = arena_alloc(row->arena, size);
+        snprintf(path, size, "attributes.%s", row->attributes[i].name);
+        mask[count++] = path;
+    }
+    out->update_mask = arena_copy(row->arena, mask, count * sizeof mask[0]);
+    out->update_mask_count = count;
+}
+
+/* --- The catalogue ---------------------------------------------------------------------- */
+
+static bool import_location_row(struct import_rules *rules, struct row *row,
+                                struct souk_import_row *out)
+{
+    static const char *const types[] = {"unspecified", "warehouse", "store|shop",
                                         "supplier",    "transit",   NULL};
-    struct souk_location *location = &record->out.record.location;
+    struct souk_location *location = &out->record.location;
     unsigned type = SOUK_LOCATION_WAREHOUSE;
-    record->out.kind = SOUK_IMPORT_LOCATION;
-    if (!import_choice(record, "type", types, &type)) {
+    out->kind = SOUK_IMPORT_LOCATION;
+    if (!row_choice(row, "type", types, &type)) {
         return false;
     }
     location->type = (enum souk_location_type)type;
-    import_mask(record, fields, sizeof fields / sizeof fields[0]);
-    return import_id(record, "location_id", true, &location->location_id) &&
-           import_words(record, "name", &location->name) &&
-           import_words(record, "address", &location->address) &&
-           import_words(record, "time_zone", &location->time_zone) &&
-           import_degrees(record, location) &&
-           import_ids(record, "channels", &location->channels, &location->channel_count);
+    import_mask(rules, row, out);
+    return row_id(row, "location_id", true, &location->location_id) &&
+           row_text(row, "name", &location->name) &&
+           row_text(row, "address", &location->address) &&
+           row_text(row, "time_zone", &location->time_zone) &&
+           import_degrees(row, location) &&
+           import_ids(row, "channels", &location->channels, &location->channel_count);
 }
 
-static bool import_category(struct import_record *record, const char *const **out_path,
-                            size_t *out_count)
+static bool import_product_row(struct import_rules *rules, struct row *row,
+                               struct souk_import_row *out)
 {
-    const char *category = import_field(record, "category");
-    const char *const *kept;
-    size_t count = 0;
-    char *rest;
-    if (category == NULL) {
-        return true;
-    }
-    if (import_json_list(record, category, record->path, IMPORT_PATH_MAX, &count)) {
-        rest = NULL;
-    } else if (import_words(record, "category", &category)) {
-        rest = arena_string(record->arena, category);
-    } else {
-        return false;
-    }
-    while (rest != NULL) {
-        char *part = strsep(&rest, "/");
-        if (*part != '\0' && count == IMPORT_PATH_MAX) {
-            return import_bad(record, "category", "deeper than 32");
-        }
-        if (*part != '\0') {
-            record->path[count++] = part;
-        }
-    }
-    kept = arena_copy(record->arena, record->path, count * sizeof *kept);
-    *out_path = kept;
-    *out_count = count;
-    return true;
+    struct souk_product *product = &out->record.product;
+    out->kind = SOUK_IMPORT_PRODUCT;
+    import_mask(rules, row, out);
+    return row_id(row, "product_id", true, &product->product_id) &&
+           row_text(row, "name", &product->name) &&
+           row_text(row, "brand", &product->brand) &&
+           import_category(row, &product->category_path, &product->category_count) &&
+           import_axes(row, product);
 }
 
-static bool import_product_row(struct import_record *record)
+static bool import_identifier_row(struct import_rules *rules, struct row *row,
+                                  struct souk_import_row *out)
 {
-    static const char *const fields[][2] = {{"product_id", "product_id"},
-                                            {"name", "name"},
-                                            {"brand", "brand"},
-                                            {"category", "category_path"},
-                                            {"axes", "axes"}};
-    struct souk_product *product = &record->out.record.product;
-    record->out.kind = SOUK_IMPORT_PRODUCT;
-    import_mask(record, fields, sizeof fields / sizeof fields[0]);
-    return import_id(record, "product_id", true, &product->product_id) &&
-           import_words(record, "name", &product->name) &&
-           import_words(record, "brand", &product->brand) &&
-           import_category(record, &product->category_path, &product->category_count) &&
-           import_axes(record, product);
+    (void)rules;
+    out->kind = SOUK_IMPORT_IDENTIFIER;
+    return row_id(row, "identifier", true, &out->record.identifier.identifier) &&
+           row_id(row, "sku_id", true, &out->record.identifier.sku_id);
 }
 
-static bool import_identifier_row(struct import_record *record)
-{
-    struct souk_identifier *identifier = &record->out.record.identifier;
-    record->out.kind = SOUK_IMPORT_IDENTIFIER;
-    return import_id(record, "identifier", true, &identifier->identifier) &&
-           import_id(record, "sku_id", true, &identifier->sku_id);
-}
-
-static void import_catalog_mask(struct import_record *record)
-{
-    static const char *const fields[][2] = {{"sku_id", "sku_id"},
-                                            {"name", "name"},
-                                            {"state", "state"},
-                                            {"brand", "brand"},
-                                            {"category", "category_path"},
-                                            {"price", "price"},
-                                            {"product_id", "product_id"},
-                                            {"cost", "cost"},
-                                            {"unit", "unit"},
-                                            {"unit_exponent", "unit_exponent"},
-                                            {"gtins", "gtins"},
-                                            {"aliases", "aliases"},
-                                            {"attributes", "attributes"},
-                                            {"options", "options"},
-                                            {"embedding", "embedding"}};
-    import_mask(record, fields, sizeof fields / sizeof fields[0]);
-}
-
-/* What else a variant has. */
-static bool import_catalog_more(struct import_record *record, struct souk_sku *sku)
+static bool import_catalog_more(struct import_rules *rules, struct row *row,
+                                struct souk_sku *sku)
 {
     int64_t exponent = 0;
-    if (!import_number(record, "unit_exponent", 0, &exponent)) {
+    if (!row_number(row, "unit_exponent", 0, &exponent)) {
         return false;
     }
     if (exponent > IMPORT_EXPONENT_MAX) {
-        return import_bad(record, "unit_exponent", "0 to 9");
+        return row_unwanted(row, "unit_exponent", "0 to 9");
     }
     sku->unit_exponent = (uint32_t)exponent;
-    return import_id(record, "product_id", false, &sku->product_id) &&
-           import_price(record, "cost", "cost_currency", &sku->cost) &&
-           import_words(record, "unit", &sku->unit) &&
-           import_ids(record, "gtins", &sku->gtins, &sku->gtin_count) &&
-           import_ids(record, "aliases", &sku->aliases, &sku->alias_count) &&
-           import_options(record, sku) && import_embedding(record, sku);
+    if (row_value(row, "cost") != NULL && row_value(row, "cost_currency") == NULL) {
+        row_set(row, "cost_currency",
+                sku->price.currency[0] != '\0' ? sku->price.currency
+                                               : row_value(row, "currency"));
+        row->tolerated = true;
+    }
+    return row_id(row, "product_id", false, &sku->product_id) &&
+           import_price(rules, row, "cost", "cost_currency", &sku->cost) &&
+           row_text(row, "unit", &sku->unit) &&
+           import_ids(row, "gtins", &sku->gtins, &sku->gtin_count) &&
+           import_ids(row, "aliases", &sku->aliases, &sku->alias_count) &&
+           import_options(row, sku) && import_embedding(row, sku);
 }
 
-static bool import_catalog_row(struct import_record *record)
+static bool import_catalog_row(struct import_rules *rules, struct row *row,
+                               struct souk_import_row *out)
 {
-    static const char *const states[] = {"active", "draft", "retired", NULL};
+    static const char *const states[] = {"active|enabled|published|unlisted", "draft",
+                                         "retired|archived|discontinued", NULL};
     static const enum souk_sku_state values[] = {SOUK_SKU_ACTIVE, SOUK_SKU_DRAFT,
                                                  SOUK_SKU_RETIRED};
-    struct souk_sku *sku = &record->out.record.sku;
+    struct souk_sku *sku = &out->record.sku;
     unsigned state = 0;
-    record->out.kind = SOUK_IMPORT_SKU;
-    if (!import_choice(record, "state", states, &state)) {
+    out->kind = SOUK_IMPORT_SKU;
+    if (!row_id(row, "sku_id", true, &sku->sku_id) ||
+        !row_choice(row, "state", states, &state) || !row_text(row, "name", &sku->name) ||
+        !row_text(row, "brand", &sku->brand) ||
+        !import_category(row, &sku->category_path, &sku->category_count) ||
+        !import_price(rules, row, "price", "currency", &sku->price) ||
+        !import_attributes(row, &sku->attributes, &sku->attribute_count) ||
+        !import_catalog_more(rules, row, sku)) {
         return false;
     }
     sku->state = values[state];
-    /* Most likely a slip; but a copy of a SKU without a name says its state. */
-    if (!record->changes && import_field(record, "name") == NULL &&
-        import_field(record, "state") == NULL) {
-        return import_bad(record, "name", "is missing");
+    import_mask(rules, row, out);
+    /* A row without a name updates a SKU, as in a price list. One that creates a nameless SKU
+     * says its state, as an export does. */
+    if (rules->changes || row_value(row, "name") != NULL ||
+        row_value(row, "state") != NULL) {
+        return true;
     }
-    import_catalog_mask(record);
-    return import_id(record, "sku_id", true, &sku->sku_id) &&
-           import_words(record, "name", &sku->name) &&
-           import_words(record, "brand", &sku->brand) &&
-           import_category(record, &sku->category_path, &sku->category_count) &&
-           import_price(record, "price", "currency", &sku->price) &&
-           import_attributes(record, &sku->attributes, &sku->attribute_count) &&
-           import_catalog_more(record, sku);
+    if (out->update_mask_count <= 1 ||
+        (row_has_column(row, "name") && sku->price.currency[0] == '\0')) {
+        return row_bad(row, "name", "is missing");
+    }
+    row->wide = true; /* the etag needs the same feature level */
+    sku->etag = "*";
+    return true;
 }
 
-/* A bucket that the row names. */
-static bool import_bucket(struct import_record *record, const char *column, bool *out_set,
+/* --- Stock ------------------------------------------------------------------------------ */
+
+static void import_location_key(char prefix, const char *text,
+                                char out[IMPORT_LOCATION_KEY_BYTES])
+{
+    snprintf(out, IMPORT_LOCATION_KEY_BYTES, "%c%s", prefix, text);
+    for (char *at = out; prefix == 'n' && *at != '\0'; at++) {
+        *at = (char)tolower((unsigned char)*at);
+    }
+}
+
+void import_rules_locate(struct import_rules *rules, const struct souk_location *location)
+{
+    const char *const names[] = {location->location_id, location->name};
+    char key[IMPORT_LOCATION_KEY_BYTES];
+    json_t *id = json_string(location->location_id);
+    rules->locations = rules->locations != NULL ? rules->locations : json_object();
+    import_location_key('i', location->location_id, key);
+    json_object_set(rules->locations, key, id);
+    for (size_t i = 0; i < 2; i++) {
+        json_t *other;
+        import_location_key('n', names[i], key);
+        other = json_object_get(rules->locations, key);
+        json_object_set(rules->locations, key,
+                        other == NULL || other == id ? id : json_null());
+    }
+    json_decref(id);
+}
+
+/* Shop systems call a location by its name. */
+static bool import_location_id(const struct import_rules *rules, struct row *row,
+                               const char **out_id)
+{
+    char key[IMPORT_LOCATION_KEY_BYTES];
+    const char *named;
+    if (!row_id(row, "location_id", true, out_id)) {
+        return false;
+    }
+    import_location_key('i', *out_id, key);
+    if (json_object_get(rules->locations, key) != NULL) {
+        return true;
+    }
+    import_location_key('n', *out_id, key);
+    named = json_string_value(json_object_get(rules->locations, key));
+    *out_id = named != NULL ? named : *out_id;
+    return true;
+}
+
+static bool import_bucket(struct row *row, const char *field, bool *out_set,
                           int64_t *out_units)
 {
-    *out_set = import_field(record, column) != NULL;
-    return import_number(record, column, 0, out_units);
+    *out_set = row_value(row, field) != NULL;
+    return row_number(row, field, 0, out_units);
 }
 
-static bool import_stock_row(struct import_record *record)
+static bool import_on_hand(const struct import_rules *rules, struct row *row,
+                           int64_t *out_units)
 {
-    struct souk_import_stock *stock = &record->out.record.stock;
-    record->out.kind = SOUK_IMPORT_STOCK;
-    if (import_field(record, "on_hand") == NULL) {
-        return import_bad(record, "on_hand", "is missing");
+    bool zero =
+        rules->negative == IMPORT_NEGATIVE_ZERO ||
+        (rules->negative == IMPORT_NEGATIVE_BY_FORMAT && row->mapping->vendor != NULL);
+    if (row_value(row, "on_hand") == NULL) {
+        return row_bad(row, "on_hand", "is missing");
     }
-    return import_id(record, "sku_id", true, &stock->sku_id) &&
-           import_id(record, "location_id", true, &stock->location_id) &&
-           import_number(record, "on_hand", 0, &stock->on_hand) &&
-           import_words(record, "reference", &stock->reference) &&
-           import_bucket(record, "damaged", &stock->set_damaged, &stock->damaged) &&
-           import_bucket(record, "quality_control", &stock->set_quality_control,
+    if (!row_number(row, "on_hand", INT64_MIN, out_units)) {
+        return false;
+    }
+    if (*out_units >= 0) {
+        return true;
+    }
+    if (!zero) {
+        return row_bad(row, "on_hand",
+                       "a whole number from 0 to %" PRId64 ", not '%" PRId64
+                       "'; --negative zero "
+                       "imports negative stock as 0",
+                       INT64_MAX, *out_units);
+    }
+    row_warn(row, "negative stock is imported as 0; --negative reject rejects such rows");
+    row->tolerated = true;
+    *out_units = 0;
+    return true;
+}
+
+static bool import_stock_row(struct import_rules *rules, struct row *row,
+                             struct souk_import_row *out)
+{
+    struct souk_import_stock *stock = &out->record.stock;
+    out->kind = SOUK_IMPORT_STOCK;
+    return row_id(row, "sku_id", true, &stock->sku_id) &&
+           import_location_id(rules, row, &stock->location_id) &&
+           import_on_hand(rules, row, &stock->on_hand) &&
+           row_text(row, "reference", &stock->reference) &&
+           import_bucket(row, "damaged", &stock->set_damaged, &stock->damaged) &&
+           import_bucket(row, "quality_control", &stock->set_quality_control,
                          &stock->quality_control) &&
-           import_bucket(record, "incoming", &stock->set_incoming, &stock->incoming) &&
-           import_bucket(record, "safety_stock", &stock->set_safety_stock,
+           import_bucket(row, "incoming", &stock->set_incoming, &stock->incoming) &&
+           import_bucket(row, "safety_stock", &stock->set_safety_stock,
                          &stock->safety_stock) &&
-           import_bucket(record, "backorder_limit", &stock->set_backorder_limit,
+           import_bucket(row, "backorder_limit", &stock->set_backorder_limit,
                          &stock->backorder_limit);
 }
 
-static bool import_allotment_row(struct import_record *record)
+static bool import_allotment_row(struct import_rules *rules, struct row *row,
+                                 struct souk_import_row *out)
 {
-    struct souk_import_allotment *row = &record->out.record.allotment;
-    struct souk_stock_allotment *allotment = &row->allotment;
-    const char *allotted = import_field(record, "allotted");
-    record->out.kind = SOUK_IMPORT_ALLOTMENT;
-    if (import_field(record, "channel") == NULL) {
-        return import_bad(record, "channel", "is missing");
+    struct souk_import_allotment *record = &out->record.allotment;
+    struct souk_stock_allotment *allotment = &record->allotment;
+    const char *allotted = row_value(row, "allotted");
+    out->kind = SOUK_IMPORT_ALLOTMENT;
+    if (row_value(row, "channel") == NULL) {
+        return row_bad(row, "channel", "is missing");
     }
     if (allotted == NULL ||
         !text_allotted(allotted, &allotment->units, &allotment->share)) {
-        return import_bad(record, "allotted", "units like 20, or a share like 12.5%");
+        row->tolerated = true;
+        if (allotted == NULL ||
+            (strchr(allotted, '%') != NULL
+                 ? !text_allotted(import_pointed(row, allotted), &allotment->units,
+                                  &allotment->share)
+                 : !row_number(row, "allotted", 0, &allotment->units))) {
+            return !row->ambiguous &&
+                   row_unwanted(row, "allotted", "units like 20, or a share like 12.5%");
+        }
     }
-    return import_id(record, "sku_id", true, &row->sku_id) &&
-           import_id(record, "location_id", true, &row->location_id) &&
-           import_words(record, "channel", &allotment->channel) &&
-           import_number(record, "taken", 0, &allotment->taken) &&
-           import_number(record, "sold", 0, &allotment->sold);
+    return row_id(row, "sku_id", true, &record->sku_id) &&
+           import_location_id(rules, row, &record->location_id) &&
+           row_text(row, "channel", &allotment->channel) &&
+           row_number(row, "taken", 0, &allotment->taken) &&
+           row_number(row, "sold", 0, &allotment->sold);
 }
 
-static bool import_customer_row(struct import_record *record)
-{
-    struct souk_customer *customer = &record->out.record.customer;
-    record->out.kind = SOUK_IMPORT_CUSTOMER;
-    return import_id(record, "customer_id", true, &customer->customer_id) &&
-           import_attributes(record, &customer->attributes, &customer->attribute_count);
-}
+/* --- Customers -------------------------------------------------------------------------- */
 
-static bool import_event_row(struct import_record *record)
+static bool import_customer_row(struct import_rules *rules, struct row *row,
+                                struct souk_import_row *out)
 {
-    struct souk_event *event = &record->out.record.event;
-    const char *kind = import_field(record, "kind");
-    const char *time = import_field(record, "time");
-    record->out.kind = SOUK_IMPORT_EVENT;
-    event->quantity = 1;
-    if (kind == NULL || !output_event_parse(kind, &event->kind)) {
-        return import_bad(record, "kind", "no such kind of event");
+    struct souk_customer *customer = &out->record.customer;
+    bool personalization = true, evidence = true;
+    out->kind = SOUK_IMPORT_CUSTOMER;
+    customer->consent_given = row_value(row, "personalization_consent") != NULL;
+    if (customer->consent_given != (row_value(row, "evidence_consent") != NULL)) {
+        return row_bad(
+            row, customer->consent_given ? "evidence_consent" : "personalization_consent",
+            "is missing; consent is written whole, so give both kinds or neither");
     }
-    if (time != NULL && !text_time_ms(time, &event->occurred_time_ms)) {
-        return import_bad(record, "time", "not UTC like 2025-11-30T08:26:00Z");
-    }
-    if (!import_id(record, "customer_id", false, &event->customer_id) ||
-        !import_id(record, "visitor_id", false, &event->visitor_id) ||
-        !import_id(record, "event_id", false, &event->event_id) ||
-        !import_id(record, "session_id", false, &event->session_id) ||
-        !import_id(record, "sku_id", false, &event->sku_id) ||
-        !import_number(record, "quantity", 1, &event->quantity) ||
-        !import_price(record, "price", "currency", &event->price) ||
-        !import_words(record, "detail", &event->detail) ||
-        !import_id(record, "location_id", false, &event->location_id)) {
+    if (!row_id(row, "customer_id", true, &customer->customer_id) ||
+        !row_flag(row, "personalization_consent", &personalization) ||
+        !row_flag(row, "evidence_consent", &evidence) ||
+        !import_attributes(row, &customer->attributes, &customer->attribute_count)) {
         return false;
     }
-    if ((event->customer_id == NULL) == (event->visitor_id == NULL)) {
-        return import_bad(record, "customer_id", "one of customer_id and visitor_id");
+    customer->personalization_withdrawn = !personalization;
+    customer->evidence_withdrawn = !evidence;
+    if (rules->feature_level >= FEATURE_LEVEL_2) {
+        import_mask(rules, row, out);
+    } else {
+        row_warn(row, "all attributes are replaced by those of the row, until souk "
+                      "cluster finalize ends the upgrade");
     }
     return true;
 }
 
-bool import_record_convert(struct import_record *record, const struct csv_row *row)
+/* Event and session ids are printable ASCII. Any other text is kept as its hash. */
+static void import_label(struct row *row, const char *field, size_t bytes_max,
+                         const char **out_label)
 {
-    static bool (*const converters[IMPORT_KINDS])(struct import_record *) = {
+    const char *text = row_value(row, field);
+    char hashed[REQUEST_ID_BYTES_MAX + 1];
+    bool fits;
+    if (text == NULL) {
+        return;
+    }
+    fits = strlen(text) <= bytes_max;
+    for (const char *at = text; *at != '\0'; at++) {
+        fits = fits && *at > ' ' && *at <= '~';
+    }
+    if (!fits) {
+        snprintf(hashed, sizeof hashed, "hash:%016" PRIx64,
+                 hash64(slice_from_string(text), 0));
+    }
+    row->tolerated =
+        row->tolerated || !fits || !identifier_plain(slice_from_string(text));
+    *out_label = arena_string(row->arena, fits ? text : hashed);
+}
+
+static bool import_event_row(struct import_rules *rules, struct row *row,
+                             struct souk_import_row *out)
+{
+    /* In the order of enum souk_event_kind. */
+    static const char *const kinds[] = {
+        "view|read|watch|page_view|view_item|product_view|product_viewed|detail_page_"
+        "view|pv",
+        "search",
+        "cart_add|add_to_cart|cart|product_added",
+        "cart_remove|remove_from_cart|product_removed",
+        "wishlist|add_to_wishlist|like|star|favorite|favourite|fav",
+        "purchase|purchased|buy|order|order_completed|transaction",
+        "return|refund",
+        "rating|rate|review",
+        "impression",
+        "click|select_item",
+        "dismiss|dislike",
+        "store_visit",
+        NULL};
+    struct souk_event *event = &out->record.event;
+    unsigned kind = 0;
+    out->kind = SOUK_IMPORT_EVENT;
+    event->quantity = 1;
+    if (row_value(row, "kind") == NULL) {
+        return row_bad(row, "kind", "is missing");
+    }
+    if (!row_choice(row, "kind", kinds, &kind) ||
+        !row_time(row, "time", &event->occurred_time_ms) ||
+        !row_id(row, "customer_id", false, &event->customer_id) ||
+        (event->customer_id == NULL &&
+         !row_id(row, "visitor_id", false, &event->visitor_id)) ||
+        !row_id(row, "sku_id", false, &event->sku_id) ||
+        !row_number(row, "quantity", 1, &event->quantity) ||
+        !import_price(rules, row, "price", "currency", &event->price) ||
+        !row_text(row, "detail", &event->detail) ||
+        !row_id(row, "location_id", false, &event->location_id)) {
+        return false;
+    }
+    event->kind = (enum souk_event_kind)(SOUK_EVENT_VIEW + kind);
+    import_label(row, "event_id", REQUEST_ID_BYTES_MAX, &event->event_id);
+    import_label(row, "session_id", IDENTIFIER_BYTES_MAX, &event->session_id);
+    if (event->customer_id != NULL && row_value(row, "visitor_id") != NULL) {
+        row_warn(row, "both a customer and a visitor; the event is the customer's");
+        row->tolerated = true;
+    }
+    return event->customer_id != NULL || event->visitor_id != NULL ||
+           row_bad(row, "customer_id", "is missing, and so is visitor_id");
+}
+
+bool import_record_convert(struct import_rules *rules, struct row *row,
+                           struct souk_import_row *out)
+{
+    static bool (*const converters[IMPORT_KINDS])(struct import_rules *, struct row *,
+                                                  struct souk_import_row *) = {
         import_location_row,   import_product_row, import_catalog_row,
         import_identifier_row, import_stock_row,   import_allotment_row,
         import_customer_row,   import_event_row};
-    record->row = row;
-    memset(&record->out, 0, sizeof record->out);
-    record->message[0] = '\0';
-    record->out.line = record->row->line;
-    return converters[record->kind](record);
-}
-
-bool import_record_id(struct import_record *record, const struct csv_row *row,
-                      const char **out_id)
-{
-    record->row = row;
-    record->message[0] = '\0';
-    return import_id(record, import_kinds[record->kind].columns[0], true, out_id);
-}
-
-static bool import_header_twice(struct import_record *record, const char *name)
-{
-    char shown[TEXT_SHOWN_BYTES];
-    text_show(name, shown);
-    snprintf(record->problem, sizeof record->problem,
-             "the first line names the column '%s' twice", shown);
-    return false;
-}
-
-static bool import_header_attribute(struct import_record *record, const char *name,
-                                    size_t place)
-{
-    if (!import_kinds[record->kind].attributes) {
-        char shown[TEXT_SHOWN_BYTES];
-        text_show(name, shown);
-        snprintf(record->problem, sizeof record->problem,
-                 "unknown column '%s'; see souk import %s --help", shown,
-                 import_kinds[record->kind].name);
-        return false;
-    }
-    for (size_t i = 0; i < record->attribute_count; i++) {
-        if (strcmp(record->attributes[i].name, name) == 0) {
-            return import_header_twice(record, name);
-        }
-    }
-    if (record->attribute_count == IMPORT_ATTRIBUTES_MAX || name[0] == '\0' ||
-        strlen(name) > IDENTIFIER_BYTES_MAX || !text_clean(slice_from_string(name))) {
-        snprintf(record->problem, sizeof record->problem,
-                 "at most %d attribute columns, each with a name of at most %d bytes",
-                 IMPORT_ATTRIBUTES_MAX, IDENTIFIER_BYTES_MAX);
-        return false;
-    }
-    record->attributes[record->attribute_count].place = (int)place;
-    snprintf(record->attributes[record->attribute_count].name,
-             sizeof record->attributes[0].name, "%s", name);
-    record->attribute_count++;
-    return true;
-}
-
-bool import_record_header(struct import_record *record, const struct csv_row *row)
-{
-    const char *const *columns = import_kinds[record->kind].columns;
-    record->attribute_count = 0;
-    for (unsigned i = 0; i < IMPORT_COLUMNS_MAX; i++) {
-        record->places[i] = -1;
-    }
-    for (size_t place = 0; place < row->count; place++) {
-        unsigned i = 0;
-        while (i < IMPORT_COLUMNS_MAX && columns[i] != NULL &&
-               strcmp(columns[i], row->fields[place]) != 0) {
-            i++;
-        }
-        if (i < IMPORT_COLUMNS_MAX && columns[i] != NULL) {
-            if (record->places[i] >= 0) {
-                return import_header_twice(record, columns[i]);
-            }
-            record->places[i] = (int)place;
-        } else if (!import_header_attribute(record, row->fields[place], place)) {
-            return false;
-        }
-    }
-    unsigned required = record->changes ? 1 : import_kinds[record->kind].required;
-    /* A row that names its own columns leaves out what is empty. */
-    for (unsigned i = 0; row->names == NULL && i < required; i++) {
-        if (record->places[i] < 0) {
-            snprintf(record->problem, sizeof record->problem,
-                     "the first line names no column '%s'; see souk import %s --help",
-                     columns[i], import_kinds[record->kind].name);
-            return false;
-        }
-    }
-    return true;
+    memset(out, 0, sizeof *out);
+    out->line = row->line;
+    return converters[rules->kind](rules, row, out);
 }

@@ -1,137 +1,398 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Souk's own files. */
+/*
+ * souk import of locations, products, SKUs, identifiers, stock, allotments, customers and
+ * events. The file is surveyed before anything is sent, so that a notation that only later
+ * rows reveal applies to all rows, and a file that is ambiguous changes nothing.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
-#include "client/cli/import/import_file.h"
+#include "client/cli/import/import_identity.h"
 #include "client/cli/import/import_job.h"
-#include "client/cli/import/import_record.h"
+#include "client/cli/import/import_value.h"
+#include "client/cli/reader/reader_cli.h"
+#include "shard/base/feature_level.h"
+#include "shard/base/hash.h"
 
-struct import_reading {
-    struct import_record record;
-    struct import_job *job;
-    bool sending; /* the second pass */
-    bool failed;  /* job->cli->error says why */
-    bool header_seen;
-    uint64_t rows;
+enum {
+    IMPORT_SURVEYS_MAX = 3,
+    IMPORT_PART_BITS = 10, /* CSV_FIELDS_MAX locations in a line */
 };
 
-/* `good`: its columns are. */
-static bool import_take(struct import_reading *reading, const struct csv_row *row,
-                        bool good)
+/* Options that change what any row means, and those that concern only tolerated rows. */
+static const char import_options_of_all[] =
+    "map|set|ignore|skip|decimal|time-zone|encoding";
+static const char import_options_of_tolerated[] = "replace|date-order|negative|repeated";
+
+enum import_phase {
+    IMPORT_SURVEY,
+    IMPORT_COUNT,
+    IMPORT_SEND,
+};
+
+struct import {
+    struct import_job *job;
+    struct file_reader *reader;
+    struct import_rules rules;
+    struct import_identity identity;
+    bool dry_run;
+    struct preview preview;
+    enum import_phase phase;
+    enum import_lane lane; /* being sent */
+    unsigned lanes;        /* that have rows, as bits */
+    bool reporting;        /* this pass counts skipped and rejected rows */
+    bool vendor;           /* some row is in a shop system's format */
+    uint64_t rows;
+    char refusal[ROW_MESSAGE_BYTES + 96]; /* of the whole file */
+};
+
+/* --- Rows ------------------------------------------------------------------------------- */
+
+static bool import_survey_row(struct import *import, const struct row *row,
+                              const struct souk_import_row *record)
 {
-    if (!good || !import_record_convert(&reading->record, row)) {
-        import_job_reject(reading->job, row->line, "INVALID", reading->record.message);
+    import->rows += row->skip == NULL;
+    if (row->ambiguous && import->refusal[0] == '\0') {
+        snprintf(import->refusal, sizeof import->refusal,
+                 "line %" PRIu64 ": %s. Nothing was imported", row->line, row->message);
+    }
+    if (record == NULL) {
         return true;
     }
-    reading->failed = !import_job_add(reading->job, &reading->record.out);
-    return !reading->failed;
-}
-
-/* A line of JSON is its own first line. */
-static bool import_named_row(struct import_reading *reading, const struct csv_row *row)
-{
-    const struct csv_row names = {.line = row->line,
-                                  .fields = row->names,
-                                  .count = row->count,
-                                  .names = row->names};
-    struct import_record *record = &reading->record;
-    reading->header_seen = true;
-    if (import_record_header(record, &names)) {
-        return true;
-    }
-    snprintf(record->message, sizeof record->message, "%s", record->problem);
-    record->problem[0] = '\0';
-    return false;
-}
-
-static bool import_row(void *context, const struct csv_row *row)
-{
-    struct import_reading *reading = context;
-    if (row->names != NULL) {
-        reading->rows++;
-        if (!reading->sending) {
-            reading->header_seen = true;
-            return true;
-        }
-        return import_take(reading, row, import_named_row(reading, row));
-    }
-    if (!reading->header_seen) {
-        reading->header_seen = true;
-        return import_record_header(&reading->record, row);
-    }
-    reading->rows++;
-    if (!reading->sending) {
-        return true;
-    }
-    return import_take(reading, row, true);
-}
-
-static bool import_bad_row(void *context, uint64_t line, const char *reason)
-{
-    struct import_reading *reading = context;
-    if (reading->sending) {
-        import_job_reject(reading->job, line, "INVALID", reason);
+    import->lanes |= 1U << import_identity_lane(row);
+    import->vendor = import->vendor || row->mapping->vendor != NULL;
+    if (!import_identity_note(&import->identity, record)) {
+        snprintf(import->refusal, sizeof import->refusal,
+                 "more than %d different rows are repeated; split the file", REPEATS_MAX);
+        return false;
     }
     return true;
 }
 
-static void import_blank(void *context, uint64_t line)
+static bool import_send_row(struct import *import, struct row *row,
+                            struct souk_import_row *record)
 {
-    struct import_reading *reading = context;
-    (void)line;
-    if (reading->sending) {
-        import_job_skip(reading->job, IMPORT_SKIP_EMPTY);
+    struct import_job *job = import->job;
+    enum import_lane lane = record != NULL
+                                ? import_identity_settle(&import->identity, row, record)
+                                : IMPORT_LANE_STRICT;
+    const char *reason = "INVALID";
+    if (lane == IMPORT_LANE_WIDE && !row->bad &&
+        import->rules.feature_level < FEATURE_LEVEL_2) {
+        reason = status_name(STATUS_UPGRADE_PENDING);
+        (void)row_bad(
+            row, "row",
+            "an id beyond A-Z a-z 0-9 . _ ~ : -, or a SKU without a name, needs "
+            "a finished upgrade; run souk cluster finalize, then import the file again");
     }
+    if (import->dry_run) {
+        preview_row(&import->preview, row);
+    } else if (row->bad && import->reporting) {
+        import_job_reject_row(job, row, reason);
+    } else if (row->skip != NULL && import->reporting) {
+        import_job_skip(job, row->skip);
+    } else if (record != NULL && !row->bad && row->skip == NULL) {
+        import->lanes |= 1U << lane;
+        record->line = row->line << job->line_shift | row->part;
+        if (lane == import->lane) {
+            return import_job_add_row(job, record, row->source);
+        }
+    }
+    return import_job_drop(job);
 }
 
-static enum command_exit import_pass_failed(struct import_reading *reading,
-                                            enum status status,
-                                            const struct problem *problem)
+static bool import_row(void *context, struct row *row)
 {
-    struct cli *cli = reading->job->cli;
-    if (reading->record.problem[0] != '\0') {
-        return cli_problem(cli, "%s: %s", reading->job->path, reading->record.problem);
+    struct import *import = context;
+    struct souk_import_row converted, *record = NULL;
+    if (!row->bad && row->skip == NULL &&
+        import_record_convert(&import->rules, row, &converted)) {
+        record = &converted;
     }
-    if (reading->failed || status == STATUS_CANCELLED) {
-        return import_job_failed(reading->job);
+    if (import->phase == IMPORT_SEND) {
+        return import_send_row(import, row, record);
     }
-    if (reading->rows == 0) {
-        return cli_problem(cli, "%s: %s", reading->job->path, problem->message);
+    if (import->phase == IMPORT_COUNT && record != NULL) {
+        import_identity_count(&import->identity, record);
     }
-    return cli_problem(cli, "%s: %s (after %llu rows)", reading->job->path,
-                       problem->message, (unsigned long long)reading->rows);
+    return (import->phase != IMPORT_SURVEY || import_survey_row(import, row, record)) &&
+           import_job_drop(import->job);
+}
+
+/* --- Passes ----------------------------------------------------------------------------- */
+
+static enum command_exit import_pass(struct import *import, enum import_phase phase)
+{
+    struct import_job *job = import->job;
+    const struct reader_pass pass = {.row = import_row,
+                                     .context = import,
+                                     .arena = &job->arena,
+                                     .warnings =
+                                         import->reporting ? &job->warnings : NULL};
+    struct problem problem;
+    enum status status;
+    import->phase = phase;
+    repeats_rewind(&import->identity.repeats);
+    status = file_reader_read(import->reader, job->path, &pass,
+                              job->digest[0] == '\0' ? job->digest : NULL, &problem);
+    if (status == STATUS_CANCELLED && phase == IMPORT_SURVEY) {
+        return cli_problem(job->cli, "%s: %s", job->path, import->refusal);
+    }
+    return import_job_read(job, status, phase == IMPORT_SURVEY ? import->rows : 0,
+                           &problem);
+}
+
+/* The header of another kind of file would otherwise pass as an id with attributes. */
+static const char *import_mistaken_kind(const struct import *import)
+{
+    const struct mapping *mapping = &import->reader->mapping;
+    enum import_kind kind = import->rules.kind;
+    if (table_shape(import->reader->table)->json ||
+        (kind != IMPORT_CATALOG && kind != IMPORT_LOCATIONS &&
+         kind != IMPORT_CUSTOMERS) ||
+        mapping_column(mapping, "name|title") >= 0 ||
+        mapping_column(mapping, "sku_id|sku") < 0) {
+        return NULL;
+    }
+    if (mapping_column(mapping, "on_hand") >= 0 &&
+        mapping_column(mapping, "location_id|location") >= 0) {
+        return "stock";
+    }
+    return mapping_column(mapping, "kind") >= 0 &&
+                   mapping_column(mapping, "customer_id|visitor_id") >= 0
+               ? "events"
+               : NULL;
+}
+
+static enum command_exit import_survey(struct import *import)
+{
+    struct import_job *job = import->job;
+    struct stat file;
+    enum command_exit result;
+    unsigned surveys = 0;
+    const char *kind;
+    do {
+        repeats_close(&import->identity.repeats);
+        repeats_init(&import->identity.repeats,
+                     stat(job->path, &file) == 0 ? (uint64_t)file.st_size : 0);
+        import->rows = import->lanes = 0;
+        import->refusal[0] = '\0';
+        result = import_pass(import, IMPORT_SURVEY);
+    } while (result == COMMAND_OK && file_reader_learnt(import->reader) &&
+             ++surveys < IMPORT_SURVEYS_MAX);
+    if (result != COMMAND_OK) {
+        return result;
+    }
+    if (file_reader_empty(import->reader)) {
+        return cli_problem(job->cli, "%s: the file is empty: no first line, no rows",
+                           job->path);
+    }
+    kind = import_mistaken_kind(import);
+    if (kind != NULL) {
+        return cli_problem(job->cli, "%s: these are the columns of souk import %s",
+                           job->path, kind);
+    }
+    if (import->refusal[0] != '\0' && !import->dry_run) {
+        return cli_problem(job->cli, "%s: %s", job->path, import->refusal);
+    }
+    job->line_shift = import->reader->mapping.location_count > 0 ? IMPORT_PART_BITS : 0;
+    return COMMAND_OK;
+}
+
+/* What tells this reading of the file from another one, in the id of a lane. */
+static uint64_t import_variant(const struct import *import)
+{
+    const struct cli *cli = import->job->cli;
+    uint64_t hash = reader_options_hash(cli, import_options_of_all, 0);
+    if (import->lane == IMPORT_LANE_STRICT) {
+        return hash;
+    }
+    hash = reader_options_hash(cli, import_options_of_tolerated, hash + import->lane);
+    return import->rules.currency_wanted
+               ? hash64(slice_from_string(import->rules.currency), hash)
+               : hash;
+}
+
+static enum command_exit import_send(struct import *import, const char *kind)
+{
+    struct import_job *job = import->job;
+    import->lanes += import->lanes == 0; /* rejected rows need a pass too */
+    for (import->lane = IMPORT_LANE_STRICT; import->lane < IMPORT_LANES; import->lane++) {
+        enum command_exit result;
+        if ((import->lanes & 1U << import->lane) == 0) {
+            continue;
+        }
+        job->variant = import_variant(import);
+        if (!(import->reporting ? import_job_begin(job, kind, import->rows)
+                                : import_job_resume(job))) {
+            return import_job_failed(job);
+        }
+        result = import_pass(import, IMPORT_SEND);
+        if (result != COMMAND_OK) {
+            return result;
+        }
+        job->continued = import->lanes >> (import->lane + 1) != 0;
+        if (!import_job_end(job)) {
+            return import_job_failed(job);
+        }
+        import->reporting = false;
+    }
+    return import_job_report(job);
+}
+
+/* --- What the store says ---------------------------------------------------------------- */
+
+/* A dry run works without a server. */
+static enum command_exit import_unanswered(struct import *import)
+{
+    if (!import->dry_run) {
+        return cli_failed(import->job->cli);
+    }
+    warnings_add(&import->job->warnings, 0,
+                 "no server responded, so its locations and currency are not known");
+    souk_error_clear(&import->job->cli->error);
+    return COMMAND_OK;
+}
+
+/* A store's only location is the default. */
+static enum command_exit import_find_locations(struct import *import)
+{
+    struct cli *cli = import->job->cli;
+    struct souk_location_list_reply *reply = NULL, *before;
+    do {
+        const struct souk_location_list_request request = {
+            .page_size = CLI_PAGE_ROWS,
+            .page_token = reply != NULL ? reply->next_page_token : NULL};
+        bool first = reply == NULL;
+        enum souk_code code;
+        before = reply;
+        code = souk_location_list(cli->client, &request, NULL, &reply, &cli->error);
+        souk_reply_free(before);
+        if (code != SOUK_OK) {
+            return import_unanswered(import);
+        }
+        for (size_t i = 0; i < reply->location_count; i++) {
+            import_rules_locate(&import->rules, &reply->locations[i]);
+        }
+        if (first && reply->location_count == 1 && reply->next_page_token[0] == '\0') {
+            file_reader_default(import->reader, "location_id",
+                                reply->locations[0].location_id);
+        }
+    } while (reply->next_page_token[0] != '\0');
+    souk_reply_free(reply);
+    return COMMAND_OK;
+}
+
+/* The one currency of the catalogue's first page. A shop system's export never names its
+ * currency, so it can start a catalogue without one. */
+static enum command_exit import_find_currency(struct import *import)
+{
+    const struct souk_sku_list_request request = {.page_size = CLI_PAGE_ROWS};
+    struct cli *cli = import->job->cli;
+    struct souk_sku_list_reply *reply = NULL;
+    char *currency = import->rules.currency;
+    bool priced = false;
+    if (souk_sku_list(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
+        return import_unanswered(import);
+    }
+    for (size_t i = 0; i < reply->sku_count; i++) {
+        const char *other = reply->skus[i].price.currency;
+        if (other[0] != '\0' && !priced) {
+            memcpy(currency, other, sizeof import->rules.currency);
+            priced = true;
+        } else if (other[0] != '\0' && strcmp(other, currency) != 0) {
+            currency[0] = '\0';
+        }
+    }
+    if (!priced && !import->vendor) {
+        currency[0] = '\0';
+    }
+    souk_reply_free(reply);
+    return COMMAND_OK;
+}
+
+/* --- The command ------------------------------------------------------------------------ */
+
+/* `words` end with NULL; *out becomes `first` plus the place of the one given. */
+static bool import_option(struct cli *cli, const char *option, const char *const *words,
+                          unsigned first, unsigned *out)
+{
+    const char *value = cli_option(cli, option);
+    for (unsigned i = 0; value != NULL && words[i] != NULL; i++) {
+        if (strcmp(value, words[i]) == 0) {
+            *out = first + i;
+            return true;
+        }
+    }
+    if (value != NULL) {
+        cli_usage(cli, "--%s is %s%s%s or %s, not '%s'", option, words[0],
+                  words[2] != NULL ? ", " : "", words[2] != NULL ? words[2] : "",
+                  words[1], value);
+    }
+    return value == NULL;
+}
+
+static enum command_exit import_run(struct import *import, const char *kind)
+{
+    struct import_job *job = import->job;
+    enum command_exit result = COMMAND_OK;
+    if (import->rules.kind == IMPORT_STOCK || import->rules.kind == IMPORT_ALLOTMENTS) {
+        result = import_find_locations(import);
+    }
+    if (result == COMMAND_OK) {
+        result = import_survey(import);
+    }
+    if (result == COMMAND_OK && import->rules.currency_wanted) {
+        result = import_find_currency(import);
+    }
+    if (result == COMMAND_OK && import_identity_counts(&import->identity)) {
+        result = import_pass(import, IMPORT_COUNT);
+    }
+    if (result != COMMAND_OK) {
+        return result;
+    }
+    import->reporting = true;
+    if (import->dry_run) {
+        result = import_pass(import, IMPORT_SEND);
+        return result != COMMAND_OK ? result
+                                    : preview_report(&import->preview, job->cli,
+                                                     import->reader, &job->warnings);
+    }
+    if (!import_feature_level(job->cli->client, job->outage_ms,
+                              &import->rules.feature_level, &job->cli->error)) {
+        return cli_failed(job->cli);
+    }
+    return import_send(import, kind);
 }
 
 enum command_exit import_souk(struct import_job *job, const char *kind)
 {
-    enum import_kind which = import_kind_of(kind);
-    struct import_reading reading = {.job = job,
-                                     .record = {.arena = &job->arena, .kind = which}};
-    struct csv_callbacks callbacks = {.row = import_row,
-                                      .bad = import_bad_row,
-                                      .blank = import_blank,
-                                      .names = true,
-                                      .context = &reading};
-    struct problem problem;
-    enum status status;
-    uint64_t total;
-    status = import_file_read(job->path, &callbacks, job->digest, &problem);
-    if (status != STATUS_OK) {
-        return import_pass_failed(&reading, status, &problem);
+    static const char *const negatives[] = {"reject", "zero", NULL}, *const repeats[] = {
+                                                                         "reject", "sum",
+                                                                         "last", NULL};
+    struct import import = {
+        .job = job,
+        .rules = {.kind = import_kind_of(kind),
+                  .feature_level = FEATURE_LEVEL_NEWEST,
+                  .currency = IMPORT_NO_CURRENCY},
+        .identity = {.salt = job->prefix != NULL
+                                 ? hash64(slice_from_string(job->prefix), 0)
+                                 : 0},
+        .dry_run = cli_switch(job->cli, "dry-run")};
+    unsigned negative = IMPORT_NEGATIVE_BY_FORMAT, repeated = IMPORT_REPEATED_REJECT;
+    enum command_exit result = COMMAND_USAGE;
+    import.reader = job->reader;
+    if (import_option(job->cli, "negative", negatives, IMPORT_NEGATIVE_REJECT,
+                      &negative) &&
+        import_option(job->cli, "repeated", repeats, IMPORT_REPEATED_REJECT, &repeated)) {
+        import.rules.negative = (enum import_negative)negative;
+        import.identity.repeated = (enum import_repeated)repeated;
+        result = import_run(&import, kind);
     }
-    total = reading.rows;
-    if (!reading.header_seen) {
-        return cli_problem(job->cli, "%s: the file is empty: no first line, no rows",
-                           job->path);
-    }
-    reading = (struct import_reading){
-        .job = job, .record = {.arena = &job->arena, .kind = which}, .sending = true};
-    if (!import_job_begin(job, kind, total)) {
-        return import_job_failed(job);
-    }
-    status = import_file_read(job->path, &callbacks, NULL, &problem);
-    if (status != STATUS_OK) {
-        return import_pass_failed(&reading, status, &problem);
-    }
-    return import_job_end(job) ? import_job_report(job) : import_job_failed(job);
+    preview_close(&import.preview);
+    repeats_close(&import.identity.repeats);
+    json_decref(import.rules.locations);
+    return result;
 }

@@ -1,270 +1,301 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/import/import_value.h"
 
-#include <jansson.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "client/cli/core/text.h"
+#include "client/cli/reader/mapping.h"
 
 enum {
-    IMPORT_LIST_MAX = 64,         /* ids in one field */
-    IMPORT_TEXT_BYTES_MAX = 4096, /* as the server takes */
+    IMPORT_LIST_MAX = 64, /* ids in one field */
+    IMPORT_PATH_MAX = 32,
+    IMPORT_AXES_MAX = 16,
 };
 
-const char *import_field(const struct import_record *record, const char *name)
+static const char *import_keep(struct row *row, const char *text)
 {
-    int place = import_record_place(record, name);
-    bool there = place >= 0 && (size_t)place < record->row->count;
-    return there && record->row->fields[place][0] != '\0' ? record->row->fields[place]
-                                                          : NULL;
+    return text != NULL ? arena_string(row->arena, text) : NULL;
 }
 
-const char *import_keep(struct import_record *record, const char *text)
-{
-    return text ? arena_string(record->arena, text) : NULL;
-}
+/* --- Prices ----------------------------------------------------------------------------- */
 
-bool import_bad(struct import_record *record, const char *column, const char *what)
+/* "EUR", "eur" or a sign that only one currency has. */
+static bool import_currency(struct row *row, const char *text, char out[4])
 {
-    snprintf(record->message, sizeof record->message, "%s: %s", column, what);
-    return false;
-}
-
-bool import_id(struct import_record *record, const char *column, bool required,
-               const char **out_id)
-{
-    const char *id = import_field(record, column);
-    if (id == NULL && required) {
-        return import_bad(record, column, "is missing");
+    struct notation notation = {.stated = 0};
+    struct souk_money signed_zero = {.units = 0};
+    char amount[16];
+    bool letters = strlen(text) == 3;
+    for (size_t i = 0; letters && i < 4; i++) {
+        letters = i == 3 || isalpha((unsigned char)text[i]);
+        out[i] = (char)toupper((unsigned char)text[i]);
     }
-    if (id != NULL && !identifier_valid(slice_from_string(id))) {
-        return import_bad(record, column, "an id is " IDENTIFIER_RULE);
+    if (!letters) {
+        snprintf(amount, sizeof amount, "0 %s", text);
+        (void)notation_amount(&notation, amount, &signed_zero);
+        memcpy(out, signed_zero.currency, 4);
     }
-    *out_id = import_keep(record, id);
-    return true;
+    row->tolerated = row->tolerated || strcmp(out, text) != 0;
+    return out[0] != '\0';
 }
 
-bool import_words(struct import_record *record, const char *column, const char **out_text)
+static bool import_assume_currency(struct import_rules *rules, struct row *row,
+                                   const char *field, char out[4])
 {
-    const char *text = import_field(record, column);
-    if (text != NULL &&
-        (strlen(text) > IMPORT_TEXT_BYTES_MAX || !text_clean(slice_from_string(text)))) {
-        return import_bad(record, column,
-                          "at most 4096 bytes of UTF-8 without control characters");
+    char warning[WARNING_BYTES];
+    bool none = strcmp(rules->currency, IMPORT_NO_CURRENCY) == 0;
+    if (row_has_column(row, field) || rules->currency[0] == '\0') {
+        return row_bad(row, field,
+                       "is missing beside a price; add it, or pass --set %s=EUR", field);
     }
-    *out_text = import_keep(record, text);
-    return true;
-}
-
-bool import_number(struct import_record *record, const char *column, int64_t least,
-                   int64_t *out_number)
-{
-    const char *text = import_field(record, column);
-    if (text != NULL && (!text_number(text, out_number) || *out_number < least)) {
-        char shown[TEXT_SHOWN_BYTES], what[TEXT_SHOWN_BYTES + 96];
-        text_show(text, shown);
-        snprintf(what, sizeof what, "a whole number from %lld to %lld, not '%s'",
-                 (long long)least, (long long)INT64_MAX, shown);
-        return import_bad(record, column, what);
+    rules->currency_wanted = true;
+    row->tolerated = true;
+    memcpy(out, rules->currency, 4);
+    if (row->warnings != NULL) {
+        snprintf(warning, sizeof warning,
+                 "the file names no currency, so prices are stored with %s, %s; name it "
+                 "with --set currency=CODE",
+                 out, none ? "the code for none" : "as in the catalogue");
+        row_warn(row, warning);
     }
     return true;
 }
 
-bool import_price(struct import_record *record, const char *column,
-                  const char *currency_column, struct souk_money *out_price)
+bool import_price(struct import_rules *rules, struct row *row, const char *field,
+                  const char *currency_field, struct souk_money *out_price)
 {
-    const char *price = import_field(record, column);
-    const char *currency = import_field(record, currency_column);
-    if (price == NULL) {
+    const char *named = row_value(row, currency_field);
+    char currency[4] = "";
+    if (row_value(row, field) == NULL) {
         return true;
     }
-    if (!text_money(price, out_price)) {
-        return import_bad(record, column, "not an amount like 2.55");
+    if (!row_amount(row, field, out_price)) {
+        return false;
     }
-    if (currency == NULL || strlen(currency) != 3) {
-        return import_bad(record, currency_column, "three letters beside a price");
+    if (named == NULL) {
+        return out_price->currency[0] != '\0' ||
+               import_assume_currency(rules, row, currency_field, out_price->currency);
+    }
+    if (!import_currency(row, named, currency)) {
+        return row_unwanted(row, currency_field, "a code of three letters, such as EUR");
+    }
+    if (out_price->currency[0] != '\0' && strcmp(out_price->currency, currency) != 0) {
+        return row_bad(row, field, "is in %s, but %s is %s", out_price->currency,
+                       currency_field, currency);
     }
     memcpy(out_price->currency, currency, 4);
     return true;
 }
 
-static bool import_no_choice(struct import_record *record, const char *column,
-                             const char *const *choices)
-{
-    char what[192] = "one of", shown[TEXT_SHOWN_BYTES];
-    size_t size = strlen(what);
-    text_show(import_field(record, column), shown);
-    for (unsigned i = 0; choices[i] != NULL && size < sizeof what; i++) {
-        size += (size_t)snprintf(what + size, sizeof what - size, " %s", choices[i]);
-    }
-    if (size < sizeof what) {
-        snprintf(what + size, sizeof what - size, ", not '%s'", shown);
-    }
-    return import_bad(record, column, what);
-}
+/* --- Lists ------------------------------------------------------------------------------ */
 
-bool import_choice(struct import_record *record, const char *column,
-                   const char *const *choices, unsigned *out_choice)
-{
-    const char *text = import_field(record, column);
-    for (unsigned i = 0; text != NULL && choices[i] != NULL; i++) {
-        if (strcmp(text, choices[i]) == 0) {
-            *out_choice = i;
-            return true;
-        }
-    }
-    return text == NULL || import_no_choice(record, column, choices);
-}
-
-/* A member of a JSON object; its strings are kept. */
-static bool import_attribute(struct import_record *record, const char *name,
-                             const json_t *value, struct souk_attribute *out)
-{
-    *out = (struct souk_attribute){.name = import_keep(record, name)};
-    if (json_is_string(value) && json_string_length(value) <= IMPORT_TEXT_BYTES_MAX) {
-        out->text = import_keep(record, json_string_value(value));
-    } else if (json_is_integer(value)) {
-        out->kind = SOUK_ATTRIBUTE_NUMBER;
-        out->number = json_integer_value(value);
-    } else if (json_is_boolean(value)) {
-        out->kind = SOUK_ATTRIBUTE_FLAG;
-        out->flag = json_is_true(value);
-    } else {
-        return false;
-    }
-    return true;
-}
-
-/* A column that holds a JSON object: typed values by their names. */
-static bool import_typed(struct import_record *record, const char *column,
-                         size_t *out_count)
-{
-    const char *text = import_field(record, column);
-    json_t *object = text != NULL ? json_loads(text, JSON_REJECT_DUPLICATES, NULL) : NULL;
-    const char *name;
-    json_t *value;
-    bool good = text == NULL || (json_is_object(object) &&
-                                 json_object_size(object) <= IMPORT_ATTRIBUTES_MAX);
-    *out_count = 0;
-    if (good && object != NULL) {
-        json_object_foreach(object, name, value)
-        {
-            good = good &&
-                   import_attribute(record, name, value, &record->values[(*out_count)++]);
-        }
-    }
-    json_decref(object);
-    return good ||
-           import_bad(record, column,
-                      "a JSON object of up to 64 texts, whole numbers, true and false");
-}
-
-bool import_attributes(struct import_record *record,
-                       const struct souk_attribute **out_attributes, size_t *out_count)
-{
-    size_t count = 0;
-    struct souk_attribute *kept;
-    if (!import_typed(record, "attributes", &count)) {
-        return false;
-    }
-    for (size_t i = 0; i < record->attribute_count; i++) {
-        size_t place = (size_t)record->attributes[i].place;
-        const char *text = place < record->row->count ? record->row->fields[place] : "";
-        if (!text_clean(slice_from_string(text)) ||
-            strlen(text) > IMPORT_TEXT_BYTES_MAX || count == IMPORT_ATTRIBUTES_MAX) {
-            return import_bad(record, record->attributes[i].name,
-                              "at most 4096 bytes of UTF-8, in up to 64 attributes");
-        }
-        if (text[0] != '\0') {
-            record->values[count++] = (struct souk_attribute){
-                .name = import_keep(record, record->attributes[i].name),
-                .text = import_keep(record, text)};
-        }
-    }
-    kept = arena_copy(record->arena, record->values, count * sizeof *kept);
-    *out_attributes = kept;
-    *out_count = count;
-    return true;
-}
-
-bool import_options(struct import_record *record, struct souk_sku *sku)
-{
-    size_t count = 0;
-    if (!import_typed(record, "options", &count)) {
-        return false;
-    }
-    sku->options =
-        arena_copy(record->arena, record->values, count * sizeof record->values[0]);
-    sku->option_count = count;
-    return true;
-}
-
-bool import_degrees(struct import_record *record, struct souk_location *location)
-{
-    const char *latitude = import_field(record, "latitude");
-    const char *longitude = import_field(record, "longitude");
-    if (latitude == NULL && longitude == NULL) {
-        return true;
-    }
-    if (latitude == NULL ||
-        !text_degrees(latitude, TEXT_LATITUDE_MAX, &location->latitude_e7)) {
-        return import_bad(record, "latitude", "degrees like 52.5208, beside a longitude");
-    }
-    if (longitude == NULL ||
-        !text_degrees(longitude, TEXT_LONGITUDE_MAX, &location->longitude_e7)) {
-        return import_bad(record, "longitude", "degrees like 13.4094, beside a latitude");
-    }
-    return true;
-}
-
-bool import_json_list(struct import_record *record, const char *text,
-                      const char **out_items, size_t most, size_t *out_count)
+/* The texts of a JSON list; false if it is none, or has something else, or too many. */
+static bool import_json_list(struct row *row, const char *text, const char **out_items,
+                             size_t most, size_t *out_count)
 {
     json_t *list = text[0] == '[' ? json_loads(text, 0, NULL) : NULL;
     bool good = json_is_array(list) && json_array_size(list) <= most;
     for (size_t i = 0; good && i < json_array_size(list); i++) {
         const char *item = json_string_value(json_array_get(list, i));
         good = item != NULL;
-        out_items[i] = import_keep(record, item);
+        out_items[i] = import_keep(row, item);
     }
     *out_count = good ? json_array_size(list) : 0;
     json_decref(list);
     return good;
 }
 
-bool import_ids(struct import_record *record, const char *column,
-                const char *const **out_ids, size_t *out_count)
+/* A JSON list, or the items between separators that are not blank. False: too many. */
+static bool import_list(struct row *row, const char *text, const char *separator,
+                        const char **out_items, size_t most, size_t *out_count)
 {
-    const char *text = import_field(record, column);
-    const char *ids[IMPORT_LIST_MAX];
-    size_t count = 0;
-    char *rest = text ? arena_string(record->arena, text) : NULL;
-    if (text != NULL && import_json_list(record, text, ids, IMPORT_LIST_MAX, &count)) {
-        rest = NULL;
+    if (import_json_list(row, text, out_items, most, out_count)) {
+        return true;
     }
-    while (rest != NULL && count < IMPORT_LIST_MAX) {
-        ids[count++] = strsep(&rest, ";");
+    while (text != NULL) {
+        const char *end = strstr(text, separator);
+        const char *item =
+            row_trim(row->arena,
+                     slice_of(text, end != NULL ? (size_t)(end - text) : strlen(text)));
+        if (item[0] != '\0' && *out_count == most) {
+            return false;
+        }
+        if (item[0] != '\0') {
+            out_items[(*out_count)++] = item;
+        }
+        text = end != NULL ? end + strlen(separator) : NULL;
     }
-    for (size_t i = 0; i < count; i++) {
-        if (rest != NULL || !identifier_valid(slice_from_string(ids[i]))) {
-            return import_bad(record, column,
-                              "up to 64 ids with ';' between, each 1-128 of A-Z a-z 0-9 "
-                              ". _ ~ : -");
+    return true;
+}
+
+bool import_category(struct row *row, const char *const **out_path, size_t *out_count)
+{
+    const char *text = row_value(row, "category"), *path[IMPORT_PATH_MAX];
+    if (text == NULL) {
+        return true;
+    }
+    if (!import_list(row, text,
+                     strchr(text, '>') != NULL     ? ">"
+                     : strstr(text, " / ") != NULL ? " / "
+                                                   : "/",
+                     path, IMPORT_PATH_MAX, out_count)) {
+        return row_bad(row, "category", "deeper than 32");
+    }
+    for (size_t i = 0; i < *out_count; i++) {
+        if (!row_check_text(row, "category", path[i], &path[i])) {
+            return false;
         }
     }
-    *out_ids = arena_copy(record->arena, ids, count * sizeof ids[0]);
+    *out_path = arena_copy(row->arena, path, *out_count * sizeof path[0]);
+    return true;
+}
+
+bool import_ids(struct row *row, const char *field, const char *const **out_ids,
+                size_t *out_count)
+{
+    const char *text = row_value(row, field), *ids[IMPORT_LIST_MAX];
+    if (text == NULL) {
+        return true;
+    }
+    if (!import_list(row, text, ";", ids, IMPORT_LIST_MAX, out_count)) {
+        return row_bad(row, field, "up to 64 ids with ';' between them");
+    }
+    for (size_t i = 0; i < *out_count; i++) {
+        if (!row_check_id(row, field, ids[i])) {
+            return false;
+        }
+    }
+    *out_ids = arena_copy(row->arena, ids, *out_count * sizeof ids[0]);
+    return true;
+}
+
+/* --- Places ----------------------------------------------------------------------------- */
+
+const char *import_pointed(struct row *row, const char *text)
+{
+    char *copy = arena_string(row->scratch, text), *to = copy;
+    for (; *text != '\0'; text++) {
+        if (*text != ' ') {
+            *to++ = (char)(*text == ',' ? '.' : *text);
+        }
+    }
+    *to = '\0';
+    return copy;
+}
+
+/* Maps give more decimals than the seven that are stored, which are a centimetre. */
+static bool import_degree(struct row *row, const char *field, int most, int32_t *out_e7)
+{
+    const char *text = row_value(row, field);
+    const char *point;
+    if (text == NULL || text_degrees(text, most, out_e7)) {
+        return text != NULL;
+    }
+    row->tolerated = true;
+    text = import_pointed(row, text);
+    point = strchr(text, '.');
+    if (point != NULL && strlen(point) > 8 &&
+        strspn(point + 1, "0123456789") == strlen(point + 1)) {
+        text = row_trim(row->scratch, slice_of(text, (size_t)(point - text) + 8));
+    }
+    return text_degrees(text, most, out_e7);
+}
+
+bool import_degrees(struct row *row, struct souk_location *location)
+{
+    if (row_value(row, "latitude") == NULL && row_value(row, "longitude") == NULL) {
+        return true;
+    }
+    if (!import_degree(row, "latitude", TEXT_LATITUDE_MAX, &location->latitude_e7)) {
+        return row_unwanted(row, "latitude", "degrees like 52.5208, beside a longitude");
+    }
+    return import_degree(row, "longitude", TEXT_LONGITUDE_MAX, &location->longitude_e7) ||
+           row_unwanted(row, "longitude", "degrees like 13.4094, beside a latitude");
+}
+
+/* --- Attributes ------------------------------------------------------------------------- */
+
+/* A member of a JSON object. Numbers are whole, so any other is kept as text. */
+static bool import_attribute(struct row *row, const char *name, const json_t *value,
+                             struct souk_attribute *out)
+{
+    char number[32];
+    *out = (struct souk_attribute){.name = import_keep(row, name)};
+    if (json_is_string(value) && json_string_length(value) <= ROW_TEXT_BYTES_MAX) {
+        out->text = import_keep(row, json_string_value(value));
+    } else if (json_is_integer(value)) {
+        out->kind = SOUK_ATTRIBUTE_NUMBER;
+        out->number = json_integer_value(value);
+    } else if (json_is_boolean(value)) {
+        out->kind = SOUK_ATTRIBUTE_FLAG;
+        out->flag = json_is_true(value);
+    } else if (json_is_real(value)) {
+        snprintf(number, sizeof number, "%.15g", json_real_value(value));
+        out->text = import_keep(row, number);
+        row->tolerated = true;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* The members of the JSON object in a field, then those of `pairs` that are not blank. */
+static bool import_typed(struct row *row, const char *field, struct row_pair *pairs,
+                         size_t pair_count, const struct souk_attribute **out_attributes,
+                         size_t *out_count)
+{
+    const char *text = row_value(row, field), *name;
+    json_t *object = text != NULL ? json_loads(text, JSON_REJECT_DUPLICATES, NULL) : NULL,
+           *value;
+    struct souk_attribute *all = arena_zalloc(
+        row->arena, (json_object_size(object) + pair_count + 1) * sizeof *all);
+    bool good = text == NULL || (json_is_object(object) &&
+                                 json_object_size(object) <= ROW_ATTRIBUTES_MAX);
+    size_t count = 0;
+    json_object_foreach(object, name, value)
+    {
+        good = good && import_attribute(row, name, value, &all[count++]);
+    }
+    json_decref(object);
+    if (!good) {
+        return row_bad(row, field,
+                       "a JSON object of up to 64 texts, numbers, true and false");
+    }
+    for (size_t i = 0; i < pair_count; i++) {
+        if (!row_check_text(row, field, pairs[i].name, &pairs[i].name) ||
+            !row_check_text(row, pairs[i].name, pairs[i].text, &all[count].text)) {
+            return false;
+        }
+        all[count].name = pairs[i].name;
+        count += all[count].text != NULL;
+    }
+    *out_attributes = all;
     *out_count = count;
     return true;
 }
 
-/* A JSON list of numbers; how many are too many is the server's to say. */
-bool import_embedding(struct import_record *record, struct souk_sku *sku)
+bool import_attributes(struct row *row, const struct souk_attribute **out_attributes,
+                       size_t *out_count)
 {
-    const char *text = import_field(record, "embedding");
+    return import_typed(row, "attributes", row->attributes, row->attribute_count,
+                        out_attributes, out_count);
+}
+
+bool import_options(struct row *row, struct souk_sku *sku)
+{
+    return import_typed(row, "options", row->options, row->option_count, &sku->options,
+                        &sku->option_count);
+}
+
+/* A JSON list of numbers; how many are too many is the server's to say. */
+bool import_embedding(struct row *row, struct souk_sku *sku)
+{
+    const char *text = row_value(row, "embedding");
     json_t *list = text != NULL ? json_loads(text, 0, NULL) : NULL;
     size_t count = json_array_size(list);
-    float *numbers = arena_alloc(record->arena, (count + 1) * sizeof *numbers);
+    float *numbers = arena_alloc(row->arena, (count + 1) * sizeof *numbers);
     bool good = text == NULL || json_is_array(list);
     for (size_t i = 0; good && i < count; i++) {
         const json_t *number = json_array_get(list, i);
@@ -274,28 +305,28 @@ bool import_embedding(struct import_record *record, struct souk_sku *sku)
     json_decref(list);
     sku->embedding = numbers;
     sku->embedding_count = count;
-    return good || import_bad(record, "embedding", "a JSON list of numbers");
+    return good || row_bad(row, "embedding", "a JSON list of numbers");
 }
 
 /* Values of one axis; whether they are texts, and each once, is the server's to say. */
-static bool import_axis(struct import_record *record, const char *name,
-                        const json_t *values, struct souk_option_axis *out)
+static bool import_axis(struct row *row, const char *name, const json_t *values,
+                        struct souk_option_axis *out)
 {
     size_t count = json_array_size(values);
-    const char **texts = arena_alloc(record->arena, (count + 1) * sizeof(const char *));
+    const char **texts = arena_alloc(row->arena, (count + 1) * sizeof(const char *));
     bool good = json_is_array(values);
     for (size_t i = 0; good && i < count; i++) {
         const char *text = json_string_value(json_array_get(values, i));
         good = text != NULL;
-        texts[i] = import_keep(record, text);
+        texts[i] = import_keep(row, text);
     }
-    *out = (struct souk_option_axis){import_keep(record, name), texts, count};
+    *out = (struct souk_option_axis){import_keep(row, name), texts, count};
     return good;
 }
 
-bool import_axes(struct import_record *record, struct souk_product *product)
+bool import_axes(struct row *row, struct souk_product *product)
 {
-    const char *text = import_field(record, "axes");
+    const char *text = row_value(row, "axes");
     json_t *object = text != NULL ? json_loads(text, JSON_REJECT_DUPLICATES, NULL) : NULL;
     struct souk_option_axis axes[IMPORT_AXES_MAX];
     size_t count = 0;
@@ -306,13 +337,13 @@ bool import_axes(struct import_record *record, struct souk_product *product)
     if (good && object != NULL) {
         json_object_foreach(object, name, values)
         {
-            good = good && import_axis(record, name, values, &axes[count++]);
+            good = good && import_axis(row, name, values, &axes[count++]);
         }
     }
     json_decref(object);
-    product->axes = arena_copy(record->arena, axes, count * sizeof axes[0]);
+    product->axes = arena_copy(row->arena, axes, count * sizeof axes[0]);
     product->axis_count = count;
-    return good || import_bad(record, "axes",
-                              "a JSON object of up to 16 names, each with a list of "
-                              "texts, like {\"size\": [\"S\", \"M\"]}");
+    return good || row_bad(row, "axes",
+                           "a JSON object of up to 16 names, each with a list of "
+                           "texts, like {\"size\": [\"S\", \"M\"]}");
 }

@@ -1,44 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Fields of an imported row as values. What an absent or empty one leaves alone stays as it
- * is; false: record->message says what is wrong. Strings last until the row is sent.
- */
+/* The compound fields of an imported row, read in the manner of row.h. */
 #ifndef SOUK_CLIENT_CLI_IMPORT_VALUE_H
 #define SOUK_CLIENT_CLI_IMPORT_VALUE_H
 
 #include "client/cli/import/import_record.h"
 
-/* A column's text in this row, NULL when absent or empty; a copy that lasts. */
-const char *import_field(const struct import_record *record, const char *name);
-const char *import_keep(struct import_record *record, const char *text);
-/* Says what is wrong with a column: false. */
-bool import_bad(struct import_record *record, const char *column, const char *what);
+/* ISO 4217 for "no currency". */
+#define IMPORT_NO_CURRENCY "XXX"
 
-bool import_id(struct import_record *record, const char *column, bool required,
-               const char **out_id);
-bool import_words(struct import_record *record, const char *column,
-                  const char **out_text);
-/* From `least` up. */
-bool import_number(struct import_record *record, const char *column, int64_t least,
-                   int64_t *out_number);
-bool import_price(struct import_record *record, const char *column,
-                  const char *currency_column, struct souk_money *out_price);
-/* The place of the text among `choices`, which end with NULL. */
-bool import_choice(struct import_record *record, const char *column,
-                   const char *const *choices, unsigned *out_choice);
-/* Texts of a JSON list; false when it is none, or holds something else, or too many. */
-bool import_json_list(struct import_record *record, const char *text,
-                      const char **out_items, size_t most, size_t *out_count);
+/* The currency is that of the cell, of its column, or of the rules. */
+bool import_price(struct import_rules *rules, struct row *row, const char *field,
+                  const char *currency_field, struct souk_money *out_price);
+/* A JSON list, or levels separated by '>', " / " or '/', whichever of these comes first here. */
+bool import_category(struct row *row, const char *const **out_path, size_t *out_count);
 /* Ids with ';' between them, or a JSON list of them. */
-bool import_ids(struct import_record *record, const char *column,
-                const char *const **out_ids, size_t *out_count);
-bool import_degrees(struct import_record *record, struct souk_location *location);
-/* The column `attributes`, and those of other names. */
-bool import_attributes(struct import_record *record,
-                       const struct souk_attribute **out_attributes, size_t *out_count);
-bool import_options(struct import_record *record, struct souk_sku *sku);
+bool import_ids(struct row *row, const char *field, const char *const **out_ids,
+                size_t *out_count);
+/* A number that has no thousands, with a decimal point and without spaces. */
+const char *import_pointed(struct row *row, const char *text);
+bool import_degrees(struct row *row, struct souk_location *location);
+/* The JSON object in `attributes`, and the row's attribute columns. */
+bool import_attributes(struct row *row, const struct souk_attribute **out_attributes,
+                       size_t *out_count);
+bool import_options(struct row *row, struct souk_sku *sku);
 /* A JSON object: the names of a product's axes, each with its values. */
-bool import_axes(struct import_record *record, struct souk_product *product);
-bool import_embedding(struct import_record *record, struct souk_sku *sku);
+bool import_axes(struct row *row, struct souk_product *product);
+bool import_embedding(struct row *row, struct souk_sku *sku);
 
 #endif

@@ -12,8 +12,10 @@
 
 #include "client/cli/core/progress.h"
 #include "client/cli/core/text.h"
+#include "client/cli/formats/csv_writer.h"
 #include "client/cli/import/rejects.h"
 #include "client/cli/import/stream_text.h"
+#include "client/cli/reader/reader_cli.h"
 #include "shard/base/hash.h"
 #include "shard/base/memory.h"
 
@@ -23,13 +25,12 @@ enum {
     STREAM_FOLLOW_MS = 200, /* between two looks at the end of a file */
     STREAM_BATCH_DEFAULT = 500,
     STREAM_BATCH_STOPPING = 50, /* with --stop-on-error: its rows are taken one by one */
-    STREAM_REJECTS_COLUMNS = 3, /* line,reason,message */
 };
 
 /* A row that is wrong as it stands: refused by the server, too, but here we know why. */
 struct stream_bad_row {
     uint64_t sequence;
-    char message[STREAM_MESSAGE_BYTES];
+    char message[ROW_MESSAGE_BYTES]; /* empty: the row has no data, and is no fault */
 };
 
 struct stream_job {
@@ -43,8 +44,9 @@ struct stream_job {
     bool stop_on_error;
     int64_t batch;
     void *stream; /* likewise */
-    bool header_seen;
-    size_t skip; /* columns at the front that are no row's: of a file of refused rows */
+    struct file_reader *reader;
+    struct warnings warnings;
+    struct preview preview;
     uint64_t count; /* rows read */
     uint64_t last;  /* the server had them before */
     uint64_t sent;
@@ -89,6 +91,11 @@ static void stream_reject(struct stream_job *job,
     }
     if (job->bad_first < job->bad_count &&
         job->bad[job->bad_first].sequence == failure->sequence) {
+        if (job->bad[job->bad_first].message[0] == '\0') {
+            job->refused--;
+            job->skipped++;
+            return;
+        }
         rejects_add(&job->rejects, failure->sequence, "INVALID",
                     job->bad[job->bad_first].message, row);
         return;
@@ -167,8 +174,10 @@ static void *stream_place(struct stream_job *job)
 }
 
 /* The update at stream_place is the next one. */
-static bool stream_add(struct stream_job *job)
+static bool stream_add(struct stream_job *job, const struct row *row)
 {
+    buffer_clear(&job->text);
+    table_write_row(row->source, &job->text);
     pthread_mutex_lock(&job->mutex);
     stream_texts_add(&job->texts, &job->text);
     pthread_mutex_unlock(&job->mutex);
@@ -179,8 +188,9 @@ static bool stream_add(struct stream_job *job)
 }
 
 /* Its place in the count goes to the server as an update that is refused. */
-static bool stream_add_bad(struct stream_job *job, const char *message)
+static bool stream_add_bad(struct stream_job *job, const struct row *row)
 {
+    const char *message = row->message;
     struct stream_bad_row *bad;
     void *rows;
     if (job->stop_on_error) {
@@ -197,15 +207,23 @@ static bool stream_add_bad(struct stream_job *job, const char *message)
     snprintf(bad->message, sizeof bad->message, "%s", message);
     pthread_mutex_unlock(&job->mutex);
     memset(stream_place(job), 0, job->kind->update_size);
-    return stream_add(job);
+    return stream_add(job, row);
 }
 
-/* The next row has come, and its text. True: it is to be sent. Else the server has it; false
+static void stream_hash(struct stream_job *job, const struct table_row *source)
+{
+    buffer_clear(&job->text);
+    csv_write_row(&job->text, source->raw, source->raw_count, false);
+    buffer_append(&job->text, "", 1);
+    job->hash = hash64(buffer_slice(&job->text), job->hash);
+}
+
+/* The next row has come. True: it is to be sent. Else the server has it; false
  * in *out_fine: it has another one in its place. */
-static bool stream_counts(struct stream_job *job, bool *out_fine)
+static bool stream_counts(struct stream_job *job, const struct row *row, bool *out_fine)
 {
     job->count++;
-    job->hash = hash64(buffer_slice(&job->text), job->hash);
+    stream_hash(job, row->source);
     *out_fine = true;
     if (job->count == job->server_marked && job->hash != job->server_mark) {
         problem_set(&job->problem, STATUS_INVALID, "",
@@ -224,60 +242,47 @@ static bool stream_counts(struct stream_job *job, bool *out_fine)
     return true;
 }
 
-/* A file of refused rows that was mended has three columns of ours at the front. */
-static bool stream_header(struct stream_job *job, const struct csv_row *row)
-{
-    static const char *const ours[STREAM_REJECTS_COLUMNS] = {"line", "reason", "message"};
-    struct csv_row rest = *row;
-    while (job->skip < STREAM_REJECTS_COLUMNS && job->skip < row->count &&
-           strcmp(row->fields[job->skip], ours[job->skip]) == 0) {
-        job->skip++;
-    }
-    job->skip = job->skip == STREAM_REJECTS_COLUMNS ? job->skip : 0;
-    job->header_seen = true;
-    rest.fields += job->skip;
-    rest.count -= job->skip;
-    stream_text_write(&job->text, rest.fields, rest.count);
-    job->hash = hash64(buffer_slice(&job->text), 0);
-    rejects_columns(&job->rejects, (const char *)job->text.data);
-    return job->kind->header(job->rows, &rest, &job->problem) == STATUS_OK;
-}
-
-static bool stream_row(void *context, const struct csv_row *row)
+static void stream_header(void *context, const struct table_row *header)
 {
     struct stream_job *job = context;
-    char message[STREAM_MESSAGE_BYTES];
-    struct csv_row rest = *row;
-    bool fine;
-    if (!job->header_seen) {
-        return stream_header(job, row);
-    }
-    rest.fields += job->skip < row->count ? job->skip : row->count;
-    rest.count -= job->skip < row->count ? job->skip : row->count;
-    stream_text_write(&job->text, rest.fields, rest.count);
-    if (!stream_counts(job, &fine) || !fine) {
-        return fine;
-    }
-    if (!job->kind->convert(job->rows, &rest, &job->arena, stream_place(job), message)) {
-        return stream_add_bad(job, message);
-    }
-    return stream_add(job);
+    stream_hash(job, header);
 }
 
-static bool stream_bad(void *context, uint64_t line, const char *reason)
+static bool stream_row(void *context, struct row *row)
 {
     struct stream_job *job = context;
     bool fine;
-    (void)line;
-    if (!job->header_seen) {
-        problem_set(&job->problem, STATUS_INVALID, "", "the first line: %s", reason);
-        return false;
+    warnings_print(&job->warnings, false);
+    /* A row without data keeps its number, so that editing it shifts no other. It goes to the
+     * server as a refused update, which would end a stream that stops on errors. */
+    if (row->source->kind == TABLE_BLANK_LINE ||
+        (row->skip != NULL && job->stop_on_error)) {
+        return true;
     }
-    stream_text_write(&job->text, NULL, 0); /* it is not known what it holds */
-    if (!stream_counts(job, &fine) || !fine) {
+    if (job->count == 0) {
+        buffer_clear(&job->text);
+        table_write_header(job->reader->table, &job->text);
+        rejects_columns(&job->rejects, (const char *)job->text.data);
+    }
+    if (!stream_counts(job, row, &fine) || !fine) {
         return fine;
     }
-    return stream_add_bad(job, reason);
+    if (row->bad || row->skip != NULL ||
+        !job->kind->convert(job->rows, row, stream_place(job))) {
+        return stream_add_bad(job, row);
+    }
+    return stream_add(job, row);
+}
+
+static bool stream_preview_row(void *context, struct row *row)
+{
+    struct stream_job *job = context;
+    if (!row->bad && row->skip == NULL) {
+        (void)job->kind->convert(job->rows, row, stream_place(job));
+    }
+    preview_row(&job->preview, row);
+    arena_reset(&job->arena);
+    return true;
 }
 
 /* --- Reading ---------------------------------------------------------------------------- */
@@ -310,23 +315,26 @@ static ssize_t stream_read(struct stream_job *job, uint8_t *block)
 /* False: the stream, the file or a row ended it. */
 static bool stream_all(struct stream_job *job)
 {
-    const struct csv_callbacks callbacks = {
-        .row = stream_row, .bad = stream_bad, .context = job};
-    struct csv_reader *reader = csv_reader_new(&callbacks);
+    const struct reader_pass pass = {.row = stream_row,
+                                     .header = stream_header,
+                                     .context = job,
+                                     .arena = &job->arena,
+                                     .warnings = &job->warnings};
     uint8_t *block = memory_alloc(STREAM_BLOCK_BYTES);
     enum status status = STATUS_OK;
     ssize_t size = 1;
+    file_reader_begin(job->reader, &pass);
     while (status == STATUS_OK && !cli_interrupted() &&
            (size = stream_read(job, block)) > 0) {
-        status = csv_reader_feed(reader, slice_of(block, (size_t)size));
+        status =
+            file_reader_feed(job->reader, slice_of(block, (size_t)size), &job->problem);
     }
     if (size < 0 && errno != EINTR && errno != 0) {
         problem_set(&job->problem, STATUS_IO, "", "%s", strerror(errno));
     } else if (status == STATUS_OK && size == 0) {
-        job->cut = csv_reader_cut(reader);
-        status = job->cut ? STATUS_OK : csv_reader_finish(reader);
+        job->cut = table_cut(job->reader->table);
+        status = job->cut ? STATUS_OK : file_reader_end(job->reader, &job->problem);
     }
-    csv_reader_free(reader);
     free(block);
     return status == STATUS_OK &&
            (size == 0 || (size < 0 && errno == EINTR) || cli_interrupted());
@@ -416,12 +424,14 @@ static json_t *stream_summary(struct stream_job *job, bool whole)
     json_object_set_new(summary, "seconds", json_real(seconds));
     output_number(summary, "updates_per_s",
                   seconds > 0 ? (int64_t)((double)job->sent / seconds) : 0);
+    warnings_output(&job->warnings, summary);
     return summary;
 }
 
 static void stream_say(struct stream_job *job, bool whole)
 {
     uint64_t through = stream_through(job);
+    warnings_print(&job->warnings, true);
     if (job->cut) {
         fprintf(stderr,
                 "souk: the last line of %s has no end, so more of it may come: it is not "
@@ -500,7 +510,7 @@ static enum command_exit stream_run(struct stream_job *job,
                          "--rejects",
                          job->rejects.path, failed);
     }
-    if (job->kind->open(job->cli->client, options, &job->stream, &job->last,
+    if (job->kind->open(job->rows, job->cli->client, options, &job->stream, &job->last,
                         &job->cli->error) != SOUK_OK) {
         (void)rejects_close(&job->rejects, false);
         return cli_failed(job->cli);
@@ -520,7 +530,22 @@ static enum command_exit stream_run(struct stream_job *job,
     return result;
 }
 
-enum command_exit stream_job(struct cli *cli, const struct stream_kind *kind, void *rows)
+static enum command_exit stream_preview(struct stream_job *job, bool input)
+{
+    const struct reader_pass pass = {.row = stream_preview_row,
+                                     .context = job,
+                                     .arena = &job->arena,
+                                     .warnings = &job->warnings};
+    if (file_reader_read(job->reader, input ? NULL : job->path, &pass, NULL,
+                         &job->problem) != STATUS_OK) {
+        preview_close(&job->preview);
+        return cli_problem(job->cli, "%s: %s", job->path, job->problem.message);
+    }
+    return preview_report(&job->preview, job->cli, job->reader, &job->warnings);
+}
+
+enum command_exit stream_job(struct cli *cli, const struct schema *schema,
+                             const struct stream_kind *kind, void *rows)
 {
     struct stream_job *job = memory_zalloc(sizeof *job);
     struct souk_stock_stream_options options = {.source_id = NULL};
@@ -533,7 +558,11 @@ enum command_exit stream_job(struct cli *cli, const struct stream_kind *kind, vo
     input = strcmp(job->path, "-") == 0;
     pthread_mutex_init(&job->mutex, NULL);
     arena_init(&job->arena, NULL, 0, 0);
-    if (stream_options(job, &options) && cli_client(cli) != NULL) {
+    job->reader = file_reader_open(cli, schema);
+    if (job->reader != NULL && cli_switch(cli, "dry-run")) {
+        result = stream_preview(job, input);
+    } else if (job->reader != NULL && stream_options(job, &options) &&
+               cli_client(cli) != NULL) {
         job->fd = input ? STDIN_FILENO : open(job->path, O_RDONLY | O_CLOEXEC);
         rejects_init(&job->rejects, cli_option(cli, "rejects"),
                      input ? options.source_id : job->path);
@@ -546,6 +575,7 @@ enum command_exit stream_job(struct cli *cli, const struct stream_kind *kind, vo
     if (job->fd > STDIN_FILENO) {
         close(job->fd);
     }
+    file_reader_free(job->reader);
     arena_close(&job->arena);
     pthread_mutex_destroy(&job->mutex);
     stream_texts_close(&job->texts);

@@ -10,23 +10,16 @@
 #define SOUK_CLIENT_CLI_STREAM_JOB_H
 
 #include "client/cli/core/cli.h"
-#include "client/cli/formats/csv_reader.h"
+#include "client/cli/reader/row.h"
 #include "shard/base/arena.h"
 
-enum {
-    STREAM_MESSAGE_BYTES = 256,
-};
-
-/* What the rows are. `rows` is what the kind knows of the file's columns. */
+/* What the rows are. `rows` is the kind's own. */
 struct stream_kind {
     size_t update_size; /* one that is all 0 is refused by the server */
     size_t mark_at;     /* where in it its mark lies */
-    /* The first line: INVALID with a sentence when it is no such file. */
-    enum status (*header)(void *rows, const struct csv_row *row, struct problem *problem);
-    /* Its strings last as long as the arena. False: `message` says what is wrong. */
-    bool (*convert)(void *rows, const struct csv_row *row, struct arena *arena,
-                    void *out_update, char message[STREAM_MESSAGE_BYTES]);
-    enum souk_code (*open)(struct souk_client *client,
+    /* False: the row is bad. */
+    bool (*convert)(void *rows, struct row *row, void *out_update);
+    enum souk_code (*open)(void *rows, struct souk_client *client,
                            const struct souk_stock_stream_options *options,
                            void **out_stream, uint64_t *out_last,
                            struct souk_error *out_error);
@@ -38,6 +31,7 @@ struct stream_kind {
 };
 
 /* The whole command: its options, the stream, what came of it. */
-enum command_exit stream_job(struct cli *cli, const struct stream_kind *kind, void *rows);
+enum command_exit stream_job(struct cli *cli, const struct schema *schema,
+                             const struct stream_kind *kind, void *rows);
 
 #endif

@@ -6,38 +6,6 @@
 
 #include "shard/base/memory.h"
 
-enum {
-    TEXTS_GONE_MAX = 4096, /* rows that are forgotten before their memory is used again */
-};
-
-static void text_field(struct buffer *out, const char *text)
-{
-    size_t size = strlen(text);
-    bool plain = strpbrk(text, ",\"\r\n") == NULL &&
-                 (size == 0 || (text[0] != ' ' && text[size - 1] != ' '));
-    if (plain) {
-        buffer_append(out, text, size);
-        return;
-    }
-    buffer_append(out, "\"", 1);
-    for (; *text != '\0'; text++) {
-        buffer_append(out, *text == '"' ? "\"\"" : text, *text == '"' ? 2 : 1);
-    }
-    buffer_append(out, "\"", 1);
-}
-
-void stream_text_write(struct buffer *out, const char *const *fields, size_t count)
-{
-    buffer_clear(out);
-    for (size_t i = 0; i < count; i++) {
-        if (i > 0) {
-            buffer_append(out, ",", 1);
-        }
-        text_field(out, fields[i]);
-    }
-    buffer_append(out, "", 1);
-}
-
 void stream_texts_add(struct stream_texts *texts, const struct buffer *text)
 {
     void *ends = texts->ends;
@@ -77,10 +45,8 @@ void stream_texts_forget(struct stream_texts *texts, uint64_t through)
         texts->begin++;
         texts->first++;
     }
-    if (texts->begin == texts->count || texts->begin > TEXTS_GONE_MAX) {
-        if (texts->begin > 0) {
-            texts_compact(texts);
-        }
+    if (texts->begin > 0 && texts->begin >= texts->count - texts->begin) {
+        texts_compact(texts);
     }
 }
 

@@ -18,9 +18,6 @@ struct stream_texts {
     size_t capacity;
 };
 
-/* Fields as a line of CSV (RFC 4180) without its end, and a NUL, in place of what was there. */
-void stream_text_write(struct buffer *out, const char *const *fields, size_t count);
-
 void stream_texts_add(struct stream_texts *texts, const struct buffer *text);
 /* Up to the next call; NULL: it is not kept. */
 const char *stream_texts_find(const struct stream_texts *texts, uint64_t sequence);

@@ -103,6 +103,8 @@ SOUK_API enum souk_code souk_import_open(struct souk_client *client,
                                          const struct souk_import_options *options,
                                          struct souk_import **out_import,
                                          struct souk_error *out_error);
+/* The feature level that the cluster reported when the import was opened; 1 or more. */
+SOUK_API uint32_t souk_import_feature_level(const struct souk_import *import);
 /* Up to SOUK_BATCH_MAX rows in one message; waits while the credit is used up. */
 SOUK_API enum souk_code souk_import_send(struct souk_import *import,
                                          const struct souk_import_row *rows,

@@ -48,7 +48,7 @@ def test_carts_that_come_one_by_one_are_answered_at_once(world):
         process.stdin.flush()
         answer = json.loads(process.stdout.readline())
         same((answer["row"], len(answer["hold_id"]) > 0), (number, True))
-    process.stdin.write('{"lines": "a", "colour": "red"}\nno json\n')
+    process.stdin.write('{"lines": "a", "ttl": "red"}\nno json\n')
     process.stdin.flush()
     same([json.loads(process.stdout.readline())["reason"] for _ in range(2)], ["INVALID"] * 2)
     process.stdin.close()
@@ -95,7 +95,7 @@ def test_a_file_of_adjustments_is_decided_row_by_row(world):
 
 def test_a_file_that_is_wrong_as_a_whole_says_how_and_sends_nothing(world):
     server = world.shared
-    for text, why in (("sku,qty\n", "'sku' is no column"), ("owner\n", "lines is missing")):
+    for text, why in (("sku,qty\n", "'sku', 'qty'"), ("owner\n", "lines is missing")):
         _, err = run(server, "hold", "stream", "-", text=text, code=1)
         assert why in err and "--help" in err, err
     _, err = run(server, "hold", "batch", world.work / "no-such-file", code=1)

@@ -37,20 +37,19 @@ static bool hear_row(void *context, const struct csv_row *row)
     return told->rows != told->stop_after;
 }
 
-static bool hear_bad(void *context, uint64_t line, const char *reason)
+static bool hear_bad(void *context, uint64_t line, const char *reason, struct slice text)
 {
     struct told *told = context;
     char number[32];
+    (void)text;
     EXPECT(line > told->last_line);
     told->last_line = line;
     told->bad++;
     snprintf(number, sizeof number, "%" PRIu64 "!", line);
     tell(told, number);
-    tell(told, strstr(reason, "longer")                 ? "long"
-               : strstr(reason, "ends")                 ? "end"
-               : strstr(reason, "fewer")                ? "few"
-               : strstr(reason, "more fields than the") ? "many"
-                                                        : "quote");
+    tell(told, strstr(reason, "longer") ? "long"
+               : strstr(reason, "ends") ? "end"
+                                        : "quote");
     tell(told, ";");
     return true;
 }
@@ -147,7 +146,7 @@ TEST(csv_reader, unwraps_quotes_with_commas_quotes_and_lines_inside)
                 "1[a,1|say \"hi\"]2[two\nlines|x]4[last|row]");
 }
 
-TEST(csv_reader, takes_tabs_and_semicolons_where_the_first_line_has_no_comma)
+TEST(csv_reader, takes_the_most_frequent_separator_of_the_first_line)
 {
     expect_told("\n\"a,1\"\tb\n\tx,y\n\t\n", "2[a,1|b]3[|x,y]4[|]");
     expect_told("a;b\n\"1;\";2,5\n", "1[a|b]2[1;|2,5]");
@@ -159,14 +158,9 @@ TEST(csv_reader, keeps_empty_fields)
     expect_told(",,\n\"\",a,\n", "1[||]2[|a|]");
 }
 
-TEST(csv_reader, refuses_a_row_with_fewer_or_more_fields_than_the_first)
+TEST(csv_reader, keeps_a_quote_in_an_unquoted_field_and_refuses_text_after_a_quoted_one)
 {
-    expect_told("a,b\n1\n1,2,3\n,\n2", "1[a|b]2!few;3!many;4[|]5!few;");
-}
-
-TEST(csv_reader, refuses_a_quote_in_the_middle_of_a_field_and_goes_on)
-{
-    expect_told("a,b\n1,x\"y\n2,z\n", "1[a|b]2!quote;3[2|z]");
+    expect_told("a,b\n1,x\"y\n2,z\n", "1[a|b]2[1|x\"y]3[2|z]");
     expect_told("a,b\n\"x\"y,1\n2,z\n", "1[a|b]2!quote;3[2|z]");
 }
 
@@ -177,7 +171,7 @@ TEST(csv_reader, loses_only_the_line_whose_quote_is_left_open)
 
 TEST(csv_reader, finds_the_rows_after_an_open_quote_that_meets_another)
 {
-    expect_told("a\n\"open\nb\nc\"d\ne\n", "1[a]2!quote;3[b]4!quote;5[e]");
+    expect_told("a\n\"open\nb\nc\"d\ne\n", "1[a]2!quote;3[b]4[c\"d]5[e]");
 }
 
 TEST(csv_reader, refuses_a_field_that_is_too_long_and_goes_on)
@@ -186,11 +180,11 @@ TEST(csv_reader, refuses_a_field_that_is_too_long_and_goes_on)
     struct told told;
     buffer_init(&text);
     buffer_append(&text, "a,b\n", 4);
-    memset(buffer_extend(&text, 300000), 'x', 300000);
+    memset(buffer_extend(&text, CSV_ROW_BYTES_MAX + 1), 'x', CSV_ROW_BYTES_MAX + 1);
     buffer_append(&text, "\nc,d\n", 5);
     told = read_pieces(buffer_slice(&text), 4096, 0);
     EXPECT_STRING(told.text, "1[a|b]2!long;3[c|d]");
-    told = read_pieces(buffer_slice(&text), 1 << 20, 0);
+    told = read_pieces(buffer_slice(&text), 1 << 21, 0);
     EXPECT_STRING(told.text, "1[a|b]2!long;3[c|d]");
     buffer_close(&text);
 }
@@ -198,14 +192,15 @@ TEST(csv_reader, refuses_a_field_that_is_too_long_and_goes_on)
 TEST(csv_reader, an_open_quote_before_many_lines_costs_one_row)
 {
     enum {
-        LINES = 20000
+        LINES = 1200
     };
     struct buffer text;
     struct told told;
     buffer_init(&text);
     buffer_append(&text, "\"open\n", 6);
     for (int i = 0; i < LINES; i++) {
-        buffer_append(&text, "some,row\n", 9);
+        memset(buffer_extend(&text, 1000), 'x', 1000);
+        buffer_append(&text, "\n", 1);
     }
     told = read_pieces(buffer_slice(&text), 4096, 0);
     EXPECT_EQ(told.bad, 1);

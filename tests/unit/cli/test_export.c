@@ -20,6 +20,17 @@ static void expect_row(enum export_format format, const char *json, const char *
     free(text);
 }
 
+TEST(export_row, text_that_would_start_a_formula_is_guarded_in_csv)
+{
+    expect_row(
+        EXPORT_CSV,
+        "{\"sku_id\": \"=1+1\", \"category\": [\"@a\", \"b\"], \"gtins\": [\"'-x,\"]}",
+        "'=1+1,'@a/b,\"''-x,\",\n");
+    expect_row(EXPORT_CSV, "{\"sku_id\": \"'a\", \"category\": [\"a>b\"]}",
+               "'a,\"[\"\"a>b\"\"]\",,\n");
+    expect_row(EXPORT_JSONL, "{\"sku_id\": \"=1\"}", "{\"sku_id\":\"=1\"}\n");
+}
+
 TEST(export_rows, are_csv_that_keeps_what_is_odd)
 {
     expect_row(EXPORT_CSV, "{\"sku_id\": \"A\"}", "A,,,\n");
@@ -174,8 +185,9 @@ static bool seen_row(void *context, const struct csv_row *row)
     return true;
 }
 
-static bool seen_bad(void *context, uint64_t line, const char *reason)
+static bool seen_bad(void *context, uint64_t line, const char *reason, struct slice text)
 {
+    (void)text;
     see(context, line, reason[0] != '\0' ? " bad" : " without a reason");
     return true;
 }
@@ -197,7 +209,7 @@ TEST(json_rows, name_their_columns_and_break_alone)
         struct seen seen = {""};
         const struct csv_callbacks callbacks = {
             .row = seen_row, .bad = seen_bad, .blank = seen_blank, .context = &seen};
-        struct json_rows *rows = json_rows_new(&callbacks);
+        struct json_rows *rows = json_rows_new(&callbacks, false);
         for (size_t at = 0; at < sizeof text - 1; at += step) {
             size_t left = sizeof text - 1 - at;
             EXPECT_OK(

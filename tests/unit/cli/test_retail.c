@@ -1,28 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/datasets/import_retail.h"
 #include "tests/lib/test.h"
+#include "tests/unit/cli/read_rows.h"
 
-static const char *const header_fields[] = {"InvoiceNo",  "StockCode",   "Description",
-                                            "Quantity",   "InvoiceDate", "UnitPrice",
-                                            "CustomerID", "Country"};
+#define HEADER "InvoiceNo,StockCode,Description,Quantity,InvoiceDate,UnitPrice,CustomerID"
 
-static struct retail_columns columns(void)
+static struct retail_line last_line;
+static enum retail_outcome last_outcome;
+
+static void keep_line(struct row *row, FILE *out)
 {
-    struct csv_row header = {.line = 1, .fields = header_fields, .count = 8};
-    struct retail_columns out;
-    EXPECT(retail_columns_find(&header, &out));
-    return out;
+    (void)out;
+    last_outcome = retail_line_read(row, &last_line);
+}
+
+static const char *read_text(const char *text)
+{
+    return read_rows(&(struct read_rows){.schema = &retail_schema, .show = keep_line},
+                     slice_from_string(text));
 }
 
 static enum retail_outcome read_line(const char *invoice, const char *code,
                                      const char *quantity, const char *price,
                                      const char *customer, struct retail_line *out)
 {
-    struct retail_columns places = columns();
-    const char *fields[] = {invoice, code,     "MUG",   quantity, "2010-12-01 08:26:00",
-                            price,   customer, "France"};
-    struct csv_row row = {.line = 2, .fields = fields, .count = 8};
-    return retail_line_read(&places, &row, out);
+    char text[256];
+    snprintf(text, sizeof text,
+             HEADER ",Country\n%s,%s,MUG,%s,2010-12-01 08:26:00,%s,%s,France\n", invoice,
+             code, quantity, price, customer);
+    (void)read_text(text);
+    *out = last_line;
+    return last_outcome;
 }
 
 TEST(retail, a_sale_is_a_sale)
@@ -54,9 +62,9 @@ TEST(retail, a_cancellation_is_a_return)
 
 TEST(retail, postage_fees_and_samples_are_no_goods)
 {
-    static const char *const codes[] = {"POST",      "DOT",  "M",  "m",
-                                        "D",         "S",    "C2", "BANK CHARGES",
-                                        "AMAZONFEE", "CRUK", "B"};
+    static const char *const codes[] = {
+        "POST",         "DOT",       "M",    "m", "D",     "S",    "C2",
+        "BANK CHARGES", "AMAZONFEE", "CRUK", "B", "23444", "23574"};
     struct retail_line line;
     for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
         EXPECT_EQ(read_line("536365", codes[i], "1", "18.00", "17850.0", &line),
@@ -105,16 +113,11 @@ TEST(retail, what_cannot_be_read_is_bad)
 
 TEST(retail, a_short_row_is_bad_not_a_crash)
 {
-    struct retail_columns places = columns();
-    const char *fields[] = {"536365", "85123A"};
-    struct csv_row row = {.line = 2, .fields = fields, .count = 2};
-    struct retail_line line;
-    EXPECT_EQ(retail_line_read(&places, &row, &line), RETAIL_BAD);
+    EXPECT(strstr(read_text(HEADER ",Country\n536365,85123A\n"),
+                  "2: bad: fewer fields") != NULL);
 }
 
 TEST(retail, a_file_without_its_columns_is_not_this_file)
 {
-    struct csv_row header = {.line = 1, .fields = header_fields, .count = 7};
-    struct retail_columns out;
-    EXPECT(!retail_columns_find(&header, &out));
+    EXPECT(strstr(read_text(HEADER "\n"), "refused: line 1: Country is missing") != NULL);
 }

@@ -1,38 +1,29 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <unistd.h>
 
-#include "client/cli/import/import_file.h"
+#include "client/cli/formats/source.h"
 #include "tests/lib/test.h"
 
 enum {
     ROWS = 5000,
 };
 
-struct counted {
-    uint64_t rows;
-};
-
-static bool count_row(void *context, const struct csv_row *row)
-{
-    (void)row;
-    ((struct counted *)context)->rows++;
-    return true;
-}
-
-static bool no_bad_row(void *context, uint64_t line, const char *reason)
-{
-    (void)context;
-    test_fail(__FILE__, __LINE__, "line %" PRIu64 ": %s", line, reason);
-}
-
 static enum status read_file(const char *path, char *digest, uint64_t *out_rows,
                              struct problem *problem)
 {
-    struct counted counted = {0};
-    struct csv_callbacks callbacks = {
-        .row = count_row, .bad = no_bad_row, .context = &counted};
-    enum status status = import_file_read(path, &callbacks, digest, problem);
-    *out_rows = counted.rows;
+    struct source *source = NULL;
+    struct slice piece;
+    enum status status;
+    *out_rows = 0;
+    TRY(source_open(path, true, &source, problem));
+    while ((status = source_read(source, &piece, problem)) == STATUS_OK &&
+           piece.size > 0) {
+        for (size_t i = 0; i < piece.size; i++) {
+            *out_rows += piece.data[i] == '\n';
+        }
+    }
+    source_digest(source, digest);
+    source_close(source);
     return status;
 }
 
@@ -98,34 +89,14 @@ TEST(source, a_file_that_is_not_there_says_so)
     EXPECT(strstr(problem.message, "No such file") != NULL);
 }
 
-TEST(source, what_is_no_file_or_no_utf8_is_called_so)
+TEST(source, a_folder_is_called_so)
 {
-    static const struct {
-        const char *bytes;
-        size_t size;
-    } wide[] = {{"\xff\xfe"
-                 "a\0,\0",
-                 6},
-                {"\xfe\xff"
-                 "\0a\0,",
-                 6},
-                {"a\0,\0", 4},
-                {"\0a\0,", 4}};
     const char *folder = test_folder();
-    char path[512], digest[SOURCE_DIGEST_TEXT_BYTES + 1];
+    char digest[SOURCE_DIGEST_TEXT_BYTES + 1];
     struct problem problem;
     uint64_t rows = 0;
     EXPECT_STATUS(read_file(folder, digest, &rows, &problem), STATUS_IO);
     EXPECT(strstr(problem.message, "folder") != NULL);
-    for (size_t i = 0; i < sizeof wide / sizeof wide[0]; i++) {
-        FILE *file;
-        snprintf(path, sizeof path, "%s/wide.csv", folder);
-        file = fopen(path, "w");
-        EXPECT_EQ(fwrite(wide[i].bytes, 1, wide[i].size, file), wide[i].size);
-        fclose(file);
-        EXPECT_STATUS(read_file(path, digest, &rows, &problem), STATUS_INVALID);
-        EXPECT(strstr(problem.message, "iconv") != NULL);
-    }
 }
 
 TEST(source, an_empty_file_has_no_rows_and_the_digest_of_nothing)

@@ -57,9 +57,11 @@ struct counted {
     unsigned sessions;
 };
 
-static bool no_bad_row(void *context, uint64_t line, const char *reason)
+static bool no_bad_row(void *context, uint64_t line, const char *reason,
+                       struct slice text)
 {
     (void)context;
+    (void)text;
     test_fail(__FILE__, __LINE__, "line %" PRIu64 ": %s", line, reason);
 }
 

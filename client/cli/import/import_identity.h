@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What makes two rows the same, within a file and between files.
+ *
+ * An event without an id gets one from its content and from how many equal rows precede it,
+ * so a file that has grown or was sorted again brings only its new rows. An id that different
+ * events share, such as an order number, is extended in the same way. A stock level that a
+ * file names twice has no single value. A file is read up to three times: every record is
+ * noted, then counted if import_identity_counts, then settled.
+ */
+#ifndef SOUK_CLIENT_CLI_IMPORT_IDENTITY_H
+#define SOUK_CLIENT_CLI_IMPORT_IDENTITY_H
+
+#include "client/cli/import/repeats.h"
+#include "client/cli/reader/row.h"
+#include "client/include/souk/import.h"
+
+enum import_repeated {
+    IMPORT_REPEATED_REJECT,
+    IMPORT_REPEATED_SUM,
+    IMPORT_REPEATED_LAST,
+};
+
+/* Rows go to the server under one of three import ids. A shard remembers only the last line
+ * that it applied of each, so a row that release 0.1 rejected, or that a cluster rejected
+ * before its upgrade was finalized, would look applied under the id of its neighbours. */
+enum import_lane {
+    IMPORT_LANE_STRICT,
+    IMPORT_LANE_TOLERATED,
+    IMPORT_LANE_WIDE,
+    IMPORT_LANES,
+};
+
+struct import_identity {
+    struct repeats repeats;
+    enum import_repeated repeated;
+    uint64_t salt; /* of derived event ids: the hash of --again, or 0 */
+    bool keyed;    /* a record with an id of its own was noted */
+};
+
+/* False: too many rows repeat. */
+bool import_identity_note(struct import_identity *identity,
+                          const struct souk_import_row *record);
+bool import_identity_counts(const struct import_identity *identity);
+void import_identity_count(struct import_identity *identity,
+                           const struct souk_import_row *record);
+/* Completes the record, or marks the row as bad or skipped. */
+enum import_lane import_identity_settle(struct import_identity *identity, struct row *row,
+                                        struct souk_import_row *record);
+/* The lane by the row's own form; settling never gives a lower one. */
+enum import_lane import_identity_lane(const struct row *row);
+
+#endif

@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/reader/file_reader.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/formats/source.h"
+#include "shard/base/hash.h"
+#include "shard/base/memory.h"
+
+enum {
+    READER_HEADER_COLUMNS = 2, /* recognised in one line: it is meant as the header */
+};
+
+struct file_reader *file_reader_new(const struct schema *schema,
+                                    const struct reader_options *options)
+{
+    struct file_reader *reader = memory_zalloc(sizeof *reader);
+    reader->options = *options;
+    reader->mapping.schema = schema;
+    reader->mapping.rules = reader->options.rules;
+    reader->mapping.rule_count = options->rule_count;
+    reader->notation.stated = options->habits;
+    reader->notation.local_time = options->local_time;
+    vendor_parents_init(&reader->parents);
+    arena_init(&reader->scratch, NULL, 0, 0);
+    return reader;
+}
+
+void file_reader_free(struct file_reader *reader)
+{
+    if (reader != NULL) {
+        table_free(reader->table);
+        vendor_parents_close(&reader->parents);
+        arena_close(&reader->scratch);
+        free(reader);
+    }
+}
+
+/* --- The header ------------------------------------------------------------------------- */
+
+static bool reader_bind_headless(struct file_reader *reader, const struct table_row *row)
+{
+    const struct schema *schema = reader->mapping.schema;
+    const char **names =
+        arena_alloc(&reader->parents.arena, SCHEMA_FIELDS_MAX * sizeof *names);
+    size_t count = 0;
+    for (; schema->fields[count].need == SCHEMA_REQUIRED; count++) {
+        names[count] = schema->fields[count].name;
+    }
+    return row->count == count && strpbrk(row->cells[count - 1], "0123456789") != NULL &&
+           mapping_bind(&reader->mapping, names, count, false, NULL) == MAPPING_BOUND;
+}
+
+static enum table_verdict reader_header(void *context, const struct table_row *row)
+{
+    struct file_reader *reader = context;
+    struct mapping *mapping = &reader->mapping;
+    enum mapping_result result =
+        mapping_bind(mapping, row->cells, row->count, false, reader->pass.warnings);
+    bool first = reader->problem[0] == '\0';
+    if (result == MAPPING_BOUND) {
+        reader->bound = true;
+        if (mapping->vendor != NULL) {
+            table_allow_short_rows(reader->table);
+        }
+        if (reader->pass.header != NULL) {
+            reader->pass.header(reader->pass.context, row);
+        }
+        return TABLE_HEADER;
+    }
+    /* Of lines that are equally unknown, the widest is most likely the header. */
+    unsigned score = mapping->recognised * CSV_FIELDS_MAX + (unsigned)row->count;
+    reader->refused = result == MAPPING_WRONG ||
+                      mapping->recognised >= READER_HEADER_COLUMNS ||
+                      mapping->vendor != NULL;
+    if (score > reader->best || reader->refused) {
+        reader->best = score;
+        snprintf(reader->problem, sizeof reader->problem, "line %llu: %s",
+                 (unsigned long long)row->line, mapping->problem);
+    }
+    if (first && !reader->refused && mapping->schema->headless &&
+        reader_bind_headless(reader, row)) {
+        reader->bound = true;
+        return TABLE_HEADLESS;
+    }
+    return reader->refused ? TABLE_STOP : TABLE_TITLE;
+}
+
+/* A JSON row names its own columns; consecutive rows mostly name the same. */
+static bool reader_bind_json(struct file_reader *reader, const struct table_row *source)
+{
+    uint64_t hash = 1;
+    for (size_t i = 0; i < source->count; i++) {
+        hash = hash64(slice_from_string(source->names[i]), hash);
+    }
+    reader->mapping.names = source->names;
+    if (hash != reader->names_hash) {
+        bool bound = mapping_bind(&reader->mapping, source->names, source->count, true,
+                                  reader->pass.warnings) == MAPPING_BOUND;
+        reader->names_hash = bound ? hash : 0;
+    }
+    return reader->names_hash != 0;
+}
+
+/* --- Rows ------------------------------------------------------------------------------- */
+
+static void reader_start_row(struct file_reader *reader, struct table_row *source,
+                             unsigned part)
+{
+    struct row *row = &reader->row;
+    row->source = source;
+    row->line = source->line;
+    row->part = part;
+    row->skip = NULL;
+    row->bad = row->wide = row->ambiguous = false;
+    row->tolerated = source->tolerated;
+    row->message[0] = '\0';
+    row->attribute_count = row->option_count = 0;
+    if (reader->scratch.used_bytes > 0) {
+        arena_reset(&reader->scratch);
+    }
+}
+
+static bool reader_data(struct file_reader *reader, struct table_row *source)
+{
+    const struct table_shape *shape = table_shape(reader->table);
+    const struct mapping *mapping = &reader->mapping;
+    struct row *row = &reader->row;
+    bool go_on = true;
+    /* Rejects are written with commas, whatever the file that they came from had. */
+    reader->notation.point_usual =
+        shape->json || (shape->separator != ';' && !shape->rejects);
+    if (source->western) {
+        row_warn(
+            row,
+            "not UTF-8, and read as Windows-1252; name another encoding with --encoding");
+    }
+    for (unsigned part = 0; go_on && (part == 0 || part < mapping->location_count);
+         part++) {
+        reader_start_row(reader, source, part);
+        mapping_fill(mapping, row);
+        if (mapping->vendor != NULL) {
+            row->tolerated = true;
+            if (mapping->vendor->adjust != NULL) {
+                mapping->vendor->adjust(&reader->parents, row);
+            }
+        }
+        mapping_override(mapping, row);
+        go_on = reader->pass.row(reader->pass.context, row);
+    }
+    return go_on;
+}
+
+static bool reader_row(void *context, struct table_row *source)
+{
+    struct file_reader *reader = context;
+    struct row *row = &reader->row;
+    const char *fault = source->fault;
+    reader_start_row(reader, source, 0);
+    if (source->names != NULL && !reader_bind_json(reader, source)) {
+        fault = reader->mapping.problem;
+    }
+    if (fault != NULL) {
+        row->bad = true;
+        snprintf(row->message, sizeof row->message, "%s", fault);
+    } else if (source->kind != TABLE_DATA) {
+        row->skip = source->count > 0 && source->cells[0][0] != '\0' ? "repeated headers"
+                                                                     : READER_SKIP_EMPTY;
+    } else {
+        return reader_data(reader, source);
+    }
+    return reader->pass.row(reader->pass.context, row);
+}
+
+/* --- Passes ----------------------------------------------------------------------------- */
+
+void file_reader_begin(struct file_reader *reader, const struct reader_pass *pass)
+{
+    const struct table_callbacks callbacks = {
+        .header = reader_header, .row = reader_row, .context = reader};
+    table_free(reader->table);
+    reader->table = table_new(reader->options.encoding, &callbacks);
+    reader->pass = *pass;
+    reader->parents_before = reader->parents.map.count;
+    reader->names_hash = 0;
+    reader->bound = reader->refused = false;
+    reader->best = 0;
+    reader->problem[0] = '\0';
+    reader->row = (struct row){.schema = reader->mapping.schema,
+                               .mapping = &reader->mapping,
+                               .arena = pass->arena,
+                               .scratch = &reader->scratch,
+                               .notation = &reader->notation,
+                               .warnings = pass->warnings};
+}
+
+bool file_reader_empty(const struct file_reader *reader)
+{
+    return !reader->bound && !table_shape(reader->table)->json;
+}
+
+static enum status reader_result(const struct file_reader *reader, enum status status,
+                                 bool end, struct problem *problem)
+{
+    if (!file_reader_empty(reader) ||
+        (status != STATUS_CANCELLED && !(status == STATUS_OK && end))) {
+        return status;
+    }
+    if (reader->problem[0] != '\0') {
+        return problem_set(problem, STATUS_INVALID, "", "%s", reader->problem);
+    }
+    return status == STATUS_OK && !table_shape(reader->table)->broken
+               ? STATUS_OK
+               : problem_set(problem, STATUS_INVALID, "",
+                             "no line names the columns; is this a CSV file?");
+}
+
+enum status file_reader_feed(struct file_reader *reader, struct slice piece,
+                             struct problem *problem)
+{
+    return reader_result(reader, table_feed(reader->table, piece, problem), false,
+                         problem);
+}
+
+enum status file_reader_end(struct file_reader *reader, struct problem *problem)
+{
+    return reader_result(reader, table_finish(reader->table, problem), true, problem);
+}
+
+static enum status reader_pieces(struct file_reader *reader, struct source *source,
+                                 struct problem *problem)
+{
+    struct slice piece;
+    do {
+        TRY(source_read(source, &piece, problem));
+        TRY(file_reader_feed(reader, piece, problem));
+    } while (piece.size > 0);
+    return file_reader_end(reader, problem);
+}
+
+enum status file_reader_read(struct file_reader *reader, const char *path,
+                             const struct reader_pass *pass, char *out_digest,
+                             struct problem *problem)
+{
+    struct source *source = NULL;
+    enum status status;
+    file_reader_begin(reader, pass);
+    TRY(source_open(path, out_digest != NULL, &source, problem));
+    status = reader_pieces(reader, source, problem);
+    if (status == STATUS_OK && out_digest != NULL) {
+        source_digest(source, out_digest);
+    }
+    source_close(source);
+    return status;
+}
+
+bool file_reader_learnt(struct file_reader *reader)
+{
+    return notation_learn(&reader->notation) ||
+           reader->parents.map.count > reader->parents_before;
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A row with its cells assigned to a schema's fields, and those fields as values. A function
+ * that reads a value leaves its result alone if the field is blank or has no column, and
+ * returns false with `message` set if the value is wrong. Strings are copied to `arena`.
+ */
+#ifndef SOUK_CLIENT_CLI_ROW_H
+#define SOUK_CLIENT_CLI_ROW_H
+
+#include "client/cli/formats/table.h"
+#include "client/cli/reader/notation.h"
+#include "client/cli/reader/schema.h"
+#include "client/cli/reader/warnings.h"
+#include "shard/base/arena.h"
+
+enum {
+    ROW_ATTRIBUTES_MAX = 64,
+    ROW_OPTIONS_MAX = 16,
+    ROW_TEXT_BYTES_MAX = 4096, /* as the server accepts */
+    ROW_MESSAGE_BYTES = 320,
+};
+
+struct row_pair {
+    const char *name;
+    const char *text;
+};
+
+/* Borrowed until the reader's callback returns. */
+struct row {
+    const struct schema *schema;
+    const struct mapping *mapping;
+    struct table_row *source;
+    uint64_t line;
+    unsigned part;    /* of a line that has a row for each of several locations */
+    const char *skip; /* why the row is no data; a literal, or NULL */
+    bool bad;
+    char message[ROW_MESSAGE_BYTES];
+
+    const char *values[SCHEMA_FIELDS_MAX]; /* NULL: no column */
+    struct row_pair attributes[ROW_ATTRIBUTES_MAX];
+    size_t attribute_count;
+    struct row_pair options[ROW_OPTIONS_MAX];
+    size_t option_count;
+
+    bool tolerated; /* a value is not in the strict form that release 0.1 required */
+    bool wide;      /* an id needs feature level 2 */
+    bool ambiguous; /* bad until an option settles the notation */
+    struct arena *arena;
+    struct arena *scratch; /* lasts as long as the row */
+    struct notation *notation;
+    struct warnings *warnings; /* may be NULL */
+};
+
+bool row_has_column(const struct row *row, const char *field);
+/* The field without the spaces around it; NULL if it is blank or has no column. */
+const char *row_value(struct row *row, const char *field);
+void row_set(struct row *row, const char *field, const char *value);
+const char *row_trim(struct arena *arena, struct slice text);
+/* Marks the row as bad, with "field: ..." as its message; false. */
+bool row_bad(struct row *row, const char *field, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* row_bad with "field: wanted, not 'value'". */
+bool row_unwanted(struct row *row, const char *field, const char *wanted);
+void row_warn(struct row *row, const char *text);
+
+bool row_id(struct row *row, const char *field, bool required, const char **out_id);
+bool row_check_id(struct row *row, const char *field, const char *id);
+/* Line breaks and tabs become spaces. */
+bool row_text(struct row *row, const char *field, const char **out_text);
+bool row_check_text(struct row *row, const char *field, const char *text,
+                    const char **out_text);
+/* A whole number from `least` up. */
+bool row_number(struct row *row, const char *field, int64_t least, int64_t *out_number);
+/* The currency of `out` is set only if the cell names one. */
+bool row_amount(struct row *row, const char *field, struct souk_money *out);
+bool row_time(struct row *row, const char *field, int64_t *out_time_ms);
+/* `choices` are lists of names, the first of each being Souk's own, and end with NULL. */
+bool row_choice(struct row *row, const char *field, const char *const *choices,
+                unsigned *out_choice);
+bool row_flag(struct row *row, const char *field, bool *out_flag);
+
+#endif

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The fields that a command reads, and how column names are matched with them. A list of
+ * names is written "a|b|c". Names match whatever their case, spaces and punctuation.
+ */
+#ifndef SOUK_CLIENT_CLI_SCHEMA_H
+#define SOUK_CLIENT_CLI_SCHEMA_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "shard/base/slice.h"
+
+enum {
+    SCHEMA_FIELDS_MAX = 24,
+};
+
+#define SCHEMA_SKU                                                                       \
+    "sku|item_id|stock_code|item_number|article_number|sku_code|product_code"
+#define SCHEMA_LOCATION "location|warehouse|warehouse_id|store_id"
+#define SCHEMA_TIME     "timestamp|datetime|occurred_time|event_time|created_at|date"
+
+enum schema_need {
+    SCHEMA_OPTIONAL,
+    SCHEMA_REQUIRED,
+    SCHEMA_EITHER, /* one of the two fields with this need */
+};
+
+struct schema_field {
+    const char *name;
+    enum schema_need need;
+    const char *synonyms; /* tried in order when no column has the name; may be NULL */
+};
+
+struct schema {
+    const char *kind; /* selects vendor formats: "catalog" */
+    struct schema_field fields[SCHEMA_FIELDS_MAX + 1];
+    bool attributes; /* other columns are attributes; else they are ignored */
+    bool headless; /* a file may have just the required fields, in order, and no header */
+};
+
+/* The index of a field; -1 if there is none. */
+int schema_find(const struct schema *schema, const char *name);
+bool schema_same_name(struct slice a, const char *b);
+/* Takes the next item of a list; false at its end. `*list` may be NULL. */
+bool schema_next(const char **list, char separator, struct slice *out_item);
+/* Whether a text matches one of a list of names. */
+bool schema_listed(const char *list, const char *text);
+
+#endif

@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <string.h>
+
+#include "client/cli/reader/vendor.h"
+
+/* clang-format off */
+#define MAP(field, columns) {MAPPING_MAP, field, columns, NULL}
+#define SET(field, value) {MAPPING_SET, field, value, NULL}
+#define DEFAULT(field, value) {MAPPING_DEFAULT, field, value, NULL}
+
+#define SHOPIFY_HANDLE "Handle|URL handle"
+#define SHOPIFY_SKU "Variant SKU|SKU"
+#define SHOPIFY_CATEGORY "Product Category|Standardized Product Type|Type|Custom Product Type"
+#define SHOPIFY_OPTIONS "Option1 Name|Option1 Value|Option2 Name|Option2 Value|Option3 Name|Option3 Value"
+#define SHOPIFY_VARIANT "Variant SKU|Variant Price|Body (HTML)|URL handle"
+#define SHOPIFY_ON_HAND "On hand (new)|On hand (current)|On hand|Available"
+
+/* The first format that matches is used. */
+static const struct vendor vendors[] = {
+    {.name = "Shopify products", .kind = "catalog",
+     .signature = {SHOPIFY_HANDLE, SHOPIFY_VARIANT},
+     .rules = {MAP("sku_id", SHOPIFY_SKU), MAP("product_id", SHOPIFY_HANDLE), MAP("name", "Title"),
+               MAP("brand", "Vendor"), MAP("category", SHOPIFY_CATEGORY), MAP("state", "Status"),
+               MAP("price", "Variant Price|Price"), MAP("cost", "Cost per item"),
+               MAP("gtins", "Variant Barcode|Variant Barcodes|Barcode"), MAP("attributes.type", "Type"),
+               MAP("attributes.tags", "Tags"),
+               MAP("attributes.compare_at_price", "Variant Compare At Price|Compare-at price")},
+     .consulted = SHOPIFY_OPTIONS "|Published|Published on online store",
+     .inherited = "Title|Vendor|" SHOPIFY_CATEGORY "|Tags|Status|Published|Published on online store|"
+                  "Option1 Name|Option2 Name|Option3 Name",
+     .adjust = vendor_shopify_variant},
+    {.name = "Shopify products", .kind = "products",
+     .signature = {SHOPIFY_HANDLE, SHOPIFY_VARIANT},
+     .rules = {MAP("product_id", SHOPIFY_HANDLE), MAP("name", "Title"), MAP("brand", "Vendor"),
+               MAP("category", SHOPIFY_CATEGORY)},
+     .adjust = vendor_shopify_product},
+    {.name = "Shopify products", .kind = "stock",
+     .signature = {SHOPIFY_HANDLE, SHOPIFY_VARIANT},
+     .rules = {MAP("sku_id", SHOPIFY_SKU), MAP("on_hand", "Variant Inventory Qty|Inventory quantity")},
+     .consulted = SHOPIFY_HANDLE "|" SHOPIFY_OPTIONS,
+     .adjust = vendor_shopify_level},
+    {.name = "Shopify inventory", .kind = "stock",
+     .signature = {"Handle", "SKU", SHOPIFY_ON_HAND "|Location"},
+     .rules = {MAP("sku_id", "SKU"), MAP("location_id", "Location"),
+               MAP("on_hand", SHOPIFY_ON_HAND "|Available (not editable)"),
+               MAP("incoming", "Incoming|Incoming (not editable)")},
+     .consulted = "Handle|Committed|Committed (not editable)|Unavailable|Unavailable (not editable)|"
+                  SHOPIFY_OPTIONS,
+     .adjust = vendor_shopify_level},
+    {.name = "Shopify inventory, a column per location", .kind = "stock",
+     .signature = {"Handle", "SKU", "Option1 Value"},
+     .rules = {MAP("sku_id", "SKU")},
+     .consulted = "Handle|" SHOPIFY_OPTIONS,
+     .not_locations = "Title|HS Code|COO|Bin name",
+     .adjust = vendor_shopify_level},
+    {.name = "Shopify orders", .kind = "events",
+     .signature = {"Name", "Lineitem quantity", "Lineitem sku"},
+     .rules = {MAP("sku_id", "Lineitem sku"), MAP("customer_id", "Email"), MAP("session_id", "Name"),
+               MAP("quantity", "Lineitem quantity"), MAP("price", "Lineitem price"),
+               MAP("currency", "Currency"), MAP("time", "Created at|Paid at"), SET("kind", "purchase")},
+     .consulted = "Cancelled at|Financial Status",
+     .inherited = "Email|Currency|Created at|Cancelled at|Financial Status",
+     .adjust = vendor_shopify_order_line},
+
+    {.name = "WooCommerce products", .kind = "catalog",
+     .signature = {"SKU", "Regular price"},
+     .rules = {MAP("sku_id", "SKU"), MAP("name", "Name"), MAP("state", "Published"),
+               MAP("price", "Regular price|Sale price"), MAP("category", "Categories"), MAP("brand", "Brands"),
+               MAP("product_id", "Parent"), MAP("gtins", "GTIN, UPC, EAN, or ISBN"),
+               MAP("attributes.tags", "Tags"), MAP("attributes.sale_price", "Sale price")},
+     .consulted = "ID|Type",
+     .inherited = "Name|Categories|Brands|Tags",
+     .adjust = vendor_woocommerce_sku},
+    {.name = "WooCommerce products", .kind = "stock",
+     .signature = {"SKU", "Stock", "Regular price|In stock?"},
+     .rules = {MAP("sku_id", "SKU"), MAP("on_hand", "Stock")},
+     .consulted = "ID|Type",
+     .adjust = vendor_woocommerce_level},
+
+    {.name = "Magento catalogue", .kind = "catalog",
+     .signature = {"sku", "attribute_set_code|store_view_code|product_online"},
+     .rules = {MAP("sku_id", "sku"), MAP("name", "name"), MAP("state", "product_online"), MAP("price", "price"),
+               MAP("cost", "cost"), MAP("category", "categories"), MAP("brand", "brand|manufacturer"),
+               MAP("attributes.special_price", "special_price"), MAP("attributes.color", "color"),
+               MAP("attributes.size", "size")},
+     .consulted = "store_view_code|product_type|additional_attributes|configurable_variations",
+     .inherited = "categories",
+     .adjust = vendor_magento_sku},
+    {.name = "Magento catalogue", .kind = "stock",
+     .signature = {"sku", "attribute_set_code|store_view_code|product_online"},
+     .rules = {MAP("sku_id", "sku"), MAP("on_hand", "qty")},
+     .consulted = "store_view_code|product_type|is_in_stock",
+     .adjust = vendor_magento_level},
+    {.name = "Magento source items", .kind = "stock",
+     .signature = {"source_code", "sku", "quantity"},
+     .rules = {MAP("sku_id", "sku"), MAP("location_id", "source_code"), MAP("on_hand", "quantity")},
+     .consulted = "status",
+     .adjust = vendor_magento_level},
+
+    {.name = "Google Merchant feed", .kind = "catalog",
+     .signature = {"id", "title", "link|image_link|availability|google_product_category"},
+     .rules = {MAP("sku_id", "id"), MAP("name", "title"), MAP("price", "price"), MAP("currency", "currency"),
+               MAP("brand", "brand"), MAP("category", "product_type|google_product_category"),
+               MAP("product_id", "item_group_id"), MAP("gtins", "gtin"), MAP("attributes.color", "color|colour"),
+               MAP("attributes.size", "size"), MAP("attributes.material", "material"),
+               MAP("attributes.gender", "gender"), MAP("attributes.condition", "condition"),
+               MAP("attributes.mpn", "mpn"), MAP("attributes.sale_price", "sale_price")},
+     .adjust = vendor_google_sku},
+
+    {.name = "Gorse feedback", .kind = "events",
+     .signature = {"feedback_type", "user_id", "item_id"},
+     .rules = {MAP("kind", "feedback_type"), MAP("customer_id", "user_id"), MAP("sku_id", "item_id"),
+               MAP("time", "timestamp"), MAP("detail", "comment")},
+     .adjust = vendor_feedback},
+    {.name = "Amazon Personalize interactions", .kind = "events",
+     .signature = {"USER_ID", "ITEM_ID", "TIMESTAMP"},
+     .rules = {MAP("kind", "EVENT_TYPE|kind|event|action|type|behavior_type"), DEFAULT("kind", "view"), MAP("customer_id", "USER_ID"),
+               MAP("sku_id", "ITEM_ID"), MAP("time", "TIMESTAMP"), MAP("detail", "EVENT_VALUE|rating"),
+               MAP("session_id", "SESSION_ID"), MAP("event_id", "EVENT_ID"), MAP("quantity", "quantity"),
+               MAP("price", "price"), MAP("currency", "currency")},
+     .adjust = vendor_feedback},
+    {.name = "Amazon Personalize items", .kind = "catalog",
+     .signature = {"ITEM_ID", "CATEGORY_L1"},
+     .rules = {MAP("sku_id", "ITEM_ID"), MAP("name", "PRODUCT_NAME|NAME|TITLE|ITEM_ID"), MAP("price", "PRICE"),
+               MAP("brand", "BRAND"), MAP("category", "CATEGORY_L1")},
+     .consulted = "CATEGORY_L2|CATEGORY_L3",
+     .adjust = vendor_personalize_item},
+};
+/* clang-format on */
+
+const struct vendor *vendor_recognise(const struct mapping *mapping)
+{
+    for (size_t i = 0; i < mapping->count; i++) {
+        if (strcmp(mapping->names[i], "sku_id") == 0) {
+            return NULL;
+        }
+    }
+    for (size_t v = 0; v < sizeof vendors / sizeof vendors[0]; v++) {
+        bool matches = strcmp(vendors[v].kind, mapping->schema->kind) == 0;
+        for (size_t i = 0; matches && i < VENDOR_SIGNATURE_MAX; i++) {
+            matches = vendors[v].signature[i] == NULL ||
+                      mapping_column(mapping, vendors[v].signature[i]) >= 0;
+        }
+        if (matches) {
+            return &vendors[v];
+        }
+    }
+    return NULL;
+}
