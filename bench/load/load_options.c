@@ -32,6 +32,7 @@ void load_options_usage(FILE *out)
         "  --sessions FILE a session a line: recommend asks with them, click by click,\n"
         "                  and event records them\n"
         "  --placement P   of a recommendation, --count N items, 20\n"
+        "  --filter F      of a recommendation\n"
         "  --server PID    count its CPU time, too; may be repeated\n"
         "  --location L, --ttl-ms N, --deadline-ms N, --seed N\n"
         "Prints one JSON object.\n",
@@ -63,6 +64,7 @@ enum {
     OPTION_SERVER,
     OPTION_SESSIONS,
     OPTION_PLACEMENT,
+    OPTION_FILTER,
     OPTION_HELP,
     OPTION_NUMBERS, /* from here on: the rows of load_numbers */
 };
@@ -146,6 +148,9 @@ static bool parse_one(int option, struct load_options *options, double *numbers)
     case OPTION_PLACEMENT:
         options->placement = optarg;
         return true;
+    case OPTION_FILTER:
+        options->filter = optarg;
+        return true;
     case OPTION_HELP:
         load_options_usage(stdout);
         exit(0);
@@ -190,6 +195,7 @@ bool load_options_parse(int argc, char **argv, struct load_options *out_options)
         {"server", required_argument, NULL, OPTION_SERVER},
         {"sessions", required_argument, NULL, OPTION_SESSIONS},
         {"placement", required_argument, NULL, OPTION_PLACEMENT},
+        {"filter", required_argument, NULL, OPTION_FILTER},
         {"help", no_argument, NULL, OPTION_HELP},
     };
     const char *environment = getenv("SOUK_ADDRESS");

@@ -45,6 +45,7 @@ struct load_options {
     uint64_t events;       /* and so many purchases, for recommendations */
     const char *sessions;  /* recommend asks with these, event records them */
     const char *placement; /* of a recommendation; NULL: the server's own */
+    const char *filter;    /* of a recommendation; NULL: none */
     int32_t count;         /* of a recommendation */
     pid_t servers[LOAD_SERVERS_MAX]; /* whose CPU time is counted */
     unsigned server_count;

@@ -11,6 +11,7 @@ static struct souk_recommend_request question(struct load_slot *slot, unsigned a
     struct load *load = slot->load;
     struct souk_recommend_request request = {
         .placement = load->options.placement,
+        .filter = load->options.filter,
         .session_items = &slot->sku_pointers[at * LOAD_SESSION_ITEMS],
         .session_item_count = LOAD_SESSION_ITEMS,
         .count = load->options.count};

@@ -9,6 +9,7 @@ import math
 from lib import Case, Peer, Unavailable, no_op
 
 import also_bought
+import filters
 import serenade
 import session_files
 import souk_node
@@ -40,7 +41,7 @@ SHORT_S = 1
 SHORT_PAIRS = 50_000
 SHORT_CUSTOMERS = (1_000, 5_000)
 
-GROUPS = ("unary", "batch", "open", "events", "sold-out", "also-bought", "curve")
+GROUPS = ("unary", "batch", "open", "events", "sold-out", "also-bought", "curve", "filters")
 
 STATE = {}
 
@@ -157,6 +158,8 @@ def start(context):
         cases += also_bought_cases(context, sessions)
     if "curve" in wanted:
         cases += curve(context)
+    if "filters" in wanted:
+        cases += filters.cases(context, is_short(context))
     return cases
 
 
