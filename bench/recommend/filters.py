@@ -32,6 +32,8 @@ FILTERS = (
     ("equality, 0.1% match", 'brand = "b7"', 20, True),
     ("equality, no match", 'brand = "zz"', 0, True),
     ("substring, 0.1% match", 'name:"by b7."', 20, False),
+    ("price range, no match", "price < 1", 0, False),
+    ("scan, no match", 'attributes.colour < "a"', 0, False),
     ("130 substrings, no match", " OR ".join(f"name:z{n}" for n in range(130)), 0, False),
 )
 

@@ -267,7 +267,10 @@ bool recommend_candidate_list(struct recommend_flow *flow, uint64_t sku_hash)
            candidate_add_listed(flow, sku_hash);
 }
 
-/* Nothing is shown so far, so all is judged again: now their other variants may be, too. */
+static void candidate_judge(struct recommend_flow *flow,
+                            struct recommend_candidate *candidate);
+
+/* Their other variants are judged again, and come first. */
 bool recommend_candidates_withheld(struct recommend_flow *flow)
 {
     const uint64_t *hashes;
@@ -282,8 +285,14 @@ bool recommend_candidates_withheld(struct recommend_flow *flow)
         }
     }
     recommend_products_release(flow, hashes, count);
-    flow->candidate_judge = flow->name_count;
-    flow->dropped = (struct recommend_dropped){.excluded = flow->excluded_count - count};
+    flow->dropped.excluded -= count;
+    for (uint32_t i = flow->name_count; count > 0 && i < flow->candidate_judge; i++) {
+        struct recommend_candidate *candidate = &flow->candidates[i];
+        if (candidate->product_excluded && flow->shown_count < flow->plan.count) {
+            flow->dropped.excluded--;
+            candidate_judge(flow, candidate);
+        }
+    }
     return true;
 }
 
@@ -405,30 +414,32 @@ static void given_judge(struct recommend_flow *flow)
     flow->candidate_judge = flow->candidate_next;
 }
 
+static void candidate_judge(struct recommend_flow *flow,
+                            struct recommend_candidate *candidate)
+{
+    uint32_t *cause = candidate_cause(flow, candidate);
+    candidate->product_excluded = cause == &flow->dropped.excluded;
+    if (cause != NULL) {
+        (*cause)++;
+    } else if (recommend_product_shown(
+                   flow, recommend_product_of(flow, candidate->stock->sku))) {
+        candidate->deferred = true;
+        flow->variants.deferred_count++;
+        flow->variants.changes++;
+    } else {
+        candidate_show(flow, candidate);
+    }
+}
+
 void recommend_candidates_judge(struct recommend_flow *flow)
 {
     if (flow->plan.given_count > 0) {
         given_judge(flow);
         return;
     }
-    while (flow->candidate_judge < flow->candidate_next) {
-        struct recommend_candidate *candidate = &flow->candidates[flow->candidate_judge];
-        uint32_t *cause;
-        if (flow->shown_count == flow->plan.count) {
-            return;
-        }
-        cause = candidate_cause(flow, candidate);
-        flow->candidate_judge++;
-        if (cause != NULL) {
-            (*cause)++;
-        } else if (recommend_product_shown(
-                       flow, recommend_product_of(flow, candidate->stock->sku))) {
-            candidate->deferred = true;
-            flow->variants.deferred_count++;
-            flow->variants.changes++;
-        } else {
-            candidate_show(flow, candidate);
-        }
+    while (flow->candidate_judge < flow->candidate_next &&
+           flow->shown_count < flow->plan.count) {
+        candidate_judge(flow, &flow->candidates[flow->candidate_judge++]);
     }
 }
 

@@ -67,10 +67,12 @@ bool recommend_slices_spent(const struct recommend_flow *flow)
            flow->eligible.slices >= RECOMMEND_SLICES_MAX;
 }
 
-void recommend_slice_note(struct recommend_flow *flow, const struct eligibility_slice *slice)
+void recommend_slice_note(struct recommend_flow *flow,
+                          const struct eligibility_slice *slice)
 {
     flow->channel_unserved = flow->channel_unserved || slice->channel_unserved;
-    if (slice->location_missing > 0 && slice->location_missing <= flow->plan.location_count) {
+    if (slice->location_missing > 0 &&
+        slice->location_missing <= flow->plan.location_count) {
         flow->location_missing = flow->plan.location_ids[slice->location_missing - 1];
     }
 }
@@ -118,7 +120,8 @@ static bool set_add(struct recommend_flow *flow, const struct recommend_eligible
     if (set->count == set->capacity) {
         uint32_t capacity = set->capacity > 0 ? set->capacity * 4 : ELIGIBLE_CAPACITY_MIN;
         capacity = capacity < ELIGIBLE_CAPACITY_MAX ? capacity : ELIGIBLE_CAPACITY_MAX;
-        struct recommend_eligible_sku *grown = arena_alloc(flow->arena, capacity * sizeof *grown);
+        struct recommend_eligible_sku *grown =
+            arena_alloc(flow->arena, capacity * sizeof *grown);
         if (grown == NULL) {
             return false;
         }
@@ -185,6 +188,8 @@ bool recommend_eligible_take(struct recommend_flow *flow, const struct recommend
     recommend_slice_note(flow, slice);
     set->cursors[ask->shard] = (struct recommend_cursor){slice->next, slice->more};
     set->candidates += set->first_round ? slice->candidates : 0;
+    set->filtered += slice->filtered;
+    set->not_sellable += slice->not_sellable;
     scan_order_make(flow, &order);
     for (uint32_t i = 0; i < slice->count && !pass_found_too_many(set); i++) {
         struct recommend_eligible_sku sku = {
@@ -229,7 +234,8 @@ static void pass_round(struct recommend_flow *flow)
         set->cursors[i].open = false; /* and stays so if the shard does not answer */
         query->from = set->cursors[i].from;
         query->limit = ELIGIBILITY_SLICE_MAX;
-        query->candidates_max = !set->scan && set->first_round ? RECOMMEND_ELIGIBLE_MAX : 0;
+        query->candidates_max =
+            !set->scan && set->first_round ? RECOMMEND_ELIGIBLE_MAX : 0;
         query->with_create_ms = source_ahead(flow, RECOMMEND_SOURCE_ARRIVALS);
     }
 }
@@ -246,16 +252,19 @@ void recommend_eligible_enter(struct recommend_flow *flow, bool scan)
         return;
     }
     for (unsigned i = 0; i < shards; i++) {
-        set->cursors[i] =
-            (struct recommend_cursor){.open = !recommend_shard_lost(flow, SHARD_MAP_SKU, i)};
+        set->cursors[i] = (struct recommend_cursor){
+            .open = !recommend_shard_lost(flow, SHARD_MAP_SKU, i)};
     }
     set->scan = scan;
     set->first_round = true;
-    set->overflowed = false;
+    set->early = flow->tier_end == 0;
+    set->overflowed = set->incomplete = false;
+    set->filtered = set->not_sellable = 0;
     set->count = 0;
     set->candidates = 0;
     set->probed_without = flow->variants.closed_count;
-    set->end_us = recommend_part_left(flow, RECOMMEND_FLOW_RANK_PERCENT);
+    set->end_us = set->early ? recommend_part_first(flow, RECOMMEND_FLOW_PROBE_PERCENT)
+                             : recommend_part_left(flow, RECOMMEND_FLOW_RANK_PERCENT);
     coverage_ask(&flow->coverage, SHARD_MAP_SKU);
     pass_round(flow);
 }
@@ -275,9 +284,18 @@ bool recommend_eligible_continue(struct recommend_flow *flow)
             pass_round(flow);
             return true;
         }
-        if (set->cursors[i].open) {
+        set->incomplete = set->incomplete || set->cursors[i].open;
+        if (set->cursors[i].open && !set->early) {
             coverage_note(&flow->coverage, SHARD_MAP_SKU, i, &partial);
         }
+    }
+    if (set->early && set->incomplete) {
+        set->count = 0;
+        return false;
+    }
+    if (set->early) {
+        flow->dropped.filtered += set->filtered;
+        flow->dropped.not_sellable += set->not_sellable;
     }
     set_trim(set);
     if (set->count > 0) {
@@ -305,7 +323,8 @@ static void set_prune(struct recommend_flow *flow)
 bool recommend_eligible_exhausted(struct recommend_flow *flow)
 {
     set_prune(flow);
-    return flow->eligible.knowledge == RECOMMEND_ELIGIBLE_ALL && flow->eligible.count == 0;
+    return flow->eligible.knowledge == RECOMMEND_ELIGIBLE_ALL &&
+           flow->eligible.count == 0;
 }
 
 bool recommend_eligible_list(struct recommend_flow *flow)
@@ -349,10 +368,12 @@ static enum status within_make(struct recommend_flow *flow)
         hashes[i] = set->skus[i].sku_hash;
     }
     *within = (struct sku_set){.hashes = hashes, .count = set->count};
-    set->within_rounds = set->depth == RECOMMEND_DEPTH_WITHIN ? set->within_rounds + 1 : 0;
+    set->within_rounds =
+        set->depth == RECOMMEND_DEPTH_WITHIN ? set->within_rounds + 1 : 0;
     set->depth = RECOMMEND_DEPTH_WITHIN;
     set->within = within;
-    return source_ahead(flow, RECOMMEND_SOURCE_ARRIVALS) ? within_arrivals(flow) : STATUS_OK;
+    return source_ahead(flow, RECOMMEND_SOURCE_ARRIVALS) ? within_arrivals(flow)
+                                                         : STATUS_OK;
 }
 
 enum status recommend_eligible_tier_begin(struct recommend_flow *flow)
@@ -402,8 +423,8 @@ enum status recommend_widen(struct recommend_flow *flow, bool *out_entered)
         return STATUS_TOO_LARGE;
     }
     bool probe = widen_probe_due(flow);
-    if (probe ||
-        (set->knowledge == RECOMMEND_ELIGIBLE_MANY && set->depth != RECOMMEND_DEPTH_SHORT)) {
+    if (probe || (set->knowledge == RECOMMEND_ELIGIBLE_MANY &&
+                  set->depth != RECOMMEND_DEPTH_SHORT)) {
         *out_entered = true;
         recommend_eligible_enter(flow, !probe);
         return STATUS_OK;

@@ -12,6 +12,9 @@
  *      SKUs. If there are more than RECOMMEND_ELIGIBLE_MAX, it keeps those that the
  *      catalogue-wide sources (new, trending, popular) rank highest.
  *
+ * A filter that the index can look up, such as an equality, is probed before the first tier.
+ * That early probe only saves work, so it is forgotten if a shard does not finish it in time.
+ *
  * Every decision rests on sums over all shards, so it is the same for any number of them.
  * Part of struct recommend_flow.
  */
@@ -52,7 +55,11 @@ struct recommend_eligible {
 
     /* The pass over the shards: a probe, or the one scan. */
     bool scan;
+    bool early;
     bool first_round;
+    bool incomplete; /* a shard did not send all its slices */
+    uint32_t filtered;
+    uint32_t not_sellable;
     bool overflowed; /* skus[RECOMMEND_ELIGIBLE_MAX - 1] is the worst that is kept */
     uint64_t candidates;
     struct recommend_cursor *cursors; /* one per SKU shard */
@@ -62,8 +69,8 @@ struct recommend_eligible {
 
     /* The current tier. */
     enum recommend_depth depth;
-    uint32_t within_rounds;        /* each one takes longer lists */
-    const struct sku_set *within;  /* at WITHIN: the eligible that are no candidates yet */
+    uint32_t within_rounds;       /* each one takes longer lists */
+    const struct sku_set *within; /* at WITHIN: the eligible that are no candidates yet */
     struct arrivals_list arrivals; /* the newest of them, if the placement has arrivals */
     bool content_cut;              /* the shards have more similar SKUs than they sent */
     bool content_again;            /* the current SEARCH repeats CONTENT alone */

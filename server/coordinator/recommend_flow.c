@@ -13,7 +13,8 @@
 
 /* The picture of the header as a table: from where to where. */
 static const uint32_t recommend_moves[RECOMMEND_STATES] = {
-    [RECOMMEND_CONTEXT] = MOVE(TOKENS) | MOVE(SEARCH) | MOVE(MERGE) | MOVE(DONE),
+    [RECOMMEND_CONTEXT] =
+        MOVE(ELIGIBLE) | MOVE(TOKENS) | MOVE(SEARCH) | MOVE(MERGE) | MOVE(DONE),
     [RECOMMEND_TOKENS] = MOVE(SEARCH) | MOVE(MERGE) | MOVE(DONE),
     [RECOMMEND_SEARCH] = MOVE(MERGE) | MOVE(DONE),
     [RECOMMEND_MERGE] = MOVES_NEXT,
@@ -47,8 +48,7 @@ uint64_t recommend_limit_us(const struct recommend_flow *flow)
     return flow->plan.soft_us + (flow->grace_used ? recommend_grace_us(flow) : 0);
 }
 
-/* When a stage of the first tier ends: a part of the whole. */
-static uint64_t recommend_part_first(const struct recommend_flow *flow, uint64_t percent)
+uint64_t recommend_part_first(const struct recommend_flow *flow, uint64_t percent)
 {
     uint64_t soft_us = flow->plan.soft_us;
     uint64_t width_us = soft_us > flow->start_us ? soft_us - flow->start_us : 0;
@@ -282,7 +282,6 @@ static void recommend_next_last(struct recommend_flow *flow)
     } else if (flow->candidate_next < flow->candidate_count) {
         recommend_rank_next(flow, flow->candidate_count - flow->candidate_next);
     } else {
-        recommend_candidates_judge(flow);
         recommend_done(flow, flow->catalogue.unfinished);
     }
 }
@@ -393,9 +392,11 @@ static void recommend_step(struct recommend_flow *flow)
         recommend_lookup_close(flow);
         if (!recommend_context_close(flow)) {
             recommend_fail(flow, STATUS_TOO_LARGE);
-            return;
+        } else if (recommend_pushes_down(flow) && flow->plan.filter_narrows) {
+            recommend_eligible_enter(flow, false);
+        } else {
+            recommend_tier_enter(flow);
         }
-        recommend_tier_enter(flow);
         return;
     case RECOMMEND_TOKENS:
         recommend_search_enter(flow);
@@ -534,6 +535,11 @@ static void recommend_note(struct recommend_flow *flow, const struct recommend_a
     } else if (ask->kind == RECOMMEND_RANK) {
         what.candidates = ask->sku_hash_count;
     }
+    if (ask->kind == RECOMMEND_ELIGIBLE && flow->eligible.early &&
+        outcome != COVERAGE_COMPLETE) {
+        flow->eligible.incomplete = true;
+        return;
+    }
     /* A shard whose scan or alias lookup ran out of time is still asked for stock. */
     bool aliases = ask->kind == RECOMMEND_LOOKUP && flow->state == RECOMMEND_CONTEXT;
     if ((ask->scans && outcome == COVERAGE_TIMED_OUT) || aliases) {
@@ -600,12 +606,11 @@ void recommend_flow_answer(struct recommend_flow *flow, const struct recommend_a
     recommend_run(flow);
 }
 
-/* A stage that ends below min_coverage may use the grace, once. */
+/* A stage that ends below min_coverage may use the grace, once; not before the first tier. */
 static bool recommend_take_grace(struct recommend_flow *flow)
 {
     double open = 0.0;
-    if (flow->grace_used || recommend_grace_us(flow) == 0 ||
-        flow->state == RECOMMEND_CONTEXT) {
+    if (flow->grace_used || recommend_grace_us(flow) == 0 || flow->tier_end == 0) {
         return false;
     }
     for (uint32_t i = 0; i < flow->ask_count; i++) {

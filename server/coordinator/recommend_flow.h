@@ -20,8 +20,9 @@
  *              again with the next ones while too few can be had, and there is time;
  *              then, still too few, the next tier
  *   LOOKUP     the owners of excluded SKUs: their products, once a candidate has one
- *   ELIGIBLE   when a tier's lists run out: the SKUs that pass the filter and are in stock,
- *              so that the sources rank within them (recommend_eligible.h)
+ *   ELIGIBLE   when a tier's lists run out, or for an indexed filter right after CONTEXT:
+ *              the SKUs that pass the filter and are in stock, so that the sources rank
+ *              within them (recommend_eligible.h)
  *   CATALOGUE  when all that fell short: what the SKU shards list, through RANK, so that
  *              an answer is as long as it can be. When it is empty still, what the
  *              placement alone leaves out is shown after all: what the call leaves out is not
@@ -75,6 +76,7 @@ enum {
     RECOMMEND_FLOW_CONTENT_ONE = 40, /* of CONTENT, which a SEARCH cuts, once for all */
     /* Parts of the soft deadline, in percent, at which stages of the first tier end. */
     RECOMMEND_FLOW_CONTEXT_PERCENT = 25,
+    RECOMMEND_FLOW_PROBE_PERCENT = 30,
     RECOMMEND_FLOW_TOKENS_PERCENT = 40,
     RECOMMEND_FLOW_SEARCH_PERCENT = 70,
     /* Of what is left when it begins: a stage of a later tier, a round of RANK. */
@@ -242,6 +244,7 @@ struct recommend_candidate {
     uint64_t sku_hash;
     bool fallback;
     bool deferred; /* a further variant of a product that is shown */
+    bool product_excluded;
     const struct inventory_availability *stock;
     const struct recommend_reply *reply;
     unsigned shard;

@@ -42,6 +42,8 @@ struct recommend_ask *recommend_ask_add(struct recommend_flow *flow,
                                         enum shard_map_table table, unsigned shard);
 /* When everything ends. */
 uint64_t recommend_limit_us(const struct recommend_flow *flow);
+/* When a stage of the first tier ends: at this part of the whole time. */
+uint64_t recommend_part_first(const struct recommend_flow *flow, uint64_t percent);
 /* When a stage ends that begins now and may use this part of the time left. */
 uint64_t recommend_part_left(const struct recommend_flow *flow, uint64_t percent);
 

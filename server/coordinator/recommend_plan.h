@@ -123,7 +123,8 @@ struct recommend_plan {
     uint32_t place_count;
     recommend_filter *filter; /* NULL: every SKU */
     const void *filter_context;
-    struct slice filter_text;           /* the same, for the SKU shards */
+    struct slice filter_text; /* the same, for the SKU shards */
+    bool filter_narrows; /* their index may find few matches: probe before searching */
     enum recommend_diversity diversity; /* SKUs of one value of it are a group */
     struct slice diversity_attribute;   /* which attribute or option */
     uint32_t diversity_group_items_max; /* 0: no limit */

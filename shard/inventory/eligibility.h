@@ -41,6 +41,9 @@ struct eligibility_slice {
     /* SKUs of the whole shard that the bitmaps select: an upper bound of the eligible. Its
      * sum over the shards does not depend on how many shards there are. */
     uint64_t candidates;
+    /* ACTIVE SKUs ruled out by the filter, and by stock. The slices of a shard add up. */
+    uint32_t filtered;
+    uint32_t not_sellable;
     const uint64_t *hashes;   /* ascending */
     const int64_t *create_ms; /* beside `hashes`, if requested */
     uint32_t count;

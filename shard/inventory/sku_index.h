@@ -42,7 +42,9 @@ void sku_index_remove(struct sku_index *index, struct sku_row *row);
 /* Call after a level's buckets changed. */
 void sku_index_level(struct sku_index *index, struct level_row *level);
 
-/* Adds the numbers of the SKUs with this term to a bitmap, or removes them from it. */
+/* Combine a bitmap, in place, with the numbers of the SKUs that have the term. */
+void sku_index_intersect(const struct sku_index *index, uint64_t term,
+                         struct roaring_bitmap_s *bitmap);
 void sku_index_unite(const struct sku_index *index, uint64_t term,
                      struct roaring_bitmap_s *bitmap);
 void sku_index_subtract(const struct sku_index *index, uint64_t term,

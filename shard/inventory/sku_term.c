@@ -10,6 +10,12 @@ enum {
     TERM_SALT_FLAG = 3,
 };
 
+enum {
+    TERM_TRIGRAMS = 4096,
+    BAND_PARTS = 16, /* of a unit */
+    BAND_PART_NANOS = 1000000000 / BAND_PARTS,
+};
+
 static uint64_t term_nonzero(uint64_t hash)
 {
     return hash != 0 ? hash : 1;
@@ -35,6 +41,28 @@ uint64_t sku_term_number(uint64_t present, int64_t units, int32_t nanos)
 uint64_t sku_term_flag(uint64_t present, bool flag)
 {
     return term_nonzero(hash_mix(hash_mix(present + TERM_SALT_FLAG) ^ flag));
+}
+
+uint64_t sku_term_trigram(uint64_t present, const uint8_t bytes[static SKU_TRIGRAM_BYTES])
+{
+    uint64_t trigram = (uint64_t)bytes[0] << 16 | (uint64_t)bytes[1] << 8 | bytes[2];
+    return term_nonzero(
+        hash_mix(present + 1 + hash_mix(present ^ trigram) % TERM_TRIGRAMS));
+}
+
+uint32_t sku_price_band(int64_t units, int32_t nanos)
+{
+    if (units < 0 || nanos < 0) {
+        return 0;
+    }
+    uint64_t parts = (uint64_t)(units < UINT32_MAX ? units : UINT32_MAX) * BAND_PARTS +
+                     (uint64_t)(nanos / BAND_PART_NANOS);
+    if (parts < 2) {
+        return (uint32_t)parts;
+    }
+    uint32_t power = 63U - (uint32_t)__builtin_clzll(parts);
+    uint32_t band = 2 * power + (uint32_t)(parts >> (power - 1) & 1);
+    return band < SKU_PRICE_BANDS ? band : SKU_PRICE_BANDS - 1;
 }
 
 static uint64_t term_attribute(uint64_t present,
@@ -90,6 +118,11 @@ uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
         return sku->price.currency[0] != '\0'
                    ? sku_term_number(present, sku->price.units, sku->price.nanos)
                    : 0;
+    case SKU_TERM_PRICE_BAND:
+        return sku->price.currency[0] != '\0'
+                   ? sku_term_number(
+                         present, sku_price_band(sku->price.units, sku->price.nanos), 0)
+                   : 0;
     case SKU_TERM_CURRENCY:
         return term_optional(present, slice_from_string(sku->price.currency));
     case SKU_TERM_ATTRIBUTE:
@@ -100,6 +133,7 @@ uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
     case SKU_TERM_ACTIVE:
     case SKU_TERM_IN_STOCK:
     case SKU_TERM_ORDERABLE:
+    case SKU_TERM_NAME_TRIGRAM:
         break;
     }
     return 0;
@@ -108,11 +142,15 @@ uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
 void sku_terms_each(uint64_t seed, const struct inventory_sku *sku, sku_term_visit *visit,
                     void *context)
 {
-    static const enum sku_term_field single[] = {SKU_TERM_PRODUCT, SKU_TERM_NAME,
-                                                 SKU_TERM_BRAND,   SKU_TERM_CATEGORY_PATH,
-                                                 SKU_TERM_PRICE,   SKU_TERM_CURRENCY};
+    static const enum sku_term_field single[] = {
+        SKU_TERM_PRODUCT, SKU_TERM_NAME,       SKU_TERM_BRAND,   SKU_TERM_CATEGORY_PATH,
+        SKU_TERM_PRICE,   SKU_TERM_PRICE_BAND, SKU_TERM_CURRENCY};
     const struct slice none = {0};
     uint64_t category = sku_term_present(seed, SKU_TERM_CATEGORY, none);
+    uint64_t trigram = sku_term_present(seed, SKU_TERM_NAME_TRIGRAM, none);
+    for (size_t i = 0; i + SKU_TRIGRAM_BYTES <= sku->name.size; i++) {
+        visit(context, sku_term_trigram(trigram, sku->name.data + i));
+    }
     for (size_t i = 0; i < sizeof single / sizeof single[0]; i++) {
         uint64_t term = sku_term_of(seed, sku, single[i], none);
         if (term != 0) {

@@ -26,6 +26,13 @@ enum sku_term_field {
     SKU_TERM_ACTIVE = 10,
     SKU_TERM_IN_STOCK = 11,  /* at the location that is the value, or anywhere */
     SKU_TERM_ORDERABLE = 12, /* likewise, counting the backorder limit */
+    SKU_TERM_NAME_TRIGRAM = 13,
+    SKU_TERM_PRICE_BAND = 14, /* its value is the number of the band */
+};
+
+enum {
+    SKU_TRIGRAM_BYTES = 3,
+    SKU_PRICE_BANDS = 64,
 };
 
 /* The term "the SKU has this field". `name` is that of an attribute or option, else empty. */
@@ -35,6 +42,15 @@ uint64_t sku_term_present(uint64_t seed, enum sku_term_field field, struct slice
 uint64_t sku_term_text(uint64_t present, struct slice text);
 uint64_t sku_term_number(uint64_t present, int64_t units, int32_t nanos);
 uint64_t sku_term_flag(uint64_t present, bool flag);
+
+/* The term "the name contains these three bytes". Trigrams share a bounded number of terms,
+ * so a SKU with the term may still lack the trigram. */
+uint64_t sku_term_trigram(uint64_t present,
+                          const uint8_t bytes[static SKU_TRIGRAM_BYTES]);
+
+/* The band of an amount, below SKU_PRICE_BANDS: two bands per power of two, from 1/16. A
+ * greater amount never has a lower band. */
+uint32_t sku_price_band(int64_t units, int32_t nanos);
 
 /* The term of the SKU's value of a single-valued field (not CATEGORY); 0 if it has none. */
 uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,

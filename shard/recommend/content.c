@@ -23,7 +23,7 @@ static bool sku_equal(const struct map_node *node, const void *key)
     return sku->sku_hash == *(const uint64_t *)key;
 }
 
-static struct content_sku *sku_find(const struct content_index *index, uint64_t sku_hash)
+struct content_sku *content_sku_find(const struct content_index *index, uint64_t sku_hash)
 {
     return (void *)map_find(&index->sku_index, hash_mix(sku_hash), sku_equal, &sku_hash);
 }
@@ -96,7 +96,7 @@ static void sku_free(struct content_sku *sku)
 
 void content_remove(struct content_index *index, uint64_t sku_hash)
 {
-    struct content_sku *sku = sku_find(index, sku_hash);
+    struct content_sku *sku = content_sku_find(index, sku_hash);
     if (sku == NULL) {
         return;
     }
@@ -127,7 +127,7 @@ void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t 
             sorted[kept++] = sorted[i];
         }
     }
-    const struct content_sku *before = sku_find(index, sku_hash);
+    const struct content_sku *before = content_sku_find(index, sku_hash);
     if (before != NULL && before->token_count == kept &&
         (kept == 0 || memcmp(before->tokens, sorted, kept * sizeof *sorted) == 0)) {
         free(sorted); /* a SKU is written far more often than its attributes change */
@@ -154,7 +154,7 @@ void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t 
 const uint64_t *content_tokens(const struct content_index *index, uint64_t sku_hash,
                                uint32_t *out_count)
 {
-    const struct content_sku *sku = sku_find(index, sku_hash);
+    const struct content_sku *sku = content_sku_find(index, sku_hash);
     *out_count = sku ? sku->token_count : 0;
     return sku ? sku->tokens : NULL;
 }

@@ -72,7 +72,7 @@ struct content_query {
     uint32_t reach;        /* 1 .. CONTENT_TOKEN_REACH_MAX */
     uint32_t bucket_count; /* V, of SKU hashes */
     uint64_t buckets;      /* SKUs of these are asked for */
-    /* Searches these SKUs alone; NULL: all. Not part of the encoding. */
+    /* Searches these SKUs alone, whatever the reach; NULL: all. Not encoded. */
     const struct sku_set *within;
 };
 MUST_USE enum status content_query_check(const struct content_query *query);

@@ -42,6 +42,8 @@ struct content_index {
     uint64_t postings;
 };
 
+struct content_sku *content_sku_find(const struct content_index *index,
+                                     uint64_t sku_hash);
 const struct content_token *content_token_find(const struct content_index *index,
                                                uint64_t hash);
 

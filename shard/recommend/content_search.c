@@ -215,8 +215,7 @@ static bool sku_wanted(const struct content_query *query, uint64_t sku_hash)
             return false;
         }
     }
-    return (query->buckets >> evidence_bucket(sku_hash, query->bucket_count) & 1) != 0 &&
-           sku_set_has(query->within, sku_hash);
+    return (query->buckets >> evidence_bucket(sku_hash, query->bucket_count) & 1) != 0;
 }
 
 static void content_prepare(struct content_search *search)
@@ -235,6 +234,59 @@ static void content_prepare(struct content_search *search)
     }
 }
 
+/* The seed's token, if it tells something and is rare enough to bring candidates. */
+static const struct content_token *seed_token(const struct content_index *index,
+                                              const struct content_search *search,
+                                              uint32_t s, uint32_t i)
+{
+    const struct content_token *token =
+        content_token_find(index, search->query->seeds[s].tokens[i]);
+    return token == NULL || search->seed_squares[s][i] == 0 ||
+                   degree_table_items(search->degrees, token->hash) > search->query->reach
+               ? NULL
+               : token;
+}
+
+static size_t content_candidates_max(const struct content_index *index,
+                                     const struct content_search *search)
+{
+    size_t most = 0;
+    if (search->query->within != NULL) {
+        return search->query->within->count;
+    }
+    for (uint32_t s = 0; s < search->query->seed_count; s++) {
+        for (uint32_t i = 0; i < search->query->seeds[s].token_count; i++) {
+            const struct content_token *token = seed_token(index, search, s, i);
+            most += token != NULL ? token->count : 0;
+        }
+    }
+    return most < index->sku_count ? most : index->sku_count;
+}
+
+/* The members of the query's set that share a token that tells something. */
+static uint32_t content_members(const struct content_index *index,
+                                struct content_search *search, uint32_t *out_numbers)
+{
+    const struct content_query *query = search->query;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < query->within->count; i++) {
+        const struct content_sku *sku = content_sku_find(index, query->within->hashes[i]);
+        struct content_match match;
+        uint64_t shared = 0;
+        if (sku == NULL || !sku_wanted(query, sku->sku_hash)) {
+            continue;
+        }
+        sku_match(search, sku, &match);
+        for (uint32_t s = 0; s < query->seed_count; s++) {
+            shared |= match.dots[s];
+        }
+        if (shared != 0) {
+            out_numbers[count++] = sku->number;
+        }
+    }
+    return count;
+}
+
 /* SKUs that share a token that tells something, each once: marks and numbers. */
 static uint32_t content_candidates(const struct content_index *index,
                                    const struct content_search *search, uint8_t *marks,
@@ -242,12 +294,9 @@ static uint32_t content_candidates(const struct content_index *index,
 {
     uint32_t count = 0;
     for (uint32_t s = 0; s < search->query->seed_count; s++) {
-        const struct content_seed *seed = &search->query->seeds[s];
-        for (uint32_t i = 0; i < seed->token_count; i++) {
-            const struct content_token *token =
-                content_token_find(index, seed->tokens[i]);
-            if (token == NULL || search->seed_squares[s][i] == 0 ||
-                degree_table_items(search->degrees, token->hash) > search->query->reach) {
+        for (uint32_t i = 0; i < search->query->seeds[s].token_count; i++) {
+            const struct content_token *token = seed_token(index, search, s, i);
+            if (token == NULL) {
                 continue;
             }
             for (size_t n = 0; n < token->count; n++) {
@@ -302,17 +351,24 @@ enum status content_search(const struct content_index *index,
                            struct recommend_partial *out_partial)
 {
     TRY(content_query_check(query));
-    struct content_search *search = arena_zalloc(arena, sizeof *search);
-    uint8_t *marks = arena_zalloc(arena, index->sku_count / 8 + 1);
-    uint32_t *numbers = arena_alloc(arena, index->sku_count * sizeof *numbers);
+    struct content_search scratch = {.degrees = degrees, .query = query};
+    struct content_search *search = &scratch;
+    uint8_t *marks =
+        arena_zalloc(arena, query->within != NULL ? 1 : index->sku_count / 8 + 1);
     struct best_item *best = arena_alloc(arena, query->count * sizeof *best);
-    if (search == NULL || marks == NULL || numbers == NULL || best == NULL) {
+    if (marks == NULL || best == NULL) {
         return STATUS_TOO_LARGE;
     }
-    search->degrees = degrees;
-    search->query = query;
     content_prepare(search);
-    uint32_t found = content_candidates(index, search, marks, numbers), count = 0;
+    uint32_t *numbers =
+        arena_alloc(arena, (content_candidates_max(index, search) + 1) * sizeof *numbers);
+    if (numbers == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    uint32_t count = 0;
+    uint32_t found = query->within != NULL
+                         ? content_members(index, search, numbers)
+                         : content_candidates(index, search, marks, numbers);
     for (uint32_t i = 0; i < found; i++) {
         const struct content_sku *sku = index->skus[numbers[i]];
         struct content_match match;

@@ -26,10 +26,11 @@ static struct slice bytes_slice(ProtobufCBinaryData bytes)
 
 /* --- ELIGIBLE ------------------------------------------------------------------------ */
 
-enum status eligible_request_pack(const struct eligibility_query *query, struct arena *arena,
-                                  struct slice *out_request)
+enum status eligible_request_pack(const struct eligibility_query *query,
+                                  struct arena *arena, struct slice *out_request)
 {
-    Souk__Internal__V1__EligibleRequest request = SOUK__INTERNAL__V1__ELIGIBLE_REQUEST__INIT;
+    Souk__Internal__V1__EligibleRequest request =
+        SOUK__INTERNAL__V1__ELIGIBLE_REQUEST__INIT;
     request.location_ids =
         arena_alloc(arena, (query->location_count + 1) * sizeof *request.location_ids);
     if (request.location_ids == NULL) {
@@ -97,6 +98,8 @@ enum status eligible_serve(const struct inventory *inventory, struct slice reque
     response.n_sku_hashes = slice.count;
     response.create_ms = borrowed(slice.create_ms);
     response.n_create_ms = slice.create_ms != NULL ? slice.count : 0;
+    response.filtered = slice.filtered;
+    response.not_sellable = slice.not_sellable;
     response.more = slice.more;
     response.next_hash = slice.next;
     response.channel_unserved = slice.channel_unserved;
@@ -108,8 +111,8 @@ enum status eligible_response_unpack(struct slice response, struct arena *arena,
                                      const struct eligibility_slice **out_slice)
 {
     ProtobufCMessage *message = NULL;
-    TRY(message_unpack(&souk__internal__v1__eligible_response__descriptor, response, arena,
-                       &message));
+    TRY(message_unpack(&souk__internal__v1__eligible_response__descriptor, response,
+                       arena, &message));
     const Souk__Internal__V1__EligibleResponse *from = (const void *)message;
     if (from->n_sku_hashes > ELIGIBILITY_SLICE_MAX ||
         (from->n_create_ms != 0 && from->n_create_ms != from->n_sku_hashes)) {
@@ -117,6 +120,8 @@ enum status eligible_response_unpack(struct slice response, struct arena *arena,
     }
     const struct eligibility_slice slice = {
         .candidates = from->candidates,
+        .filtered = from->filtered,
+        .not_sellable = from->not_sellable,
         .hashes = from->sku_hashes,
         .create_ms = from->n_create_ms > 0 ? from->create_ms : NULL,
         .count = (uint32_t)from->n_sku_hashes,
@@ -130,10 +135,11 @@ enum status eligible_response_unpack(struct slice response, struct arena *arena,
 
 /* --- IDENTIFY ------------------------------------------------------------------------ */
 
-enum status identify_request_pack(const uint64_t *hashes, uint32_t count, struct arena *arena,
-                                  struct slice *out_request)
+enum status identify_request_pack(const uint64_t *hashes, uint32_t count,
+                                  struct arena *arena, struct slice *out_request)
 {
-    Souk__Internal__V1__IdentifyRequest request = SOUK__INTERNAL__V1__IDENTIFY_REQUEST__INIT;
+    Souk__Internal__V1__IdentifyRequest request =
+        SOUK__INTERNAL__V1__IDENTIFY_REQUEST__INIT;
     request.hashes = borrowed(hashes);
     request.n_hashes = count;
     return message_pack(&request.base, arena, out_request);
@@ -158,7 +164,8 @@ enum status identify_serve(const struct inventory *inventory, struct slice reque
     response.product_terms = response.sku_hashes + from->n_hashes;
     response.n_sku_hashes = response.n_product_terms = from->n_hashes;
     for (size_t i = 0; i < from->n_hashes; i++) {
-        struct eligibility_identity identity = inventory_identify(inventory, from->hashes[i]);
+        struct eligibility_identity identity =
+            inventory_identify(inventory, from->hashes[i]);
         response.sku_hashes[i] = identity.sku_hash;
         response.product_terms[i] = identity.product;
     }
@@ -170,8 +177,8 @@ enum status identify_response_unpack(struct slice response, uint32_t count,
                                      const struct eligibility_identity **out_identities)
 {
     ProtobufCMessage *message = NULL;
-    TRY(message_unpack(&souk__internal__v1__identify_response__descriptor, response, arena,
-                       &message));
+    TRY(message_unpack(&souk__internal__v1__identify_response__descriptor, response,
+                       arena, &message));
     const Souk__Internal__V1__IdentifyResponse *from = (const void *)message;
     if (from->n_sku_hashes != count || from->n_product_terms != count) {
         return STATUS_CHECKSUM;
@@ -193,7 +200,8 @@ enum status identify_response_unpack(struct slice response, uint32_t count,
 enum status similar_request_pack(const struct content_query *query, struct arena *arena,
                                  struct slice *out_request)
 {
-    Souk__Internal__V1__SimilarRequest request = SOUK__INTERNAL__V1__SIMILAR_REQUEST__INIT;
+    Souk__Internal__V1__SimilarRequest request =
+        SOUK__INTERNAL__V1__SIMILAR_REQUEST__INIT;
     struct buffer encoded;
     buffer_init(&encoded);
     content_query_encode(query, &encoded);
@@ -209,7 +217,8 @@ enum status similar_serve(const struct content_index *index,
                           const struct degree_table *tokens, struct slice request,
                           struct arena *arena, struct slice *out_response)
 {
-    Souk__Internal__V1__SimilarResponse response = SOUK__INTERNAL__V1__SIMILAR_RESPONSE__INIT;
+    Souk__Internal__V1__SimilarResponse response =
+        SOUK__INTERNAL__V1__SIMILAR_RESPONSE__INIT;
     ProtobufCMessage *message = NULL;
     struct content_query query;
     struct recommend_partial partial;

@@ -134,6 +134,7 @@ TEAS_ALONE = [
     {"filter": 'category = "tea"'},
     {"filter": 'name:"tea"'},
     {"filter": "price < 4"},
+    {"filter": 'sku_id:"tea"'},  # no index helps
     {"stock": {"location_ids": ["kiosk"]}},
     {"stock": {"channel": "till"}},
     {"stock": {"min_quantity": 6}},
@@ -162,12 +163,13 @@ def popularity_does_not_end_at_the_thousand_best_sellers():
 
 
 def similar_and_new_items_are_found_behind_a_thousand_others():
-    first = ask(placement="similar", seeds=["seller-1"], filter="category = tea")[0]
-    assert (first.sku_id, first.reasons[0].related_sku_id) == ("tea-30", "seller-1")
-    assert not first.reasons[0].fallback
-    for node in NODES:
-        found = items(node, placement="new", filter="category = tea")
-        assert len(found) == 20 and not any(item.reasons[0].fallback for item in found)
+    for narrowing in TEAS_ALONE:
+        first = ask(placement="similar", seeds=["seller-1"], **narrowing)[0]
+        assert (first.sku_id, first.reasons[0].related_sku_id) == ("tea-30", "seller-1")
+        assert not first.reasons[0].fallback
+        for node in NODES:
+            found = items(node, placement="new", **narrowing)
+            assert len(found) == 20 and not any(item.reasons[0].fallback for item in found)
 
 
 def a_filter_that_matches_nothing_is_answered_completely():

@@ -216,7 +216,9 @@ static enum status recommend_filter_text(struct recommend_run *run, const char *
         return STATUS_OK;
     }
     TRY(filter_parse(slice_from_string(text), run->edge.arena, &filter, problem));
-    if (filter_measure(filter).options) {
+    struct filter_measures measures = filter_measure(filter);
+    run->plan.filter_narrows = measures.narrows;
+    if (measures.options) {
         TRY(service_require_level(run->edge.service, FEATURE_LEVEL_2,
                                   "options.NAME in a filter", problem));
     }

@@ -16,6 +16,7 @@ enum {
     ELIGIBILITY_SORTED_MAX = 4096,
     ELIGIBILITY_SPARSE_RATIO = 4,
     ELIGIBILITY_WALK_WORK = 3, /* of stepping to a row */
+    ELIGIBILITY_WALK_BATCH = 32,
 };
 
 /* One slice being read. */
@@ -94,10 +95,15 @@ static bool locations_list(const struct reading *reading,
 
 /* --- Candidates ---------------------------------------------------------------------- */
 
-static void candidates_intersect(struct reading *reading, roaring_bitmap_t *other)
+/* Frees `other`. The first slice counts what this rules out. */
+static uint32_t candidates_intersect(struct reading *reading, roaring_bitmap_t *other)
 {
+    uint64_t before = roaring_bitmap_get_cardinality(reading->candidates);
     roaring_bitmap_and_inplace(reading->candidates, other);
     roaring_bitmap_free(other);
+    return reading->query->from == 0
+               ? (uint32_t)(before - roaring_bitmap_get_cardinality(reading->candidates))
+               : 0;
 }
 
 static roaring_bitmap_t *candidates_in_stock(const struct reading *reading)
@@ -129,11 +135,12 @@ static void candidates_select(struct reading *reading)
                                      (struct slice){0}),
                     reading->candidates);
     if (reading->scan.filter != NULL) {
-        candidates_intersect(
+        reading->out->filtered = candidates_intersect(
             reading, filter_candidates(reading->scan.filter, inventory, &reading->exact));
     }
     if (query->in_stock) {
-        candidates_intersect(reading, candidates_in_stock(reading));
+        reading->out->not_sellable =
+            candidates_intersect(reading, candidates_in_stock(reading));
     }
     for (uint32_t i = 0; i < query->without_count; i++) {
         sku_index_subtract(inventory->index, query->without[i], reading->candidates);
@@ -153,9 +160,13 @@ static bool slice_has_room(struct reading *reading, const struct sku_row *row)
 
 static void slice_consider(struct reading *reading, const struct sku_row *row)
 {
-    if ((!reading->exact && !row_scan_match(&reading->scan, row)) ||
-        (reading->query->in_stock &&
-         !row_scan_sellable(&reading->scan, &reading->stock, row))) {
+    if (!reading->exact && !row_scan_match(&reading->scan, row)) {
+        reading->out->filtered++;
+        return;
+    }
+    if (reading->query->in_stock &&
+        !row_scan_sellable(&reading->scan, &reading->stock, row)) {
+        reading->out->not_sellable++;
         return;
     }
     if (reading->create_ms != NULL) {
@@ -166,19 +177,32 @@ static void slice_consider(struct reading *reading, const struct sku_row *row)
     reading->hashes[reading->out->count++] = row->node.hash;
 }
 
+/* Rows and their documents lie all over memory, so a batch is prefetched before it is read. */
 static void slice_walk(struct reading *reading)
 {
     const struct table *skus = &reading->inventory->skus;
-    for (const struct table_node *node =
-             table_seek(skus, reading->query->from, (struct slice){0});
-         node != NULL; node = table_next(skus, node)) {
-        const struct sku_row *row = CONTAINER_OF(node, const struct sku_row, node);
-        if (!slice_has_room(reading, row)) {
-            return;
+    const struct table_node *node =
+        table_seek(skus, reading->query->from, (struct slice){0});
+    while (node != NULL) {
+        const struct sku_row *rows[ELIGIBILITY_WALK_BATCH];
+        unsigned count = 0;
+        for (; node != NULL && count < ELIGIBILITY_WALK_BATCH;
+             node = table_next(skus, node)) {
+            rows[count] = CONTAINER_OF(node, const struct sku_row, node);
+            __builtin_prefetch(&rows[count++]->document);
         }
-        reading->scan.work += ELIGIBILITY_WALK_WORK;
-        if (roaring_bitmap_contains(reading->candidates, row->indexed.number)) {
-            slice_consider(reading, row);
+        for (unsigned i = 0; i < count && !reading->exact; i++) {
+            __builtin_prefetch(rows[i]->document);
+            __builtin_prefetch(rows[i]->document + rows[i]->document_size - 1);
+        }
+        for (unsigned i = 0; i < count; i++) {
+            if (!slice_has_room(reading, rows[i])) {
+                return;
+            }
+            reading->scan.work += ELIGIBILITY_WALK_WORK;
+            if (roaring_bitmap_contains(reading->candidates, rows[i]->indexed.number)) {
+                slice_consider(reading, rows[i]);
+            }
         }
     }
 }

@@ -546,19 +546,3 @@ bool filter_match(const struct filter *filter, const struct inventory_sku *sku)
     }
     return match != filter->negated;
 }
-
-struct filter_measures filter_measure(const struct filter *filter)
-{
-    struct filter_measures sum = {0};
-    if (filter != NULL && filter->kind == FILTER_TEST) {
-        return (struct filter_measures){.tests = 1,
-                                        .options = filter->field == FILTER_OPTION};
-    }
-    for (const struct filter *part = filter != NULL ? filter->parts : NULL; part != NULL;
-         part = part->next) {
-        struct filter_measures measures = filter_measure(part);
-        sum.tests += measures.tests;
-        sum.options = sum.options || measures.options;
-    }
-    return sum;
-}

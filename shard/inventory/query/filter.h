@@ -56,6 +56,7 @@ bool filter_match(const struct filter *filter, const struct inventory_sku *sku);
 struct filter_measures {
     uint32_t tests; /* comparisons */
     bool options;   /* one of them is on options.NAME, which needs feature level 2 */
+    bool narrows;   /* it requires a value that the SKU index can look up */
 };
 struct filter_measures filter_measure(const struct filter *filter);
 

@@ -5,6 +5,14 @@
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/query/filter_private.h"
 
+enum {
+    /* Trigrams that are looked up for one substring, and for a whole filter. */
+    TEST_TRIGRAMS_MAX = 8,
+    FILTER_TRIGRAMS_MAX = 256,
+    /* A range of prices unites many bitmaps, so a longer filter leaves it to the rows. */
+    FILTER_BAND_TESTS_MAX = 16,
+};
+
 static uint64_t test_present(const struct filter *test, uint64_t seed)
 {
     static const enum sku_term_field fields[] = {
@@ -59,17 +67,75 @@ static roaring_bitmap_t *bitmap_complement(const struct inventory *inventory,
     return rest;
 }
 
-static roaring_bitmap_t *test_candidates(const struct filter *test,
-                                         const struct inventory *inventory, bool *exact)
+static bool test_is_equality(const struct filter *test)
 {
+    return test->compare == FILTER_EQUAL ||
+           (test->compare == FILTER_HAS &&
+            (test->field == FILTER_CATEGORY || test->field == FILTER_PRICE));
+}
+
+static bool test_has_trigrams(const struct filter *test)
+{
+    return test->field == FILTER_NAME && test->compare == FILTER_HAS &&
+           test->value.text.size >= SKU_TRIGRAM_BYTES;
+}
+
+struct planning {
+    const struct inventory *inventory;
+    size_t trigrams_max; /* per test */
+    bool price_bands;
+};
+
+/* Adds the SKUs whose names have the substring's trigrams; of a long one, its first and last
+ * and some between. */
+static void test_substring(const struct filter *test, const struct planning *planning,
+                           roaring_bitmap_t *bitmap)
+{
+    const struct inventory *inventory = planning->inventory;
+    uint64_t present = sku_term_present(inventory->options.hash_seed,
+                                        SKU_TERM_NAME_TRIGRAM, (struct slice){0});
+    const uint8_t *text = test->value.text.data;
+    size_t last = test->value.text.size - SKU_TRIGRAM_BYTES;
+    size_t steps = last < planning->trigrams_max ? last : planning->trigrams_max - 1;
+    sku_index_unite(inventory->index, sku_term_trigram(present, text + last), bitmap);
+    for (size_t i = 0; i < steps; i++) {
+        sku_index_intersect(inventory->index,
+                            sku_term_trigram(present, text + last * i / steps), bitmap);
+    }
+}
+
+/* Adds the SKUs of every price band that the range touches. */
+static void test_price_range(const struct filter *test, const struct inventory *inventory,
+                             roaring_bitmap_t *bitmap)
+{
+    uint64_t present = sku_term_present(inventory->options.hash_seed, SKU_TERM_PRICE_BAND,
+                                        (struct slice){0});
+    uint32_t edge = sku_price_band(test->value.number.units, test->value.number.nanos);
+    bool below = test->compare == FILTER_LESS || test->compare == FILTER_LESS_EQUAL;
+    for (uint32_t band = below ? 0 : edge; band < (below ? edge + 1 : SKU_PRICE_BANDS);
+         band++) {
+        sku_index_unite(inventory->index, sku_term_number(present, band, 0), bitmap);
+    }
+}
+
+static roaring_bitmap_t *test_candidates(const struct filter *test,
+                                         const struct planning *planning, bool *exact)
+{
+    const struct inventory *inventory = planning->inventory;
     roaring_bitmap_t *bitmap = bitmap_new();
     uint64_t present = test_present(test, inventory->options.hash_seed);
-    bool has_is_equal = test->field == FILTER_CATEGORY || test->field == FILTER_PRICE;
-    if (test->compare == FILTER_EQUAL || (test->compare == FILTER_HAS && has_is_equal)) {
+    if (test_is_equality(test)) {
         test_equal(test, inventory, bitmap);
     } else if (test->compare == FILTER_NOT_EQUAL) {
         test_equal(test, inventory, bitmap);
         bitmap = bitmap_complement(inventory, present, bitmap);
+    } else if (test_has_trigrams(test)) {
+        test_substring(test, planning, bitmap);
+        *exact = false;
+    } else if (test->field == FILTER_PRICE && test->compare != FILTER_PRESENT &&
+               planning->price_bands) {
+        test_price_range(test, inventory, bitmap);
+        *exact = false;
     } else {
         sku_index_unite(inventory->index, present, bitmap);
         *exact = *exact && test->compare == FILTER_PRESENT;
@@ -77,19 +143,18 @@ static roaring_bitmap_t *test_candidates(const struct filter *test,
     return bitmap;
 }
 
-/* The recursion is bounded by FILTER_DEPTH_MAX. NOLINTNEXTLINE(misc-no-recursion) */
-roaring_bitmap_t *filter_candidates(const struct filter *filter,
-                                    const struct inventory *inventory, bool *exact)
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by FILTER_DEPTH_MAX */
+static roaring_bitmap_t *node_candidates(const struct filter *filter,
+                                         const struct planning *planning, bool *exact)
 {
     bool own_exact = true;
-    roaring_bitmap_t *bitmap =
-        filter->kind == FILTER_TEST
-            ? test_candidates(filter, inventory, &own_exact)
-            : filter_candidates(filter->parts, inventory, &own_exact);
-    for (const struct filter *part = filter->kind == FILTER_TEST ? NULL
-                                                                 : filter->parts->next;
-         part != NULL; part = part->next) {
-        roaring_bitmap_t *other = filter_candidates(part, inventory, &own_exact);
+    bool test = filter->kind == FILTER_TEST;
+    roaring_bitmap_t *bitmap = test
+                                   ? test_candidates(filter, planning, &own_exact)
+                                   : node_candidates(filter->parts, planning, &own_exact);
+    for (const struct filter *part = test ? NULL : filter->parts->next; part != NULL;
+         part = part->next) {
+        roaring_bitmap_t *other = node_candidates(part, planning, &own_exact);
         if (filter->kind == FILTER_AND) {
             roaring_bitmap_and_inplace(bitmap, other);
         } else {
@@ -104,8 +169,44 @@ roaring_bitmap_t *filter_candidates(const struct filter *filter,
     if (!own_exact) {
         roaring_bitmap_clear(bitmap); /* any of these may fail to match */
     }
-    return bitmap_complement(inventory,
-                             sku_term_present(inventory->options.hash_seed,
+    return bitmap_complement(planning->inventory,
+                             sku_term_present(planning->inventory->options.hash_seed,
                                               SKU_TERM_ACTIVE, (struct slice){0}),
                              bitmap);
+}
+
+roaring_bitmap_t *filter_candidates(const struct filter *filter,
+                                    const struct inventory *inventory, bool *exact)
+{
+    uint32_t tests = filter_measure(filter).tests;
+    size_t share = 1 + (FILTER_TRIGRAMS_MAX - 1) / tests;
+    const struct planning planning = {
+        .inventory = inventory,
+        .price_bands = tests <= FILTER_BAND_TESTS_MAX,
+        .trigrams_max = share < TEST_TRIGRAMS_MAX ? share : TEST_TRIGRAMS_MAX};
+    return node_candidates(filter, &planning, exact);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by FILTER_DEPTH_MAX */
+struct filter_measures filter_measure(const struct filter *filter)
+{
+    if (filter == NULL) {
+        return (struct filter_measures){0};
+    }
+    struct filter_measures sum = {.narrows = filter->kind == FILTER_OR};
+    if (filter->kind == FILTER_TEST) {
+        sum = (struct filter_measures){.tests = 1,
+                                       .options = filter->field == FILTER_OPTION,
+                                       .narrows = test_is_equality(filter) ||
+                                                  test_has_trigrams(filter)};
+    }
+    for (const struct filter *part = filter->parts; part != NULL; part = part->next) {
+        struct filter_measures measures = filter_measure(part);
+        sum.tests += measures.tests;
+        sum.options = sum.options || measures.options;
+        sum.narrows = filter->kind == FILTER_OR ? sum.narrows && measures.narrows
+                                                : sum.narrows || measures.narrows;
+    }
+    sum.narrows = sum.narrows && !filter->negated;
+    return sum;
 }

@@ -210,6 +210,21 @@ void sku_index_level(struct sku_index *index, struct level_row *level)
 
 /* --- Reading ------------------------------------------------------------------------- */
 
+void sku_index_intersect(const struct sku_index *index, uint64_t term,
+                         roaring_bitmap_t *bitmap)
+{
+    const struct posting *posting = posting_find(index, term);
+    if (posting != NULL && posting->bitmap != NULL) {
+        roaring_bitmap_and_inplace(bitmap, posting->bitmap);
+        return;
+    }
+    bool kept = posting != NULL && roaring_bitmap_contains(bitmap, posting->only);
+    roaring_bitmap_clear(bitmap);
+    if (kept) {
+        roaring_bitmap_add(bitmap, posting->only);
+    }
+}
+
 void sku_index_unite(const struct sku_index *index, uint64_t term,
                      roaring_bitmap_t *bitmap)
 {

@@ -2,6 +2,7 @@
 #include "tests/unit/coordinator/flow_world.h"
 
 #include "shard/base/rng.h"
+#include "shard/inventory/sku_term.h"
 
 /* --- Building ---------------------------------------------------------------------- */
 
@@ -397,6 +398,76 @@ static void answer_list(struct world *world, const struct recommend_ask *ask,
     reply->looked = reply->sku_count;
 }
 
+struct world_terms {
+    const struct eligibility_query *query;
+    bool omitted;
+};
+
+static void world_term_visit(void *context, uint64_t term)
+{
+    struct world_terms *terms = context;
+    for (uint32_t i = 0; i < terms->query->without_count; i++) {
+        terms->omitted = terms->omitted || terms->query->without[i] == term;
+    }
+}
+
+/* A slice looks at WORLD_SLICE_SKUS of the shard, in the order of hashes. */
+static void answer_eligible(struct world *world, const struct recommend_plan *plan,
+                            const struct recommend_ask *ask,
+                            struct recommend_reply *reply)
+{
+    const struct eligibility_query *query = ask->eligibility;
+    struct eligibility_slice *slice = arena_zalloc(&world->arena, sizeof *slice);
+    uint64_t *hashes = arena_alloc(&world->arena, WORLD_SLICE_SKUS * sizeof *hashes);
+    int64_t *times = arena_alloc(&world->arena, WORLD_SLICE_SKUS * sizeof *times);
+    *slice = (struct eligibility_slice){.hashes = hashes,
+                                        .create_ms = query->with_create_ms ? times : NULL,
+                                        .next = query->from};
+    for (unsigned looked = 0; looked <= WORLD_SLICE_SKUS; looked++) {
+        unsigned next = world->sku_count;
+        for (unsigned i = 0; i < world->sku_count; i++) {
+            if (shard_map_find(&world->map, SHARD_MAP_SKU, world->hashes[i]) ==
+                    ask->shard &&
+                world->hashes[i] >= slice->next &&
+                (next == world->sku_count || world->hashes[i] < world->hashes[next])) {
+                next = i;
+            }
+        }
+        slice->more = next < world->sku_count;
+        if (!slice->more || looked == WORLD_SLICE_SKUS) {
+            break;
+        }
+        struct world_terms terms = {.query = query};
+        const struct inventory_sku *sku = &world->sku[next];
+        slice->next = world->hashes[next] + 1;
+        sku_terms_each(world->map.hash_seed, sku, world_term_visit, &terms);
+        if (!terms.omitted && sku->state == SKU_STATE_ACTIVE &&
+            (world->stock[next] > 0 || !query->in_stock) &&
+            (plan->filter == NULL || plan->filter(plan->filter_context, sku))) {
+            times[slice->count] = sku->create_ms;
+            hashes[slice->count++] = world->hashes[next];
+        }
+    }
+    slice->candidates = world->candidates_per_shard;
+    reply->eligible = slice;
+}
+
+static void answer_lookup(struct world *world, const struct recommend_ask *ask,
+                          struct recommend_reply *reply)
+{
+    struct eligibility_identity *all =
+        arena_zalloc(&world->arena, ask->sku_hash_count * sizeof *all);
+    for (uint32_t i = 0; i < ask->sku_hash_count; i++) {
+        unsigned sku = world_sku_of(world, ask->sku_hashes[i]);
+        if (sku < world->sku_count) {
+            all[i].sku_hash = ask->sku_hashes[i];
+            all[i].product = sku_term_of(world->map.hash_seed, &world->sku[sku],
+                                         SKU_TERM_PRODUCT, (struct slice){0});
+        }
+    }
+    reply->identities = all;
+}
+
 void world_answer(struct world *world, struct recommend_flow *flow,
                   const struct recommend_ask *ask)
 {
@@ -422,10 +493,16 @@ void world_answer(struct world *world, struct recommend_flow *flow,
         answer_stock(world, ask, &reply);
         break;
     case RECOMMEND_CATALOGUE:
-        answer_list(world, ask, &reply);
+    case RECOMMEND_ELIGIBLE:
+        if (ask->eligibility != NULL) {
+            answer_eligible(world, &flow->plan, ask, &reply);
+        } else {
+            answer_list(world, ask, &reply);
+        }
         break;
     case RECOMMEND_LOOKUP:
-    case RECOMMEND_ELIGIBLE:
+        answer_lookup(world, ask, &reply);
+        break;
     case RECOMMEND_MERGE:
     case RECOMMEND_DONE:
     case RECOMMEND_STATES:

@@ -20,6 +20,7 @@ enum {
 #define PICK(rng, list) ((list)[rng_below((rng), sizeof(list) / sizeof((list)[0]))])
 
 static const char *const words[] = {"", "red", "dark red", "42", "true", "blue"};
+static const int64_t units[] = {0, 7, 41, 42, 42, 90};
 static const char *const places[] = {"north", "south", "web-only"};
 
 static const char *sku_id(unsigned number, char out[static ID_BYTES])
@@ -61,7 +62,7 @@ static void random_sku(struct world *world, struct rng *rng, const char *id)
     sku->categories = path;
     sku->category_count = (uint32_t)rng_below(rng, 3);
     if (rng_below(rng, 4) > 0) {
-        sku->price = (struct inventory_money){"EUR", 41 + (int64_t)rng_below(rng, 2),
+        sku->price = (struct inventory_money){"EUR", PICK(rng, units),
                                               rng_below(rng, 2) == 0 ? 500000000 : 0};
     }
     enum status status = world_apply(world, command)->status;
@@ -114,9 +115,9 @@ static void random_filter(struct rng *rng, char out[static FILTER_BYTES])
         "sku_id",       "product_id",   "name",      "brand",          "category",
         "attributes.a", "attributes.b", "options.a", "price.currency", "price"};
     static const char *const signs[] = {"=", "=", "=", "!=", ":", "<", ">="};
-    static const char *const values[] = {"42",  "41.5",       "0",    "\"42\"",
-                                         "red", "'dark red'", "true", "false",
-                                         "S7",  "EUR",        "\"\""};
+    static const char *const values[] = {"42",         "41.5", "0",     "\"42\"", "red",
+                                         "'dark red'", "true", "false", "S7",     "ark",
+                                         "'k re'",     "EUR",  "\"\""};
     static const char *const joins[] = {" AND ", " OR ", ") OR NOT (", ") AND NOT ("};
     size_t size = (size_t)snprintf(out, FILTER_BYTES, "(");
     for (uint64_t left = 1 + rng_below(rng, 3); left > 0; left--) {
@@ -293,6 +294,23 @@ TEST(eligibility, a_costly_filter_is_scanned_in_slices_without_keeping_what_fail
     EXPECT(page->looked > 0 && page->looked < SCANNED_SKUS / 3);
     EXPECT(page->next_page_token.size > 0 && world.arena.used_bytes - used < 256);
     world_close(&world);
+}
+
+TEST(eligibility, a_greater_price_never_has_a_lower_band)
+{
+    static const struct {
+        int64_t units;
+        int32_t nanos;
+        uint32_t band;
+    } prices[] = {{INT64_MIN, 0, 0}, {0, -1, 0},
+                  {0, 62499999, 0},  {0, 62500000, 1},
+                  {0, 999999999, 7}, {1, 0, 8},
+                  {1, 500000000, 9}, {2, 0, 10},
+                  {1000000, 0, 47},  {UINT32_MAX, 999999999, 63},
+                  {INT64_MAX, 0, 63}};
+    for (size_t i = 0; i < sizeof prices / sizeof *prices; i++) {
+        EXPECT_EQ(sku_price_band(prices[i].units, prices[i].nanos), prices[i].band);
+    }
 }
 
 TEST(eligibility, names_an_unknown_location_and_a_channel_that_no_location_serves)
