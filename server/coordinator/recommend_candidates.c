@@ -202,6 +202,31 @@ static enum status given_take_rest(struct recommend_flow *flow)
     return candidates_take(flow, &ranked);
 }
 
+/* What the sources rank behind their longest lists, such as the 1,001st best seller. */
+static enum status given_take_beyond(struct recommend_flow *flow)
+{
+    struct recommend_ranked ranked;
+    uint64_t *hashes = arena_alloc(flow->arena, flow->plan.given_count * sizeof *hashes);
+    struct sku_set rest = {.hashes = hashes};
+    if (hashes == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (uint32_t i = 0; i < flow->plan.given_count; i++) {
+        if (!candidate_known(flow, flow->plan.given[i])) {
+            hashes[rest.count++] = flow->plan.given[i];
+        }
+    }
+    if (rest.count == 0) {
+        return STATUS_OK;
+    }
+    recommend_hashes_sort(hashes, rest.count);
+    flow->eligible.depth = RECOMMEND_DEPTH_LONG;
+    flow->eligible.within = &rest;
+    enum status status = recommend_sources_rank(flow, true, &ranked);
+    flow->eligible.within = NULL;
+    return status == STATUS_OK ? candidates_take(flow, &ranked) : status;
+}
+
 /* Those that nothing speaks for, as they were given. */
 static enum status given_take_others(struct recommend_flow *flow)
 {
@@ -235,6 +260,7 @@ enum status recommend_candidates_add(struct recommend_flow *flow, bool whole)
         flow->tier_end = flow->tier_count;
         flow->asked = asked;
         TRY(given_take_rest(flow));
+        TRY(given_take_beyond(flow));
         return given_take_others(flow);
     }
     TRY(recommend_sources_rank(flow, whole, &ranked));

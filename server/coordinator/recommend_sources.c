@@ -369,8 +369,9 @@ static enum status rank_arrivals(const struct recommend_flow *flow, bool whole,
         arrivals.rank.count = flow->plan.count;
         arrivals.explored = flow->plan.count * from->explored_percent / 100;
     }
-    return arrivals_rank(options->within != NULL ? &flow->eligible.arrivals
-                                                 : &flow->merged->arrivals,
+    return arrivals_rank(flow->eligible.depth == RECOMMEND_DEPTH_WITHIN
+                             ? &flow->eligible.arrivals
+                             : &flow->merged->arrivals,
                          &arrivals, flow->arena, out);
 }
 

@@ -157,6 +157,9 @@ def popularity_does_not_end_at_the_thousand_best_sellers():
         for narrowing in TEAS_ALONE:
             first = ask(placement=placement, **narrowing)[0]
             assert (first.sku_id, first.reasons[0].evidence_count) == ("tea-7", 5), narrowing
+    for node in NODES:
+        first = node.RankItems(placement="trending", sku_ids=TEAS).items[0].item
+        assert (first.sku_id, first.reasons[0].evidence_count) == ("tea-7", 5)
     found = ask(placement="trending", filter="category = plain")
     assert (found[0].sku_id, found[0].reasons[0].evidence_count) == ("plain-4000", 2)
     assert len(found) == 20
