@@ -67,7 +67,9 @@ static enum status recover_open_survivors(struct recovery *recovery, const char 
         return problem_set(problem, STATUS_IO, "dir", "%.200s cannot be changed: %s", dir,
                            strerror(errno));
     }
-    snprintf(path, sizeof path, "%s%s", dir, set_aside ? "/" STAGING_OLD_NAME : "");
+    snprintf(path, sizeof path, "%.*s%s",
+             (int)(sizeof path - sizeof "/" STAGING_OLD_NAME), dir,
+             set_aside ? "/" STAGING_OLD_NAME : "");
     TRY(recover_add_survivor(recovery, path));
     for (const char *next = others; next != NULL && *next != '\0';) {
         size_t size = strcspn(next, ",");
