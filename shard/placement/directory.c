@@ -567,6 +567,24 @@ static enum status directory_prefer(struct directory *directory, uint64_t shard_
     return STATUS_OK;
 }
 
+static enum status directory_keep(struct directory *directory, uint64_t shard_id,
+                                  uint64_t node_id)
+{
+    size_t first, count = directory_shard_places(directory, shard_id, &first);
+    for (size_t i = first + count; i-- > first;) {
+        struct directory_place *place = &directory->places[i];
+        if (place->node_id == node_id) { /* the node's newest */
+            if (!place->leaving || place->let_go) {
+                return STATUS_INVALID;
+            }
+            place->leaving = false;
+            directory->version++;
+            return STATUS_OK;
+        }
+    }
+    return STATUS_NOT_FOUND;
+}
+
 static enum status directory_move(struct directory *directory,
                                   const struct directory_step *step,
                                   struct directory_outcome *out)
@@ -606,6 +624,8 @@ static enum status directory_take_step(struct directory *directory,
         return directory_remove_replica(directory, &replica, out);
     case DIRECTORY_ACTION_MOVE:
         return directory_move(directory, step, out);
+    case DIRECTORY_ACTION_KEEP:
+        return directory_keep(directory, step->shard_id, step->node_id);
     case DIRECTORY_ACTION_PREFER:
         return directory_prefer(directory, step->shard_id, step->node_id);
     case DIRECTORY_ACTION_MARK_DEAD:

@@ -112,7 +112,10 @@ enum directory_action {
     DIRECTORY_ACTION_MARK_DEAD = 5,
     DIRECTORY_ACTION_MARK_ALIVE = 6,
     DIRECTORY_ACTION_REMOVE_NODE = 7,
-    DIRECTORY_ACTION_LAST = DIRECTORY_ACTION_REMOVE_NODE,
+    /* The leaving replica on node_id stays after all. If its group has removed it meanwhile,
+     * it rejoins as a learner with the data it still has. */
+    DIRECTORY_ACTION_KEEP = 8,
+    DIRECTORY_ACTION_LAST = DIRECTORY_ACTION_KEEP,
 };
 
 struct directory_step {

@@ -16,9 +16,10 @@ struct plan_shard {
     node_set leader;    /* preferred, if that node is serving; else empty */
     node_set departing; /* of the replicas that are leaving and not yet let go */
     node_set silent;    /* holders that the shard's leader does not hear */
+    node_set learners;  /* holders that do not vote yet */
+    node_set keepable;  /* nodes whose newest replica is leaving, but still votes */
     uint64_t newest_replica_id;
     bool answered;
-    bool learning; /* a holder does not vote yet */
     bool converged;
 };
 
@@ -47,7 +48,7 @@ const char *plan_action_name(enum directory_action action)
 {
     static const char *const names[] = {"none",         "add_replica",   "remove_replica",
                                         "move_replica", "prefer_leader", "mark_dead",
-                                        "mark_alive",   "remove_node"};
+                                        "mark_alive",   "remove_node",   "keep_replica"};
     return names[action];
 }
 
@@ -69,17 +70,19 @@ bool plan_converged(const struct directory *directory,
                     const struct placement_group *group)
 {
     size_t first, count = directory_shard_places(directory, group->shard_id, &first);
-    uint32_t staying = 0;
+    uint32_t staying = 0, voters = 0;
     for (size_t i = first; i < first + count; i++) {
         const struct directory_place *place = &directory->places[i];
         const struct placement_member *member =
             placement_find_member(group, place->replica_id);
-        if (!place->leaving && (member == NULL || !member->voter)) {
+        if (!place->leaving && member == NULL) {
             return false;
         }
         staying += !place->leaving;
+        voters += member != NULL && member->voter;
     }
-    return staying > 0 && staying == group->member_count;
+    return staying > 0 && staying == group->member_count &&
+           (voters == staying || voters == PLACEMENT_VOTERS_MAX);
 }
 
 /* `group` is NULL when the shard's leader has not answered, or when there is no view. */
@@ -88,8 +91,12 @@ static void plan_add_place(struct plan *plan, struct plan_shard *shard,
                            const struct placement_group *group)
 {
     node_set node = topology_node(plan->directory, place->node_id);
+    const struct placement_member *member =
+        group != NULL ? placement_find_member(group, place->replica_id) : NULL;
+    shard->keepable &= ~node;
     if (place->leaving || node == 0) {
         shard->departing |= place->let_go ? 0 : node;
+        shard->keepable |= !place->let_go && member != NULL && member->voter ? node : 0;
         return;
     }
     unsigned index = (unsigned)__builtin_ctz(node);
@@ -101,11 +108,9 @@ static void plan_add_place(struct plan *plan, struct plan_shard *shard,
         plan->leaders.of[shard->table][index]++;
     }
     if (group != NULL) {
-        const struct placement_member *member =
-            placement_find_member(group, place->replica_id);
         bool learns = member == NULL || !member->voter;
         plan->receiving |= learns ? node : 0;
-        shard->learning |= learns;
+        shard->learners |= learns ? node : 0;
         shard->silent |= member == NULL || !member->active ? node : 0;
     }
 }
@@ -224,11 +229,7 @@ static bool plan_move(struct plan *plan, const struct plan_shard *shard, unsigne
         step.action = DIRECTORY_ACTION_MOVE;
         step.from_node_id = plan->directory->nodes[from].node_id;
     }
-    /* A further replica displaces an old one on its node, so the others must vote first. */
-    bool displaces = from == NO_NODE && node_set_has(shard->departing, to);
-    bool ready = reason == PLAN_REPAIR
-                     ? shard->answered && (!displaces || !shard->learning)
-                     : shard->converged;
+    bool ready = reason == PLAN_REPAIR ? shard->answered : shard->converged;
     return plan_take(plan, ready && node_set_has(plan->heard & ~plan->receiving, to),
                      reason, step);
 }
@@ -240,6 +241,14 @@ static bool plan_repair(struct plan *plan, const struct plan_shard *shard)
 {
     node_set dead = shard->holders & plan->topology.dead;
     unsigned from = plan_pick(&plan->replicas, shard->table, dead, true);
+    unsigned kept = plan_pick(&plan->replicas, shard->table,
+                              shard->keepable & plan->topology.serving, false);
+    /* A move whose destination has failed, or is no longer wanted, is undone. */
+    if (kept != NO_NODE &&
+        node_set_count(shard->holders & plan->topology.serving) < plan->factor) {
+        return plan_take(plan, true, PLAN_REPAIR,
+                         plan_step_of(plan, DIRECTORY_ACTION_KEEP, shard, kept));
+    }
     if (node_set_count(shard->holders & ~dead) >= plan->factor) {
         return from != NO_NODE &&
                plan_take(plan, shard->answered, PLAN_REPAIR,
@@ -275,6 +284,12 @@ static bool plan_relocate(struct plan *plan, const struct plan_shard *shard)
         return false;
     }
     unsigned from = plan_pick(&plan->replicas, shard->table, sources, true);
+    node_set unneeded = sources & shard->learners; /* it may never catch up */
+    if (surplus && unneeded != 0) {
+        from = plan_pick(&plan->replicas, shard->table, unneeded, true);
+        return plan_take(plan, true, reason,
+                         plan_step_of(plan, DIRECTORY_ACTION_REMOVE, shard, from));
+    }
     if (surplus) {
         return plan_take(plan, shard->converged && (shard->silent & ~node_bit(from)) == 0,
                          reason,

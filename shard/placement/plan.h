@@ -19,8 +19,8 @@
 #include "shard/placement/topology.h"
 
 enum {
-    PLAN_TABLES = 2,        /* SKU, customer */
-    PLAN_DOWN_MS = 10000,   /* a node silent for so long is no target for a repair */
+    PLAN_TABLES = 2,      /* SKU, customer */
+    PLAN_DOWN_MS = 10000, /* a node silent for so long is no target for a repair */
 };
 
 /* What the directory's leader has observed. */
@@ -58,7 +58,7 @@ struct plan_step plan_next(const struct directory *directory,
 struct plan_step plan_liveness(const struct directory *directory,
                                const struct plan_view *view);
 
-/* Are the group's members exactly the replicas that are to stay, and do they all vote? */
+/* Are the group's members exactly the replicas that are to stay, and do all vote that can? */
 bool plan_converged(const struct directory *directory,
                     const struct placement_group *group);
 
@@ -67,6 +67,7 @@ typedef void plan_visitor(void *context, const struct directory *directory,
                           const struct plan_step *step);
 /* Changes `directory`, a copy: lets the missing nodes join, then takes up to `limit`
  * steps to the spec. `visit` may be NULL. Returns their number, or limit + 1 if there are more. */
-size_t plan_preview(struct directory *directory, size_t limit, plan_visitor *visit, void *context);
+size_t plan_preview(struct directory *directory, size_t limit, plan_visitor *visit,
+                    void *context);
 
 #endif

@@ -170,12 +170,7 @@ static bool group_tick(struct model *model, struct placement_group *group)
         break;
     }
     if (group->shard_id != DIRECTORY_SHARD_ID && group_voters(group, true) < healthy) {
-        /* A spec that raises the factor does not undo a removal that was decided before: it
-         * may take that node again, but only once every other replica votes. */
-        bool displaced =
-            directory_own_place(&model->directory, group->shard_id, step.node_id) != NULL;
-        EXPECT(group_voters(group, true) >= model->directory.spec.replication_factor ||
-               (displaced && group_voters(group, true) == group->member_count));
+        EXPECT(group_voters(group, true) >= model->directory.spec.replication_factor);
     }
     for (uint32_t i = 0; i < group->member_count; i++) {
         learns = learns || (group->members[i].active && !group->members[i].caught_up);
@@ -307,6 +302,21 @@ TEST(plan, three_to_six_to_four_nodes_moves_no_more_than_it_must)
     model_free(model);
 }
 
+TEST(plan, the_first_spec_thins_out_more_replicas_than_can_vote)
+{
+    struct model *model = model_new(6, 3, 1);
+    const struct spec spec = spec_of(model, 3, "abcabcabc");
+    for (uint32_t i = 1; i < spec.node_count; i++) {
+        model_join(model, spec.nodes[i].name);
+    }
+    (void)model_settle(model);
+    EXPECT_EQ(model->groups[0].member_count, 9);
+    model_store(model, &spec);
+    (void)model_settle(model);
+    expect_reached(model);
+    model_free(model);
+}
+
 static void draw_zones(struct rng *rng, char zones[static 10])
 {
     static const char *const alphabets[] = {"-", "a", "abc", "abcd", "abc-"};
@@ -367,6 +377,24 @@ TEST(plan, a_dead_zone_is_replaced_only_after_the_timeout_and_is_used_again_late
     }
     model->silent_ms[2] = model->silent_ms[5] = 0;
     (void)model_settle(model);
+    expect_reached(model);
+    model_free(model);
+}
+
+TEST(plan, a_move_to_a_node_that_never_catches_up_is_undone_by_the_old_spec)
+{
+    struct model *model = model_new(2, 1, 1);
+    model_apply(model, 3, "abc");
+    (void)model_settle(model);
+    model_apply(model, 3, "abca");
+    while (!directory_holds_data(&model->directory, 4)) {
+        (void)model_tick(model);
+    }
+    model->silent_ms[4] = 1;
+    (void)model_settle(model);
+    model_apply(model, 3, "abc");
+    EXPECT_EQ(model_settle(model), 0);
+    EXPECT_EQ(model->steps[DIRECTORY_ACTION_KEEP], 1);
     expect_reached(model);
     model_free(model);
 }
