@@ -63,6 +63,10 @@ static bool atlas_agree(struct sim_world *world, unsigned place,
 static bool atlas_allows(struct sim_world *world, const struct sim_node *victim)
 {
     bool any = false;
+    if (managed_is(world)) {
+        return victim->up && victim->seats[world->directory].runs &&
+               managed_allows_damage(world);
+    }
     for (unsigned place = 0; place < world->shard_count; place++) {
         struct raft_members members;
         if (!victim->seats[place].runs) {

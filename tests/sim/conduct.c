@@ -10,6 +10,7 @@
 #include "shard/base/memory.h"
 #include "shard/replica/command.h"
 #include "tests/sim/judge.h"
+#include "tests/sim/reconciler.h"
 #include "tests/sim/world.h"
 
 /* --- Who lives where ------------------------------------------------------------------- */
@@ -178,8 +179,7 @@ uint64_t conduct_replica(const struct sim_node *node, unsigned place)
                           lives ? seat->opened_id : 0);
 }
 
-static void conduct_send(struct node_call *call, enum sim_request_kind kind,
-                         uint64_t first_node)
+void conduct_send(struct node_call *call, enum sim_request_kind kind, uint64_t first_node)
 {
     call->request = (struct sim_request){.kind = kind, .routed = true};
     call->attempt = UINT64_MAX;
@@ -196,13 +196,15 @@ static void conduct_send(struct node_call *call, enum sim_request_kind kind,
 
 /* Who was let go hears of no later leader: each time another node is asked, as the runtime
  * does (runtime_network.holder). */
-static uint64_t conduct_holder(struct sim_node *node, uint64_t shard_id)
+uint64_t conduct_holder(struct sim_node *node, uint64_t shard_id)
 {
     size_t first, count = directory_shard_places(&node->directory, shard_id, &first);
     for (size_t i = 0; i < count; i++) {
         const struct directory_place *place =
             &node->directory.places[first + (node->asked_groups + i) % count];
-        if (!place->leaving && place->node_id != node->node_id) {
+        if (!place->let_go && place->node_id != node->node_id &&
+            (!place->leaving ||
+             directory_find_node(&node->directory, place->node_id) != NULL)) {
             node->asked_groups += i + 1;
             return place->node_id;
         }
@@ -266,6 +268,7 @@ static void conduct_tend(struct sim_node *node)
         }
         struct placement_step step =
             tend_next(replica, &node->directory, node->learnt_us, &counted, false);
+        reconciler_check_step(node, replica, &step);
         if (step.action != PLACEMENT_NOTHING &&
             tend_take(node->host, node_now(node), shard_id, &step) == STATUS_OK) {
             world->members_busy = true;
@@ -285,6 +288,7 @@ static void conduct_claim(struct sim_node *node)
     for (size_t i = 0; i < host_replica_count(node->host); i++) {
         const struct replica *replica = host_replica_at(node->host, i);
         struct node_call *call;
+        reconciler_claim(node, replica);
         if (tend_claims(replica, &node->directory) &&
             (call = node_call_take(node)) != NULL) {
             shard_call_init_transfer(&call->call, replica_shard_id(replica),
@@ -294,7 +298,7 @@ static void conduct_claim(struct sim_node *node)
     }
 }
 
-/* The server opens and closes replicas at its start. */
+/* Without a manifest, a node restarts to open or close a replica. */
 static void conduct_plan_restart(struct sim_node *node)
 {
     struct sim_world *world = node->world;
@@ -330,7 +334,12 @@ void conduct_tick(struct sim_node *node)
          place++) {
         conduct_ask_group(node, place);
     }
-    if (!node_failed(node)) {
+    if (node_failed(node)) {
+        return;
+    }
+    if (managed_is(node->world)) {
+        reconciler_tick(node);
+    } else {
         conduct_plan_restart(node);
     }
 }

@@ -17,6 +17,7 @@
 
 #include "shard/base/slice.h"
 #include "shard/placement/directory.h"
+#include "tests/sim/operation.h"
 
 enum {
     SIM_RESTART_MOST_US = 4000000, /* until a node runs the replicas that it should */
@@ -58,6 +59,11 @@ MUST_USE enum status conduct_remember(struct sim_node *node);
 /* Writes it down; DISK_FULL, OVERLOADED: not now. */
 MUST_USE enum status conduct_write(struct sim_node *node,
                                    const struct directory *directory);
+/* Sends a call that finds its shard's leader; `first_node` 0 asks the local replica first. */
+void conduct_send(struct node_call *call, enum sim_request_kind kind,
+                  uint64_t first_node);
+/* Another node with a replica of the shard, a different one each time; 0: there is none. */
+uint64_t conduct_holder(struct sim_node *node, uint64_t shard_id);
 /* The id of the replica that this node is to run; 0: none. */
 uint64_t conduct_replica(const struct sim_node *node, unsigned place);
 

@@ -35,14 +35,16 @@ struct arguments {
 };
 
 static const char usage[] =
-    "usage: souk-sim [--seeds A-B] [--profile calm|crash|net|disk|all] [--nodes 1-6]\n"
-    "                [--minutes M] [--mutant NAME] [--json] [--history FILE]\n"
+    "usage: souk-sim [--seeds A-B] [--profile calm|crash|net|disk|all|scale]\n"
+    "                [--nodes 1-6] [--minutes M] [--mutant NAME] [--json] [--history "
+    "FILE]\n"
     "                [--replay FILE] [--failures DIR] [--list-mutants] [--help]\n"
     "                [--hours H [--seeds A | --seeds-from-clock]]\n"
     "\n"
     "Runs a whole cluster for M simulated minutes of faults from each seed, and judges\n"
     "what its clients were told. A failing schedule is shortened and written to DIR "
     "(.).\n"
+    "Profile scale adds three spare nodes and a changing manifest to the faults of all.\n"
     "With --hours it goes on from seed A until H simulated hours qualify: 100,000\n"
     "operations, 1,000 faults, 20 changes of leaders, at most 1% unknown searches.\n"
     "--history writes every world, one behind the other; souk-check judges each.\n"
@@ -155,11 +157,15 @@ static bool argument(struct arguments *arguments, const char *name, const char *
     return false;
 }
 
-/* Else --hours would never end. */
+/* Else the run would never end. */
 static bool hours_can_qualify(const struct arguments *arguments)
 {
     const struct sim_report *report = &arguments->report;
-    if (arguments->hours == 0) {
+    if (report->profile == SIM_PROFILE_SCALE && report->nodes < SIM_FACTOR_LEAST) {
+        fputs("souk-sim: --profile scale keeps three replicas; take --nodes 3 or more\n",
+              stderr);
+        return false;
+    } else if (arguments->hours == 0) {
         return true;
     } else if (report->profile == SIM_PROFILE_CALM) {
         fputs("souk-sim: --hours counts hours with 1,000 faults, and --profile calm has "

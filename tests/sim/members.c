@@ -6,19 +6,9 @@
 #include "shard/base/assert.h"
 #include "shard/replica/command.h"
 #include "tests/sim/atlas.h"
-#include "tests/sim/world.h"
+#include "tests/sim/members_private.h"
 
-/* A shard as its leader sees it. */
-struct group {
-    struct sim_world *world;
-    unsigned place;
-    uint64_t shard_id;
-    struct sim_node *leader; /* NULL: nobody is known to lead */
-    struct raft_members members;
-    bool settled; /* no change is on its way */
-};
-
-static void group_look(struct sim_world *world, unsigned place, struct group *out_group)
+void group_look(struct sim_world *world, unsigned place, struct group *out_group)
 {
     uint64_t replica_id = world->leaders[place].replica_id;
     struct sim_node *node =
@@ -29,8 +19,11 @@ static void group_look(struct sim_world *world, unsigned place, struct group *ou
         node->seats[place].replica_id != replica_id || !node->seats[place].runs) {
         return;
     }
-    struct replica_status status;
-    replica_status(host_replica(node->host, out_group->shard_id), &status);
+    const struct replica *replica = host_replica(node->host, out_group->shard_id);
+    struct replica_status status = {0};
+    if (replica != NULL) { /* else its successor is being opened */
+        replica_status(replica, &status);
+    }
     if (status.role == RAFT_LEADER) {
         out_group->leader = node;
         out_group->members = status.members;
@@ -135,7 +128,7 @@ static void node_free_name(struct sim_node *node)
 /* --- Orders ---------------------------------------------------------------------------- */
 
 /* To whoever leads the directory; nobody waits for an answer. */
-static bool order(const struct group *directory, const struct directory_command *command)
+bool members_order(const struct group *directory, const struct directory_command *command)
 {
     struct sim_world *world = directory->world;
     struct sim_node *leader = directory->leader;
@@ -154,18 +147,21 @@ static bool order(const struct group *directory, const struct directory_command 
     return true;
 }
 
-static bool order_join(const struct group *directory, const struct sim_node *node)
+bool members_order_join(const struct group *directory, const struct sim_node *node)
 {
     char address[SIM_NAME_BYTES];
+    bool named = managed_is(node->world);
     snprintf(address, sizeof address, "n%u:%u", node->id, node->joins);
-    return order(directory, &(struct directory_command){
-                                .kind = DIRECTORY_JOIN,
-                                .nonce = {.high = node->id, .low = node->joins + 1},
-                                .peer_address = slice_from_string(address),
-                                .client_address = slice_from_string(address)});
+    return members_order(
+        directory,
+        &(struct directory_command){.kind = named ? DIRECTORY_JOIN_NAMED : DIRECTORY_JOIN,
+                                    .name = slice_from_string(managed_name(node->id)),
+                                    .nonce = {.high = node->id, .low = node->joins + 1},
+                                    .peer_address = slice_from_string(address),
+                                    .client_address = slice_from_string(address)});
 }
 
-static bool order_init(const struct group *directory)
+bool members_order_init(const struct group *directory)
 {
     const struct sim_world *world = directory->world;
     struct directory_place places[SIM_SHARDS_MAX];
@@ -173,13 +169,13 @@ static bool order_init(const struct group *directory)
         places[i] = (struct directory_place){.shard_id = world->shards[i].shard_id,
                                              .replica_id = world->shards[i].shard_id};
     }
-    return order(directory,
-                 &(struct directory_command){.kind = DIRECTORY_INIT,
-                                             .node_id = 1,
-                                             .peer_address = slice_from_string("n0:0"),
-                                             .client_address = slice_from_string("n0:0"),
-                                             .places = places,
-                                             .place_count = world->shard_count});
+    return members_order(directory, &(struct directory_command){
+                                        .kind = DIRECTORY_INIT,
+                                        .node_id = 1,
+                                        .peer_address = slice_from_string("n0:0"),
+                                        .client_address = slice_from_string("n0:0"),
+                                        .places = places,
+                                        .place_count = world->shard_count});
 }
 
 /* Its going was ordered, and may come about though nobody has heard of it yet. */
@@ -269,7 +265,7 @@ static bool node_counts(struct sim_world *world, const struct sim_node *node)
 }
 
 /* It has been removed: once all groups have let it go, its folder is emptied. */
-static void node_end(struct sim_node *node)
+void node_end(struct sim_node *node)
 {
     struct sim_world *world = node->world;
     if (node->ends_us == 0 && !node_counts(world, node)) {
@@ -279,6 +275,12 @@ static void node_end(struct sim_node *node)
     if (node->ends_us == 0 || node->ends_us > world->now_us) {
         return;
     }
+    node_reset(node);
+}
+
+void node_reset(struct sim_node *node)
+{
+    struct sim_world *world = node->world;
     node_free_name(node);
     node_die(node, SIM_DEATH_KILL);
     node_empty(node, true, true);
@@ -292,7 +294,7 @@ static void node_end(struct sim_node *node)
 }
 
 /* Its joining is behind the directory: it knows who it is, and starts. */
-static bool node_take_in(struct sim_node *node)
+bool node_take_in(struct sim_node *node)
 {
     const struct directory *known = &node->world->homes.known;
     for (uint32_t i = 0; i < known->node_count; i++) {
@@ -329,7 +331,7 @@ static bool order_seats(const struct group *directory, struct sim_node *node)
         } else {
             continue;
         }
-        if (order(directory, &command)) {
+        if (members_order(directory, &command)) {
             return true;
         }
     }
@@ -343,7 +345,7 @@ static bool order_node(const struct group *directory, struct sim_node *node)
     bool listed = directory_find_node(&world->homes.known, node->node_id) != NULL;
     if (node->node_id == 0) {
         /* Also one that is not wanted any more: what it asked for has come about. */
-        return !node_take_in(node) && node->wanted && order_join(directory, node);
+        return !node_take_in(node) && node->wanted && members_order_join(directory, node);
     }
     if (listed && (node->lost || seat_asked(node, world->directory) ||
                    (!node->wanted && node_may_go(world, node)))) {
@@ -352,8 +354,9 @@ static bool order_node(const struct group *directory, struct sim_node *node)
                 &world->homes.known, world->shards[place].shard_id, node->node_id);
             node->seats[place].asked_id = own != NULL ? own->replica_id : 0;
         }
-        return order(directory, &(struct directory_command){.kind = DIRECTORY_REMOVE_NODE,
-                                                            .node_id = node->node_id});
+        return members_order(directory,
+                             &(struct directory_command){.kind = DIRECTORY_REMOVE_NODE,
+                                                         .node_id = node->node_id});
     }
     if (!listed && node->lost) {
         node_free_name(node);
@@ -372,7 +375,7 @@ static void orders_look(struct sim_world *world)
         return;
     }
     if (world->homes.known.version == 0) {
-        (void)order_init(&directory);
+        (void)members_order_init(&directory);
         return;
     }
     unsigned first = (unsigned)rng_below(&world->members_rng, world->node_count);
@@ -471,6 +474,9 @@ bool members_settled(struct sim_world *world, unsigned place)
 {
     struct group group;
     uint32_t seated = 0;
+    if (managed_is(world)) {
+        return managed_settled(world, place);
+    }
     group_look(world, place, &group);
     if (group.leader == NULL || !group.settled) {
         return false;
@@ -504,7 +510,9 @@ void members_tick(struct sim_world *world)
             conduct_tick(node);
         }
     }
-    if (world->members_busy && world->node_count > 1) {
+    if (managed_is(world)) {
+        managed_tick(world);
+    } else if (world->members_busy && world->node_count > 1) {
         for (unsigned i = 0; i < world->node_count; i++) {
             node_pass_time(&world->nodes[i]);
         }
@@ -646,6 +654,10 @@ static bool strike_ask(struct sim_world *world, unsigned place,
 bool members_strike(struct sim_world *world, const struct sim_fault *fault)
 {
     bool done = false;
+    if (managed_is(world) && fault->kind != SIM_FAULT_TRANSFER &&
+        fault->kind != SIM_FAULT_DEMOTE) {
+        return managed_strike(world, fault);
+    }
     for (unsigned place = world->shard_count; place-- > 0;) {
         if (fault->kind == SIM_FAULT_TRANSFER || fault->kind == SIM_FAULT_DEMOTE) {
             done |= strike_ask(world, place, fault);

@@ -167,6 +167,24 @@ static enum status node_try_seat(struct sim_node *node, unsigned place)
     return status;
 }
 
+void node_reseat(struct sim_node *node, unsigned place)
+{
+    enum status status = node_discard(node, place);
+    node->led_term[place] = 0;
+    if (status == STATUS_OK && node_seat(node, place)) {
+        status = node_try_seat(node, place);
+    }
+    members_seated(node->world);
+    if (status == STATUS_OK) {
+        node_wake(node);
+    } else if (status == STATUS_DISK_FULL || status == STATUS_IO ||
+               status == STATUS_OVERLOADED) {
+        node_broken(node);
+    } else {
+        judge_broken(&node->world->history, node);
+    }
+}
+
 static void node_set_pressure(struct sim_node *node, bool store_stall)
 {
     host_set_pressure(node->host, (struct replica_pressure){.disk_full = node->disk_full,
@@ -231,6 +249,8 @@ static void node_forget(struct sim_node *node)
     node->turn_us = 0;
     node->asking = false;
     node->parting = false;
+    reconcile_close(&node->reconcile);
+    memset(node->surveying, 0, sizeof node->surveying);
     node->asked_index = 0;
     node->restart_us = 0;
     buffer_clear(&node->heard);

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "server/coordinator/recommend_flow.h"
+#include "server/host/reconcile.h"
 #include "server/host/shard_host.h"
 #include "shard/placement/directory.h"
 #include "tests/lib/crash_files.h"
@@ -41,6 +42,7 @@ enum {
 /* A shard's place on a node: what runs there, and what whoever runs the cluster wishes. */
 struct sim_seat {
     bool runs;
+    bool retired;        /* while the node ran, and its rows are not discarded yet */
     uint64_t replica_id; /* the newest one's; 0: there never was one */
     uint64_t opened_id;  /* of the newest that was ever opened: whose rows lie here */
     uint64_t dead_id;    /* damaged: runs no more, and is to be replaced; 0: none */
@@ -115,6 +117,9 @@ struct sim_node {
     uint64_t returns_us;        /* wanted again then; 0: not by itself */
     uint64_t ends_us;           /* it was let go, and its folder is emptied then */
 
+    struct reconcile reconcile;
+    bool surveying[SIM_SHARDS_MAX];
+
     struct sim_seat seats[SIM_SHARDS_MAX]; /* by place of the shard */
     const struct sim_fault *damage;        /* waits for the atlas to let it; or NULL */
     unsigned logs_lost;                    /* each log has an identity of its own */
@@ -129,6 +134,9 @@ void node_close(struct sim_node *node);
 struct moment node_now(const struct sim_node *node);
 /* Opens log, host and the replicas that it is to run, as it remembers the cluster. */
 void node_boot(struct sim_node *node);
+/* While it runs: discards what was let go at this place, and opens what is to be there. The
+ * node dies if its disk fails. */
+void node_reseat(struct sim_node *node, unsigned place);
 /* Nothing when it is down. It starts again after a while, unless boot_held. */
 void node_die(struct sim_node *node, enum sim_death how);
 void node_plan_boot(struct sim_node *node);

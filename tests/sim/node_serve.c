@@ -5,6 +5,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/replica/command.h"
+#include "tests/sim/reconciler.h"
 #include "tests/sim/world.h"
 
 enum {
@@ -220,6 +221,8 @@ void node_call_ended(struct node_call *call)
                                                      : slice_of(NULL, 0));
     } else if (call->request.kind == SIM_REQUEST_MEMBERS) {
         conduct_part(node, call);
+    } else if (call->request.kind == SIM_REQUEST_SURVEY) {
+        reconciler_answered(call);
     } else if (call->request.kind == SIM_REQUEST_CLAIM) {
         /* The next round sees what came of it. */
     } else if (base->travel.from_elsewhere) {

@@ -17,7 +17,8 @@ void variant_draw(uint64_t seed, enum sim_profile profile,
     struct rng rng;
     sim_stream_init(&rng, seed, SIM_STREAM_VARIANT);
     memset(out_variant, 0, sizeof *out_variant);
-    if (profile == SIM_PROFILE_ALL && sim_percent(&rng, SIM_STORMY_PERCENT)) {
+    if ((profile & SIM_PROFILE_ALL) == SIM_PROFILE_ALL &&
+        sim_percent(&rng, SIM_STORMY_PERCENT)) {
         out_variant->stormy = true;
         out_variant->raft_tick_ms = ticks_ms[rng_below(&rng, 4)];
         out_variant->raft_message_bytes = message_bytes[rng_below(&rng, 4)];
@@ -108,6 +109,29 @@ static void plot_learners(struct plot *plot)
     }
 }
 
+/* The manifest changes every few seconds, and now and then a node is down for long enough to
+ * count as dead. */
+static void plot_scale(struct sim_schedule *schedule)
+{
+    static const enum sim_fault_kind kinds[] = {SIM_FAULT_JOIN, SIM_FAULT_REMOVE,
+                                                SIM_FAULT_REMOVE, SIM_FAULT_MOVE,
+                                                SIM_FAULT_DOWN};
+    struct rng rng;
+    sim_stream_init(&rng, ~schedule->seed, SIM_STREAM_PLOT);
+    for (uint64_t at_us = sim_wait(&rng, SIM_MANIFEST_MEAN_US);
+         at_us < schedule->minutes * 60000000 && schedule->count < SIM_FAULTS_MAX;
+         at_us += sim_wait(&rng, SIM_MANIFEST_MEAN_US)) {
+        struct sim_fault fault = {
+            .at_us = at_us / 1000 * 1000,
+            .kind = kinds[rng_below(&rng, sizeof kinds / sizeof kinds[0])]};
+        fault.target = (uint32_t)rng_below(&rng, schedule->nodes + schedule->spares);
+        fault.length_us =
+            fault.kind == SIM_FAULT_DOWN ? sim_between(&rng, 3, 10) * SECOND_US : 0;
+        fault.detail = rng_next(&rng);
+        schedule_add(schedule, &fault);
+    }
+}
+
 void plot_draw(struct sim_schedule *schedule)
 {
     static void (*const plots[])(struct plot *) = {plot_succession, plot_votes,
@@ -115,6 +139,9 @@ void plot_draw(struct sim_schedule *schedule)
     struct sim_variant variant;
     struct plot plot = {.schedule = schedule, .end_us = schedule->minutes * 60000000};
     variant_draw(schedule->seed, schedule->profile, &variant);
+    if (schedule->profile == SIM_PROFILE_SCALE) {
+        plot_scale(schedule);
+    }
     if (!variant.stormy) {
         return;
     }

@@ -15,7 +15,8 @@ enum {
     SIM_FORGETFUL_PERCENT = 20,
     SIM_REQUEST_AGE_MS = 15 * 60 * 1000,
     SIM_REQUEST_MEMORY_BYTES = 160 << 10,
-    SIM_PLOT_MEAN_US = 6000000, /* between two of them */
+    SIM_MANIFEST_MEAN_US = 2500000, /* between two changes of the manifest */
+    SIM_PLOT_MEAN_US = 6000000,     /* between two of them */
 };
 
 struct sim_variant {

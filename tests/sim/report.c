@@ -85,7 +85,7 @@ void report_add(struct sim_report *report, const struct sim_world *world)
     report->worlds++;
     report->thin_worlds +=
         (double)(from->ok + from->fail + from->info) < lasts * HOUR_OPERATIONS ||
-        (world->options.profile == SIM_PROFILE_ALL &&
+        ((world->options.profile & SIM_PROFILE_ALL) == SIM_PROFILE_ALL &&
          (double)faults_of(from) < lasts * HOUR_FAULTS);
     report->unknown += world->history.unknown;
     report->searches += world->history.searches;

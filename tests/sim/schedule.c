@@ -31,8 +31,9 @@ static const struct {
     const char *name;
     enum sim_profile profile;
 } profile_table[] = {
-    {"calm", SIM_PROFILE_CALM}, {"crash", SIM_PROFILE_CRASH}, {"net", SIM_PROFILE_NET},
-    {"disk", SIM_PROFILE_DISK}, {"all", SIM_PROFILE_ALL},
+    {"calm", SIM_PROFILE_CALM}, {"crash", SIM_PROFILE_CRASH},
+    {"net", SIM_PROFILE_NET},   {"disk", SIM_PROFILE_DISK},
+    {"all", SIM_PROFILE_ALL},   {"scale", SIM_PROFILE_SCALE},
 };
 
 const char *sim_fault_name(enum sim_fault_kind kind)
@@ -109,6 +110,9 @@ static enum sim_fault_kind draw_kind(struct rng *rng, enum sim_profile profile)
 
 unsigned schedule_spares(enum sim_profile profile, unsigned nodes)
 {
+    if ((profile & SIM_PROFILE_MANAGED) != 0) {
+        return SIM_NODES_MAX - nodes < 3 ? SIM_NODES_MAX - nodes : 3;
+    }
     bool members_change = (profile & SIM_PROFILE_CRASH) != 0;
     return members_change && nodes > 1 && nodes < SIM_NODES_MAX ? 1 : 0;
 }
@@ -171,7 +175,8 @@ static bool read_world(struct sim_schedule *schedule, const char *line)
                        &schedule->spares);
     return found >= 4 && schedule->nodes >= 1 && schedule->nodes <= SIM_NODES_MAX &&
            schedule->spares <= SIM_NODES_MAX - schedule->nodes &&
-           sim_profile_parse(profile, &schedule->profile);
+           sim_profile_parse(profile, &schedule->profile) &&
+           (schedule->profile != SIM_PROFILE_SCALE || schedule->nodes >= 3);
 }
 
 static bool read_fault(struct sim_schedule *schedule, const char *line)

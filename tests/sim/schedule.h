@@ -22,6 +22,8 @@ enum sim_profile {
     SIM_PROFILE_NET = 2,
     SIM_PROFILE_DISK = 4,
     SIM_PROFILE_ALL = 7,
+    SIM_PROFILE_MANAGED = 8, /* replicas move by manifest (managed.h) */
+    SIM_PROFILE_SCALE = SIM_PROFILE_ALL | SIM_PROFILE_MANAGED,
 };
 
 /* X(NAME, "name", profile, longest ms): length 0 is a blow, the others last. WIPE and

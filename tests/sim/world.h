@@ -24,6 +24,7 @@
 #include "tests/sim/conduct.h"
 #include "tests/sim/event.h"
 #include "tests/sim/history.h"
+#include "tests/sim/managed.h"
 #include "tests/sim/network.h"
 #include "tests/sim/node.h"
 #include "tests/sim/schedule.h"
@@ -135,6 +136,7 @@ struct sim_world {
     unsigned customer_count;
     struct rng members_rng; /* SIM_STREAM_MEMBERS */
     bool members_busy;      /* something may be to do about them */
+    struct sim_manifest manifest;
     uint64_t next_order_us;
     uint64_t untended_until_us[SIM_SHARDS_MAX]; /* nobody looks after its members */
     struct sim_schedule schedule;
