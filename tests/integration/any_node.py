@@ -80,6 +80,9 @@ def the_cluster_is_looked_after(node):
     assert node.GetNodeActivity().node_id == 3
     assert node.VerifyShard(shard_id=1).agree
     assert node.AddReplica(shard_id=1, node_id=2).replica_id
+    spec = {"nodes": [{"name": str(number)} for number in (1, 2, 3)]}
+    assert node.ApplyClusterSpec(spec=spec, validate_only=True).changed
+    assert [each.name for each in node.GetPlacement().nodes] == ["1", "2", "3"]
     assert refusal(node.InitCluster) == "ALREADY_EXISTS"
     assert refusal(node.RemoveNode, node_id=9) == "NOT_FOUND"
     assert refusal(node.RemoveReplica, shard_id=1, node_id=9) == "NOT_FOUND"

@@ -35,7 +35,9 @@ manifest_fail(struct manifest_file *file, struct manifest_position at, const cha
     (void)vsnprintf(file->error, sizeof file->error, format, arguments);
     va_end(arguments);
     for (char *c = file->error; *c != '\0'; c++) {
-        *c = (unsigned char)*c < ' ' || (unsigned char)*c > '~' ? (char)'?' : *c;
+        if (!isprint((unsigned char)*c)) {
+            *c = '?';
+        }
     }
     file->error_at = at;
     return false;
@@ -64,7 +66,8 @@ static void loader_mark(struct loader *loader, const char *path)
         json_pack("[II]", (json_int_t)loader->at.line, (json_int_t)loader->at.column));
 }
 
-struct manifest_position manifest_locate(const struct manifest *manifest, const char *path)
+struct manifest_position manifest_locate(const struct manifest *manifest,
+                                         const char *path)
 {
     char key[MANIFEST_PATH_BYTES];
     path_normalize(path, key);
@@ -98,7 +101,8 @@ static void frame_path(const struct frame *frame, char out[static MANIFEST_PATH_
 
 static bool loader_awaits_key(const struct loader *loader)
 {
-    return loader->depth > 0 && json_is_object(loader->frames[loader->depth - 1].container) &&
+    return loader->depth > 0 &&
+           json_is_object(loader->frames[loader->depth - 1].container) &&
            loader->frames[loader->depth - 1].key == NULL;
 }
 
@@ -175,7 +179,8 @@ static bool manifest_check(struct manifest_file *file, struct manifest *manifest
 {
     static const char *const known[] = {"apiVersion", "kind", "metadata", "spec"};
     json_t *document = manifest->document, *value;
-    const char *version = json_string_value(json_object_get(document, "apiVersion")), *key;
+    const char *version = json_string_value(json_object_get(document, "apiVersion")),
+               *key;
     if (!json_is_object(document)) {
         return manifest_fail(file, manifest_locate(manifest, ""),
                              "a manifest is a mapping with apiVersion, kind and spec");
@@ -187,10 +192,11 @@ static bool manifest_check(struct manifest_file *file, struct manifest *manifest
             found = found || strcmp(key, known[i]) == 0;
         }
         if (!found) {
-            return manifest_fail(file, manifest_locate(manifest, key),
-                                 "%.100s: unknown field; a manifest has apiVersion, kind, "
-                                 "metadata and spec",
-                                 key);
+            return manifest_fail(
+                file, manifest_locate(manifest, key),
+                "%.100s: unknown field; a manifest has apiVersion, kind, "
+                "metadata and spec",
+                key);
         }
     }
     manifest->kind = json_string_value(json_object_get(document, "kind"));
@@ -316,11 +322,13 @@ bool manifest_read(FILE *in, const char *file_name, struct manifest_file *out_fi
     if (ferror(in)) {
         good = manifest_fail(out_file, whole, "cannot be read: %s", strerror(errno));
     } else if (size > MANIFEST_BYTES_MAX) {
-        good = manifest_fail(out_file, whole, "is larger than %d MiB, which no manifest is",
-                             MANIFEST_BYTES_MAX >> 20);
+        good =
+            manifest_fail(out_file, whole, "is larger than %d MiB, which no manifest is",
+                          MANIFEST_BYTES_MAX >> 20);
     } else {
-        good = loader_run(&loader, text, size) &&
-               (out_file->count > 0 || manifest_fail(out_file, whole, "holds no manifest"));
+        good =
+            loader_run(&loader, text, size) &&
+            (out_file->count > 0 || manifest_fail(out_file, whole, "holds no manifest"));
     }
     free(text);
     return good;

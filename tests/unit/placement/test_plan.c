@@ -73,7 +73,7 @@ static struct spec spec_of(const struct model *model, uint32_t factor, const cha
         if (zones[i] != ' ') {
             struct spec_node *node = &spec.nodes[spec.node_count++];
             (void)snprintf(node->name, sizeof node->name, i == 0 ? "%u" : "n%u", i + 1);
-            node->zone[0] = zones[i] == '-' ? (char)0 : zones[i];
+            node->zone[0] = (char)(zones[i] == '-' ? 0 : zones[i]);
         }
     }
     return spec;
@@ -324,9 +324,9 @@ static void draw_zones(struct rng *rng, char zones[static 10])
     bool in_turn = rng_below(rng, 2) == 0;
     size_t count = 1 + rng_below(rng, 9), size = strlen(alphabet);
     for (size_t i = 0; i < count; i++) {
-        zones[i] = rng_below(rng, 6) == 0
-                       ? (char)' '
-                       : alphabet[in_turn ? i % size : rng_below(rng, size)];
+        zones[i] = (char)(rng_below(rng, 6) == 0
+                              ? ' '
+                              : alphabet[in_turn ? i % size : rng_below(rng, size)]);
     }
     zones[0] = alphabet[0];
     zones[count] = '\0';
