@@ -14,6 +14,7 @@ import tempfile
 import time
 
 import tour_cluster
+import tour_scale
 from tour_node import POLL_S, Node, StepFailed, check, moment, stop_all
 
 IMPORT_LIMIT_S = 900
@@ -78,7 +79,8 @@ class Tour:
     def step_start(self):
         """Start a node"""
         if len(self.nodes) > 1 and self.nodes[1].data.exists():
-            tour_cluster.start_again(self.nodes)
+            with tour_scale.resumed(self):
+                tour_cluster.start_again(self.nodes)
             self.say("   The data directory belongs to a three-node cluster; starting all nodes.")
         else:
             self.node.start()
@@ -452,6 +454,8 @@ class Tour:
 
     def walk(self):
         steps = self.STEPS + (tour_cluster.STEPS if len(self.nodes) > 1 else ())
+        if self.options.nodes == 6:
+            steps += (("scale", tour_scale.step_scale),)
         for number, (name, step) in enumerate(steps, 1):
             self.say(f"\n{number}. {step.__doc__}")
             try:
@@ -534,7 +538,7 @@ def main():
     parser.add_argument("--once", action="store_true")
     parser.add_argument("--data")
     parser.add_argument("--dir", type=pathlib.Path)
-    parser.add_argument("--nodes", type=int, choices=(1, 3), default=3)
+    parser.add_argument("--nodes", type=int, choices=(1, 3, 6), default=6)
     parser.add_argument("--events", type=number_within(1, EVENTS_MAX), default=100000)
     parser.add_argument("--seed", type=number_within(0, SEED_MAX), default=1)
     options = parser.parse_args()
@@ -549,8 +553,8 @@ def main():
     work = pathlib.Path(tempfile.mkdtemp(prefix="souk-demo-"))
     data = (options.dir or work / "node").absolute()
     data.parent.mkdir(parents=True, exist_ok=True)
-    nodes = [Node(options.bin.absolute(), data.with_name(data.name + suffix))
-             for suffix in ("", "-2", "-3")[:options.nodes]]
+    nodes = [Node(options.bin.absolute(), data.with_name(data.name + suffix), f"n{number}")
+             for number, suffix in enumerate(("", "-2", "-3")[:options.nodes], 1)]
     try:
         code = Tour(options, nodes, work).walk()
         if code == 0 and not options.once:

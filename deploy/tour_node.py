@@ -91,7 +91,8 @@ class Souk:
 class Node:
     """One soukd, always ended when the tour ends."""
 
-    def __init__(self, folder, data):
+    def __init__(self, folder, data, name=None):
+        self.naming = ("--name", name) if name else ()
         self.program, self.data, self.souk = str(folder / "soukd"), data, Souk(folder, [self])
         self.process, self.log = None, data.with_name(data.name + ".log")
         self.address = None
@@ -130,8 +131,8 @@ class Node:
             (self.data / "ports.json").unlink()
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(
-                [self.program, "--dir", str(self.data), "--port", wanted, *flags], stdout=log, stderr=log,
-                stdin=subprocess.DEVNULL, start_new_session=True,
+                [self.program, "--dir", str(self.data), "--port", wanted, *self.naming, *flags],
+                stdout=log, stderr=log, stdin=subprocess.DEVNULL, start_new_session=True,
                 preexec_fn=self._die_with_the_tour)
 
     def wait_until_ready(self):

@@ -30,4 +30,5 @@ if(NOT SOUK_SANITIZE AND NOT SOUK_FUZZ)
 endif()
 install(PROGRAMS ${CMAKE_SOURCE_DIR}/deploy/demo DESTINATION ${CMAKE_INSTALL_DATADIR}/souk)
 install(FILES ${CMAKE_SOURCE_DIR}/deploy/tour.py ${CMAKE_SOURCE_DIR}/deploy/tour_cluster.py
+              ${CMAKE_SOURCE_DIR}/deploy/tour_load.py ${CMAKE_SOURCE_DIR}/deploy/tour_scale.py
               ${CMAKE_SOURCE_DIR}/deploy/tour_node.py DESTINATION ${CMAKE_INSTALL_DATADIR}/souk)

@@ -31,19 +31,19 @@ code=0
 "$top/deploy/demo" --bin "$build/bin" --once --dir "$work/node" > "$work/out" 2> "$work/err" ||
     code=$?
 [ "$code" = 0 ] || { cat "$work/out" "$work/err" && fail "the tour ended with $code"; }
-grep -q 'All 19 steps passed' "$work/out" || fail "the tour did not say that all went well"
+grep -q 'All 20 steps passed' "$work/out" || fail "the tour did not say that all went well"
 ! grep -q 'SOUK_ADDRESS' "$work/out" || fail "the tour tells the address of a node that is gone"
 [ -z "$(left_over "$work/node")" ] || fail "soukd still runs"
 
 grep -Eq 'trending at [a-z]+-store' "$work/out" || fail "nothing trends in a shop"
 
 # By souk demo, on the same folder: rows are known, the walk goes on with what is there.
-SOUK_DEMO=$top/deploy/demo "$build/bin/souk" demo --once --dir "$work/node" > "$work/out" \
+SOUK_DEMO=$top/deploy/demo "$build/bin/souk" demo --once --nodes 3 --dir "$work/node" > "$work/out" \
     2> "$work/err" || code=$?
 [ "$code" = 0 ] || { cat "$work/out" "$work/err" && fail "souk demo ended with $code"; }
 
 # The address that is told at first and at the end is that of the node that stays.
-"$top/deploy/demo" --bin "$build/bin" --events 5000 > "$work/out" 2>&1 &
+"$top/deploy/demo" --bin "$build/bin" --nodes 3 --events 5000 > "$work/out" 2>&1 &
 tour=$!
 for _ in $(seq 1200); do
     grep -q 'stays up until' "$work/out" && break

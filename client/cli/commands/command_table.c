@@ -89,7 +89,7 @@ static const struct command table_commands[] = {
      "  souk demo\n  souk demo --once               ends after the tour\n"
      "  souk demo --data FILE          with the Online Retail invoices\n",
      {{"once", NULL, "exit after the tour"}, {"data", "FILE", "load Online Retail invoices instead of synthetic data"},
-      {"dir", "D", "use and keep the data directory D"}, {"nodes", "N", "1 skips the steps that grow the cluster to three nodes (3)"},
+      {"dir", "D", "use and keep the data directory D"}, {"nodes", "N", "3 skips scaling to six nodes, 1 also the cluster steps (6)"},
       {"events", "N", "number of synthetic events (100000)"}, {"seed", "N", "random seed of the synthetic data (1)"}}, cli_demo},
     {"demo store", "DIRECTORY", 1, 1, "write the sample data as Souk CSV files",
      "Writes locations.csv, catalog.csv, stock.csv, customers.csv and events.csv. The same seed\n"
