@@ -235,8 +235,8 @@ static uint32_t recommend_wanted(const struct recommend_flow *flow)
 {
     uint32_t missing = flow->plan.count - flow->shown_count;
     uint32_t least = missing + missing / 4 + 4;
-    if (!recommend_pushes_down(flow)) {
-        return flow->catalogue.used ? RECOMMEND_FLOW_CATALOGUE_PAGE : least;
+    if (!recommend_pushes_down(flow) && flow->catalogue.used) {
+        return RECOMMEND_FLOW_CATALOGUE_PAGE;
     }
     /* As many more as the share that has passed so far suggests. */
     uint32_t judged = flow->candidate_judge - flow->name_count;

@@ -183,6 +183,20 @@ TEST(recommend_eligible, nothing_is_searched_when_an_indexed_filter_matches_noth
     world_close(world);
 }
 
+TEST(recommend_eligible, level_1_does_not_spend_its_rounds_on_a_few_candidates_each)
+{
+    static const uint64_t share = 100000;
+    struct world *world = &worlds[0];
+    shop_open(world, 1);
+    struct recommend_plan plan = narrow_plan(world, PLACEMENT_TRENDING, &share);
+    plan.feature_level = FEATURE_LEVEL_1;
+    plan.count = 1;
+    world_ask(world, &plan, &flows[0]);
+    EXPECT(flows[0].dropped.filtered > 200 && flows[0].catalogue.used);
+    EXPECT(coverage_fraction(&flows[0].coverage) >= 1.0);
+    world_close(world);
+}
+
 TEST(recommend_eligible, level_1_sends_no_query_that_the_release_does_not_know)
 {
     static const uint64_t share = 40;
