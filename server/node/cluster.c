@@ -247,12 +247,6 @@ static bool cluster_changed(void *context, const struct directory *directory)
     if (status != STATUS_OK) {
         runtime_give_up("cluster", "the file cluster was not written", status);
     }
-    if (cluster->creating &&
-        roster_drop_nonce(file_system_posix(), folder_path(cluster->folder)) !=
-            STATUS_OK) {
-        log_event(LOG_WARN, "a file is left until the next start",
-                  LOG_STRING("file", ROSTER_NONCE_NAME));
-    }
     cluster->behind = false;
     cluster_heed_removal(cluster, directory);
     peers_set_directory(cluster->peers, directory);

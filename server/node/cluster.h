@@ -31,7 +31,7 @@ struct cluster;
 struct cluster *cluster_new(const struct settings *settings, struct rpc_threads *threads);
 /* Checks the settings name, zone and join. */
 MUST_USE enum status cluster_configure(struct cluster *cluster, struct problem *problem);
-/* Is this data directory empty, or has its node not finished joining or creating a cluster? */
+/* Is this data directory empty, or has its node not finished joining? */
 bool cluster_joining(const char *dir);
 /* With seeds and an empty data directory: waits until the node has joined their cluster, and
  * replaces `fresh` by its identity there; or until it is to create the cluster as `fresh`. */

@@ -4,10 +4,10 @@
  *
  *     duplicate                   another process had this identity: refuse to start
  *     rejoining                   removed, and joined anew: finish discarding the old data
- *     joining without cluster     node 1 goes on creating the cluster, another goes on joining
+ *     joining without cluster     goes on joining
  *     cluster                     a member: ask the others whether it still is one, and the only
  *                                 process under its identity
- *     none of these               a standalone node
+ *     none of these               a standalone node; with seeds, it waits to create their cluster
  */
 #include <errno.h>
 #include <ftw.h>
@@ -89,7 +89,7 @@ enum status cluster_enter(struct cluster *cluster, struct folder_identity *fresh
     if (cluster->seeds.count == 0 || identity_has(cluster->settings->dir, "identity")) {
         return STATUS_OK;
     }
-    TRY(cluster_search(cluster, true, problem));
+    TRY(cluster_search(cluster, PEERS_WAITING_EMPTY, problem));
     if (cluster->joined) {
         *fresh = identity_for_folder(&cluster->identity);
     }
@@ -301,21 +301,18 @@ static enum status identity_read_roster(struct cluster *cluster, struct problem 
                            "one, or use --recover if the cluster is lost",
                            dir, ROSTER_NAME);
     }
-    if (standalone && cluster->seeds.count > 0) {
-        return problem_set(
-            problem, STATUS_INVALID, "join",
-            "%.120s holds a store of its own; join with an empty folder, or "
-            "start without --join and run souk cluster init",
-            dir);
-    }
     TRY(identity_checked(roster_drop_nonce(file_system_posix(), dir), dir, problem));
-    return standalone ? STATUS_OK : identity_check(cluster, problem);
+    if (!standalone) {
+        return identity_check(cluster, problem);
+    }
+    return cluster->seeds.count > 0 && !cluster->creating
+               ? cluster_search(cluster, PEERS_WAITING_WITH_STORE, problem)
+               : STATUS_OK;
 }
 
 static enum status identity_resume(struct cluster *cluster, struct problem *problem)
 {
     const char *dir = folder_path(cluster->folder);
-    bool unfinished = cluster_joining(dir);
     if (identity_has(dir, IDENTITY_DUPLICATE_NAME)) {
         return problem_set(
             problem, STATUS_ALREADY_EXISTS, "dir",
@@ -326,16 +323,15 @@ static enum status identity_resume(struct cluster *cluster, struct problem *prob
     }
     identity_from_folder(cluster);
     if (identity_has(dir, IDENTITY_REJOINING_NAME) ||
-        (unfinished && cluster->identity.node_id != 1)) {
+        (cluster_joining(dir) && cluster->identity.node_id != 1)) {
         return cluster->seeds.count > 0
-                   ? cluster_search(cluster, false, problem)
+                   ? cluster_search(cluster, PEERS_NOT_WAITING, problem)
                    : problem_set(
                          problem, STATUS_NOT_FOUND, "join",
                          "%.160s has not finished joining; start it with --join again",
                          dir);
     }
-    cluster->creating = unfinished && cluster->seeds.count > 0;
-    return cluster->creating ? STATUS_OK : identity_read_roster(cluster, problem);
+    return identity_read_roster(cluster, problem);
 }
 
 enum status cluster_load(struct cluster *cluster, struct folder *folder,

@@ -14,6 +14,7 @@
 #include "server/node/roster.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/assert.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/replica/command.h"
@@ -31,7 +32,7 @@ enum {
 };
 
 struct join_search {
-    bool may_create;
+    enum peers_waiting waiting;
     uint64_t began_us;
     uint64_t
         create_us; /* since when it has been this node's turn to create; 0: it is not */
@@ -150,11 +151,20 @@ static enum status join_act(struct cluster *cluster, const struct join_search *s
                             struct problem *problem)
 {
     const struct probe *probe = &search->probes.targets[verdict.view];
-    peers_set_empty(cluster->peers, search->may_create && verdict.action != SEEDS_JOIN);
+    peers_set_waiting(cluster->peers,
+                      verdict.action == SEEDS_JOIN ? PEERS_NOT_WAITING : search->waiting);
+    if (verdict.action == SEEDS_JOIN && search->waiting == PEERS_WAITING_WITH_STORE) {
+        return problem_set(
+            problem, STATUS_INVALID, "join",
+            "%.80s holds a store of its own, and %.60s belongs to a cluster; "
+            "stop that cluster, or join it with an empty folder",
+            cluster->settings->dir, probe->address);
+    }
     if (verdict.action == SEEDS_JOIN) {
         return cluster_join_through(cluster, probe->address, problem);
     }
     if (verdict.action == SEEDS_CREATE && listened) {
+        cluster->creating = true;
         return STATUS_OK;
     }
     if (verdict.action == SEEDS_WAIT_SILENT) {
@@ -206,19 +216,21 @@ static enum status join_search(struct cluster *cluster, struct join_search *sear
     }
 }
 
-enum status cluster_search(struct cluster *cluster, bool may_create,
+enum status cluster_search(struct cluster *cluster, enum peers_waiting waiting,
                            struct problem *problem)
 {
     struct hash128 nonce;
     TRY(cluster_open_port(cluster, problem));
-    /* Also marks a directory in which creating the cluster has begun. */
-    TRY(join_keep_nonce(cluster->settings->dir, &nonce, problem));
+    if (waiting == PEERS_WAITING_EMPTY) {
+        /* A directory that cannot be written is reported before the wait. */
+        TRY(join_keep_nonce(cluster->settings->dir, &nonce, problem));
+    }
     struct join_search *search = memory_zalloc(sizeof *search);
-    search->may_create = may_create;
+    search->waiting = waiting;
     search->began_us = system_clock_monotonic_us();
-    peers_set_empty(cluster->peers, may_create);
+    peers_set_waiting(cluster->peers, waiting);
     enum status status = join_search(cluster, search, problem);
-    peers_set_empty(cluster->peers, false);
+    peers_set_waiting(cluster->peers, PEERS_NOT_WAITING);
     probes_clear(&search->probes);
     free(search);
     return status;
@@ -257,7 +269,9 @@ enum status cluster_create(struct cluster *cluster, const char *client_address,
         status = command_encode_directory(&commands[1], &arena, &bytes[1]);
     }
     if (status == STATUS_OK) {
-        shard_call_init_propose(&call, DIRECTORY_SHARD_ID, bytes, 2, outcomes);
+        bool named = runtime_cluster_level(cluster->runtime) >= FEATURE_LEVEL_2;
+        shard_call_init_propose(&call, DIRECTORY_SHARD_ID, bytes, named ? 2 : 1,
+                                outcomes);
         call.arena = &arena;
         status = blocking_call(cluster->runtime, &call, JOIN_CREATE_MS);
     }

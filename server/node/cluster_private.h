@@ -51,8 +51,9 @@ MUST_USE enum status cluster_pause(struct problem *problem);
 /* One attempt. Sets `joined`, the identity and the directory. */
 MUST_USE enum status cluster_join_through(struct cluster *cluster, const char *address,
                                           struct problem *problem);
-/* Asks the seeds until the node has joined, or (OK without `joined`) is to create the cluster. */
-MUST_USE enum status cluster_search(struct cluster *cluster, bool may_create,
+/* Asks the seeds until the node has `joined`, or is `creating` the cluster. A node that is not
+ * waiting for one to be created can only join. */
+MUST_USE enum status cluster_search(struct cluster *cluster, enum peers_waiting waiting,
                                     struct problem *problem);
 /* With the runtime running: what `souk cluster init` does. */
 MUST_USE enum status cluster_create(struct cluster *cluster, const char *client_address,

@@ -23,9 +23,9 @@ uint64_t peers_instance(const struct peers *peers)
     return peers->instance;
 }
 
-void peers_set_empty(struct peers *peers, bool empty)
+void peers_set_waiting(struct peers *peers, enum peers_waiting waiting)
 {
-    atomic_store(&peers->empty, empty);
+    atomic_store(&peers->waiting, waiting);
 }
 
 enum status peers_admit(struct peers *peers, struct presence_process process,

@@ -471,7 +471,7 @@ enum status peers_check_greeting(struct peers *peers,
                            PEERS_VERSION, greeting->version);
     }
     if (!atomic_load(&peers->open)) {
-        if (atomic_load(&peers->empty)) {
+        if (atomic_load(&peers->waiting) != PEERS_NOT_WAITING) {
             peers_note_contact(peers, greeting->peer_address);
         }
         return problem_set(problem, STATUS_DRAINING, "",

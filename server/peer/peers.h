@@ -65,8 +65,13 @@ struct peers *peers_new(const struct settings *settings, struct rpc_threads *thr
 void peers_set_tls(struct peers *peers, const struct rpc_tls *tls);
 /* Before peers_register. Copied. */
 void peers_set_seeds(struct peers *peers, const struct seeds *seeds);
-/* Before peers_start: is this an empty node that waits for a cluster? Probes are told so. */
-void peers_set_empty(struct peers *peers, bool empty);
+/* Before peers_start: does this node wait for a cluster to be created? Probes are told so. */
+enum peers_waiting {
+    PEERS_NOT_WAITING,
+    PEERS_WAITING_EMPTY,
+    PEERS_WAITING_WITH_STORE,
+};
+void peers_set_waiting(struct peers *peers, enum peers_waiting waiting);
 /* Names this process among all that ever ran; never 0. */
 uint64_t peers_instance(const struct peers *peers);
 /* The address of a member that this node does not know and that made contact recently, or "". */

@@ -34,7 +34,7 @@ struct peers {
     const struct rpc_tls *tls;
     _Atomic(const struct shard_call_desk *) desk;
     _Atomic(bool) open; /* between peers_start and peers_stop */
-    _Atomic(bool) empty;
+    _Atomic(enum peers_waiting) waiting;
     uint64_t instance;
     struct seeds seeds;
 

@@ -132,9 +132,10 @@ struct seed_view probe_view(const struct probe *probe)
             .state = probe->status == STATUS_UNIMPLEMENTED ? SEED_MEMBER : SEED_SILENT};
     }
     if (response->node_id == 0) {
-        return (struct seed_view){.state = SEED_EMPTY,
+        return (struct seed_view){.state = SEED_WAITING,
                                   .instance = response->instance,
                                   .seeds_digest = response->seeds_digest,
+                                  .has_store = response->has_store,
                                   .contacted = response->contacted_from[0] != '\0'};
     }
     return (struct seed_view){

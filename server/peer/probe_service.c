@@ -82,7 +82,9 @@ static bool probe_fill(struct peers *peers, const PB(ProbeRequest) * request,
         peers_contact(peers, reply->contacted_from);
         response->contacted_from = reply->contacted_from;
         response->seeds_digest = peers->seeds.digest;
-        return atomic_load(&peers->empty);
+        enum peers_waiting waiting = atomic_load(&peers->waiting);
+        response->has_store = waiting == PEERS_WAITING_WITH_STORE;
+        return waiting != PEERS_NOT_WAITING;
     }
     memcpy(reply->cluster_id, peers->identity.cluster_id, sizeof reply->cluster_id);
     response->cluster_id =

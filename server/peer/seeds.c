@@ -35,7 +35,7 @@ enum status seeds_parse(const char *text, struct seeds *out_seeds,
 static bool seeds_include_self(const struct seeds_survey *survey)
 {
     for (size_t i = 0; i < survey->seeds->count; i++) {
-        if (survey->views[i].state == SEED_EMPTY &&
+        if (survey->views[i].state == SEED_WAITING &&
             survey->views[i].instance == survey->instance) {
             return true;
         }
@@ -69,6 +69,7 @@ static struct seeds_verdict seeds_consider_creating(const struct seeds_survey *s
 {
     const struct seed_view *views = survey->views;
     bool several = false;
+    size_t creator = 0;
     for (size_t i = 0; i < survey->seeds->count; i++) {
         if (views[i].state == SEED_SILENT) {
             return (struct seeds_verdict){SEEDS_WAIT_SILENT, i};
@@ -79,13 +80,19 @@ static struct seeds_verdict seeds_consider_creating(const struct seeds_survey *s
         if (views[i].seeds_digest != survey->seeds->digest) {
             return (struct seeds_verdict){SEEDS_WAIT_LISTS_DIFFER, i};
         }
+        if (views[i].has_store && views[creator].has_store &&
+            views[i].instance != views[creator].instance) {
+            return (struct seeds_verdict){SEEDS_WAIT_TWO_STORES, i};
+        }
+        creator = views[i].has_store ? i : creator;
         several = several || views[i].instance != views[0].instance;
     }
     if (!several) {
         return (struct seeds_verdict){SEEDS_WAIT_ALONE, 0};
     }
     return (struct seeds_verdict){
-        views[0].instance == survey->instance ? SEEDS_CREATE : SEEDS_WAIT_FIRST, 0};
+        views[creator].instance == survey->instance ? SEEDS_CREATE : SEEDS_WAIT_CREATOR,
+        creator};
 }
 
 struct seeds_verdict seeds_decide(const struct seeds_survey *survey)
@@ -110,13 +117,15 @@ const char *seeds_reason(enum seeds_action action)
         [SEEDS_JOIN] = "is a member",
         [SEEDS_CREATE] = "creates the cluster unless a member of one makes contact first",
         [SEEDS_WAIT_SILENT] = "does not answer",
-        [SEEDS_WAIT_CONTACTED] = "is empty, but a member of a cluster has contacted it",
+        [SEEDS_WAIT_CONTACTED] = "has no cluster, but a member of one has contacted it",
         [SEEDS_WAIT_LISTS_DIFFER] =
             "has a different seed list; give every node the same --join, seeds included",
         [SEEDS_WAIT_ALONE] =
-            ("is the only seed and is empty; a new cluster needs two seeds "
+            ("is the only seed; a new cluster needs two seeds "
              "in --join, or souk cluster init on a node started without it"),
-        [SEEDS_WAIT_FIRST] = "is the first seed and has not created the cluster yet",
+        [SEEDS_WAIT_TWO_STORES] =
+            "holds a standalone store, and so does another seed; empty one",
+        [SEEDS_WAIT_CREATOR] = "has not created the cluster yet",
         [SEEDS_WAIT_TWO_CLUSTERS] =
             "belongs to a different cluster than another seed; correct --join",
         [SEEDS_WAIT_SECOND_SEED] = "is the only member; a second seed has to join first",

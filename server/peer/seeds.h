@@ -3,9 +3,10 @@
  * The seed list (setting `join`), and what a node without a cluster does about the seeds'
  * answers: join, wait, or create the cluster.
  *
- * Only the first seed creates a cluster, and only if there are at least two seeds, all answer,
- * all are empty, all have the same list, and none has been contacted by a member. So no second
- * cluster arises as long as one seed keeps its data, running or not.
+ * A cluster is created only if there are at least two seeds, all answer, none is a member, all
+ * have the same list, and none has been contacted by a member. So no second cluster arises as
+ * long as one seed keeps its data, running or not. The first seed creates it, unless one holds a
+ * standalone store, such as a restored backup: then that one does.
  *
  * Pure.
  */
@@ -34,16 +35,17 @@ MUST_USE enum status seeds_parse(const char *text, struct seeds *out_seeds,
                                  struct problem *problem);
 
 enum seed_state {
-    SEED_SILENT, /* no answer, or starting with data of its own */
-    SEED_EMPTY,
+    SEED_SILENT,  /* no answer, or starting with data of its own */
+    SEED_WAITING, /* for a cluster */
     SEED_MEMBER,
 };
 
 struct seed_view {
     enum seed_state state;
     uint64_t instance;
-    uint64_t seeds_digest; /* EMPTY */
-    bool contacted;        /* EMPTY: by a member, recently */
+    uint64_t seeds_digest; /* WAITING */
+    bool has_store;        /* WAITING */
+    bool contacted;        /* WAITING: by a member, recently */
     uint64_t cluster;      /* MEMBER: a hash of the cluster id; 0: not known */
     uint32_t node_count;   /* MEMBER; 0: not known */
 };
@@ -65,7 +67,8 @@ enum seeds_action {
     SEEDS_WAIT_CONTACTED,
     SEEDS_WAIT_LISTS_DIFFER,
     SEEDS_WAIT_ALONE,
-    SEEDS_WAIT_FIRST,
+    SEEDS_WAIT_TWO_STORES,
+    SEEDS_WAIT_CREATOR,
     SEEDS_WAIT_TWO_CLUSTERS,
     SEEDS_WAIT_SECOND_SEED,
 };

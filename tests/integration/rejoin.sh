@@ -120,6 +120,7 @@ has_stock 6 100
 node_kill 4
 echo "ok - a node whose host went silent is taken over, and the old process stays out"
 
+souk_at 1 backup create "$folder/backup" > /dev/null 2>&1 || fail "backup create"
 stop 1 2 3
 rm -r "$folder"/node[123]
 start 1 2 3
@@ -127,3 +128,17 @@ await "the seeds to try the surviving members" 40 logged 1 "waiting to join.*:76
 sleep 3
 [ "$(clusters_created)" = 1 ] || fail "seeds that were all wiped created a second cluster"
 echo "ok - wiped seeds create no cluster while a member of the old one runs"
+
+node_kill 1 2 3 5 6
+rm -r "$folder"/node[123]
+"$bin/soukd" --dir "$folder/node2" --restore "$folder/backup" --no-serve >> "$folder/node2.log" 2>&1 || fail "restore"
+start 1 2 3
+await_ready 1 2 3
+await_whole 1 3
+has_stock 1 100
+cp "$folder/node5/identity" "$folder/identity5"
+start 5
+await "the old node to be refused" 30 logged 5 'a node refuses this one.*another cluster'
+cmp -s "$folder/node5/identity" "$folder/identity5" || fail "a node of the old cluster gave up its data"
+! is_ready 5 || fail "a node of the old cluster is ready"
+echo "ok - a seed with a restored store creates the cluster, and nodes of the old one keep their data"

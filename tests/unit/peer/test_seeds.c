@@ -35,7 +35,7 @@ TEST(seeds, repeated_too_many_and_too_long_addresses_are_refused)
 
 /*
  * One letter per view, as the process at position `self` sees them (any other number: no seed).
- * e empty, c contacted, d other seed list, s silent, m member, 1 sole member, o other cluster,
+ * e empty, D has a store, c contacted, d other seed list, s silent, m member, 1 sole member, o other cluster,
  * = the first seed under another address. Views beyond `seeds` are of nodes that are no seeds.
  */
 static struct seeds_verdict decide(const char *seeds_text, const char *letters,
@@ -49,9 +49,10 @@ static struct seeds_verdict decide(const char *seeds_text, const char *letters,
         views[i] =
             (struct seed_view){.state = letter == 's'                   ? SEED_SILENT
                                         : strchr("m1o", letter) != NULL ? SEED_MEMBER
-                                                                        : SEED_EMPTY,
+                                                                        : SEED_WAITING,
                                .instance = letter == '=' ? 100 : 100 + i,
                                .seeds_digest = seeds.digest + (letter == 'd'),
+                               .has_store = letter == 'D',
                                .contacted = letter == 'c',
                                .cluster = letter == 'o' ? 8 : 7,
                                .node_count = letter == '1' ? 1 : 3};
@@ -75,6 +76,16 @@ TEST(seeds, of_all_answers_of_three_seeds_only_all_empty_lets_the_first_create)
             EXPECT(seeds_reason(verdict.action) != NULL);
         }
     }
+}
+
+TEST(seeds, the_one_seed_with_a_store_creates_the_cluster)
+{
+    EXPECT_EQ(decide("a,b,c", "eDe", 0).action, SEEDS_WAIT_CREATOR);
+    EXPECT_EQ(decide("a,b,c", "eDe", 1).action, SEEDS_CREATE);
+    EXPECT_EQ(decide("a,b,c", "Dee", 0).action, SEEDS_CREATE);
+    EXPECT_EQ(decide("a,b,c", "Des", 0).action, SEEDS_WAIT_SILENT);
+    EXPECT_EQ(decide("a,b,c", "DeD", 0).action, SEEDS_WAIT_TWO_STORES);
+    EXPECT_EQ(decide("a,b,c", "eDD", 2).action, SEEDS_WAIT_TWO_STORES);
 }
 
 TEST(seeds, one_member_is_enough_to_join)
