@@ -111,14 +111,16 @@ class ControlPlane:
         )
 
     def add_machine(self, name, zone):
-        """With one volume to claim."""
+        """With two volumes to claim."""
         labels = {"kubernetes.io/hostname": name, "topology.kubernetes.io/zone": zone}
         room = {"cpu": "8", "memory": "32Gi", "pods": "20"}
         node = {"metadata": {"name": name, "labels": labels}, "status": {"capacity": room}}
         self.call("POST", "/api/v1/nodes", node)
-        volume = {
-            "capacity": {"storage": "1Ti"},
-            "accessModes": ["ReadWriteOnce"],
-            "hostPath": {"path": f"/{name}"},
-        }
-        self.call("POST", "/api/v1/persistentvolumes", {"metadata": {"name": name}, "spec": volume})
+        for path in (f"{name}-a", f"{name}-b"):
+            volume = {
+                "capacity": {"storage": "1Ti"},
+                "accessModes": ["ReadWriteOnce"],
+                "hostPath": {"path": f"/{path}"},
+            }
+            body = {"metadata": {"name": path}, "spec": volume}
+            self.call("POST", "/api/v1/persistentvolumes", body)

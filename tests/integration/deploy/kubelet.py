@@ -35,7 +35,7 @@ class Pod:
         self.reported = self.stop_at = None
         self.signalled = False
         env = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": str(PORT)}
-        for variable in self.spec["env"]:
+        for variable in self.spec.get("env", []):
             source = variable.get("valueFrom")
             env[variable["name"]] = (
                 field(pod, source["fieldRef"]["fieldPath"])

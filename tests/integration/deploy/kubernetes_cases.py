@@ -84,15 +84,18 @@ def apply(count=None, **changes):
     (overlay / "cluster.yaml").write_text(yaml.safe_dump(manifest))
     api.kubectl("delete", "job", "souk-apply", "--ignore-not-found")
     api.kubectl("apply", "-k", overlay)
+    return await_job("souk-apply")
 
+
+def await_job(name):
     def ended():
-        job = api.call("GET", "/apis/batch/v1/namespaces/souk/jobs/souk-apply")
+        job = api.call("GET", f"/apis/batch/v1/namespaces/souk/jobs/{name}")
         return {each["type"] for each in job["status"].get("conditions", [])} & {
             "Complete",
             "Failed",
         }
 
-    return until("the Job to end", ended).pop()
+    return until(f"the Job {name} to end", ended).pop()
 
 
 def check_stock():
@@ -216,3 +219,26 @@ assert (
     == 1
 )
 print("ok - every pod moves at once and souk-0 loses its volume: the same cluster returns")
+
+backups = sandbox.new_volume(kubelet.claims / "souk-backups")
+for day in range(10, 30):
+    (sandbox.new_volume(backups / f"200001{day}T000000Z") / "backup.souk").touch()
+api.kubectl("create", "job", "backup-now", "--from=cronjob/souk-backup")
+assert await_job("backup-now") == "Complete"
+assert len(list(backups.glob("2*/backup.souk"))) == 14
+souk("stock", "set", "S1", "berlin", "77")
+api.kubectl("delete", "statefulset/souk", "job/souk-apply", "--cascade=foreground", "--wait=false")
+until("the nodes to go", lambda: not node_pods())
+assert (
+    api.kubectl("delete", "pvc", "--selector=app.kubernetes.io/component=node").count("deleted")
+    == 6
+)
+for claim in kubelet.claims.glob("data-*"):
+    shutil.rmtree(claim)
+api.kubectl("apply", "-k", tree / "overlays/restore")
+assert await_job("souk-restore") == "Complete"
+api.kubectl("delete", "job", "souk-restore")
+assert apply(3) == "Complete"
+await_pods(3)
+check_stock()
+print("ok - the nightly backup is restored into a new cluster")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Mutual TLS on the client port. Needs the Secrets souk-server-tls, for the nodes, and
-# souk-client-tls, for the Job.
+# souk-client-tls, for the Jobs. List it after the component backup.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
@@ -37,4 +37,21 @@ patches:
         value: {name: client-tls, mountPath: /etc/souk/client-tls, readOnly: true}
       - op: add
         path: /spec/template/spec/volumes/-
+        value: {name: client-tls, secret: {secretName: souk-client-tls, defaultMode: 288}}
+  - target: {kind: CronJob, name: souk-backup}
+    patch: |-
+      - op: add
+        path: /spec/jobTemplate/spec/template/spec/containers/0/env/-
+        value: {name: SOUK_TLS_AUTHORITY, value: /etc/souk/client-tls/ca.crt}
+      - op: add
+        path: /spec/jobTemplate/spec/template/spec/containers/0/env/-
+        value: {name: SOUK_TLS_CERTIFICATE, value: /etc/souk/client-tls/tls.crt}
+      - op: add
+        path: /spec/jobTemplate/spec/template/spec/containers/0/env/-
+        value: {name: SOUK_TLS_KEY, value: /etc/souk/client-tls/tls.key}
+      - op: add
+        path: /spec/jobTemplate/spec/template/spec/containers/0/volumeMounts/-
+        value: {name: client-tls, mountPath: /etc/souk/client-tls, readOnly: true}
+      - op: add
+        path: /spec/jobTemplate/spec/template/spec/volumes/-
         value: {name: client-tls, secret: {secretName: souk-client-tls, defaultMode: 288}}
