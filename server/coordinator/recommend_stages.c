@@ -183,6 +183,12 @@ static void content_query_make(struct recommend_flow *flow)
                                       .weight = weights[i]};
         }
     }
+    /* One source among several, asked in every answer: its cost must not grow with the
+     * catalogue. */
+    const struct degree_table *degrees = flow->tables.degrees[RECOMMEND_DEGREES_TOKENS];
+    if (flow->plan.placement->adaptive && degrees != NULL) {
+        content_query_bound(query, degrees);
+    }
 }
 
 static struct walk_query walk_query_make(const struct recommend_flow *flow,

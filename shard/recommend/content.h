@@ -75,6 +75,9 @@ struct content_query {
     /* Searches these SKUs alone, whatever the reach; NULL: all. Not encoded. */
     const struct sku_set *within;
 };
+/* Lowers the query's reach until the tokens within it bring about `reach` candidates in all,
+ * but not below the rarest token. Rare tokens weigh most, so little is lost. */
+void content_query_bound(struct content_query *query, const struct degree_table *degrees);
 MUST_USE enum status content_query_check(const struct content_query *query);
 void content_query_encode(const struct content_query *query, struct buffer *out);
 /* CHECKSUM, VERSION, INVALID, TOO_LARGE (arena). */

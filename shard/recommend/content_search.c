@@ -70,6 +70,45 @@ enum status content_query_check(const struct content_query *query)
     return STATUS_OK;
 }
 
+struct held_token {
+    int64_t skus;
+    uint64_t token;
+};
+
+static int held_token_compare(const void *left, const void *right)
+{
+    const struct held_token *a = left, *b = right;
+    if (a->skus != b->skus) {
+        return a->skus < b->skus ? -1 : 1;
+    }
+    return a->token < b->token ? -1 : a->token > b->token;
+}
+
+void content_query_bound(struct content_query *query, const struct degree_table *degrees)
+{
+    struct held_token tokens[CONTENT_SEEDS_MAX * CONTENT_TOKENS_MAX];
+    size_t count = 0;
+    for (uint32_t s = 0; s < query->seed_count; s++) {
+        for (uint32_t i = 0; i < query->seeds[s].token_count; i++) {
+            uint64_t token = query->seeds[s].tokens[i];
+            int64_t skus = degree_table_items(degrees, token);
+            if (skus > 1 && skus <= query->reach) { /* more than the seed itself */
+                tokens[count++] = (struct held_token){skus, token};
+            }
+        }
+    }
+    qsort(tokens, count, sizeof *tokens, held_token_compare);
+    int64_t candidates = 0;
+    for (size_t i = 0; i < count; i++) {
+        candidates +=
+            i > 0 && tokens[i].token == tokens[i - 1].token ? 0 : tokens[i].skus;
+        if (candidates > query->reach) {
+            query->reach = (uint32_t)(tokens[i].skus - (tokens[i].skus > tokens[0].skus));
+            return;
+        }
+    }
+}
+
 /* version, varint count, reach, V, le64 buckets, varint seeds, seeds * { le64 sku, varint
  * weight, varint n, n * le64 token } */
 void content_query_encode(const struct content_query *query, struct buffer *out)

@@ -104,6 +104,7 @@ struct walk {
     uint32_t *table; /* row + 1 by item, 0 free; cleared for each seed */
     uint64_t table_capacity;
     uint64_t table_mask;
+    bool direct; /* the table has a slot for every item: no hashing */
     struct walk_row *rows;
     uint32_t row_count;
     uint32_t *seen; /* directed: by row, the visit that counted it last, and how near */
@@ -156,9 +157,9 @@ static uint32_t *walk_slot(const struct walk *walk, uint32_t item)
     return &walk->table[place];
 }
 
-static uint32_t walk_row(struct walk *walk, uint32_t item)
+static inline uint32_t walk_row(struct walk *walk, uint32_t item)
 {
-    uint32_t *slot = walk_slot(walk, item);
+    uint32_t *slot = walk->direct ? &walk->table[item] : walk_slot(walk, item);
     if (*slot == 0) {
         walk->rows[walk->row_count++] = (struct walk_row){.item = item};
         *slot = walk->row_count;
@@ -295,6 +296,7 @@ static enum status walk_reserve(struct walk *walk, uint64_t rows)
         size *= 2;
     }
     walk->table_mask = size - 1;
+    walk->direct = size >= walk->histories->item_count;
     walk->row_count = 0;
     if (size <= walk->table_capacity) {
         memset(walk->table, 0, (size_t)size * sizeof *walk->table);

@@ -347,6 +347,9 @@ static void list_content(struct reference *reference, uint32_t cut, uint32_t cou
                                   .buckets = UINT64_MAX};
     struct recommend_partial partial;
     content_seeds(reference, &query);
+    if (reference->plan->placement->adaptive) {
+        content_query_bound(&query, world->tables.degrees[RECOMMEND_DEGREES_TOKENS]);
+    }
     for (uint32_t i = 0; i < asker->excluded_count; i++) {
         if (!listed(distinct, excluded, asker->excluded[i])) {
             distinct[excluded++] = asker->excluded[i];
