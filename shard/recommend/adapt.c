@@ -7,9 +7,9 @@ enum {
     /* Quadratic, so that stray repeats change little: 1% gives 1.5, 3% 5.5 and 10% 51. */
     REPEAT_GAIN = 5000,
     HISTORY_CLICKS = 3, /* so many clicks weigh as much as a history */
-    REVISIT_GAIN = 2,
 };
 
+static const double revisit_gain = 1.75;
 static const double revisit_boost_max = 0.6;
 
 double adapt_factor(enum recommend_source source, const struct adapt_facts *facts)
@@ -31,5 +31,5 @@ double adapt_factor(enum recommend_source source, const struct adapt_facts *fact
 
 double adapt_revisit_boost(double revisit_share)
 {
-    return fmin(REVISIT_GAIN * revisit_share, revisit_boost_max);
+    return fmin(revisit_gain * revisit_share, revisit_boost_max);
 }

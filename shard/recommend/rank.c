@@ -17,7 +17,8 @@ enum {
 
 #define ROW_NONE UINT32_MAX
 
-static const double revisit_decay = 0.9; /* per click since */
+static const double popularity_discount = 0.06;
+static const double revisit_decay = 0.95; /* per click since */
 
 /* --- Merge --------------------------------------------------------------------------- */
 
@@ -122,6 +123,8 @@ struct ranking {
     /* Of recommend_rank. */
     const struct degree_table *degrees;
     double log_total;
+    double discount;                     /* scores are divided by this power of n_i */
+    double scales[RECOMMEND_CLICKS_MAX]; /* of each query item's votes */
     double highest;                      /* score of any row, before boosts */
     uint32_t rows[RECOMMEND_CLICKS_MAX]; /* of the query's items, or ROW_NONE */
     double scores[RECOMMEND_CLICKS_MAX]; /* theirs, before boosts */
@@ -155,14 +158,14 @@ static void rank_explain(const struct ranking *ranking,
                          struct recommend_ranked_item *out)
 {
     size_t first = (size_t)scored->row * merged->related;
-    int64_t total = 0;
+    double total = 0;
     *out = (struct recommend_ranked_item){.sku_hash = scored->sku_hash,
                                           .score = scored->score};
     if (scored->row == ROW_NONE) {
         return;
     }
     for (uint32_t q = 0; q < merged->related; q++) {
-        total += merged->parts[first + q];
+        total += (double)merged->parts[first + q] * ranking->scales[q];
     }
     for (uint32_t q = 0; q < merged->related && total > 0; q++) {
         /* That an item is seen with itself is no news: then sessions like this one are. */
@@ -172,26 +175,40 @@ static void rank_explain(const struct ranking *ranking,
                 .kind = RECOMMEND_REASON_NEIGHBOURS,
                 .related_sku_hash = itself ? 0 : ranking->items.sku_hash[q],
                 .evidence_count = merged->evidence[first + q],
-                .weight = (double)merged->parts[first + q] / (double)total,
+                .weight = (double)merged->parts[first + q] * ranking->scales[q] / total,
             };
         }
     }
     shared_reasons_sort(out->reasons, out->reason_count);
 }
 
-/* The sum of the parts; OVERFLOW when it leaves int64 (only a false peer can do that). */
-static bool row_total(const struct recommend_partial *merged, uint32_t row,
-                      int64_t *out_total)
+/* The scaled sum of the parts; false when their sum leaves int64 (only a false peer can do
+ * that). */
+static bool row_total(const struct ranking *ranking,
+                      const struct recommend_partial *merged, uint32_t row,
+                      double *out_total)
 {
     size_t first = (size_t)row * merged->related;
-    int64_t total = 0;
+    int64_t exact = 0;
+    double total = 0;
     for (uint32_t q = 0; q < merged->related; q++) {
-        if (__builtin_add_overflow(total, merged->parts[first + q], &total)) {
+        if (__builtin_add_overflow(exact, merged->parts[first + q], &exact)) {
             return false;
         }
+        total += (double)merged->parts[first + q] * ranking->scales[q];
     }
     *out_total = total;
     return true;
+}
+
+static void rank_scales(struct ranking *ranking, const struct recommend_query *query)
+{
+    for (uint32_t q = 0; q < ranking->items.count; q++) {
+        double held =
+            (double)degree_table_items(ranking->degrees, ranking->items.sku_hash[q]);
+        ranking->scales[q] =
+            query->positional ? 1 / sqrt(1 + fmin(fmax(held, 0), query->neighbours)) : 1;
+    }
 }
 
 /* The item's number in the query if it is boosted, else 0: the newest is not. */
@@ -222,22 +239,22 @@ static enum status rank_rows(struct ranking *ranking,
     for (uint32_t row = 0; row < merged->item_count; row++) {
         struct best_item scored = {.sku_hash = merged->items[row], .row = row};
         uint32_t revisited = rank_revisited(ranking, scored.sku_hash);
-        int64_t sum;
+        double sum;
         if (row + RANK_ROWS_AHEAD < merged->item_count) {
             degree_table_prefetch(ranking->degrees, merged->items[row + RANK_ROWS_AHEAD]);
         }
-        if (!row_total(merged, row, &sum)) {
+        if (!row_total(ranking, merged, row, &sum)) {
             return STATUS_QUANTITY_OVERFLOW;
         }
         /* No idf is above ln P: many rows need no look-up to be known as too low. */
         if (revisited == 0 && ranking->best_count == ranking->options->count &&
-            sum >= 0 &&
-            (double)sum * ranking->log_total / norm < ranking->best[0].score) {
+            sum >= 0 && sum * ranking->log_total / norm < ranking->best[0].score) {
             continue;
         }
-        double idf =
-            ranking->log_total - degree_table_log(ranking->degrees, scored.sku_hash);
-        scored.score = (double)sum * (idf > 0 ? idf : 0.0) / norm;
+        double log_held = degree_table_log(ranking->degrees, scored.sku_hash);
+        double idf = ranking->log_total - log_held;
+        scored.score =
+            sum * (idf > 0 ? idf : 0.0) / norm * exp(-ranking->discount * log_held);
         ranking->highest =
             scored.score > ranking->highest ? scored.score : ranking->highest;
         if (revisited == 0) {
@@ -298,6 +315,7 @@ enum status recommend_rank(const struct recommend_partial *merged,
     int64_t total = degree_table_total(degrees);
     struct ranking ranking = {.options = options,
                               .degrees = degrees,
+                              .discount = query->positional ? popularity_discount : 0,
                               .log_total = log((double)(total > 0 ? total : 1))};
     recommend_query_items(query, &ranking.items);
     if (merged->related != ranking.items.count || options->count < 1 ||
@@ -311,6 +329,7 @@ enum status recommend_rank(const struct recommend_partial *merged,
     if (ranking.best == NULL) {
         return STATUS_TOO_LARGE;
     }
+    rank_scales(&ranking, query);
     TRY(rank_rows(&ranking, merged));
     rank_revisits(&ranking);
     best_sort(ranking.best, ranking.best_count);

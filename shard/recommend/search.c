@@ -7,8 +7,7 @@
 #include "shard/recommend/search_private.h"
 
 enum {
-    /* sim is a sum of distinct l - pos, at most 9 + 8 + ... + 1 */
-    SIM_MAX = RECOMMEND_CLICKS_MAX * (RECOMMEND_CLICKS_MAX + 1) / 2,
+    SIM_MAX = 113,       /* the sum of the weights of all positions, whichever kind */
     PREFETCH_CHUNKS = 4, /* buckets ahead */
     PREFETCH_ENTRIES = 2,
 };
@@ -22,8 +21,8 @@ struct cursor {
 void recommend_query_items(const struct recommend_query *query,
                            struct recommend_items *out_items)
 {
-    /* 16 exp(-pos / 2); they add up to no more than SIM_MAX. */
-    static const uint32_t decayed[RECOMMEND_CLICKS_MAX] = {16, 10, 6, 4, 2, 1, 1, 1, 1};
+    /* 40 exp(-pos / 2.4) */
+    static const uint32_t decayed[RECOMMEND_CLICKS_MAX] = {40, 26, 17, 11, 8, 5, 3, 2, 1};
     uint32_t length =
         query->click_count < query->clicks_max ? query->click_count : query->clicks_max;
     *out_items = (struct recommend_items){0};
@@ -240,17 +239,17 @@ static uint32_t bucket_candidates(struct search *search, uint32_t bucket)
 static void bucket_neighbours(struct search *search, uint32_t count)
 {
     uint32_t with_sim[SIM_MAX + 1] = {0};
-    uint32_t least = SIM_MAX, above = 0, ties;
+    uint32_t least = 0, above = 0, ties;
     if (count > search->neighbours_max) {
         for (uint32_t i = 0; i < count; i++) {
             with_sim[search->candidates[i].sim]++;
+            least = search->candidates[i].sim > least ? search->candidates[i].sim : least;
         }
         while (above + with_sim[least] <= search->neighbours_max) {
             above += with_sim[least--];
         }
         ties = search->neighbours_max - above;
     } else {
-        least = 0;
         ties = 0;
     }
     for (uint32_t i = 0; i < count; i++) {

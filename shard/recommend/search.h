@@ -17,12 +17,14 @@
  *
  * A `positional` query follows STAN (Garg, Gupta, Malhotra, Vig, Shroff: "Sequence and Time
  * Aware Neighborhood for Session-based Recommendations", SIGIR 2019), in integer tables:
- *     weight(q)  = exp(-pos / 2), and exp(-pos / 3) stands for 10 - p
+ *     weight(q)  = exp(-pos / 2.4), and exp(-pos / 6) stands for 10 - p
  *     a vote is divided by the fourth root of the neighbour's length, and multiplied by
- *     exp(-(d - 1) / 8) for an item d moments after the newest query item in the neighbour;
- *     by 0.8 of that before it, and by 0.4 for that item itself
+ *     exp(-(d - 1) / 12) / 1.2 for an item d > 1 moments after the newest query item in the
+ *     neighbour; by 3/4 of that before it, and by 0.3 for that item itself
  *     an actor votes once for each pair of query item and item, by the newest such session;
- *     the others count as evidence only.
+ *     the others count as evidence only
+ *     rank.h divides each query item's votes by the root of its sessions (at most k), so that a
+ *     popular item of the query does not drown a rare one, and each score by n_i^0.06.
  *
  * Only rank.h, at the coordinator, multiplies by ln(P / n_i) and normalises.
  */
@@ -68,7 +70,7 @@ struct recommend_query {
 /* Distinct items of the query, newest first, as partials number them. */
 struct recommend_items {
     uint64_t sku_hash[RECOMMEND_CLICKS_MAX];
-    uint32_t weight[RECOMMEND_CLICKS_MAX];   /* l - pos, or exp(-pos / 2) */
+    uint32_t weight[RECOMMEND_CLICKS_MAX];   /* l - pos, or exp(-pos / 2.4) */
     uint32_t position[RECOMMEND_CLICKS_MAX]; /* pos, from 0 */
     uint32_t count;                          /* u */
 };

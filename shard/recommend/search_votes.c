@@ -8,7 +8,7 @@ enum {
     COUNT_BITS = 20, /* of a cell */
     DISTANCES = 32,  /* further items count as the last of these */
     FACTOR_ONE = 64, /* of a vote's factor for distance, and for length */
-    FACTOR_ITSELF = 26,
+    FACTOR_ITSELF = 19,
     LAMBDA_MAX = 16,
 };
 
@@ -84,8 +84,8 @@ _Static_assert(RECOMMEND_SESSIONS_MAX + EVIDENCE_BUCKETS_MAX < 1 << COUNT_BITS &
 static uint64_t neighbour_vote(const struct search *search, uint32_t newest,
                                uint32_t item_count)
 {
-    /* 16 exp(-pos / 3) */
-    static const uint8_t lambdas[RECOMMEND_CLICKS_MAX] = {16, 11, 8, 6, 4, 3, 2, 2, 1};
+    /* 16 exp(-pos / 6) */
+    static const uint8_t lambdas[RECOMMEND_CLICKS_MAX] = {16, 14, 11, 10, 8, 7, 6, 5, 4};
     uint32_t position = search->items.position[newest];
     if (!search->query->positional) {
         return 10 - (position + 1);
@@ -98,13 +98,13 @@ static uint64_t neighbour_vote(const struct search *search, uint32_t newest,
  * lines of an order, are as near as the next click. */
 static uint64_t distance_factor(uint32_t age, uint32_t anchor_age)
 {
-    /* 64 exp(-(d - 1) / 8) */
-    static const uint8_t factors[DISTANCES] = {64, 64, 56, 50, 44, 39, 34, 30, 27, 24, 21,
-                                               18, 16, 14, 13, 11, 10, 9,  8,  7,  6,  5,
-                                               5,  4,  4,  3,  3,  2,  2,  2,  2,  2};
+    /* 64 for the next click, then 64 exp(-(d - 1) / 12) / 1.2 */
+    static const uint8_t factors[DISTANCES] = {64, 64, 49, 45, 42, 38, 35, 32, 30, 27, 25,
+                                               23, 21, 20, 18, 17, 15, 14, 13, 12, 11, 10,
+                                               9,  9,  8,  7,  7,  6,  6,  5,  5,  4};
     uint32_t distance = age > anchor_age ? age - anchor_age : anchor_age - age;
     uint64_t factor = factors[distance < DISTANCES ? distance : DISTANCES - 1];
-    return age > anchor_age ? factor * 4 / 5 : factor;
+    return age > anchor_age ? factor * 3 / 4 : factor;
 }
 
 /* The query items for which the actor has not voted for this row yet. */

@@ -5,6 +5,8 @@
 #include "shard/base/rng.h"
 #include "shard/recommend/adapt.h"
 #include "shard/recommend/blend.h"
+#include "shard/recommend/content.h"
+#include "shard/recommend/placement.h"
 #include "shard/recommend/shared.h"
 #include "tests/lib/test.h"
 #include "tests/unit/recommend/world.h"
@@ -80,16 +82,16 @@ static int64_t vote(struct fixture *fixture, char item, uint32_t evidence)
 
 TEST(votes, fall_with_distance_and_with_the_length_of_the_neighbour)
 {
-    const int64_t newest = INT64_C(16) * 16; /* the query item's weight, and lambda */
+    const int64_t newest = INT64_C(40) * 16; /* the query item's weight, and lambda */
     struct fixture fixture;
     fixture_open(&fixture);
     put(&fixture, 1, "pabcdefghijklmno"); /* 64 / 16^(1/4) = 32 */
     put(&fixture, 2, "az");               /* 64 / 2^(1/4) = 53.8 */
     EXPECT_EQ(vote(&fixture, 'b', 1), newest * 32 * 64);
-    EXPECT_EQ(vote(&fixture, 'j', 1), newest * 32 * 24); /* 64 / e */
-    EXPECT_EQ(vote(&fixture, 'p', 1), newest * 32 * 51);
+    EXPECT_EQ(vote(&fixture, 'j', 1), newest * 32 * 27); /* 9 clicks later */
+    EXPECT_EQ(vote(&fixture, 'p', 1), newest * 32 * 48);
     EXPECT_EQ(vote(&fixture, 'z', 1), newest * 53 * 64);
-    EXPECT_EQ(vote(&fixture, 'a', 2), newest * (32 + 53) * 26);
+    EXPECT_EQ(vote(&fixture, 'a', 2), newest * (32 + 53) * 19);
     fixture_close(&fixture);
 }
 
@@ -110,6 +112,23 @@ TEST(votes, of_one_actor_count_once_for_each_item)
     fixture_close(&fixture);
 }
 
+TEST(votes, of_a_popular_query_item_do_not_drown_those_of_a_rare_one)
+{
+    const uint64_t clicks[] = {'p', 'r'};
+    const struct recommend_query query = query_of(clicks, 2);
+    const struct recommend_rank_options options = {.count = 1, .exclude_seen = true};
+    struct recommend_ranked ranked;
+    struct fixture fixture;
+    fixture_open(&fixture);
+    put(&fixture, 1, "rs");
+    for (unsigned i = 0; i < 50; i++) {
+        put(&fixture, 100 + i, i < 5 ? "pq" : "p");
+    }
+    world_ask(&fixture.world, &query, &options, &fixture.arena, &ranked);
+    EXPECT(ranked.items[0].sku_hash == 's');
+    fixture_close(&fixture);
+}
+
 TEST(votes, an_earlier_item_of_the_session_gains_the_boost_and_says_so)
 {
     const uint64_t clicks[] = {'q', 'q', 'a'};
@@ -125,7 +144,7 @@ TEST(votes, an_earlier_item_of_the_session_gains_the_boost_and_says_so)
     world_ask(&fixture.world, &query, &options, &fixture.arena, &ranked);
     EXPECT_EQ(ranked.item_count, 3);
     EXPECT(ranked.items[0].sku_hash == 'b' && ranked.items[1].sku_hash == 'q');
-    EXPECT(fabs(ranked.items[1].score / ranked.items[0].score - 0.5 * 0.9) < 1e-12);
+    EXPECT(fabs(ranked.items[1].score / ranked.items[0].score - 0.5 * 0.95) < 1e-12);
     EXPECT_EQ(ranked.items[1].reason_count, 1);
     EXPECT_EQ(ranked.items[1].reasons[0].kind, RECOMMEND_REASON_RECENTLY_VIEWED);
     EXPECT_EQ(ranked.items[1].reasons[0].evidence_count, 2);
@@ -171,6 +190,38 @@ TEST(votes, weights_adapt_to_repeats_to_the_session_and_to_order)
     EXPECT(factor_is(RECOMMEND_SOURCE_WALK_THEN,
                      (struct adapt_facts){.walk_best = 4, .walk_then_best = 1}, 0.5));
     EXPECT(factor_is(RECOMMEND_SOURCE_WALK, (struct adapt_facts){.repeat_share = 1}, 1));
+}
+
+TEST(votes, an_override_adapts_only_if_it_says_so)
+{
+    struct placement_table table;
+    struct problem problem;
+    placement_table_init(&table);
+    EXPECT(table.placements[PLACEMENT_FOR_YOU].adaptive);
+    EXPECT_OK(placement_parse(slice_from_string("for-you=walk;session=adaptive,walk"),
+                              &table, &problem));
+    EXPECT(!table.placements[PLACEMENT_FOR_YOU].adaptive);
+    EXPECT(table.placements[PLACEMENT_SESSION].adaptive);
+    EXPECT_EQ(table.placements[PLACEMENT_SESSION].source_count, 2);
+}
+
+TEST(votes, a_bounded_content_query_keeps_the_rarest_tokens)
+{
+    struct degree_change changes[] = {{0, 1, 0, 40}, {0, 2, 0, 40}, {0, 3, 0, 90}};
+    const uint64_t tokens[] = {1, 2, 3};
+    const uint32_t reaches[][2] = {{170, 170}, {169, 89}, {50, 40}, {10, 10}};
+    struct degree_table *degrees = degree_table_new();
+    EXPECT_OK(degree_table_apply(
+        degrees, 1,
+        &(struct degree_delta){.whole = true, .changes = changes, .change_count = 3}));
+    for (size_t i = 0; i < sizeof reaches / sizeof *reaches; i++) {
+        struct content_query query = {.seeds = {{7, tokens, 3, 1}, {8, tokens, 2, 1}},
+                                      .seed_count = 2,
+                                      .reach = reaches[i][0]};
+        content_query_bound(&query, degrees);
+        EXPECT_EQ(query.reach, reaches[i][1]);
+    }
+    degree_table_free(degrees);
 }
 
 TEST(votes, integer_roots_are_exact_beside_every_square)
