@@ -34,7 +34,7 @@ def arguments(parser):
     parser.add_argument("--validation", action="store_true",
                         help="hold back the tail of the training file, look at nothing else")
     parser.add_argument("--stock", choices=("none", "verified"), default="verified")
-    parser.add_argument("--window", type=int, default=64, help="questions open at a time")
+    parser.add_argument("--window", type=int, default=16, help="questions open at a time")
     parser.add_argument("--placement", help="instead of the set's own")
     parser.add_argument("--clicks", type=int, help="newest clicks of a session that are sent")
     parser.add_argument("--setting", action="append", default=[], metavar="NAME=VALUE",
