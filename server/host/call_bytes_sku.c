@@ -11,13 +11,13 @@ WIRE_KNOWS(inventory_location, 128);
 WIRE_KNOWS(inventory_level, 160);
 WIRE_KNOWS(inventory_allotment, 64);
 WIRE_KNOWS(inventory_hold, 120);
-WIRE_KNOWS(inventory_hold_line, 56);
+WIRE_KNOWS(inventory_hold_line, 96);
 WIRE_KNOWS(inventory_alias, 48);
-WIRE_KNOWS(inventory_movement, 456);
-WIRE_KNOWS(inventory_query, 312);
+WIRE_KNOWS(inventory_movement, 496);
+WIRE_KNOWS(inventory_query, 344);
 WIRE_KNOWS(inventory_availability, 56);
 WIRE_KNOWS(inventory_counters, 104);
-WIRE_KNOWS(inventory_answer, 440);
+WIRE_KNOWS(inventory_answer, 456);
 WIRE_KNOWS(inventory_hold_event, 160);
 WIRE_KNOWS(inventory_open_count, 80);
 WIRE_KNOWS(inventory_counted, 32);
@@ -30,7 +30,7 @@ WIRE_KNOWS(inventory_check, 56);
 WIRE_KNOWS(inventory_check_line, 24);
 WIRE_KNOWS(inventory_count_totals, 72);
 WIRE_KNOWS(inventory_leg, 160);
-WIRE_KNOWS(inventory_movements_wanted, 32);
+WIRE_KNOWS(inventory_movements_wanted, 64);
 
 /* An array of structs, each described by a function. */
 #define WIRE_LIST(wire, object, list, count, type, each)                                 \
@@ -65,12 +65,22 @@ static void wire_money(struct wire *wire, struct inventory_money *money)
     wire_i32(wire, &money->nanos);
 }
 
+/* One number for both, which is the state alone for a tracked SKU. */
+static void wire_sku_state(struct wire *wire, struct inventory_sku *sku)
+{
+    const uint32_t states = SKU_STATE_RETIRED + 1;
+    uint32_t both = wire_number(wire, sku->state + states * sku->tracking,
+                                SKU_STATE_RETIRED + states * SKU_TRACKING_UNTRACKED);
+    sku->state = (enum sku_state)(both % states);
+    sku->tracking = (enum sku_tracking)(both / states);
+}
+
 static void wire_sku(struct wire *wire, struct inventory_sku *sku)
 {
     wire_slice(wire, &sku->sku_id);
     wire_slice(wire, &sku->product_id);
     wire_slice(wire, &sku->name);
-    WIRE_ENUM(wire, sku->state, sku_state, SKU_STATE_RETIRED);
+    wire_sku_state(wire, sku);
     sku->attributes = wire_attributes(wire, sku->attributes, &sku->attribute_count);
     sku->categories = wire_slices(wire, sku->categories, &sku->category_count);
     wire_slice(wire, &sku->brand);
@@ -163,7 +173,13 @@ static void wire_hold(struct wire *wire, struct inventory_hold *hold)
         wire_slice(wire, &lines[i].location_id);
         wire_i64(wire, &lines[i].quantity);
         wire_i64(wire, &lines[i].granted);
-        wire_bool(wire, &lines[i].fulfilled);
+        if (wire_bool_extended(wire, &lines[i].fulfilled, inventory_line_extended(&lines[i]))) {
+            wire_i64(wire, &lines[i].shipped);
+            wire_i64(wire, &lines[i].cancelled);
+            wire_i64(wire, &lines[i].returned);
+            wire_i64(wire, &lines[i].backordered);
+            wire_i64(wire, &lines[i].missing);
+        }
     }
     hold->lines = lines;
     wire_bool(wire, &hold->allow_backorder);
@@ -198,11 +214,30 @@ wire_hold_ids(struct wire *wire, const struct inventory_hold_id *from, uint32_t 
     return ids;
 }
 
+/* The reason, and the fields of feature level 2 if a bit beside it announces them. */
+static void wire_reason(struct wire *wire, struct inventory_movement *movement)
+{
+    enum { REASON_EXTENDED = 0x40 };
+    bool extended = movement->occurred_ms != 0 || inventory_trace_given(&movement->trace);
+    uint32_t number = movement->reason | (extended ? REASON_EXTENDED : 0);
+    wire_u32(wire, &number);
+    if ((number & ~(uint32_t)REASON_EXTENDED) > STOCK_REASON_LAST) {
+        wire_fail(wire);
+        number = 0;
+    }
+    movement->reason = (enum stock_reason)(number & ~(uint32_t)REASON_EXTENDED);
+    if (number & REASON_EXTENDED) {
+        wire_i64(wire, &movement->occurred_ms);
+        wire_slice(wire, &movement->trace.lot);
+        wire_slice(wire, &movement->trace.serials);
+    }
+}
+
 static void wire_movement(struct wire *wire, struct inventory_movement *movement)
 {
     wire_slice(wire, &movement->sku_id);
     wire_slice(wire, &movement->location_id);
-    WIRE_ENUM(wire, movement->reason, stock_reason, STOCK_REASON_LAST);
+    wire_reason(wire, movement);
     wire_slice(wire, &movement->reference);
     wire_hold_id(wire, &movement->hold_id);
     wire_fixed(wire, &movement->request_high);
@@ -324,7 +359,13 @@ void wire_inventory_query(struct wire *wire, struct inventory_query *query)
     wire_bool(wire, &query->locations_known);
     wire_slice(wire, &query->demand.channel);
     wire_i64(wire, &query->demand.quantity);
-    wire_bool(wire, &query->demand.allow_backorder);
+    if (wire_bool_extended(wire, &query->demand.allow_backorder,
+                           query->demand.allow_split || query->wanted.lot.size > 0 ||
+                               query->wanted.serial.size > 0)) {
+        wire_bool(wire, &query->demand.allow_split);
+        wire_slice(wire, &query->wanted.lot);
+        wire_slice(wire, &query->wanted.serial);
+    }
     wire_bool(wire, &query->as_known);
     wire_hold_id(wire, &query->hold_id);
     query->hold_ids = wire_hold_ids(wire, query->hold_ids, &query->hold_id_count);
@@ -457,7 +498,9 @@ void wire_inventory_answer(struct wire *wire, struct inventory_answer *answer)
     WIRE_LIST(wire, answer, products, product_count, inventory_product, wire_product);
     WIRE_LIST(wire, answer, aliases, alias_count, inventory_alias, wire_alias);
     wire_position(wire, &answer->next);
-    wire_bool(wire, &answer->missing_location);
+    if (wire_bool_extended(wire, &answer->missing_location, answer->order_copy.size > 0)) {
+        wire_slice(wire, &answer->order_copy);
+    }
     wire_bool(wire, &answer->has_alias);
     wire_alias(wire, &answer->alias);
     wire_inventory_counters(wire, &answer->counters);
@@ -528,8 +571,9 @@ static void wire_made(struct wire *wire, struct inventory_outcome *outcome)
 void wire_inventory_outcome(struct wire *wire, struct inventory_outcome *outcome)
 {
     wire_status(wire, &outcome->status);
-    if (wire_bool_extended(wire, &outcome->pending, outcome->next_attempt != 0)) {
+    if (wire_bool_extended(wire, &outcome->pending, outcome->next_attempt != 0 || outcome->superseded)) {
         wire_u32(wire, &outcome->next_attempt);
+        wire_bool(wire, &outcome->superseded);
     }
     wire_bool(wire, &outcome->replayed);
     wire_bool(wire, &outcome->duplicate);

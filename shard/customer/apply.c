@@ -333,8 +333,10 @@ static void profile_write(struct customer_shard *shard,
         return;
     }
     row = customer_find_or_add(shard, upsert->customer);
-    if (upsert->consent_kept) {
+    if (upsert->consent_kept || upsert->personalization_kept) {
         profile.personalization_withdrawn = before.personalization_withdrawn;
+    }
+    if (upsert->consent_kept || upsert->evidence_kept) {
         profile.evidence_withdrawn = before.evidence_withdrawn;
     }
     profile.create_ms = exists ? before.create_ms : shard->log_ms;

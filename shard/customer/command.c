@@ -168,7 +168,15 @@ uint64_t customer_upsert_fingerprint(const struct customer_upsert *upsert)
     encode_bytes(&bytes, profile->customer_id);
     encode_u8(&bytes,
               (uint8_t)(profile->personalization_withdrawn |
-                        profile->evidence_withdrawn << 1 | upsert->consent_kept << 2));
+                        profile->evidence_withdrawn << 1 | upsert->consent_kept << 2 |
+                        upsert->personalization_kept << 3 | upsert->evidence_kept << 4 |
+                        upsert->merges << 5));
+    if (upsert->merges) {
+        encode_le64(&bytes, upsert->merged_count);
+        for (uint32_t i = 0; i < upsert->merged_count; i++) {
+            encode_bytes(&bytes, upsert->merged_names[i]);
+        }
+    }
     for (uint32_t i = 0; i < profile->attribute_count; i++) {
         const struct customer_attribute *attribute = &profile->attributes[i];
         encode_bytes(&bytes, attribute->name);

@@ -60,11 +60,13 @@ struct customer_upsert {
     bool
         consent_kept; /* as it stands, granted for a new customer; the flags are ignored */
     uint32_t attributes_max;
-    /* Level 2, imports only. Just the attributes of these names are written, or removed if
-     * the profile lacks them. */
+    /* Level 2. Just the attributes of these names are written, or removed if the profile
+     * lacks them. */
     bool merges;
     const struct slice *merged_names;
     uint32_t merged_count;
+    bool personalization_kept; /* level 2: consent_kept for one purpose */
+    bool evidence_kept;
 };
 
 /* The pseudonym alone: an erasure never brings the clear id into the log. */

@@ -69,6 +69,8 @@ enum {
         1u << 12, /* alone: the caller gave a mask that names none of them */
     SKU_FIELD_ALIASES = 1u << 13,
     SKU_FIELD_EMBEDDING = 1u << 14,
+    /* Not among ALL: a tracking that is given is written, whatever the mask. */
+    SKU_FIELD_TRACKING = 1u << 15,
     SKU_FIELDS_ALL = ((1u << 12) - 1) | SKU_FIELD_ALIASES | SKU_FIELD_EMBEDDING,
 };
 
@@ -179,7 +181,9 @@ struct inventory_stock_adjust {
     int64_t delta;            /* not 0 */
     enum stock_reason reason; /* below HOLD */
     struct slice reference;
-    uint64_t etag; /* of the level; 0: unconditional */
+    uint64_t etag;       /* of the level; 0: unconditional */
+    int64_t occurred_ms; /* 0: undated (level_history.h) */
+    struct inventory_trace trace;
 };
 
 /* Absolute values of the buckets named in `mask` (1u << bucket). */
@@ -193,6 +197,7 @@ struct inventory_stock_set {
     uint64_t etag;
     enum stock_reason reason;
     struct slice reference;
+    int64_t occurred_ms;
 };
 
 /*
@@ -213,6 +218,7 @@ struct inventory_stock_move {
     int64_t quantity;            /* above 0 */
     enum stock_reason reason;    /* below HOLD; none is recorded as MOVE */
     struct slice reference;
+    int64_t occurred_ms;
 };
 
 /* Channels that are not named keep what they have. */
@@ -263,6 +269,7 @@ struct inventory_hold_create {
     struct geo_point near; /* lines without a location come from nearby; not known: from
                             * where most is */
     bool allow_backorder;
+    bool allow_split; /* a line without a location may become several, appended */
     enum hold_ttl_kind ttl_kind;
     int64_t ttl_ms;
     int64_t expire_ms;
@@ -306,6 +313,58 @@ struct inventory_hold_change {
     /* COMMIT without lines: refused when a part of the hold alone was committed before. Logs
      * from before it took that for done. */
     bool whole;
+    bool require_stock; /* COMMIT: refused if units have vanished */
+};
+
+enum order_action {
+    ORDER_SHIP = 1,
+    ORDER_CLOSE = 2, /* shipped, and deducted from on_hand by another system */
+    ORDER_CANCEL = 3,
+    ORDER_RETURN = 4,
+    ORDER_RETURN_DAMAGED = 5,
+    ORDER_ADD = 6,
+    /* Between shards only. */
+    ORDER_CONFIRM = 7, /* commit, if the units are there */
+    ORDER_ADOPT = 8,   /* take the line over from the donor */
+    ORDER_ACTION_LAST = ORDER_ADOPT,
+};
+
+/* Something to do with units of an order. In a command it names a SKU and perhaps a location;
+ * between shards it is about one line. */
+struct inventory_order_item {
+    enum order_action action;
+    struct slice sku_id;
+    struct slice location_id;
+    struct slice to_location_id; /* returns; empty: where the units shipped from */
+    int64_t quantity;
+    struct inventory_trace trace;
+    /* Between shards only. */
+    uint32_t line; /* of the hold */
+    uint32_t
+        origin; /* with the location, names the line at its shard; ADOPT: the donor's */
+    uint32_t asked; /* the line that a refusal names */
+};
+
+/* ORDER_CHANGE and HOLD_MERGE. */
+struct inventory_order {
+    struct inventory_hold_id hold_id;
+    const struct inventory_order_item *items; /* all or none of them happen */
+    uint32_t item_count;
+    bool close_all;                 /* instead of items: CLOSE every open unit */
+    struct inventory_hold_id donor; /* HOLD_MERGE */
+    struct geo_point near;          /* for ADD without a location */
+    uint32_t lines_max;
+    int64_t prepare_ms;
+    /* From INVENTORY_QUERY_ORDER: brings an ended order back into memory for a return. No part
+     * of what was asked. */
+    struct slice copy;
+};
+
+enum order_phase {
+    ORDER_PHASE_PREPARE = 1,
+    ORDER_PHASE_APPLY = 2,
+    ORDER_PHASE_ABORT = 3,
+    ORDER_PHASE_RELEASE = 4, /* a merge: the donor's lines have all been adopted */
 };
 
 enum hold_report {
@@ -318,6 +377,8 @@ struct inventory_message_line {
     uint32_t place;           /* of the line in the request */
     struct slice location_id; /* empty in PREPARE: the shard picks; VOTE: where it is */
     int64_t quantity;
+    int64_t backordered; /* with `reported` */
+    int64_t missing;
 };
 
 /* HOLD_PREPARE and so on: the home of a hold and one SKU of it on another shard. */
@@ -352,6 +413,18 @@ struct inventory_hold_message {
     const uint64_t *replaces;
     uint32_t replace_count;
     uint64_t sequence; /* among all holds of the home; with `replaces` */
+    /* From feature level 2 on. */
+    bool allow_split; /* PREPARE */
+    bool untracked;   /* VOTE: all is granted, at no location */
+    /* To the home: `lines` report backorders as of this movement of the SKU. STATE: the home has
+     * that report. 0: neither. */
+    uint64_t reported;
+    /* ORDER_STEP, ORDER_REPLY; `sku_hash` is the participant's key. */
+    uint64_t step;
+    enum order_phase phase;
+    struct inventory_hold_id donor;
+    const struct inventory_order_item *items;
+    uint32_t item_count;
 };
 
 /* What waiting reads touch, and what the shard's memory needs. Due holds on the SKUs and
@@ -395,6 +468,7 @@ struct inventory_source_item {
     enum stock_reason reason;
     struct slice reference;
     int64_t occurred_ms; /* 0: not said */
+    struct inventory_trace trace;
 };
 
 /*
@@ -444,6 +518,7 @@ struct inventory_command {
         struct inventory_count_close count_close;
         struct inventory_hold_create hold_create;
         struct inventory_hold_change hold_change; /* all five */
+        struct inventory_order order;
         struct inventory_tick tick;
         uint8_t request_seal; /* unused: the identity is all that it has */
         struct inventory_source_open source_open;
@@ -470,10 +545,13 @@ static inline bool inventory_command_of_source(enum inventory_command_kind kind)
 struct hash128 inventory_source_request(const struct inventory_source *source,
                                         uint64_t sequence);
 
+/* The part of that check which concerns the lot and serial numbers of `units` units. */
+MUST_USE enum status inventory_trace_check(const struct inventory_trace *trace,
+                                           int64_t units, struct problem *problem);
 /* Is it one of those that shards tell each other? */
 static inline bool inventory_command_is_message(enum inventory_command_kind kind)
 {
-    return kind >= INVENTORY_HOLD_PREPARE && kind <= INVENTORY_HOLD_QUESTION;
+    return kind >= INVENTORY_HOLD_PREPARE && kind <= INVENTORY_ORDER_REPLY;
 }
 
 /* The hash that routes the command and under which its request id is remembered: of the

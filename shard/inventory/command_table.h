@@ -63,6 +63,11 @@
       check_count_close, command_put_count_close, count_close) \
     X(INVENTORY_STOCK_ALLOT, 44, stock_allot, stock_allot, CLIENT, ID(sku_id), \
       check_allot, command_put_allot, stock_allot) \
+    /* Ships, cancels, adds or returns units of a committed hold. */ \
+    X(INVENTORY_ORDER_CHANGE, 45, order, order_change, CLIENT, HASH(hold_id.anchor), \
+      check_order, command_put_order, order_change) \
+    X(INVENTORY_HOLD_MERGE, 46, order, hold_merge, CLIENT, HASH(hold_id.anchor), \
+      check_merge, command_put_order, order_merge) \
     /* A hold over several shards. The coordinating shard sends PREPARE and STATE; the \
      * shards of its lines send VOTE, ACK and QUESTION. */ \
     X(INVENTORY_HOLD_PREPARE, 60, hold_message, hold_prepare, MESSAGE, GIVEN, \
@@ -75,6 +80,11 @@
       check_report, command_put_nothing, apply_to_home) \
     X(INVENTORY_HOLD_QUESTION, 64, hold_message, hold_question, MESSAGE, GIVEN, \
       check_report, command_put_nothing, apply_to_home) \
+    /* One phase of a step (order.h), and its reply. */ \
+    X(INVENTORY_ORDER_STEP, 65, hold_message, order_step, MESSAGE, GIVEN, \
+      check_step, command_put_nothing, order_peer_take) \
+    X(INVENTORY_ORDER_REPLY, 66, hold_message, order_reply, MESSAGE, GIVEN, \
+      check_step, command_put_nothing, order_step_take) \
     /* Before and after a SKU is written with an alias that another shard owns. */ \
     X(INVENTORY_ALIAS_RESERVE, 70, alias_reserve, alias_reserve, NONE, ID(identifier), \
       check_alias_reserve, command_put_nothing, alias_reserve) \

@@ -21,8 +21,16 @@
 #include "shard/inventory/geo.h"
 #include "shard/inventory/inventory.h"
 
+struct backorder;
 struct level_row;
+struct order_step;
 struct sku_row;
+
+/* How a line stands with the stock of its level (backorder.c). */
+struct line_stock {
+    struct backorder *waiting; /* NULL: none of it is backordered, or it is remote */
+    int64_t missing;           /* units that had vanished when it was committed */
+};
 
 struct hold_line_row {
     struct heap_node due;
@@ -30,10 +38,16 @@ struct hold_line_row {
     struct sku_row *sku;
     struct level_row *level; /* NULL when nothing was granted anywhere, or remote */
     bool remote;             /* on another shard: its SKU is a ghost here */
+    uint32_t origin;         /* its own index, or that of the line it was split from */
     struct slice location;   /* remote: owned; empty until it is known */
     int64_t quantity;
     int64_t granted; /* what is left of it after a partial commit */
     int64_t back;    /* scratch of a partial commit: what is not sold; else 0 */
+    int64_t shipped;
+    int64_t cancelled; /* of a merge's donor: adopted by the other hold */
+    int64_t returned;
+    int64_t backordered; /* remote: as its shard last reported */
+    struct line_stock stock;
 };
 
 /* A request that waits for what its hold becomes. */
@@ -52,6 +66,7 @@ struct hold_share {
     uint64_t acked;      /* the version that is applied there */
     uint8_t report;      /* enum hold_report, of the version acked */
     uint32_t first_line; /* of the hold */
+    uint64_t heard;      /* the newest report of its backorders */
 };
 
 /* The holds whose place another takes once it is decided; their anchor is its own. */
@@ -96,9 +111,10 @@ struct hold_home {
 
 struct part_line {
     struct level_row *level;
-    uint32_t place; /* in the request */
-    int64_t quantity;
-    int64_t back; /* as of hold_line_row */
+    uint32_t place;   /* in the request */
+    int64_t quantity; /* open */
+    int64_t back;     /* as of hold_line_row */
+    struct line_stock stock;
 };
 
 /* One SKU of a hold whose home is another shard. */
@@ -113,6 +129,8 @@ struct part_row {
     enum hold_state state; /* TENTATIVE, HELD, COMMITTED */
     bool fulfilled;        /* its units have left; the final version is still to come */
     bool again;            /* of a hold that had expired */
+    bool allow_backorder;  /* false at feature level 1 */
+    uint64_t unreported;   /* movement sequence of news that the home has not confirmed */
     uint8_t report;
     uint64_t version;
     int64_t create_ms;
@@ -127,7 +145,8 @@ struct part_row {
     uint32_t line_count;
     struct slice reference; /* behind the lines, and so is the channel */
     struct slice channel;
-    struct part_line lines[];
+    struct part_line *lines; /* first_lines, until it grows */
+    struct part_line first_lines[];
 };
 
 /* Something to tell another shard once; whoever waits for it asks again. */
@@ -161,13 +180,18 @@ struct hold_row {
     int64_t end_ms;
     enum hold_state state;
     bool allow_backorder;
+    bool allow_split;
+    bool locked; /* the donor of a prepared merge; not stored */
     bool partly; /* COMMITTED: a part of it alone; the rest went back */
     uint32_t line_count;
     struct hold_home *home;    /* NULL: all lines are here */
     struct hold_row *replacer; /* a TENTATIVE one that would take its place; not stored */
     struct slice reference;    /* behind the lines, and so is the channel */
     struct slice channel;
-    struct hold_line_row lines[];
+    struct order_step *step;     /* NULL: none is under way */
+    int64_t kept_ms;             /* an ended hold: when it last changed; 0: not since */
+    struct hold_line_row *lines; /* first_lines, until it grows */
+    struct hold_line_row first_lines[];
 };
 
 /* --- state.c ------------------------------------------------------------------------ */
@@ -196,11 +220,20 @@ static inline bool state_hold_hidden(const struct hold_row *hold)
 {
     return state_hold_told(hold) >= HOLD_STATE_TENTATIVE;
 }
+/* A step decides what becomes of it: nothing else may, not even its expiry. */
+static inline bool hold_busy(const struct hold_row *hold)
+{
+    return hold->step != NULL || hold->locked;
+}
+static inline int64_t hold_line_open(const struct hold_line_row *line)
+{
+    return line->granted - line->shipped - line->cancelled;
+}
 /* Units of a line that the hold has taken, and those that it will when it is decided. */
 static inline int64_t hold_line_taken(const struct hold_row *hold, uint32_t line)
 {
     bool borrows = hold->home != NULL && hold->home->replaced != NULL;
-    return hold->lines[line].granted -
+    return hold_line_open(&hold->lines[line]) -
            (borrows ? hold->home->replaced->borrowed[line] : 0);
 }
 static inline int64_t part_line_taken(const struct part_row *part, uint32_t line)
@@ -219,6 +252,25 @@ void state_part_link(struct inventory *inventory, struct part_row *part);
 void state_part_due(struct part_row *part);
 void state_part_forget(struct inventory *inventory, struct part_row *part);
 
+/* --- hold_lines.c --------------------------------------------------------------------- */
+/* Appends empty lines and takes the hold out of the due heaps. The caller binds the lines. */
+void state_hold_grow(struct inventory *inventory, struct hold_row *hold, uint32_t count);
+/* To the rows of these names, or to stand-ins if they are remote or gone. Counts no reference. */
+void state_line_bind(struct inventory *inventory, struct hold_line_row *line,
+                     struct slice sku_id, struct slice location_id);
+void state_part_grow(struct inventory *inventory, struct part_row *part,
+                     const struct part_line *line);
+/* Empty if nothing was granted, or the SKU is untracked. */
+struct slice hold_line_location(const struct hold_line_row *line);
+/* By what names a line at the shard of its SKU; NULL: there is none. */
+struct hold_line_row *hold_line_find(struct hold_row *hold, uint32_t origin,
+                                     struct slice location_id);
+/* Fills in all but the names. */
+void hold_line_count(const struct hold_row *hold, const struct hold_line_row *line,
+                     struct inventory_hold_line *out);
+struct hold_moved hold_line_moved(struct hold_row *hold, uint32_t line, int64_t quantity);
+struct hold_moved part_line_moved(struct part_row *part, uint32_t line, int64_t quantity);
+
 /* --- hold_create.c, hold_change.c ----------------------------------------------------- */
 void hold_create(struct inventory *inventory, const struct inventory_hold_create *command,
                  struct arena *arena, struct inventory_outcome *out);
@@ -236,9 +288,32 @@ struct hold_plan;
 struct hold_placed { /* where a line of the command goes */
     struct sku_row *sku;
     struct level_row *level; /* NULL: nothing was granted, or the line is remote */
+    int64_t quantity;
     int64_t granted;
+    uint32_t origin; /* the command's line */
     bool remote;
 };
+/* One for each line of the command, then the further pieces of split lines. */
+static inline uint32_t hold_placed_count(const struct hold_placed *placed)
+{
+    uint32_t count = 0;
+    while (placed[count].quantity > 0) {
+        count++;
+    }
+    return count;
+}
+/* What may be granted at the level (NULL: nothing), with backorders or from stock alone. */
+int64_t hold_room(const struct level_row *level,
+                  const struct inventory_hold_create *command, bool backorders);
+/* hold_split.c: takes as much as it can of `requested` from several levels, and claims it.
+ * Returns the number of pieces, each at another level. */
+struct hold_piece {
+    struct level_row *level;
+    int64_t units;
+};
+uint32_t hold_split(const struct sku_row *sku,
+                    const struct inventory_hold_create *command, int64_t requested,
+                    struct hold_piece pieces[INVENTORY_SPLIT_MAX]);
 /* Finds a place for every line that lies here; all lines or, BEST_EFFORT, some. NULL: it
  * is refused in `out`. Nothing is written. */
 struct hold_placed *hold_place(struct inventory *inventory,
@@ -255,6 +330,15 @@ struct hold_moved {
     struct level_row *level;
     int64_t quantity;
     int64_t back; /* COMMIT: so much of it is not sold */
+    /* Of a line; without `stock` no backorder is followed. */
+    struct line_stock *stock;
+    struct hold_row *hold;
+    struct part_row *part;
+    bool allow_backorder;
+    /* FULFIL */
+    int64_t left;  /* of the line, open afterwards */
+    bool deducted; /* from on_hand already, by another system */
+    struct inventory_trace trace;
 };
 /* Nothing, if there is no quantity. */
 void hold_move(struct inventory *inventory, const struct hold_moved *moved,
@@ -265,6 +349,14 @@ bool hold_may_fulfil(struct hold_row *hold, struct inventory_outcome *out);
 void hold_dirty(struct inventory *inventory, struct hold_row *hold);
 /* What each call answers in each state. */
 enum status hold_verdict(enum inventory_command_kind kind, enum hold_state state);
+
+/* OK if it is HELD and nothing else is about to change it. */
+enum status hold_verdict_held(const struct hold_row *hold);
+/* The hold that a request names, after expiring what is due. NULL: refused in `out`. */
+struct hold_row *hold_open(struct inventory *inventory, struct inventory_hold_id id,
+                           struct slice owner, struct inventory_outcome *out);
+/* Commits all but the `back` of each line. */
+void hold_commit_sold(struct inventory *inventory, struct hold_row *hold);
 
 /* Takes what is sold off the `back` of the hold's lines. False: it is not there. */
 bool hold_sell(const struct inventory *inventory, struct hold_row *hold,
@@ -286,9 +378,10 @@ void hold_retake_renumber(const struct inventory_hold_change *command,
 /* hold_replace.c */
 struct hold_lent;
 /* The units of a hold's line count as free until hold_lend_over; nothing else may change
- * the level meanwhile. `lent` begins as NULL. */
-void hold_lend(struct hold_lent **lent, struct level_row *level, int64_t quantity,
-               struct slice channel, struct arena *arena);
+ * the level meanwhile. `lent` begins as NULL. From feature level 2 on the replacing hold may
+ * have them whatever else forbids it, so a reduction always succeeds. */
+void hold_lend(const struct inventory *inventory, struct hold_lent **lent,
+               const struct hold_moved *line, bool allow_backorder, struct arena *arena);
 void hold_lend_over(const struct hold_lent *lent);
 struct hold_replaced *hold_replaced_new(uint32_t line_count);
 /* False: one of them cannot be replaced, as `out` says. */
@@ -336,7 +429,29 @@ bool hold_share_granted(const struct hold_row *hold, const struct hold_share *sh
 bool hold_line_fulfilled(const struct hold_row *hold, const struct hold_line_row *line);
 /* The state has changed: the next version goes to everybody. */
 void hold_home_changed(struct inventory *inventory, struct hold_row *hold);
+/* Have all other shards applied its state? */
+bool hold_home_acked(const struct hold_row *hold);
+/* That, and neither its creation nor a step is pending. */
 bool hold_home_settled(const struct hold_row *hold);
+/* It has just become settled; may free an aborted hold. */
+void hold_home_settle(struct inventory *inventory, struct hold_row *hold);
+struct hold_share *hold_home_share(const struct hold_row *hold, uint64_t sku_hash);
+/* Gives the remote lines from `first` on their shares, and the hold a home if it has none. */
+void hold_home_cover(struct inventory *inventory, struct hold_row *hold, uint32_t first,
+                     int64_t request_ms);
+/* The request being applied, and how its outcome is remembered once it is decided. */
+struct hold_waiter hold_home_asker(const struct inventory *inventory,
+                                   enum inventory_command_kind kind);
+void hold_home_remember(struct inventory *inventory, const struct hold_row *hold,
+                        const struct hold_waiter *waiter,
+                        const struct inventory_outcome *outcome);
+/* The outcome that a vote carries. */
+void hold_home_refusal(const struct inventory_hold_message *message,
+                       struct inventory_outcome *out);
+/* Takes over where a vote says that the share's lines are. */
+void hold_home_place(struct inventory *inventory, struct hold_row *hold,
+                     const struct hold_share *share,
+                     const struct inventory_hold_message *message);
 void hold_home_abort(struct inventory *inventory, struct hold_row *hold,
                      const struct inventory_outcome *why);
 /* Not decided in time. */
@@ -354,6 +469,16 @@ enum status hold_home_wait(struct inventory *inventory, struct hold_row *hold,
 void hold_part_take(struct inventory *inventory, enum inventory_command_kind kind,
                     const struct inventory_hold_message *message, struct arena *arena,
                     struct inventory_outcome *out);
+/* Commits what the message's lines name; without lines, all. */
+void hold_part_commit(struct inventory *inventory, struct part_row *part,
+                      const struct inventory_hold_message *message);
+/* Adds a line whose units are in the level already; makes the part in `state` if need be. */
+void hold_part_append(struct inventory *inventory,
+                      const struct inventory_hold_message *message, enum hold_state state,
+                      const struct part_line *line);
+void hold_part_end_if_empty(struct inventory *inventory, struct part_row *part);
+/* Ends the part that was to replace this one; its home has decided against it. */
+void hold_part_refuse_borrower(struct inventory *inventory, struct part_row *part);
 void hold_part_mutant(struct inventory *inventory);
 /* After all rows are loaded. */
 void hold_part_link(struct inventory *inventory, struct part_row *part);

@@ -19,6 +19,9 @@
 #include "shard/inventory/allot.h"
 #include "shard/inventory/hold.h"
 #include "shard/inventory/inventory.h"
+#include "shard/inventory/ledger_index.h"
+#include "shard/inventory/level_history.h"
+#include "shard/inventory/order.h"
 #include "shard/inventory/sku_index.h"
 #include "shard/inventory/source_lane.h"
 #include "shard/inventory/table.h"
@@ -39,6 +42,7 @@ enum row_kind {
     ROW_COUNT = 12,        /* the shard; id = count_id: an open count */
     ROW_COUNT_LINE = 13, /* the SKU; id = count_id NUL sku_id: what a count knows of it */
     ROW_HOLD_PART = 60,  /* the SKU; id = be64(anchor) be64(unique) of the hold */
+    ROW_ORDER_STEP = 61, /* the participant's key; id = be64(step): a prepared step */
     ROW_ALIAS = 70,      /* the identifier; id = it */
     ROW_PRODUCT = 71,    /* the product; id = product_id */
     ROW_SOURCE = 80,     /* the shard; id = source id, 16 bytes: its lane */
@@ -129,9 +133,12 @@ struct level_row {
     int64_t update_ms;
     uint64_t movement_sequence; /* of its last movement; 0: none yet */
     struct ledger_position movement;
-    int64_t tentative;                   /* of held: in holds that are not decided yet */
-    int64_t claim;                       /* scratch of one command; 0 between commands */
-    struct level_stamps *stamps;         /* NULL: no source has told of it with a time */
+    int64_t tentative;             /* of held: in holds that are not decided yet */
+    int64_t claim;                 /* scratch of one command; 0 between commands */
+    int64_t lent;                  /* likewise: units of the holds being replaced */
+    struct level_history *history; /* NULL: nothing has changed since feature level 2 */
+    struct level_orders *orders;   /* NULL: nothing was ever backordered or reserved */
+    struct level_stamps *stamps;   /* NULL: no source has told of it with a time */
     struct level_allotments *allotments; /* NULL: none */
     bool indexed[SKU_STOCK_TERMS];       /* the stock terms that the index has of it */
 };
@@ -148,7 +155,9 @@ struct sku_row {
     uint32_t level_count;
     uint32_t level_capacity;
     uint32_t hold_refs; /* lines of remembered holds; a deleted row waits for 0 */
+    int32_t step_pins;  /* items of prepared steps */
     bool deleted;
+    bool untracked;
     struct heap *due;   /* lines of HELD holds; NULL while there are none */
     struct heap *parts; /* HELD ones of holds whose home is another shard, by expiry */
     uint64_t movement_sequence;
@@ -197,6 +206,9 @@ struct ledger_block {
     bool collected;
     struct buffer bytes; /* empty: nothing moved */
     struct buffer holds; /* empty: nothing became of any */
+    uint64_t *terms;     /* for the index */
+    size_t term_count;
+    size_t term_capacity;
 };
 
 /* What the command being applied is, for movements and etags. */
@@ -225,9 +237,12 @@ struct inventory {
     struct map parts;
     struct map part_requests;
     uint64_t parts_undecided; /* TENTATIVE */
+    struct map prepared;      /* steps, as a participant */
+    struct list refills;      /* level_orders; empty between commands */
     /* What to tell other shards; not of the state, and empty unless it leads. */
     struct heap outbox; /* homes by send_us */
     struct heap asks;   /* parts by ask_ms */
+    struct heap steps;  /* as their coordinator, by send_us */
     struct list mail;
     uint32_t mail_count;
     bool leads;
@@ -243,6 +258,7 @@ struct inventory {
     int64_t log_ms;
     uint64_t hold_sequence;
     uint64_t end_sequence;
+    uint64_t indexed_from; /* the ledger's index covers entries from here; 0: none */
     /* counters */
     uint64_t level_count;
     uint64_t holds_open;
@@ -253,6 +269,7 @@ struct inventory {
     /* flush */
     struct list dirty_skus;
     struct list dirty_levels;
+    struct list deferred_levels; /* dirty, and too large to stage with every entry */
     struct list dirty_holds;
     struct list dirty_parts;
     struct list dirty_locations;
@@ -314,16 +331,18 @@ uint64_t state_etag_mint(struct inventory *inventory);
 /* --- level.c -------------------------------------------------------------------------- */
 int64_t level_clip(wide value);
 
-/* Where units come from if nobody says: of the locations that have enough the nearest to a
- * place, or the one with most; if none has enough, the one with most. Ties go to the first
- * that is offered. */
+/* Where units come from if nobody says. Of the locations that have enough in stock: the nearest,
+ * or the one with most. Else of those that have enough with backorders: the one with most in
+ * stock. Else the one with most room. Ties go to the first that is offered. */
 struct level_source {
     struct geo_point near; /* not known: where most is */
     wide requested;
     struct level_row *level; /* NULL: nothing is anywhere */
     wide room;
+    wide stock; /* the part of the room that needs no backorder */
 };
-void level_source_offer(struct level_source *source, struct level_row *level, wide room);
+void level_source_offer(struct level_source *source, struct level_row *level, wide room,
+                        wide stock);
 wide level_available(const int64_t buckets[STOCK_BUCKET_COUNT]);
 /* Units that may still be granted through the channel (none: empty), claims of this command
  * taken off. */
@@ -333,7 +352,11 @@ struct level_change {
     enum stock_reason reason;
     struct slice reference;
     struct inventory_hold_id hold_id;
-    struct slice channel; /* of the hold */
+    struct slice channel;  /* of the hold */
+    bool keeps_allotments; /* although it names a hold */
+    int64_t occurred_ms;   /* 0: undated */
+    uint32_t values; /* buckets (1u << bucket) that level_history_value has recorded */
+    struct inventory_trace trace;
 };
 /* Sets the buckets, writes the movement, marks dirty; nothing if they are as before. */
 void level_write(struct inventory *inventory, struct level_row *level,
@@ -510,6 +533,12 @@ enum status read_feed(const struct inventory *inventory,
 /* To be called when the hold is as it is to be told; of lines that go back, `back` is off. */
 void hold_tell(struct inventory *inventory, const struct hold_row *hold,
                enum inventory_hold_event_kind kind);
+/* The head of a row, and one event with all that feature level 2 knows of a hold. */
+void hold_events_begin(struct buffer *out, int64_t log_ms);
+void hold_event_encode(struct buffer *out, const struct inventory_hold *hold,
+                       enum inventory_hold_event_kind kind);
+void hold_event_copy(const struct inventory_hold_event *event, struct arena *arena,
+                     struct inventory_hold_event *out);
 /* The events of one row, for hold_events_next. */
 struct hold_events {
     struct reader reader;

@@ -35,13 +35,55 @@ static void outcome_path(const struct inventory_outcome *outcome,
     }
 }
 
+/* Refusals that their status and field describe completely; NULL for others. */
+static const char *outcome_sentence(const struct inventory_outcome *outcome)
+{
+    static const struct {
+        enum status status;
+        enum inventory_field field;
+        const char *text;
+    } sentences[] = {
+        {STATUS_SKU_IN_USE, INVENTORY_FIELD_UNIT,
+         "unit and unit_exponent cannot change while the SKU has stock or open holds; "
+         "send their "
+         "present values, or leave them out of update_mask"},
+        {STATUS_SKU_IN_USE, INVENTORY_FIELD_TRACKING,
+         "a SKU with stock or open holds cannot become untracked; bring its levels to 0 "
+         "first"},
+        {STATUS_NOT_FOUND, INVENTORY_FIELD_DONOR, "from_hold_id: no such hold"},
+        {STATUS_INVALID, INVENTORY_FIELD_DONOR,
+         "from_hold_id: the two holds have different channels"},
+        {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LINES,
+         "the hold would have more lines than setting hold_lines_max allows"},
+        {STATUS_INVALID, INVENTORY_FIELD_HOLD_ID,
+         "some lines of this hold shipped before the cluster was upgraded; finish it "
+         "with "
+         "FulfilHold or CancelHold without lines"},
+    };
+    for (size_t i = 0; i < sizeof sentences / sizeof sentences[0]; i++) {
+        if (sentences[i].status == outcome->status &&
+            sentences[i].field == outcome->field) {
+            return sentences[i].text;
+        }
+    }
+    return NULL;
+}
+
 void inventory_outcome_problem(const struct inventory_outcome *outcome,
                                struct problem *out_problem)
 {
     const struct inventory_shortage *shortage = &outcome->shortages[0];
     char path[OUTCOME_PATH_BYTES];
     outcome_path(outcome, path);
-    if (outcome->status == STATUS_INSUFFICIENT_STOCK && outcome->shortage_count > 0) {
+    if (outcome_sentence(outcome) != NULL) {
+        problem_set(out_problem, outcome->status, path, "%s", outcome_sentence(outcome));
+    } else if (outcome->status == STATUS_EXCEEDS_ORDER) {
+        problem_set(out_problem, outcome->status, path,
+                    "%s: requested %" PRId64 ", but the order has %" PRId64
+                    " left for this; GetHold shows its lines",
+                    path, shortage->requested, shortage->available);
+    } else if (outcome->status == STATUS_INSUFFICIENT_STOCK &&
+               outcome->shortage_count > 0) {
         problem_set(out_problem, outcome->status, path,
                     "requested %" PRId64 ", available %" PRId64, shortage->requested,
                     shortage->available);

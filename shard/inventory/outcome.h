@@ -29,7 +29,11 @@ enum inventory_field {
     INVENTORY_FIELD_COUNT_ID = 21,
     INVENTORY_FIELD_CHANNEL = 22,  /* of an allotment */
     INVENTORY_FIELD_REPLACES = 23, /* `line` is the place among them */
-    INVENTORY_FIELD_LAST = INVENTORY_FIELD_REPLACES,
+    INVENTORY_FIELD_UNIT = 24,
+    INVENTORY_FIELD_TRACKING = 25,
+    INVENTORY_FIELD_DONOR = 26, /* the hold that a merge empties */
+    INVENTORY_FIELD_LINES = 27,
+    INVENTORY_FIELD_LAST = INVENTORY_FIELD_LINES,
 };
 
 /* What a count became in one shard. */
@@ -79,6 +83,7 @@ struct inventory_outcome {
     bool duplicate; /* an import line applied before; status OK, nothing was done now */
     bool created;   /* upserts: it was new */
     bool retaken; /* HOLD_COMMIT: the hold had expired, and its units were taken again */
+    bool superseded; /* ADJUST, SET, MOVE: a later value covers it; nothing changed */
     bool has_level; /* ADJUST, SET, MOVE; with STOCK_COMPARE_FAILED and ETAG_MISMATCH the
                        present */
     bool has_level_to; /* MOVE: the level that the units came to, if it is another */

@@ -59,7 +59,8 @@ enum inventory_query_kind {
     INVENTORY_QUERY_PRODUCT_LIST = 73, /* paged */
     INVENTORY_QUERY_ALIAS_LIST = 74,   /* bound ones, paged */
     INVENTORY_QUERY_COUNT = 75, /* identifier: the count's id; none is an answer too */
-    INVENTORY_QUERY_LAST = INVENTORY_QUERY_COUNT,
+    INVENTORY_QUERY_ORDER = 76, /* as HOLD, with order_copy; from feature level 2 on */
+    INVENTORY_QUERY_LAST = INVENTORY_QUERY_ORDER,
 };
 
 struct inventory_command;
@@ -71,6 +72,7 @@ struct inventory_demand {
                            * every location (and in levels, all units) */
     int64_t quantity;     /* least available at one location; 0 counts as 1 */
     bool allow_backorder; /* counts the backorder limit as available */
+    bool allow_split; /* CHECK: a line may come from several locations */
 };
 
 /* What a CHECK wants of the SKU of the same index. */
@@ -82,6 +84,8 @@ struct inventory_check_line {
 /* Which movements of the ledger are wanted, beside those of a location. */
 struct inventory_movements_wanted {
     struct slice reference; /* exactly this one; empty: any */
+    struct slice lot; /* likewise */
+    struct slice serial; /* likewise */
     int64_t start_ms;       /* at this log time or later */
     int64_t end_ms;         /* before this log time; 0: no end */
 };
@@ -215,6 +219,7 @@ struct inventory_answer {
     struct inventory_counters counters;
     const struct inventory_open_count *open_count; /* COUNT; NULL: none of this id */
     struct slice next_page_token;
+    struct slice order_copy; /* ORDER: for inventory_order.copy; empty while it is open */
     const struct inventory_outcome *outcome; /* OUTCOME */
     const uint64_t *pending_hashes; /* OUTCOME: SKUs whose shards have not applied it */
     uint32_t pending_count;

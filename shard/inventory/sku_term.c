@@ -133,6 +133,7 @@ uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
     case SKU_TERM_ACTIVE:
     case SKU_TERM_IN_STOCK:
     case SKU_TERM_ORDERABLE:
+    case SKU_TERM_UNTRACKED:
     case SKU_TERM_NAME_TRIGRAM:
         break;
     }

@@ -28,6 +28,7 @@ enum sku_term_field {
     SKU_TERM_ORDERABLE = 12, /* likewise, counting the backorder limit */
     SKU_TERM_NAME_TRIGRAM = 13,
     SKU_TERM_PRICE_BAND = 14, /* its value is the number of the band */
+    SKU_TERM_UNTRACKED = 15,  /* in stock everywhere */
 };
 
 enum {

@@ -86,3 +86,15 @@ struct slice inventory_identifier_canonical(struct slice identifier, struct aren
                                   ? slice_of(digits, GTIN_DIGITS_MAX)
                                   : identifier);
 }
+
+struct slice inventory_serial_next(struct slice *serials)
+{
+    size_t size = 0;
+    while (size < serials->size && serials->data[size] != 0) {
+        size++;
+    }
+    struct slice serial = slice_of(serials->data, size);
+    *serials = size < serials->size ? slice_of(serials->data + size + 1, serials->size - size - 1)
+                                    : slice_of(NULL, 0);
+    return serial;
+}

@@ -39,6 +39,9 @@ enum {
     INVENTORY_ALLOTMENTS_MAX = 16,       /* channels of one level */
     INVENTORY_SHARE_WHOLE = 10000,       /* a share of all of the stock */
     INVENTORY_SOURCE_ITEMS_MAX = 100000, /* of one command of a stream */
+    INVENTORY_SPLIT_MAX = 16,            /* locations that one line is split over */
+    INVENTORY_ORDER_ITEMS_MAX = 4 * INVENTORY_HOLD_LINES_MAX,
+    INVENTORY_SERIALS_MAX = 1000,        /* serial numbers of one movement */
     INVENTORY_HOLD_ID_TEXT_BYTES = 33,
     INVENTORY_ETAG_TEXT_BYTES = 16,
 };
@@ -48,6 +51,12 @@ enum sku_state {
     SKU_STATE_DRAFT = 1,
     SKU_STATE_ACTIVE = 2,
     SKU_STATE_RETIRED = 3,
+};
+
+enum sku_tracking {
+    SKU_TRACKING_UNSPECIFIED = 0, /* in a command: unchanged; in an answer: tracked */
+    SKU_TRACKING_TRACKED = 1,
+    SKU_TRACKING_UNTRACKED = 2, /* no stock levels; every hold is granted */
 };
 
 enum inventory_attribute_kind {
@@ -84,6 +93,7 @@ struct inventory_sku {
     struct inventory_money cost;
     struct slice unit;
     uint32_t unit_exponent; /* quantities count 10^-unit_exponent units */
+    enum sku_tracking tracking;
     const struct inventory_attribute *options;
     uint32_t option_count;
     const struct slice *gtins; /* as written; see inventory_identifier_canonical */
@@ -251,8 +261,47 @@ struct inventory_hold_line {
     struct slice location_id; /* empty in a command: the shard picks where most is */
     int64_t quantity;
     int64_t granted; /* set in answers; below quantity only with BEST_EFFORT */
-    bool fulfilled;  /* set in answers: what was granted has left on_hand */
+    bool fulfilled;  /* set in answers: all that was not cancelled has shipped */
+    /* Set in answers, from feature level 2 on. A hold that was fulfilled or cancelled as a whole
+     * may leave the first two 0: use inventory_line_shipped and inventory_line_cancelled. */
+    int64_t shipped;
+    int64_t cancelled;
+    int64_t returned;
+    int64_t backordered; /* of the open units, those that wait for stock */
+    int64_t missing;     /* units that had vanished when the hold was committed */
 };
+
+static inline bool inventory_line_extended(const struct inventory_hold_line *line)
+{
+    return (line->shipped | line->cancelled | line->returned | line->backordered |
+            line->missing) != 0;
+}
+
+static inline int64_t inventory_line_shipped(const struct inventory_hold_line *line)
+{
+    return line->fulfilled ? line->granted - line->cancelled : line->shipped;
+}
+
+static inline int64_t inventory_line_cancelled(const struct inventory_hold_line *line,
+                                               enum hold_state state)
+{
+    return state == HOLD_STATE_CANCELLED ? line->granted - inventory_line_shipped(line)
+                                         : line->cancelled;
+}
+
+/* The lot and the serial numbers of the units that a movement moves. */
+struct inventory_trace {
+    struct slice lot;
+    struct slice serials; /* each followed by a NUL; none, or one for each unit */
+};
+
+static inline bool inventory_trace_given(const struct inventory_trace *trace)
+{
+    return trace->lot.size > 0 || trace->serials.size > 0;
+}
+
+/* Removes the first serial number from the list and returns it; empty at the end. */
+struct slice inventory_serial_next(struct slice *serials);
 
 struct inventory_shortage {
     uint32_t line;     /* the first line of this SKU and location; 0 for AdjustStock */
@@ -284,7 +333,12 @@ enum inventory_hold_event_kind {
     HOLD_EVENT_RELEASED = 5,
     HOLD_EVENT_EXPIRED = 6,
     HOLD_EVENT_CANCELLED = 7,
-    HOLD_EVENT_LAST = HOLD_EVENT_CANCELLED,
+    /* These leave the state as it is. */
+    HOLD_EVENT_PARTLY_FULFILLED = 8,
+    HOLD_EVENT_EDITED = 9, /* units were cancelled or added */
+    HOLD_EVENT_RETURNED = 10,
+    HOLD_EVENT_MERGED = 11, /* it took over the lines of another hold */
+    HOLD_EVENT_LAST = HOLD_EVENT_MERGED,
 };
 
 /* Where a movement stands: unique, growing within a shard. {0, 0, 0} means none. */
@@ -324,6 +378,8 @@ struct inventory_movement {
     struct ledger_position previous; /* the SKU's movement before this one */
     uint64_t sequence;               /* counts the SKU's movements from 1 */
     struct inventory_leg to;
+    int64_t occurred_ms; /* as the caller dated it; 0: undated */
+    struct inventory_trace trace;
 };
 
 /* A GTIN as its 14 digits, anything else as it is: what aliases and GTINs are kept and found

@@ -125,6 +125,8 @@ static enum status encode_upsert(struct customer_draft *draft,
     out->personalization_withdrawn = in->profile.personalization_withdrawn;
     out->evidence_withdrawn = in->profile.evidence_withdrawn;
     out->consent_kept = in->consent_kept;
+    out->personalization_kept = in->personalization_kept;
+    out->evidence_kept = in->evidence_kept;
     out->etag = in->etag;
     out->attributes_max = in->attributes_max;
     out->merges = in->merges;
@@ -274,6 +276,8 @@ static enum status decode_upsert(const PB(CustomerUpsert) * in, struct arena *ar
     out->profile.personalization_withdrawn = in->personalization_withdrawn;
     out->profile.evidence_withdrawn = in->evidence_withdrawn;
     out->consent_kept = in->consent_kept;
+    out->personalization_kept = in->personalization_kept;
+    out->evidence_kept = in->evidence_kept;
     out->etag = in->etag;
     out->attributes_max = in->attributes_max;
     out->merges = in->merges != 0;

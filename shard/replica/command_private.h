@@ -46,6 +46,7 @@ struct sku_draft {
         PB(CountClose) count_close;
         PB(HoldCreate) hold_create;
         PB(HoldChange) hold_change;
+        PB(Order) order;
         PB(Tick) tick;
         PB(RequestSeal) request_seal;
         PB(HoldMessage) hold_message;
@@ -57,6 +58,14 @@ struct sku_draft {
     };
     int64_t buckets[STOCK_BUCKET_COUNT];
 };
+
+/* command_order.c */
+enum status encode_order_items(const struct inventory_order_item *in, uint32_t count,
+                               struct arena *arena, PB(OrderItem) * **out_items);
+enum status decode_order_items(PB(OrderItem) *const *in, size_t count, struct arena *arena,
+                               const struct inventory_order_item **out_items);
+enum status encode_order(struct sku_draft *draft, const struct inventory_order *in, struct arena *arena);
+enum status decode_order(const PB(Order) * in, struct arena *arena, struct inventory_order *out);
 
 /* command_source.c: the three commands of streams. */
 enum status encode_source_open(struct sku_draft *draft,

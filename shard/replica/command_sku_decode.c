@@ -103,6 +103,7 @@ static enum status decode_sku_upsert(const PB(SkuUpsert) * in, struct arena *are
     sku->brand = command_slice(in->brand);
     sku->unit = command_slice(in->unit);
     sku->unit_exponent = in->unit_exponent;
+    sku->tracking = (enum sku_tracking)in->tracking;
     sku->option_count = (uint32_t)in->n_options;
     sku->gtin_count = (uint32_t)in->n_gtins;
     sku->alias_count = (uint32_t)in->n_aliases;
@@ -192,6 +193,8 @@ static enum status decode_stock_adjust(const PB(StockAdjust) * in, struct arena 
     out->reason = (enum stock_reason)in->reason;
     out->reference = command_slice(in->reference);
     out->etag = in->etag;
+    out->occurred_ms = in->occurred_ms;
+    out->trace = (struct inventory_trace){command_slice(in->lot), command_slice(in->serials)};
     return STATUS_OK;
 }
 
@@ -213,6 +216,7 @@ static enum status decode_stock_set(const PB(StockSet) * in, struct arena *arena
     out->etag = in->etag;
     out->reason = (enum stock_reason)in->reason;
     out->reference = command_slice(in->reference);
+    out->occurred_ms = in->occurred_ms;
     return STATUS_OK;
 }
 
@@ -228,6 +232,7 @@ static enum status decode_stock_move(const PB(StockMove) * in, struct arena *are
     out->quantity = in->quantity;
     out->reason = (enum stock_reason)in->reason;
     out->reference = command_slice(in->reference);
+    out->occurred_ms = in->occurred_ms;
     return STATUS_OK;
 }
 
@@ -338,6 +343,7 @@ static enum status decode_hold_create(const PB(HoldCreate) * in, struct arena *a
     out->prepare_ms = in->prepare_ms;
     out->best_effort_spans = in->best_effort_spans;
     out->uncountable_is_short = in->uncountable_is_short;
+    out->allow_split = in->allow_split;
     out->near = (struct geo_point){in->near_latitude_e7, in->near_longitude_e7};
     out->replace_count = (uint32_t)in->n_replaces;
     return decode_hold_ids(in->replaces, in->n_replaces, arena, &out->replaces);
@@ -362,6 +368,8 @@ static enum status decode_message_lists(const PB(HoldMessage) * in, struct arena
             .place = in->lines[i]->place,
             .location_id = command_slice(in->lines[i]->location_id),
             .quantity = in->lines[i]->quantity,
+            .backordered = in->lines[i]->backordered,
+            .missing = in->lines[i]->missing,
         };
     }
     for (size_t i = 0; i < in->n_shortages; i++) {
@@ -412,6 +420,14 @@ static enum status decode_hold_message(const PB(HoldMessage) * in, struct arena 
     out->sequence = in->sequence;
     out->best_effort = in->best_effort;
     out->near = (struct geo_point){in->near_latitude_e7, in->near_longitude_e7};
+    out->allow_split = in->allow_split;
+    out->untracked = in->untracked;
+    out->reported = in->reported;
+    out->step = in->step;
+    out->phase = (enum order_phase)in->phase;
+    out->donor = (struct inventory_hold_id){in->donor_anchor, in->donor_unique};
+    out->item_count = (uint32_t)in->n_items;
+    TRY(decode_order_items(in->items, in->n_items, arena, &out->items));
     return decode_message_lists(in, arena, out);
 }
 
@@ -429,6 +445,7 @@ static enum status decode_hold_change(const PB(HoldChange) * in, struct arena *a
     out->life_max_ms = in->life_max_ms;
     out->retake = in->retake;
     out->whole = in->whole;
+    out->require_stock = in->require_stock;
     out->prepare_ms = in->prepare_ms;
     if (in->n_lines > 0) {
         TRY(decode_hold_lines(in->lines, in->n_lines, arena, &out->lines));

@@ -76,6 +76,7 @@ static enum status encode_sku_upsert(struct sku_draft *draft,
     out->cost = encode_money(&draft->cost, &in->sku.cost);
     out->unit = command_bytes(in->sku.unit);
     out->unit_exponent = in->sku.unit_exponent;
+    out->tracking = in->sku.tracking;
     out->n_options = in->sku.option_count;
     out->options = encode_attributes(in->sku.options, in->sku.option_count, arena);
     out->n_gtins = in->sku.gtin_count;
@@ -245,6 +246,9 @@ static enum status encode_stock_adjust(struct sku_draft *draft,
     out->reason = in->reason;
     out->reference = command_bytes(in->reference);
     out->etag = in->etag;
+    out->occurred_ms = in->occurred_ms;
+    out->lot = command_bytes(in->trace.lot);
+    out->serials = command_bytes(in->trace.serials);
     return STATUS_OK;
 }
 
@@ -270,6 +274,7 @@ static enum status encode_stock_set(struct sku_draft *draft,
     out->etag = in->etag;
     out->reason = in->reason;
     out->reference = command_bytes(in->reference);
+    out->occurred_ms = in->occurred_ms;
     return STATUS_OK;
 }
 
@@ -289,6 +294,7 @@ static enum status encode_stock_move(struct sku_draft *draft,
     out->quantity = in->quantity;
     out->reason = in->reason;
     out->reference = command_bytes(in->reference);
+    out->occurred_ms = in->occurred_ms;
     return STATUS_OK;
 }
 
@@ -433,6 +439,7 @@ static enum status encode_hold_create(struct sku_draft *draft,
     out->prepare_ms = in->prepare_ms;
     out->best_effort_spans = in->best_effort_spans;
     out->uncountable_is_short = in->uncountable_is_short;
+    out->allow_split = in->allow_split;
     out->channel = command_bytes(in->channel);
     out->near_latitude_e7 = in->near.latitude_e7;
     out->near_longitude_e7 = in->near.longitude_e7;
@@ -460,6 +467,8 @@ static enum status encode_message_lists(PB(HoldMessage) * out,
         lines[i].place = in->lines[i].place;
         lines[i].location_id = command_bytes(in->lines[i].location_id);
         lines[i].quantity = in->lines[i].quantity;
+        lines[i].backordered = in->lines[i].backordered;
+        lines[i].missing = in->lines[i].missing;
         out->lines[i] = &lines[i];
     }
     out->n_shortages = in->shortage_count;
@@ -509,6 +518,15 @@ static enum status encode_hold_message(struct sku_draft *draft,
     out->best_effort = in->best_effort;
     out->near_latitude_e7 = in->near.latitude_e7;
     out->near_longitude_e7 = in->near.longitude_e7;
+    out->allow_split = in->allow_split;
+    out->untracked = in->untracked;
+    out->reported = in->reported;
+    out->step = in->step;
+    out->phase = in->phase;
+    out->donor_anchor = in->donor.anchor;
+    out->donor_unique = in->donor.unique;
+    out->n_items = in->item_count;
+    TRY(encode_order_items(in->items, in->item_count, arena, &out->items));
     return encode_message_lists(out, in, arena);
 }
 
@@ -529,6 +547,7 @@ static enum status encode_hold_change(struct sku_draft *draft,
     out->expire_ms = in->expire_ms;
     out->retake = in->retake;
     out->whole = in->whole;
+    out->require_stock = in->require_stock;
     out->prepare_ms = in->prepare_ms;
     out->life_max_ms = in->life_max_ms;
     if (in->line_count > 0) {

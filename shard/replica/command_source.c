@@ -68,6 +68,8 @@ static void encode_item(const struct inventory_source_item *in, uint64_t before,
     out->reason = in->reason;
     out->reference = command_bytes(in->reference);
     out->occurred_ms = in->occurred_ms;
+    out->lot = command_bytes(in->trace.lot);
+    out->serials = command_bytes(in->trace.serials);
 }
 
 enum status encode_source_update(struct sku_draft *draft,
@@ -133,6 +135,7 @@ static void decode_item(const PB(CommandSourceItem) * in, uint64_t before,
         .reason = (enum stock_reason)in->reason,
         .reference = command_slice(in->reference),
         .occurred_ms = in->occurred_ms,
+        .trace = {command_slice(in->lot), command_slice(in->serials)},
     };
 }
 

@@ -268,7 +268,7 @@ static bool sku_frees(uint32_t kind)
 {
     return kind == INVENTORY_HOLD_RELEASE || kind == INVENTORY_HOLD_CANCEL ||
            kind == INVENTORY_TICK ||
-           (kind > INVENTORY_HOLD_PREPARE && kind <= INVENTORY_HOLD_QUESTION);
+           (kind > INVENTORY_HOLD_PREPARE && kind <= INVENTORY_ORDER_REPLY);
 }
 
 static enum status sku_admit(const struct machine *machine,

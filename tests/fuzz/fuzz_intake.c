@@ -60,7 +60,7 @@ static enum status take(uint8_t choice, struct slice bytes, struct arena *arena,
         out->kind = INVENTORY_STOCK_ADJUST;
         return message == NULL
                    ? STATUS_INVALID
-                   : intake_adjustment((const Souk__V1__StockAdjustment *)message,
+                   : intake_adjustment((const Souk__V1__StockAdjustment *)message, arena,
                                        &out->stock_adjust, &problem);
     case 3:
         message = unpack(&souk__v1__set_stock_request__descriptor, bytes, arena);

@@ -10,3 +10,6 @@ souk_test(test_shards_model
 souk_test(test_shrink
   SOURCES test_shrink.c shrink.c
   LINKS souk_base)
+souk_test(test_order_model
+  SOURCES test_order_model.c order_model.c shrink.c
+  LINKS souk_test_inventory)

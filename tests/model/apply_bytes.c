@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shard/base/feature_level.h"
 #include "shard/base/rng.h"
 #include "shard/inventory/inventory.h"
 #include "shard/storage/store.h"
@@ -38,7 +39,8 @@ struct shard {
 
 struct log_maker {
     struct shard shards[SHARDS];
-    uint64_t outcomes;        /* a hash over all of them */
+    uint64_t outcomes; /* a hash over all of them */
+    uint32_t feature_level;
     uint64_t done[KINDS];     /* commands carried out, by kind */
     uint64_t sequence, lines; /* of the source; of the import */
     struct inventory_source source;
@@ -135,6 +137,25 @@ static void make_count(struct log_maker *maker, struct inventory_command *comman
         command->count_submit.line_count = 1;
     } else {
         command->count_close.count_id = count_id;
+    }
+}
+
+static void make_order(struct log_maker *maker, struct inventory_command *command)
+{
+    struct inventory_order_item *item = arena_zalloc(&maker->arena, sizeof *item);
+    uint64_t known = maker->hold_count < HOLDS ? maker->hold_count : HOLDS;
+    item->action = (enum order_action)(ORDER_SHIP + pick(maker, ORDER_ADD));
+    item->sku_id = pick_name(maker, 'S', SKUS);
+    item->quantity = 1;
+    command->order = (struct inventory_order){.hold_id = maker->holds[pick(maker, known)],
+                                              .lines_max = 8};
+    if (pick(maker, 2)) {
+        command->kind = INVENTORY_HOLD_MERGE;
+        command->order.donor = maker->holds[pick(maker, known)];
+    } else {
+        command->kind = INVENTORY_ORDER_CHANGE;
+        command->order.items = item;
+        command->order.item_count = 1;
     }
 }
 
@@ -238,6 +259,8 @@ static void make_command(struct log_maker *maker, struct inventory_command *comm
         make_stock(maker, command);
     } else if (kind < 12) {
         make_count(maker, command);
+    } else if (kind < 14 && maker->feature_level >= FEATURE_LEVEL_2) {
+        make_order(maker, command);
     } else {
         make_hold(maker, command);
     }
@@ -300,8 +323,11 @@ static void shard_apply(struct log_maker *maker, struct shard *shard,
                         const struct inventory_command *command,
                         struct inventory_outcome *out)
 {
-    inventory_entry_begin(shard->inventory,
-                          &(struct apply_position){++shard->index, 1, maker->now_ms});
+    inventory_entry_begin(shard->inventory, &(struct apply_position){
+                                                .index = ++shard->index,
+                                                .term = 1,
+                                                .log_ms = maker->now_ms,
+                                                .feature_level = maker->feature_level});
     inventory_apply(shard->inventory, command, &maker->arena, out);
     inventory_entry_end(shard->inventory);
     maker->outcomes = outcome_mix(maker->outcomes, out);
@@ -540,6 +566,7 @@ int main(void)
     shards_open(&maker);
     source_open(&maker);
     for (int step = 1; step <= ENTRIES; step++) {
+        maker.feature_level = step <= ENTRIES / 2 ? FEATURE_LEVEL_1 : FEATURE_LEVEL_2;
         apply_one(&maker);
         for (int s = 0; s < SHARDS && step % 1000 == 0; s++) {
             printf("%d %d %016" PRIx64 "\n", step, s,

@@ -80,6 +80,11 @@ void client_encode_count(const struct sim_world *world,
                          struct inventory_command *command);
 void client_count_decided(struct sim_world *world, const struct sim_operation *operation,
                           const struct sim_result *result);
+/* client_orders.c: may turn a change of a hold over several shards into a finer one. */
+void client_choose_order(struct sim_client *client, struct sim_operation *operation);
+void client_encode_order(const struct sim_world *world,
+                         const struct sim_operation *operation, struct arena *arena,
+                         struct inventory_command *command);
 /* client_catalog.c: likewise, of the catalogue. */
 void client_choose_item(struct sim_client *client, struct sim_operation *operation);
 void client_encode_item(const struct sim_operation *operation, struct arena *arena,

@@ -242,6 +242,7 @@ static void choose_known(struct sim_client *client, struct sim_operation *operat
         operation->quantity = (int64_t)sim_between(&client->rng, 1, 3);
     }
     operation->retake = operation->kind == SIM_MULTI_COMMIT && operation->request % 2;
+    client_choose_order(client, operation);
 }
 
 static void choose_again(struct sim_client *client, struct sim_operation *operation)
@@ -563,6 +564,8 @@ static void encode_write(struct sim_client *client)
         encode_hold(world, operation, lines, &command);
     } else if (operation->kind >= SIM_COUNT_START && operation->kind <= SIM_COUNT_CLOSE) {
         client_encode_count(world, operation, &client->arena, &command);
+    } else if (operation->kind == SIM_MULTI_ORDER || operation->kind == SIM_MULTI_MERGE) {
+        client_encode_order(world, operation, &client->arena, &command);
     } else if (operation->kind == SIM_CATALOG_WRITE ||
                operation->kind == SIM_CATALOG_DELETE) {
         client_encode_item(operation, &client->arena, &command);

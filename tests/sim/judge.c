@@ -45,6 +45,8 @@ static enum history_op judge_op(enum sim_operation_kind kind)
         [SIM_MULTI_COMMIT] = HISTORY_OP_MULTI_COMMIT,
         [SIM_MULTI_RELEASE] = HISTORY_OP_MULTI_RELEASE,
         [SIM_MULTI_FULFIL] = HISTORY_OP_MULTI_FULFIL,
+        [SIM_MULTI_ORDER] = HISTORY_OP_MULTI_ORDER,
+        [SIM_MULTI_MERGE] = HISTORY_OP_MULTI_MERGE,
         [SIM_MULTI_CANCEL] = HISTORY_OP_MULTI_CANCEL,
     };
     return ops[kind];
@@ -101,6 +103,7 @@ static void judge_question(const struct sim_operation *operation,
         .discard = operation->discard,
         .ttl_ms = operation->ttl_ms,
         .hold = {operation->hold.anchor, operation->hold.unique},
+        .donor = {operation->donor.anchor, operation->donor.unique},
     };
     if (operation->kind == SIM_HOLD_CREATE || sim_operation_spans(operation->kind)) {
         call->line_count = operation->line_count;

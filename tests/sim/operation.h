@@ -46,6 +46,8 @@
     X(MULTI_COMMIT, "multi_commit", true)                                                \
     X(MULTI_RELEASE, "multi_release", true)                                              \
     X(MULTI_FULFIL, "multi_fulfil", true)                                                \
+    X(MULTI_ORDER, "multi_order", true) /* `quantity` is the order_action */             \
+    X(MULTI_MERGE, "multi_merge", true)                                                  \
     X(MULTI_CANCEL, "multi_cancel", true)
 
 enum sim_operation_kind {
@@ -105,11 +107,12 @@ struct sim_operation {
     bool discard;   /* COUNT_CLOSE */
     int64_t ttl_ms;
     struct inventory_hold_id
-        hold;              /* MULTI_CREATE: whose place it takes; {0, 0}: nobody's */
-    int64_t request_ms;    /* wall time of the first try */
-    uint64_t token;        /* reads: at least this log index of the shard */
-    uint64_t invoked_us;   /* world time */
-    uint64_t completed_us; /* likewise */
+        hold; /* MULTI_CREATE: whose place it takes; {0, 0}: nobody's */
+    struct inventory_hold_id donor; /* MULTI_MERGE */
+    int64_t request_ms;             /* wall time of the first try */
+    uint64_t token;                 /* reads: at least this log index of the shard */
+    uint64_t invoked_us;            /* world time */
+    uint64_t completed_us;          /* likewise */
 };
 
 enum sim_request_kind {

@@ -18,7 +18,9 @@ enum {
     SOURCES_MAX = 16,
     ABSOLUTE_PERCENT = 25,
     LATE_MOST = 12, /* updates that happened later and are told before */
-    EPOCH_MS = 1000000000,
+    STEP_MS = 2,    /* between the times of consecutive updates */
+    EPOCH_MS = 200000,
+    DATED_FROM_MS = 6 * 24 * 3600 * 1000, /* before the world began */
 };
 
 /* --- Shared --------------------------------------------------------------------------- */
@@ -115,7 +117,8 @@ struct update {
     int64_t occurred_ms; /* 0: not told */
 };
 
-/* Some times are told out of order; those of a later epoch are later. */
+/* Some times are told out of order; those of a later epoch are later. Each source has a SKU of
+ * its own for dated updates, so that it knows what must come of them. */
 static struct update update_say(const struct sim_source *source, uint64_t epoch,
                                 uint64_t sequence)
 {
@@ -131,26 +134,34 @@ static struct update update_say(const struct sim_source *source, uint64_t epoch,
         update.quantity = 1 + (int64_t)(chance >> 24);
     }
     if (chance / 100 % 2 == 0) {
-        update.occurred_ms = (int64_t)(epoch * EPOCH_MS + (sequence + LATE_MOST) * 10 -
-                                       chance / 200 % (LATE_MOST * 10));
+        update.sku = SIM_STREAM_SKUS + source->id;
+        update.occurred_ms = SIM_WALL_START_MS - DATED_FROM_MS +
+                             (int64_t)(epoch * EPOCH_MS + sequence * STEP_MS -
+                                       chance / 200 % (LATE_MOST * STEP_MS));
     }
     return update;
 }
 
-/* Something that happened later was told before it, of the same level: nothing comes of it.
- * What lies further back than times go happened earlier. */
-static bool update_is_void(const struct sim_source *source, uint64_t epoch,
-                           uint64_t sequence)
+/* What the updates sent before this one make of it. False: nothing, because a later value
+ * covers it. Otherwise a value gains the deltas that occurred since. */
+static bool update_settle(const struct sim_source *source, uint64_t epoch,
+                          uint64_t sequence, struct update *out)
 {
-    const struct update update = update_say(source, epoch, sequence);
-    bool late = false;
-    for (uint64_t back = 1;
-         update.absolute && back <= LATE_MOST && back < sequence && !late; back++) {
+    *out = update_say(source, epoch, sequence);
+    for (uint64_t back = 1; out->occurred_ms != 0 && back <= LATE_MOST && back < sequence;
+         back++) {
         const struct update before = update_say(source, epoch, sequence - back);
-        late = before.sku == update.sku && before.location == update.location &&
-               update.occurred_ms != 0 && before.occurred_ms > update.occurred_ms;
+        if (before.sku != out->sku || before.location != out->location) {
+            continue;
+        }
+        if (before.absolute && before.occurred_ms > out->occurred_ms) {
+            return false;
+        }
+        if (!before.absolute && out->absolute && before.occurred_ms >= out->occurred_ms) {
+            out->quantity += before.quantity;
+        }
     }
-    return late;
+    return true;
 }
 
 static void update_make(const struct sim_source *source, uint64_t sequence,
@@ -200,8 +211,9 @@ bool streamer_row(struct sim_world *world, const struct inventory_movement *move
             if (name.high != movement->request_high) {
                 continue;
             }
-            const struct update said =
-                update_say(&world->sources[i], source.epoch, movement->request_low);
+            struct update said;
+            (void)update_settle(&world->sources[i], source.epoch, movement->request_low,
+                                &said);
             judge_stream(
                 &world->history,
                 &(struct history_stream){
@@ -408,7 +420,8 @@ static void source_send(struct sim_source *source, struct sim_source_slot *slot)
         .first = source->next, .last = source->next + count - 1, .parts = slot->parts};
     for (unsigned i = 0; i < count; i++) {
         struct inventory_source_item item;
-        if (update_is_void(source, source->source.epoch, source->next)) {
+        struct update said;
+        if (!update_settle(source, source->source.epoch, source->next, &said)) {
             tell(source, HISTORY_STREAM_VOID, source->next);
         }
         update_make(source, source->next++, &slot->arena, &item);

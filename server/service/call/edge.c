@@ -453,7 +453,8 @@ static void edge_fail_missing(struct edge_one *one)
     if (query->kind == INVENTORY_QUERY_PRODUCT) {
         refusal_missing(&problem, "product_id", "product", query->product_id,
                         "UpsertProduct");
-    } else if (query->kind == INVENTORY_QUERY_HOLD) {
+    } else if (query->kind == INVENTORY_QUERY_HOLD ||
+               query->kind == INVENTORY_QUERY_ORDER) {
         refusal_missing(&problem, "hold_id", "hold", one->named, NULL);
     } else if (one->answer.inventory.missing_location && query->location_count > 0) {
         refusal_missing(&problem, "location_id", "location", query->location_ids[0],

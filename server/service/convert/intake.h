@@ -43,7 +43,12 @@ MUST_USE enum status intake_location(const Souk__V1__Location *location,
                                      struct arena *arena,
                                      struct inventory_location_upsert *out,
                                      struct problem *problem);
+/* Packs a lot and serial numbers; the check of the command validates them. */
+MUST_USE enum status intake_trace(const char *lot, char *const *serials, size_t count,
+                                  struct arena *arena, struct inventory_trace *out,
+                                  struct problem *problem);
 MUST_USE enum status intake_adjustment(const Souk__V1__StockAdjustment *adjustment,
+                                       struct arena *arena,
                                        struct inventory_stock_adjust *out,
                                        struct problem *problem);
 MUST_USE enum status intake_set(const Souk__V1__SetStockRequest *request,
@@ -68,6 +73,12 @@ MUST_USE enum status intake_customer(const struct service *service,
                                      const Souk__V1__Customer *customer,
                                      struct arena *arena, struct customer_upsert *out,
                                      struct problem *problem);
+/* Restricts what intake_customer made to the paths of `mask`, which may be NULL. */
+MUST_USE enum status intake_customer_mask(const struct service *service,
+                                          const Google__Protobuf__FieldMask *mask,
+                                          struct arena *arena,
+                                          struct customer_upsert *upsert,
+                                          struct problem *problem);
 /* The pseudonym of who is meant; of the two ids one is set, the other NULL. */
 MUST_USE enum status intake_person(const struct service *service, const char *customer_id,
                                    const char *visitor_id, struct hash128 *out,

@@ -102,6 +102,7 @@ static const struct intake_path intake_sku_paths[] = {
     {"gtins", SKU_FIELD_GTINS},
     {"aliases", SKU_FIELD_ALIASES},
     {"embedding", SKU_FIELD_EMBEDDING},
+    {"tracking", SKU_FIELD_TRACKING},
     {"sku_id", 0}, /* names the row; written by no update */
     {"*", SKU_FIELDS_ALL},
     {NULL, 0},
@@ -359,6 +360,10 @@ enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMa
     TRY(check_text("sku.unit", sku->unit, INVENTORY_ID_BYTES_MAX, &plain->unit, problem));
     plain->state = (enum sku_state)sku->state;
     plain->unit_exponent = sku->unit_exponent;
+    if (out->update_mask == SKU_FIELDS_ALL ||
+        (out->update_mask & SKU_FIELD_TRACKING) != 0) {
+        plain->tracking = (enum sku_tracking)sku->tracking;
+    }
     TRY(intake_money("sku.price", sku->price, &plain->price, problem));
     TRY(intake_money("sku.cost", sku->cost, &plain->cost, problem));
     TRY(intake_sku_lists(sku, out->attributes_max, arena, plain, problem));

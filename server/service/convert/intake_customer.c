@@ -103,6 +103,66 @@ enum status intake_customer(const struct service *service,
     return STATUS_OK;
 }
 
+enum {
+    CUSTOMER_PATH_ATTRIBUTES = 1,
+    CUSTOMER_PATH_PERSONALIZATION = 2,
+    CUSTOMER_PATH_EVIDENCE = 4,
+    CUSTOMER_PATH_CONSENT = CUSTOMER_PATH_PERSONALIZATION | CUSTOMER_PATH_EVIDENCE,
+    CUSTOMER_PATH_ALL = 8,
+};
+
+static enum status intake_customer_path(const char *path, unsigned *fields,
+                                        struct problem *problem)
+{
+    static const struct {
+        const char *path;
+        unsigned fields;
+    } known[] = {
+        {"*", CUSTOMER_PATH_ALL},
+        {"customer_id", 0},
+        {"attributes", CUSTOMER_PATH_ATTRIBUTES},
+        {"consent", CUSTOMER_PATH_CONSENT},
+        {"consent.personalization_withdrawn", CUSTOMER_PATH_PERSONALIZATION},
+        {"consent.evidence_withdrawn", CUSTOMER_PATH_EVIDENCE},
+    };
+    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
+        if (strcmp(path, known[i].path) == 0) {
+            *fields |= known[i].fields;
+            return STATUS_OK;
+        }
+    }
+    return intake_attribute_path(path) != NULL
+               ? STATUS_OK
+               : problem_set(problem, STATUS_INVALID, "update_mask",
+                             "update_mask: '%.40s' is not a field that can be written",
+                             path);
+}
+
+enum status intake_customer_mask(const struct service *service,
+                                 const Google__Protobuf__FieldMask *mask,
+                                 struct arena *arena, struct customer_upsert *upsert,
+                                 struct problem *problem)
+{
+    unsigned fields = 0;
+    for (size_t i = 0; mask != NULL && i < mask->n_paths; i++) {
+        TRY(intake_customer_path(mask->paths[i], &fields, problem));
+    }
+    if (mask == NULL || (fields & CUSTOMER_PATH_ALL) != 0) {
+        return STATUS_OK;
+    }
+    /* Elsewhere a missing value clears its field, which here would grant consent by omission. */
+    if ((fields & CUSTOMER_PATH_CONSENT) != 0 && upsert->consent_kept) {
+        return problem_set(problem, STATUS_INVALID, "customer.consent",
+                           "customer.consent: required when update_mask names it");
+    }
+    upsert->merges = (fields & CUSTOMER_PATH_ATTRIBUTES) == 0;
+    upsert->personalization_kept = (fields & CUSTOMER_PATH_PERSONALIZATION) == 0;
+    upsert->evidence_kept = (fields & CUSTOMER_PATH_EVIDENCE) == 0;
+    TRY(intake_merged_names(mask, arena, &upsert->merged_names, &upsert->merged_count,
+                            problem));
+    return service_require_level(service, FEATURE_LEVEL_2, "update_mask", problem);
+}
+
 enum status intake_person(const struct service *service, const char *customer_id,
                           const char *visitor_id, struct hash128 *out,
                           struct problem *problem)

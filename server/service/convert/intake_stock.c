@@ -13,10 +13,36 @@
 
 /* --- Stock ------------------------------------------------------------------------- */
 
-enum status intake_adjustment(const Souk__V1__StockAdjustment *adjustment,
-                              struct inventory_stock_adjust *out, struct problem *problem)
+enum status intake_trace(const char *lot, char *const *serials, size_t count,
+                         struct arena *arena, struct inventory_trace *out,
+                         struct problem *problem)
 {
-    int64_t occurred_ms;
+    size_t size = 0;
+    char *list;
+    *out = (struct inventory_trace){.lot = slice_from_string(lot)};
+    if (count == 0) {
+        return STATUS_OK;
+    }
+    for (size_t i = 0; i < count; i++) {
+        size += strlen(serials[i]) + 1;
+    }
+    list = arena_alloc(arena, size);
+    if (list == NULL) {
+        return intake_memory(problem);
+    }
+    out->serials = slice_of(list, size);
+    for (size_t i = 0; i < count; i++) {
+        size = strlen(serials[i]) + 1;
+        memcpy(list, serials[i], size);
+        list += size;
+    }
+    return STATUS_OK;
+}
+
+enum status intake_adjustment(const Souk__V1__StockAdjustment *adjustment,
+                              struct arena *arena, struct inventory_stock_adjust *out,
+                              struct problem *problem)
+{
     *out = (struct inventory_stock_adjust){0};
     if (adjustment == NULL) {
         return problem_set(problem, STATUS_INVALID, "adjustment", "adjustment: missing");
@@ -28,7 +54,7 @@ enum status intake_adjustment(const Souk__V1__StockAdjustment *adjustment,
                    INVENTORY_REFERENCE_BYTES_MAX, &out->reference, problem));
     if (adjustment->occurred_time != NULL) {
         TRY(check_time("adjustment.occurred_time", adjustment->occurred_time,
-                       &occurred_ms, problem));
+                       &out->occurred_ms, problem));
     }
     if (adjustment->quantity == 0) {
         return problem_set(problem, STATUS_INVALID, "adjustment.quantity",
@@ -47,7 +73,8 @@ enum status intake_adjustment(const Souk__V1__StockAdjustment *adjustment,
     }
     out->delta = adjustment->quantity;
     out->reason = (enum stock_reason)adjustment->reason;
-    return STATUS_OK;
+    return intake_trace(adjustment->lot, adjustment->serials, adjustment->n_serials,
+                        arena, &out->trace, problem);
 }
 
 /* The new value of one bucket. */
@@ -109,7 +136,6 @@ static enum status intake_set_buckets(const Souk__V1__SetStockRequest *request,
 enum status intake_move(const Souk__V1__MoveStockRequest *request,
                         struct inventory_stock_move *out, struct problem *problem)
 {
-    int64_t occurred_ms;
     *out = (struct inventory_stock_move){.quantity = request->quantity};
     TRY(check_id("sku_id", request->sku_id, &out->sku_id, problem));
     TRY(check_id("from_location_id", request->from_location_id, &out->location_id,
@@ -119,7 +145,8 @@ enum status intake_move(const Souk__V1__MoveStockRequest *request,
     TRY(check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &out->reference, problem));
     if (request->occurred_time != NULL) {
-        TRY(check_time("occurred_time", request->occurred_time, &occurred_ms, problem));
+        TRY(check_time("occurred_time", request->occurred_time, &out->occurred_ms,
+                       problem));
     }
     if ((unsigned)request->reason >= STOCK_REASON_HOLD) {
         return problem_set(problem, STATUS_INVALID, "reason",
@@ -139,14 +166,14 @@ enum status intake_move(const Souk__V1__MoveStockRequest *request,
 enum status intake_set(const Souk__V1__SetStockRequest *request,
                        struct inventory_stock_set *out, struct problem *problem)
 {
-    int64_t occurred_ms;
     *out = (struct inventory_stock_set){0};
     TRY(check_id("sku_id", request->sku_id, &out->sku_id, problem));
     TRY(check_id("location_id", request->location_id, &out->location_id, problem));
     TRY(check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &out->reference, problem));
     if (request->occurred_time != NULL) {
-        TRY(check_time("occurred_time", request->occurred_time, &occurred_ms, problem));
+        TRY(check_time("occurred_time", request->occurred_time, &out->occurred_ms,
+                       problem));
     }
     if ((unsigned)request->reason >= STOCK_REASON_HOLD) {
         return problem_set(problem, STATUS_INVALID, "reason",
@@ -172,9 +199,9 @@ enum status intake_set(const Souk__V1__SetStockRequest *request,
 static enum status intake_line(const Souk__V1__HoldLine *line, size_t index,
                                struct inventory_hold_line *out, struct problem *problem)
 {
+    *out = (struct inventory_hold_line){.quantity = line->quantity};
     TRY(check_id_at((struct check_place){"lines", index, ".sku_id"}, line->sku_id,
                     &out->sku_id, problem));
-    out->location_id = slice_of(NULL, 0);
     if (line->location_id[0] != '\0') {
         TRY(check_id_at((struct check_place){"lines", index, ".location_id"},
                         line->location_id, &out->location_id, problem));
@@ -185,9 +212,6 @@ static enum status intake_line(const Souk__V1__HoldLine *line, size_t index,
         return problem_set(problem, STATUS_INVALID, field, "%s: must be greater than 0",
                            field);
     }
-    out->quantity = line->quantity;
-    out->granted = 0;
-    out->fulfilled = false;
     return STATUS_OK;
 }
 
@@ -255,6 +279,7 @@ enum status intake_hold(const Souk__V1__CreateHoldRequest *request,
                     ? HOLD_MODE_BEST_EFFORT
                     : HOLD_MODE_ALL_OR_NOTHING,
         .allow_backorder = request->allow_backorder,
+        .allow_split = request->allow_split,
         .ttl_ms = settings->hold_ttl_default_s * 1000,
         .life_max_ms = life_max_ms,
         .owner_holds_max = (uint32_t)settings->owner_holds_max,

@@ -115,6 +115,14 @@ void refusal_names_of_command(const struct inventory_command *command, uint32_t 
     case INVENTORY_HOLD_COMMIT:
         out->of_line = command->hold_change.line_count > 0;
         return;
+    case INVENTORY_ORDER_CHANGE:
+        out->of_line = true;
+        if (line < command->order.item_count) {
+            out->sku_id = command->order.items[line].sku_id;
+            out->location_id = command->order.items[line].location_id;
+            out->to_location_id = command->order.items[line].to_location_id;
+        }
+        return;
     default: /* the service of any other kind supplies its own names */
         return;
     }
@@ -184,7 +192,7 @@ void refusal_of_outcome(const struct inventory_outcome *outcome,
     hold = strcmp(leaf, "hold_id") == 0;
     quantity = strcmp(leaf, "quantity") == 0;
     etag = strcmp(leaf, "etag") == 0;
-    if (names->of_line && (sku || location || quantity)) {
+    if (names->of_line && (sku || location || to_location || quantity)) {
         snprintf(field, sizeof field, "lines[%u].%.32s", outcome->line, leaf);
     } else if (location && names->plain) {
         snprintf(field, sizeof field, "from_location_id");

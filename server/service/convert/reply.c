@@ -193,6 +193,7 @@ Souk__V1__Sku *reply_sku(struct reply *reply, const struct inventory_sku *sku)
     message->cost = reply_money(reply, &sku->cost);
     message->unit = reply_text(reply, sku->unit);
     message->unit_exponent = sku->unit_exponent;
+    message->tracking = (Souk__V1__SkuTracking)sku->tracking;
     message->options =
         reply_attributes(reply, sku->options, sku->option_count, &message->n_options);
     message->gtins = reply_texts(reply, sku->gtins, sku->gtin_count, &message->n_gtins);
@@ -342,6 +343,11 @@ Souk__V1__Hold *reply_hold(struct reply *reply, const struct inventory_hold *hol
         line->quantity = hold->lines[i].quantity;
         line->granted = hold->lines[i].granted;
         line->fulfilled = hold->lines[i].fulfilled;
+        line->shipped = inventory_line_shipped(&hold->lines[i]);
+        line->cancelled = inventory_line_cancelled(&hold->lines[i], hold->state);
+        line->returned = hold->lines[i].returned;
+        line->backordered = hold->lines[i].backordered;
+        line->missing = hold->lines[i].missing;
     }
     message->create_time = reply_time(reply, hold->create_ms);
     message->expire_time = reply_time(reply, hold->expire_ms);
@@ -366,6 +372,22 @@ static void reply_leg(struct reply *reply, const struct inventory_leg *leg,
     message->to_location_id = reply_text(reply, leg->location_id);
     message->to_before = before;
     message->to_after = after;
+}
+
+static void reply_trace(struct reply *reply, const struct inventory_trace *trace,
+                        Souk__V1__Movement *message)
+{
+    size_t count = 0;
+    message->lot = reply_text(reply, trace->lot);
+    for (struct slice rest = trace->serials; rest.size > 0; count++) {
+        (void)inventory_serial_next(&rest);
+    }
+    message->serials =
+        count > 0 ? reply_alloc(reply, count * sizeof *message->serials) : NULL;
+    for (struct slice rest = trace->serials; rest.size > 0 && message->serials != NULL;) {
+        message->serials[message->n_serials++] =
+            reply_text(reply, inventory_serial_next(&rest));
+    }
 }
 
 Souk__V1__Movement *reply_movement(struct reply *reply,
@@ -393,6 +415,8 @@ Souk__V1__Movement *reply_movement(struct reply *reply,
     message->shard_id = movement->position.shard_id;
     message->log_index = movement->position.index;
     message->log_sub = movement->position.sub;
+    message->occurred_time = reply_time(reply, movement->occurred_ms);
+    reply_trace(reply, &movement->trace, message);
     if (movement->to.location_id.size > 0) {
         reply_leg(reply, &movement->to, message);
     }

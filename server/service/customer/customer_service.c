@@ -67,6 +67,8 @@ static enum status customer_encode(struct edge_one *one,
                       problem));
     TRY(intake_customer(one->edge.service, request->customer, one->edge.arena,
                         &command.upsert, problem));
+    TRY(intake_customer_mask(one->edge.service, request->update_mask, one->edge.arena,
+                             &command.upsert, problem));
     TRY(customer_upsert_check(&command.upsert, problem));
     *out_hash = customer_hash(command.upsert.customer);
     return customer_log(one, &command, &identity, *out_hash,

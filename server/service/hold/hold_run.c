@@ -6,6 +6,10 @@
 #include "shard/base/hash.h"
 #include "shard/replica/command.h"
 
+enum {
+    HOLD_RUN_RETRY_US_MIN = 200000,
+};
+
 static void hold_run_step(struct hold_run *run);
 
 void hold_run_init(struct hold_run *run, struct service *service, struct arena *arena,
@@ -156,6 +160,44 @@ static void hold_run_propose(struct hold_run *run,
     }
 }
 
+/* How long the command waits for other shards; NULL if it never does. */
+static int64_t *hold_run_prepare_ms(struct inventory_command *command)
+{
+    switch ((unsigned)command->kind) {
+    case INVENTORY_HOLD_CREATE:
+        return &command->hold_create.prepare_ms;
+    case INVENTORY_HOLD_COMMIT:
+    case INVENTORY_HOLD_FULFIL:
+        return &command->hold_change.prepare_ms;
+    case INVENTORY_ORDER_CHANGE:
+    case INVENTORY_HOLD_MERGE:
+        return &command->order.prepare_ms;
+    default:
+        return NULL;
+    }
+}
+
+/* A further attempt gives up in time to say so. Otherwise a client that retries until its
+ * deadline would trade a definite refusal for an unknown outcome. */
+static void hold_run_attempt(struct hold_run *run)
+{
+    uint64_t now_us = service_now().monotonic_us;
+    uint64_t left_us = run->deadline_us > now_us ? run->deadline_us - now_us : 0;
+    int64_t *prepare_ms = hold_run_prepare_ms(&run->command);
+    if (run->outcome.inventory.next_attempt != 0 && run->deadline_us != 0 &&
+        prepare_ms != NULL) {
+        if (left_us < HOLD_RUN_RETRY_US_MIN) {
+            hold_run_end(run, STATUS_OK);
+            return;
+        }
+        if ((uint64_t)*prepare_ms > left_us / 2000) {
+            *prepare_ms = (int64_t)(left_us / 2000);
+        }
+    }
+    run->command.identity.attempt = run->flow.attempt;
+    hold_run_propose(run, &run->command);
+}
+
 static void hold_run_wait(struct hold_run *run)
 {
     uint64_t now_us = service_now().monotonic_us;
@@ -202,8 +244,7 @@ static void hold_run_step(struct hold_run *run)
     run->timer.fire = hold_run_pause_over;
     switch (run->flow.step) {
     case HOLD_STEP_PROPOSE:
-        run->command.identity.attempt = run->flow.attempt;
-        hold_run_propose(run, &run->command);
+        hold_run_attempt(run);
         break;
     case HOLD_STEP_WAIT:
         hold_run_wait(run);

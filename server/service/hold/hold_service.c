@@ -6,17 +6,13 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
+#include "server/service/hold/hold_change.h"
 #include "server/service/hold/hold_many.h"
 #include "server/service/hold/hold_run.h"
 #include "server/service/hold/hold_substitutes.h"
 #include "server/service/watch/watch_run.h"
 
 /* --- On the way ---------------------------------------------------------------------- */
-
-struct hold_one {
-    struct edge_one *one;
-    struct hold_run run;
-};
 
 static void hold_one_ended(struct hold_run *run)
 {
@@ -29,9 +25,8 @@ static void hold_one_ended(struct hold_run *run)
     edge_command_ended(one);
 }
 
-/* edge_propose_sku, with what follows it. */
-static void hold_propose(struct edge_one *one, struct inventory_command *command,
-                         edge_finish *finish)
+void hold_propose(struct edge_one *one, struct inventory_command *command,
+                  edge_finish *finish)
 {
     struct edge *edge = &one->edge;
     struct hold_one *held = arena_alloc(edge->arena, sizeof *held);
@@ -95,35 +90,42 @@ static void hold_create(struct rpc_call *rpc, const Souk__V1__CreateHoldRequest 
 
 /* --- Changing ---------------------------------------------------------------------- */
 
-/* What the five changes have in common; the responses differ in their type alone. */
-static struct edge_one *hold_change_begin(struct rpc_call *rpc, struct service *service,
-                                          struct inventory_command *command,
-                                          const char *request_id,
-                                          const Google__Protobuf__Timestamp *request_time,
-                                          const char *hold_id)
+enum status hold_id_take(const char *field, const char *text,
+                         struct inventory_hold_id *out, struct problem *problem)
+{
+    struct slice id;
+    TRY(check_plain_id(field, text, &id, problem));
+    return inventory_hold_id_parse(id, out) == STATUS_OK
+               ? STATUS_OK
+               : refusal_missing(problem, field, "hold", id, NULL);
+}
+
+struct edge_one *hold_change_begin(struct rpc_call *rpc, struct service *service,
+                                   struct inventory_command *command,
+                                   const char *request_id,
+                                   const Google__Protobuf__Timestamp *request_time,
+                                   const char *hold_id)
 {
     struct edge_one *one = edge_one_new(service, rpc, NULL);
-    struct slice id;
+    bool order =
+        command->kind == INVENTORY_ORDER_CHANGE || command->kind == INVENTORY_HOLD_MERGE;
     struct problem problem;
     if (one == NULL) {
         return NULL;
     }
     if (edge_identity(&one->edge, request_id, request_time, &command->identity,
                       &problem) != STATUS_OK ||
-        check_plain_id("hold_id", hold_id, &id, &problem) != STATUS_OK) {
+        hold_id_take("hold_id", hold_id,
+                     order ? &command->order.hold_id : &command->hold_change.hold_id,
+                     &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem);
         return NULL;
     }
-    if (inventory_hold_id_parse(id, &command->hold_change.hold_id) != STATUS_OK) {
-        refusal_missing(&problem, "hold_id", "hold", id, NULL);
-        edge_fail(&one->edge, &problem);
-        return NULL;
-    }
-    one->named = id;
+    one->named = slice_from_string(hold_id);
     return one;
 }
 
-static Souk__V1__Hold *hold_changed(struct edge_one *one, Souk__V1__ReadStamp **out_stamp)
+Souk__V1__Hold *hold_changed(struct edge_one *one, Souk__V1__ReadStamp **out_stamp)
 {
     const struct inventory_outcome *outcome = &one->outcome->inventory;
     struct reply reply = {.arena = one->edge.arena};
@@ -137,40 +139,19 @@ static Souk__V1__Hold *hold_changed(struct edge_one *one, Souk__V1__ReadStamp **
     return hold;
 }
 
-#define HOLD_CHANGE(name, Name, NAME)                                                    \
-    static void hold_##name##_done(struct edge_one *one)                                 \
-    {                                                                                    \
-        Souk__V1__##Name##HoldResponse response =                                        \
-            SOUK__V1__##NAME##_HOLD_RESPONSE__INIT;                                      \
-        const struct hold_one *held = one->user;                                         \
-        response.hold = hold_changed(one, &response.stamp);                              \
-        response.pending_shards = (uint64_t *)(uintptr_t)held->run.pending_shards;       \
-        response.n_pending_shards = held->run.pending_count;                             \
-        if (response.hold != NULL) {                                                     \
-            souk__v1__hold_service__##name##_hold__reply(one->edge.rpc, &response);      \
-        }                                                                                \
-    }
+HOLD_CHANGE_REPLY(extend_hold, ExtendHold, EXTEND_HOLD)
+HOLD_CHANGE_REPLY(release_hold, ReleaseHold, RELEASE_HOLD)
 
-#define HOLD_CHANGE_HANDLER(name, Name, kind_)                                           \
-    static void hold_##name(struct rpc_call *rpc,                                        \
-                            const Souk__V1__##Name##HoldRequest *request, void *context) \
-    {                                                                                    \
-        struct inventory_command command = {.kind = kind_};                              \
-        struct edge_one *one =                                                           \
-            hold_change_begin(rpc, context, &command, request->request_id,               \
-                              request->request_time, request->hold_id);                  \
-        if (one != NULL) {                                                               \
-            hold_propose(one, &command, hold_##name##_done);                             \
-        }                                                                                \
+static void hold_release(struct rpc_call *rpc,
+                         const Souk__V1__ReleaseHoldRequest *request, void *context)
+{
+    struct inventory_command command = {.kind = INVENTORY_HOLD_RELEASE};
+    struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
+                                             request->request_time, request->hold_id);
+    if (one != NULL) {
+        hold_propose(one, &command, release_hold_done);
     }
-
-HOLD_CHANGE(extend, Extend, EXTEND)
-HOLD_CHANGE(release, Release, RELEASE)
-HOLD_CHANGE(fulfil, Fulfil, FULFIL)
-HOLD_CHANGE(cancel, Cancel, CANCEL)
-HOLD_CHANGE_HANDLER(release, Release, INVENTORY_HOLD_RELEASE)
-HOLD_CHANGE_HANDLER(fulfil, Fulfil, INVENTORY_HOLD_FULFIL)
-HOLD_CHANGE_HANDLER(cancel, Cancel, INVENTORY_HOLD_CANCEL)
+}
 
 static void hold_commit_done(struct edge_one *one)
 {
@@ -255,6 +236,7 @@ static void hold_commit(struct rpc_call *rpc, const Souk__V1__CommitHoldRequest 
     change->retake = request->late_commit == SOUK__V1__LATE_COMMIT__LATE_COMMIT_RETAKE;
     change->prepare_ms = service->settings->hold_prepare_ms;
     change->whole = true;
+    change->require_stock = request->require_stock;
     one->refused = hold_commit_refused;
     hold_propose(one, &command, hold_commit_done);
 }
@@ -284,7 +266,7 @@ static void hold_extend(struct rpc_call *rpc, const Souk__V1__ExtendHoldRequest 
             return;
         }
     }
-    hold_propose(one, &command, hold_extend_done);
+    hold_propose(one, &command, extend_hold_done);
 }
 
 /* --- Reading ----------------------------------------------------------------------- */
@@ -402,8 +384,11 @@ void hold_service_register(struct service *service, struct rpc_server *server)
         .extend_hold = hold_extend,
         .commit_hold = hold_commit,
         .release_hold = hold_release,
-        .fulfil_hold = hold_fulfil,
-        .cancel_hold = hold_cancel,
+        .fulfil_hold = order_service_fulfil,
+        .cancel_hold = order_service_cancel,
+        .edit_hold = order_service_edit,
+        .return_hold = order_service_return,
+        .merge_holds = order_service_merge,
         .stream_holds = {.open = hold_stream_open,
                          .message = hold_stream_message,
                          .events = {.half_close = hold_stream_half_close,

@@ -8,6 +8,7 @@
 #include "proto/rpc/rpc_message.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/check.h"
+#include "server/service/convert/intake.h"
 #include "server/service/convert/refusal.h"
 #include "server/service/ingest/source_names.h"
 #include "server/service/ingest/source_run.h"
@@ -42,8 +43,29 @@ static enum status source_take_change(const Souk__V1__StockUpdate *update,
                        "change: quantity or delta is required");
 }
 
+static enum status source_take_trace(const struct service *service,
+                                     const Souk__V1__StockUpdate *update,
+                                     struct arena *arena,
+                                     struct inventory_source_item *out,
+                                     struct problem *problem)
+{
+    TRY(intake_trace(update->lot, update->serials, update->n_serials, arena, &out->trace,
+                     problem));
+    if (!inventory_trace_given(&out->trace)) {
+        return STATUS_OK;
+    }
+    if (update->change_case != SOUK__V1__STOCK_UPDATE__CHANGE_DELTA) {
+        return problem_set(problem, STATUS_INVALID, "lot",
+                           "lot and serials describe a delta, not an absolute quantity");
+    }
+    TRY(inventory_trace_check(&out->trace, out->quantity, problem));
+    return service_require_level(service, FEATURE_LEVEL_2, "a lot or serial number",
+                                 problem);
+}
+
 static enum status source_take_update(const struct service *service,
                                       const Souk__V1__StockUpdate *update,
+                                      struct arena *arena,
                                       struct inventory_source_item *out,
                                       struct problem *problem)
 {
@@ -72,7 +94,19 @@ static enum status source_take_update(const struct service *service,
     out->bucket =
         update->bucket == 0 ? STOCK_BUCKET_ON_HAND : (enum stock_bucket)update->bucket;
     out->reason = (enum stock_reason)update->reason;
-    return STATUS_OK;
+    return source_take_trace(service, update, arena, out, problem);
+}
+
+/* Repeats the intake of an update that failed, to say why. */
+static bool source_update_faulty(const struct service *service,
+                                 const Souk__V1__StockUpdate *update, struct problem *out)
+{
+    struct inventory_source_item item = {.quantity = 0};
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    enum status status = source_take_update(service, update, &arena, &item, out);
+    arena_close(&arena);
+    return status != STATUS_OK;
 }
 
 /* --- A message into commands ----------------------------------------------------------- */
@@ -94,7 +128,8 @@ static void source_cut_update(struct source_cut *cut, const Souk__V1__StockUpdat
     struct problem problem;
     struct slice key = slice_from_string(update->sku_id);
     *item = (struct inventory_source_item){.quantity = 0};
-    if (source_take_update(cut->intake->service, update, item, &problem) != STATUS_OK) {
+    if (source_take_update(cut->intake->service, update, cut->arena, item, &problem) !=
+        STATUS_OK) {
         *item = (struct inventory_source_item){.quantity = 0}; /* without ids: refused */
         key.size = key.size < INVENTORY_ID_BYTES_MAX ? key.size : INVENTORY_ID_BYTES_MAX;
     }
@@ -313,10 +348,8 @@ void source_message_explain(const struct source_message *message,
                                         .sku_id = slice_from_string(update->sku_id),
                                         .location_id =
                                             slice_from_string(update->location_id)};
-    struct inventory_source_item item = {.quantity = 0};
     if (failure->status == STATUS_INVALID &&
-        source_take_update(source_run_service(message->run), update, &item, out) !=
-            STATUS_OK) {
+        source_update_faulty(source_run_service(message->run), update, out)) {
         return;
     }
     if (failure->status == STATUS_INSUFFICIENT_STOCK && !failure->repeated) {

@@ -67,6 +67,11 @@ static enum status check_question_take(struct edge *edge,
     out->locations_known = true;
     out->location_count = (uint32_t)request->n_location_ids;
     out->demand.allow_backorder = request->allow_backorder;
+    out->demand.allow_split = request->allow_split;
+    if (request->allow_split) {
+        TRY(service_require_level(edge->service, FEATURE_LEVEL_2, "allow_split",
+                                  problem));
+    }
     TRY(intake_near(request->near, &near, problem));
     out->near_latitude_e7 = near.latitude_e7;
     out->near_longitude_e7 = near.longitude_e7;

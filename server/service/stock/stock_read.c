@@ -271,6 +271,25 @@ static void stock_listed_movements(struct edge_list *list)
     souk__v1__stock_service__list_movements__reply(list->edge.rpc, &response);
 }
 
+static enum status stock_movements_traced(const struct service *service,
+                                          const Souk__V1__ListMovementsRequest *request,
+                                          struct stock_subject *subject,
+                                          struct problem *problem)
+{
+    struct inventory_movements_wanted *wanted = &subject->wanted;
+    TRY(check_text("lot", request->lot, INVENTORY_REFERENCE_BYTES_MAX, &wanted->lot,
+                   problem));
+    TRY(check_text("serial", request->serial, INVENTORY_REFERENCE_BYTES_MAX,
+                   &wanted->serial, problem));
+    if (wanted->lot.size == 0 && wanted->serial.size == 0) {
+        return STATUS_OK;
+    }
+    subject->fingerprint ^=
+        hash64(wanted->serial, hash64(wanted->lot, service->map->hash_seed));
+    return service_require_level(service, FEATURE_LEVEL_2, "selecting by lot or serial",
+                                 problem);
+}
+
 /* Time, reference and SKUs that are gone, which a page token is bound to as well. */
 static enum status stock_movements_wanted(const Souk__V1__ListMovementsRequest *request,
                                           uint64_t seed, struct stock_subject *subject,
@@ -313,6 +332,8 @@ void stock_list_movements(struct rpc_call *rpc,
     }
     if (stock_subject_make(list, request->sku_id, request->location_id, &subject,
                            &problem) != STATUS_OK ||
+        stock_movements_traced(list->edge.service, request, subject, &problem) !=
+            STATUS_OK ||
         stock_movements_wanted(request, list->edge.service->map->hash_seed, subject,
                                &problem) != STATUS_OK) {
         edge_fail(&list->edge, &problem);

@@ -18,6 +18,7 @@ static void stock_adjusted(struct edge_one *one)
     struct reply reply = {.arena = one->edge.arena};
     Souk__V1__AdjustStockResponse response = SOUK__V1__ADJUST_STOCK_RESPONSE__INIT;
     response.level = outcome->has_level ? reply_level(&reply, &outcome->level) : NULL;
+    response.superseded = outcome->superseded;
     response.stamp = reply_stamp(&reply, &one->call.stamp);
     if (reply.failed) {
         edge_fail_memory(&one->edge);
@@ -36,7 +37,8 @@ static enum status stock_intake_adjust(struct edge *edge,
     TRY(rpc_message_fault(&request->base, problem));
     TRY(edge_identity(edge, request->request_id, request->request_time, &out->identity,
                       problem));
-    return intake_adjustment(request->adjustment, &out->stock_adjust, problem);
+    return intake_adjustment(request->adjustment, edge->arena, &out->stock_adjust,
+                             problem);
 }
 
 static void stock_adjust(struct rpc_call *rpc,
@@ -81,6 +83,7 @@ static void stock_batch_adjusted(struct edge_many *many)
         }
         if (item->outcome != NULL) {
             results[i].replayed = item->outcome->inventory.replayed;
+            results[i].superseded = item->outcome->inventory.superseded;
             results[i].level = item->outcome->inventory.has_level
                                    ? reply_level(&reply, &item->outcome->inventory.level)
                                    : NULL;
@@ -135,6 +138,7 @@ static void stock_written(struct edge_one *one)
     struct reply reply = {.arena = one->edge.arena};
     Souk__V1__SetStockResponse response = SOUK__V1__SET_STOCK_RESPONSE__INIT;
     response.level = outcome->has_level ? reply_level(&reply, &outcome->level) : NULL;
+    response.superseded = outcome->superseded;
     response.stamp = reply_stamp(&reply, &one->call.stamp);
     if (reply.failed) {
         edge_fail_memory(&one->edge);
@@ -172,6 +176,7 @@ static void stock_moved(struct edge_one *one)
     response.from_level = reply_level(&reply, &outcome->level);
     response.to_level = outcome->has_level_to ? reply_level(&reply, &outcome->level_to)
                                               : response.from_level;
+    response.superseded = outcome->superseded;
     response.stamp = reply_stamp(&reply, &one->call.stamp);
     if (reply.failed) {
         edge_fail_memory(&one->edge);

@@ -41,6 +41,9 @@ static void catalog_merge(struct inventory_sku *into, const struct inventory_sku
     if (mask & SKU_FIELD_UNIT_EXPONENT) {
         into->unit_exponent = from->unit_exponent;
     }
+    if (from->tracking != SKU_TRACKING_UNSPECIFIED) {
+        into->tracking = from->tracking;
+    }
     if (mask & SKU_FIELD_OPTIONS) {
         into->options = from->options;
         into->option_count = from->option_count;
@@ -115,6 +118,47 @@ static bool catalog_state_allowed(struct inventory *inventory,
     return true;
 }
 
+static bool catalog_level_in_use(const struct level_row *level)
+{
+    return level->buckets[STOCK_BUCKET_ON_HAND] != 0 ||
+           level->buckets[STOCK_BUCKET_HELD] != 0 ||
+           level->buckets[STOCK_BUCKET_COMMITTED] != 0 ||
+           level->buckets[STOCK_BUCKET_DAMAGED] != 0 ||
+           level->buckets[STOCK_BUCKET_QUALITY_CONTROL] != 0 ||
+           level->buckets[STOCK_BUCKET_INCOMING] != 0;
+}
+
+static bool catalog_in_use(struct inventory *inventory, struct sku_row *row)
+{
+    bool in_use = false;
+    hold_expire_sku(inventory, row);
+    for (uint32_t i = 0; i < row->level_count; i++) {
+        in_use = in_use || catalog_level_in_use(row->levels[i]);
+    }
+    return in_use || row->step_pins > 0;
+}
+
+/* What the quantities of a SKU mean cannot change while there are some. Naming the unit of a
+ * SKU that had none changes no meaning. */
+static bool catalog_meaning_kept(struct inventory *inventory, struct sku_row *row,
+                                 const struct inventory_sku *stored,
+                                 const struct inventory_sku *written, uint32_t mask,
+                                 struct inventory_outcome *out)
+{
+    bool unit = (mask & SKU_FIELD_UNIT_EXPONENT &&
+                 written->unit_exponent != stored->unit_exponent) ||
+                (mask & SKU_FIELD_UNIT && stored->unit.size > 0 &&
+                 !slice_equal(written->unit, stored->unit));
+    bool tracking = written->tracking == SKU_TRACKING_UNTRACKED && !row->untracked;
+    if ((unit || tracking) && state_level_2(inventory) &&
+        catalog_in_use(inventory, row)) {
+        outcome_refuse(out, STATUS_SKU_IN_USE,
+                       unit ? INVENTORY_FIELD_UNIT : INVENTORY_FIELD_TRACKING);
+        return false;
+    }
+    return true;
+}
+
 static void catalog_sku_store(struct inventory *inventory, struct sku_row *row,
                               const struct inventory_sku *sku)
 {
@@ -128,6 +172,7 @@ static void catalog_sku_store(struct inventory *inventory, struct sku_row *row,
     row->document_size = document.size;
     inventory->row_bytes += row->document_size;
     row->state = sku->state;
+    row->untracked = sku->tracking == SKU_TRACKING_UNTRACKED;
     row->etag = sku->etag;
     buffer_close(&document);
     state_dirty(inventory, &inventory->dirty_skus, &row->dirty, row->document_size);
@@ -230,7 +275,8 @@ void catalog_sku_upsert(struct inventory *inventory,
             catalog_sku_show(&merged, out);
             return;
         }
-        if (!catalog_state_allowed(inventory, command, mask, row, out)) {
+        if (!catalog_state_allowed(inventory, command, mask, row, out) ||
+            !catalog_meaning_kept(inventory, row, &merged, &written, mask, out)) {
             return;
         }
     }
@@ -256,16 +302,6 @@ void catalog_sku_upsert(struct inventory *inventory,
     out->etag = row->etag;
 }
 
-static bool catalog_level_in_use(const struct level_row *level)
-{
-    return level->buckets[STOCK_BUCKET_ON_HAND] != 0 ||
-           level->buckets[STOCK_BUCKET_HELD] != 0 ||
-           level->buckets[STOCK_BUCKET_COMMITTED] != 0 ||
-           level->buckets[STOCK_BUCKET_DAMAGED] != 0 ||
-           level->buckets[STOCK_BUCKET_QUALITY_CONTROL] != 0 ||
-           level->buckets[STOCK_BUCKET_INCOMING] != 0;
-}
-
 void catalog_sku_delete(struct inventory *inventory,
                         const struct inventory_sku_delete *command,
                         struct inventory_outcome *out)
@@ -287,12 +323,9 @@ void catalog_sku_delete(struct inventory *inventory,
         outcome_refuse(out, STATUS_ETAG_MISMATCH, INVENTORY_FIELD_ETAG);
         return;
     }
-    hold_expire_sku(inventory, row);
-    for (uint32_t i = 0; i < row->level_count; i++) {
-        if (catalog_level_in_use(row->levels[i])) {
-            outcome_refuse(out, STATUS_SKU_IN_USE, INVENTORY_FIELD_SKU_ID);
-            return;
-        }
+    if (catalog_in_use(inventory, row)) {
+        outcome_refuse(out, STATUS_SKU_IN_USE, INVENTORY_FIELD_SKU_ID);
+        return;
     }
     for (uint32_t i = 0; i < row->level_count; i++) {
         level_write(inventory, row->levels[i], nothing, &change);

@@ -17,6 +17,9 @@ void inventory_entry_begin(struct inventory *inventory,
         inventory->log_ms = position->log_ms;
     }
     inventory->dirty_shard = true;
+    if (inventory->indexed_from == 0 && state_level_2(inventory)) {
+        inventory->indexed_from = inventory->movement_count > 0 ? position->index : 1;
+    }
     requests_advance(inventory);
 }
 
@@ -27,6 +30,7 @@ void inventory_entry_end(struct inventory *inventory)
     if (MUTANT(hold_part_expires)) {
         hold_part_mutant(inventory);
     }
+    backorder_fill(inventory);
     hold_forget_old(inventory);
     ledger_block_close(inventory);
     flush_stage(inventory);
@@ -145,6 +149,7 @@ static void apply_decide(struct inventory *inventory,
         INVENTORY_COMMANDS(COMMAND_APPLY)
     }
 #undef COMMAND_APPLY
+    backorder_fill(inventory);
 }
 
 /* Refusals of the range are nobody's decision: another shard may decide otherwise. */

@@ -96,7 +96,7 @@ static bool check_adjust(const struct inventory_stock_adjust *command,
     if (command->delta == 0) {
         return check_refuse(fault, INVENTORY_FIELD_QUANTITY, "quantity", "is 0");
     }
-    return true;
+    return check_trace(&command->trace, command->delta, fault);
 }
 
 static bool check_set(const struct inventory_stock_set *command,
@@ -282,8 +282,8 @@ static bool check_replaces(const struct inventory_hold_create *command,
         fault->line = i;
         if (ids[i].anchor != ids[0].anchor) {
             return check_refuse(fault, INVENTORY_FIELD_REPLACES, "replaces",
-                                "it and the first one lie on different shards, so they "
-                                "cannot go in one decision; release it by itself");
+                                "holds that began with different SKUs cannot be replaced "
+                                "together; combine them with MergeHolds first");
         }
         for (uint32_t k = 0; k < i; k++) {
             if (ids[k].unique == ids[i].unique) {
@@ -306,6 +306,14 @@ static bool check_create(const struct inventory_hold_create *command,
     }
     if (!check_lines(command->lines, command->line_count, fault)) {
         return false;
+    }
+    if (!check_level_2(command->allow_split, "allow_split", fault)) {
+        return false;
+    }
+    if (command->allow_split &&
+        command->line_count > INVENTORY_HOLD_LINES_MAX / INVENTORY_SPLIT_MAX) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "lines",
+                            "at most 625 with allow_split");
     }
     if (command->mode != HOLD_MODE_ALL_OR_NOTHING &&
         command->mode != HOLD_MODE_BEST_EFFORT) {
@@ -362,9 +370,9 @@ static bool check_source_update(const struct inventory_source_update *update,
 }
 
 /* Another shard has made it; an old or damaged log may hold anything. */
-static bool check_message(enum inventory_command_kind kind,
-                          const struct inventory_hold_message *message,
-                          struct check_fault *fault)
+bool check_message(enum inventory_command_kind kind,
+                   const struct inventory_hold_message *message,
+                   struct check_fault *fault)
 {
     bool prepares = kind == INVENTORY_HOLD_PREPARE;
     bool states = kind == INVENTORY_HOLD_STATE;
@@ -463,7 +471,8 @@ static bool check_extend(const struct inventory_hold_change *command,
 static bool check_commit(const struct inventory_hold_change *command,
                          struct check_fault *fault)
 {
-    return check_lines(command->lines, command->line_count, fault);
+    return check_level_2(command->require_stock, "require_stock", fault) &&
+           check_lines(command->lines, command->line_count, fault);
 }
 
 static bool check_tick(const struct inventory_tick *command, struct check_fault *fault)
@@ -565,6 +574,14 @@ const char *check_field_path(enum inventory_field field)
         return "product_id";
     case INVENTORY_FIELD_REPLACES:
         return "replaces";
+    case INVENTORY_FIELD_UNIT:
+        return "sku.unit";
+    case INVENTORY_FIELD_TRACKING:
+        return "sku.tracking";
+    case INVENTORY_FIELD_DONOR:
+        return "from_hold_id";
+    case INVENTORY_FIELD_LINES:
+        return "lines";
     case INVENTORY_FIELD_NONE:
     case INVENTORY_FIELD_OTHER:
         break;

@@ -96,7 +96,8 @@ static bool check_sku_update(const struct inventory_sku_upsert *command,
     }
     if ((command->merged_count > 0 && !known) ||
         (command->update_mask != SKU_FIELDS_NONE &&
-         (command->update_mask & ~(uint32_t)SKU_FIELDS_ALL) != 0)) {
+         (command->update_mask & ~(uint32_t)(SKU_FIELDS_ALL | SKU_FIELD_TRACKING)) !=
+             0)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
                             "names an unknown field");
     }
@@ -158,6 +159,15 @@ bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *f
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.price",
                             "price and cost need a currency of three capitals, no "
                             "negative part, and nanos below 10^9");
+    }
+    if (!check_level_2(sku->tracking != SKU_TRACKING_UNSPECIFIED ||
+                           (command->update_mask & SKU_FIELD_TRACKING) != 0,
+                       "sku.tracking", fault)) {
+        return false;
+    }
+    if ((unsigned)sku->tracking > SKU_TRACKING_UNTRACKED) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.tracking",
+                            "unknown value");
     }
     if (sku->unit_exponent > CHECK_EXPONENT_MAX) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.unit_exponent", "above 9");

@@ -10,6 +10,20 @@ bool check_refuse(struct check_fault *fault, enum inventory_field field, const c
                   const char *message);
 bool check_utf8(struct slice text, size_t bytes_max);
 
+bool check_message(enum inventory_command_kind kind,
+                   const struct inventory_hold_message *message,
+                   struct check_fault *fault);
+
+/* check_order.c */
+/* `units` is how many the movement moves, either way. */
+/* False if the field is used below feature level 2. */
+bool check_level_2(bool used, const char *path, struct check_fault *fault);
+bool check_trace(const struct inventory_trace *trace, int64_t units,
+                 struct check_fault *fault);
+bool check_order(const struct inventory_order *command, struct check_fault *fault);
+bool check_merge(const struct inventory_order *command, struct check_fault *fault);
+bool check_step(const struct inventory_hold_message *message, struct check_fault *fault);
+
 /* check_catalog.c */
 bool check_alias(struct slice identifier, struct slice sku_id, struct check_fault *fault);
 bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *fault);

@@ -117,6 +117,9 @@ static void command_put_sku(struct buffer *out,
         command_put_slices(out, command->merged_names, command->merged_count);
         encode_u8(out, 2 + command->must_exist);
     }
+    if (sku->tracking != SKU_TRACKING_UNSPECIFIED) {
+        encode_u8(out, (uint8_t)sku->tracking);
+    }
 }
 
 static void command_put_product(struct buffer *out,
@@ -169,6 +172,13 @@ static void command_put_set(struct buffer *out, const struct inventory_stock_set
     encode_bytes(out, command->reference);
 }
 
+static void command_put_trace(struct buffer *out, const struct inventory_trace *trace)
+{
+    encode_bytes(out, trace->lot);
+    encode_bytes(out, trace->serials);
+}
+
+/* Fingerprints of stock changes leave out occurred_ms, as they always have. */
 static void command_put_adjust(struct buffer *out,
                                const struct inventory_stock_adjust *command)
 {
@@ -179,6 +189,9 @@ static void command_put_adjust(struct buffer *out,
     encode_u8(out, (uint8_t)command->reason);
     encode_bytes(out, command->reference);
     encode_le64(out, command->etag);
+    if (inventory_trace_given(&command->trace)) {
+        command_put_trace(out, &command->trace);
+    }
 }
 
 static void command_put_move(struct buffer *out,
@@ -254,6 +267,9 @@ static void command_put_create(struct buffer *out,
         encode_zigzag(out, command->near.latitude_e7);
         encode_zigzag(out, command->near.longitude_e7);
     }
+    if (command->allow_split) {
+        encode_bytes(out, slice_from_string("split"));
+    }
 }
 
 static void command_put_change(struct buffer *out,
@@ -270,6 +286,9 @@ static void command_put_change(struct buffer *out,
     }
     if (change->retake) { /* as before there was any */
         encode_u8(out, 1);
+    }
+    if (change->require_stock) {
+        encode_u8(out, 2);
     }
 }
 
@@ -307,6 +326,26 @@ static void command_put_count_close(struct buffer *out,
 {
     encode_bytes(out, command->count_id);
     encode_u8(out, command->discard);
+}
+
+static void command_put_order(struct buffer *out, const struct inventory_order *command)
+{
+    encode_le64(out, command->hold_id.anchor);
+    encode_le64(out, command->hold_id.unique);
+    encode_le64(out, command->donor.anchor);
+    encode_le64(out, command->donor.unique);
+    encode_u8(out, command->close_all);
+    encode_zigzag(out, command->near.latitude_e7);
+    encode_zigzag(out, command->near.longitude_e7);
+    for (uint32_t i = 0; i < command->item_count; i++) {
+        const struct inventory_order_item *item = &command->items[i];
+        encode_u8(out, (uint8_t)item->action);
+        encode_bytes(out, item->sku_id);
+        encode_bytes(out, item->location_id);
+        encode_bytes(out, item->to_location_id);
+        encode_zigzag(out, item->quantity);
+        command_put_trace(out, &item->trace);
+    }
 }
 
 /* For kinds whose outcome is never remembered. */

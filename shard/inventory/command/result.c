@@ -28,6 +28,8 @@
     X(19, QUOTA)                                                                         \
     X(20, CANCELLED)                                                                     \
     X(21, INTERNAL)                                                                      \
+    X(22, SKU_UNTRACKED)                                                                 \
+    X(23, EXCEEDS_ORDER)                                                                 \
     X(40, QUORUM_LOST)                                                                   \
     X(41, REQUEST_ID_EXPIRED)
 
@@ -47,11 +49,14 @@ enum {
     RESULT_PRODUCT = 4,
     RESULT_RETAKEN = 8,
     RESULT_HOLD_LINES = 16, /* a refusal counts lines as the hold does */
-    RESULT_MORE_FLAGS = 31,
+    RESULT_SUPERSEDED = 32,
+    RESULT_MORE_FLAGS = 63,
     RESULT_PENDING = 42, /* in the place of a code: OK, and not decided yet */
     /* of a hold's line */
     RESULT_LINE_FULL = 1,     /* granted what was asked */
     RESULT_LINE_LOCATION = 2, /* the location is the one asked for */
+    RESULT_LINE_BACKORDERED = 4,
+    RESULT_LINE_SPLIT = 8, /* lines were split: SKU and quantity are written out */
 };
 
 uint8_t result_code(enum status status)
@@ -127,6 +132,30 @@ static void result_get_count(struct reader *reader, struct arena *arena,
     count->lost = read_zigzag(reader);
 }
 
+/* `asked` is NULL if the hold's lines are not those of the request. */
+static void result_put_line(struct buffer *out, const struct inventory_hold_line *line,
+                            const struct inventory_hold_line *asked)
+{
+    bool located = asked != NULL && slice_equal(line->location_id, asked->location_id);
+    encode_u8(out, (uint8_t)((line->granted == line->quantity ? RESULT_LINE_FULL : 0) |
+                             (located ? RESULT_LINE_LOCATION : 0) |
+                             (line->backordered > 0 ? RESULT_LINE_BACKORDERED : 0) |
+                             (asked == NULL ? RESULT_LINE_SPLIT : 0)));
+    if (asked == NULL) {
+        encode_bytes(out, line->sku_id);
+        encode_varint(out, (uint64_t)line->quantity);
+    }
+    if (line->granted != line->quantity) {
+        encode_varint(out, (uint64_t)line->granted);
+    }
+    if (!located) {
+        encode_bytes(out, line->location_id);
+    }
+    if (line->backordered > 0) {
+        encode_varint(out, (uint64_t)line->backordered);
+    }
+}
+
 static void result_put_hold(struct buffer *out, const struct inventory_command *command,
                             const struct inventory_hold *hold)
 {
@@ -139,22 +168,9 @@ static void result_put_hold(struct buffer *out, const struct inventory_command *
     encode_zigzag(out, hold->end_ms);
     encode_varint(out, create ? hold->line_count : 0);
     for (uint32_t i = 0; create && i < hold->line_count; i++) {
-        const struct inventory_hold_line *line = &hold->lines[i];
-        const struct inventory_hold_line *asked = &command->hold_create.lines[i];
-        uint8_t flags = 0;
-        if (line->granted == line->quantity) {
-            flags |= RESULT_LINE_FULL;
-        }
-        if (slice_equal(line->location_id, asked->location_id)) {
-            flags |= RESULT_LINE_LOCATION;
-        }
-        encode_u8(out, flags);
-        if (!(flags & RESULT_LINE_FULL)) {
-            encode_varint(out, (uint64_t)line->granted);
-        }
-        if (!(flags & RESULT_LINE_LOCATION)) {
-            encode_bytes(out, line->location_id);
-        }
+        bool split = hold->line_count != command->hold_create.line_count;
+        result_put_line(out, &hold->lines[i],
+                        split ? NULL : &command->hold_create.lines[i]);
     }
 }
 
@@ -177,6 +193,7 @@ void result_encode(struct buffer *out, const struct inventory_command *command,
                   (outcome->has_count ? RESULT_COUNT : 0) |
                   (outcome->has_product ? RESULT_PRODUCT : 0) |
                   (outcome->retaken ? RESULT_RETAKEN : 0) |
+                  (outcome->superseded ? RESULT_SUPERSEDED : 0) |
                   (result_by_hold_lines(command, outcome) ? RESULT_HOLD_LINES : 0));
     uint8_t flags = (uint8_t)((outcome->created ? RESULT_CREATED : 0) |
                               (more != 0 ? RESULT_MORE : 0) |
@@ -233,14 +250,18 @@ static void result_get_lines(struct reader *reader,
         return;
     }
     if (count > reader_left(reader) ||
-        (create && count != command->hold_create.line_count)) {
+        (create && count != command->hold_create.line_count &&
+         !command->hold_create.allow_split)) {
         reader_fail(reader);
         return;
     }
     lines = arena_zalloc(arena, count * sizeof *lines);
     for (uint64_t i = 0; lines != NULL && i < count; i++) {
         uint8_t flags = read_u8(reader);
-        if (create) {
+        if (flags & RESULT_LINE_SPLIT) {
+            lines[i].sku_id = arena_slice(arena, read_bytes(reader));
+            lines[i].quantity = lines[i].granted = (int64_t)read_varint(reader);
+        } else if (create && i < command->hold_create.line_count) {
             const struct inventory_hold_line *asked = &command->hold_create.lines[i];
             lines[i].sku_id = arena_slice(arena, asked->sku_id);
             lines[i].location_id = arena_slice(arena, asked->location_id);
@@ -252,6 +273,9 @@ static void result_get_lines(struct reader *reader,
         }
         if (!(flags & RESULT_LINE_LOCATION)) {
             lines[i].location_id = arena_slice(arena, read_bytes(reader));
+        }
+        if (flags & RESULT_LINE_BACKORDERED) {
+            lines[i].backordered = (int64_t)read_varint(reader);
         }
     }
     if (create || hold->lines == NULL) {
@@ -269,6 +293,7 @@ static void result_before_fulfilment(struct arena *arena, struct inventory_hold 
     hold->line_count = lines != NULL ? hold->line_count : 0;
     for (uint32_t i = 0; i < hold->line_count; i++) {
         lines[i].fulfilled = false;
+        lines[i].shipped = lines[i].cancelled = lines[i].returned = 0;
     }
 }
 
@@ -396,6 +421,7 @@ enum status result_decode(const struct inventory *inventory, struct slice result
     out->has_level_to = more & RESULT_LEVEL_TO;
     out->has_count = more & RESULT_COUNT;
     out->retaken = more & RESULT_RETAKEN;
+    out->superseded = more & RESULT_SUPERSEDED;
     out->created = flags & RESULT_CREATED;
     out->has_level = flags & RESULT_LEVEL;
     out->has_hold = flags & RESULT_HOLD;

@@ -39,6 +39,14 @@ enum status hold_verdict(enum inventory_command_kind kind, enum hold_state state
     return STATUS_INTERNAL;
 }
 
+enum status hold_verdict_held(const struct hold_row *hold)
+{
+    if (hold->state != HOLD_STATE_HELD) {
+        return hold_verdict(INVENTORY_HOLD_EXTEND, state_hold_told(hold));
+    }
+    return hold_busy(hold) || hold->replacer != NULL ? STATUS_STOCK_CONTENDED : STATUS_OK;
+}
+
 /* The state that a call leads to; a hold already there has been there before. */
 static enum hold_state hold_target(enum inventory_command_kind kind)
 {
@@ -68,10 +76,12 @@ void hold_move(struct inventory *inventory, const struct hold_moved *moved,
         .reference = moved->reference,
         .hold_id = moved->id,
         .channel = moved->channel,
+        .keeps_allotments = moved->deducted,
+        .trace = moved->trace,
     };
     int64_t quantity = moved->quantity;
     int64_t buckets[STOCK_BUCKET_COUNT];
-    if (quantity == 0) {
+    if (quantity == 0 || moved->level == NULL) {
         return;
     }
     memcpy(buckets, moved->level->buckets, sizeof buckets);
@@ -83,7 +93,7 @@ void hold_move(struct inventory *inventory, const struct hold_moved *moved,
             level_clip((wide)buckets[STOCK_BUCKET_COMMITTED] + quantity - moved->back);
     } else if (reason == STOCK_REASON_FULFIL) {
         hold_take(&buckets[STOCK_BUCKET_COMMITTED], quantity);
-        hold_take(&buckets[STOCK_BUCKET_ON_HAND], quantity);
+        hold_take(&buckets[STOCK_BUCKET_ON_HAND], moved->deducted ? 0 : quantity);
     } else if (reason == STOCK_REASON_CANCEL) {
         hold_take(&buckets[STOCK_BUCKET_COMMITTED], quantity);
     } else {
@@ -91,6 +101,9 @@ void hold_move(struct inventory *inventory, const struct hold_moved *moved,
         hold_take(&buckets[STOCK_BUCKET_HELD], twice ? 2 * quantity : quantity);
     }
     level_write(inventory, moved->level, buckets, &change);
+    if (state_level_2(inventory)) {
+        backorder_follow(inventory, moved, reason);
+    }
 }
 
 void hold_dirty(struct inventory *inventory, struct hold_row *hold)
@@ -107,13 +120,9 @@ static void hold_move_lines(struct inventory *inventory, struct hold_row *hold,
     for (uint32_t i = 0; i < hold->line_count; i++) {
         const struct hold_line_row *line = &hold->lines[i];
         if (line->level != NULL && line->granted > 0 && !line->remote) {
-            hold_move(inventory,
-                      &(struct hold_moved){.id = hold->id,
-                                           .reference = hold->reference,
-                                           .channel = hold->channel,
-                                           .level = line->level,
-                                           .quantity = hold_line_taken(hold, i),
-                                           .back = line->back},
+            const struct hold_moved moved =
+                hold_line_moved(hold, i, hold_line_taken(hold, i));
+            hold_move(inventory, &moved,
                       line->back == line->granted ? STOCK_REASON_RELEASE : reason);
         }
     }
@@ -168,20 +177,23 @@ void hold_turn(struct inventory *inventory, struct hold_row *hold, enum hold_sta
 
 static bool hold_due(const struct inventory *inventory, const struct hold_row *hold)
 {
-    return (hold->state == HOLD_STATE_HELD || hold->state == HOLD_STATE_TENTATIVE) &&
-           hold->due_ms <= inventory->log_ms && !MUTANT(no_expiry);
+    return hold->due.place != 0 && hold->due_ms <= inventory->log_ms &&
+           !MUTANT(no_expiry);
 }
 
 static void hold_expire(struct inventory *inventory, struct hold_row *hold)
 {
     struct hash128 request_id = inventory->apply.request_id;
     inventory->apply.request_id = (struct hash128){0, 0}; /* the shard's own doing */
-    if (hold->state == HOLD_STATE_TENTATIVE) {
+    if (hold->step != NULL) {
+        order_step_overdue(inventory, hold);
+    } else if (hold->state == HOLD_STATE_TENTATIVE) {
         hold_home_overdue(inventory, hold);
     } else {
         hold_turn(inventory, hold, HOLD_STATE_EXPIRED, STOCK_REASON_EXPIRE);
         inventory->holds_expired++;
     }
+    backorder_fill(inventory); /* before the present command can take the units */
     inventory->apply.request_id = request_id;
 }
 
@@ -231,7 +243,8 @@ void hold_forget_old(struct inventory *inventory)
          i++) {
         struct hold_row *hold = LIST_ENTRY(inventory->ended.next, struct hold_row, ended);
         if (inventory->ended_count <= INVENTORY_ENDED_KEEP_MAX &&
-            inventory->log_ms - hold->end_ms < INVENTORY_ENDED_KEEP_MS) {
+            inventory->log_ms - (hold->kept_ms != 0 ? hold->kept_ms : hold->end_ms) <
+                INVENTORY_ENDED_KEEP_MS) {
             return;
         }
         flush_delete_hold(inventory, hold);
@@ -240,14 +253,6 @@ void hold_forget_old(struct inventory *inventory)
 }
 
 /* --- Partial commits --------------------------------------------------------------------------- */
-
-static struct slice hold_line_location(const struct hold_line_row *line)
-{
-    if (line->remote) {
-        return line->location;
-    }
-    return line->level != NULL ? line->level->location->node.id : slice_of(NULL, 0);
-}
 
 /* Deals what is sold of a SKU out to its lines, in order. False: it is no part of the hold,
  * or there is less of it. */
@@ -285,8 +290,20 @@ bool hold_sell(const struct inventory *inventory, struct hold_row *hold,
     return out->status == STATUS_OK;
 }
 
+void hold_commit_sold(struct inventory *inventory, struct hold_row *hold)
+{
+    hold_turn(inventory, hold, HOLD_STATE_COMMITTED, STOCK_REASON_COMMIT);
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        struct hold_line_row *line = &hold->lines[i];
+        hold->partly = hold->partly || line->back > 0;
+        line->granted -= line->back;
+        line->level = line->granted > 0 ? line->level : NULL; /* as it is loaded */
+        line->back = 0;
+    }
+}
+
 static void hold_commit(struct inventory *inventory, struct hold_row *hold,
-                        const struct inventory_hold_change *command,
+                        const struct inventory_hold_change *command, struct arena *arena,
                         struct inventory_outcome *out)
 {
     bool sold = true;
@@ -296,15 +313,19 @@ static void hold_commit(struct inventory *inventory, struct hold_row *hold,
     for (uint32_t i = 0; sold && i < command->line_count; i++) {
         sold = hold_sell(inventory, hold, &command->lines[i], i, out);
     }
-    if (sold) {
-        hold_turn(inventory, hold, HOLD_STATE_COMMITTED, STOCK_REASON_COMMIT);
-    }
-    for (uint32_t i = 0; i < hold->line_count; i++) {
-        struct hold_line_row *line = &hold->lines[i];
-        hold->partly = hold->partly || (sold && line->back > 0);
-        line->granted -= sold ? line->back : 0;
-        line->level = line->granted > 0 ? line->level : NULL; /* as it is loaded */
-        line->back = 0;
+    if (!sold) {
+        for (uint32_t i = 0; i < hold->line_count; i++) {
+            hold->lines[i].back = 0;
+        }
+    } else if (command->require_stock) {
+        hold_replace_refuse(inventory, hold);
+        order_confirm(inventory, hold, command->prepare_ms, arena, out);
+        if (out->shortage_count > 0) {
+            view_hold(hold, arena, &out->hold);
+            hold_retake_renumber(command, out);
+        }
+    } else {
+        hold_commit_sold(inventory, hold);
     }
 }
 
@@ -379,12 +400,18 @@ bool hold_may_fulfil(struct hold_row *hold, struct inventory_outcome *out)
 static void hold_carry_out(struct inventory *inventory, enum inventory_command_kind kind,
                            struct hold_row *hold,
                            const struct inventory_hold_change *command,
-                           struct inventory_outcome *out)
+                           struct arena *arena, struct inventory_outcome *out)
 {
-    if (kind == INVENTORY_HOLD_EXTEND) {
+    /* A hold that began to ship at feature level 1 finishes that way. */
+    bool begun = hold->home != NULL && hold->home->own_fulfilled;
+    if (hold_busy(hold)) {
+        outcome_refuse(out, STATUS_STOCK_CONTENDED, INVENTORY_FIELD_HOLD_ID);
+    } else if (kind == INVENTORY_HOLD_FULFIL && state_level_2(inventory) && !begun) {
+        order_ship_all(inventory, hold, command->prepare_ms, arena, out);
+    } else if (kind == INVENTORY_HOLD_EXTEND) {
         hold_extend(inventory, hold, command, out);
     } else if (kind == INVENTORY_HOLD_COMMIT) {
-        hold_commit(inventory, hold, command, out);
+        hold_commit(inventory, hold, command, arena, out);
     } else if (kind == INVENTORY_HOLD_RELEASE) {
         hold_turn(inventory, hold, HOLD_STATE_RELEASED, STOCK_REASON_RELEASE);
     } else if (hold->home != NULL) {
@@ -396,28 +423,41 @@ static void hold_carry_out(struct inventory *inventory, enum inventory_command_k
     }
 }
 
-void hold_change(struct inventory *inventory, enum inventory_command_kind kind,
-                 const struct inventory_hold_change *command, struct arena *arena,
-                 struct inventory_outcome *out)
+struct hold_row *hold_open(struct inventory *inventory, struct inventory_hold_id id,
+                           struct slice owner, struct inventory_outcome *out)
 {
-    struct hold_row *hold;
-    if (!state_owns(inventory, command->hold_id.anchor)) {
+    struct hold_row *hold = state_hold_find(inventory, id);
+    if (!state_owns(inventory, id.anchor)) {
         outcome_refuse(out, STATUS_EPOCH_CHANGED, INVENTORY_FIELD_HOLD_ID);
-        return;
+        return NULL;
     }
-    hold = state_hold_find(inventory, command->hold_id);
     if (hold == NULL || state_hold_hidden(hold) ||
-        (command->owner.size != 0 && !slice_equal(command->owner, hold->owner->id))) {
+        (owner.size != 0 && !slice_equal(owner, hold->owner->id))) {
         outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_HOLD_ID);
-        return;
+        return NULL;
     }
     if (hold_due(inventory, hold)) {
         hold_expire(inventory, hold);
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {
-        if (!hold->lines[i].remote) {
-            hold_expire_sku(inventory, hold->lines[i].sku);
+        struct sku_row *sku = hold->lines[i].remote ? NULL : hold->lines[i].sku;
+        if (sku != NULL && sku->deleted && state_level_2(inventory)) {
+            sku = state_sku_find(inventory, sku->node.id); /* as after a restart */
         }
+        if (sku != NULL) {
+            hold_expire_sku(inventory, sku);
+        }
+    }
+    return hold;
+}
+
+void hold_change(struct inventory *inventory, enum inventory_command_kind kind,
+                 const struct inventory_hold_change *command, struct arena *arena,
+                 struct inventory_outcome *out)
+{
+    struct hold_row *hold = hold_open(inventory, command->hold_id, command->owner, out);
+    if (hold == NULL) {
+        return;
     }
     out->status = hold_verdict(kind, state_hold_told(hold));
     if (hold->state == HOLD_STATE_COMMITTED && command->line_count > 0) {
@@ -433,7 +473,7 @@ void hold_change(struct inventory *inventory, enum inventory_command_kind kind,
     } else if (out->status != STATUS_OK) {
         out->field = INVENTORY_FIELD_HOLD_ID;
     } else if (kind == INVENTORY_HOLD_EXTEND || hold->state != hold_target(kind)) {
-        hold_carry_out(inventory, kind, hold, command, out);
+        hold_carry_out(inventory, kind, hold, command, arena, out);
     }
     view_hold(hold, arena, &out->hold);
     out->has_hold = true;

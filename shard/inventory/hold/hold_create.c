@@ -16,7 +16,8 @@ struct hold_group {
     struct level_row *level;
     wide requested;
     int64_t granted;
-    int64_t left; /* of granted, while it is dealt out to lines */
+    struct hold_piece *pieces; /* of granted, while it is dealt out to lines */
+    struct hold_piece only;    /* unless it is split */
     uint32_t first_line;
     bool contended; /* it would fit but for units that are not decided yet */
 };
@@ -96,6 +97,16 @@ static void hold_plan_init(struct hold_plan *plan, uint32_t line_count,
     ASSERT(plan->groups != NULL && plan->slots != NULL && plan->line_groups != NULL);
 }
 
+static bool hold_any_lent(const struct sku_row *sku)
+{
+    for (uint32_t i = 0; i < sku->level_count; i++) {
+        if (sku->levels[i]->lent > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Finds every row, expires what is due on its SKU, and sums the lines into groups. */
 static bool hold_gather(struct inventory *inventory,
                         const struct inventory_hold_create *command,
@@ -113,7 +124,7 @@ static bool hold_gather(struct inventory *inventory,
         if (sku == NULL) {
             return hold_refuse_line(out, STATUS_NOT_FOUND, INVENTORY_FIELD_SKU_ID, i);
         }
-        if (sku->state != SKU_STATE_ACTIVE) {
+        if (sku->state != SKU_STATE_ACTIVE && !hold_any_lent(sku)) {
             return hold_refuse_line(out, STATUS_SKU_NOT_ACTIVE, INVENTORY_FIELD_SKU_ID,
                                     i);
         }
@@ -143,15 +154,24 @@ static wide hold_countable(const struct level_row *level)
            level->buckets[STOCK_BUCKET_COMMITTED] - level->claim;
 }
 
-/* What may be granted: the room, cut so that held + committed always fit an int64. */
-static int64_t hold_room(const struct level_row *level,
-                         const struct inventory_hold_create *command)
+/* Cut so that held + committed always fit an int64. */
+int64_t hold_room(const struct level_row *level,
+                  const struct inventory_hold_create *command, bool backorders)
 {
-    wide room, fits;
-    if (level == NULL || !read_channel_served(level->location->view, command->channel)) {
+    wide room = 0, fits;
+    if (level == NULL) {
         return 0;
     }
-    room = level_room(level, command->channel, command->allow_backorder);
+    if (level->sku->state == SKU_STATE_ACTIVE &&
+        read_channel_served(level->location->view, command->channel)) {
+        room = level_room(level, command->channel, backorders);
+    }
+    /* Lent units may themselves be backordered. */
+    if (room < (wide)level->lent - level->claim &&
+        (backorders == command->allow_backorder || level->orders == NULL ||
+         level->orders->waiting == 0)) {
+        room = (wide)level->lent - level->claim;
+    }
     fits = hold_countable(level);
     return level_clip(room < fits ? room : fits > 0 ? fits : 0);
 }
@@ -189,15 +209,19 @@ static bool hold_contended(const struct inventory *inventory,
     return false;
 }
 
-static struct level_row *hold_source(const struct hold_group *group,
-                                     const struct inventory_hold_create *command)
+static struct level_source hold_source(const struct inventory *inventory,
+                                       const struct hold_group *group,
+                                       const struct inventory_hold_create *command)
 {
     struct level_source source = {.near = command->near, .requested = group->requested};
+    bool apart = command->allow_backorder && state_level_2(inventory);
     for (uint32_t i = 0; i < group->sku->level_count; i++) {
         struct level_row *level = group->sku->levels[i];
-        level_source_offer(&source, level, hold_room(level, command));
+        int64_t room = hold_room(level, command, command->allow_backorder);
+        level_source_offer(&source, level, room,
+                           apart ? hold_room(level, command, false) : room);
     }
-    return source.level;
+    return source;
 }
 
 static void hold_shortage_add(struct inventory_outcome *out,
@@ -214,15 +238,53 @@ static void hold_shortage_add(struct inventory_outcome *out,
     };
 }
 
+static void hold_group_split(const struct inventory *inventory,
+                             const struct inventory_hold_create *command,
+                             struct hold_group *group, struct arena *arena,
+                             struct inventory_outcome *out)
+{
+    wide undecided = 0;
+    group->pieces = arena_zalloc(arena, INVENTORY_SPLIT_MAX * sizeof *group->pieces);
+    ASSERT(group->pieces != NULL);
+    uint32_t count =
+        hold_split(group->sku, command, (int64_t)group->requested, group->pieces);
+    for (uint32_t i = 0; i < count; i++) {
+        group->granted += group->pieces[i].units;
+    }
+    for (uint32_t i = 0; i < group->sku->level_count; i++) {
+        struct level_row *level = group->sku->levels[i];
+        level->claim = 0; /* this is the last group of its SKU */
+        if (read_channel_served(level->location->view, command->channel)) {
+            undecided += hold_part_undecided(inventory, level);
+        }
+    }
+    if (group->granted < group->requested) {
+        hold_shortage_add(out, group, group->granted);
+        group->contended = group->granted + undecided >= group->requested;
+    }
+}
+
 static void hold_group_decide(const struct inventory *inventory,
                               const struct inventory_hold_create *command,
-                              struct hold_group *group, struct inventory_outcome *out)
+                              struct hold_group *group, struct arena *arena,
+                              struct inventory_outcome *out)
 {
-    int64_t room;
-    group->level = group->location != NULL
-                       ? state_level_find(group->sku, group->location->node.id)
-                       : hold_source(group, command);
-    room = hold_room(group->level, command);
+    group->pieces = &group->only;
+    if (group->sku->untracked) {
+        group->only.units = group->granted = (int64_t)group->requested;
+        return;
+    }
+    if (group->location != NULL) {
+        group->level = state_level_find(group->sku, group->location->node.id);
+    } else {
+        const struct level_source source = hold_source(inventory, group, command);
+        if (command->allow_split && source.stock < group->requested) {
+            hold_group_split(inventory, command, group, arena, out);
+            return;
+        }
+        group->level = source.level;
+    }
+    int64_t room = hold_room(group->level, command, command->allow_backorder);
     if (room >= group->requested) {
         group->granted = (int64_t)group->requested;
     } else {
@@ -233,18 +295,19 @@ static void hold_group_decide(const struct inventory *inventory,
     if (group->level != NULL) {
         group->level->claim += group->granted;
     }
-    group->left = group->granted;
+    group->only = (struct hold_piece){group->level, group->granted};
 }
 
 /* Claims are made while groups are decided, and gone behind. Short: some are. */
 static void hold_claim(const struct inventory *inventory,
                        const struct inventory_hold_create *command,
-                       struct hold_plan *plan, struct inventory_outcome *out)
+                       struct hold_plan *plan, struct arena *arena,
+                       struct inventory_outcome *out)
 {
     for (int sourced = 0; sourced < 2; sourced++) {
         for (uint32_t i = 0; i < plan->group_count; i++) {
             if ((plan->groups[i].location == NULL) == sourced) {
-                hold_group_decide(inventory, command, &plan->groups[i], out);
+                hold_group_decide(inventory, command, &plan->groups[i], arena, out);
             }
         }
     }
@@ -258,12 +321,18 @@ static void hold_claim(const struct inventory *inventory,
 /* True if the hold may be made. */
 static bool hold_decide(const struct inventory *inventory,
                         const struct inventory_hold_create *command,
-                        struct hold_plan *plan, struct inventory_outcome *out)
+                        struct hold_plan *plan, struct arena *arena,
+                        struct inventory_outcome *out)
 {
     bool any = false, contended = true;
-    hold_claim(inventory, command, plan, out);
+    hold_claim(inventory, command, plan, arena, out);
     for (uint32_t i = 0; i < plan->group_count; i++) {
         const struct hold_group *group = &plan->groups[i];
+        if (group->sku->state != SKU_STATE_ACTIVE && group->granted < group->requested) {
+            out->shortage_count = out->shortages_omitted = 0; /* more than was lent */
+            return hold_refuse_line(out, STATUS_SKU_NOT_ACTIVE, INVENTORY_FIELD_SKU_ID,
+                                    group->first_line);
+        }
         any = any || group->granted > 0;
         contended = contended && (group->granted == group->requested || group->contended);
     }
@@ -295,6 +364,9 @@ static bool hold_owner_may(const struct inventory *inventory,
     const struct owner_row *owner = command->owner.size != 0 || most > 0
                                         ? state_owner_find(inventory, command->owner)
                                         : NULL;
+    if (command->replace_count > 0 && state_level_2(inventory)) {
+        return true; /* the count does not rise */
+    }
     if (owner != NULL && owner->open_count >= most + command->replace_count) {
         outcome_refuse(out, STATUS_QUOTA, INVENTORY_FIELD_OWNER);
         return false;
@@ -306,23 +378,39 @@ static bool hold_owner_may(const struct inventory *inventory,
 static struct hold_placed *hold_deal(const struct inventory_hold_create *command,
                                      struct hold_plan *plan, struct arena *arena)
 {
-    struct hold_placed *placed =
-        arena_zalloc(arena, command->line_count * sizeof *placed);
+    size_t most =
+        command->line_count +
+        (command->allow_split ? (size_t)plan->group_count * INVENTORY_SPLIT_MAX : 0);
+    struct hold_placed *placed = arena_zalloc(arena, (most + 1) * sizeof *placed);
+    uint32_t count = command->line_count;
     ASSERT(placed != NULL);
     for (uint32_t i = 0; i < command->line_count; i++) {
-        struct hold_group *group;
-        placed[i].remote = plan->line_groups[i] == HOLD_REMOTE;
-        if (placed[i].remote) {
-            placed[i].granted = command->lines[i].quantity;
+        int64_t left = command->lines[i].quantity;
+        placed[i] = (struct hold_placed){.quantity = left, .origin = i};
+        if (plan->line_groups[i] == HOLD_REMOTE) {
+            placed[i].remote = true;
+            placed[i].granted = left;
             continue;
         }
-        group = &plan->groups[plan->line_groups[i]];
+        struct hold_group *group = &plan->groups[plan->line_groups[i]];
         placed[i].sku = group->sku;
-        placed[i].granted = command->lines[i].quantity < group->left
-                                ? command->lines[i].quantity
-                                : group->left;
-        placed[i].level = placed[i].granted > 0 ? group->level : NULL;
-        group->left -= placed[i].granted;
+        while (left > 0 && group->granted > 0) {
+            struct hold_piece *piece = group->pieces;
+            int64_t units = left < piece->units ? left : piece->units;
+            struct hold_placed *to = &placed[i];
+            if (to->granted > 0) {
+                to->quantity -= units;
+                to = &placed[count++];
+                *to = (struct hold_placed){
+                    .sku = group->sku, .quantity = units, .origin = i};
+            }
+            to->level = piece->level;
+            to->granted = units;
+            left -= units;
+            group->granted -= units;
+            piece->units -= units;
+            group->pieces += piece->units == 0;
+        }
     }
     return placed;
 }
@@ -335,7 +423,7 @@ struct hold_placed *hold_place(struct inventory *inventory,
     hold_plan_init(&plan, command->line_count, arena);
     if (!hold_gather(inventory, command, &plan, out) ||
         !hold_owner_may(inventory, command, out) ||
-        !hold_decide(inventory, command, &plan, out)) {
+        !hold_decide(inventory, command, &plan, arena, out)) {
         return NULL;
     }
     return hold_deal(command, &plan, arena);
@@ -361,13 +449,8 @@ static void hold_grant(struct inventory *inventory, struct hold_row *hold, uint3
     if (line->level == NULL || line->remote || MUTANT(no_decrement)) {
         return;
     }
-    hold_move(inventory,
-              &(struct hold_moved){.id = hold->id,
-                                   .reference = hold->reference,
-                                   .channel = hold->channel,
-                                   .level = line->level,
-                                   .quantity = hold_line_taken(hold, i)},
-              STOCK_REASON_HOLD);
+    const struct hold_moved moved = hold_line_moved(hold, i, hold_line_taken(hold, i));
+    hold_move(inventory, &moved, STOCK_REASON_HOLD);
     if (hold->state == HOLD_STATE_TENTATIVE) {
         line->level->tentative += hold_line_taken(hold, i);
     }
@@ -377,7 +460,8 @@ static void hold_fill_line(struct hold_line_row *line,
                            const struct inventory_hold_line *asked,
                            const struct hold_placed *placed)
 {
-    line->quantity = asked->quantity;
+    line->quantity = placed->quantity;
+    line->origin = placed->origin;
     line->granted = placed->granted;
     line->level = placed->level;
     line->remote = placed->remote;
@@ -394,7 +478,7 @@ static struct hold_row *hold_build(struct inventory *inventory,
                                    const struct hold_placed *placed, int64_t expire_ms)
 {
     struct hold_row *hold =
-        state_hold_alloc(command->line_count, command->reference, command->channel);
+        state_hold_alloc(hold_placed_count(placed), command->reference, command->channel);
     bool spans = false;
     hold->id = hold_id_mint(inventory, command);
     hold->owner = state_owner_get(inventory, command->owner);
@@ -403,8 +487,9 @@ static struct hold_row *hold_build(struct inventory *inventory,
     hold->expire_ms = expire_ms;
     hold->due_ms = expire_ms;
     hold->allow_backorder = command->allow_backorder;
-    for (uint32_t i = 0; i < command->line_count; i++) {
-        hold_fill_line(&hold->lines[i], &command->lines[i], &placed[i]);
+    hold->allow_split = command->allow_split;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        hold_fill_line(&hold->lines[i], &command->lines[placed[i].origin], &placed[i]);
         spans = spans || placed[i].remote;
     }
     hold->state = spans ? HOLD_STATE_TENTATIVE : HOLD_STATE_HELD;
@@ -415,7 +500,7 @@ static struct hold_row *hold_build(struct inventory *inventory,
         hold_replace_now(inventory, command);
     }
     state_hold_link(inventory, hold);
-    for (uint32_t i = 0; i < command->line_count; i++) {
+    for (uint32_t i = 0; i < hold->line_count; i++) {
         hold_grant(inventory, hold, i);
     }
     hold_dirty(inventory, hold);

@@ -7,7 +7,9 @@
  *     event: kind, flags, be64 anchor, be64 unique, bytes owner, bytes reference,
  *            [bytes channel], zigzag create_ms, expire_ms, end_ms, varint lines, line...
  *     line:  bytes sku_id, bytes location_id, varint quantity, varint granted,
- *            [u8 fulfilled]
+ *            [u8 fulfilled] [varint shipped, cancelled, returned, backordered, missing]
+ *
+ * With HOLD_EVENT_COUNTED the state follows the flags, and lines have both optional parts.
  *
  * Each event has the whole hold, so that it reads the same however late it is asked for.
  */
@@ -19,7 +21,9 @@ enum {
     HOLD_EVENT_BACKORDER = 1,
     HOLD_EVENT_CHANNEL = 2,
     HOLD_EVENT_SOME_LEFT = 4, /* each line says whether it is fulfilled */
-    HOLD_EVENT_FLAGS = 7,
+    HOLD_EVENT_COUNTED = 8,
+    HOLD_EVENT_FLAGS = 15,
+    HOLD_EVENT_BLOCK_BYTES = 2048,      /* enough for the view of most holds */
     HOLD_FEED_ROWS_MAX = 8000,          /* passed over for one page */
     HOLD_OPEN_PASSED_MAX = 20000,       /* holds that one page looks at */
     HOLD_PAGE_BYTES_MAX = 2 << 20,      /* about: a page ends behind so many */
@@ -55,13 +59,85 @@ static void event_put_lines(struct buffer *out, const struct hold_row *hold)
     }
 }
 
+void hold_events_begin(struct buffer *out, int64_t log_ms)
+{
+    encode_u8(out, ROW_VERSION);
+    encode_zigzag(out, log_ms);
+}
+
+void hold_event_encode(struct buffer *out, const struct inventory_hold *hold,
+                       enum inventory_hold_event_kind kind)
+{
+    encode_u8(out, (uint8_t)kind);
+    encode_u8(out, HOLD_EVENT_COUNTED | HOLD_EVENT_SOME_LEFT | HOLD_EVENT_CHANNEL |
+                       (hold->allow_backorder ? HOLD_EVENT_BACKORDER : 0));
+    encode_u8(out, (uint8_t)hold->state);
+    encode_be64(out, hold->hold_id.anchor);
+    encode_be64(out, hold->hold_id.unique);
+    encode_bytes(out, hold->owner);
+    encode_bytes(out, hold->reference);
+    encode_bytes(out, hold->channel);
+    encode_zigzag(out, hold->create_ms);
+    encode_zigzag(out, hold->expire_ms);
+    encode_zigzag(out, hold->end_ms);
+    encode_varint(out, hold->line_count);
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        const struct inventory_hold_line *line = &hold->lines[i];
+        const int64_t numbers[] = {line->quantity,    line->granted,   line->fulfilled,
+                                   line->shipped,     line->cancelled, line->returned,
+                                   line->backordered, line->missing};
+        encode_bytes(out, line->sku_id);
+        encode_bytes(out, line->location_id);
+        for (size_t k = 0; k < sizeof numbers / sizeof numbers[0]; k++) {
+            encode_varint(out, (uint64_t)numbers[k]);
+        }
+    }
+}
+
+static void event_put_counted(struct buffer *out, const struct hold_row *hold,
+                              enum inventory_hold_event_kind kind)
+{
+    uint8_t block[HOLD_EVENT_BLOCK_BYTES];
+    struct inventory_hold view;
+    struct arena arena;
+    arena_init(&arena, block, sizeof block, 0);
+    view_hold_row(hold, &arena, &view);
+    struct inventory_hold_line *lines =
+        arena_copy(&arena, view.lines, view.line_count * sizeof *lines);
+    for (uint32_t i = 0; i < view.line_count;
+         i++) { /* as a partial commit is about to leave them */
+        lines[i].granted -= hold->lines[i].back;
+        lines[i].backordered = lines[i].backordered < lines[i].granted
+                                   ? lines[i].backordered
+                                   : lines[i].granted;
+        lines[i].location_id.size =
+            lines[i].granted > 0 || hold->lines[i].remote ? lines[i].location_id.size : 0;
+    }
+    view.lines = lines;
+    hold_event_encode(out, &view, kind);
+    arena_close(&arena);
+}
+
 void hold_tell(struct inventory *inventory, const struct hold_row *hold,
                enum inventory_hold_event_kind kind)
 {
     struct buffer *out = &ledger_block_open(inventory)->holds;
+    bool counted = kind > HOLD_EVENT_CANCELLED, shipped = false;
     if (out->size == 0) {
-        encode_u8(out, ROW_VERSION);
-        encode_zigzag(out, inventory->log_ms);
+        hold_events_begin(out, inventory->log_ms);
+    }
+    for (uint32_t i = 0; state_level_2(inventory) && i < hold->line_count; i++) {
+        struct inventory_hold_line line;
+        hold_line_count(hold, &hold->lines[i], &line);
+        counted = counted || inventory_line_extended(&line);
+        shipped = shipped || inventory_line_shipped(&line) > 0;
+    }
+    if (shipped && hold->end_ms != 0) { /* for order_archive.c */
+        ledger_index_add(inventory, ledger_term_of_order(inventory, hold->id));
+    }
+    if (counted) {
+        event_put_counted(out, hold, kind);
+        return;
     }
     encode_u8(out, (uint8_t)kind);
     encode_u8(out, (uint8_t)((hold->allow_backorder ? HOLD_EVENT_BACKORDER : 0) |
@@ -108,6 +184,19 @@ static enum hold_state event_state(enum inventory_hold_event_kind kind)
     return states[kind];
 }
 
+static void event_get_counts(struct reader *reader, struct inventory_hold_line *line)
+{
+    int64_t *counts[] = {&line->shipped, &line->cancelled, &line->returned,
+                         &line->backordered, &line->missing};
+    for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++) {
+        *counts[i] = level_clip(read_varint(reader));
+    }
+    if (line->shipped > line->granted - line->cancelled ||
+        line->returned > line->granted) {
+        reader_fail(reader);
+    }
+}
+
 static enum status event_get_lines(struct reader *reader, uint8_t flags,
                                    struct arena *arena, struct inventory_hold *hold)
 {
@@ -134,6 +223,9 @@ static enum status event_get_lines(struct reader *reader, uint8_t flags,
         lines[i].fulfilled = flags & HOLD_EVENT_SOME_LEFT
                                  ? read_u8(reader) != 0
                                  : hold->state == HOLD_STATE_FULFILLED && granted > 0;
+        if (flags & HOLD_EVENT_COUNTED) {
+            event_get_counts(reader, &lines[i]);
+        }
     }
     hold->lines = lines;
     hold->line_count = (uint32_t)count;
@@ -153,11 +245,17 @@ enum status hold_events_next(struct hold_events *events, struct arena *arena,
     }
     kind = read_u8(reader);
     flags = read_u8(reader);
-    if (kind == 0 || kind > HOLD_EVENT_LAST || flags & ~HOLD_EVENT_FLAGS) {
+    if (kind == 0 ||
+        kind > (flags & HOLD_EVENT_COUNTED ? HOLD_EVENT_LAST : HOLD_EVENT_CANCELLED) ||
+        flags & ~HOLD_EVENT_FLAGS) {
         return STATUS_CHECKSUM;
     }
     event.kind = (enum inventory_hold_event_kind)kind;
-    hold->state = event_state(event.kind);
+    hold->state = flags & HOLD_EVENT_COUNTED ? (enum hold_state)read_u8(reader)
+                                             : event_state(event.kind);
+    if (hold->state < HOLD_STATE_HELD || hold->state > HOLD_STATE_CANCELLED) {
+        return STATUS_CHECKSUM;
+    }
     hold->allow_backorder = flags & HOLD_EVENT_BACKORDER;
     hold->hold_id.anchor = read_be64(reader);
     hold->hold_id.unique = read_be64(reader);
@@ -209,8 +307,8 @@ struct hold_feed {
     struct ledger_position next; /* index 0: the end was reached */
 };
 
-static void hold_event_copy(const struct inventory_hold_event *event, struct arena *arena,
-                            struct inventory_hold_event *out)
+void hold_event_copy(const struct inventory_hold_event *event, struct arena *arena,
+                     struct inventory_hold_event *out)
 {
     const struct inventory_hold *hold = &event->hold;
     struct inventory_hold_line *lines =
@@ -452,6 +550,9 @@ static uint64_t hold_numbers(const struct inventory_hold *hold)
     for (uint32_t i = 0; i < hold->line_count; i++) {
         hash = hash_mix(hash ^ (uint64_t)hold->lines[i].quantity);
         hash = hash_mix(hash ^ (uint64_t)hold->lines[i].granted);
+        hash = hash_mix(hash ^ (uint64_t)hold->lines[i].shipped);
+        hash = hash_mix(hash ^ (uint64_t)hold->lines[i].cancelled);
+        hash = hash_mix(hash ^ (uint64_t)hold->lines[i].returned);
     }
     return hash;
 }
@@ -468,7 +569,12 @@ static bool hold_follows(enum hold_state before, enum inventory_hold_event_kind 
     if (kind == HOLD_EVENT_CREATED) {
         return before == HOLD_STATE_UNSPECIFIED;
     }
-    if (kind == HOLD_EVENT_FULFILLED || kind == HOLD_EVENT_CANCELLED) {
+    if (kind == HOLD_EVENT_RETURNED) {
+        return before == HOLD_STATE_COMMITTED || before == HOLD_STATE_FULFILLED ||
+               before == HOLD_STATE_CANCELLED;
+    }
+    if (kind == HOLD_EVENT_FULFILLED || kind == HOLD_EVENT_CANCELLED ||
+        kind == HOLD_EVENT_PARTLY_FULFILLED || kind == HOLD_EVENT_EDITED) {
         return before == HOLD_STATE_COMMITTED;
     }
     return before == HOLD_STATE_HELD ||

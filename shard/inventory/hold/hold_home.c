@@ -45,7 +45,7 @@ void hold_home_free(struct hold_home *home)
     }
 }
 
-static struct hold_share *home_share(const struct hold_row *hold, uint64_t sku_hash)
+struct hold_share *hold_home_share(const struct hold_row *hold, uint64_t sku_hash)
 {
     for (uint32_t i = 0; hold->home != NULL && i < hold->home->share_count; i++) {
         if (hold->home->shares[i].sku_hash == sku_hash) {
@@ -55,8 +55,8 @@ static struct hold_share *home_share(const struct hold_row *hold, uint64_t sku_h
     return NULL;
 }
 
-static struct hold_waiter home_asker(const struct inventory *inventory,
-                                     enum inventory_command_kind kind)
+struct hold_waiter hold_home_asker(const struct inventory *inventory,
+                                   enum inventory_command_kind kind)
 {
     const struct inventory_identity *identity = inventory->apply.identity;
     struct hold_waiter waiter = {.kind = kind};
@@ -84,7 +84,7 @@ static void home_waiter_add(struct hold_home *home, const struct hold_waiter *wa
 enum status hold_home_wait(struct inventory *inventory, struct hold_row *hold,
                            enum inventory_command_kind kind)
 {
-    struct hold_waiter waiter = home_asker(inventory, kind);
+    struct hold_waiter waiter = hold_home_asker(inventory, kind);
     if (hold->home->waiter_count == HOME_WAITERS_MAX) {
         return STATUS_OVERLOADED;
     }
@@ -130,7 +130,7 @@ void hold_home_begin(struct inventory *inventory, struct hold_row *hold,
     home->best_effort = command->mode == HOLD_MODE_BEST_EFFORT;
     home->near = command->near;
     home->version = 1;
-    home->ask = home_asker(inventory, INVENTORY_HOLD_CREATE);
+    home->ask = hold_home_asker(inventory, INVENTORY_HOLD_CREATE);
     home->due_ms = due_ms < hold->expire_ms ? (int64_t)due_ms : hold->expire_ms;
     hold->due_ms = home->due_ms;
     for (uint32_t i = 0; i < count; i++) {
@@ -158,10 +158,10 @@ bool hold_share_granted(const struct hold_row *hold, const struct hold_share *sh
 
 /* --- Versions ---------------------------------------------------------------------------- */
 
-static bool home_acked(const struct hold_home *home)
+bool hold_home_acked(const struct hold_row *hold)
 {
-    for (uint32_t i = 0; i < home->share_count; i++) {
-        if (home->shares[i].acked < home->version) {
+    for (uint32_t i = 0; hold->home != NULL && i < hold->home->share_count; i++) {
+        if (hold->home->shares[i].acked < hold->home->version) {
             return false;
         }
     }
@@ -170,8 +170,8 @@ static bool home_acked(const struct hold_home *home)
 
 bool hold_home_settled(const struct hold_row *hold)
 {
-    return hold->home == NULL ||
-           (hold->state != HOLD_STATE_TENTATIVE && home_acked(hold->home));
+    return hold->step == NULL && hold->state != HOLD_STATE_TENTATIVE &&
+           hold_home_acked(hold);
 }
 
 void hold_home_changed(struct inventory *inventory, struct hold_row *hold)
@@ -191,9 +191,9 @@ void hold_home_changed(struct inventory *inventory, struct hold_row *hold)
 
 /* --- Telling those who wait ----------------------------------------------------------------- */
 
-static void home_remember(struct inventory *inventory, const struct hold_row *hold,
-                          const struct hold_waiter *waiter,
-                          const struct inventory_outcome *outcome)
+void hold_home_remember(struct inventory *inventory, const struct hold_row *hold,
+                        const struct hold_waiter *waiter,
+                        const struct inventory_outcome *outcome)
 {
     struct inventory_identity identity = {
         .anchor = hold->id.anchor,
@@ -215,9 +215,9 @@ static void home_remember(struct inventory *inventory, const struct hold_row *ho
         lines = memory_zalloc((hold->line_count + 1) * sizeof *lines);
         for (uint32_t i = 0; i < hold->line_count; i++) {
             lines[i].location_id = slice_of("", 1);
+            command.hold_create.line_count += hold->lines[i].origin == i;
         }
         command.hold_create.lines = lines;
-        command.hold_create.line_count = hold->line_count;
     }
     buffer_init(&result);
     result_encode(&result, &command, outcome);
@@ -246,7 +246,7 @@ static void home_tell(struct inventory *inventory, struct hold_row *hold,
             view_hold(hold, &arena, &told.hold);
             told.has_hold = true;
         }
-        home_remember(inventory, hold, &home->waiters[i], &told);
+        hold_home_remember(inventory, hold, &home->waiters[i], &told);
     }
     arena_close(&arena);
     free(home->waiters);
@@ -326,7 +326,7 @@ void hold_home_again(struct inventory *inventory, struct hold_row *hold,
 {
     struct hold_home *home = hold->home;
     int64_t before_ms = home->ask.request_ms;
-    home->ask = home_asker(inventory, INVENTORY_HOLD_COMMIT);
+    home->ask = hold_home_asker(inventory, INVENTORY_HOLD_COMMIT);
     home_waiter_add(home, &home->ask);
     /* So that a tombstone of this time outlives every PREPARE of an earlier one. */
     home->ask.request_ms =
@@ -342,44 +342,6 @@ void hold_home_again(struct inventory *inventory, struct hold_row *hold,
     hold_dirty(inventory, hold);
     if (home_voted(home)) {
         home_hold(inventory, hold);
-    }
-}
-
-/* There is nothing of a line but what the share says. */
-static void home_forget_asked(struct hold_row *hold, const struct hold_share *share)
-{
-    for (uint32_t i = share->first_line; i < hold->line_count; i++) {
-        struct hold_line_row *line = &hold->lines[i];
-        if (line->remote && line->sku->node.hash == share->sku_hash) {
-            free((void *)(uintptr_t)line->location.data);
-            line->location = slice_of(NULL, 0);
-            line->granted = 0;
-        }
-    }
-}
-
-static void home_place(struct hold_row *hold, const struct hold_share *share,
-                       const struct inventory_hold_message *message)
-{
-    bool partial = hold_home_partial(hold->home);
-    if (partial) {
-        home_forget_asked(hold, share);
-    }
-    for (uint32_t i = 0; i < message->line_count; i++) {
-        const struct inventory_message_line *line = &message->lines[i];
-        struct hold_line_row *row;
-        if (line->place >= hold->line_count || !hold->lines[line->place].remote) {
-            continue;
-        }
-        row = &hold->lines[line->place];
-        free((void *)(uintptr_t)row->location.data);
-        row->location =
-            slice_of(memory_copy(line->location_id.data, line->location_id.size),
-                     line->location_id.size);
-        if (partial) {
-            row->granted =
-                line->quantity < row->quantity ? line->quantity : row->quantity;
-        }
     }
 }
 
@@ -428,14 +390,14 @@ static void home_decide(struct inventory *inventory, struct hold_row *hold)
     }
 }
 
-static void home_refusal(const struct inventory_hold_message *message,
-                         struct inventory_outcome *out)
+void hold_home_refusal(const struct inventory_hold_message *message,
+                       struct inventory_outcome *out)
 {
     *out = (struct inventory_outcome){.status = STATUS_INTERNAL};
     if (message->code <= UINT8_MAX) {
         (void)result_status((uint8_t)message->code, &out->status);
     }
-    out->field = message->field <= INVENTORY_FIELD_OTHER
+    out->field = message->field <= INVENTORY_FIELD_LAST
                      ? (enum inventory_field)message->field
                      : INVENTORY_FIELD_NONE;
     out->line = message->line;
@@ -458,14 +420,15 @@ static void home_vote(struct inventory *inventory, struct hold_row *hold,
         hold_home_overdue(inventory, hold);
         return;
     }
-    home_refusal(message, &why);
+    hold_home_refusal(message, &why);
     if (why.status != STATUS_OK) {
         hold_home_abort(inventory, hold, &why);
         return;
     }
     share->voted = true;
     share->report = (uint8_t)message->report;
-    home_place(hold, share, message);
+    hold_home_place(inventory, hold, share, message);
+    backorder_hear(inventory, hold, message);
     hold_dirty(inventory, hold);
     if (home_voted(hold->home) && hold_replace_stands(inventory, hold)) {
         home_decide(inventory, hold);
@@ -480,13 +443,14 @@ bool hold_line_fulfilled(const struct hold_row *hold, const struct hold_line_row
     if (line->granted == 0) {
         return false;
     }
-    if (hold->state == HOLD_STATE_FULFILLED) {
-        return true;
+    if (hold->state == HOLD_STATE_FULFILLED || line->shipped > 0) {
+        return line->granted > line->cancelled &&
+               (line->shipped == 0 || hold_line_open(line) == 0);
     }
     if (hold->home == NULL || !hold->home->own_fulfilled) {
         return false;
     }
-    share = line->remote ? home_share(hold, line->sku->node.hash) : NULL;
+    share = line->remote ? hold_home_share(hold, line->sku->node.hash) : NULL;
     return share == NULL || share->report == HOLD_REPORT_FULFILLED;
 }
 
@@ -568,7 +532,7 @@ static void home_round_over(struct inventory *inventory, struct hold_row *hold)
 
 /* No share has anything to say any more: an ended hold goes the way of all, an aborted
  * one at once. */
-static void home_settle(struct inventory *inventory, struct hold_row *hold)
+void hold_home_settle(struct inventory *inventory, struct hold_row *hold)
 {
     hold_outbox_drop(inventory, hold);
     if (hold->state == HOLD_STATE_ABORTED) {
@@ -617,14 +581,18 @@ static void home_ack(struct inventory *inventory, struct hold_row *hold,
         message->report == HOLD_REPORT_SHORT) {
         home_shortages(home, message);
     }
-    if (!home_acked(home)) {
+    if (!hold_home_acked(hold)) {
         return;
+    }
+    if (hold->step != NULL) { /* it was waiting for this */
+        hold_outbox_drop(inventory, hold);
+        order_step_send(inventory, hold->step);
     }
     if (home->fulfilling) {
         home_round_over(inventory, hold);
     }
     if (hold_home_settled(hold)) {
-        home_settle(inventory, hold);
+        hold_home_settle(inventory, hold);
     }
 }
 
@@ -637,7 +605,11 @@ static void home_question(struct inventory *inventory, struct hold_row *hold,
     struct inventory_hold_message answer = {.hold_id = message->hold_id,
                                             .sku_hash = message->sku_hash,
                                             .version = UINT64_MAX,
+                                            .reported = message->reported,
                                             .state = HOLD_STATE_ABORTED};
+    if (hold != NULL && hold->step != NULL) {
+        return; /* the state must not overtake the step; it asks again */
+    }
     if (hold != NULL && hold->home->lapsed != NULL &&
         message->version < hold->home->version) {
         return; /* left from before: it hears of the decision */
@@ -667,7 +639,10 @@ void hold_home_take(struct inventory *inventory, enum inventory_command_kind kin
         return;
     }
     hold = state_hold_find(inventory, message->hold_id);
-    share = hold != NULL ? home_share(hold, message->sku_hash) : NULL;
+    share = hold != NULL ? hold_home_share(hold, message->sku_hash) : NULL;
+    if (share != NULL && kind != INVENTORY_HOLD_VOTE) {
+        backorder_hear(inventory, hold, message);
+    }
     if (kind == INVENTORY_HOLD_QUESTION) {
         home_question(inventory, share != NULL ? hold : NULL, message);
     } else if (share == NULL) {

@@ -28,6 +28,12 @@ static bool outbox_less(const struct heap_node *a, const struct heap_node *b)
            CONTAINER_OF(b, const struct hold_home, outbox)->send_us;
 }
 
+static bool step_less(const struct heap_node *a, const struct heap_node *b)
+{
+    return CONTAINER_OF(a, const struct order_step, outbox)->send_us <
+           CONTAINER_OF(b, const struct order_step, outbox)->send_us;
+}
+
 static bool ask_less(const struct heap_node *a, const struct heap_node *b)
 {
     return CONTAINER_OF(a, const struct part_row, ask)->ask_ms <
@@ -38,6 +44,7 @@ void hold_heaps_init(struct inventory *inventory)
 {
     heap_init(&inventory->outbox, outbox_less);
     heap_init(&inventory->asks, ask_less);
+    heap_init(&inventory->steps, step_less);
     list_init(&inventory->mail);
 }
 
@@ -48,6 +55,9 @@ void hold_outbox_put(struct inventory *inventory, struct hold_row *hold)
 {
     struct hold_home *home = hold->home;
     heap_remove(&inventory->outbox, &home->outbox);
+    if (hold->step != NULL && hold->step->phase != ORDER_PHASE_PREPARE) {
+        return; /* the state must not overtake the step */
+    }
     home->send_us = 0;
     home->sends = 0;
     home->cursor = 0;
@@ -63,6 +73,11 @@ void hold_ask_plan(struct inventory *inventory, struct part_row *part)
 {
     heap_remove(&inventory->asks, &part->ask);
     part->asked = 0;
+    if (part->unreported != 0 && part->state != HOLD_STATE_TENTATIVE) {
+        part->ask_ms = 0; /* the question carries the report */
+        heap_push(&inventory->asks, &part->ask);
+        return;
+    }
     if (part->state == HOLD_STATE_COMMITTED) {
         return; /* it waits for nothing but what it will be told */
     }
@@ -112,6 +127,13 @@ void inventory_set_leads(struct inventory *inventory, bool leads)
             home->sends = 0;
             home->cursor = 0;
         }
+        for (size_t i = 0; i < inventory->steps.count; i++) {
+            struct order_step *step =
+                CONTAINER_OF(inventory->steps.nodes[i], struct order_step, outbox);
+            step->send_us = 0;
+            step->sends = 0;
+            step->cursor = 0;
+        }
     }
     inventory->leads = leads;
     if (!leads) {
@@ -128,21 +150,25 @@ static void parcel_address(struct inventory_command *command,
     command->identity = (struct inventory_identity){.anchor = hash};
 }
 
-/* Where the lines of a part are, for its vote. */
-static void parcel_places(const struct part_row *part, struct arena *arena,
-                          struct inventory_hold_message *message)
+/* What a reply to the home says of the part, or of the step that was prepared. */
+static void parcel_reply(const struct inventory *inventory,
+                         enum inventory_command_kind kind, struct arena *arena,
+                         struct inventory_hold_message *message)
 {
-    struct inventory_message_line *lines =
-        arena_alloc(arena, (part->line_count + 1) * sizeof *lines);
-    ASSERT(lines != NULL);
-    for (uint32_t i = 0; i < part->line_count; i++) {
-        lines[i] = (struct inventory_message_line){
-            .place = part->lines[i].place,
-            .location_id = part->lines[i].level->location->node.id,
-            .quantity = part->lines[i].quantity};
+    const struct part_row *part =
+        state_part_find(inventory, message->hold_id, message->sku_hash);
+    const struct order_step *step =
+        kind == INVENTORY_ORDER_REPLY
+            ? order_peer_find(inventory, message->step, message->sku_hash)
+            : NULL;
+    if (part != NULL &&
+        (kind == INVENTORY_HOLD_VOTE || part->allow_backorder || part->unreported != 0)) {
+        backorder_report(part, arena, message);
     }
-    message->lines = lines;
-    message->line_count = part->line_count;
+    if (step != NULL && message->phase == ORDER_PHASE_PREPARE) {
+        message->items = step->items;
+        message->item_count = step->item_count;
+    }
 }
 
 /* Its lines with what was granted, which is less than was asked after a partial commit
@@ -158,8 +184,10 @@ static bool parcel_lines(const struct hold_row *hold, const struct hold_share *s
         const struct hold_line_row *line = &hold->lines[i];
         if (line->remote && line->sku->node.hash == share->sku_hash &&
             (line->granted > 0 || hold->state != HOLD_STATE_TENTATIVE)) {
-            lines[message->line_count++] = (struct inventory_message_line){
-                .place = i, .location_id = line->location, .quantity = line->granted};
+            lines[message->line_count++] =
+                (struct inventory_message_line){.place = line->origin,
+                                                .location_id = line->location,
+                                                .quantity = line->granted};
             less = less || line->granted < line->quantity;
         }
     }
@@ -187,7 +215,6 @@ static bool parcel_mail(struct inventory *inventory, struct arena *arena,
 {
     struct list *node = list_pop(&inventory->mail);
     struct hold_mail *mail;
-    const struct part_row *part;
     if (node == NULL) {
         return false;
     }
@@ -199,14 +226,10 @@ static bool parcel_mail(struct inventory *inventory, struct arena *arena,
                                              (mail->message.shortage_count + 1) *
                                                      sizeof(struct inventory_shortage) -
                                                  sizeof(struct inventory_shortage));
-    part = mail->kind == INVENTORY_HOLD_VOTE
-               ? state_part_find(inventory, mail->message.hold_id, mail->message.sku_hash)
-               : NULL;
-    if (part != NULL) {
-        parcel_places(part, arena, &out->hold_message);
-    }
     if (mail->kind == INVENTORY_HOLD_STATE) {
         parcel_answer(inventory, arena, &out->hold_message);
+    } else {
+        parcel_reply(inventory, mail->kind, arena, &out->hold_message);
     }
     free(mail);
     return true;
@@ -220,6 +243,7 @@ static void parcel_prepare(const struct hold_row *hold, const struct hold_share 
     message->reference = hold->reference;
     message->channel = hold->channel;
     message->allow_backorder = hold->allow_backorder;
+    message->allow_split = hold->allow_split && hold->home->lapsed == NULL;
     message->best_effort = hold_home_partial(hold->home);
     message->near = hold->home->near;
     message->request_id = hold->home->ask.request_id;
@@ -269,31 +293,55 @@ static bool parcel_of_home(struct hold_home *home, struct arena *arena,
     return false;
 }
 
+/* When the next round is due; the pause doubles. */
+static uint64_t parcel_again_us(uint64_t now_us, uint32_t *sends)
+{
+    uint32_t shift = *sends < OUTBOX_AGAIN_SHIFT_MAX ? *sends : OUTBOX_AGAIN_SHIFT_MAX;
+    ++*sends;
+    return now_us + ((uint64_t)OUTBOX_AGAIN_US << shift);
+}
+
+static bool parcel_steps(struct inventory *inventory, uint64_t now_us,
+                         struct arena *arena, struct inventory_command *out)
+{
+    struct heap_node *node;
+    while ((node = heap_peek(&inventory->steps)) != NULL) {
+        struct order_step *step = CONTAINER_OF(node, struct order_step, outbox);
+        if (step->send_us > now_us) {
+            return false;
+        }
+        if (order_step_message(inventory, step, arena, &out->hold_message)) {
+            parcel_address(out, INVENTORY_ORDER_STEP, out->hold_message.sku_hash);
+            return true;
+        }
+        step->cursor = 0;
+        step->send_us = parcel_again_us(now_us, &step->sends);
+        heap_update(&inventory->steps, node);
+    }
+    return false;
+}
+
 static bool parcel_outbox(struct inventory *inventory, uint64_t now_us,
                           struct arena *arena, struct inventory_command *out)
 {
     struct heap_node *node;
     while ((node = heap_peek(&inventory->outbox)) != NULL) {
         struct hold_home *home = CONTAINER_OF(node, struct hold_home, outbox);
-        uint32_t shift;
         if (home->send_us > now_us) {
             return false;
         }
         if (parcel_of_home(home, arena, out)) {
             return true;
         }
-        shift =
-            home->sends < OUTBOX_AGAIN_SHIFT_MAX ? home->sends : OUTBOX_AGAIN_SHIFT_MAX;
-        home->sends++;
         home->cursor = 0;
-        home->send_us = now_us + ((uint64_t)OUTBOX_AGAIN_US << shift);
+        home->send_us = parcel_again_us(now_us, &home->sends);
         heap_update(&inventory->outbox, node);
     }
     return false;
 }
 
 static bool parcel_question(struct inventory *inventory, int64_t bounded_ms,
-                            struct inventory_command *out)
+                            struct arena *arena, struct inventory_command *out)
 {
     struct heap_node *node = heap_peek(&inventory->asks);
     struct part_row *part;
@@ -310,6 +358,9 @@ static bool parcel_question(struct inventory *inventory, int64_t bounded_ms,
     parcel_address(out, INVENTORY_HOLD_QUESTION, part->id.anchor);
     out->hold_message = (struct inventory_hold_message){
         .hold_id = part->id, .sku_hash = part->sku->node.hash, .version = part->version};
+    if (part->unreported != 0) {
+        backorder_report(part, arena, &out->hold_message);
+    }
     return true;
 }
 
@@ -320,7 +371,8 @@ bool inventory_take_parcel(struct inventory *inventory,
     return inventory->leads &&
            (parcel_mail(inventory, arena, out_command) ||
             parcel_outbox(inventory, now->monotonic_us, arena, out_command) ||
-            parcel_question(inventory, now->bounded_ms, out_command));
+            parcel_steps(inventory, now->monotonic_us, arena, out_command) ||
+            parcel_question(inventory, now->bounded_ms, arena, out_command));
 }
 
 uint64_t inventory_parcel_due_us(const struct inventory *inventory,
@@ -337,6 +389,12 @@ uint64_t inventory_parcel_due_us(const struct inventory *inventory,
     }
     if (sent != NULL) {
         due_us = CONTAINER_OF(sent, const struct hold_home, outbox)->send_us;
+    }
+    if (inventory->steps.count > 0) {
+        uint64_t step_us =
+            CONTAINER_OF(heap_peek(&inventory->steps), const struct order_step, outbox)
+                ->send_us;
+        due_us = step_us < due_us ? step_us : due_us;
     }
     if (asked != NULL) {
         int64_t ask_ms = CONTAINER_OF(asked, const struct part_row, ask)->ask_ms;

@@ -62,13 +62,9 @@ static void part_move(struct inventory *inventory, struct part_row *part,
                       enum stock_reason reason)
 {
     for (uint32_t i = 0; i < part->line_count; i++) {
-        hold_move(inventory,
-                  &(struct hold_moved){.id = part->id,
-                                       .reference = part->reference,
-                                       .channel = part->channel,
-                                       .level = part->lines[i].level,
-                                       .quantity = part_line_taken(part, i),
-                                       .back = part->lines[i].back},
+        const struct hold_moved moved =
+            part_line_moved(part, i, part_line_taken(part, i));
+        hold_move(inventory, &moved,
                   part->lines[i].back > 0 &&
                           part->lines[i].back == part->lines[i].quantity
                       ? STOCK_REASON_RELEASE
@@ -135,13 +131,8 @@ static void part_inherit_line(struct inventory *inventory, struct part_row *borr
         if (borrower->lines[i].level != level) {
             continue;
         }
-        hold_move(inventory,
-                  &(struct hold_moved){.id = borrower->id,
-                                       .reference = borrower->reference,
-                                       .channel = borrower->channel,
-                                       .level = level,
-                                       .quantity = taken},
-                  STOCK_REASON_HOLD);
+        const struct hold_moved moved = part_line_moved(borrower, i, taken);
+        hold_move(inventory, &moved, STOCK_REASON_HOLD);
         level->tentative += borrower->state == HOLD_STATE_TENTATIVE ? taken : 0;
         borrowed[i] -= taken;
         take -= taken;
@@ -215,7 +206,7 @@ static void part_settle(struct inventory *inventory, struct part_row *part)
 }
 
 /* Decided against: the home would not have changed what it was to replace otherwise. */
-static void part_refuse_borrower(struct inventory *inventory, struct part_row *part)
+void hold_part_refuse_borrower(struct inventory *inventory, struct part_row *part)
 {
     struct part_row *borrower = part->borrower;
     if (borrower != NULL) {
@@ -252,6 +243,7 @@ static void part_vote(struct inventory *inventory,
         .line = outcome->line,
         .report = report,
         .shortages = outcome->shortages,
+        .untracked = message->untracked,
         .shortage_count = outcome->shortage_count,
     };
     hold_mail_put(inventory, INVENTORY_HOLD_VOTE, message->hold_id.anchor, &vote);
@@ -274,7 +266,8 @@ part_as_create(const struct inventory_hold_message *message, struct arena *arena
         .mode = message->best_effort ? HOLD_MODE_BEST_EFFORT : HOLD_MODE_ALL_OR_NOTHING,
         .channel = message->channel,
         .near = message->near,
-        .allow_backorder = message->allow_backorder};
+        .allow_backorder = message->allow_backorder,
+        .allow_split = message->allow_split};
 }
 
 /* The part that is to be replaced, if it is here and may be. */
@@ -315,7 +308,7 @@ static bool part_newest(struct inventory *inventory,
         if (lender->borrower->replaced->sequence >= message->sequence) {
             return false;
         }
-        part_refuse_borrower(inventory, lender);
+        hold_part_refuse_borrower(inventory, lender);
     }
     return true;
 }
@@ -332,10 +325,11 @@ static struct hold_placed *part_place(struct inventory *inventory,
         hold_expire_sku(inventory, sku); /* so that nothing moves while units are lent */
     }
     for (uint32_t i = 0; i < message->replace_count; i++) {
-        const struct part_row *lender = part_lender(inventory, message, i);
+        struct part_row *lender = part_lender(inventory, message, i);
         for (uint32_t k = 0; lender != NULL && k < lender->line_count; k++) {
-            hold_lend(&lent, lender->lines[k].level, lender->lines[k].quantity,
-                      lender->channel, arena);
+            const struct hold_moved line =
+                part_line_moved(lender, k, lender->lines[k].quantity);
+            hold_lend(inventory, &lent, &line, message->allow_backorder, arena);
         }
     }
     placed = hold_place(inventory, &create, arena, out);
@@ -379,9 +373,9 @@ static void part_build(struct inventory *inventory,
                        const struct inventory_hold_message *message,
                        const struct hold_placed *placed)
 {
-    uint32_t count = 0;
+    uint32_t count = 0, placed_count = hold_placed_count(placed);
     struct part_row *part;
-    for (uint32_t i = 0; i < message->line_count; i++) {
+    for (uint32_t i = 0; i < placed_count; i++) {
         count += placed[i].granted > 0;
     }
     part = state_part_alloc(count, message->reference, message->channel);
@@ -395,12 +389,14 @@ static void part_build(struct inventory *inventory,
     part->request_id = message->request_id;
     part->request_ms = message->request_ms;
     part->attempt = message->attempt;
+    part->allow_backorder = message->allow_backorder && state_level_2(inventory);
     count = 0;
-    for (uint32_t i = 0; i < message->line_count; i++) {
+    for (uint32_t i = 0; i < placed_count; i++) {
         if (placed[i].granted > 0) {
-            part->lines[count++] = (struct part_line){.level = placed[i].level,
-                                                      .place = message->lines[i].place,
-                                                      .quantity = placed[i].granted};
+            part->lines[count++] =
+                (struct part_line){.level = placed[i].level,
+                                   .place = message->lines[placed[i].origin].place,
+                                   .quantity = placed[i].granted};
         }
     }
     part_borrow(inventory, message, part);
@@ -486,6 +482,7 @@ static void part_prepare(struct inventory *inventory,
 {
     struct inventory_outcome outcome = {.status = STATUS_OK};
     enum hold_report report = HOLD_REPORT_NONE;
+    struct inventory_hold_message vote = *message;
     struct hold_placed *placed;
     if (state_hash(inventory, message->sku_id) != message->sku_hash) {
         outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_SKU_ID);
@@ -508,25 +505,32 @@ static void part_prepare(struct inventory *inventory,
         outcome_refuse(&outcome, STATUS_STOCK_CONTENDED, INVENTORY_FIELD_QUANTITY);
     } else {
         placed = part_place(inventory, message, arena, &outcome);
-        if (placed != NULL) {
+        if (placed != NULL && placed[0].sku->untracked) {
+            vote.untracked = true;
+        } else if (placed != NULL) {
             part_build(inventory, message, placed);
         } else {
             report = part_decline(inventory, message, &outcome);
         }
     }
-    part_vote(inventory, message, &outcome, report);
+    part_vote(inventory, &vote, &outcome, report);
 }
 
 /* --- STATE --------------------------------------------------------------------------------- */
 
 /* The home says what is left of each line, if it sold less than was held. */
-static void part_sell(struct part_row *part, const struct inventory_hold_message *message)
+static void part_sell(const struct inventory *inventory, struct part_row *part,
+                      const struct inventory_hold_message *message)
 {
     for (uint32_t i = 0; i < part->line_count; i++) {
         struct part_line *line = &part->lines[i];
         for (uint32_t k = 0; k < message->line_count; k++) {
             int64_t sold = message->lines[k].quantity;
-            if (message->lines[k].place == line->place && sold < line->quantity) {
+            /* The pieces of a split line differ in their locations. */
+            if (message->lines[k].place == line->place && sold < line->quantity &&
+                (!state_level_2(inventory) || message->lines[k].location_id.size == 0 ||
+                 slice_equal(message->lines[k].location_id,
+                             line->level->location->node.id))) {
                 line->back = line->quantity - (sold > 0 ? sold : 0);
             }
         }
@@ -542,15 +546,66 @@ static void part_commit(struct inventory *inventory, struct part_row *part,
     if (part->state == HOLD_STATE_TENTATIVE) {
         part_settle(inventory, part);
     }
-    part_refuse_borrower(inventory, part);
+    hold_part_refuse_borrower(inventory, part);
     part->state = HOLD_STATE_COMMITTED;
     state_part_due(part);
-    part_sell(part, message);
+    part_sell(inventory, part, message);
     part_move(inventory, part, STOCK_REASON_COMMIT);
     for (uint32_t i = 0; i < part->line_count; i++) {
         part->lines[i].quantity -= part->lines[i].back;
         part->lines[i].back = 0;
     }
+}
+
+void hold_part_end_if_empty(struct inventory *inventory, struct part_row *part)
+{
+    for (uint32_t i = 0; i < part->line_count; i++) {
+        if (part->lines[i].quantity > 0) {
+            return;
+        }
+    }
+    part_bury(inventory, part);
+}
+
+void hold_part_commit(struct inventory *inventory, struct part_row *part,
+                      const struct inventory_hold_message *message)
+{
+    part_commit(inventory, part, message);
+    hold_ask_plan(inventory, part);
+    part_dirty(inventory, part);
+    hold_part_end_if_empty(inventory, part);
+}
+
+void hold_part_append(struct inventory *inventory,
+                      const struct inventory_hold_message *message, enum hold_state state,
+                      const struct part_line *line)
+{
+    struct part_row *part =
+        state_part_find(inventory, message->hold_id, message->sku_hash);
+    if (part != NULL &&
+        part->state == HOLD_STATE_TENTATIVE) { /* left by a late PREPARE */
+        part_move(inventory, part, STOCK_REASON_EXPIRE);
+        part_bury(inventory, part);
+        part = NULL;
+    }
+    if (part == NULL) {
+        part = state_part_alloc(0, message->reference, message->channel);
+        part->sku = line->level->sku;
+        part->id = message->hold_id;
+        part->state = state;
+        part->version = message->version;
+        part->again = message->version > PART_VERSION_FIRST;
+        part->allow_backorder = message->allow_backorder;
+        part->create_ms = inventory->log_ms;
+        part->expire_ms = message->expire_ms;
+        part->request_id =
+            (struct hash128){message->hold_id.unique, message->step}; /* nobody's */
+        part->request_ms = message->request_ms;
+        state_part_link(inventory, part);
+        hold_ask_plan(inventory, part);
+    }
+    state_part_grow(inventory, part, line);
+    part_dirty(inventory, part);
 }
 
 /* Lines of one level are summed. */
@@ -621,24 +676,11 @@ static void part_ack(struct inventory *inventory,
     hold_mail_put(inventory, INVENTORY_HOLD_ACK, message->hold_id.anchor, &ack);
 }
 
-static void part_state(struct inventory *inventory,
-                       const struct inventory_hold_message *message)
+/* The message has a higher version than the part. */
+static void part_become(struct inventory *inventory, struct part_row *part,
+                        const struct inventory_hold_message *message)
 {
-    struct part_row *part =
-        state_part_find(inventory, message->hold_id, message->sku_hash);
     struct inventory_outcome shortages = {.status = STATUS_OK};
-    if (part == NULL) { /* buried, or never made: there is nothing to change */
-        part_ack(inventory, message, message->version, HOLD_REPORT_NONE, &shortages);
-        return;
-    }
-    if (message->version <= part->version) {
-        if (part->report == HOLD_REPORT_SHORT) {
-            (void)part_may_fulfil(part, &shortages);
-        }
-        part_ack(inventory, message, part->version, (enum hold_report)part->report,
-                 &shortages);
-        return;
-    }
     part->version = message->version;
     part->expire_ms = message->expire_ms;
     part->report = HOLD_REPORT_NONE;
@@ -654,6 +696,10 @@ static void part_state(struct inventory *inventory,
         part_end(inventory, part, message, HOLD_STATE_EXPIRED);
         part_ack(inventory, message, message->version, HOLD_REPORT_NONE, &shortages);
         return;
+    } else if (message->state == HOLD_STATE_COMMITTED && !message->fulfil &&
+               state_level_2(inventory)) {
+        hold_part_commit(inventory, part, message);
+        part = NULL; /* it may have ended */
     } else if (message->state == HOLD_STATE_COMMITTED) {
         part_commit(inventory, part, message);
         hold_ask_plan(inventory, part);
@@ -669,8 +715,35 @@ static void part_state(struct inventory *inventory,
         part_ack(inventory, message, message->version, HOLD_REPORT_NONE, &shortages);
         return;
     }
-    part_ack(inventory, message, message->version, (enum hold_report)part->report,
+    part_ack(inventory, message, message->version,
+             part != NULL ? (enum hold_report)part->report : HOLD_REPORT_NONE,
              &shortages);
+}
+
+static void part_state(struct inventory *inventory,
+                       const struct inventory_hold_message *message)
+{
+    struct part_row *part =
+        state_part_find(inventory, message->hold_id, message->sku_hash);
+    struct inventory_outcome shortages = {.status = STATUS_OK};
+    if (part == NULL) { /* buried, or never made: there is nothing to change */
+        part_ack(inventory, message, message->version, HOLD_REPORT_NONE, &shortages);
+        return;
+    }
+    if (part->unreported != 0 && message->reported >= part->unreported) {
+        part->unreported = 0;
+        hold_ask_plan(inventory, part);
+        part_dirty(inventory, part);
+    }
+    if (message->version <= part->version) {
+        if (part->report == HOLD_REPORT_SHORT) {
+            (void)part_may_fulfil(part, &shortages);
+        }
+        part_ack(inventory, message, part->version, (enum hold_report)part->report,
+                 &shortages);
+        return;
+    }
+    part_become(inventory, part, message);
 }
 
 /* Planted: what no part may do. */

@@ -23,9 +23,11 @@ struct hold_lent {
     struct level_allotment *items; /* as they were */
 };
 
-void hold_lend(struct hold_lent **lent, struct level_row *level, int64_t quantity,
-               struct slice channel, struct arena *arena)
+void hold_lend(const struct inventory *inventory, struct hold_lent **lent,
+               const struct hold_moved *line, bool allow_backorder, struct arena *arena)
 {
+    struct level_row *level = line->level;
+    int64_t quantity = line->quantity;
     int64_t buckets[STOCK_BUCKET_COUNT];
     struct hold_lent *note;
     if (quantity == 0) {
@@ -40,9 +42,13 @@ void hold_lend(struct hold_lent **lent, struct level_row *level, int64_t quantit
     if (level->allotments != NULL) {
         size_t size = level->allotments->count * sizeof *note->items;
         note->items = arena_copy(arena, level->allotments->items, size);
-        allot_follow(level, buckets, channel);
+        allot_follow(level, buckets, line->channel);
     }
     level->buckets[STOCK_BUCKET_HELD] = buckets[STOCK_BUCKET_HELD];
+    if (state_level_2(inventory)) {
+        level->lent = level_clip((wide)level->lent + quantity -
+                                 (allow_backorder ? 0 : backorder_units(line->stock)));
+    }
     *lent = note;
 }
 
@@ -50,6 +56,7 @@ void hold_lend_over(const struct hold_lent *lent)
 {
     for (; lent != NULL; lent = lent->before) {
         lent->level->buckets[STOCK_BUCKET_HELD] = lent->held;
+        lent->level->lent = 0;
         if (lent->items != NULL) {
             memcpy(lent->level->allotments->items, lent->items,
                    lent->level->allotments->count * sizeof *lent->items);
@@ -110,7 +117,7 @@ static enum status replace_verdict(const struct hold_row *hold,
     if (!slice_equal(hold->channel, command->channel)) {
         return STATUS_INVALID;
     }
-    return hold->replacer != NULL ? STATUS_STOCK_CONTENDED : STATUS_OK;
+    return hold_verdict_held(hold);
 }
 
 bool hold_replace_may(struct inventory *inventory,
@@ -139,11 +146,12 @@ struct hold_placed *hold_replace_place(struct inventory *inventory,
     struct hold_lent *lent = NULL;
     struct hold_placed *placed;
     for (uint32_t i = 0; i < command->replace_count; i++) {
-        const struct hold_row *hold = state_hold_find(inventory, command->replaces[i]);
+        struct hold_row *hold = state_hold_find(inventory, command->replaces[i]);
         for (uint32_t k = 0; k < hold->line_count; k++) {
             if (hold->lines[k].level != NULL && !hold->lines[k].remote) {
-                hold_lend(&lent, hold->lines[k].level, hold->lines[k].granted,
-                          hold->channel, arena);
+                const struct hold_moved line =
+                    hold_line_moved(hold, k, hold->lines[k].granted);
+                hold_lend(inventory, &lent, &line, command->allow_backorder, arena);
             }
         }
     }
@@ -254,13 +262,8 @@ void hold_replace_done(struct inventory *inventory, struct hold_row *hold)
         }
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {
-        hold_move(inventory,
-                  &(struct hold_moved){.id = hold->id,
-                                       .reference = hold->reference,
-                                       .channel = hold->channel,
-                                       .level = hold->lines[i].level,
-                                       .quantity = replaced->borrowed[i]},
-                  STOCK_REASON_HOLD);
+        const struct hold_moved moved = hold_line_moved(hold, i, replaced->borrowed[i]);
+        hold_move(inventory, &moved, STOCK_REASON_HOLD);
     }
     inventory->apply.request_id = request_id;
     hold_replace_forget(inventory, hold);

@@ -19,12 +19,8 @@ struct retake {
     struct inventory_hold_line *lines; /* that have something to take */
     uint32_t *places;                  /* of each in the hold */
     uint32_t count;
+    const struct hold_placed *placed; /* of each */
 };
-
-static struct slice retake_location(const struct hold_line_row *line)
-{
-    return line->remote ? line->location : line->level->location->node.id;
-}
 
 /* What is sold of each line; false: the hold does not have it. */
 static bool retake_gather(const struct inventory *inventory, struct retake *retake,
@@ -41,10 +37,10 @@ static bool retake_gather(const struct inventory *inventory, struct retake *reta
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {
         struct hold_line_row *line = &hold->lines[i];
-        if (line->granted > line->back && (line->remote || line->level != NULL)) {
+        if (line->granted > line->back) {
             retake->lines[retake->count] =
                 (struct inventory_hold_line){.sku_id = line->sku->node.id,
-                                             .location_id = retake_location(line),
+                                             .location_id = hold_line_location(line),
                                              .quantity = line->granted - line->back};
             retake->places[retake->count++] = i;
         }
@@ -139,6 +135,7 @@ static void retake_lines(struct inventory *inventory, const struct retake *retak
         retake_bind(inventory, &hold->lines[i]);
         left += hold->lines[i].granted;
         hold->lines[i].granted = 0;
+        hold->lines[i].backordered = 0;
     }
     for (uint32_t i = 0; i < retake->count; i++) {
         struct hold_line_row *line = &hold->lines[retake->places[i]];
@@ -147,14 +144,13 @@ static void retake_lines(struct inventory *inventory, const struct retake *retak
         if (line->remote) {
             continue;
         }
-        hold_move(inventory,
-                  &(struct hold_moved){.id = hold->id,
-                                       .reference = hold->reference,
-                                       .channel = hold->channel,
-                                       .level = line->level,
-                                       .quantity = line->granted},
-                  STOCK_REASON_HOLD);
-        line->level->tentative += hold->home != NULL ? line->granted : 0;
+        line->level = retake->placed[i].level; /* its tracking may have changed */
+        const struct hold_moved moved =
+            hold_line_moved(hold, retake->places[i], line->granted);
+        hold_move(inventory, &moved, STOCK_REASON_HOLD);
+        if (line->level != NULL && hold->home != NULL) {
+            line->level->tentative += line->granted;
+        }
     }
     hold->partly = left > 0;
 }
@@ -247,7 +243,8 @@ void hold_retake(struct inventory *inventory, struct hold_row *hold,
     }
     create.lines = retake.lines;
     create.line_count = retake.count;
-    if (hold_place(inventory, &create, arena, out) == NULL) {
+    retake.placed = hold_place(inventory, &create, arena, out);
+    if (retake.placed == NULL) {
         retake_refuse(&retake, out);
     } else if (hold->home != NULL) {
         retake_ask(inventory, &retake, out);

@@ -20,11 +20,12 @@ enum {
     PART_FULFILLED = 1,
     PART_REPLACES = 2, /* likewise, behind the lines */
     PART_AGAIN = 4,
-    PART_FLAGS = 7,
+    PART_ORDER = 8, /* what feature level 2 adds comes last */
+    PART_FLAGS = 15,
     ROWS_WAITERS_MAX = 64,
 };
 
-static void put_waiter(struct buffer *out, const struct hold_waiter *waiter)
+void rows_waiter_encode(struct buffer *out, const struct hold_waiter *waiter)
 {
     encode_u8(out, (uint8_t)waiter->kind);
     encode_be64(out, waiter->request_id.high);
@@ -34,7 +35,7 @@ static void put_waiter(struct buffer *out, const struct hold_waiter *waiter)
     encode_varint(out, waiter->attempt);
 }
 
-static void get_waiter(struct reader *reader, struct hold_waiter *out)
+void rows_waiter_decode(struct reader *reader, struct hold_waiter *out)
 {
     uint64_t attempt;
     out->kind = (enum inventory_command_kind)read_u8(reader);
@@ -82,10 +83,10 @@ void rows_home_encode(struct buffer *out, const struct hold_home *home)
                              (geo_known(home->near) ? HOME_NEAR : 0) |
                              (home->best_effort ? HOME_BEST_EFFORT : 0)));
     encode_zigzag(out, home->due_ms);
-    put_waiter(out, &home->ask);
+    rows_waiter_encode(out, &home->ask);
     encode_varint(out, home->waiter_count);
     for (uint32_t i = 0; i < home->waiter_count; i++) {
-        put_waiter(out, &home->waiters[i]);
+        rows_waiter_encode(out, &home->waiters[i]);
     }
     put_shortages(out, home);
     encode_varint(out, home->share_count);
@@ -162,7 +163,7 @@ static void get_waiters(struct reader *reader, struct hold_home *home, uint32_t 
         home->waiter_count = count;
     }
     for (uint32_t i = 0; i < count; i++) {
-        get_waiter(reader, &home->waiters[i]);
+        rows_waiter_decode(reader, &home->waiters[i]);
     }
 }
 
@@ -216,7 +217,7 @@ struct hold_home *rows_home_decode(struct reader *reader, uint32_t line_count)
     uint8_t flags = read_u8(reader);
     struct hold_home *home;
     head.due_ms = read_zigzag(reader);
-    get_waiter(reader, &head.ask);
+    rows_waiter_decode(reader, &head.ask);
     get_waiters(reader, &head, get_count(reader, ROWS_WAITERS_MAX));
     get_shortages(reader, &head);
     head.share_count = get_count(reader, line_count);
@@ -248,11 +249,15 @@ struct hold_home *rows_home_decode(struct reader *reader, uint32_t line_count)
 
 void rows_part_encode(struct buffer *out, const struct part_row *part)
 {
+    struct buffer order;
+    buffer_init(&order);
+    order_part_encode(&order, part);
     encode_u8(out, part->channel.size > 0 ? ROW_VERSION | ROW_HAS_CHANNEL : ROW_VERSION);
     encode_u8(out, (uint8_t)part->state);
     encode_u8(out, (uint8_t)((part->fulfilled ? PART_FULFILLED : 0) |
                              (part->replaced != NULL ? PART_REPLACES : 0) |
-                             (part->again ? PART_AGAIN : 0)));
+                             (part->again ? PART_AGAIN : 0) |
+                             (order.size > 0 ? PART_ORDER : 0)));
     encode_u8(out, part->report);
     encode_varint(out, part->version);
     encode_zigzag(out, part->create_ms);
@@ -274,6 +279,10 @@ void rows_part_encode(struct buffer *out, const struct part_row *part)
     if (part->replaced != NULL) {
         put_replaced(out, part->replaced);
     }
+    if (order.size > 0) {
+        encode_bytes(out, buffer_slice(&order));
+    }
+    buffer_close(&order);
 }
 
 static enum status part_decode_lines(struct reader *reader, struct arena *arena,
@@ -319,6 +328,7 @@ static struct part_row *part_make(const struct part_row *head, uint32_t line_cou
     part->reference = reference;
     part->channel = channel;
     part->line_count = line_count;
+    part->lines = part->first_lines;
     list_init(&part->dirty);
     return part;
 }
@@ -360,7 +370,9 @@ enum status rows_part_decode(struct slice value, struct arena *arena,
     if (flags & PART_REPLACES) {
         head.replaced = get_replaced(&reader, stored.line_count);
     }
+    stored.order = flags & PART_ORDER ? read_bytes(&reader) : slice_of(NULL, 0);
     if (reader_finish(&reader) != STATUS_OK ||
+        (flags >= PART_ORDER && stored.order.size == 0) ||
         !part_borrows_soundly(&stored, head.replaced) ||
         (head.replaced != NULL && head.state != HOLD_STATE_TENTATIVE) ||
         (head.state != HOLD_STATE_HELD && head.state != HOLD_STATE_COMMITTED &&

@@ -107,6 +107,7 @@ static bool due_gather(struct due_names *names, const struct inventory_query *qu
         }
         break;
     case INVENTORY_QUERY_HOLD:
+    case INVENTORY_QUERY_ORDER:
         due_hold(names, state_hold_find(names->inventory, query->hold_id));
         break;
     case INVENTORY_QUERY_HOLD_LIST:

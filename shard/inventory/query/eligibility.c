@@ -117,6 +117,10 @@ static roaring_bitmap_t *candidates_in_stock(const struct reading *reading)
         (struct slice){0});
     roaring_bitmap_t *bitmap = roaring_bitmap_create();
     ASSERT(bitmap != NULL);
+    sku_index_unite(inventory->index,
+                    sku_term_present(inventory->options.hash_seed, SKU_TERM_UNTRACKED,
+                                     (struct slice){0}),
+                    bitmap);
     if (!locations_list(reading, ids, &count)) {
         sku_index_unite(inventory->index, anywhere, bitmap);
     }

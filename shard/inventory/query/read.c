@@ -286,16 +286,15 @@ static enum status read_hold(const struct inventory *inventory,
                              const struct inventory_query *query, struct arena *arena,
                              struct inventory_answer *out)
 {
-    const struct hold_row *hold = state_hold_find(inventory, query->hold_id);
     struct inventory_hold *view = arena_zalloc(arena, sizeof *view);
-    if (hold == NULL || state_hold_hidden(hold) ||
-        (query->owner.size != 0 && !slice_equal(query->owner, hold->owner->id))) {
-        return STATUS_NOT_FOUND;
-    }
     if (view == NULL) {
         return STATUS_TOO_LARGE;
     }
-    view_hold(hold, arena, view);
+    TRY(order_read(inventory, query->hold_id, arena, view,
+                   query->kind == INVENTORY_QUERY_ORDER ? &out->order_copy : NULL));
+    if (query->owner.size != 0 && !slice_equal(query->owner, view->owner)) {
+        return STATUS_NOT_FOUND;
+    }
     out->holds = view;
     out->hold_count = 1;
     return STATUS_OK;
@@ -369,10 +368,18 @@ static enum status read_outcome(const struct inventory *inventory,
     if (hold == NULL) {
         return STATUS_OK;
     }
-    hashes = arena_alloc(arena, (hold->home->share_count + 1) * sizeof *hashes);
-    for (uint32_t i = 0; hashes != NULL && i < hold->home->share_count; i++) {
+    const struct order_step *step = hold->step;
+    uint32_t shares = hold->home != NULL ? hold->home->share_count : 0;
+    uint32_t peers = step != NULL ? step->peer_count : 0;
+    hashes = arena_alloc(arena, ((size_t)shares + peers + 1) * sizeof *hashes);
+    for (uint32_t i = 0; hashes != NULL && i < shares; i++) {
         if (hold->home->shares[i].acked < hold->home->version) {
             hashes[out->pending_count++] = hold->home->shares[i].sku_hash;
+        }
+    }
+    for (uint32_t i = 0; hashes != NULL && i < peers; i++) {
+        if (!step->peers[i].replied) {
+            hashes[out->pending_count++] = step->peers[i].key;
         }
     }
     out->pending_hashes = hashes;
@@ -403,7 +410,8 @@ static void read_counters(const struct inventory *inventory,
         .units_on_hand = level_clip(inventory->units_on_hand),
         .holds_open = inventory->holds_open,
         .holds_expired = inventory->holds_expired,
-        .holds_unsettled = inventory->outbox.count + inventory->parts_undecided,
+        .holds_unsettled = inventory->outbox.count + inventory->parts_undecided +
+                           inventory->steps.count + inventory->prepared.count,
         .movements = inventory->movement_count,
         .requests = inventory->requests.count,
         .request_bytes = inventory->request_bytes,
@@ -499,6 +507,7 @@ static enum status read_answer(const struct inventory *inventory,
     case INVENTORY_QUERY_CHECK:
         return read_check(inventory, query, arena, out);
     case INVENTORY_QUERY_HOLD:
+    case INVENTORY_QUERY_ORDER:
         return read_hold(inventory, query, arena, out);
     case INVENTORY_QUERY_MOVEMENTS:
         return read_movements(inventory, query, arena, out);

@@ -43,10 +43,10 @@ static bool check_counts(const struct inventory_query *query,
            read_channel_served(level->location->view, query->demand.channel);
 }
 
-static wide check_room(const struct check_plan *plan, const struct level_row *level)
+static wide check_room(const struct check_plan *plan, const struct level_row *level,
+                       bool backorders)
 {
-    wide room = level_room(level, plan->query->demand.channel,
-                           plan->query->demand.allow_backorder);
+    wide room = level_room(level, plan->query->demand.channel, backorders);
     for (uint32_t i = 0; i < plan->group_count; i++) {
         if (plan->groups[i].level == level) {
             room -= plan->groups[i].claimed;
@@ -55,23 +55,47 @@ static wide check_room(const struct check_plan *plan, const struct level_row *le
     return room > 0 ? room : 0;
 }
 
+/* Keeps the INVENTORY_SPLIT_MAX largest rooms. */
+static void check_keep_largest(wide largest[INVENTORY_SPLIT_MAX], wide room)
+{
+    wide *least = &largest[0];
+    for (unsigned i = 1; i < INVENTORY_SPLIT_MAX; i++) {
+        least = largest[i] < *least ? &largest[i] : least;
+    }
+    *least = room > *least ? room : *least;
+}
+
 static void check_decide(struct check_plan *plan, struct check_group *group)
 {
+    const struct inventory_demand *demand = &plan->query->demand;
+    bool apart = demand->allow_backorder && state_level_2(plan->inventory);
     struct level_source source = {.near = check_near(plan),
                                   .requested = group->requested};
+    wide largest[INVENTORY_SPLIT_MAX] = {0}, split = 0;
+    if (group->sku != NULL && group->sku->untracked) {
+        group->available = INT64_MAX;
+        return;
+    }
     for (uint32_t i = 0; group->sku != NULL && i < group->sku->level_count; i++) {
         struct level_row *level = group->sku->levels[i];
-        wide room;
         if (!check_counts(plan->query, group, level)) {
             continue;
         }
-        room = check_room(plan, level);
+        wide room = check_room(plan, level, demand->allow_backorder);
         group->available += room;
-        level_source_offer(&source, level, room);
+        level_source_offer(&source, level, room,
+                           apart ? check_room(plan, level, false) : room);
+        if (demand->allow_split) {
+            check_keep_largest(largest, room);
+        }
+    }
+    for (unsigned i = 0; i < INVENTORY_SPLIT_MAX; i++) {
+        split += largest[i];
     }
     group->level = source.level;
     group->room = source.room;
-    if (group->status == STATUS_OK && group->room < group->requested) {
+    if (group->status == STATUS_OK && group->room < group->requested &&
+        split < group->requested) {
         group->status = STATUS_INSUFFICIENT_STOCK;
     }
     group->claimed = group->status == STATUS_OK ? group->requested : 0;

@@ -8,6 +8,7 @@
 enum {
     READ_LINKS_MAX = 10000, /* movements passed over for one page */
     READ_SEEKS_MAX = 64,    /* of a search for a time: halves of an index */
+    READ_INDEXED_MAX = 256, /* entries that the index names for one page */
 };
 
 static void ledger_page_close(struct ledger_page *page)
@@ -92,6 +93,35 @@ void ledger_copy(const struct inventory_movement *movement, struct arena *arena,
     out->location_id = arena_slice(arena, movement->location_id);
     out->reference = arena_slice(arena, movement->reference);
     out->to.location_id = arena_slice(arena, movement->to.location_id);
+    out->trace.lot = arena_slice(arena, movement->trace.lot);
+    out->trace.serials = arena_slice(arena, movement->trace.serials);
+}
+
+static bool ledger_has_serial(struct slice serials, struct slice serial)
+{
+    while (serials.size > 0) {
+        if (slice_equal(inventory_serial_next(&serials), serial)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Fills in the most selective term of the query. Returns the log index from which the index
+ * finds all that the query wants; 0: it cannot help. */
+static uint64_t ledger_query_term(const struct inventory *inventory,
+                                  const struct inventory_query *query,
+                                  struct ledger_search *search)
+{
+    const struct inventory_movements_wanted *wanted = &query->wanted;
+    if (wanted->serial.size > 0 || wanted->lot.size > 0) {
+        search->term = wanted->serial.size > 0
+                           ? ledger_term(inventory, LEDGER_TERM_SERIAL, wanted->serial)
+                           : ledger_term(inventory, LEDGER_TERM_LOT, wanted->lot);
+        return 1; /* no older entry has either */
+    }
+    search->term = ledger_term(inventory, LEDGER_TERM_REFERENCE, wanted->reference);
+    return wanted->reference.size > 0 ? inventory->indexed_from : 0;
 }
 
 static bool ledger_wanted(const struct inventory_query *query,
@@ -104,6 +134,11 @@ static bool ledger_wanted(const struct inventory_query *query,
     }
     if (wanted->reference.size != 0 &&
         !slice_equal(movement->reference, wanted->reference)) {
+        return false;
+    }
+    if ((wanted->lot.size != 0 && !slice_equal(movement->trace.lot, wanted->lot)) ||
+        (wanted->serial.size != 0 &&
+         !ledger_has_serial(movement->trace.serials, wanted->serial))) {
         return false;
     }
     if (query->sku_count > 0 && !slice_equal(movement->sku_id, query->sku_ids[0])) {
@@ -126,9 +161,10 @@ static enum status ledger_follow(const struct inventory *inventory,
     struct ledger_page page = {.loaded = false};
     enum status status = movements != NULL ? STATUS_OK : STATUS_TOO_LARGE;
     uint32_t count = 0;
+    size_t bytes = 0; /* of serial numbers, which alone can make a page large */
     buffer_init(&page.bytes);
-    for (uint32_t links = 0;
-         status == STATUS_OK && at->index != 0 && count < size && links < READ_LINKS_MAX;
+    for (uint32_t links = 0; status == STATUS_OK && at->index != 0 && count < size &&
+                             links < READ_LINKS_MAX && bytes < READ_ANSWER_BYTES_MAX / 2;
          links++) {
         const struct inventory_movement *movement;
         status = ledger_page_load(&page, inventory, at->shard_id, at->index);
@@ -144,6 +180,7 @@ static enum status ledger_follow(const struct inventory *inventory,
         movement = &page.movements[at->sub];
         if (ledger_wanted(query, movement)) {
             ledger_copy(movement, arena, &movements[count++]);
+            bytes += movement->trace.serials.size;
         }
         *at = movement->previous;
         if (movement->log_ms < query->wanted.start_ms) {
@@ -154,6 +191,83 @@ static enum status ledger_follow(const struct inventory *inventory,
     out->movements = movements;
     out->movement_count = count;
     return status;
+}
+
+/* Takes the wanted movements of one entry, from `at` down. False: the page is full at `at`. */
+static bool ledger_take_down(const struct ledger_page *page,
+                             const struct inventory_query *query, struct arena *arena,
+                             struct ledger_position *at,
+                             struct inventory_movement *movements, uint32_t *count)
+{
+    size_t end = page->index == at->index && at->sub < page->count ? (size_t)at->sub + 1
+                                                                   : page->count;
+    while (end-- > 0) {
+        const struct inventory_movement *movement = &page->movements[end];
+        if (!ledger_wanted(query, movement)) {
+            continue;
+        }
+        if (*count == read_page_size(query) ||
+            (*count > 0 && arena->used_bytes > READ_ANSWER_BYTES_MAX)) {
+            *at = movement->position;
+            return false;
+        }
+        ledger_copy(movement, arena, &movements[(*count)++]);
+    }
+    return true;
+}
+
+/* As ledger_follow, through the index. */
+static enum status ledger_follow_term(const struct inventory *inventory,
+                                      const struct inventory_query *query,
+                                      struct ledger_search *search, struct arena *arena,
+                                      struct ledger_position *at,
+                                      struct inventory_answer *out)
+{
+    struct inventory_movement *movements =
+        arena_zalloc(arena, read_page_size(query) * sizeof *movements);
+    struct ledger_page page = {.loaded = false};
+    bool room = true;
+    search->descending = true;
+    search->from = at->index;
+    enum status status =
+        movements != NULL ? ledger_index_find(inventory, search) : STATUS_TOO_LARGE;
+    buffer_init(&page.bytes);
+    for (uint32_t i = 0; status == STATUS_OK && room && i < search->count; i++) {
+        status = ledger_page_load(&page, inventory, inventory->options.shard_id,
+                                  search->found[i]);
+        room = status != STATUS_OK ||
+               ledger_take_down(&page, query, arena, at, movements, &out->movement_count);
+        status =
+            status == STATUS_NOT_FOUND ? STATUS_OK : status; /* a collision of hashes */
+    }
+    if (room) {
+        at->index =
+            search->count == search->capacity ? search->found[search->count - 1] - 1 : 0;
+        at->sub = UINT32_MAX;
+    }
+    ledger_page_close(&page);
+    out->movements = movements;
+    return status;
+}
+
+/* By the links, unless the index can answer. */
+static enum status ledger_of_sku(const struct inventory *inventory,
+                                 const struct sku_row *sku,
+                                 const struct inventory_query *query, struct arena *arena,
+                                 struct ledger_position *at, struct inventory_answer *out)
+{
+    uint64_t found[READ_INDEXED_MAX];
+    struct ledger_search search = {.found = found, .capacity = READ_INDEXED_MAX};
+    struct inventory_query own = *query;
+    struct inventory_sku view;
+    if (ledger_query_term(inventory, query, &search) != 1) {
+        return ledger_follow(inventory, query, arena, at, out);
+    }
+    TRY(view_sku(sku, arena, &view));
+    if (own.wanted.start_ms < view.create_ms) { /* not of a deleted SKU with this id */
+        own.wanted.start_ms = view.create_ms;
+    }
+    return ledger_follow_term(inventory, &own, &search, arena, at, out);
 }
 
 enum status read_movements(const struct inventory *inventory,
@@ -178,7 +292,7 @@ enum status read_movements(const struct inventory *inventory,
         at = (struct ledger_position){load_be64(token.sub_id.data), token.first,
                                       (uint32_t)token.second};
     }
-    TRY(ledger_follow(inventory, query, arena, &at, out));
+    TRY(ledger_of_sku(inventory, sku, query, arena, &at, out));
     if (at.index != 0) {
         uint8_t shard[8];
         store_be64(shard, at.shard_id);
@@ -202,6 +316,10 @@ static enum status ledger_scan_store(const struct inventory *inventory, uint64_t
     struct store_scan scan = {.uncached = true};
     struct buffer start, end;
     enum status status;
+    to = to != 0 ? to : LEDGER_INDEX_BASE;
+    if (from >= to) {
+        return STATUS_OK;
+    }
     buffer_init(&start);
     buffer_init(&end);
     key_bounds_order(inventory->options.shard_id, from, to, &start, &end);
@@ -301,11 +419,17 @@ struct ledger_list {
     uint32_t count;
     uint32_t size;
     struct ledger_position next; /* index 0: the end was reached */
+    uint64_t indexed_from;       /* the walk stops there; 0: nowhere */
+    bool indexed;                /* it has, and the index finds the rest */
 };
 
 static enum status ledger_list_visit(void *context, struct ledger_page *page)
 {
     struct ledger_list *list = context;
+    if (!list->indexed && list->indexed_from != 0 && page->index >= list->indexed_from) {
+        list->indexed = true;
+        return STATUS_CANCELLED;
+    }
     for (size_t i = 0; i < page->count; i++) {
         const struct inventory_movement *movement = &page->movements[i];
         if (page->index == list->from.index && i < list->from.sub) {
@@ -315,16 +439,55 @@ static enum status ledger_list_visit(void *context, struct ledger_page *page)
             movement->log_ms >= list->query->wanted.end_ms) {
             return STATUS_CANCELLED; /* later ones are later still */
         }
-        if (list->count == list->size || list->seen == READ_LINKS_MAX) {
+        if (list->count == list->size || list->seen == READ_LINKS_MAX ||
+            (list->count > 0 && list->arena->used_bytes > READ_ANSWER_BYTES_MAX)) {
             list->next = movement->position;
             return STATUS_CANCELLED; /* the page is full */
         }
-        list->seen++;
+        list->seen += !list->indexed;
         if (ledger_wanted(list->query, movement)) {
             ledger_copy(movement, list->arena, &list->movements[list->count++]);
         }
     }
     return STATUS_OK;
+}
+
+static enum status ledger_list_term(const struct inventory *inventory,
+                                    struct ledger_list *list,
+                                    struct ledger_search *search)
+{
+    struct ledger_page page = {.loaded = false};
+    search->from = list->from.index;
+    enum status status = ledger_index_find(inventory, search);
+    buffer_init(&page.bytes);
+    for (uint32_t i = 0; status == STATUS_OK && i < search->count; i++) {
+        status = ledger_page_load(&page, inventory, inventory->options.shard_id,
+                                  search->found[i]);
+        status = status == STATUS_OK ? ledger_list_visit(list, &page) : status;
+        status =
+            status == STATUS_NOT_FOUND ? STATUS_OK : status; /* a collision of hashes */
+    }
+    if (status == STATUS_OK && search->count == search->capacity) {
+        list->next =
+            (struct ledger_position){.index = search->found[search->count - 1] + 1};
+    }
+    ledger_page_close(&page);
+    return status;
+}
+
+/* Walks the part of the ledger that is older than the index, and searches the rest. */
+static enum status ledger_list_fill(const struct inventory *inventory,
+                                    struct ledger_list *list)
+{
+    uint64_t found[READ_INDEXED_MAX];
+    struct ledger_search search = {.found = found, .capacity = READ_INDEXED_MAX};
+    enum status status = STATUS_OK;
+    list->indexed_from = ledger_query_term(inventory, list->query, &search);
+    list->indexed = list->indexed_from == 1;
+    if (!list->indexed) {
+        status = ledger_walk(inventory, list->from.index, ledger_list_visit, list);
+    }
+    return list->indexed ? ledger_list_term(inventory, list, &search) : status;
 }
 
 /* The first stored block at or behind `index`, or the last one. NOT_FOUND: none. */
@@ -339,7 +502,7 @@ static enum status ledger_block_at(const struct inventory *inventory, uint64_t i
     enum status status;
     buffer_init(&start);
     buffer_init(&end);
-    key_bounds_order(inventory->options.shard_id, index, 0, &start, &end);
+    key_bounds_order(inventory->options.shard_id, index, LEDGER_INDEX_BASE, &start, &end);
     scan.start = buffer_slice(&start);
     scan.end = buffer_slice(&end);
     status = store_cursor_open(inventory->options.store, &scan, &cursor);
@@ -414,7 +577,7 @@ enum status read_ledger(const struct inventory *inventory,
     if (list.movements == NULL) {
         return STATUS_TOO_LARGE;
     }
-    status = ledger_walk(inventory, list.from.index, ledger_list_visit, &list);
+    status = ledger_list_fill(inventory, &list);
     if (status != STATUS_OK && status != STATUS_CANCELLED) {
         return status;
     }

@@ -224,6 +224,10 @@ static enum status read_availability_of(const struct sku_row *sku,
             out->best_location_id = arena_slice(arena, level->location->node.id);
         }
     }
+    if (sku->untracked) {
+        sum = out->best_available = INT64_MAX;
+        out->best_location_id = slice_of(NULL, 0);
+    }
     out->available = level_clip(sum);
     out->sellable = sku->state == SKU_STATE_ACTIVE && out->best_available >= wanted;
     out->sku = view;

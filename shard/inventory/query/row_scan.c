@@ -47,7 +47,7 @@ bool row_scan_sellable(struct row_scan *scan, const struct inventory_query *quer
             return true;
         }
     }
-    return false;
+    return row->untracked && row->state == SKU_STATE_ACTIVE;
 }
 
 /* An embedding is skipped, not read. */

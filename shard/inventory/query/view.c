@@ -100,9 +100,7 @@ void view_hold_row(const struct hold_row *hold, struct arena *arena,
         } else if (row->level != NULL) {
             lines[i].location_id = arena_slice(arena, row->level->location->node.id);
         }
-        lines[i].quantity = row->quantity;
-        lines[i].granted = row->granted;
-        lines[i].fulfilled = hold_line_fulfilled(hold, row);
+        hold_line_count(hold, row, &lines[i]);
     }
 }
 

@@ -70,6 +70,11 @@ static uint64_t digest_maps(const struct inventory *inventory, struct buffer *ro
         encode_be64(row, part->id.unique);
         sum += digest_row(ROW_HOLD_PART, part->sku->node.hash, slice_of(NULL, 0), row);
     }
+    for (const struct map_node *node = map_next(&inventory->prepared, NULL); node != NULL;
+         node = map_next(&inventory->prepared, node)) {
+        order_step_encode(row, CONTAINER_OF(node, const struct order_step, node));
+        sum += digest_row(ROW_ORDER_STEP, 0, slice_of(NULL, 0), row);
+    }
     sum += import_lanes_digest(&inventory->lanes);
     for (const struct map_node *node = map_next(&inventory->sources.lanes, NULL);
          node != NULL; node = map_next(&inventory->sources.lanes, node)) {

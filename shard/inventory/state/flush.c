@@ -9,13 +9,14 @@
 enum {
     FLUSH_REQUEST_KEY_BYTES = 12, /* be64(chunk) be32(part) */
     FLUSH_HOLD_BYTES = 2048,
+    FLUSH_STAGED_HISTORY_BYTES_MAX = 64,
 };
 
 /* Rows of one key lie under its hash, rows of the shard as a whole at its range's first. */
 static bool flush_of_key(enum row_kind kind)
 {
     return kind < ROW_LOCATION_COPY || kind == ROW_COUNT_LINE || kind == ROW_ALIAS ||
-           kind == ROW_PRODUCT || kind == ROW_HOLD_PART;
+           kind == ROW_PRODUCT || kind == ROW_HOLD_PART || kind == ROW_ORDER_STEP;
 }
 
 static void flush_key(const struct inventory *inventory, struct buffer *key,
@@ -155,6 +156,13 @@ void flush_delete_part(struct inventory *inventory, const struct part_row *part)
     buffer_close(&key);
 }
 
+void flush_delete_prepared(struct inventory *inventory, const struct order_step *step)
+{
+    flush_key(inventory, &inventory->scratch.key, ROW_ORDER_STEP, step->key);
+    encode_be64(&inventory->scratch.key, step->id);
+    flush_delete(inventory, &inventory->scratch.key);
+}
+
 void flush_delete_chunk(struct inventory *inventory, const struct request_chunk *chunk)
 {
     struct buffer key;
@@ -178,6 +186,9 @@ void flush_level_stored(const struct level_row *level, struct stored_level *out)
     out->stamps =
         level->stamps != NULL ? *level->stamps : (struct level_stamps){.count = 0};
     out->allotments = level->allotments;
+    out->history = level->history != NULL
+                       ? slice_of(level->history->bytes, level->history->size)
+                       : slice_of(NULL, 0);
 }
 
 void flush_hold_stored(const struct hold_row *hold, struct buffer *out)
@@ -198,7 +209,12 @@ void flush_hold_stored(const struct hold_row *hold, struct buffer *out)
         remote[i] = hold->lines[i].remote;
     }
     stored.remote = remote;
+    struct buffer order;
+    buffer_init(&order);
+    order_hold_encode(&order, hold);
+    stored.order = buffer_slice(&order);
     rows_hold_encode(out, &stored);
+    buffer_close(&order);
     arena_close(&arena);
 }
 
@@ -226,6 +242,7 @@ void flush_shard_stored(const struct inventory *inventory, struct stored_shard *
         .holds_expired = inventory->holds_expired,
         .movement_count = inventory->movement_count,
         .chunk_next = inventory->chunk_next,
+        .indexed_from = inventory->indexed_from,
     };
 }
 
@@ -235,6 +252,25 @@ static void flush_put(struct store_batch *batch, struct flush_scratch *scratch)
 {
     store_batch_put(batch, buffer_slice(&scratch->key), buffer_slice(&scratch->value));
     buffer_clear(&scratch->value);
+}
+
+void flush_put_prepared(struct inventory *inventory, const struct order_step *step)
+{
+    struct flush_scratch *scratch = &inventory->scratch;
+    flush_key(inventory, &scratch->key, ROW_ORDER_STEP, step->key);
+    encode_be64(&scratch->key, step->id);
+    order_step_encode(&scratch->value, step);
+    flush_put(&inventory->staged, scratch);
+}
+
+static void flush_level(const struct inventory *inventory, const struct level_row *level,
+                        struct store_batch *batch, struct flush_scratch *scratch)
+{
+    struct stored_level stored;
+    flush_level_stored(level, &stored);
+    flush_key_level(inventory, &scratch->key, level);
+    rows_level_encode(&scratch->value, &stored);
+    flush_put(batch, scratch);
 }
 
 static void flush_catalog(struct inventory *inventory, struct store_batch *batch,
@@ -279,11 +315,13 @@ static void flush_stock(struct inventory *inventory, struct store_batch *batch,
     struct list *node;
     while ((node = list_pop(&inventory->dirty_levels)) != NULL) {
         const struct level_row *level = LIST_ENTRY(node, struct level_row, dirty);
-        struct stored_level stored;
-        flush_level_stored(level, &stored);
-        flush_key_level(inventory, &scratch->key, level);
-        rows_level_encode(&scratch->value, &stored);
-        flush_put(batch, scratch);
+        if (level->history != NULL &&
+            level->history->size > FLUSH_STAGED_HISTORY_BYTES_MAX) {
+            state_dirty(inventory, &inventory->deferred_levels, node,
+                        level->history->size);
+        } else {
+            flush_level(inventory, level, batch, scratch);
+        }
     }
     while ((node = list_pop(&inventory->dirty_holds)) != NULL) {
         const struct hold_row *hold = LIST_ENTRY(node, struct hold_row, dirty);
@@ -399,6 +437,13 @@ static void flush_ledger(struct inventory *inventory, struct store_batch *batch,
         flush_ledger_row(batch, scratch, &parts, &block->bytes);
         parts.sub = LEDGER_SUB_HOLDS;
         flush_ledger_row(batch, scratch, &parts, &block->holds);
+        for (size_t i = 0; i < block->term_count; i++) {
+            const uint8_t version = ROW_VERSION;
+            parts = ledger_index_key(inventory, block->terms[i], block->index);
+            buffer_clear(&scratch->key);
+            key_append_order(&scratch->key, &parts);
+            store_batch_put(batch, buffer_slice(&scratch->key), slice_of(&version, 1));
+        }
         block->collected = true;
     }
 }
@@ -415,6 +460,9 @@ void inventory_collect(struct inventory *inventory, struct store_batch *batch)
     flush_stage(inventory);
     store_batch_append(batch, &inventory->staged);
     store_batch_close(&inventory->staged); /* of many shards, few are busy for long */
+    for (struct list *node; (node = list_pop(&inventory->deferred_levels)) != NULL;) {
+        flush_level(inventory, LIST_ENTRY(node, struct level_row, dirty), batch, scratch);
+    }
     flush_catalog(inventory, batch, scratch);
     flush_counts(inventory, batch, scratch);
     flush_memory_of_requests(inventory, batch, scratch);

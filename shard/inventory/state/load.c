@@ -14,6 +14,7 @@
 struct load {
     struct inventory *inventory;
     struct store_batch holds; /* their rows, until the SKUs of all lines are there */
+    struct store_batch steps; /* prepared ones, until the holds are there */
     struct arena arena;       /* of one row */
     struct sku_row *sku;      /* the last one seen */
 };
@@ -58,6 +59,7 @@ static enum status load_shard_row(struct load *load, const struct key_state *key
         inventory->holds_expired = shard.holds_expired;
         inventory->movement_count = shard.movement_count;
         inventory->chunk_next = shard.chunk_next;
+        inventory->indexed_from = shard.indexed_from;
         return STATUS_OK;
     }
     reader_init(&reader, key->id);
@@ -100,6 +102,7 @@ static enum status load_sku(struct load *load, const struct key_state *key,
     row->document_size = value.size;
     inventory->row_bytes += value.size;
     row->state = sku.state;
+    row->untracked = sku.tracking == SKU_TRACKING_UNTRACKED;
     row->etag = sku.etag;
     load->sku = row;
     sku_index_put(inventory->index, row, &sku);
@@ -172,7 +175,12 @@ static enum status load_level(struct load *load, const struct key_state *key,
         sku->movement = level->movement;
     }
     inventory->units_on_hand += level->buckets[STOCK_BUCKET_ON_HAND];
-    return STATUS_OK;
+    if (stored.history.size == 0) {
+        return STATUS_OK;
+    }
+    level->history = level_history_load(stored.history);
+    inventory->row_bytes += level_history_memory(level->history);
+    return level->history != NULL ? STATUS_OK : STATUS_CHECKSUM;
 }
 
 /* Open counts lie under the range's first hash, so before all their lines. */
@@ -222,7 +230,7 @@ static enum status load_count_line(struct load *load, const struct key_state *ke
     return STATUS_OK;
 }
 
-/* A line's rows; an ended hold may name a SKU or a level that is gone. */
+/* A line's rows; one that may have shipped or ended can name a SKU or a level that is gone. */
 static enum status load_line(struct inventory *inventory, bool ended,
                              const struct inventory_hold_line *stored,
                              struct hold_line_row *line)
@@ -238,10 +246,11 @@ static enum status load_line(struct inventory *inventory, bool ended,
         level = sku != NULL ? state_level_find(sku, stored->location_id) : NULL;
     }
     if (sku == NULL || (location != NULL && level == NULL)) {
-        if (!ended && stored->granted > 0) {
+        if (!ended && stored->granted > 0 && location != NULL) {
             return STATUS_CHECKSUM;
         }
         sku = state_sku_ghost(stored->sku_id);
+        sku->node.hash = state_hash(inventory, stored->sku_id);
         level = location != NULL ? state_level_add(inventory, sku, location) : NULL;
     }
     line->sku = sku;
@@ -329,7 +338,33 @@ static enum status load_part(struct load *load, const struct key_state *key,
         return STATUS_CHECKSUM;
     }
     state_part_link(inventory, part);
+    TRY(order_part_load(part, stored.order));
     hold_ask_plan(inventory, part);
+    return STATUS_OK;
+}
+
+static enum status load_hold_enter(struct inventory *inventory, struct hold_row *hold,
+                                   const struct stored_hold *stored)
+{
+    hold->owner = state_owner_get(inventory, stored->hold.owner);
+    hold->sequence = stored->sequence;
+    hold->end_sequence = stored->end_sequence;
+    hold->create_ms = stored->hold.create_ms;
+    hold->expire_ms = stored->hold.expire_ms;
+    hold->due_ms = stored->hold.expire_ms;
+    hold->end_ms = stored->hold.end_ms;
+    hold->state = stored->hold.state;
+    hold->allow_backorder = stored->hold.allow_backorder;
+    hold->partly = stored->partly;
+    if (stored->home != NULL) {
+        load_home(inventory, hold, stored->home);
+    }
+    state_hold_link(inventory, hold);
+    TRY(order_hold_load(inventory, hold, stored->order));
+    if (hold->step != NULL && hold->step->phase != ORDER_PHASE_PREPARE &&
+        hold->home != NULL) {
+        hold_outbox_drop(inventory, hold); /* its state is sent when the step is over */
+    }
     return STATUS_OK;
 }
 
@@ -363,7 +398,10 @@ static enum status load_hold_link(struct load *load, const struct key_state *key
         if (stored.home != NULL && stored.remote[linked]) {
             load_remote_line(inventory, line, &hold->lines[linked]);
         } else {
-            status = load_line(inventory, ended, line, &hold->lines[linked]);
+            status = load_line(inventory,
+                               ended || stored.order.size > 0 ||
+                                   (stored.home != NULL && stored.home->own_fulfilled),
+                               line, &hold->lines[linked]);
         }
     }
     if (status != STATUS_OK) {
@@ -371,21 +409,7 @@ static enum status load_hold_link(struct load *load, const struct key_state *key
         hold_home_free(stored.home);
         return status;
     }
-    hold->owner = state_owner_get(inventory, stored.hold.owner);
-    hold->sequence = stored.sequence;
-    hold->end_sequence = stored.end_sequence;
-    hold->create_ms = stored.hold.create_ms;
-    hold->expire_ms = stored.hold.expire_ms;
-    hold->due_ms = stored.hold.expire_ms;
-    hold->end_ms = stored.hold.end_ms;
-    hold->state = stored.hold.state;
-    hold->allow_backorder = stored.hold.allow_backorder;
-    hold->partly = stored.partly;
-    if (stored.home != NULL) {
-        load_home(inventory, hold, stored.home);
-    }
-    state_hold_link(inventory, hold);
-    return STATUS_OK;
+    return load_hold_enter(inventory, hold, &stored);
 }
 
 /* --- Orders: owners' lists by creation, the ended by ending ------------------------------- */
@@ -472,6 +496,11 @@ static enum status load_row(struct load *load, enum load_pass pass,
         return pass == LOAD_STOCK ? load_count(load, key, value) : STATUS_OK;
     case ROW_COUNT_LINE:
         return pass == LOAD_STOCK ? load_count_line(load, key, value) : STATUS_OK;
+    case ROW_ORDER_STEP:
+        if (pass == LOAD_STOCK) {
+            store_batch_put(&load->steps, row->key, value);
+        }
+        return STATUS_OK;
     case ROW_HOLD:
     case ROW_HOLD_PART:
         if (pass == LOAD_STOCK) {
@@ -524,6 +553,21 @@ static enum status load_holds(struct load *load)
     return STATUS_OK;
 }
 
+static enum status load_steps(struct load *load)
+{
+    struct store_change row;
+    for (size_t at = 0; store_batch_next(&load->steps, &at, &row);) {
+        struct order_step *step = order_step_decode(row.value);
+        if (step == NULL || step->phase != 0 ||
+            order_peer_find(load->inventory, step->id, step->key) != NULL ||
+            !order_peer_link(load->inventory, step)) {
+            order_step_free(step);
+            return STATUS_CHECKSUM;
+        }
+    }
+    return STATUS_OK;
+}
+
 enum status inventory_load(struct inventory *inventory)
 {
     struct load load = {.inventory = inventory};
@@ -537,6 +581,10 @@ enum status inventory_load(struct inventory *inventory)
     if (status == STATUS_OK) {
         status = load_holds(&load);
     }
+    if (status == STATUS_OK) {
+        status = load_steps(&load);
+    }
+    store_batch_close(&load.steps);
     store_batch_close(&load.holds);
     arena_close(&load.arena);
     if (status != STATUS_OK) {

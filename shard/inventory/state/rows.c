@@ -155,10 +155,16 @@ static void rows_get_money(struct reader *reader, struct inventory_money *out)
     out->nanos = (int32_t)nanos;
 }
 
+enum {
+    SKU_UNTRACKED = 0x10, /* beside the state */
+};
+
 void rows_sku_encode(struct buffer *out, const struct inventory_sku *sku)
 {
     encode_u8(out, ROW_VERSION);
-    encode_u8(out, (uint8_t)sku->state);
+    encode_u8(out,
+              (uint8_t)(sku->state |
+                        (sku->tracking == SKU_TRACKING_UNTRACKED ? SKU_UNTRACKED : 0)));
     encode_le64(out, sku->etag);
     encode_zigzag(out, sku->create_ms);
     encode_zigzag(out, sku->update_ms);
@@ -188,7 +194,10 @@ enum status rows_sku_decode(struct slice value, struct arena *arena,
     struct inventory_sku sku = {.state = SKU_STATE_UNSPECIFIED};
     struct reader reader;
     TRY(rows_open(&reader, value));
-    sku.state = (enum sku_state)read_u8(&reader);
+    uint8_t state = read_u8(&reader);
+    sku.state = (enum sku_state)(state & ~SKU_UNTRACKED);
+    sku.tracking =
+        state & SKU_UNTRACKED ? SKU_TRACKING_UNTRACKED : SKU_TRACKING_UNSPECIFIED;
     sku.etag = read_le64(&reader);
     sku.create_ms = read_zigzag(&reader);
     sku.update_ms = read_zigzag(&reader);
@@ -339,6 +348,7 @@ static void rows_put_position(struct buffer *out, const struct ledger_position *
 enum {
     LEVEL_VERSION_STAMPS = 2,
     LEVEL_VERSION_ALLOTMENTS = 3,
+    LEVEL_HAS_HISTORY = 0x40, /* beside any of the three: it follows the first form */
 };
 
 static void rows_put_stamps(struct buffer *out, const struct level_stamps *stamps)
@@ -368,9 +378,10 @@ void rows_level_encode(struct buffer *out, const struct stored_level *level)
 {
     bool allotted = level->allotments != NULL;
     bool stamped = allotted || level->stamps.count > 0;
-    encode_u8(out, allotted  ? LEVEL_VERSION_ALLOTMENTS
-                   : stamped ? LEVEL_VERSION_STAMPS
-                             : ROW_VERSION);
+    uint8_t version = allotted  ? LEVEL_VERSION_ALLOTMENTS
+                      : stamped ? LEVEL_VERSION_STAMPS
+                                : ROW_VERSION;
+    encode_u8(out, version | (level->history.size > 0 ? LEVEL_HAS_HISTORY : 0));
     for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
         encode_varint(out, (uint64_t)level->buckets[i]);
     }
@@ -378,6 +389,9 @@ void rows_level_encode(struct buffer *out, const struct stored_level *level)
     encode_zigzag(out, level->update_ms);
     encode_varint(out, level->movement_sequence);
     rows_put_position(out, &level->movement);
+    if (level->history.size > 0) {
+        encode_bytes(out, level->history);
+    }
     if (stamped) {
         rows_put_stamps(out, &level->stamps);
     }
@@ -389,11 +403,11 @@ void rows_level_encode(struct buffer *out, const struct stored_level *level)
 enum status rows_level_decode(struct slice value, struct stored_level *out_level)
 {
     struct stored_level level = {.etag = 0};
-    uint8_t version = value.size > 0 ? value.data[0] : 0;
+    uint8_t version = value.size > 0 ? value.data[0] & (uint8_t)~LEVEL_HAS_HISTORY : 0;
     bool allotted = version == LEVEL_VERSION_ALLOTMENTS;
     bool stamped = allotted || version == LEVEL_VERSION_STAMPS;
     struct reader reader;
-    if (stamped) {
+    if (stamped || version == ROW_VERSION) {
         reader_init(&reader, value);
         (void)read_u8(&reader);
     } else {
@@ -408,6 +422,12 @@ enum status rows_level_decode(struct slice value, struct stored_level *out_level
     level.movement.shard_id = read_varint(&reader);
     level.movement.index = read_varint(&reader);
     level.movement.sub = rows_get_u32(&reader);
+    if (value.data[0] & LEVEL_HAS_HISTORY) {
+        level.history = read_bytes(&reader);
+        if (level.history.size == 0) {
+            reader_fail(&reader);
+        }
+    }
     if (stamped) {
         rows_get_stamps(&reader, allotted ? 0 : 1, &level.stamps);
     }
@@ -426,6 +446,7 @@ enum status rows_level_decode(struct slice value, struct stored_level *out_level
 enum {
     HOLD_BACKORDER = 1,
     HOLD_PARTLY = 2,
+    HOLD_ORDER = 4, /* what feature level 2 adds follows the lines */
 };
 
 void rows_hold_encode(struct buffer *out, const struct stored_hold *stored)
@@ -435,7 +456,8 @@ void rows_hold_encode(struct buffer *out, const struct stored_hold *stored)
     encode_u8(out, version | (hold->channel.size > 0 ? ROW_HAS_CHANNEL : 0));
     encode_u8(out, (uint8_t)hold->state);
     encode_u8(out, (uint8_t)((hold->allow_backorder ? HOLD_BACKORDER : 0) |
-                             (stored->partly ? HOLD_PARTLY : 0)));
+                             (stored->partly ? HOLD_PARTLY : 0) |
+                             (stored->order.size > 0 ? HOLD_ORDER : 0)));
     encode_varint(out, stored->sequence);
     encode_varint(out, stored->end_sequence);
     encode_zigzag(out, hold->create_ms);
@@ -452,6 +474,9 @@ void rows_hold_encode(struct buffer *out, const struct stored_hold *stored)
         encode_bytes(out, hold->lines[i].location_id);
         encode_varint(out, (uint64_t)hold->lines[i].quantity);
         encode_varint(out, (uint64_t)hold->lines[i].granted);
+    }
+    if (stored->order.size > 0) {
+        encode_bytes(out, stored->order);
     }
     if (stored->home != NULL) {
         rows_home_encode(out, stored->home);
@@ -509,12 +534,29 @@ static enum status rows_get_home(struct reader *reader, struct arena *arena,
     return STATUS_OK;
 }
 
+static void rows_get_lines(struct reader *reader, struct arena *arena,
+                           struct inventory_hold *hold)
+{
+    struct inventory_hold_line *lines;
+    hold->line_count = rows_get_count(reader);
+    lines = rows_array(reader, arena, hold->line_count, sizeof *lines);
+    for (uint32_t i = 0; lines != NULL && i < hold->line_count; i++) {
+        lines[i].sku_id = read_bytes(reader);
+        lines[i].location_id = read_bytes(reader);
+        lines[i].quantity = rows_get_quantity(reader);
+        lines[i].granted = rows_get_quantity(reader);
+        if (lines[i].granted > lines[i].quantity) {
+            reader_fail(reader);
+        }
+    }
+    hold->lines = lines;
+}
+
 enum status rows_hold_decode(struct slice value, struct arena *arena,
                              struct stored_hold *out_hold)
 {
     struct stored_hold stored = {.sequence = 0};
     struct inventory_hold *hold = &stored.hold;
-    struct inventory_hold_line *lines;
     struct reader reader;
     uint8_t flags;
     uint8_t version = value.size > 0 ? value.data[0] : 0;
@@ -543,20 +585,13 @@ enum status rows_hold_decode(struct slice value, struct arena *arena,
             reader_fail(&reader);
         }
     }
-    hold->line_count = rows_get_count(&reader);
-    lines = rows_array(&reader, arena, hold->line_count, sizeof *lines);
-    for (uint32_t i = 0; lines != NULL && i < hold->line_count; i++) {
-        lines[i].sku_id = read_bytes(&reader);
-        lines[i].location_id = read_bytes(&reader);
-        lines[i].quantity = rows_get_quantity(&reader);
-        lines[i].granted = rows_get_quantity(&reader);
-        if (lines[i].granted > lines[i].quantity) {
-            reader_fail(&reader);
-        }
+    rows_get_lines(&reader, arena, hold);
+    if (flags & HOLD_ORDER) {
+        stored.order = read_bytes(&reader);
     }
-    hold->lines = lines;
     if (hold->state < HOLD_STATE_HELD || hold->state > last ||
-        flags > (HOLD_BACKORDER | HOLD_PARTLY) || hold->create_ms < 0 ||
+        flags > (HOLD_BACKORDER | HOLD_PARTLY | HOLD_ORDER) ||
+        (flags >= HOLD_ORDER && stored.order.size == 0) || hold->create_ms < 0 ||
         hold->expire_ms < 0 || hold->end_ms < 0) {
         return STATUS_CHECKSUM;
     }
@@ -633,6 +668,9 @@ void rows_shard_encode(struct buffer *out, const struct stored_shard *shard)
     encode_varint(out, shard->holds_expired);
     encode_varint(out, shard->movement_count);
     encode_varint(out, shard->chunk_next);
+    if (shard->indexed_from != 0) {
+        encode_varint(out, shard->indexed_from);
+    }
 }
 
 enum status rows_shard_decode(struct slice value, struct stored_shard *out_shard)
@@ -647,6 +685,12 @@ enum status rows_shard_decode(struct slice value, struct stored_shard *out_shard
     shard.holds_expired = read_varint(&reader);
     shard.movement_count = read_varint(&reader);
     shard.chunk_next = read_varint(&reader);
+    if (reader_left(&reader) > 0) {
+        shard.indexed_from = read_varint(&reader);
+        if (shard.indexed_from == 0) {
+            reader_fail(&reader);
+        }
+    }
     if (shard.log_ms < 0 || shard.floor_ms < 0) {
         return STATUS_CHECKSUM;
     }

@@ -32,6 +32,7 @@ struct stored_level {
     struct ledger_position movement;
     struct level_stamps stamps;
     struct level_allotments *allotments; /* NULL: none; decoded ones are the caller's */
+    struct slice history;                /* empty: none; borrowed */
 };
 void rows_level_encode(struct buffer *out, const struct stored_level *level);
 MUST_USE enum status rows_level_decode(struct slice value,
@@ -44,10 +45,13 @@ struct stored_hold {
     struct hold_home *home; /* NULL: none; decoded, it is the caller's to free */
     const bool *remote;     /* with a home: for each line */
     bool partly;
+    struct slice order; /* order_hold_encode; borrowed */
 };
 void rows_hold_encode(struct buffer *out, const struct stored_hold *hold);
 MUST_USE enum status rows_hold_decode(struct slice value, struct arena *arena,
                                       struct stored_hold *out_hold);
+void rows_waiter_encode(struct buffer *out, const struct hold_waiter *waiter);
+void rows_waiter_decode(struct reader *reader, struct hold_waiter *out);
 void rows_home_encode(struct buffer *out, const struct hold_home *home);
 /* NULL when the reader fails. */
 struct hold_home *rows_home_decode(struct reader *reader, uint32_t line_count);
@@ -56,6 +60,7 @@ struct stored_part {
     struct part_row *part; /* the caller's to free; its lines have no levels yet */
     const struct inventory_message_line *lines;
     uint32_t line_count;
+    struct slice order; /* order_part_encode; borrowed */
 };
 void rows_part_encode(struct buffer *out, const struct part_row *part);
 MUST_USE enum status rows_part_decode(struct slice value, struct arena *arena,
@@ -68,6 +73,7 @@ struct stored_shard {
     uint64_t holds_expired;
     uint64_t movement_count;
     uint64_t chunk_next;
+    uint64_t indexed_from;
 };
 struct stored_count {
     struct slice location_id;
@@ -102,6 +108,9 @@ void flush_count_stored(const struct count_row *count, struct stored_count *out)
 void flush_count_line_stored(const struct count_line *line,
                              struct stored_count_line *out);
 void flush_delete_part(struct inventory *inventory, const struct part_row *part);
+/* A prepared step never changes, so it is staged once. */
+void flush_put_prepared(struct inventory *inventory, const struct order_step *step);
+void flush_delete_prepared(struct inventory *inventory, const struct order_step *step);
 void flush_delete_chunk(struct inventory *inventory, const struct request_chunk *chunk);
 void flush_sku_stored(const struct sku_row *sku, struct buffer *out);
 void flush_hold_stored(const struct hold_row *hold, struct buffer *out);

@@ -39,6 +39,8 @@ struct inventory *inventory_new(const struct inventory_options *options)
     heap_init(&inventory->due, state_hold_less);
     map_init(&inventory->parts);
     map_init(&inventory->part_requests);
+    map_init(&inventory->prepared);
+    list_init(&inventory->refills);
     hold_heaps_init(inventory);
     list_init(&inventory->ended);
     import_lanes_init(&inventory->lanes);
@@ -47,6 +49,7 @@ struct inventory *inventory_new(const struct inventory_options *options)
     list_init(&inventory->chunks);
     list_init(&inventory->dirty_skus);
     list_init(&inventory->dirty_levels);
+    list_init(&inventory->deferred_levels);
     list_init(&inventory->dirty_holds);
     list_init(&inventory->dirty_parts);
     list_init(&inventory->dirty_locations);
@@ -76,6 +79,12 @@ static void state_free_rows(struct inventory *inventory)
         struct part_row *part = CONTAINER_OF(node, struct part_row, node);
         node = map_next(&inventory->parts, node);
         state_part_forget(inventory, part);
+    }
+    node = map_next(&inventory->prepared, NULL);
+    while (node != NULL) {
+        struct order_step *step = CONTAINER_OF(node, struct order_step, node);
+        node = map_next(&inventory->prepared, node);
+        order_step_free(step);
     }
     row = table_next(&inventory->skus, NULL);
     while (row != NULL) {
@@ -134,6 +143,8 @@ void inventory_free(struct inventory *inventory)
     map_close(&inventory->part_requests);
     heap_close(&inventory->outbox);
     heap_close(&inventory->asks);
+    heap_close(&inventory->steps);
+    map_close(&inventory->prepared);
     store_batch_close(&inventory->staged);
     buffer_close(&inventory->scratch.key);
     buffer_close(&inventory->scratch.value);
@@ -231,6 +242,9 @@ void state_sku_free(struct inventory *inventory, struct sku_row *sku)
     for (uint32_t i = 0; i < sku->level_count; i++) {
         list_remove(&sku->levels[i]->dirty);
         free(sku->levels[i]->stamps);
+        inventory->row_bytes -= level_history_memory(sku->levels[i]->history);
+        free(sku->levels[i]->history);
+        level_orders_free(sku->levels[i]->orders);
         free(sku->levels[i]->allotments);
         free(sku->levels[i]);
         if (!sku->deleted) {
@@ -423,12 +437,14 @@ struct hold_row *state_hold_alloc(uint32_t line_count, struct slice reference,
 {
     struct hold_row *hold =
         memory_zalloc(state_hold_size(line_count, reference.size + channel.size));
-    uint8_t *end = (uint8_t *)&hold->lines[line_count];
+    uint8_t *end = (uint8_t *)&hold->first_lines[line_count];
+    hold->lines = hold->first_lines;
     hold->line_count = line_count;
     hold->reference = state_pack(&end, reference);
     hold->channel = state_pack(&end, channel);
     for (uint32_t i = 0; i < line_count; i++) {
         hold->lines[i].hold = hold;
+        hold->lines[i].origin = i;
     }
     list_init(&hold->owned);
     list_init(&hold->ended);
@@ -515,16 +531,24 @@ void state_hold_forget(struct inventory *inventory, struct hold_row *hold)
         hold_outbox_drop(inventory, hold);
         hold_home_free(hold->home);
     }
+    if (hold->step != NULL) {
+        heap_remove(&inventory->steps, &hold->step->outbox);
+        order_step_free(hold->step);
+    }
     if (list_empty(&owner->holds)) {
         map_remove(&inventory->owners, &owner->node);
         free(owner);
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {
+        backorder_drop(&hold->lines[i].stock);
         free((void *)(uintptr_t)hold->lines[i].location.data);
         state_sku_unref(inventory, hold->lines[i].sku);
     }
     inventory->row_bytes -=
         state_hold_size(hold->line_count, hold->reference.size + hold->channel.size);
+    if (hold->lines != hold->first_lines) {
+        free(hold->lines);
+    }
     free(hold);
 }
 
@@ -591,7 +615,8 @@ struct part_row *state_part_alloc(uint32_t line_count, struct slice reference,
 {
     struct part_row *part =
         memory_zalloc(state_part_size(line_count, reference.size + channel.size));
-    uint8_t *end = (uint8_t *)&part->lines[line_count];
+    uint8_t *end = (uint8_t *)&part->first_lines[line_count];
+    part->lines = part->first_lines;
     part->line_count = line_count;
     part->reference = state_pack(&end, reference);
     part->channel = state_pack(&end, channel);
@@ -648,6 +673,12 @@ void state_part_forget(struct inventory *inventory, struct part_row *part)
         heap_remove(part->sku->parts, &part->of_sku);
     }
     list_remove(&part->dirty);
+    for (uint32_t i = 0; i < part->line_count; i++) {
+        backorder_drop(&part->lines[i].stock);
+    }
+    if (part->lines != part->first_lines) {
+        free(part->lines);
+    }
     state_sku_unref(inventory, part->sku);
     inventory->row_bytes -=
         state_part_size(part->line_count, part->reference.size + part->channel.size);

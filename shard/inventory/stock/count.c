@@ -172,6 +172,10 @@ static bool count_may_submit(struct inventory *inventory, const struct count_row
             outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_SKU_ID);
             return false;
         }
+        if (state_sku_find(inventory, sku_id)->untracked) {
+            outcome_refuse(out, STATUS_SKU_UNTRACKED, INVENTORY_FIELD_SKU_ID);
+            return false;
+        }
         lines += line == NULL || !line->submitted;
     }
     out->line = 0;
@@ -234,13 +238,14 @@ static void count_post_line(struct inventory *inventory, const struct count_row 
                             struct inventory_count_totals *totals)
 {
     const struct level_change change = {.reason = STOCK_REASON_COUNT,
-                                        .reference = count->node.id};
+                                        .reference = count->node.id,
+                                        .values = 1u << STOCK_BUCKET_ON_HAND};
     struct sku_row *sku = state_sku_find(inventory, line->node.id);
     struct level_row *level;
     int64_t buckets[STOCK_BUCKET_COUNT] = {0};
     wide delta = (wide)line->counted - line->baseline, after;
     totals->lines++;
-    if (sku == NULL) {
+    if (sku == NULL || sku->untracked) {
         totals->missing++;
         return;
     }
@@ -265,6 +270,11 @@ static void count_post_line(struct inventory *inventory, const struct count_row 
         struct stock_target target = {.sku = sku, .location = count->location};
         stock_level_make(inventory, &target);
         level = target.level;
+    }
+    if (state_level_2(
+            inventory)) { /* it supersedes older values, as an undated one does */
+        (void)level_history_value(inventory, level, STOCK_BUCKET_ON_HAND, 0,
+                                  &buckets[STOCK_BUCKET_ON_HAND]);
     }
     level_write(inventory, level, buckets, &change);
     totals->changed++;

@@ -10,6 +10,7 @@
  *               mask of buckets not 0 before, varint each,
  *               mask of buckets changed, zigzag difference each
  *               [bytes location_id, both masks again: the level that units went to]
+ *               [varint occurred_ms] [bytes lot, bytes serial numbers]
  *
  * shard and index of a movement are those of the block's key, sub is its place in the
  * block.
@@ -24,7 +25,9 @@ enum {
     LEDGER_PREVIOUS_HERE = 4, /* in the same shard's log */
     LEDGER_PREVIOUS_ELSEWHERE = 8,
     LEDGER_HAS_TO = 16,
-    LEDGER_FLAGS = 31,
+    LEDGER_HAS_OCCURRED = 32,
+    LEDGER_HAS_TRACE = 64,
+    LEDGER_FLAGS = 127,
 };
 
 static void ledger_put_links(struct buffer *out,
@@ -88,7 +91,26 @@ void ledger_block_free(struct ledger_block *block)
 {
     buffer_close(&block->bytes);
     buffer_close(&block->holds);
+    free(block->terms);
     free(block);
+}
+
+static void ledger_index_movement(struct inventory *inventory,
+                                  const struct inventory_movement *movement)
+{
+    struct slice serials = movement->trace.serials;
+    if (movement->reference.size > 0) {
+        ledger_index_add(inventory, ledger_term(inventory, LEDGER_TERM_REFERENCE,
+                                                movement->reference));
+    }
+    if (movement->trace.lot.size > 0) {
+        ledger_index_add(inventory,
+                         ledger_term(inventory, LEDGER_TERM_LOT, movement->trace.lot));
+    }
+    while (serials.size > 0) {
+        ledger_index_add(inventory, ledger_term(inventory, LEDGER_TERM_SERIAL,
+                                                inventory_serial_next(&serials)));
+    }
 }
 
 void ledger_append(struct inventory *inventory, const struct inventory_movement *movement)
@@ -113,6 +135,8 @@ void ledger_append(struct inventory *inventory, const struct inventory_movement 
     if (movement->to.location_id.size != 0) {
         flags |= LEDGER_HAS_TO;
     }
+    flags |= movement->occurred_ms > 0 ? LEDGER_HAS_OCCURRED : 0;
+    flags |= inventory_trace_given(&movement->trace) ? LEDGER_HAS_TRACE : 0;
     encode_bytes(&block->bytes, movement->sku_id);
     encode_bytes(&block->bytes, movement->location_id);
     encode_u8(&block->bytes, (uint8_t)movement->reason);
@@ -124,6 +148,16 @@ void ledger_append(struct inventory *inventory, const struct inventory_movement 
     if (flags & LEDGER_HAS_TO) {
         encode_bytes(&block->bytes, movement->to.location_id);
         ledger_put_buckets(&block->bytes, movement->to.before, movement->to.after);
+    }
+    if (flags & LEDGER_HAS_OCCURRED) {
+        encode_varint(&block->bytes, (uint64_t)movement->occurred_ms);
+    }
+    if (flags & LEDGER_HAS_TRACE) {
+        encode_bytes(&block->bytes, movement->trace.lot);
+        encode_bytes(&block->bytes, movement->trace.serials);
+    }
+    if (state_level_2(inventory)) {
+        ledger_index_movement(inventory, movement);
     }
 }
 
@@ -233,6 +267,13 @@ enum status ledger_reader_next(struct ledger_reader *reader,
         if (movement.to.location_id.size == 0) {
             reader_fail(&reader->reader);
         }
+    }
+    if (flags & LEDGER_HAS_OCCURRED) {
+        movement.occurred_ms = level_clip(read_varint(&reader->reader));
+    }
+    if (flags & LEDGER_HAS_TRACE) {
+        movement.trace.lot = read_bytes(&reader->reader);
+        movement.trace.serials = read_bytes(&reader->reader);
     }
     if (reader->reader.failed) {
         return STATUS_CHECKSUM;

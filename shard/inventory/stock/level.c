@@ -22,17 +22,31 @@ static bool level_nearer(struct geo_point near, const struct level_row *level,
     return geo_distance_m(near, here) < geo_distance_m(near, there);
 }
 
-void level_source_offer(struct level_source *source, struct level_row *level, wide room)
+static bool level_better(const struct level_source *source, const struct level_row *level,
+                         wide room, wide stock)
 {
-    bool enough = room >= source->requested;
-    bool had = source->level != NULL && source->room >= source->requested;
-    bool better = room > source->room;
-    if (source->level != NULL && geo_known(source->near) && (enough || had)) {
-        better = enough && (!had || level_nearer(source->near, level, source->level));
+    int rank = (room >= source->requested) + (stock >= source->requested);
+    int had = (source->room >= source->requested) + (source->stock >= source->requested);
+    if (source->level == NULL || rank == 0 || had == 0) {
+        return room > source->room;
     }
-    if (better) {
+    if (rank != had) {
+        return rank > had;
+    }
+    if (geo_known(source->near) && (rank == 2 || stock == source->stock)) {
+        return level_nearer(source->near, level, source->level);
+    }
+    return stock != source->stock || rank == 2 ? stock > source->stock
+                                               : room > source->room;
+}
+
+void level_source_offer(struct level_source *source, struct level_row *level, wide room,
+                        wide stock)
+{
+    if (level_better(source, level, room, stock)) {
         source->level = level;
         source->room = room;
+        source->stock = stock;
     }
 }
 
@@ -76,6 +90,9 @@ static struct inventory_movement level_movement(const struct inventory *inventor
         .position = {inventory->options.shard_id, apply->position.index,
                      apply->movement_sub},
         .sequence = sku->movement_sequence + 1,
+        .occurred_ms =
+            state_level_2(inventory) && change->occurred_ms > 0 ? change->occurred_ms : 0,
+        .trace = change->trace,
     };
 }
 
@@ -87,6 +104,25 @@ static void level_note(struct inventory *inventory, struct sku_row *sku,
     inventory->movement_count++;
     sku->movement = movement->position;
     sku->movement_sequence = movement->sequence;
+}
+
+/* What feature level 2 keeps of a change that is about to happen. */
+static void level_remember(struct inventory *inventory, struct level_row *level,
+                           const int64_t buckets[STOCK_BUCKET_COUNT],
+                           const struct level_change *change)
+{
+    if (!state_level_2(inventory)) {
+        return;
+    }
+    for (unsigned i = 1; i < STOCK_BUCKET_HELD; i++) {
+        if (buckets[i] != level->buckets[i] && !(change->values & 1u << i)) {
+            level_history_change(inventory, level, (enum stock_bucket)i,
+                                 buckets[i] - level->buckets[i], change->occurred_ms);
+        }
+    }
+    if (level->orders != NULL && level->orders->waiting > 0) {
+        state_changed(&inventory->refills, &level->orders->refill);
+    }
 }
 
 static void level_become(struct inventory *inventory, struct level_row *level,
@@ -110,7 +146,7 @@ static void level_become(struct inventory *inventory, struct level_row *level,
 
 static bool level_change_by_hold(const struct level_change *change)
 {
-    return change->hold_id.anchor != 0 || change->hold_id.unique != 0;
+    return order_id_given(change->hold_id) && !change->keeps_allotments;
 }
 
 void level_write(struct inventory *inventory, struct level_row *level,
@@ -129,6 +165,7 @@ void level_write(struct inventory *inventory, struct level_row *level,
     if (level->allotments != NULL && level_change_by_hold(change)) {
         allot_follow(level, buckets, change->channel);
     }
+    level_remember(inventory, level, buckets, change);
     level_become(inventory, level, buckets, &movement);
 }
 
@@ -144,6 +181,8 @@ void level_write_pair(struct inventory *inventory, const struct level_target *fr
     memcpy(movement.to.before, to->level->buckets, sizeof movement.to.before);
     memcpy(movement.to.after, to->buckets, sizeof movement.to.after);
     level_note(inventory, from->level->sku, &movement);
+    level_remember(inventory, from->level, from->buckets, change);
+    level_remember(inventory, to->level, to->buckets, change);
     level_become(inventory, from->level, from->buckets, &movement);
     level_become(inventory, to->level, to->buckets, &movement);
 }

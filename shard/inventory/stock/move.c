@@ -115,13 +115,28 @@ static bool move_plan(const struct inventory_stock_move *command, bool same,
     return move_add(to->buckets, command->to_bucket, command->quantity);
 }
 
+/* A dated move leaves alone each bucket that was counted after it. Does the level change? */
+static bool move_spare_counted(const struct inventory *inventory, int64_t occurred_ms,
+                               const struct level_row *level,
+                               int64_t buckets[STOCK_BUCKET_COUNT])
+{
+    for (unsigned i = 1; level != NULL && i < STOCK_BUCKET_HELD; i++) {
+        if (level_history_covers(inventory, level, (enum stock_bucket)i, occurred_ms)) {
+            buckets[i] = level->buckets[i];
+        }
+        buckets[i] = buckets[i] > 0 ? buckets[i] : 0;
+    }
+    return level == NULL || memcmp(level->buckets, buckets, sizeof level->buckets) != 0;
+}
+
 void stock_move(struct inventory *inventory, const struct inventory_stock_move *command,
                 struct arena *arena, struct inventory_outcome *out)
 {
     struct stock_target source, target;
     struct level_target from = {.level = NULL}, to = {.level = NULL};
     struct level_change change = {.reason = command->reason,
-                                  .reference = command->reference};
+                                  .reference = command->reference,
+                                  .occurred_ms = command->occurred_ms};
     bool same = slice_equal(command->location_id, command->to_location_id);
     int64_t room;
     if (!move_find(inventory, command, &source, &target, out)) {
@@ -134,7 +149,9 @@ void stock_move(struct inventory *inventory, const struct inventory_stock_move *
         memcpy(to.buckets, target.level->buckets, sizeof to.buckets);
     }
     room = move_room(command, from.buckets);
-    if (command->quantity > room) {
+    if (command->quantity > room &&
+        !level_history_covers(inventory, source.level, command->bucket,
+                              command->occurred_ms)) {
         move_refuse_short(command, room, out);
         return;
     }
@@ -145,13 +162,20 @@ void stock_move(struct inventory *inventory, const struct inventory_stock_move *
     if (change.reason == STOCK_REASON_UNSPECIFIED) {
         change.reason = STOCK_REASON_MOVE;
     }
+    bool leaves =
+        move_spare_counted(inventory, command->occurred_ms, source.level, from.buckets);
+    bool arrives = !same && move_spare_counted(inventory, command->occurred_ms,
+                                               target.level, to.buckets);
+    out->superseded = !leaves && !arrives;
     from.level = source.level; /* there is one: it had the units */
     if (same) {
         level_write(inventory, from.level, from.buckets, &change);
     } else {
         stock_level_make(inventory, &target);
         to.level = target.level;
-        level_write_pair(inventory, &from, &to, &change);
+        if (!out->superseded) {
+            level_write_pair(inventory, &from, &to, &change);
+        }
         out->has_level_to = true;
         stock_view(&target, arena, &out->level_to);
     }

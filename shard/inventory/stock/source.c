@@ -120,12 +120,15 @@ static void source_command(const struct inventory_source_item *item,
                                                         .location_id = item->location_id,
                                                         .bucket = item->bucket,
                                                         .delta = item->quantity,
+                                                        .occurred_ms = item->occurred_ms,
+                                                        .trace = item->trace,
                                                         .reason = item->reason,
                                                         .reference = item->reference}};
         return;
     }
     *out = (struct inventory_command){.kind = INVENTORY_STOCK_SET,
                                       .stock_set = {.sku_id = item->sku_id,
+                                                    .occurred_ms = item->occurred_ms,
                                                     .location_id = item->location_id,
                                                     .reason = item->reason,
                                                     .reference = item->reference}};
@@ -182,7 +185,8 @@ static uint64_t source_clock(const struct inventory_source_update *update,
                : source;
 }
 
-/* Something that happened later is in the level: an absolute value from before is void. */
+/* Something that happened later is in the level: an absolute value from before is void. Only
+ * feature level 1 writes these stamps; later changes are in the level's history. */
 static bool source_late(const struct inventory *inventory, uint64_t source,
                         const struct inventory_source_item *item)
 {
@@ -215,7 +219,7 @@ static void source_item(struct inventory *inventory,
     uint64_t source = source_clock(update, item);
     source_command(item, &command);
     if (source_late(inventory, source, item)) {
-        *out = (struct inventory_outcome){.status = STATUS_OK, .duplicate = true};
+        *out = (struct inventory_outcome){.status = STATUS_OK, .superseded = true};
         return;
     }
     source_decide(inventory, &command, arena, out);
@@ -226,7 +230,7 @@ static void source_item(struct inventory *inventory,
             source_decide(inventory, &command, arena, out);
         }
     }
-    if (out->status == STATUS_OK && item->occurred_ms > 0) {
+    if (out->status == STATUS_OK && item->occurred_ms > 0 && !state_level_2(inventory)) {
         level_occurred(inventory, source_level(inventory, item), source,
                        item->occurred_ms);
     }
@@ -314,9 +318,9 @@ static bool source_next(struct source_apply *apply,
     if (outcome.status != STATUS_OK && !source_missing(apply, &outcome)) {
         return source_refused(apply, item, &outcome);
     }
-    counts->superseded += outcome.status == STATUS_OK && outcome.duplicate;
+    counts->superseded += outcome.status == STATUS_OK && outcome.superseded;
     counts->skipped += outcome.status != STATUS_OK;
-    counts->applied += outcome.status == STATUS_OK && !outcome.duplicate;
+    counts->applied += outcome.status == STATUS_OK && !outcome.superseded;
     return source_lane_settle(apply->lane, item->sequence, NULL);
 }
 

@@ -15,6 +15,10 @@ bool stock_find(struct inventory *inventory, struct slice sku_id,
         outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_SKU_ID);
         return false;
     }
+    if (target->sku->untracked) {
+        outcome_refuse(out, STATUS_SKU_UNTRACKED, INVENTORY_FIELD_SKU_ID);
+        return false;
+    }
     target->location = state_location_find(inventory, location_id);
     if (target->location == NULL) {
         outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_LOCATION_ID);
@@ -63,10 +67,9 @@ void stock_level_make(struct inventory *inventory, struct stock_target *target)
 
 static void stock_write(struct inventory *inventory, struct stock_target *target,
                         const int64_t buckets[STOCK_BUCKET_COUNT],
-                        enum stock_reason reason, struct slice reference)
+                        struct level_change change)
 {
-    struct level_change change = {.reason = reason, .reference = reference};
-    if (reason == STOCK_REASON_UNSPECIFIED) {
+    if (change.reason == STOCK_REASON_UNSPECIFIED) {
         change.reason = STOCK_REASON_CORRECTION;
     }
     stock_level_make(inventory, target);
@@ -88,6 +91,12 @@ void stock_adjust(struct inventory *inventory,
         stock_show(&target, arena, out);
         return;
     }
+    if (level_history_covers(inventory, target.level, command->bucket,
+                             command->occurred_ms)) {
+        out->superseded = true;
+        stock_show(&target, arena, out);
+        return;
+    }
     if (target.level != NULL) {
         memcpy(buckets, target.level->buckets, sizeof buckets);
     }
@@ -106,8 +115,33 @@ void stock_adjust(struct inventory *inventory,
         return;
     }
     buckets[command->bucket] = (int64_t)after;
-    stock_write(inventory, &target, buckets, command->reason, command->reference);
+    stock_write(inventory, &target, buckets,
+                (struct level_change){.reason = command->reason,
+                                      .reference = command->reference,
+                                      .occurred_ms = command->occurred_ms,
+                                      .trace = command->trace});
     stock_show(&target, arena, out);
+}
+
+/* Puts the command's values into `buckets`. False: all of them are superseded. A condition
+ * shows that the caller has seen the present level, so its values count as of now. */
+static bool stock_values(struct inventory *inventory, struct level_row *level,
+                         const struct inventory_stock_set *command,
+                         int64_t buckets[STOCK_BUCKET_COUNT])
+{
+    bool conditional = command->has_expected_on_hand || command->etag != 0;
+    bool any = false;
+    for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
+        int64_t value = command->buckets[i];
+        if (command->mask & 1u << i &&
+            (!state_level_2(inventory) ||
+             level_history_value(inventory, level, (enum stock_bucket)i,
+                                 conditional ? 0 : command->occurred_ms, &value))) {
+            buckets[i] = value;
+            any = true;
+        }
+    }
+    return any;
 }
 
 void stock_set(struct inventory *inventory, const struct inventory_stock_set *command,
@@ -132,11 +166,12 @@ void stock_set(struct inventory *inventory, const struct inventory_stock_set *co
         stock_show(&target, arena, out);
         return;
     }
-    for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
-        if (command->mask & 1u << i) {
-            buckets[i] = command->buckets[i];
-        }
-    }
-    stock_write(inventory, &target, buckets, command->reason, command->reference);
+    stock_level_make(inventory, &target);
+    out->superseded = !stock_values(inventory, target.level, command, buckets);
+    stock_write(inventory, &target, buckets,
+                (struct level_change){.reason = command->reason,
+                                      .reference = command->reference,
+                                      .occurred_ms = command->occurred_ms,
+                                      .values = command->mask});
     stock_show(&target, arena, out);
 }

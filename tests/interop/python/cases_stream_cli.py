@@ -307,7 +307,7 @@ def test_the_ledger_of_a_sku_outlives_it(world):
 
 def test_late_values_and_unknown_skus_are_counted(world):
     server, source = world.shared, world.name("wms")
-    sku, new = server.sku(world.name(), 0), world.name("new")
+    sku, new = world.name("dated"), world.name("new")
     text = (HEADER + f"{sku},main,,9,,,2026-01-02T00:00:00Z\n"
             f"{sku},main,,5,,,2026-01-01T00:00:00Z\n{new},main,+3,,,,\n")
     summary, _ = run(world, server, "-", "--source", source, "--on-missing", "create",

@@ -402,16 +402,17 @@ def test_a_late_absolute_value_is_superseded(world):
     server = world.shared
     sku = server.sku(world.name(), 0)
     stream = Stream(server, world.name("wms")).opened()
-    stream.send(1, [absolute(sku, 9, occurred_time=timestamp(1000)),
-                    absolute(sku, 5, occurred_time=timestamp(999)),
-                    delta(sku, -1, occurred_time=timestamp(2000)),
-                    absolute(sku, 7, occurred_time=timestamp(1500))])
-    same(stream.ack(), stock_pb2.StockStreamAck(through_sequence=4, applied=2, superseded=2))
-    same(server.level(sku).on_hand, 8)
-    # Another source is not bound by it.
+    base = now() + 60  # after the undated value that made the level
+    stream.send(1, [absolute(sku, 9, occurred_time=timestamp(base + 10)),
+                    absolute(sku, 5, occurred_time=timestamp(base + 9)),
+                    delta(sku, -1, occurred_time=timestamp(base + 20)),
+                    absolute(sku, 7, occurred_time=timestamp(base + 15))])
+    same(stream.ack(), stock_pb2.StockStreamAck(through_sequence=4, applied=3, superseded=1))
+    same(server.level(sku).on_hand, 6)
+    # The same holds across sources, and for a delta that the value already includes.
     other = Stream(server, world.name("wms")).opened()
-    other.send(1, [absolute(sku, 3, occurred_time=timestamp(1))])
-    same((other.ack().applied, server.level(sku).on_hand), (1, 3))
+    other.send(1, [delta(sku, 3, occurred_time=timestamp(base + 12))])
+    same((other.ack().superseded, server.level(sku).on_hand), (1, 6))
     other.send(2, [absolute(sku, 3, occurred_time=timestamp(now() + 86400))])
     same([f.status.field for f in other.ack().failures], ["occurred_time"])
 

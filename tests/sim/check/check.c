@@ -39,6 +39,7 @@ struct checker {
     struct check_streams *streams;
     struct check_feed *feed;
     struct check_multi *multi;
+    struct check_orders *orders;
     struct check_placed *placed;
     struct check_counts *counts;
     struct check_catalog *catalog;
@@ -122,6 +123,7 @@ struct checker *checker_new(const struct checker_options *options)
     checker->feed = check_feed_new(report);
     checker->linear = check_linear_new(report, &checker->options, checker->holds);
     checker->multi = check_multi_new(report);
+    checker->orders = check_orders_new(report);
     checker->placed = check_placed_new(report);
     checker->counts = check_counts_new(report, checker->requests);
     checker->catalog = check_catalog_new(report, checker->requests);
@@ -144,6 +146,7 @@ void checker_free(struct checker *checker)
     check_streams_free(checker->streams);
     check_feed_free(checker->feed);
     check_multi_free(checker->multi);
+    check_orders_free(checker->orders);
     check_placed_free(checker->placed);
     check_counts_free(checker->counts);
     check_catalog_free(checker->catalog);
@@ -187,6 +190,12 @@ static void check_invoke(struct checker *checker, const struct history_call *ask
     checker->calls++;
     check_session_invoke(checker->session, &client->call);
     check_linear_invoke(checker->linear, &client->call);
+    if (asked->op == HISTORY_OP_MULTI_ORDER || asked->op == HISTORY_OP_MULTI_MERGE) {
+        check_multi_leave(checker->multi, asked->hold);
+        check_multi_leave(checker->multi, asked->donor);
+        check_holds_piecemeal(checker->holds, asked->hold);
+        check_holds_piecemeal(checker->holds, asked->donor);
+    }
     if (asked->op == HISTORY_OP_MULTI_COMMIT && asked->late) {
         check_holds_late(checker->holds, asked->hold);
         check_multi_late(checker->multi, asked->hold);
@@ -227,6 +236,7 @@ static void check_answer(struct checker *checker, const struct history_event *ev
     }
     if (history_op_spans(call->asked.op)) {
         check_multi_call(checker->multi, call);
+        check_orders_call(checker->orders, call);
         return;
     }
     check_session_call(checker->session, call);
@@ -252,6 +262,7 @@ static void check_row(struct checker *checker, const struct history_event *event
     if (event->type == HISTORY_MOVEMENT) {
         check_holds_movement(checker->holds, &event->row);
         check_multi_movement(checker->multi, &event->row);
+        check_orders_movement(checker->orders, &event->row);
         check_counts_movement(checker->counts, &event->row);
     }
 }
@@ -312,6 +323,7 @@ void checker_verdict(struct checker *checker, struct check_verdict *out_verdict)
                 client->call.open = true;
                 if (history_op_spans(client->call.asked.op)) {
                     check_multi_call(checker->multi, &client->call);
+                    check_orders_call(checker->orders, &client->call);
                     continue;
                 }
                 check_counts_call(checker->counts, &client->call);
@@ -331,6 +343,7 @@ void checker_verdict(struct checker *checker, struct check_verdict *out_verdict)
         check_streams_finish(checker->streams);
         check_feed_finish(checker->feed);
         check_multi_finish(checker->multi);
+        check_orders_finish(checker->orders);
         check_counts_finish(checker->counts);
         check_catalog_finish(checker->catalog);
     }

@@ -32,8 +32,9 @@ struct hold_units {
 
 struct check_holds {
     struct check_report *report;
-    struct check_facts facts; /* hold id -> struct hold_fact */
-    struct check_facts units; /* hold id mixed with a level -> struct hold_units */
+    struct check_facts facts;     /* hold id -> struct hold_fact */
+    struct check_facts units;     /* hold id mixed with a level -> struct hold_units */
+    struct check_facts piecemeal; /* ids of holds whose lines may end in several rows */
     uint64_t open;
 };
 
@@ -41,6 +42,8 @@ struct check_holds *check_holds_new(struct check_report *report)
 {
     struct check_holds *holds = memory_zalloc(sizeof *holds);
     holds->report = report;
+    check_facts_init(&holds->piecemeal, sizeof(bool), CHECK_HOLDS_MAX,
+                     &report->forgotten);
     check_facts_init(&holds->facts, sizeof(struct hold_fact), CHECK_HOLDS_MAX,
                      &report->forgotten);
     check_facts_init(&holds->units, sizeof(struct hold_units), CHECK_HOLDS_MAX,
@@ -50,6 +53,7 @@ struct check_holds *check_holds_new(struct check_report *report)
 
 void check_holds_free(struct check_holds *holds)
 {
+    check_facts_close(&holds->piecemeal);
     check_facts_close(&holds->facts);
     check_facts_close(&holds->units);
     free(holds);
@@ -139,6 +143,12 @@ static void holds_extended(struct check_holds *holds, const struct check_call *c
     }
 }
 
+void check_holds_piecemeal(struct check_holds *holds, struct history_hold_id id)
+{
+    bool is_new;
+    (void)check_facts_put(&holds->piecemeal, id.anchor, id.unique, &is_new);
+}
+
 void check_holds_late(struct check_holds *holds, struct history_hold_id id)
 {
     bool is_new;
@@ -208,7 +218,8 @@ static void holds_whole(struct check_holds *holds, const struct hold_units *unit
     int64_t left = row->reason >= REASON_FULFIL ? units->committed
                    : row->reason > REASON_HOLD  ? units->held
                                                 : 0;
-    if (left > 0) {
+    if (left > 0 &&
+        check_facts_find(&holds->piecemeal, row->hold.anchor, row->hold.unique) == NULL) {
         check_fail(holds->report, CHECK_HOLDS,
                    "hold %lx-%lx keeps %ld units of SKU %u at index %lu, by reason %u",
                    row->hold.anchor, row->hold.unique, left, row->sku, row->index,

@@ -90,8 +90,9 @@ static bool ledger_reason_fits(const struct history_row *row,
     case REASON_RELEASE:
     case REASON_EXPIRE:
         return !others && on_hand == 0 && held < 0 && committed == 0;
-    case REASON_FULFIL:
-        return !others && held == 0 && committed < 0 && on_hand == committed;
+    case REASON_FULFIL: /* an order may be closed without leaving on_hand */
+        return !others && held == 0 && committed < 0 &&
+               (on_hand == committed || (on_hand == 0 && row->request == 0));
     case REASON_CANCEL:
         return !others && on_hand == 0 && held == 0 && committed < 0;
     default:

@@ -49,6 +49,7 @@ struct multi_hold {
     uint64_t request; /* that took its units at home; 0: not told */
     bool late;        /* a commit that may come late was asked for */
     bool too_many;
+    bool left; /* to check_orders.c */
 };
 
 struct multi_request {
@@ -204,6 +205,14 @@ void check_multi_late(struct check_multi *multi, struct history_hold_id id)
     hold->late = true;
 }
 
+void check_multi_leave(struct check_multi *multi, struct history_hold_id id)
+{
+    bool is_new;
+    struct multi_hold *hold =
+        check_facts_put(&multi->holds, id.anchor, id.unique, &is_new);
+    hold->left = true;
+}
+
 /* It had expired as a whole, and is taken for the commit. */
 static void multi_live_again(struct multi_level *level)
 {
@@ -356,7 +365,7 @@ static void multi_told_replaced(struct check_multi *multi, const struct multi_to
             ? check_facts_find(&multi->holds, told->replaced.anchor,
                                told->replaced.unique)
             : NULL;
-    for (uint32_t i = 0; hold != NULL && i < hold->level_count; i++) {
+    for (uint32_t i = 0; hold != NULL && !hold->left && i < hold->level_count; i++) {
         if (hold->levels[i].releases != 1 || hold->levels[i].commits > 0) {
             multi_fail(multi, hold,
                        "its place was taken, and a line of it was not let go");
@@ -369,7 +378,7 @@ static void multi_told_rows(struct check_multi *multi, const struct multi_told *
 {
     const struct multi_hold *hold =
         check_facts_find(&multi->holds, told->hold.anchor, told->hold.unique);
-    for (uint32_t i = 0; i < told->line_count; i++) {
+    for (uint32_t i = 0; i < told->line_count && (hold == NULL || !hold->left); i++) {
         const struct multi_level *level = NULL;
         bool done = true;
         if (told->lines[i].quantity == 0) {
@@ -415,7 +424,7 @@ void check_multi_finish(struct check_multi *multi)
     }
     while ((hold = check_facts_next(&multi->holds, hold)) != NULL) {
         bool one_shard = !multi_spans(hold) && hold->request == 0;
-        if (one_shard || hold->too_many) {
+        if (one_shard || hold->too_many || hold->left) {
             continue;
         }
         multi_lines(multi, hold);

@@ -98,6 +98,7 @@ void check_holds_call(struct check_holds *holds, const struct check_call *call);
 void check_holds_movement(struct check_holds *holds, const struct history_row *row);
 /* A commit was asked for that may come after the hold has expired. */
 void check_holds_late(struct check_holds *holds, struct history_hold_id id);
+void check_holds_piecemeal(struct check_holds *holds, struct history_hold_id id);
 /* HELD and COMMITTED as far as clients know. */
 uint64_t check_holds_open(const struct check_holds *holds);
 
@@ -140,6 +141,15 @@ void check_multi_call(struct check_multi *multi, const struct check_call *call);
 void check_multi_movement(struct check_multi *multi, const struct history_row *row);
 void check_multi_late(struct check_multi *multi, struct history_hold_id id);
 void check_multi_finish(struct check_multi *multi);
+/* Its lines change one by one, so check_orders.c judges it instead. */
+void check_multi_leave(struct check_multi *multi, struct history_hold_id id);
+
+struct check_orders;
+struct check_orders *check_orders_new(struct check_report *report);
+void check_orders_free(struct check_orders *orders);
+void check_orders_call(struct check_orders *orders, const struct check_call *call);
+void check_orders_movement(struct check_orders *orders, const struct history_row *row);
+void check_orders_finish(struct check_orders *orders);
 
 struct check_counts;
 struct check_counts *check_counts_new(struct check_report *report,

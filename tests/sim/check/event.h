@@ -105,6 +105,8 @@ enum history_type {
     X(MULTI_COMMIT, "multi_commit")                                                      \
     X(MULTI_RELEASE, "multi_release")                                                    \
     X(MULTI_FULFIL, "multi_fulfil")                                                      \
+    X(MULTI_ORDER, "multi_order") /* one unit of each line; `quantity` is the action */  \
+    X(MULTI_MERGE, "multi_merge")                                                        \
     X(MULTI_CANCEL, "multi_cancel")                                                      \
     X(OTHER, "other") /* no stock: counted for progress and request ids alone */
 
@@ -113,6 +115,15 @@ enum history_op {
     HISTORY_OP_TABLE(HISTORY_OP_ENUM)
 #undef HISTORY_OP_ENUM
     HISTORY_OPS,
+};
+
+enum history_order_action {
+    HISTORY_ORDER_SHIP = 1,
+    HISTORY_ORDER_CLOSE = 2, /* on_hand stays */
+    HISTORY_ORDER_CANCEL = 3,
+    HISTORY_ORDER_RETURN = 4,
+    HISTORY_ORDER_RETURN_DAMAGED = 5,
+    HISTORY_ORDER_ADD = 6,
 };
 
 struct history_hold_id {
@@ -166,6 +177,7 @@ struct history_call {
     uint32_t line_count;
     /* Asked for, MULTI_CREATE: whose place it takes; in answers the one told. */
     struct history_hold_id hold;
+    struct history_hold_id donor; /* MULTI_MERGE */
     /* answers */
     enum status status;
     bool replayed;

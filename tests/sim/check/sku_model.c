@@ -423,6 +423,8 @@ bool sku_model_told(struct sku_state *state, uint32_t sku,
     case HISTORY_OP_MULTI_COMMIT:
     case HISTORY_OP_MULTI_RELEASE:
     case HISTORY_OP_MULTI_FULFIL:
+    case HISTORY_OP_MULTI_ORDER:
+    case HISTORY_OP_MULTI_MERGE:
     case HISTORY_OP_MULTI_CANCEL:
     case HISTORY_OP_OTHER:
     case HISTORY_OPS:

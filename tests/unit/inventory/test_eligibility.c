@@ -52,6 +52,8 @@ static void random_sku(struct world *world, struct rng *rng, const char *id)
     struct inventory_command command = world_sku_command(id);
     struct inventory_sku *sku = &command.sku_upsert.sku;
     sku->state = rng_below(rng, 8) == 0 ? SKU_STATE_RETIRED : SKU_STATE_ACTIVE;
+    sku->tracking =
+        rng_below(rng, 4) == 0 ? SKU_TRACKING_UNTRACKED : SKU_TRACKING_TRACKED;
     sku->name = S(PICK(rng, words));
     sku->brand = S(PICK(rng, words));
     sku->product_id = S(rng_below(rng, 2) == 0 ? "red" : "");
@@ -195,6 +197,7 @@ static void open_with_locations(struct world *world)
     const struct slice web = S("web");
     struct inventory_command command = world_location_command(places[2]);
     world_open(world);
+    world->feature_level = FEATURE_LEVEL_2;
     command.location_upsert.location.channels = &web;
     command.location_upsert.location.channel_count = 1;
     EXPECT_OK(world_apply(world, command)->status);

@@ -20,11 +20,12 @@ static const struct slice sizes[] = {TEXT("S"), TEXT("M")};
 static const struct inventory_axis axes[] = {{TEXT("size"), sizes, 2},
                                              {TEXT("cut"), sizes, 1}};
 static const struct inventory_hold_line lines[] = {
-    {TEXT("MUG-RED"), TEXT("berlin"), 2, 0, false},
-    {TEXT("MUG-BLUE"), {NULL, 0}, 1, 0, false},
+    {.sku_id = TEXT("MUG-RED"), .location_id = TEXT("berlin"), .quantity = 2},
+    {.sku_id = TEXT("MUG-BLUE"), .quantity = 1},
 };
-static const struct inventory_message_line message_lines[] = {{3, TEXT("berlin"), 2},
-                                                              {5, {NULL, 0}, 4}};
+static const struct inventory_message_line message_lines[] = {
+    {.place = 3, .location_id = TEXT("berlin"), .quantity = 2},
+    {.place = 5, .quantity = 4}};
 static const struct inventory_shortage message_shortages[] = {{3, 9, 2}};
 static const uint64_t tick_skus[] = {1, 0xffffffffffffffffu};
 static const struct inventory_hold_id tick_holds[] = {{3, 4}};
@@ -292,13 +293,13 @@ static void sample_payload(struct inventory_command *command)
         break;
     case INVENTORY_STOCK_ADJUST:
         command->stock_adjust =
-            (struct inventory_stock_adjust){TEXT("MUG-RED"),
-                                            TEXT("berlin"),
-                                            STOCK_BUCKET_DAMAGED,
-                                            -5,
-                                            STOCK_REASON_DAMAGE,
-                                            TEXT("fell off the shelf"),
-                                            79};
+            (struct inventory_stock_adjust){.sku_id = TEXT("MUG-RED"),
+                                            .location_id = TEXT("berlin"),
+                                            .bucket = STOCK_BUCKET_DAMAGED,
+                                            .delta = -5,
+                                            .reason = STOCK_REASON_DAMAGE,
+                                            .reference = TEXT("fell off the shelf"),
+                                            .etag = 79};
         break;
     case INVENTORY_STOCK_SET:
         command->stock_set = sample_stock_set();

@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* souk.v1.HoldService: shipping, cancelling, editing, returning and merging. */
+#include <stdio.h>
+
+#include "server/service/call/service_private.h"
+#include "server/service/convert/intake.h"
+#include "server/service/hold/hold_change.h"
+
+HOLD_CHANGE_REPLY(fulfil_hold, FulfilHold, FULFIL_HOLD)
+HOLD_CHANGE_REPLY(cancel_hold, CancelHold, CANCEL_HOLD)
+HOLD_CHANGE_REPLY(edit_hold, EditHold, EDIT_HOLD)
+HOLD_CHANGE_REPLY(return_hold, ReturnHold, RETURN_HOLD)
+HOLD_CHANGE_REPLY(merge_holds, MergeHolds, MERGE_HOLDS)
+
+/* --- Lines into items ------------------------------------------------------------------ */
+
+/* A line of any of the four requests. */
+struct order_line {
+    enum order_action action;
+    const char *sku_id;
+    const char *location_id;
+    int64_t quantity;
+    const char *lot; /* NULL: the message has no lot and no serials */
+    char *const *serials;
+    size_t serial_count;
+    const char *to_location_id; /* may be NULL */
+};
+
+struct order_lines {
+    const char *feature; /* for the error below feature level 2 */
+    const void *request;
+    size_t count;
+    struct order_line (*get)(const void *request, size_t index);
+};
+
+static enum status order_take_location(size_t index, const char *leaf, const char *text,
+                                       struct slice *out, struct problem *problem)
+{
+    return text == NULL || text[0] == '\0'
+               ? STATUS_OK
+               : check_id_at((struct check_place){"lines", index, leaf}, text, out,
+                             problem);
+}
+
+static enum status order_take_line(const struct order_line *line, size_t index,
+                                   struct arena *arena, struct inventory_order_item *out,
+                                   struct problem *problem)
+{
+    char field[sizeof problem->field];
+    struct problem fault;
+    *out =
+        (struct inventory_order_item){.action = line->action, .quantity = line->quantity};
+    TRY(check_id_at((struct check_place){"lines", index, ".sku_id"}, line->sku_id,
+                    &out->sku_id, problem));
+    TRY(order_take_location(index, ".location_id", line->location_id, &out->location_id,
+                            problem));
+    TRY(order_take_location(index, ".to_location_id", line->to_location_id,
+                            &out->to_location_id, problem));
+    if (line->quantity <= 0) {
+        snprintf(field, sizeof field, "lines[%zu].quantity", index);
+        return problem_set(problem, STATUS_INVALID, field,
+                           "%s: must be at least one unit", field);
+    }
+    if (line->lot == NULL) {
+        return STATUS_OK;
+    }
+    TRY(intake_trace(line->lot, line->serials, line->serial_count, arena, &out->trace,
+                     problem));
+    if (inventory_trace_check(&out->trace, out->quantity, &fault) != STATUS_OK) {
+        snprintf(field, sizeof field, "lines[%zu].%.16s", index, fault.field);
+        return problem_set(problem, fault.status, field, "lines[%zu].%s", index,
+                           fault.message);
+    }
+    return STATUS_OK;
+}
+
+static enum status order_take(struct edge *edge, const struct order_lines *lines,
+                              struct inventory_order *out, struct problem *problem)
+{
+    const struct settings *settings = edge->service->settings;
+    struct inventory_order_item *items;
+    TRY(service_require_level(edge->service, FEATURE_LEVEL_2, lines->feature, problem));
+    TRY(check_count("lines", lines->count, out->close_all ? 0 : 1,
+                    (size_t)settings->hold_lines_max, problem));
+    items = arena_alloc(edge->arena, (lines->count + 1) * sizeof *items);
+    if (items == NULL) {
+        return problem_set(problem, STATUS_TOO_LARGE, "lines", "%s",
+                           status_text(STATUS_TOO_LARGE));
+    }
+    for (size_t i = 0; i < lines->count; i++) {
+        const struct order_line line = lines->get(lines->request, i);
+        TRY(order_take_line(&line, i, edge->arena, &items[i], problem));
+    }
+    out->items = items;
+    out->item_count = (uint32_t)lines->count;
+    out->lines_max = (uint32_t)settings->hold_lines_max;
+    out->prepare_ms = settings->hold_prepare_ms;
+    return STATUS_OK;
+}
+
+static void order_propose(struct edge_one *one, struct inventory_command *command,
+                          const struct order_lines *lines, edge_finish *finish)
+{
+    struct problem problem;
+    if (order_take(&one->edge, lines, &command->order, &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+        return;
+    }
+    hold_propose(one, command, finish);
+}
+
+/* --- Shipping and cancelling ----------------------------------------------------------- */
+
+static struct order_line order_shipment_line(const void *message, size_t index)
+{
+    const Souk__V1__FulfilHoldRequest *request = message;
+    const Souk__V1__ShipmentLine *line = request->lines[index];
+    return (struct order_line){.action =
+                                   request->already_deducted ? ORDER_CLOSE : ORDER_SHIP,
+                               .sku_id = line->sku_id,
+                               .location_id = line->location_id,
+                               .quantity = line->quantity,
+                               .lot = line->lot,
+                               .serials = line->serials,
+                               .serial_count = line->n_serials};
+}
+
+void order_service_fulfil(struct rpc_call *rpc,
+                          const Souk__V1__FulfilHoldRequest *request, void *context)
+{
+    struct service *service = context;
+    const struct order_lines lines = {"FulfilHold with lines or already_deducted",
+                                      request, request->n_lines, order_shipment_line};
+    bool whole = request->n_lines == 0 && !request->already_deducted;
+    struct inventory_command command = {.kind = whole ? INVENTORY_HOLD_FULFIL
+                                                      : INVENTORY_ORDER_CHANGE};
+    struct edge_one *one = hold_change_begin(rpc, service, &command, request->request_id,
+                                             request->request_time, request->hold_id);
+    if (one != NULL && whole) {
+        command.hold_change.prepare_ms = service->settings->hold_prepare_ms;
+        hold_propose(one, &command, fulfil_hold_done);
+    } else if (one != NULL) {
+        command.order.close_all = request->n_lines == 0;
+        order_propose(one, &command, &lines, fulfil_hold_done);
+    }
+}
+
+static struct order_line order_cancel_line(const void *message, size_t index)
+{
+    const Souk__V1__CancelHoldRequest *request = message;
+    const Souk__V1__HoldLine *line = request->lines[index];
+    return (struct order_line){.action = ORDER_CANCEL,
+                               .sku_id = line->sku_id,
+                               .location_id = line->location_id,
+                               .quantity = line->quantity};
+}
+
+void order_service_cancel(struct rpc_call *rpc,
+                          const Souk__V1__CancelHoldRequest *request, void *context)
+{
+    const struct order_lines lines = {"CancelHold with lines", request, request->n_lines,
+                                      order_cancel_line};
+    bool whole = request->n_lines == 0;
+    struct inventory_command command = {.kind = whole ? INVENTORY_HOLD_CANCEL
+                                                      : INVENTORY_ORDER_CHANGE};
+    struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
+                                             request->request_time, request->hold_id);
+    if (one != NULL && whole) {
+        hold_propose(one, &command, cancel_hold_done);
+    } else if (one != NULL) {
+        order_propose(one, &command, &lines, cancel_hold_done);
+    }
+}
+
+/* --- Editing ---------------------------------------------------------------------------- */
+
+static struct order_line order_edit_line(const void *message, size_t index)
+{
+    const Souk__V1__EditHoldRequest *request = message;
+    const Souk__V1__EditLine *line = request->lines[index];
+    bool removes = line->quantity < 0 && line->quantity != INT64_MIN;
+    return (struct order_line){.action = removes ? ORDER_CANCEL : ORDER_ADD,
+                               .sku_id = line->sku_id,
+                               .location_id = line->location_id,
+                               .quantity = removes ? -line->quantity : line->quantity};
+}
+
+void order_service_edit(struct rpc_call *rpc, const Souk__V1__EditHoldRequest *request,
+                        void *context)
+{
+    const struct order_lines lines = {"EditHold", request, request->n_lines,
+                                      order_edit_line};
+    struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE};
+    struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
+                                             request->request_time, request->hold_id);
+    struct problem problem;
+    if (one == NULL) {
+        return;
+    }
+    if (intake_near(request->near, &command.order.near, &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+        return;
+    }
+    order_propose(one, &command, &lines, edit_hold_done);
+}
+
+/* --- Returning -------------------------------------------------------------------------- */
+
+static struct order_line order_return_line(const void *message, size_t index)
+{
+    const Souk__V1__ReturnHoldRequest *request = message;
+    const Souk__V1__ReturnLine *line = request->lines[index];
+    return (struct order_line){.action =
+                                   line->damaged ? ORDER_RETURN_DAMAGED : ORDER_RETURN,
+                               .sku_id = line->sku_id,
+                               .location_id = line->location_id,
+                               .quantity = line->quantity,
+                               .lot = line->lot,
+                               .serials = line->serials,
+                               .serial_count = line->n_serials,
+                               .to_location_id = line->to_location_id};
+}
+
+static void order_return_found(struct edge_one *one)
+{
+    struct inventory_command *command = one->user;
+    command->order.copy = one->answer.inventory.order_copy;
+    hold_propose(one, command, return_hold_done);
+}
+
+/* The order may have left memory by the time the command is applied, and applying never reads
+ * the disk. So the order is read first, and the command carries a copy of it. */
+void order_service_return(struct rpc_call *rpc,
+                          const Souk__V1__ReturnHoldRequest *request, void *context)
+{
+    const struct order_lines lines = {"ReturnHold", request, request->n_lines,
+                                      order_return_line};
+    struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE}, *kept;
+    struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
+                                             request->request_time, request->hold_id);
+    struct problem problem;
+    if (one == NULL) {
+        return;
+    }
+    if (order_take(&one->edge, &lines, &command.order, &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+        return;
+    }
+    kept = arena_alloc(one->edge.arena, sizeof *kept);
+    if (kept == NULL) {
+        edge_fail_memory(&one->edge);
+        return;
+    }
+    *kept = command;
+    one->user = kept;
+    one->query = (struct replica_query){
+        .kind = REPLICA_QUERY_INVENTORY,
+        .inventory = {.kind = INVENTORY_QUERY_ORDER, .hold_id = command.order.hold_id}};
+    edge_ask(one, SHARD_MAP_SKU, command.order.hold_id.anchor, order_return_found);
+}
+
+/* --- Merging ---------------------------------------------------------------------------- */
+
+void order_service_merge(struct rpc_call *rpc, const Souk__V1__MergeHoldsRequest *request,
+                         void *context)
+{
+    struct service *service = context;
+    struct inventory_command command = {.kind = INVENTORY_HOLD_MERGE};
+    struct edge_one *one = hold_change_begin(rpc, service, &command, request->request_id,
+                                             request->request_time, request->hold_id);
+    struct problem problem;
+    if (one == NULL) {
+        return;
+    }
+    if (service_require_level(service, FEATURE_LEVEL_2, "MergeHolds", &problem) !=
+            STATUS_OK ||
+        hold_id_take("from_hold_id", request->from_hold_id, &command.order.donor,
+                     &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+        return;
+    }
+    command.order.lines_max = (uint32_t)service->settings->hold_lines_max;
+    command.order.prepare_ms = service->settings->hold_prepare_ms;
+    hold_propose(one, &command, merge_holds_done);
+}

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Stateless validation of order commands, lots and serial numbers. */
+#include <stdlib.h>
+
+#include "shard/base/identifier.h"
+#include "shard/inventory/command/check_private.h"
+
+static int check_serial_order(const void *a, const void *b)
+{
+    return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
+}
+
+static bool check_serials(struct slice list, int64_t units, struct check_fault *fault)
+{
+    struct slice serials[INVENTORY_SERIALS_MAX];
+    int64_t count = 0;
+    bool terminated = list.data[list.size - 1] == 0;
+    while (list.size > 0) {
+        struct slice serial = inventory_serial_next(&list);
+        if (!terminated || count == INVENTORY_SERIALS_MAX || serial.size == 0 ||
+            !check_utf8(serial, INVENTORY_REFERENCE_BYTES_MAX)) {
+            return check_refuse(fault, INVENTORY_FIELD_OTHER, "serials",
+                                "at most 1,000, each of 1 to 128 bytes");
+        }
+        serials[count++] = serial;
+    }
+    if (units != count && units != -count) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "serials",
+                            "give one serial number for each unit, or none");
+    }
+    qsort(serials, (size_t)count, sizeof serials[0], check_serial_order);
+    for (int64_t i = 1; i < count; i++) {
+        if (slice_equal(serials[i - 1], serials[i])) {
+            return check_refuse(fault, INVENTORY_FIELD_OTHER, "serials",
+                                "a serial number is given twice");
+        }
+    }
+    return true;
+}
+
+bool check_level_2(bool used, const char *path, struct check_fault *fault)
+{
+    return !used || fault->feature_level >= FEATURE_LEVEL_2 ||
+           check_refuse(fault, INVENTORY_FIELD_OTHER, path, "needs feature level 2");
+}
+
+bool check_trace(const struct inventory_trace *trace, int64_t units,
+                 struct check_fault *fault)
+{
+    if (!check_level_2(inventory_trace_given(trace),
+                       trace->lot.size > 0 ? "lot" : "serials", fault)) {
+        return false;
+    }
+    if (!check_utf8(trace->lot, INVENTORY_REFERENCE_BYTES_MAX)) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "lot",
+                            "not UTF-8, or above 128 bytes");
+    }
+    return trace->serials.size == 0 || check_serials(trace->serials, units, fault);
+}
+
+enum status inventory_trace_check(const struct inventory_trace *trace, int64_t units,
+                                  struct problem *problem)
+{
+    struct check_fault fault = {.feature_level = FEATURE_LEVEL_NEWEST};
+    return check_trace(trace, units, &fault)
+               ? STATUS_OK
+               : problem_set(problem, fault.status, fault.path, "%s: %s", fault.path,
+                             fault.message);
+}
+
+static bool check_item(const struct inventory_order_item *item, enum order_action last,
+                       struct check_fault *fault)
+{
+    if (item->action < ORDER_SHIP || item->action > last) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "lines", "unknown action");
+    }
+    if (!identifier_valid(item->sku_id)) {
+        return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
+    }
+    if ((item->location_id.size != 0 && !identifier_valid(item->location_id)) ||
+        (item->to_location_id.size != 0 && !identifier_valid(item->to_location_id))) {
+        return check_refuse(fault, INVENTORY_FIELD_LOCATION_ID, "location_id",
+                            "not an id");
+    }
+    if (item->quantity < (item->action == ORDER_CONFIRM ? 0 : 1)) {
+        return check_refuse(fault, INVENTORY_FIELD_QUANTITY, "quantity",
+                            "must be above 0");
+    }
+    return check_trace(&item->trace, item->quantity, fault);
+}
+
+static bool check_items(const struct inventory_order_item *items, uint32_t count,
+                        enum order_action last, struct check_fault *fault)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        fault->line = i;
+        if (!check_item(&items[i], last, fault)) {
+            return false;
+        }
+    }
+    fault->line = 0;
+    return true;
+}
+
+bool check_order(const struct inventory_order *command, struct check_fault *fault)
+{
+    if ((command->item_count == 0) != command->close_all ||
+        command->item_count > INVENTORY_HOLD_LINES_MAX) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "lines",
+                            "none, or more than a hold may have");
+    }
+    if (!geo_on_globe(command->near)) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "near", "off the globe");
+    }
+    return check_level_2(true, "lines", fault) &&
+           check_items(command->items, command->item_count, ORDER_ADD, fault);
+}
+
+bool check_merge(const struct inventory_order *command, struct check_fault *fault)
+{
+    if (!order_id_given(command->donor) ||
+        order_id_equal(command->donor, command->hold_id)) {
+        return check_refuse(fault, INVENTORY_FIELD_DONOR, "from_hold_id",
+                            "must name another hold than hold_id");
+    }
+    return check_level_2(true, "from_hold_id", fault);
+}
+
+bool check_step(const struct inventory_hold_message *message, struct check_fault *fault)
+{
+    if (message->phase < ORDER_PHASE_PREPARE || message->phase > ORDER_PHASE_RELEASE ||
+        !check_utf8(message->reference, INVENTORY_REFERENCE_BYTES_MAX) ||
+        !check_utf8(message->channel, INVENTORY_ID_BYTES_MAX)) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "step", "malformed");
+    }
+    /* Its sender is at level 2, which this shard may be about to reach. */
+    fault->feature_level = FEATURE_LEVEL_2;
+    return check_message(INVENTORY_ORDER_REPLY, message, fault) &&
+           check_items(message->items, message->item_count, ORDER_ACTION_LAST, fault);
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What makes dated stock updates independent of their arrival order (feature level 2):
+ *
+ *     bucket = its newest value + the changes that occurred at that time or later
+ *
+ * So a level remembers when each bucket's value was true, and the changes since. An undated
+ * update occurs at its log time. An undated value supersedes older values but never a change.
+ *
+ * The history is bounded. The newest LEVEL_HISTORY_EXACT changes are kept one by one; older
+ * ones are summed into spans of about a quarter of their age. A value dated inside a span gets
+ * the span's decreases but not its increases, so it errs towards less stock. Changes older
+ * than LEVEL_HISTORY_KEEP_MS are dropped, and values from before them are superseded.
+ */
+#ifndef SOUK_SHARD_INVENTORY_LEVEL_HISTORY_H
+#define SOUK_SHARD_INVENTORY_LEVEL_HISTORY_H
+
+#include "shard/inventory/types.h"
+
+struct inventory;
+struct level_row;
+
+enum {
+    LEVEL_HISTORY_EXACT = 128,
+    LEVEL_HISTORY_KEEP_MS = 7 * 24 * 60 * 60 * 1000,
+    /* A later time counts as this far ahead of log time. */
+    LEVEL_HISTORY_AHEAD_MS = 10 * 60 * 1000,
+};
+
+/* In its stored form, which is several times smaller than an array. Freed with free(). */
+struct level_history {
+    int64_t last_ms; /* of the last record */
+    uint32_t count;
+    uint16_t size;
+    uint16_t capacity;
+    uint8_t bytes[];
+};
+
+/* Does a dated value of the bucket include a change that occurred then? `level` may be NULL. */
+bool level_history_covers(const struct inventory *inventory, const struct level_row *level,
+                          enum stock_bucket bucket, int64_t occurred_ms);
+void level_history_change(struct inventory *inventory, struct level_row *level,
+                          enum stock_bucket bucket, int64_t delta, int64_t occurred_ms);
+/* Records a value and adds the changes since to it. False: it is superseded. */
+bool level_history_value(struct inventory *inventory, struct level_row *level,
+                         enum stock_bucket bucket, int64_t occurred_ms, int64_t *value);
+/* NULL: the bytes are no history. */
+struct level_history *level_history_load(struct slice bytes);
+size_t level_history_memory(const struct level_history *history);
+
+#endif

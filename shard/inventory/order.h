@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Orders (feature level 2): what happens to a hold line by line. Private to this directory.
+ *
+ * A request becomes a step: a list of items, each about one line, of which all happen or none.
+ * Items on the hold's own shard are carried out at once. If other shards have some, the step is
+ * a two-phase commit that the hold's shard coordinates, with one participant for each SKU:
+ *
+ *     PREPARE --all say yes--> APPLY ---------> over
+ *        |                       +--> RELEASE -> over     (a merge)
+ *        +--a no, or the deadline--> ABORT ----> over
+ *
+ * The coordinator repeats a phase until every participant has replied, and keeps its record
+ * until then. A participant that said yes reserves what it promised and never decides alone.
+ * A finished step leaves a tombstone there, so a late PREPARE reserves nothing.
+ * A hold has one step at a time; other requests for it meanwhile are STOCK_CONTENDED.
+ *
+ * In a merge, PREPARE locks the donor and fetches its lines, APPLY moves each line from the
+ * donor to the hold at the shard of its SKU, and RELEASE ends the emptied donor.
+ */
+#ifndef SOUK_SHARD_INVENTORY_ORDER_H
+#define SOUK_SHARD_INVENTORY_ORDER_H
+
+#include "shard/base/buffer.h"
+#include "shard/base/encode.h"
+#include "shard/inventory/allot.h"
+#include "shard/inventory/hold.h"
+
+enum {
+    ORDER_PREPARE_MS = 2000, /* for a command that names no deadline */
+};
+
+/* Units of one line that were promised beyond the stock of its level. */
+struct backorder {
+    struct heap_node queue;
+    struct level_row *level;
+    struct hold_row *hold; /* the line's row: one of the two */
+    struct part_row *part;
+    int64_t units;     /* above 0 */
+    int64_t claim;     /* scratch of one command; 0 between commands */
+    uint64_t sequence; /* of the SKU's movement that promised them: the place in the queue */
+    bool committed;
+};
+
+/* What orders keep at a level; derived from their rows. */
+struct level_orders {
+    struct heap queue;  /* backorders, oldest first */
+    struct list refill; /* the level has changed since the queue was served */
+    struct level_row *level;
+    wide waiting;           /* units in the queue */
+    wide waiting_committed; /* of those, of committed holds */
+    wide shipping;          /* reserved by prepared steps */
+    wide confirming;
+};
+
+struct order_peer {
+    uint64_t key;
+    bool replied; /* to the present phase */
+};
+
+/* A step at its coordinator, or the part of it that one participant has prepared. */
+struct order_step {
+    struct inventory_hold_id hold_id;
+    uint64_t id;
+    struct inventory_hold_id donor; /* {0, 0}: no merge */
+    struct slice reference;         /* of the hold, as are the next two */
+    struct slice channel;
+    bool allow_backorder;
+    struct geo_point near;
+    struct inventory_order_item *items;
+    uint32_t item_count;
+    struct arena arena; /* of a stored step: all that it points at */
+    /* The coordinator's. */
+    struct hold_row *hold; /* NULL at a participant */
+    enum order_phase phase;
+    int64_t due_ms; /* of PREPARE */
+    uint32_t lines_max;
+    struct hold_waiter ask;
+    struct order_peer *peers;
+    uint32_t peer_count;
+    struct heap_node outbox; /* this and the next three are not part of the state */
+    uint64_t send_us;
+    uint32_t sends;
+    uint32_t cursor;
+    /* A participant's. */
+    uint64_t key;
+    struct map_node node;
+};
+
+static inline bool order_id_given(struct inventory_hold_id id)
+{
+    return id.anchor != 0 || id.unique != 0;
+}
+
+static inline bool order_id_equal(struct inventory_hold_id a, struct inventory_hold_id b)
+{
+    return a.anchor == b.anchor && a.unique == b.unique;
+}
+
+static inline bool order_item_adds(const struct inventory_order_item *item)
+{
+    return item->action == ORDER_ADD || item->action == ORDER_ADOPT;
+}
+
+/* --- backorder.c -------------------------------------------------------------------------- */
+struct level_orders *level_orders_get(struct level_row *level);
+void level_orders_free(struct level_orders *orders);
+/* Sound units on hand that no committed hold is counting on; below 0 if some have vanished. */
+wide level_uncommitted(const struct level_row *level);
+static inline int64_t backorder_units(const struct line_stock *stock)
+{
+    return stock->waiting != NULL ? stock->waiting->units : 0;
+}
+/* Puts the line into its level's queue; it is in none. */
+void backorder_restore(const struct hold_moved *line, int64_t units, uint64_t sequence,
+                       bool committed);
+/* Out of the queue, if it is in it. */
+void backorder_drop(struct line_stock *stock);
+/* Keeps the line's backorder true after its units have moved. */
+void backorder_follow(struct inventory *inventory, const struct hold_moved *moved,
+                      enum stock_reason reason);
+/* The line's row is to be stored, and reported if its hold lives on another shard. */
+void backorder_changed(struct inventory *inventory, struct hold_row *hold, struct part_row *part);
+/* Hands free units of changed levels to their queues. Not while a hold is being replaced, so
+ * that a cart that changes keeps its units. */
+void backorder_fill(struct inventory *inventory);
+/* What a participant reports of a part's lines, and what its home makes of it. */
+void backorder_report(const struct part_row *part, struct arena *arena,
+                      struct inventory_hold_message *message);
+void backorder_hear(struct inventory *inventory, struct hold_row *hold,
+                    const struct inventory_hold_message *message);
+
+/* --- order.c: requests -------------------------------------------------------------------- */
+void order_change(struct inventory *inventory, const struct inventory_order *command,
+                  struct arena *arena, struct inventory_outcome *out);
+void order_merge(struct inventory *inventory, const struct inventory_order *command,
+                 struct arena *arena, struct inventory_outcome *out);
+/* FulfilHold of all that is open. */
+void order_ship_all(struct inventory *inventory, struct hold_row *hold, int64_t prepare_ms,
+                    struct arena *arena, struct inventory_outcome *out);
+/* CommitHold with require_stock, of all but the `back` of each line. */
+void order_confirm(struct inventory *inventory, struct hold_row *hold, int64_t prepare_ms,
+                   struct arena *arena, struct inventory_outcome *out);
+
+/* --- order_item.c: the items of a step that are on this shard ------------------------------- */
+/* Does a shard have anything to do for it? Lines of untracked SKUs have no location. */
+static inline bool order_item_stocked(const struct inventory_order_item *item)
+{
+    return item->location_id.size > 0 || item->action == ORDER_ADD;
+}
+/* False: refused in `out`. Gives ADD items their locations. */
+bool order_items_check(struct inventory *inventory, struct order_step *step,
+                       struct arena *arena, struct inventory_outcome *out);
+/* Reserves what was checked (sign 1), or ends that (-1). Writes nothing. */
+void order_items_pin(struct inventory *inventory, const struct order_step *step, int sign);
+/* Holds the units of ADD items (STOCK_REASON_HOLD), or releases them. */
+void order_items_hold(struct inventory *inventory, const struct order_step *step,
+                      enum stock_reason reason);
+/* The lines of ADD and ADOPT items exist by now. CONFIRM is the caller's. */
+void order_items_apply(struct inventory *inventory, const struct order_step *step);
+/* Does the donor still have the line of an ADOPT item? */
+bool order_item_adoptable(const struct inventory *inventory, const struct order_step *step,
+                          const struct inventory_order_item *item);
+
+/* --- order_step.c: the coordinator --------------------------------------------------------- */
+/* Checks the step, then carries it out or leaves it pending. It may live in the arena. */
+void order_step_begin(struct inventory *inventory, struct order_step *step,
+                      struct arena *arena, struct inventory_outcome *out);
+void order_step_take(struct inventory *inventory, const struct inventory_hold_message *message,
+                     struct arena *arena, struct inventory_outcome *out);
+void order_step_overdue(struct inventory *inventory, struct hold_row *hold);
+/* Sends the present phase at once. */
+void order_step_send(struct inventory *inventory, struct order_step *step);
+/* Puts the hold into the due heaps as its state, its step and its lock require. */
+void order_schedule(struct inventory *inventory, struct hold_row *hold);
+/* The next message of the present round; false: the round is over. */
+bool order_step_message(const struct inventory *inventory, struct order_step *step,
+                        struct arena *arena, struct inventory_hold_message *out);
+
+/* --- order_peer.c: a participant ------------------------------------------------------------ */
+void order_peer_take(struct inventory *inventory, const struct inventory_hold_message *message,
+                     struct arena *arena, struct inventory_outcome *out);
+struct order_step *order_peer_find(const struct inventory *inventory, uint64_t id, uint64_t key);
+/* Into the shard's state, with its reservations or its lock. False: the donor is not there. */
+bool order_peer_link(struct inventory *inventory, struct order_step *step);
+
+/* --- order_archive.c: shipped orders that have left memory ----------------------------------- */
+/* `out_copy` may be NULL. Reads the store. */
+MUST_USE enum status order_read(const struct inventory *inventory, struct inventory_hold_id id,
+                                struct arena *arena, struct inventory_hold *out_hold,
+                                struct slice *out_copy);
+/* NULL: refused in `out`. */
+struct hold_row *order_revive(struct inventory *inventory, const struct inventory_order *command,
+                              struct arena *arena, struct inventory_outcome *out);
+
+/* --- order_rows.c: stored forms --------------------------------------------------------------- */
+struct order_step *order_step_copy(const struct order_step *step);
+void order_step_free(struct order_step *step);
+void order_step_encode(struct buffer *out, const struct order_step *step);
+/* NULL: the bytes are no step. */
+struct order_step *order_step_decode(struct slice bytes);
+/* What level 2 adds to the row of a hold or a part; nothing if all of it is 0. */
+void order_hold_encode(struct buffer *out, const struct hold_row *hold);
+void order_part_encode(struct buffer *out, const struct part_row *part);
+/* Into a row that is linked. */
+MUST_USE enum status order_hold_load(struct inventory *inventory, struct hold_row *hold,
+                                     struct slice bytes);
+MUST_USE enum status order_part_load(struct part_row *part, struct slice bytes);
+
+#endif

@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Requests about an order: whether its state allows them, and which lines they mean. */
+#include "shard/inventory/inventory_private.h"
+
+static struct order_step order_step_of(const struct inventory *inventory, struct hold_row *hold,
+                                       int64_t prepare_ms, size_t items_max, struct arena *arena)
+{
+    struct order_step step = {
+        .hold_id = hold->id,
+        .hold = hold,
+        .reference = hold->reference,
+        .channel = hold->channel,
+        .allow_backorder = hold->allow_backorder,
+        .due_ms = level_clip((wide)inventory->log_ms + (prepare_ms > 0 ? prepare_ms : ORDER_PREPARE_MS)),
+    };
+    step.items = arena_alloc(arena, (items_max + 1) * sizeof *step.items);
+    ASSERT(step.items != NULL);
+    return step;
+}
+
+static struct inventory_order_item *order_item_put(struct order_step *step, enum order_action action,
+                                                   uint32_t line, int64_t quantity)
+{
+    const struct hold_line_row *row = &step->hold->lines[line];
+    struct inventory_order_item *item = &step->items[step->item_count++];
+    *item = (struct inventory_order_item){.action = action,
+                                          .sku_id = row->sku->node.id,
+                                          .location_id = hold_line_location(row),
+                                          .quantity = quantity,
+                                          .line = line,
+                                          .origin = row->origin,
+                                          .asked = line};
+    return item;
+}
+
+/* One item for each line that has open units. */
+static void order_all(struct inventory *inventory, struct order_step step, enum order_action action,
+                      struct arena *arena, struct inventory_outcome *out)
+{
+    for (uint32_t i = 0; i < step.hold->line_count; i++) {
+        struct hold_line_row *line = &step.hold->lines[i];
+        if (hold_line_open(line) > 0) {
+            (void)order_item_put(&step, action, i, hold_line_open(line) - line->back);
+        }
+        line->back = 0;
+    }
+    order_step_begin(inventory, &step, arena, out);
+}
+
+void order_ship_all(struct inventory *inventory, struct hold_row *hold, int64_t prepare_ms,
+                    struct arena *arena, struct inventory_outcome *out)
+{
+    order_all(inventory, order_step_of(inventory, hold, prepare_ms, hold->line_count, arena),
+              ORDER_SHIP, arena, out);
+}
+
+void order_confirm(struct inventory *inventory, struct hold_row *hold, int64_t prepare_ms,
+                   struct arena *arena, struct inventory_outcome *out)
+{
+    order_all(inventory, order_step_of(inventory, hold, prepare_ms, hold->line_count, arena),
+              ORDER_CONFIRM, arena, out);
+}
+
+/* --- Dealing requested units out to lines ---------------------------------------------------- */
+
+/* What is left of a line for the items that follow. */
+struct order_room {
+    int64_t ready;   /* open, and in stock */
+    int64_t waiting; /* open, and backordered */
+    int64_t returnable;
+    int64_t dealt; /* to the present item */
+    bool meant;    /* by the present item */
+};
+
+static bool order_returns(enum order_action action)
+{
+    return action == ORDER_RETURN || action == ORDER_RETURN_DAMAGED;
+}
+
+static struct order_room *order_rooms(const struct hold_row *hold, struct arena *arena)
+{
+    struct order_room *rooms = arena_zalloc(arena, (hold->line_count + 1) * sizeof *rooms);
+    ASSERT(rooms != NULL);
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        struct inventory_hold_line line;
+        hold_line_count(hold, &hold->lines[i], &line);
+        rooms[i].waiting = line.backordered;
+        rooms[i].ready = hold_line_open(&hold->lines[i]) - line.backordered;
+        rooms[i].returnable = inventory_line_shipped(&line) - line.returned;
+    }
+    return rooms;
+}
+
+/* A shipment takes what is in stock first, a cancellation what is not. NULL: no such pass. */
+static int64_t *order_source(struct order_room *room, enum order_action action, bool first_pass)
+{
+    if (order_returns(action)) {
+        return first_pass ? &room->returnable : NULL;
+    }
+    return (action == ORDER_CANCEL) == first_pass ? &room->waiting : &room->ready;
+}
+
+/* The serial numbers of the next `count` units. */
+static struct slice order_serials_take(struct slice *serials, int64_t count)
+{
+    const struct slice all = *serials;
+    for (; count > 0 && serials->size > 0; count--) {
+        (void)inventory_serial_next(serials);
+    }
+    return slice_of(all.data, all.size - serials->size);
+}
+
+static bool order_deal(struct order_step *step, struct order_room *rooms,
+                       const struct inventory_order_item *asked, uint32_t place,
+                       struct inventory_outcome *out)
+{
+    const struct hold_row *hold = step->hold;
+    struct slice serials = asked->trace.serials;
+    int64_t left = asked->quantity;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        const struct slice location = hold_line_location(&hold->lines[i]);
+        rooms[i].dealt = 0;
+        rooms[i].meant = slice_equal(hold->lines[i].sku->node.id, asked->sku_id) &&
+                         (asked->location_id.size == 0 || location.size == 0 ||
+                          slice_equal(asked->location_id, location));
+    }
+    for (uint32_t turn = 0; turn < 2 * hold->line_count; turn++) {
+        struct order_room *room = &rooms[turn % hold->line_count];
+        int64_t *source = order_source(room, asked->action, turn < hold->line_count);
+        if (room->meant && source != NULL && *source > 0) {
+            int64_t taken = left < *source ? left : *source;
+            *source -= taken;
+            room->dealt += taken;
+            left -= taken;
+        }
+    }
+    if (left > 0) {
+        outcome_refuse(out, STATUS_EXCEEDS_ORDER, INVENTORY_FIELD_QUANTITY);
+        out->line = place;
+        out->shortages[out->shortage_count++] = (struct inventory_shortage){
+            .line = place, .requested = asked->quantity, .available = asked->quantity - left};
+        return false;
+    }
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        if (rooms[i].dealt > 0) {
+            struct inventory_order_item *item = order_item_put(step, asked->action, i, rooms[i].dealt);
+            item->asked = place;
+            item->to_location_id = order_returns(asked->action) ? asked->to_location_id : slice_of(NULL, 0);
+            item->trace.lot = asked->trace.lot;
+            item->trace.serials = order_serials_take(&serials, rooms[i].dealt);
+        }
+    }
+    return true;
+}
+
+static bool order_deal_all(struct order_step *step, const struct inventory_order *command,
+                           struct arena *arena, struct inventory_outcome *out)
+{
+    struct order_room *rooms = order_rooms(step->hold, arena);
+    uint32_t line_count = step->hold->line_count;
+    for (uint32_t i = 0; i < command->item_count; i++) {
+        const struct inventory_order_item *asked = &command->items[i];
+        if (asked->action != ORDER_ADD) {
+            if (!order_deal(step, rooms, asked, i, out)) {
+                return false;
+            }
+            continue;
+        }
+        if (line_count >= command->lines_max || line_count >= INVENTORY_HOLD_LINES_MAX) {
+            outcome_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LINES);
+            return false;
+        }
+        step->items[step->item_count++] = (struct inventory_order_item){.action = ORDER_ADD,
+                                                                        .sku_id = asked->sku_id,
+                                                                        .location_id = asked->location_id,
+                                                                        .quantity = asked->quantity,
+                                                                        .line = line_count++,
+                                                                        .asked = i};
+    }
+    return true;
+}
+
+/* --- Commands ---------------------------------------------------------------------------- */
+
+static bool order_only_returns(const struct inventory_order *command)
+{
+    for (uint32_t i = 0; i < command->item_count; i++) {
+        if (!order_returns(command->items[i].action)) {
+            return false;
+        }
+    }
+    return command->item_count > 0;
+}
+
+static enum status order_verdict(const struct hold_row *hold, const struct inventory_order *command)
+{
+    enum hold_state state = state_hold_told(hold);
+    bool ended = state == HOLD_STATE_FULFILLED || state == HOLD_STATE_CANCELLED;
+    bool returns = order_only_returns(command);
+    if (state == HOLD_STATE_FULFILLED && !returns) {
+        return command->close_all ? STATUS_OK : STATUS_HOLD_ALREADY_FULFILLED;
+    }
+    if (state != HOLD_STATE_COMMITTED && !(ended && returns)) {
+        return hold_verdict(INVENTORY_HOLD_FULFIL, state);
+    }
+    if (hold->step != NULL || (hold->home != NULL && hold->home->fulfilling)) {
+        return STATUS_STOCK_CONTENDED;
+    }
+    /* Some lines shipped at feature level 1, where shards did not count units. */
+    return hold->home != NULL && hold->home->own_fulfilled && !returns ? STATUS_INVALID : STATUS_OK;
+}
+
+void order_change(struct inventory *inventory, const struct inventory_order *command,
+                  struct arena *arena, struct inventory_outcome *out)
+{
+    if (command->copy.size > 0 && state_owns(inventory, command->hold_id.anchor) &&
+        state_hold_find(inventory, command->hold_id) == NULL &&
+        order_revive(inventory, command, arena, out) == NULL) {
+        return;
+    }
+    struct hold_row *hold = hold_open(inventory, command->hold_id, slice_of(NULL, 0), out);
+    if (hold == NULL) {
+        return;
+    }
+    /* An item either finishes a requested one or uses up one of a line's three rooms. */
+    struct order_step step = order_step_of(inventory, hold, command->prepare_ms,
+                                           command->item_count + (size_t)3 * hold->line_count, arena);
+    step.near = command->near;
+    out->status = order_verdict(hold, command);
+    if (out->status != STATUS_OK) {
+        out->field = INVENTORY_FIELD_HOLD_ID;
+    } else if (command->close_all && hold->state == HOLD_STATE_COMMITTED) {
+        order_all(inventory, step, ORDER_CLOSE, arena, out);
+    } else if (!command->close_all && order_deal_all(&step, command, arena, out)) {
+        order_step_begin(inventory, &step, arena, out);
+    }
+    view_hold(hold, arena, &out->hold);
+    out->has_hold = true;
+}
+
+void order_merge(struct inventory *inventory, const struct inventory_order *command,
+                 struct arena *arena, struct inventory_outcome *out)
+{
+    struct hold_row *hold = hold_open(inventory, command->hold_id, slice_of(NULL, 0), out);
+    if (hold == NULL) {
+        return;
+    }
+    out->status = hold_verdict_held(hold);
+    if (out->status != STATUS_OK) {
+        out->field = INVENTORY_FIELD_HOLD_ID;
+    } else {
+        struct order_step step = order_step_of(inventory, hold, command->prepare_ms, 0, arena);
+        step.donor = command->donor;
+        step.lines_max = command->lines_max < INVENTORY_HOLD_LINES_MAX ? command->lines_max
+                                                                       : INVENTORY_HOLD_LINES_MAX;
+        order_step_begin(inventory, &step, arena, out);
+    }
+    view_hold(hold, arena, &out->hold);
+    out->has_hold = true;
+}

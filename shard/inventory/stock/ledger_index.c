@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/inventory/inventory_private.h"
+
+static const uint64_t INDEX_TERM_MASK = (UINT64_C(1) << 47) - 1;
+static const uint64_t INDEX_LOG_END = (UINT64_C(1) << 48) - 1;
+
+uint64_t ledger_term(const struct inventory *inventory, enum ledger_term_kind kind,
+                     struct slice text)
+{
+    return hash64(text, inventory->options.hash_seed + kind) & INDEX_TERM_MASK;
+}
+
+uint64_t ledger_term_of_order(const struct inventory *inventory, struct inventory_hold_id id)
+{
+    uint8_t bytes[16];
+    store_be64(bytes, id.anchor);
+    store_be64(bytes + 8, id.unique);
+    return ledger_term(inventory, LEDGER_TERM_ORDER, slice_of(bytes, sizeof bytes));
+}
+
+struct key_order ledger_index_key(const struct inventory *inventory, uint64_t term,
+                                  uint64_t index)
+{
+    return (struct key_order){.shard_id = inventory->options.shard_id,
+                              .index = LEDGER_INDEX_BASE | term << 16 | (index >> 32 & 0xffff),
+                              .sub = (uint32_t)index};
+}
+
+void ledger_index_add(struct inventory *inventory, uint64_t term)
+{
+    struct ledger_block *block = ledger_block_open(inventory);
+    void *terms = block->terms;
+    if (block->term_count > 0 && block->terms[block->term_count - 1] == term) {
+        return; /* the lines of one hold, or of one delivery */
+    }
+    memory_reserve(&terms, &block->term_capacity, block->term_count + 1, sizeof term);
+    block->terms = terms;
+    block->terms[block->term_count++] = term;
+    inventory->dirty_bytes += KEY_ORDER_BYTES;
+}
+
+static void index_find_memory(const struct inventory *inventory, struct ledger_search *search)
+{
+    const struct list *blocks = &inventory->blocks;
+    for (const struct list *node = search->descending ? blocks->previous : blocks->next;
+         node != blocks && search->count < search->capacity;
+         node = search->descending ? node->previous : node->next) {
+        const struct ledger_block *block = LIST_ENTRY(node, const struct ledger_block, blocks);
+        size_t at = 0;
+        if (search->descending ? block->index > search->from : block->index < search->from) {
+            continue;
+        }
+        while (at < block->term_count && block->terms[at] != search->term) {
+            at++;
+        }
+        if (at < block->term_count) {
+            search->found[search->count++] = block->index;
+        }
+    }
+}
+
+/* Log indexes in [low, high). */
+static enum status index_find_stored(const struct inventory *inventory,
+                                     struct ledger_search *search, uint64_t low, uint64_t high)
+{
+    if (inventory->options.store == NULL || low >= high) {
+        return STATUS_OK;
+    }
+    const struct key_order first = ledger_index_key(inventory, search->term, low);
+    const struct key_order last = ledger_index_key(inventory, search->term, high);
+    struct store_cursor *cursor = NULL;
+    struct buffer start, end;
+    buffer_init(&start);
+    buffer_init(&end);
+    key_append_order(&start, &first);
+    key_append_order(&end, &last);
+    const struct store_scan scan = {.start = buffer_slice(&start),
+                                    .end = buffer_slice(&end),
+                                    .descending = search->descending};
+    enum status status = store_cursor_open(inventory->options.store, &scan, &cursor);
+    while (status == STATUS_OK && cursor->valid && search->count < search->capacity) {
+        struct key_order key;
+        if (key_parse_order(cursor->key, &key)) {
+            search->found[search->count++] = (key.index & 0xffff) << 32 | key.sub;
+            store_cursor_next(cursor);
+        } else {
+            status = STATUS_CHECKSUM;
+        }
+    }
+    status = status == STATUS_OK ? cursor->status : status;
+    store_cursor_close(cursor);
+    buffer_close(&start);
+    buffer_close(&end);
+    return status;
+}
+
+enum status ledger_index_find(const struct inventory *inventory, struct ledger_search *search)
+{
+    uint64_t stored_end = INDEX_LOG_END;
+    if (!list_empty(&inventory->blocks)) {
+        stored_end = LIST_ENTRY(inventory->blocks.next, const struct ledger_block, blocks)->index;
+    }
+    search->count = 0;
+    if (search->descending) {
+        index_find_memory(inventory, search);
+        return index_find_stored(inventory, search, 0,
+                                 search->from < stored_end ? search->from + 1 : stored_end);
+    }
+    TRY(index_find_stored(inventory, search, search->from, stored_end));
+    index_find_memory(inventory, search);
+    return STATUS_OK;
+}

@@ -1,0 +1,370 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A history is a list of records, those of values first:
+ *
+ *     u8 kind << 4 | bucket, zigzag time less that of the record before, then
+ *     CHANGE: zigzag delta      SPAN: zigzag sum, varint length in ms, varint decreases
+ */
+#include <stdlib.h>
+
+#include "shard/base/mutant.h"
+#include "shard/inventory/inventory_private.h"
+
+enum record_kind {
+    RECORD_VALUE = 1, /* a dated value: it includes earlier changes */
+    RECORD_FLOOR = 2, /* earlier values are superseded */
+    RECORD_CHANGE = 3,
+    RECORD_SPAN = 4,
+};
+
+enum {
+    HISTORY_RECORDS_MAX = 320,
+    HISTORY_SPANS_MAX = 96,
+    HISTORY_KEPT_LEAST = 16, /* changes that age does not drop */
+    HISTORY_BUCKETS = STOCK_BUCKET_HELD,
+    HISTORY_RECORD_BYTES_MAX = 41,
+};
+
+static const int64_t HISTORY_TIME_MAX = INT64_MAX / 4;
+
+struct record {
+    enum record_kind kind;
+    enum stock_bucket bucket;
+    int64_t first_ms;
+    int64_t last_ms;
+    int64_t sum;
+    int64_t decreases;
+};
+
+struct records {
+    int64_t value_ms[HISTORY_BUCKETS];
+    int64_t floor_ms[HISTORY_BUCKETS];
+    struct record changes[HISTORY_RECORDS_MAX];
+    uint32_t count;
+};
+
+struct record_reader {
+    struct reader reader;
+    int64_t before_ms;
+};
+
+/* --- The stored form --------------------------------------------------------------------- */
+
+static void record_reader_init(struct record_reader *from,
+                               const struct level_history *history)
+{
+    from->before_ms = 0;
+    reader_init(&from->reader, history != NULL ? slice_of(history->bytes, history->size)
+                                               : slice_of(NULL, 0));
+}
+
+static bool record_next(struct record_reader *from, struct record *out)
+{
+    struct reader *reader = &from->reader;
+    if (reader->failed || reader_left(reader) == 0) {
+        return false;
+    }
+    uint8_t tag = read_u8(reader);
+    wide first_ms = (wide)from->before_ms + read_zigzag(reader), last_ms = first_ms;
+    *out = (struct record){.kind = (enum record_kind)(tag >> 4),
+                           .bucket = (enum stock_bucket)(tag & 15)};
+    out->sum = out->kind >= RECORD_CHANGE ? read_zigzag(reader) : 0;
+    out->decreases = out->sum < 0 ? level_clip(-(wide)out->sum) : 0;
+    if (out->kind == RECORD_SPAN) {
+        last_ms += read_varint(reader);
+        out->decreases = level_clip(read_varint(reader));
+    }
+    if (out->kind < RECORD_VALUE || out->kind > RECORD_SPAN || out->bucket == 0 ||
+        (int)out->bucket >= HISTORY_BUCKETS || first_ms < 0 ||
+        last_ms > HISTORY_TIME_MAX) {
+        reader_fail(reader);
+    }
+    out->first_ms = from->before_ms = level_clip(first_ms);
+    out->last_ms = level_clip(last_ms);
+    return !reader->failed;
+}
+
+size_t level_history_memory(const struct level_history *history)
+{
+    return history != NULL ? sizeof *history + history->capacity : 0;
+}
+
+static struct level_history *history_alloc(size_t capacity)
+{
+    struct level_history *history = memory_alloc(sizeof *history + capacity);
+    *history = (struct level_history){.capacity = (uint16_t)capacity};
+    return history;
+}
+
+static void history_append(struct inventory *inventory, struct level_row *level,
+                           const struct record *record)
+{
+    struct level_history *history = level->history;
+    struct buffer *bytes = &inventory->scratch.key;
+    buffer_clear(bytes);
+    encode_u8(bytes, (uint8_t)(record->kind << 4 | record->bucket));
+    encode_zigzag(bytes, record->first_ms - (history != NULL ? history->last_ms : 0));
+    if (record->kind >= RECORD_CHANGE) {
+        encode_zigzag(bytes, record->sum);
+    }
+    if (record->kind == RECORD_SPAN) {
+        encode_varint(bytes, (uint64_t)(record->last_ms - record->first_ms));
+        encode_varint(bytes, (uint64_t)record->decreases);
+    }
+    size_t size = (history != NULL ? history->size : 0) + bytes->size;
+    if (history == NULL || size > history->capacity) {
+        level->history = history_alloc(size + size / 2);
+        if (history != NULL) {
+            memcpy(level->history->bytes, history->bytes, history->size);
+            level->history->count = history->count;
+        }
+        inventory->row_bytes += level_history_memory(level->history);
+        inventory->row_bytes -= level_history_memory(history);
+        free(history);
+        history = level->history;
+    }
+    memcpy(history->bytes + size - bytes->size, bytes->data, bytes->size);
+    history->size = (uint16_t)size;
+    history->last_ms = record->first_ms;
+    history->count += record->kind >= RECORD_CHANGE;
+}
+
+struct level_history *level_history_load(struct slice bytes)
+{
+    if (bytes.size == 0 ||
+        bytes.size > (size_t)(HISTORY_RECORDS_MAX + 2 * HISTORY_BUCKETS) *
+                         HISTORY_RECORD_BYTES_MAX) {
+        return NULL;
+    }
+    struct level_history *history = history_alloc(bytes.size);
+    struct record_reader from;
+    struct record record;
+    memcpy(history->bytes, bytes.data, bytes.size);
+    history->size = history->capacity;
+    record_reader_init(&from, history);
+    while (record_next(&from, &record)) {
+        history->count += record.kind >= RECORD_CHANGE;
+    }
+    history->last_ms = from.before_ms;
+    if (from.reader.failed || history->count > HISTORY_RECORDS_MAX) {
+        free(history);
+        return NULL;
+    }
+    return history;
+}
+
+static void records_read(const struct level_history *history, struct records *out)
+{
+    struct record_reader from;
+    struct record record;
+    memset(out->value_ms, 0, sizeof out->value_ms);
+    memset(out->floor_ms, 0, sizeof out->floor_ms);
+    out->count = 0;
+    record_reader_init(&from, history);
+    while (record_next(&from, &record)) {
+        if (record.kind == RECORD_VALUE) {
+            out->value_ms[record.bucket] = record.first_ms;
+        } else if (record.kind == RECORD_FLOOR) {
+            out->floor_ms[record.bucket] = record.first_ms;
+        } else {
+            out->changes[out->count++] = record;
+        }
+    }
+}
+
+static void records_write(struct inventory *inventory, struct level_row *level,
+                          const struct records *records)
+{
+    if (level->history != NULL) {
+        *level->history = (struct level_history){.capacity = level->history->capacity};
+    }
+    for (int i = 1; i < HISTORY_BUCKETS; i++) {
+        struct record record = {.kind = RECORD_VALUE,
+                                .bucket = (enum stock_bucket)i,
+                                .first_ms = records->value_ms[i]};
+        if (record.first_ms > 0) {
+            history_append(inventory, level, &record);
+        }
+        record.kind = RECORD_FLOOR;
+        record.first_ms = records->floor_ms[i];
+        if (record.first_ms > records->value_ms[i]) {
+            history_append(inventory, level, &record);
+        }
+    }
+    for (uint32_t i = 0; i < records->count; i++) {
+        history_append(inventory, level, &records->changes[i]);
+    }
+    state_changed(&inventory->dirty_levels, &level->dirty);
+}
+
+/* --- Keeping it small -------------------------------------------------------------------- */
+
+static int record_order(const void *a, const void *b)
+{
+    const struct record *x = a, *y = b;
+    const int64_t left[] = {x->first_ms, x->last_ms, x->bucket,
+                            x->kind,     x->sum,     x->decreases};
+    const int64_t right[] = {y->first_ms, y->last_ms, y->bucket,
+                             y->kind,     y->sum,     y->decreases};
+    for (size_t i = 0; i < sizeof left / sizeof left[0]; i++) {
+        if (left[i] != right[i]) {
+            return left[i] < right[i] ? -1 : 1;
+        }
+    }
+    return 0;
+}
+
+/* Do both lie in one cell of a grid whose cells are about a quarter of their age wide? The
+ * cells are aligned, so they nest, and a span never grows by creeping. */
+static bool record_near(const struct record *span, const struct record *next,
+                        int64_t newest_ms, int coarser)
+{
+    int age_bits = 64 - __builtin_clzll((uint64_t)(newest_ms - span->first_ms) | 1);
+    int shift = age_bits - 3 + coarser;
+    shift = shift < 0 ? 0 : shift > 62 ? 62 : shift;
+    return span->first_ms >> shift == next->first_ms >> shift;
+}
+
+/* Merges all but the newest LEVEL_HISTORY_EXACT of the sorted records. */
+static void records_merge(struct records *records, int coarser)
+{
+    struct record *open[HISTORY_BUCKETS] = {NULL};
+    int64_t newest_ms = records->changes[records->count - 1].first_ms;
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < records->count; i++) {
+        const struct record next = records->changes[i];
+        struct record *span = open[next.bucket];
+        if (i + LEVEL_HISTORY_EXACT < records->count && span != NULL &&
+            record_near(span, &next, newest_ms, coarser)) {
+            span->kind = RECORD_SPAN;
+            span->last_ms = next.last_ms > span->last_ms ? next.last_ms : span->last_ms;
+            span->sum = level_clip((wide)span->sum + next.sum);
+            span->decreases = level_clip((wide)span->decreases + next.decreases);
+        } else {
+            open[next.bucket] = &records->changes[kept];
+            records->changes[kept++] = next;
+        }
+    }
+    records->count = kept;
+}
+
+static void history_compact(struct inventory *inventory, struct level_row *level,
+                            int64_t oldest_ms)
+{
+    struct records records;
+    uint32_t dropped = 0;
+    records_read(level->history, &records);
+    qsort(records.changes, records.count, sizeof records.changes[0], record_order);
+    while (dropped + HISTORY_KEPT_LEAST < records.count &&
+           records.changes[dropped].first_ms < oldest_ms) {
+        const struct record *old = &records.changes[dropped++];
+        if (records.floor_ms[old->bucket] <= old->last_ms &&
+            old->last_ms < HISTORY_TIME_MAX) {
+            records.floor_ms[old->bucket] = old->last_ms + 1;
+        }
+    }
+    records.count -= dropped;
+    memmove(records.changes, records.changes + dropped,
+            records.count * sizeof records.changes[0]);
+    for (int coarser = 0; records.count > LEVEL_HISTORY_EXACT + HISTORY_SPANS_MAX;
+         coarser++) {
+        records_merge(&records, coarser);
+    }
+    records_write(inventory, level, &records);
+}
+
+/* --- Changes and values ------------------------------------------------------------------ */
+
+static int64_t history_time(const struct inventory *inventory, int64_t occurred_ms)
+{
+    wide latest_ms = (wide)inventory->log_ms + LEVEL_HISTORY_AHEAD_MS;
+    wide time_ms = occurred_ms > 0 ? occurred_ms : inventory->log_ms;
+    time_ms = time_ms < latest_ms ? time_ms : latest_ms;
+    return time_ms < 1                  ? 1
+           : time_ms < HISTORY_TIME_MAX ? (int64_t)time_ms
+                                        : HISTORY_TIME_MAX;
+}
+
+/* The time of the bucket's dated value, and of the first change; 0: there is none. */
+static int64_t history_head(const struct level_history *history, enum stock_bucket bucket,
+                            int64_t *out_first_ms)
+{
+    struct record_reader from;
+    struct record record;
+    int64_t value_ms = 0;
+    *out_first_ms = 0;
+    record_reader_init(&from, history);
+    while (*out_first_ms == 0 && record_next(&from, &record)) {
+        if (record.kind >= RECORD_CHANGE) {
+            *out_first_ms = record.first_ms;
+        } else if (record.kind == RECORD_VALUE && record.bucket == bucket) {
+            value_ms = record.first_ms;
+        }
+    }
+    return value_ms;
+}
+
+bool level_history_covers(const struct inventory *inventory,
+                          const struct level_row *level, enum stock_bucket bucket,
+                          int64_t occurred_ms)
+{
+    int64_t first_ms;
+    return level != NULL && occurred_ms > 0 &&
+           history_time(inventory, occurred_ms) <
+               history_head(level->history, bucket, &first_ms);
+}
+
+void level_history_change(struct inventory *inventory, struct level_row *level,
+                          enum stock_bucket bucket, int64_t delta, int64_t occurred_ms)
+{
+    int64_t first_ms, time_ms = history_time(inventory, occurred_ms);
+    int64_t value_ms = history_head(level->history, bucket, &first_ms);
+    int64_t oldest_ms = time_ms - LEVEL_HISTORY_KEEP_MS;
+    uint32_t count = level->history != NULL ? level->history->count : 0;
+    /* The eighth of slack lets one compaction drop many records. */
+    if (count == HISTORY_RECORDS_MAX ||
+        (count > HISTORY_KEPT_LEAST &&
+         first_ms < oldest_ms - LEVEL_HISTORY_KEEP_MS / 8)) {
+        history_compact(inventory, level, oldest_ms);
+    }
+    history_append(inventory, level,
+                   &(struct record){.kind = RECORD_CHANGE,
+                                    .bucket = bucket,
+                                    .first_ms = time_ms > value_ms ? time_ms : value_ms,
+                                    .sum = delta});
+}
+
+bool level_history_value(struct inventory *inventory, struct level_row *level,
+                         enum stock_bucket bucket, int64_t occurred_ms, int64_t *value)
+{
+    struct records records;
+    int64_t time_ms = history_time(inventory, occurred_ms);
+    bool dated = occurred_ms > 0;
+    wide sum = *value;
+    uint32_t kept = 0;
+    records_read(level->history, &records);
+    if (dated && !MUTANT(source_late_taken) &&
+        (time_ms < records.value_ms[bucket] || time_ms < records.floor_ms[bucket])) {
+        return false;
+    }
+    for (uint32_t i = 0; i < records.count; i++) {
+        struct record change = records.changes[i];
+        if (change.bucket == bucket && (!dated || change.last_ms < time_ms)) {
+            continue;
+        }
+        if (change.bucket == bucket && change.first_ms < time_ms) {
+            change.first_ms = time_ms;
+            change.sum = -change.decreases;
+        }
+        sum += change.bucket == bucket ? change.sum : 0;
+        records.changes[kept++] = change;
+    }
+    records.count = kept;
+    records.floor_ms[bucket] = time_ms;
+    if (dated || records.value_ms[bucket] > time_ms) {
+        records.value_ms[bucket] = time_ms;
+    }
+    records_write(inventory, level, &records);
+    *value = sum > 0 ? level_clip(sum) : 0;
+    return true;
+}

@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The commands, messages and rows of feature level 2 keep their bytes. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "shard/replica/command.h"
+#include "tests/lib/test.h"
+#include "tests/unit/inventory/shop.h"
+
+static void put_hex(FILE *out, struct slice bytes, char after)
+{
+    for (size_t i = 0; i < bytes.size; i++) {
+        fprintf(out, "%02x", bytes.data[i]);
+    }
+    fputc(after, out);
+}
+
+static void put_command(FILE *out, struct shop *shop,
+                        const struct inventory_command *command)
+{
+    struct slice bytes;
+    EXPECT_OK(command_encode_sku(command, &shop->shards.arena, &bytes));
+    fputs("command ", out);
+    put_hex(out, bytes, '\n');
+}
+
+static void ask(FILE *out, struct shop *shop, struct inventory_command command)
+{
+    EXPECT_OK(shop_ask(shop, command));
+    put_command(out, shop, &shop->last);
+}
+
+/* Stops with the step prepared on both shards and its reply on the way. */
+static void ask_halfway(FILE *out, struct shop *shop, struct inventory_command command)
+{
+    struct shards *shards = &shop->shards;
+    EXPECT(shards_apply(shards, &command)->pending);
+    put_command(out, shop, &command);
+    shards_pull(shards);
+    shards_deliver(shards, 0);
+    shards_pull(shards);
+    while (shards->parcel_count > 0) {
+        fputs("message ", out);
+        put_hex(out, shards->parcels[0].bytes, '\n');
+        shards_drop(shards, 0);
+    }
+}
+
+static void life(FILE *out, struct shop *shop)
+{
+    const struct inventory_trace trace = {S("lot-7"), slice_of("s1\0s2", 6)};
+    struct inventory_command command = world_sku_command(shop->skus[3]);
+    command.sku_upsert.sku.tracking = SKU_TRACKING_UNTRACKED;
+    ask(out, shop, command);
+    command = shop_set_command(shop, "A@L1", 9);
+    command.stock_set.occurred_ms = WORLD_START_MS - 2000;
+    ask(out, shop, command);
+    command = shop_adjust_command(shop, "B@L1", 2);
+    command.stock_adjust.occurred_ms = WORLD_START_MS - 1000;
+    command.stock_adjust.trace = trace;
+    ask(out, shop, command);
+    shop_set(shop, "B@L2", 1);
+    shop_allow_backorder(shop, "B@L1", 5);
+    command = shop_hold_command(shop, "A:3 B:3 D:1");
+    command.hold_create.allow_split = true;
+    command.hold_create.reference = S("order-1");
+    ask(out, shop, command);
+    const struct inventory_hold_id id = shop->outcome.hold.hold_id;
+    ask(out, shop, shop_merge_command(id, shop_hold(shop, "A:1")));
+    command = world_change_command(INVENTORY_HOLD_COMMIT, id);
+    command.hold_change.require_stock = true;
+    ask(out, shop, command);
+    (void)shop_sell(shop, "B:2@L1");
+    ask(out, shop, shop_order_command(shop, id, "ship A:1 B:2 cancel A:1"));
+    ask_halfway(out, shop, shop_order_command(shop, id, "damaged A:1 ship B:1"));
+}
+
+static void put_rows(FILE *out, struct world *world)
+{
+    const struct store_scan scan = {.descending = false};
+    struct store_cursor *cursor;
+    world_flush(world);
+    EXPECT_OK(store_cursor_open(world->store, &scan, &cursor));
+    for (; cursor->valid; store_cursor_next(cursor)) {
+        put_hex(out, cursor->key, ' ');
+        put_hex(out, cursor->value, '\n');
+    }
+    store_cursor_close(cursor);
+}
+
+TEST(order_golden, level_2_is_logged_sent_and_stored_as_it_always_was)
+{
+    static char now[1 << 16], golden[1 << 16];
+    const char *path = test_source("golden/inventory/orders.txt");
+    struct shop *shop = shop_open(2);
+    FILE *file = fmemopen(now, sizeof now, "w");
+    life(file, shop);
+    put_rows(file, &shop->shards.worlds[0]);
+    put_rows(file, &shop->shards.worlds[1]);
+    fclose(file);
+    shop_close(shop);
+    file = fopen(path, getenv("SOUK_GOLDEN_WRITE") != NULL ? "w+b" : "rb");
+    EXPECT(file != NULL);
+    if (getenv("SOUK_GOLDEN_WRITE") != NULL) {
+        fputs(now, file);
+        EXPECT_EQ(fseek(file, 0, SEEK_SET), 0);
+    }
+    size_t size = fread(golden, 1, sizeof golden, file);
+    fclose(file);
+    EXPECT_SLICE(S(now), slice_of(golden, size));
+}
