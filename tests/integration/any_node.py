@@ -60,6 +60,14 @@ def holds_live_and_end(node):
         node.CancelHold(hold_id=ids[1])
         node.ReleaseHold(hold_id=ids[2])
         assert [node.GetHold(hold_id=each).hold.state for each in ids] == [3, 6, 4]
+        node.ReturnHold(hold_id=ids[0], lines=[{"sku_id": skus[-1], "quantity": 1, "lot": "L7"}])
+        kept, other = (node.CreateHold(lines=lines(each)).hold.hold_id for each in (skus, skus[::-1]))
+        assert len(node.MergeHolds(hold_id=kept, from_hold_id=other).hold.lines) == 2 * len(skus)
+        node.CommitHold(hold_id=kept, require_stock=True)
+        edited = node.EditHold(hold_id=kept, lines=[{"sku_id": skus[-1], "quantity": -1}]).hold
+        assert sum(line.cancelled for line in edited.lines) == 1
+        node.CancelHold(hold_id=kept)
+        assert {movement.lot for movement in node.ListMovements(lot="L7").movements} == {"L7"}
 
 
 def customers_come_and_go(node):

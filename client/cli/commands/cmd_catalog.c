@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/commands/stock_json.h"
 #include "client/cli/core/cli.h"
 #include "client/cli/core/text.h"
 #include "shard/base/memory.h"
@@ -265,6 +266,35 @@ enum command_exit cli_sku_put(struct cli *cli)
     free(gtins.copy);
     free(aliases.copy);
     catalog_attributes_free(&attributes);
+    return result;
+}
+
+enum command_exit cli_sku_tracking(struct cli *cli)
+{
+    const char *sku_id = cli_argument(cli, 0), *wanted = cli_argument(cli, 1);
+    enum command_exit result;
+    json_t *response;
+    if (wanted == NULL) {
+        result = cli_rpc(cli, "CatalogService/GetSku",
+                         json_pack("{s:s}", "sku_id", sku_id), &response);
+    } else if (strcmp(wanted, "tracked") == 0 || strcmp(wanted, "untracked") == 0) {
+        result = cli_rpc(cli, "CatalogService/UpsertSku",
+                         json_pack("{s:{s:s,s:s,s:s},s:s}", "sku", "sku_id", sku_id,
+                                   "etag", "*", "tracking",
+                                   wanted[0] == 'u' ? "SKU_TRACKING_UNTRACKED"
+                                                    : "SKU_TRACKING_TRACKED",
+                                   "update_mask", "tracking"),
+                         &response);
+    } else {
+        return cli_usage(cli, "say tracked or untracked, not '%s'", wanted);
+    }
+    if (result == COMMAND_OK) {
+        bool untracked = strcmp(field_text(json_object_get(response, "sku"), "tracking"),
+                                "SKU_TRACKING_UNTRACKED") == 0;
+        output_object(&cli->output, json_pack("{s:s,s:s}", "sku_id", sku_id, "tracking",
+                                              untracked ? "untracked" : "tracked"));
+        json_decref(response);
+    }
     return result;
 }
 

@@ -7,10 +7,6 @@
 #include "client/cli/core/text.h"
 #include "shard/base/memory.h"
 
-enum {
-    HOLD_SUBSTITUTES_MAX = 20,
-};
-
 static enum command_exit hold_show(struct cli *cli, enum souk_code code,
                                    struct souk_hold_reply *reply)
 {
@@ -21,9 +17,6 @@ static enum command_exit hold_show(struct cli *cli, enum souk_code code,
     hold = output_hold(&reply->hold);
     if (reply->answer.replayed) {
         json_object_set_new(hold, "replayed", json_true());
-    }
-    if (reply->retaken) {
-        json_object_set_new(hold, "retaken", json_true());
     }
     if (reply->pending_shard_count > 0) {
         json_t *shards = json_array();
@@ -36,110 +29,6 @@ static enum command_exit hold_show(struct cli *cli, enum souk_code code,
     output_object(&cli->output, hold);
     souk_reply_free(reply);
     return COMMAND_OK;
-}
-
-/* The arguments from `first` on. Takes the words apart in `copies`, which the lines borrow. */
-static bool hold_lines(struct cli *cli, size_t first, char *copies[],
-                       struct souk_hold_line *lines)
-{
-    for (size_t i = 0; first + i < cli->line.argument_count; i++) {
-        const char *word = cli_argument(cli, first + i);
-        struct text_line line;
-        copies[i] = memory_string(word);
-        if (!text_line_parse(copies[i], &line)) {
-            cli_usage(cli, "a line is SKU[:QTY][@LOCATION], not '%s'", word);
-            return false;
-        }
-        if (line.quantity <= 0) {
-            cli_usage(cli, "QTY of '%s' is a whole number from 1, as in MUG-RED:2", word);
-            return false;
-        }
-        lines[i] = (struct souk_hold_line){.sku_id = line.sku_id,
-                                           .location_id = line.location_id,
-                                           .quantity = line.quantity};
-    }
-    return true;
-}
-
-/* A SKU that nobody knows and that looks like one with a quantity. */
-static void hold_say_quantity(const struct cli *cli, enum souk_code code,
-                              const struct souk_hold_line *lines)
-{
-    for (size_t i = 0; code == SOUK_NOT_FOUND && i < cli->line.argument_count; i++) {
-        if (strchr(lines[i].sku_id, ':') != NULL) {
-            fprintf(stderr,
-                    "souk: '%s' was taken for a SKU id whole: QTY behind a ':' is digits "
-                    "alone, as in MUG-RED:2\n",
-                    lines[i].sku_id);
-        }
-    }
-}
-
-/* Ids with commas between, which it takes apart. */
-static bool hold_replaces(struct cli *cli, char *given,
-                          const char *ids[SOUK_HOLD_REPLACES_MAX], size_t *out_count)
-{
-    if (given[0] != '\0' && !text_split(given, ids, SOUK_HOLD_REPLACES_MAX, out_count)) {
-        cli_usage(cli, "--replaces is up to %d ids of holds with commas between",
-                  SOUK_HOLD_REPLACES_MAX);
-        return false;
-    }
-    return true;
-}
-
-enum command_exit cli_hold_create(struct cli *cli)
-{
-    char *copies[SOUK_HOLD_LINES_MAX] = {NULL};
-    struct souk_hold_line lines[SOUK_HOLD_LINES_MAX];
-    const char *replaces[SOUK_HOLD_REPLACES_MAX];
-    struct souk_hold_create_request request = {
-        .request_id = cli_option(cli, "request-id"),
-        .request_time_ms = cli->request_time_ms,
-        .lines = lines,
-        .line_count = cli->line.argument_count,
-        .mode = cli_switch(cli, "best-effort") ? SOUK_HOLD_BEST_EFFORT
-                                               : SOUK_HOLD_ALL_OR_NOTHING,
-        .owner = cli_option(cli, "owner"),
-        .reference = cli_option(cli, "reference"),
-        .allow_backorder = cli_switch(cli, "backorder"),
-        .channel = cli_option(cli, "channel"),
-        .replaces = replaces,
-    };
-    int64_t substitutes = 0;
-    struct souk_hold_reply *reply = NULL;
-    enum command_exit result = COMMAND_USAGE;
-    char *others =
-        memory_string(cli_switch(cli, "replaces") ? cli_option(cli, "replaces") : "");
-    if (hold_replaces(cli, others, replaces, &request.replace_count) &&
-        hold_lines(cli, 0, copies, lines) &&
-        cli_option_duration(cli, "ttl", &request.ttl_ms) &&
-        cli_option_number(cli, "substitutes", 0, HOLD_SUBSTITUTES_MAX, &substitutes) &&
-        cli_option_place(cli, "near", &request.nearest, &request.latitude_e7,
-                         &request.longitude_e7) &&
-        cli_client(cli) != NULL) {
-        request.substitutes = (int32_t)substitutes;
-        enum souk_code code =
-            souk_hold_create(cli->client, &request, NULL, &reply, &cli->error);
-        hold_say_quantity(cli, code, lines);
-        result = hold_show(cli, code, reply);
-    }
-    free(others);
-    for (size_t i = 0; i < cli->line.argument_count; i++) {
-        free(copies[i]);
-    }
-    return result;
-}
-
-enum command_exit cli_hold_get(struct cli *cli)
-{
-    struct souk_hold_get_request request = {.hold_id = cli_argument(cli, 0)};
-    struct souk_hold_reply *reply = NULL;
-    enum souk_code code;
-    if (cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
-    }
-    code = souk_hold_get(cli->client, &request, NULL, &reply, &cli->error);
-    return hold_show(cli, code, reply);
 }
 
 enum {
@@ -251,62 +140,16 @@ enum command_exit cli_hold_extend(struct cli *cli)
     return hold_show(cli, code, reply);
 }
 
-typedef enum souk_code hold_end_call(struct souk_client *client,
-                                     const struct souk_hold_end_request *request,
-                                     const struct souk_call_options *options,
-                                     struct souk_hold_reply **out_reply,
-                                     struct souk_error *out_error);
-
-static enum command_exit hold_end_lines(struct cli *cli, hold_end_call *end,
-                                        const struct souk_hold_line *lines,
-                                        size_t line_count)
+enum command_exit cli_hold_release(struct cli *cli)
 {
     struct souk_hold_end_request request = {.request_id = cli_option(cli, "request-id"),
                                             .request_time_ms = cli->request_time_ms,
-                                            .hold_id = cli_argument(cli, 0),
-                                            .lines = lines,
-                                            .line_count = line_count,
-                                            .retake = cli_switch(cli, "retake")};
+                                            .hold_id = cli_argument(cli, 0)};
     struct souk_hold_reply *reply = NULL;
-    enum souk_code code;
     if (cli_client(cli) == NULL) {
         return COMMAND_USAGE;
     }
-    code = end(cli->client, &request, NULL, &reply, &cli->error);
+    enum souk_code code =
+        souk_hold_release(cli->client, &request, NULL, &reply, &cli->error);
     return hold_show(cli, code, reply);
-}
-
-static enum command_exit hold_end(struct cli *cli, hold_end_call *end)
-{
-    return hold_end_lines(cli, end, NULL, 0);
-}
-
-enum command_exit cli_hold_commit(struct cli *cli)
-{
-    char *copies[SOUK_HOLD_LINES_MAX] = {NULL};
-    struct souk_hold_line lines[SOUK_HOLD_LINES_MAX];
-    size_t count = cli->line.argument_count - 1;
-    enum command_exit result = COMMAND_USAGE;
-    if (hold_lines(cli, 1, copies, lines)) {
-        result = hold_end_lines(cli, souk_hold_commit, lines, count);
-    }
-    for (size_t i = 0; i < count; i++) {
-        free(copies[i]);
-    }
-    return result;
-}
-
-enum command_exit cli_hold_release(struct cli *cli)
-{
-    return hold_end(cli, souk_hold_release);
-}
-
-enum command_exit cli_hold_fulfil(struct cli *cli)
-{
-    return hold_end(cli, souk_hold_fulfil);
-}
-
-enum command_exit cli_hold_cancel(struct cli *cli)
-{
-    return hold_end(cli, souk_hold_cancel);
 }

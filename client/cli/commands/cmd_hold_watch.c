@@ -3,9 +3,9 @@
 #include "client/cli/commands/watch_view.h"
 #include "client/include/souk/hold_watch.h"
 
-static const char *const watch_kinds[] = {"?",         "created",   "extended",
-                                          "committed", "fulfilled", "released",
-                                          "expired",   "cancelled"};
+static const char *const watch_kinds[] = {
+    "?",       "created",   "extended",         "committed", "fulfilled", "released",
+    "expired", "cancelled", "partly_fulfilled", "edited",    "returned",  "merged"};
 enum {
     WATCH_KINDS = sizeof watch_kinds / sizeof watch_kinds[0],
 };

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "client/cli/commands/ledger_audit.h"
+#include "client/cli/commands/stock_json.h"
 #include "client/cli/core/cli.h"
 #include "client/cli/core/progress.h"
 #include "client/cli/core/text.h"
@@ -41,14 +42,19 @@ static void ledger_others(json_t *object, const struct souk_movement *movement,
     }
 }
 
-static json_t *ledger_movement(const struct souk_movement *movement,
-                               const struct cli *cli)
+static json_t *ledger_movement(const json_t *told, const struct cli *cli)
 {
+    const struct souk_movement *movement = &(struct souk_movement){
+        .before = field_level(json_object_get(told, "before")),
+        .after = field_level(json_object_get(told, "after")),
+        .to_location_id = field_text(told, "to_location_id"),
+        .to_before = field_level(json_object_get(told, "to_before")),
+        .to_after = field_level(json_object_get(told, "to_after"))};
     json_t *object = json_object();
-    output_time(object, "time", movement->log_time_ms);
-    output_text(object, "sku_id", movement->sku_id);
-    output_text(object, "location_id", movement->location_id);
-    output_text(object, "reason", output_reason_name(movement->reason));
+    output_time(object, "time", field_time_ms(told, "log_time"));
+    field_copy(object, told, "sku_id");
+    field_copy(object, told, "location_id");
+    json_object_set_new(object, "reason", field_word(told, "reason", "STOCK_REASON_"));
     output_number(object, "on_hand_change",
                   movement->after.on_hand - movement->before.on_hand);
     output_number(object, "on_hand", movement->after.on_hand);
@@ -56,69 +62,62 @@ static json_t *ledger_movement(const struct souk_movement *movement,
     output_number(object, "held", movement->after.held);
     output_number(object, "committed", movement->after.committed);
     ledger_others(object, movement, cli);
-    output_text(object, "reference", movement->reference);
-    output_text(object, "hold_id", movement->hold_id);
+    field_copy(object, told, "reference");
+    field_copy(object, told, "hold_id");
+    output_time(object, "occurred_time", field_time_ms(told, "occurred_time"));
+    field_copy(object, told, "lot");
+    field_copy(object, told, "serials");
     if (movement->to_location_id[0] != '\0') {
         output_text(object, "to_location_id", movement->to_location_id);
         output_number(object, "to_on_hand_change",
                       movement->to_after.on_hand - movement->to_before.on_hand);
         output_number(object, "to_on_hand", movement->to_after.on_hand);
     }
-    output_number(object, "shard_id", (int64_t)movement->shard_id);
-    output_number(object, "log_index", (int64_t)movement->log_index);
-    output_number(object, "log_sub", movement->log_sub);
+    output_number(object, "shard_id", field_number(told, "shard_id"));
+    output_number(object, "log_index", field_number(told, "log_index"));
+    output_number(object, "log_sub", field_number(told, "log_sub"));
     return object;
 }
 
 /* --- Movements ------------------------------------------------------------------------ */
 
-static bool ledger_time(struct cli *cli, const char *name, int64_t *out_ms)
-{
-    const char *text = cli_option(cli, name);
-    if (text != NULL && !text_time_ms(text, out_ms)) {
-        cli_usage(cli, "--%s is UTC like 2026-11-30 or 2026-11-30T08:26:00Z, not '%s'",
-                  name, text);
-        return false;
-    }
-    return true;
-}
-
-static bool ledger_wanted(struct cli *cli, struct souk_movement_list_request *request)
+static bool ledger_wanted(struct cli *cli, json_t *request)
 {
     const char *location = cli_option(cli, "location");
-    request->sku_id = cli_argument(cli, 0);
-    request->location_id = cli_argument(cli, 1);
-    request->reference = cli_option(cli, "reference");
-    request->with_deleted = cli_switch(cli, "deleted");
-    if (location != NULL && request->location_id != NULL) {
+    if (location != NULL && cli_argument(cli, 1) != NULL) {
         cli_usage(cli, "the location as an argument or as --location, not both");
         return false;
     }
-    request->location_id = location != NULL ? location : request->location_id;
-    return ledger_time(cli, "since", &request->start_time_ms) &&
-           ledger_time(cli, "until", &request->end_time_ms);
+    output_text(request, "location_id", location);
+    return option_texts(cli, (const char *const[]){"reference", "lot", "serial", NULL},
+                        request) &&
+           option_time(cli, "since", request, "start_time") &&
+           option_time(cli, "until", request, "end_time");
 }
 
-static bool ledger_collect(struct cli *cli, struct souk_movement_list_request *request,
-                           int64_t limit, json_t *rows)
+static enum command_exit ledger_collect(struct cli *cli, json_t *request, int64_t limit,
+                                        json_t *rows)
 {
-    char token[1024] = "";
     do {
-        struct souk_movement_list_reply *reply = NULL;
         int64_t left = limit - (int64_t)json_array_size(rows);
-        request->page_token = token;
-        request->page_size = left < CLI_PAGE_ROWS ? (int32_t)left : CLI_PAGE_ROWS;
-        if (souk_movement_list(cli->client, request, NULL, &reply, &cli->error) !=
-            SOUK_OK) {
-            return false;
+        json_t *response;
+        output_number(request, "page_size", left < CLI_PAGE_ROWS ? left : CLI_PAGE_ROWS);
+        enum command_exit result =
+            cli_rpc(cli, "StockService/ListMovements", json_incref(request), &response);
+        if (result != COMMAND_OK) {
+            return result;
         }
-        for (size_t i = 0; i < reply->movement_count; i++) {
-            json_array_append_new(rows, ledger_movement(&reply->movements[i], cli));
+        const json_t *movements = json_object_get(response, "movements");
+        for (size_t i = 0; i < json_array_size(movements); i++) {
+            json_array_append_new(rows,
+                                  ledger_movement(json_array_get(movements, i), cli));
         }
-        snprintf(token, sizeof token, "%s", reply->next_page_token);
-        souk_reply_free(reply);
-    } while (token[0] != '\0' && (int64_t)json_array_size(rows) < limit);
-    return true;
+        json_object_set_new(request, "page_token",
+                            json_string(field_text(response, "next_page_token")));
+        json_decref(response);
+    } while (field_text(request, "page_token")[0] != '\0' &&
+             (int64_t)json_array_size(rows) < limit);
+    return COMMAND_OK;
 }
 
 enum command_exit cli_stock_movements(struct cli *cli)
@@ -138,17 +137,20 @@ enum command_exit cli_stock_movements(struct cli *cli)
         {"HOLD", "hold_id", false},
         {NULL, NULL, false},
     };
-    struct souk_movement_list_request request = {.sku_id = NULL};
+    json_t *request =
+        json_pack("{s:s*,s:s*,s:b}", "sku_id", cli_argument(cli, 0), "location_id",
+                  cli_argument(cli, 1), "with_deleted", cli_switch(cli, "deleted"));
     int64_t limit = INT64_MAX;
-    json_t *rows;
     if (!cli_option_number(cli, "limit", 1, INT64_MAX, &limit) ||
-        !ledger_wanted(cli, &request) || cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
+        !ledger_wanted(cli, request)) {
+        return option_refused(request);
     }
-    rows = json_array();
-    if (!ledger_collect(cli, &request, limit, rows)) {
+    json_t *rows = json_array();
+    enum command_exit result = ledger_collect(cli, request, limit, rows);
+    json_decref(request);
+    if (result != COMMAND_OK) {
         json_decref(rows);
-        return cli_failed(cli);
+        return result;
     }
     output_rows(&cli->output, "movements", columns, rows, NULL);
     return COMMAND_OK;

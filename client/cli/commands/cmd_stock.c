@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <string.h>
 
+#include "client/cli/commands/stock_json.h"
 #include "client/cli/core/cli.h"
 #include "client/cli/core/text.h"
 
@@ -120,11 +121,9 @@ static enum command_exit stock_show_list(struct cli *cli,
     return COMMAND_OK;
 }
 
-static enum command_exit stock_show_level(struct cli *cli,
-                                          struct souk_stock_level_reply *reply)
+static void stock_show_one(struct cli *cli, json_t *level, bool replayed)
 {
-    json_t *level = output_level(&reply->level);
-    if (reply->answer.replayed) {
+    if (replayed) {
         json_object_set_new(level, "replayed", json_true());
     }
     if (cli->output.format == OUTPUT_TABLE) {
@@ -134,7 +133,36 @@ static enum command_exit stock_show_level(struct cli *cli,
     } else {
         output_object(&cli->output, level);
     }
+}
+
+static enum command_exit stock_show_level(struct cli *cli,
+                                          struct souk_stock_level_reply *reply)
+{
+    stock_show_one(cli, output_level(&reply->level), reply->answer.replayed);
     souk_reply_free(reply);
+    return COMMAND_OK;
+}
+
+/* A write with a time, a lot or serial numbers, which libsouk's structs cannot fully express. */
+static enum command_exit stock_write_dated(struct cli *cli, const char *method,
+                                           json_t *request)
+{
+    json_t *response;
+    enum command_exit result = cli_rpc(cli, method, request, &response);
+    if (result != COMMAND_OK) {
+        return result;
+    }
+    const struct souk_stock_level level = field_level(json_object_get(response, "level"));
+    json_t *shown = output_level(&level);
+    field_copy(shown, response, "superseded");
+    if (json_object_get(shown, "superseded") != NULL &&
+        cli->output.format == OUTPUT_TABLE) {
+        fprintf(
+            stderr,
+            "souk: superseded: a later value already covers this, so nothing changed\n");
+    }
+    stock_show_one(cli, shown, cli->replayed);
+    json_decref(response);
     return COMMAND_OK;
 }
 
@@ -229,6 +257,21 @@ static bool stock_bucket(struct cli *cli, enum souk_stock_bucket *out_bucket)
     return true;
 }
 
+static enum command_exit stock_adjust_dated(struct cli *cli,
+                                            const struct souk_stock_adjust_request *asked)
+{
+    json_t *adjustment = json_pack(
+        "{s:s,s:s,s:I,s:i,s:i,s:s*}", "sku_id", asked->sku_id, "location_id",
+        asked->location_id, "quantity", (json_int_t)asked->quantity, "bucket",
+        (int)asked->bucket, "reason", (int)asked->reason, "reference", asked->reference);
+    if (!option_time(cli, "occurred", adjustment, "occurred_time") ||
+        !option_trace(cli, adjustment)) {
+        return option_refused(adjustment);
+    }
+    return stock_write_dated(cli, "StockService/AdjustStock",
+                             json_pack("{s:o}", "adjustment", adjustment));
+}
+
 enum command_exit cli_stock_adjust(struct cli *cli)
 {
     struct souk_stock_adjust_request request = {
@@ -247,6 +290,10 @@ enum command_exit cli_stock_adjust(struct cli *cli)
     if (!stock_reason(cli, &request.reason) || !stock_bucket(cli, &request.bucket) ||
         cli_client(cli) == NULL) {
         return COMMAND_USAGE;
+    }
+    if (cli_switch(cli, "occurred") || cli_switch(cli, "lot") ||
+        cli_switch(cli, "serials")) {
+        return stock_adjust_dated(cli, &request);
     }
     if (souk_stock_adjust(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
         return cli_failed(cli);
@@ -290,6 +337,39 @@ static bool stock_set_options(struct cli *cli, struct souk_stock_set_request *re
     return true;
 }
 
+static enum command_exit stock_set_dated(struct cli *cli,
+                                         const struct souk_stock_set_request *asked)
+{
+    const struct {
+        const char *key;
+        bool given;
+        int64_t units;
+    } buckets[] = {
+        {"on_hand", !asked->keep_on_hand, asked->on_hand},
+        {"damaged", asked->set_damaged, asked->damaged},
+        {"quality_control", asked->set_quality_control, asked->quality_control},
+        {"incoming", asked->set_incoming, asked->incoming},
+        {"safety_stock", asked->set_safety_stock, asked->safety_stock},
+        {"backorder_limit", asked->set_backorder_limit, asked->backorder_limit},
+    };
+    if (asked->condition != SOUK_STOCK_UNCONDITIONAL) {
+        return cli_usage(
+            cli,
+            "--expect and --etag compare with the present, so they exclude --occurred");
+    }
+    json_t *request = json_pack("{s:s,s:s,s:i,s:s*}", "sku_id", asked->sku_id,
+                                "location_id", asked->location_id, "reason",
+                                (int)asked->reason, "reference", asked->reference);
+    for (size_t i = 0; i < sizeof buckets / sizeof buckets[0]; i++) {
+        if (buckets[i].given) {
+            output_number(request, buckets[i].key, buckets[i].units);
+        }
+    }
+    return option_time(cli, "occurred", request, "occurred_time")
+               ? stock_write_dated(cli, "StockService/SetStock", request)
+               : option_refused(request);
+}
+
 enum command_exit cli_stock_set(struct cli *cli)
 {
     struct souk_stock_set_request request = {
@@ -302,6 +382,9 @@ enum command_exit cli_stock_set(struct cli *cli)
     struct souk_stock_level_reply *reply = NULL;
     if (!stock_set_options(cli, &request) || cli_client(cli) == NULL) {
         return COMMAND_USAGE;
+    }
+    if (cli_switch(cli, "occurred")) {
+        return stock_set_dated(cli, &request);
     }
     if (souk_stock_set(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
         return cli_failed(cli);

@@ -11,6 +11,16 @@
         "request-time", "TIME",                                                          \
             "time of the first attempt (now); repeat it in every retry"                  \
     }
+#define OPTION_OCCURRED                                                                  \
+    {                                                                                    \
+        "occurred", "TIME",                                                              \
+            "when it happened, in UTC (now); late updates are put in their place"        \
+    }
+#define OPTIONS_TRACE                                                                    \
+    {"lot", "LOT", "lot number, for the ledger"},                                        \
+    {                                                                                    \
+        "serials", "SERIAL,...", "one serial number for each unit"                       \
+    }
 #define OPTION_REFERENCE                                                                 \
     {                                                                                    \
         "reference", "TEXT", "free text, such as an order number"                        \
@@ -236,7 +246,7 @@ static const struct command table_commands[] = {
      "  souk stock adjust MUG-RED berlin -1 --reason damage\n",
      {{"reason", "REASON", "receipt sale return damage loss found count correction"},
       {"bucket", "BUCKET", "on_hand (default), damaged, quality_control, incoming, safety_stock, backorder_limit"},
-      OPTION_REFERENCE, OPTION_REQUEST_ID}, cli_stock_adjust},
+      OPTION_OCCURRED, OPTIONS_TRACE, OPTION_REFERENCE, OPTION_REQUEST_ID}, cli_stock_adjust},
     {"stock batch", "FILE|-", 1, 1, "apply independent adjustments from a file",
      "Reads CSV with a header, or JSON Lines. Required columns: sku_id, location_id, delta. Optional:\n"
      "bucket, reason, reference, time, request_id, request_time. For a continuous feed use souk stock\n"
@@ -254,7 +264,7 @@ static const struct command table_commands[] = {
       {"damaged", "N", "damaged units; subtracted from available even if they exceed on_hand"},
       {"quality-control", "N", "units on hand that are being inspected"},
       {"incoming", "N", "units expected but not yet received"},
-      {"reason", "REASON", "count, correction, ..."}, OPTION_REFERENCE, OPTION_REQUEST_ID}, cli_stock_set},
+      {"reason", "REASON", "count, correction, ..."}, OPTION_OCCURRED, OPTION_REFERENCE, OPTION_REQUEST_ID}, cli_stock_set},
     {"stock move", "SKU QUANTITY FROM TO", 4, 4, "move units between locations or buckets",
      "FROM and TO are LOCATION or LOCATION/BUCKET. BUCKET is on_hand (sound units, the default),\n"
      "damaged, quality_control or incoming. Both sides change atomically, in one movement. Held and\n"
@@ -282,6 +292,7 @@ static const struct command table_commands[] = {
      "  souk stock movements --location berlin --since 2026-11-01 --until 2026-12-01 -o jsonl\n",
      {{"location", "LOCATION", "only movements at this location"}, {"since", "TIME", "at this time or later"},
       {"until", "TIME", "before this time"}, {"reference", "TEXT", "with exactly this reference"},
+      {"lot", "LOT", "of this lot"}, {"serial", "SERIAL", "of the unit with this serial number"},
       {"deleted", NULL, "include deleted SKUs with this id; oldest first"}, OPTION_LIMIT},
      cli_stock_movements},
     {"stock count", "", 0, 0, "run a cycle count while the location keeps selling",
@@ -363,6 +374,7 @@ static const struct command table_commands[] = {
       {"best-effort", NULL, "reserve what is available, at least one unit"},
       {"backorder", NULL, "count the backorder limit as available"}, {"channel", "CHANNEL", "sales channel whose allotment may be used"},
       {"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location"},
+      {"split", NULL, "let a line draw on several locations if no single one has enough"},
       {"substitutes", "N", "if stock is short, suggest N similar SKUs that are in stock"},
       {"replaces", "HOLD,...", "atomically replace these holds of the same owner"},
       OPTION_REFERENCE, OPTION_REQUEST_ID}, cli_hold_create},
@@ -379,6 +391,7 @@ static const struct command table_commands[] = {
      "  souk hold commit HOLD\n  souk hold commit HOLD MUG-RED:1\n"
      "  souk hold commit HOLD --retake      payment arrived after the expiry\n",
      {{"retake", NULL, "if the hold has expired, reserve its units again if they are available"},
+      {"require-stock", NULL, "fail if reserved units are no longer on hand"},
       OPTION_REQUEST_ID},
      cli_hold_commit},
     {"hold release", "HOLD", 1, 1, "release a hold, making its units available", NULL, "  souk hold release HOLD\n",
@@ -386,16 +399,32 @@ static const struct command table_commands[] = {
     {"hold extend", "HOLD [TTL]", 1, 2, "extend a hold; the TTL counts from now", NULL,
      "  souk hold extend HOLD --ttl 30m\n  souk hold extend HOLD 30m\n",
      {{"ttl", "DURATION", "alternative to the TTL argument; one of them is required"}, OPTION_REQUEST_ID}, cli_hold_extend},
-    {"hold fulfil", "HOLD", 1, 1, "ship a committed hold, removing its units from on_hand",
-     "If a line is short, other lines may still ship; souk hold get shows them as fulfilled. Run the\n"
-     "command again to fulfil the rest, or cancel the hold to return only the rest.\n",
-     "  souk hold fulfil HOLD\n", {OPTION_REQUEST_ID}, cli_hold_fulfil},
-    {"hold cancel", "HOLD", 1, 1, "cancel a committed hold, making its units available", NULL, "  souk hold cancel HOLD\n",
-     {OPTION_REQUEST_ID}, cli_hold_cancel},
+    {"hold fulfil", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX, "ship a committed hold, or part of it",
+     "Removes the given units from on_hand, or all open ones. If a line is short or backordered,\n"
+     "nothing ships.\n",
+     "  souk hold fulfil HOLD\n  souk hold fulfil HOLD MUG-RED:1\n  souk hold fulfil HOLD PHONE:2 --serials A17,A18\n",
+     {{"deducted", NULL, "another system has already taken the units out of on_hand"}, OPTIONS_TRACE, OPTION_REQUEST_ID}, cli_hold_fulfil},
+    {"hold cancel", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX, "cancel a committed hold, or part of it",
+     "Makes the given units available again, or all that have not shipped.\n",
+     "  souk hold cancel HOLD\n  souk hold cancel HOLD MUG-RED:1\n", {OPTION_REQUEST_ID}, cli_hold_cancel},
+    {"hold edit", "HOLD add|remove SKU[:QTY][@LOCATION]...", 3, 1 + SOUK_HOLD_LINES_MAX, "add units to a committed hold and remove others",
+     "All of the edit happens, or none. To change a hold that is not committed yet, use\n"
+     "souk hold create --replaces.\n",
+     "  souk hold edit HOLD remove MUG-RED:1 add MUG-BLUE:1\n",
+     {{"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location"}, OPTION_REQUEST_ID}, cli_hold_edit},
+    {"hold return", "HOLD SKU[:QTY][@LOCATION]...", 2, 1 + SOUK_HOLD_LINES_MAX, "take shipped units back into stock",
+     "An order cannot take back more than it shipped. LOCATION is the one that shipped the units.\n",
+     "  souk hold return HOLD MUG-RED:1\n  souk hold return HOLD MUG-RED:1 --damaged --to hamburg\n",
+     {{"damaged", NULL, "the units are not sellable"}, {"to", "LOCATION", "where they arrive (where they shipped from)"},
+      OPTIONS_TRACE, OPTION_REQUEST_ID}, cli_hold_return},
+    {"hold merge", "HOLD OTHER", 2, 2, "move all lines of OTHER into HOLD",
+     "Both must be held, through the same channel. The units stay reserved, and OTHER ends as released.\n",
+     "  souk hold merge HOLD OTHER\n", {OPTION_REQUEST_ID}, cli_hold_merge},
     {"hold watch", "[HOLD...]", 0, COMMAND_ARGUMENTS_MAX, "stream current holds, then every change",
      "Watches the given holds, an owner's holds, or all, until Ctrl-C. Changes are created, extended,\n"
-     "committed, fulfilled, released, expired and cancelled. The watch resumes automatically after a\n"
-     "lost connection. On exit it prints a token; pass it to --token to resume later without gaps.\n",
+     "committed, fulfilled, released, expired, cancelled, partly_fulfilled, edited, returned and\n"
+     "merged. The watch resumes automatically after a lost connection. On exit it prints a token;\n"
+     "pass it to --token to resume later without gaps.\n",
      "  souk hold watch\n  souk hold watch --owner cart-19\n  souk hold watch HOLD --limit 1     wait for its next change\n"
      "  souk hold watch --token TOKEN -o jsonl >> holds.jsonl\n",
      {{"owner", "OWNER", "only this owner's holds"}, {"token", "TOKEN", "resume after this token and skip the initial snapshot"},
@@ -495,6 +524,9 @@ static const struct command table_commands[] = {
       {"unit", "UNIT", "piece, kg"}, {"unit-exponent", "N", "quantities count 10^-N units (0)"},
       {"gtins", "GTIN,...", "GTINs; replaces the list"}, {"aliases", "ID,...", "alternative ids; replaces the list"},
       {"etag", "ETAG", "fail unless the current etag matches"}, OPTION_REQUEST_ID}, cli_sku_put},
+    {"sku tracking", "SKU [tracked|untracked]", 1, 2, "show or set whether a SKU has stock",
+     "An untracked SKU, such as a download or a service, has no levels and is always available.\n",
+     "  souk sku tracking GIFT-CARD untracked\n", {OPTION_REQUEST_ID}, cli_sku_tracking},
     {"sku resolve", "IDENTIFIER", 1, 1, "find a SKU by id, GTIN or alias",
      "A GTIN matches in any of its lengths. An identifier that a SKU no longer lists still resolves to\n"
      "it, marked as retired, and is never reassigned.\n",

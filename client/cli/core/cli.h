@@ -29,6 +29,7 @@ struct cli {
     const char *program;     /* argv[0] */
     struct souk_client *client;
     struct souk_error error; /* of the last call */
+    bool replayed; /* the last cli_rpc got the remembered answer of its request id */
 };
 
 /* The open client. NULL when the address cannot be right: the exit code is USAGE and it
@@ -128,11 +129,14 @@ enum command_exit cli_hold_batch(struct cli *cli);
 enum command_exit cli_hold_cancel(struct cli *cli);
 enum command_exit cli_hold_commit(struct cli *cli);
 enum command_exit cli_hold_create(struct cli *cli);
+enum command_exit cli_hold_edit(struct cli *cli);
 enum command_exit cli_hold_extend(struct cli *cli);
 enum command_exit cli_hold_fulfil(struct cli *cli);
 enum command_exit cli_hold_get(struct cli *cli);
 enum command_exit cli_hold_list(struct cli *cli);
+enum command_exit cli_hold_merge(struct cli *cli);
 enum command_exit cli_hold_release(struct cli *cli);
+enum command_exit cli_hold_return(struct cli *cli);
 enum command_exit cli_hold_stream(struct cli *cli);
 enum command_exit cli_import(struct cli *cli);
 enum command_exit cli_location_get(struct cli *cli);
@@ -160,6 +164,7 @@ enum command_exit cli_sku_list(struct cli *cli);
 enum command_exit cli_sku_put(struct cli *cli);
 enum command_exit cli_sku_resolve(struct cli *cli);
 enum command_exit cli_sku_stream(struct cli *cli);
+enum command_exit cli_sku_tracking(struct cli *cli);
 enum command_exit cli_status(struct cli *cli);
 enum command_exit cli_stock_adjust(struct cli *cli);
 enum command_exit cli_stock_audit(struct cli *cli);

@@ -26,6 +26,7 @@ enum command_exit cli_rpc_try(struct cli *cli, const char *method, json_t *reque
         result = COMMAND_FAILED;
     } else {
         *out_response = json_loads(reply->json, 0, NULL);
+        cli->replayed = reply->answer.replayed;
     }
     souk_reply_free(reply);
     json_decref(request);

@@ -304,18 +304,19 @@ def one_of_each(skus):
     return [hold_pb2.HoldLine(sku_id=sku, quantity=1) for sku in skus]
 
 
-def test_lines_that_left_though_another_was_short_say_so_to_the_end(world):
+def test_a_short_line_stops_a_fulfilment_and_lines_shipped_alone_say_so_to_the_end(world):
     server = world.shared
     for end, left in (("Cancel", [True, False, True]), ("Fulfil", [True, True, True])):
         skus, commit_id = skus_apart(world, 3, on_hand=1), uuid7()
         hold_id = server.create_hold(None, lines=one_of_each(skus)).hold.hold_id
         committed = change(server, "Commit", hold_id, commit_id)
-        watch = Watch(server, hold_ids=[hold_id])
-        watch.snapshot()
         server.set_stock(skus[1], 0)
         refused(lambda: change(server, "Fulfil", hold_id), "FAILED_PRECONDITION",
                 "INSUFFICIENT_STOCK")
-        shown, _ = souk(server, "hold", "get", hold_id)
+        same([server.level(sku).on_hand for sku in skus], [1, 0, 1])
+        shown, _ = souk(server, "hold", "fulfil", hold_id, skus[0], skus[2])
+        watch = Watch(server, hold_ids=[hold_id])
+        watch.snapshot()
         same([line.get("fulfilled") for line in shown["lines"]], [True, None, True])
         server.set_stock(skus[1], 1)
         for hold in (change(server, end, hold_id), watch.changes(1)[0].hold,
