@@ -41,6 +41,7 @@ souk_fuzz(fuzz_csv
   SOURCES fuzz_csv.c ${CLI}/formats/csv_reader.c
   LINKS souk_base ${CSV_LIBRARY})
 souk_fuzz(fuzz_reader SOURCES fuzz_reader.c LINKS souk_cli)
+souk_fuzz(fuzz_manifest SOURCES fuzz_manifest.c LINKS souk_cli)
 souk_fuzz(fuzz_sets
   SOURCES fuzz_sets.c ${CLI}/formats/json_members.c ${CLI}/formats/line_reader.c ${CLI}/datasets/set_plan.c
           ${CLI}/datasets/set_reader.c ${CLI}/core/text.c
