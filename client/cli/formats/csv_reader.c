@@ -165,6 +165,24 @@ static bool csv_reader_parse(struct csv_reader *reader, struct slice line)
     }
 }
 
+/* Tab-separated feeds have no quoting, so a field may begin with a quote, as in `"Big" pan`. */
+static void csv_reader_split_tabs(struct csv_reader *reader)
+{
+    size_t size = csv_reader_first_line(&reader->row).size;
+    csv_free(&reader->parser);
+    csv_reader_parser_init(reader);
+    reader->field_count = 0;
+    buffer_clear(&reader->text);
+    for (size_t start = 0, at = 0; at <= size; at++) {
+        if (at == size || reader->row.data[at] == '\t') {
+            csv_reader_field(reader->row.data + start, at - start, reader);
+            start = at + 1;
+        }
+    }
+    reader->repaired = true;
+    csv_reader_row_end('\n', reader);
+}
+
 static void csv_reader_separate(struct csv_reader *reader, struct slice line);
 
 /* Feeds one line with its line feed; NULL, or why the row it belongs to is broken. */
@@ -182,8 +200,13 @@ static const char *csv_reader_line(struct csv_reader *reader, struct slice line)
     buffer_append_slice(&reader->row, line);
     reader->row_ended = false;
     if (!csv_reader_parse(reader, line)) {
-        return "text follows the closing quote of a field; write a quote inside a field "
-               "twice";
+        if (reader->separator != '\t' || reader->row.size != line.size ||
+            reader->row_ended) {
+            return "text follows the closing quote of a field; write a quote inside a "
+                   "field "
+                   "twice";
+        }
+        csv_reader_split_tabs(reader);
     }
     /* A line of blanks ends no row, but leaves none open either. */
     if (reader->row_ended || (reader->row.size == line.size && csv_reader_blank(line))) {

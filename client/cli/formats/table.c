@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "client/cli/formats/csv_writer.h"
 #include "client/cli/formats/decoder.h"
@@ -118,6 +119,8 @@ static bool table_bad(void *context, uint64_t line, const char *reason, struct s
     char *copy;
     if (!table->headed) {
         table->shape.broken = true;
+        table->shape.late_json =
+            table->shape.late_json || (text.size > 0 && text.data[0] == '{');
         csv_reader_detect_again(table->csv);
         return ++table->titles <= TABLE_TITLE_ROWS_MAX;
     }
@@ -170,6 +173,27 @@ static bool table_repeats_header(const struct table *table, const struct table_r
     return table->shape.header_line != 0;
 }
 
+/* A word for "total", then nothing but numbers. */
+static bool table_is_total(const struct table_row *row)
+{
+    static const char *const words[] = {"total", "totals", "total:", "subtotal",
+                                        "grand total"};
+    size_t first = 0, numbers = 0;
+    bool named = false;
+    while (row->cells[first][0] == '\0') {
+        first++;
+    }
+    for (size_t i = 0; row->cells[first][0] > '9' && i < sizeof words / sizeof words[0];
+         i++) {
+        named = named || strcasecmp(row->cells[first], words[i]) == 0;
+    }
+    for (size_t i = first + 1; named && i < row->count; i++) {
+        named = row->cells[i][strspn(row->cells[i], "0123456789.,+- ")] == '\0';
+        numbers += row->cells[i][0] != '\0';
+    }
+    return named && numbers > 0;
+}
+
 /* A row that is cut, or has a separator too many, has its values in the wrong columns. */
 static void table_measure(struct table *table, struct table_row *row, bool repaired)
 {
@@ -180,8 +204,10 @@ static void table_measure(struct table *table, struct table_row *row, bool repai
         row->tolerated = true;
         row->raw_count = 0;
     }
-    if (filled == 0 || table_repeats_header(table, row)) {
+    if (filled == 0) {
         row->kind = TABLE_NO_DATA;
+    } else if (table_repeats_header(table, row) || table_is_total(row)) {
+        row->kind = TABLE_SUMMARY;
     } else if (filled > table->named_count || short_row) {
         snprintf(table->fault, sizeof table->fault,
                  "%s fields than the first line: %zu, and the header has %zu%s",
@@ -246,6 +272,8 @@ static bool table_csv_row(void *context, const struct csv_row *source)
     if (!table->headed) {
         table->shape.rejects = table_is_rejects(source);
         table->shape.separator = source->separator;
+        table->shape.late_json = table->shape.late_json ||
+                                 source->fields[0][strspn(source->fields[0], "[")] == '{';
     }
     if (table->shape.rejects) {
         size_t own =

@@ -18,7 +18,8 @@ enum table_kind {
     TABLE_DATA,
     TABLE_BAD,        /* `fault` says why */
     TABLE_BLANK_LINE, /* nothing but white space */
-    TABLE_NO_DATA,    /* only separators, or the header again */
+    TABLE_NO_DATA,    /* only separators */
+    TABLE_SUMMARY,    /* the header again, or a row of totals */
 };
 
 /* Borrowed until the callback returns. */
@@ -56,8 +57,9 @@ struct table_callbacks {
 /* What has been found out about the file. */
 struct table_shape {
     bool json;
-    bool rejects; /* written by rejects.h; its first three columns are left out */
-    bool broken;  /* a line before the header could not be parsed */
+    bool rejects;   /* written by rejects.h; its first three columns are left out */
+    bool broken;    /* a line before the header could not be parsed */
+    bool late_json; /* one such line looks like JSON */
     char separator;
     uint64_t header_line; /* 0: none so far */
     const char *encoding; /* as decoder_encoding */

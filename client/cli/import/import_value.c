@@ -34,7 +34,9 @@ static bool import_currency(struct row *row, const char *text, char out[4])
     }
     if (!letters) {
         snprintf(amount, sizeof amount, "0 %s", text);
-        (void)notation_amount(&notation, amount, &signed_zero);
+        if (notation_amount(&notation, amount, &signed_zero) != NOTATION_OK) {
+            return false;
+        }
         memcpy(out, signed_zero.currency, 4);
     }
     row->tolerated = row->tolerated || strcmp(out, text) != 0;

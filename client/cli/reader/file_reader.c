@@ -166,8 +166,8 @@ static bool reader_row(void *context, struct table_row *source)
         row->bad = true;
         snprintf(row->message, sizeof row->message, "%s", fault);
     } else if (source->kind != TABLE_DATA) {
-        row->skip = source->count > 0 && source->cells[0][0] != '\0' ? "repeated headers"
-                                                                     : READER_SKIP_EMPTY;
+        row->skip = source->kind == TABLE_SUMMARY ? "totals and repeated headers"
+                                                  : READER_SKIP_EMPTY;
     } else {
         return reader_data(reader, source);
     }
@@ -207,6 +207,10 @@ static enum status reader_result(const struct file_reader *reader, enum status s
     if (!file_reader_empty(reader) ||
         (status != STATUS_CANCELLED && !(status == STATUS_OK && end))) {
         return status;
+    }
+    if (table_shape(reader->table)->late_json) {
+        return problem_set(problem, STATUS_INVALID, "",
+                           "text precedes the JSON; remove it");
     }
     if (reader->problem[0] != '\0') {
         return problem_set(problem, STATUS_INVALID, "", "%s", reader->problem);

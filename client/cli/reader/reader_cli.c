@@ -207,6 +207,10 @@ static json_t *preview_sample(struct row *row)
             notation_amount(row->notation, text, &money) == NOTATION_OK) {
             text_money_format(&money, understood);
             text = understood;
+        } else if (text != NULL && schema_listed("on_hand|quantity|delta", field->name) &&
+                   notation_amount(row->notation, text, &money) == NOTATION_OK) {
+            snprintf(understood, sizeof understood, "%lld", (long long)money.units);
+            text = understood;
         } else if (text != NULL && strcmp(field->name, "time") == 0 &&
                    notation_time(row->notation, text, &time_ms) == NOTATION_OK) {
             text_time_format(time_ms, understood);

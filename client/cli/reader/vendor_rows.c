@@ -258,7 +258,11 @@ void vendor_shopify_variant(struct vendor_parents *parents, struct row *row)
     if (vendor_cell(row, "Title")[0] != '\0') {
         vendor_keep(parents, row, handle, NULL, NULL);
     }
-    (void)vendor_inherit(parents, row, handle);
+    if (vendor_inherit(parents, row, handle) == NULL &&
+        mapping_column(row->mapping, "Title") >= 0) {
+        row_warn(row,
+                 "no row with this handle has a title, so the variant inherits nothing");
+    }
     vendor_shopify_sku_id(row);
     for (unsigned i = 1; i <= VENDOR_SHOPIFY_OPTIONS; i++) {
         const char *value = vendor_numbered(row, "Option", i, " Value");
@@ -544,6 +548,9 @@ void vendor_feedback(struct vendor_parents *parents, struct row *row)
     (void)parents;
     if (time != NULL && strncmp(time, "0001-01-01", strlen("0001-01-01")) == 0) {
         row_set(row, "time", NULL); /* Go's zero time */
+    }
+    if (row_value(row, "customer_id") == NULL && row_value(row, "visitor_id") == NULL) {
+        row_set(row, "visitor_id", row_value(row, "session_id"));
     }
     if (kind != NULL &&
         schema_listed(

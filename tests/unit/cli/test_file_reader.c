@@ -55,7 +55,7 @@ TEST(file_reader, tolerates_trailing_separators_but_not_shifted_or_cut_rows)
     expect_stock(BYTES("sku,location,qty,,\nA,hall,5\nB,hall,6,,,,\n,,,,\nsku,location,"
                        "qty\nC,hall,1,5\nD,hall\n"),
                  "2: A|hall|5\n3: B|hall|6\n4: skipped: empty lines\n5: skipped: "
-                 "repeated headers\n"
+                 "totals and repeated headers\n"
                  "6: bad: more fields than the first line: 4, and the header has 3; put "
                  "quotes around a value that contains the separator\n"
                  "7: bad: fewer fields than the first line: 2, and the header has 3\n");
@@ -65,6 +65,19 @@ TEST(file_reader, keeps_a_bare_inch_mark_and_removes_a_formula_guard)
 {
     expect_stock(BYTES("sku,location,qty\nPIPE 2\" x 3\",'=hall,5\n''@x,'tis,6\n"),
                  "2: PIPE 2\" x 3\"|=hall|5\n3: '@x|'tis|6\n");
+}
+
+TEST(file_reader, a_tab_separated_field_may_begin_with_a_quote)
+{
+    expect_stock(
+        BYTES("sku\tlocation\tqty\n\"Big\" pan\thall\t5\r\n\"a\"\"b\"\thall\t6\n"),
+        "2: \"Big\" pan|hall|5\n3: a\"b|hall|6\n");
+}
+
+TEST(file_reader, skips_a_row_of_totals_but_not_a_sku_of_that_name)
+{
+    expect_stock(BYTES("sku,location,qty\nTotal,hall,5\nTOTAL,,5\n"),
+                 "2: Total|hall|5\n3: skipped: totals and repeated headers\n");
 }
 
 TEST(file_reader, converts_utf16_and_windows_1252)
@@ -96,6 +109,8 @@ TEST(file_reader, names_a_format_that_it_cannot_read)
                 "Excel .xlsx or an .ods workbook; in the spreadsheet, use Save As");
     expect_said(read_as(IMPORT_STOCK, BYTES("<?xml version=\"1.0\"?>")),
                 "refused: this is XML");
+    expect_said(read_as(IMPORT_STOCK, BYTES("// all\n[{\"sku\": \"A\"}]\n")),
+                "refused: text precedes the JSON");
 }
 
 TEST(file_reader, reads_json_lines_arrays_and_indented_objects_alike)
