@@ -3,8 +3,10 @@
 
 SOUK_ONLINE_RETAIL names the real UCI file (.csv or .csv.xz); without it the invoices are made
 up from a seed in the same columns: as many lines per invoice, the same share of returns, of
-lines without a customer and of descriptions that differ.
+lines without a customer and of descriptions that differ. SOUK_RELEASED_BIN names the programs of an earlier release to compare
+with.
 """
+import copy
 import csv
 import itertools
 import os
@@ -13,9 +15,9 @@ import random
 import subprocess
 import time
 
-from lib import Case, Sample, Unavailable
+from lib import Case, Peer, Sample, Unavailable
 
-TITLE = "souk import online-retail: rows of the file per second, durable"
+TITLE = "souk import: rows of the file per second, durable"
 
 ROWS_PER_S = 60_000  # of the made-up file, for each second asked for
 ROWS_MAX = 370_000
@@ -59,7 +61,9 @@ def count_rows(path):
 
 
 class Import:
-    def __init__(self, context):
+    def __init__(self, context, name="ours", kind="online-retail"):
+        self.name = name
+        self.kind = kind
         self.context = context
         self.bin = context.build / "bin"
         for name in ("soukd", "souk"):
@@ -79,15 +83,24 @@ class Import:
             self.files[key] = (path, count_rows(path))
         return self.files[key]
 
+    def events(self, seconds):
+        """The events of the synthetic store, which have no ids."""
+        rows = min(ROWS_MAX, int(ROWS_PER_S * seconds))
+        store = self.context.folder / f"store-{rows}"
+        if not store.exists():
+            self.context.run_json([self.bin / "souk", "-o", "json", "demo", "store", store,
+                                   "--events", rows])
+        return store / "events.csv", rows
+
     def run(self, seconds):
-        path, rows = self.file_for(seconds)
+        path, rows = self.file_for(seconds) if self.kind == "online-retail" else self.events(seconds)
         self.turn += 1
-        process, port = self.context.node(self.context.folder / f"node-{self.turn}")
+        process, port = self.context.node(self.context.folder / f"{self.name}-{self.kind}-{self.turn}")
         rejects = self.context.folder / "rejects.csv"
         started = time.monotonic()
         seen, client_cpu_s = self.context.run_json(
             [self.bin / "souk", "--address", f"127.0.0.1:{port}", "-o", "json", "import",
-             "online-retail", path, "--rejects", rejects], timeout_s=600)
+             self.kind, path, "--rejects", rejects], timeout_s=600)
         took = time.monotonic() - started
         cpu_s = client_cpu_s + self.context.cpu_s([process.pid])
         process.terminate()
@@ -97,5 +110,17 @@ class Import:
                              "rejected": seen["rejected"]})
 
 
+def released(context, kind):
+    programs = os.environ.get("SOUK_RELEASED_BIN")
+    if not programs:
+        return []
+    earlier = copy.copy(context)
+    earlier.build = pathlib.Path(programs).parent
+    return [Peer("earlier release", Import(earlier, "earlier", kind).run, bar="cpu_ratio <= 1.2")]
+
+
 def start(context):
-    return [Case("online retail", "rows/s", Import(context).run, bar="ours >= 50000")]
+    return [Case("online retail", "rows/s", Import(context).run, bar="ours >= 50000",
+                 peers=released(context, "online-retail")),
+            Case("events", "rows/s", Import(context, kind="events").run,
+                 peers=released(context, "events"))]
