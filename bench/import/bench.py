@@ -84,7 +84,7 @@ class Import:
         return self.files[key]
 
     def events(self, seconds):
-        """The events of the synthetic store, which have no ids."""
+        """The events of the synthetic store."""
         rows = min(ROWS_MAX, int(ROWS_PER_S * seconds))
         store = self.context.folder / f"store-{rows}"
         if not store.exists():

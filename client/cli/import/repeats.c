@@ -10,7 +10,7 @@ enum {
     REPEATS_FILTER_BYTES_LEAST = 64 * 1024,
     REPEATS_FILTER_BYTES_AMPLE = 8 * 1024 * 1024,
     REPEATS_FILTER_BYTES_MOST = 256 * 1024 * 1024,
-    REPEATS_FILTER_BITS = 5, /* per key, all in one word */
+    REPEATS_BLOCK_WORDS = 8, /* a key sets one bit in each word of one block */
     REPEATS_CAPACITY_LEAST = 256,
 };
 
@@ -58,12 +58,15 @@ static void repeats_grow(struct repeats *repeats)
 
 bool repeats_note(struct repeats *repeats, uint64_t key)
 {
-    uint64_t *word = &repeats->filter[(key >> 32) % repeats->filter_words], bits = 0;
-    for (unsigned i = 0; i < REPEATS_FILTER_BITS; i++) {
-        bits |= UINT64_C(1) << (key >> (6 * i) & 63);
+    size_t blocks = repeats->filter_words / REPEATS_BLOCK_WORDS;
+    uint64_t *block = &repeats->filter[hash_mix(key) % blocks * REPEATS_BLOCK_WORDS];
+    uint64_t fresh = 0;
+    for (unsigned i = 0; i < REPEATS_BLOCK_WORDS; i++) {
+        uint64_t bit = UINT64_C(1) << (key >> (6 * i) & 63);
+        fresh |= ~block[i] & bit;
+        block[i] |= bit;
     }
-    if ((*word & bits) != bits) {
-        *word |= bits;
+    if (fresh != 0) {
         return true;
     }
     if (repeats_find(repeats, key) != NULL) {
