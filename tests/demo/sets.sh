@@ -43,7 +43,7 @@ expect_exit 1 souk import sessions "$work/clicks.tsv" -o json --kind click
 counted 4 2 0 2 0
 printf 'Session\tItem\n1\t2\n' > "$work/wrong.tsv"
 expect_exit 1 souk import sessions "$work/wrong.tsv" --format clicks
-grep -q 'names no SessionId' "$work/last.err" || fail "other columns are not told"
+grep -q 'SessionId is missing' "$work/last.err" || fail "other columns are not told"
 expect_exit 2 souk import sessions "$work/clicks.tsv" --format rows
 expect_exit 2 souk import sessions "$work/clicks.tsv" --kind return
 expect_exit 2 souk import sessions "$work/clicks.tsv" --no-stock --stock 5

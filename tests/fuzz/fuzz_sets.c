@@ -82,7 +82,9 @@ static uint64_t read_in_pieces(const uint8_t *data, size_t size, size_t step)
     struct heard heard = {0};
     const struct set_callbacks callbacks = {hear_record, hear_bad, hear_blank, &heard};
     struct set_reader *reader =
-        set_reader_new((enum set_format)(data[0] % 5), data[0] >= 128, &callbacks);
+        set_reader_new(data[0] % 5 == SET_SESSION_CLICKS ? SET_SESSION_LINES
+                                                         : (enum set_format)(data[0] % 5),
+                       data[0] >= 128, &callbacks);
     enum status status = feed(reader, data + 1, size - 1, step);
     ASSERT(status == STATUS_OK || status == STATUS_INVALID);
     heard.digest ^= (uint64_t)status;

@@ -699,7 +699,7 @@ static const struct command table_commands[] = {
      "    9 10\n"
      "    11 12 12 13\n"
      "    14 9 15\n"
-     "Format clicks is tab-separated, with Time in Unix seconds (Serenade, RSC15):\n"
+     "Format clicks is a table, with Time in Unix seconds (Serenade, RSC15):\n"
      "    SessionId  ItemId  Time\n"
      "    10036      14957   1592337718.0\n"
      "    10036      14713   1592337765.0\n"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/datasets/set_file.h"
 
+#include "client/cli/datasets/set_clicks.h"
 #include "client/cli/formats/decoder.h"
 
 static enum status import_set_pieces(struct source *source, struct set_reader *reader,
@@ -23,6 +24,12 @@ enum status import_file_read_set(const char *path, enum set_format *format, bool
     struct set_reader *reader;
     struct decoder *decoder;
     enum status status;
+    if (detect && *format == SET_SESSION_LINES && set_clicks_detect(path)) {
+        *format = SET_SESSION_CLICKS;
+    }
+    if (*format == SET_SESSION_CLICKS) {
+        return set_clicks_read(path, callbacks, out_digest, problem);
+    }
     TRY(source_open(path, out_digest != NULL, &source, problem));
     reader = set_reader_new(*format, detect, callbacks);
     decoder = decoder_new(NULL);

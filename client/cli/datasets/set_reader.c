@@ -10,8 +10,6 @@
 #include "shard/base/memory.h"
 
 enum {
-    SET_CLICK_COLUMNS = 3,
-    SET_FIELDS_MAX = 16,
     SET_NUMBER_BYTES = 24,
 };
 
@@ -23,8 +21,7 @@ struct set_reader {
     enum set_format format;
     bool detect;
     bool header_seen;
-    int places[SET_CLICK_COLUMNS]; /* of SessionId, ItemId, Time */
-    const char *problem;           /* why reading was ended; a literal */
+    const char *problem; /* why reading was ended; a literal */
     struct set_item *items;
     size_t item_count, item_capacity;
     char *numbers; /* the texts of JSON's items */
@@ -89,80 +86,6 @@ static bool set_line_items(struct set_reader *reader, uint64_t line, char *text)
     return set_tell(reader, line, owner, 1, 0);
 }
 
-/* Fields between tabs, in place; how many, at most SET_FIELDS_MAX. */
-static size_t set_fields(char *text, char *fields[SET_FIELDS_MAX])
-{
-    size_t count = 0;
-    while (text != NULL && count < SET_FIELDS_MAX) {
-        fields[count++] = strsep(&text, "\t");
-    }
-    return count;
-}
-
-static bool set_header(struct set_reader *reader, char *text)
-{
-    static const char *const names[SET_CLICK_COLUMNS] = {"SessionId", "ItemId", "Time"};
-    char *fields[SET_FIELDS_MAX];
-    size_t count = set_fields(text, fields);
-    reader->header_seen = true;
-    for (unsigned column = 0; column < SET_CLICK_COLUMNS; column++) {
-        reader->places[column] = -1;
-        for (size_t i = 0; i < count; i++) {
-            if (strcasecmp(fields[i], names[column]) == 0) {
-                reader->places[column] = (int)i;
-            }
-        }
-        if (reader->places[column] < 0) {
-            reader->problem = "the first line names no SessionId, ItemId and Time, "
-                              "separated by tabs";
-            return false;
-        }
-    }
-    return true;
-}
-
-/* Unix seconds with decimals, cut to milliseconds; from 1970 to 9999. */
-static bool set_seconds(const char *text, int64_t *out_ms)
-{
-    const int64_t most = INT64_C(253402300799);
-    int64_t seconds = 0, ms = 0, scale = 100;
-    if (*text < '0' || *text > '9') {
-        return false;
-    }
-    for (; *text >= '0' && *text <= '9'; text++) {
-        seconds = seconds * 10 + (*text - '0');
-        if (seconds > most) {
-            return false;
-        }
-    }
-    if (*text == '.') {
-        for (text++; *text >= '0' && *text <= '9'; text++) {
-            ms += (*text - '0') * scale;
-            scale /= 10;
-        }
-    }
-    *out_ms = seconds * 1000 + ms;
-    return *text == '\0';
-}
-
-static bool set_line_click(struct set_reader *reader, uint64_t line, char *text)
-{
-    char *fields[SET_FIELDS_MAX];
-    size_t count = set_fields(text, fields);
-    int64_t time_ms;
-    for (unsigned i = 0; i < SET_CLICK_COLUMNS; i++) {
-        if ((size_t)reader->places[i] >= count) {
-            return set_bad(reader, line, "fewer fields than the first line names");
-        }
-    }
-    if (!set_seconds(fields[reader->places[2]], &time_ms)) {
-        return set_bad(reader, line, "Time: not Unix seconds like 1396437466.94");
-    }
-    reader->item_count = 0;
-    set_item_add(reader, fields[reader->places[1]], 0);
-    return set_tell(reader, line, fields[reader->places[0]], 1, time_ms);
-}
-
 static bool set_line(void *context, uint64_t number, char *text, size_t size)
 {
     struct set_reader *reader = context;
@@ -172,19 +95,11 @@ static bool set_line(void *context, uint64_t number, char *text, size_t size)
     if (strlen(text) != size) {
         return set_bad(reader, number, "a NUL byte");
     }
-    if (reader->detect && !reader->header_seen && reader->format == SET_SESSION_LINES &&
-        strcasestr(text, "SessionId") != NULL) {
-        reader->format = SET_SESSION_CLICKS;
-    }
-    if (reader->detect && !reader->header_seen && reader->format != SET_SESSION_CLICKS &&
-        strcasestr(text, "SessionId") != NULL && strcasestr(text, "ItemId") != NULL) {
+    if (reader->detect && !reader->header_seen && strcasestr(text, "SessionId") != NULL &&
+        strcasestr(text, "ItemId") != NULL) {
         reader->problem = "its first line names SessionId and ItemId: bring it in with "
                           "souk import sessions";
         return false;
-    }
-    if (reader->format == SET_SESSION_CLICKS) {
-        return reader->header_seen ? set_line_click(reader, number, text)
-                                   : set_header(reader, text);
     }
     reader->header_seen = true;
     return set_line_items(reader, number, text);

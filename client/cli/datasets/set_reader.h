@@ -5,8 +5,7 @@
  *
  *     SET_SESSION_LINES   "item item ...": one session, chronological (Diginetica,
  *                         YOOCHOOSE 1/64)
- *     SET_SESSION_CLICKS  first line SessionId, ItemId, Time (any order, tabs), then one
- *                         click per line; Time in Unix seconds (Serenade, RSC15)
+ *     SET_SESSION_CLICKS  a table, read by set_clicks.h (Serenade, RSC15)
  *     SET_HISTORIES       "user item item ...", chronological (LightGCN, S3-Rec)
  *     SET_BASKET_LINES    "name,name,...": one basket (Groceries)
  *     SET_BASKET_JSON     {"user": [[-1], [item, ...], ..., [-1]]}: a customer's baskets
@@ -59,10 +58,7 @@ struct set_callbacks {
 
 struct set_reader;
 
-/*
- * With `detect`, the content may make SET_SESSION_CLICKS of SET_SESSION_LINES, and
- * SET_BASKET_JSON of SET_BASKET_LINES.
- */
+/* With `detect`, the content may make SET_BASKET_JSON of SET_BASKET_LINES. */
 struct set_reader *set_reader_new(enum set_format format, bool detect,
                                   const struct set_callbacks *callbacks);
 void set_reader_free(struct set_reader *reader);

@@ -72,10 +72,10 @@ static struct mapping_source *mapping_source_of(struct mapping *mapping,
                                                 const char *field)
 {
     int index = schema_find(mapping->schema, field);
-    const char *name = field + sizeof mapping_prefix - 1;
     if (index >= 0) {
         return &mapping->fields[index];
     }
+    const char *name = field + strlen(mapping_prefix);
     for (size_t i = 0; i < mapping->attribute_count; i++) {
         if (strcmp(mapping->attributes[i].attribute, name) == 0) {
             return &mapping->attributes[i];

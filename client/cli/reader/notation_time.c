@@ -95,7 +95,9 @@ static enum notation_result time_date(struct notation *notation, const char **te
     }
     for (unsigned i = 0; i < 3; i++) {
         size_t gap = i > 0 ? strspn(*text, "-/., ") : 0;
-        separator = i == 1 ? **text : separator;
+        if (i == 1) {
+            separator = **text;
+        }
         *text += gap;
         if ((i > 0 && gap == 0) || !time_part(text, &parts[i])) {
             return NOTATION_INVALID;

@@ -148,3 +148,13 @@ def test_wide_ids_formulas_and_consent_survive_a_copy(world):
         after = profile(copy, who)
         same((after.consent.evidence_withdrawn, after.consent.personalization_withdrawn, after.event_count,
               attributes(after)), (True, False, 1, {"tier": "gold"}))
+
+
+def test_online_retail_takes_the_most_frequent_price_and_no_carriage(world):
+    lines = [("99001", "2.55"), ("99001", "2.55"), ("99001", "1.00"), ("23444", "15.00")]
+    done, _, _ = bring(world, "online-retail", "InvoiceNo,StockCode,Description,Quantity,InvoiceDate,"
+                       "UnitPrice,CustomerID,Country\n" + "".join(
+                           f"1,{code},THING,1,12/14/2010 8:26,{price},7,France\n" for code, price in lines),
+                       server=(server := world.start()))
+    same((done["applied"], done["skipped_rows"], stored(server, "99001").price.units), (3, 1, 2))
+    same(server.end(), 0)

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/datasets/set_file.h"
 #include "client/cli/datasets/set_reader.h"
 #include "client/cli/formats/json_members.h"
 #include "client/cli/formats/line_reader.h"
@@ -133,35 +134,50 @@ TEST(set_reader, the_first_word_of_a_history_is_the_user)
     expect_told(SET_HISTORIES, "7 1 2\n8\n", "1:7[1 2] 2:8[] ");
 }
 
-TEST(set_reader, a_first_line_with_names_makes_clicks_of_what_follows)
+/* What a file of sessions is read as, or why it is refused. */
+static void expect_sessions(const char *text, const char *wanted)
 {
-    expect_told(SET_SESSION_LINES,
-                "SessionId\tItemId\tTime\n3\t21\t1396437466.94\n3\t22\t7\n",
-                "2:3[21]@1396437466940 3:3[22]@7000 ");
+    struct told told = {.stop_at = 0};
+    const struct set_callbacks callbacks = {tell_record, tell_bad, tell_blank, &told};
+    enum set_format format = SET_SESSION_LINES;
+    struct problem problem;
+    char path[512];
+    FILE *file;
+    snprintf(path, sizeof path, "%s/sessions", test_folder());
+    file = fopen(path, "we");
+    EXPECT(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+    if (import_file_read_set(path, &format, true, &callbacks, NULL, &problem) !=
+        STATUS_OK) {
+        tell(&told, problem.message);
+    }
+    buffer_append(&told.text, "", 1);
+    EXPECT_STRING(strstr((const char *)told.text.data, wanted), wanted);
+    buffer_close(&told.text);
 }
 
-TEST(set_reader, the_columns_of_clicks_stand_in_any_order)
+TEST(set_reader, a_header_makes_clicks_of_what_follows)
 {
-    expect_told(SET_SESSION_CLICKS, "Time\tx\titemid\tSESSIONID\n5\t0\tA\tB\n",
-                "2:B[A]@5000 ");
+    expect_sessions("SessionId\tItemId\tTime\n3\t21\t1396437466.94\n3\t22\t7\n",
+                    "2:3[21]@1396437466940 3:3[22]@7000 ");
+    expect_sessions("Clicks\nTime,x,Item ID,session_id\n1970-01-01T00:00:05Z,0,A,B\n",
+                    "3:B[A]@5000 ");
+    expect_sessions("3 21\n4\n", "1:[3 21] 2:[4] ");
 }
 
 TEST(set_reader, clicks_that_lack_a_field_or_a_time_are_bad)
 {
-    expect_told(SET_SESSION_CLICKS,
-                "SessionId\tItemId\tTime\n1\t2\n1\t2\tnoon\n1\t2\t-5\n1\t2\t9.\n"
-                "1\t2\t999999999999999\n",
-                "!2:fewer fields than the first line names "
-                "!3:Time: not Unix seconds like 1396437466.94 "
-                "!4:Time: not Unix seconds like 1396437466.94 5:1[2]@9000 "
-                "!6:Time: not Unix seconds like 1396437466.94 ");
+    expect_sessions("SessionId\tItemId\tTime\n1\t2\n1\t\t3\n1\t2\t-5\n1\t2\t9.\n",
+                    "!2:fewer fields than the first line: 2, and the header has 3 "
+                    "!3:SessionId, ItemId or Time is missing "
+                    "!4:Time: a time like 2025-11-30T08:26:00Z, with any offset, or Unix "
+                    "seconds, not '-5' 5:1[2]@9000 ");
 }
 
 TEST(set_reader, clicks_without_their_columns_are_refused_whole)
 {
-    expect_refused(
-        SET_SESSION_LINES, "SessionId\tItem\tTime\n1\t2\t3\n",
-        "the first line names no SessionId, ItemId and Time, separated by tabs");
+    expect_sessions(
+        "SessionId\tItem\tTime\n1\t2\t3\n",
+        "line 1: ItemId is missing among the columns 'SessionId', 'Item', 'Time'");
 }
 
 TEST(set_reader, clicks_are_neither_histories_nor_baskets)
