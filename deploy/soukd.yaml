@@ -120,7 +120,10 @@ proposal_queue_max_bytes: 16777216
 # Size of the queue of state writes waiting for RocksDB; when it is full, writes fail with OVERLOADED (1048576..1073741824 bytes)
 apply_queue_max_bytes: 67108864
 
-# Memory per shard for the idempotency window, about 150 bytes per write. The window is 24 hours, or shorter if this fills; it must fit 20 minutes of writes (1048576..68719476736 bytes)
+# Memory that this node may use, at least 256 MiB; it sizes caches, request ids and recommendation evidence. 0: the cgroup's limit, or else the machine's memory (0..281474976710656 bytes)
+memory_budget_bytes: 0
+
+# Most memory per shard for the idempotency window, about 150 bytes per write. The window is 24 hours, or shorter if this or its share of the memory budget fills. Change it online with souk limit set (1048576..68719476736 bytes)
 request_id_memory_max_bytes: 1073741824
 
 # Longest time before an applied change is written to RocksDB; the Raft log already holds it durably (1..60000 ms)
@@ -174,11 +177,11 @@ watch_slow_max_ms: 10000
 # Maximum number of stream sources (warehouse systems) (1..1000000)
 sources_max: 1024
 
-# Maximum number of imports tracked for deduplication (1..1000000)
-imports_max: 10000
+# Maximum number of imports tracked for deduplication (1..100000000)
+imports_max: 1000000
 
 # Maximum rejected import rows that one shard tracks so that a rerun can apply them (1..1000000000 rows)
-imports_refused_max: 4000000
+imports_refused_max: 100000000
 
 # Session kNN: candidate sessions sampled (m), across all buckets (1..100000 sessions)
 neighbours_candidates: 1500

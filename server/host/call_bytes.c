@@ -5,7 +5,7 @@
 #include "shard/base/assert.h"
 
 WIRE_KNOWS(replica_query, 360);
-WIRE_KNOWS(replica_status, 1360);
+WIRE_KNOWS(replica_status, 1464);
 WIRE_KNOWS(replica_stamp, 32);
 WIRE_KNOWS(raft_follower, 40);
 WIRE_KNOWS(raft_members, 400);

@@ -7,11 +7,12 @@ souk_library(souk_config
   PRIVATE PkgConfig::YAML)
 # Pure over the file interface: the simulator's nodes remember the cluster with it, too.
 souk_library(souk_roster SOURCES roster.c PUBLIC souk_placement souk_storage souk_base)
+souk_library(souk_memory_budget SOURCES memory_budget.c PUBLIC souk_base)
 souk_library(souk_node
   SOURCES blocking_call.c client_tls.c cluster.c cluster_identity.c cluster_join.c
-          conductor.c descriptors.c disk.c gauges.c health.c
+          conductor.c descriptors.c disk.c gauges.c governor.c health.c
           liveness.c newcomers.c node.c peer_tls.c ports.c reconciler.c
-  PUBLIC souk_base souk_config souk_roster
+  PUBLIC souk_base souk_config souk_memory_budget souk_roster
   PRIVATE souk_admin souk_coordinator souk_peer souk_rpc souk_runtime souk_service souk_storage)
 target_compile_definitions(souk_node PRIVATE SOUK_VERSION="${PROJECT_VERSION}")
 target_include_directories(souk_node SYSTEM PRIVATE ${CMAKE_BINARY_DIR})

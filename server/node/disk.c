@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <sys/random.h>
 
+#include "server/node/memory_budget.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/storage/key.h"
@@ -232,7 +233,19 @@ enum status disk_open(const struct folder *folder, uint64_t segment_bytes,
                       struct problem *problem, struct store **out_store,
                       struct log_store **out_log)
 {
-    const struct store_rocks_options store = {.folder = folder_state_path(folder)};
+    const struct memory_budget defaults = {0};
+    return disk_open_within(folder, segment_bytes, &defaults, problem, out_store,
+                            out_log);
+}
+
+enum status disk_open_within(const struct folder *folder, uint64_t segment_bytes,
+                             const struct memory_budget *budget, struct problem *problem,
+                             struct store **out_store, struct log_store **out_log)
+{
+    const struct store_rocks_options store = {.folder = folder_state_path(folder),
+                                              .cache_bytes = budget->store_cache_bytes,
+                                              .write_buffer_bytes =
+                                                  budget->store_write_buffer_bytes};
     struct disk disk = {.folder = folder, .problem = problem};
     memset(problem, 0, sizeof *problem);
     enum status status = disk_look(&disk);

@@ -28,5 +28,11 @@
 MUST_USE enum status disk_open(const struct folder *folder, uint64_t segment_bytes,
                                struct problem *problem, struct store **out_store,
                                struct log_store **out_log);
+/* The same, with the store's cache and write buffers sized by the budget. */
+struct memory_budget;
+MUST_USE enum status disk_open_within(const struct folder *folder, uint64_t segment_bytes,
+                                      const struct memory_budget *budget,
+                                      struct problem *problem, struct store **out_store,
+                                      struct log_store **out_log);
 
 #endif

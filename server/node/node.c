@@ -18,8 +18,10 @@
 #include "server/node/descriptors.h"
 #include "server/node/disk.h"
 #include "server/node/gauges.h"
+#include "server/node/governor.h"
 #include "server/node/health.h"
 #include "server/node/liveness.h"
+#include "server/node/memory_budget.h"
 #include "server/node/ports.h"
 #include "server/runtime/runtime.h"
 #include "server/runtime/system_clock.h"
@@ -49,6 +51,8 @@ struct node {
     struct runtime *runtime;
     struct liveness *liveness;
     struct gauges *gauges;
+    struct memory_budget budget;
+    struct governor *governor;
     struct service *service;
     struct rpc_server *server;
     struct admin *admin;
@@ -398,18 +402,26 @@ static enum status node_start_doors(struct node *node, struct problem *problem)
 static enum status node_run(struct node *node, struct problem *problem)
 {
     descriptors_init();
+    TRY(memory_budget_find(&node->settings, problem, &node->budget));
     TRY(node_start_admin(node, problem));
     node->threads = rpc_threads_new("souk-rpc", (unsigned)node->settings.rpc_workers);
     node->cluster = cluster_new(&node->settings, node->threads);
     TRY(node_open_folder(node, problem));
     ports_remove(node->settings.dir);
-    TRY(disk_open(node->folder, (uint64_t)node->settings.log_segment_bytes / 4096 * 4096,
-                  problem, &node->store, &node->log));
+    TRY(disk_open_within(node->folder,
+                         (uint64_t)node->settings.log_segment_bytes / 4096 * 4096,
+                         &node->budget, problem, &node->store, &node->log));
     TRY(node_start_runtime(node, problem));
     TRY(cluster_run(node->cluster, node->runtime, problem));
     node->liveness = liveness_start(node->runtime);
     node->gauges =
         gauges_start(node->runtime, &node->map, folder_identity(node->folder)->node_id);
+    node->governor = governor_start(
+        &(struct governor_options){.runtime = node->runtime,
+                                   .map = &node->map,
+                                   .settings = &node->settings,
+                                   .node_id = folder_identity(node->folder)->node_id,
+                                   .budget_bytes = node->budget.bytes});
     return node_start_doors(node, problem);
 }
 
@@ -468,6 +480,8 @@ enum status node_start(const struct settings *settings, struct problem *problem,
         node_discard(settings->dir, made && !joined, fresh);
         return status;
     }
+    log_event(LOG_INFO, "memory budget", LOG_U64("bytes", node->budget.bytes),
+              LOG_STRING("from", node->budget.source));
     log_event(LOG_INFO, "serving", LOG_STRING("listen", settings->listen),
               LOG_U64("port", node_client_port(node)),
               LOG_U64("admin_port", node_admin_port(node)),
@@ -522,6 +536,7 @@ void node_stop(struct node *node)
     if (node->runtime != NULL) {
         liveness_stop(node->liveness);
         gauges_stop(node->gauges);
+        governor_stop(node->governor);
         service_stop(node->service);
         runtime_stop(node->runtime);
     }
@@ -529,6 +544,7 @@ void node_stop(struct node *node)
     health_free(node->health);
     liveness_free(node->liveness);
     gauges_free(node->gauges);
+    governor_free(node->governor);
     rpc_server_free(node->server);
     rpc_tls_free(node->tls);
     service_free(node->service);

@@ -2,23 +2,35 @@
 #include "shard/base/memory.h"
 
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "shard/base/assert.h"
 
+/* A node's memory budget refuses growth before this, unless it is more than there is. */
+static void *memory_got(void *block, size_t size)
+{
+    if (block == NULL) {
+        (void)fprintf(stderr,
+                      "out of memory: cannot allocate %zu bytes; give the process more "
+                      "memory or, for soukd, lower memory_budget_bytes\n",
+                      size);
+        abort();
+    }
+    return block;
+}
+
 void *memory_alloc(size_t size)
 {
     void *block = malloc(size ? size : 1);
-    ASSERT(block != NULL);
-    return block;
+    return memory_got(block, size);
 }
 
 void *memory_zalloc(size_t size)
 {
     void *block = calloc(1, size ? size : 1);
-    ASSERT(block != NULL);
-    return block;
+    return memory_got(block, size);
 }
 
 void *memory_alloc_aligned(size_t alignment, size_t size)
@@ -26,15 +38,13 @@ void *memory_alloc_aligned(size_t alignment, size_t size)
     void *block;
     ASSERT(size > 0 && size % alignment == 0);
     block = aligned_alloc(alignment, size);
-    ASSERT(block != NULL);
-    return block;
+    return memory_got(block, size);
 }
 
 void *memory_realloc(void *block, size_t size)
 {
     void *grown = realloc(block, size ? size : 1);
-    ASSERT(grown != NULL);
-    return grown;
+    return memory_got(grown, size);
 }
 
 void *memory_copy(const void *data, size_t size)

@@ -24,6 +24,22 @@
     X(READY,                GAUGE,     "souk_ready",                       "1 while this node has caught up and can serve, else 0") \
     X(RPC_LATENCY,          HISTOGRAM, "souk_rpc_latency_us",              "Latency of unary RPCs from arrival to response, in microseconds") \
     X(MEMORY,               GAUGE,     "souk_memory_resident_bytes",       "Resident memory of the process, in bytes") \
+    X(MEMORY_BUDGET,        GAUGE,     "souk_memory_budget_bytes",        "Memory budget of this node, in bytes") \
+    X(MEMORY_FULL,          GAUGE,     "souk_memory_full",                "1 while this node is at its memory budget and writes that need more fail with MEMORY_FULL, else 0") \
+    X(MEMORY_FIXED,         GAUGE,     "souk_memory_fixed_bytes",         "Memory that cannot be evicted: catalogue, levels, open holds and profiles, in bytes") \
+    X(MEMORY_EVIDENCE,      GAUGE,     "souk_memory_evidence_bytes",      "Memory of recommendation evidence and event ids, in bytes") \
+    X(MEMORY_REQUESTS,      GAUGE,     "souk_memory_request_ids_bytes",   "Memory of the idempotency window, in bytes") \
+    X(MEMORY_ENDED,         GAUGE,     "souk_memory_ended_holds_bytes",   "Memory of holds that have ended, in bytes") \
+    X(EVIDENCE_WINDOW,      GAUGE,     "souk_evidence_window_seconds",    "Idle time after which an actor leaves the recommendation evidence, on the shard where it is shortest; 0 while no actor has left") \
+    X(EVENT_ID_WINDOW,      GAUGE,     "souk_event_id_window_seconds",    "Time for which a repeated event id is a duplicate, on the shard where it is shortest; 604800 unless memory is short") \
+    X(REQUEST_WINDOW,       GAUGE,     "souk_request_id_window_seconds",  "Length of the idempotency window on the shard where it is shortest; 86400 unless memory is short") \
+    X(EXPIRED_WINDOW,       GAUGE,     "souk_expired_hold_window_seconds", "Time for which an expired hold can be committed late, on the shard where it is shortest; 86400 unless memory is short") \
+    X(SESSIONS_WAITING,     GAUGE,     "souk_evidence_sessions_unindexed", "Sessions in memory that are not evidence because their bucket has bucket_sessions_max newer ones") \
+    X(CAP_IMPORTS,          GAUGE,     "souk_limit_imports_percent",      "Use of imports_max on the fullest shard, in percent") \
+    X(CAP_REFUSED,          GAUGE,     "souk_limit_import_rejects_percent", "Use of imports_refused_max on the fullest shard, in percent") \
+    X(CAP_SOURCES,          GAUGE,     "souk_limit_sources_percent",      "Use of sources_max on the fullest shard, in percent") \
+    X(CAP_UNOWNED,          GAUGE,     "souk_limit_unowned_holds_percent", "Use of unowned_holds_max on the fullest shard, in percent") \
+    X(CAP_LEVEL_1,          GAUGE,     "souk_limit_level_1_percent",      "Use of the fullest fixed cap on events and profile writes, in percent; 0 from feature level 2 on, which has none") \
     X(SLOW_CALLS,           COUNTER,   "souk_rpc_slow_total",             "Unary RPCs that took longer than slow_call_ms") \
     X(LOG_BATCHES,          COUNTER,   "souk_log_batches_total",           "Batches written and synced to the Raft log") \
     X(LOG_BYTES,            COUNTER,   "souk_log_bytes_total",             "Bytes written to the Raft log") \

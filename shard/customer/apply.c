@@ -33,8 +33,8 @@ void customer_entry_end(struct customer_shard *shard)
     while ((node = list_pop(&shard->touched)) != NULL) {
         struct customer_row *row = LIST_ENTRY(node, struct customer_row, touched);
         customer_derive(shard, row);
-        if (row->event_count == 0 && row->profile == NULL) {
-            customer_row_drop(shard, row); /* erased, and nothing came since */
+        if (customer_row_empty(row) && list_empty(&row->blocks)) {
+            customer_row_drop(shard, row); /* erased or trimmed, and nothing came since */
         }
     }
     shard->open = false;
@@ -59,6 +59,12 @@ static void touch(struct customer_shard *shard, struct customer_row *row)
 {
     list_remove(&row->touched);
     list_append(&shard->touched, &row->touched);
+}
+
+/* The fixed caps of level 1 refuse in apply. From level 2 on the leader trims instead. */
+static bool capped(const struct customer_shard *shard, uint64_t count, uint64_t cap)
+{
+    return shard->feature_level < FEATURE_LEVEL_2 && count >= cap;
 }
 
 /* Whether the shard's level allows an id that the command checks have accepted. */
@@ -105,8 +111,9 @@ static enum status event_id_judge(const struct customer_shard *shard,
     if (uuid7_time_ms(event->event_id, &id_ms) && id_ms <= shard->event_floor_ms) {
         return STATUS_REQUEST_ID_EXPIRED;
     }
-    return shard->ids.living < shard->options.event_ids_max ? STATUS_OK
-                                                            : STATUS_OVERLOADED;
+    return capped(shard, shard->ids.living, shard->options.event_ids_max)
+               ? STATUS_OVERLOADED
+               : STATUS_OK;
 }
 
 static void event_store(struct customer_shard *shard, const struct customer_event *event)
@@ -123,7 +130,8 @@ static void event_store(struct customer_shard *shard, const struct customer_even
     if (event->sku_hash != 0) {
         customer_name_sku(shard, event->sku_hash, event->sku_id);
         if (session_event_counts((uint8_t)event->kind)) {
-            customer_keep_event(shard, row, &stored.event, row->event_count - 1);
+            customer_keep_event(shard, row, &stored.event,
+                                row->first_ordinal + row->event_count - 1);
             touch(shard, row);
         }
     }
@@ -133,11 +141,11 @@ static enum status event_room(const struct customer_shard *shard,
                               const struct customer_event *event)
 {
     if (event->line != 0 && event->event_id.size > 0 &&
-        shard->imported_ids >= shard->options.memory_events_max) {
+        capped(shard, shard->imported_ids, shard->options.memory_events_max)) {
         return STATUS_OVERLOADED;
     }
     return session_event_counts((uint8_t)event->kind) &&
-                   shard->memory_events >= shard->options.memory_events_max
+                   capped(shard, shard->memory_events, shard->options.memory_events_max)
                ? STATUS_OVERLOADED
                : STATUS_OK;
 }
@@ -346,7 +354,9 @@ static void profile_write(struct customer_shard *shard,
     buffer_init(&bytes);
     row_profile_encode(&bytes, &profile);
     free(row->profile);
+    shard->profile_bytes -= row->profile_size;
     row->profile = buffer_release(&bytes, &row->profile_size);
+    shard->profile_bytes += row->profile_size;
     row->profile_dirty = true;
     row->etag = profile.etag;
     row->personalization_withdrawn = profile.personalization_withdrawn;
@@ -413,6 +423,8 @@ static void erase_decide(struct customer_shard *shard, const struct customer_era
         out->erased.profile = row->profile != NULL;
         customer_erase_row(shard, row);
         touch(shard, row);
+    } else if (customer_has_cold(shard)) {
+        customer_erase_stored(shard, erase->customer);
     }
 }
 
@@ -475,7 +487,7 @@ static void request_apply(struct customer_shard *shard,
         out->status = STATUS_REQUEST_ID_EXPIRED;
         return;
     }
-    if (shard->requests.count >= shard->options.requests_max) {
+    if (capped(shard, shard->requests.count, shard->options.requests_max)) {
         out->status = STATUS_OVERLOADED;
         return;
     }
@@ -529,6 +541,13 @@ void customer_apply(struct customer_shard *shard, const struct customer_command 
         break;
     case CUSTOMER_TICK:
         return;
+    case CUSTOMER_TRIM:
+        if (shard->feature_level >= FEATURE_LEVEL_2) {
+            customer_trim_apply(shard, &command->trim);
+        } else {
+            out->status = STATUS_INVALID;
+        }
+        return;
     default:
         out->status = STATUS_INVALID; /* an old log may hold anything */
         return;
@@ -543,6 +562,9 @@ void customer_apply(struct customer_shard *shard, const struct customer_command 
 enum status customer_room(const struct customer_shard *shard, uint32_t event_count)
 {
     const struct customer_options *options = &shard->options;
+    if (shard->feature_level >= FEATURE_LEVEL_2) {
+        return STATUS_OK;
+    }
     if (event_count == 0) {
         return shard->requests.count < options->requests_max ? STATUS_OK
                                                              : STATUS_OVERLOADED;

@@ -17,6 +17,7 @@ enum customer_command_kind {
     CUSTOMER_REQUEST_SEAL = 3, /* GetOutcome: an unknown request becomes CANCELLED */
     CUSTOMER_TICK = 4,         /* by the leader: only lets log time pass */
     CUSTOMER_ERASE = 5,        /* all that is known of one customer or visitor goes */
+    CUSTOMER_TRIM = 6, /* level 2, by the leader: the oldest state leaves memory */
 };
 
 /* What makes a command exactly-once. Events are so by event_id, or by import line. */
@@ -74,6 +75,15 @@ struct customer_erase {
     struct hash128 customer;
 };
 
+/* Log times; what is older leaves, and 0 changes nothing. customer_trim_plan chooses them. */
+struct customer_trim {
+    int64_t
+        evidence_before_ms; /* actors whose last event is older, and older event ids */
+    int64_t ids_before_ms;  /* event ids */
+    int64_t requests_before_ms; /* request ids */
+    int64_t purge_before_ms;    /* stored events, once their actor has left memory */
+};
+
 struct customer_command {
     enum customer_command_kind kind;
     struct customer_identity identity;
@@ -81,6 +91,7 @@ struct customer_command {
         struct customer_record record;
         struct customer_upsert upsert;
         struct customer_erase erase;
+        struct customer_trim trim;
     };
 };
 

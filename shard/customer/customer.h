@@ -50,7 +50,8 @@ struct customer_options {
     struct customer_range range;
     uint64_t hash_seed;  /* the cluster's */
     struct store *store; /* borrowed; read by load and history only */
-    /* All of these decide outcomes: equal on all replicas of a shard. */
+    /* All of these decide outcomes: equal on all replicas of a shard. The three caps refuse
+     * at level 1 only; at level 2 event_ids_max is where customer_trim_plan forgets ids. */
     int64_t session_gap_ms;     /* setting session_gap_s */
     uint32_t session_items_max; /* distinct items; longer sessions are no evidence */
     uint64_t event_ids_max;     /* event ids remembered; 0: CUSTOMER_EVENT_IDS_DEFAULT */
@@ -123,9 +124,40 @@ int64_t customer_clamp_ms(int64_t occurred_ms, int64_t log_ms, bool imported);
 
 /* --- Before append (the leader) ------------------------------------------------------
  */
-/* OK, or OVERLOADED: so many more events (or a request, for 0) find no memory now. */
+/* Level 1: OK, or OVERLOADED: so many more events (or a request, for 0) pass a cap. */
 MUST_USE enum status customer_room(const struct customer_shard *shard,
                                    uint32_t event_count);
+
+/* Bytes in memory, by what frees them. */
+struct customer_usage {
+    uint64_t fixed_bytes;    /* profiles and SKU ids: nothing does */
+    uint64_t evidence_bytes; /* events of actors, and event ids */
+    uint64_t request_bytes;
+    /* Log time since which all are kept; 0: none has left before its time. */
+    int64_t evidence_from_ms;
+    int64_t ids_from_ms;
+    int64_t requests_from_ms;
+    uint64_t actors;       /* with events in memory */
+    uint64_t caps_percent; /* of the fullest cap of level 1 */
+    uint64_t imports;
+    uint64_t imports_refused;
+};
+struct customer_usage customer_usage(const struct customer_shard *shard);
+
+struct customer_allowance {
+    uint64_t evidence_bytes;
+    uint64_t index_bytes; /* of them in use by the sink, for the same actors */
+    uint64_t request_bytes;
+    int64_t retention_ms; /* 0: keep */
+};
+/* The next CUSTOMER_TRIM, a bounded step towards the allowance; false when none is due at
+ * the leader's bounded time, and always at level 1. */
+bool customer_trim_plan(const struct customer_shard *shard,
+                        const struct customer_allowance *allowance, int64_t bounded_ms,
+                        struct customer_trim *out_trim);
+/* Whether the request is remembered, so that asking again takes no memory. */
+bool customer_request_known(const struct customer_shard *shard,
+                            struct hash128 request_id);
 
 /* --- Read ----------------------------------------------------------------------------
  */
@@ -181,7 +213,9 @@ MUST_USE enum status customer_actions_add_older(const struct customer_shard *sha
                                                 struct customer_actions *actions);
 
 struct customer_history {
-    uint64_t before; /* the ordinal that it begins below, at most the one asked for */
+    /* The ordinal that it begins below, at most the one asked for. From the newest: the
+     * number of events in all. */
+    uint64_t before;
     const struct customer_event *events; /* newest recorded first; in the arena */
     uint32_t event_count;
     const int64_t *recorded_ms; /* of each, in log time */
@@ -193,6 +227,10 @@ MUST_USE enum status customer_history(const struct customer_shard *shard,
                                       struct hash128 customer, uint64_t before,
                                       uint32_t count, struct arena *arena,
                                       struct customer_history *out_history);
+
+/* The actor's stored events, also those that have left memory. CHECKSUM, VERSION, IO. */
+MUST_USE enum status customer_event_count(const struct customer_shard *shard,
+                                          struct hash128 customer, uint64_t *out_count);
 
 /* Where a walk over everybody's events stands. */
 struct customer_place {

@@ -6,7 +6,8 @@
  *     derive.c    sessions and the sink      shard.c    life, load, counters, digest
  *     flush.c     collect and flushed        read.c     what can be asked
  *     erase.c     what is left of a customer who goes: nothing
- *     read_all.c  everybody's events
+ *     read_all.c  everybody's events         trim.c     what leaves memory
+ *     purge.c     what leaves the store
  */
 #ifndef SOUK_SHARD_CUSTOMER_CUSTOMER_PRIVATE_H
 #define SOUK_SHARD_CUSTOMER_CUSTOMER_PRIVATE_H
@@ -30,8 +31,9 @@ enum {
 struct event_block {
     struct list blocks; /* of its customer, oldest first */
     struct list flying; /* of the shard, once collected */
-    uint64_t ordinal;   /* of its first event */
-    uint64_t index;     /* of the collect that took it; 0 not yet taken */
+    struct customer_row *row;
+    uint64_t ordinal; /* of its first event */
+    uint64_t index;   /* of the collect that took it; 0 not yet taken */
     struct buffer bytes;
 };
 
@@ -74,7 +76,11 @@ struct customer_row {
     bool personalization_withdrawn;
     bool evidence_withdrawn;
     uint64_t etag;
+    /* The run: the actor's events since it last left memory. */
     uint64_t event_count;
+    uint64_t first_ordinal;
+    int64_t last_ms;              /* log time of the last */
+    struct list recent;           /* among the actors with a run, by last_ms */
     struct session_event *events; /* sorted; the newest of those that count */
     uint64_t *places; /* of each of them (hash_place); NULL: none names a location */
     uint32_t event_kept;
@@ -86,9 +92,10 @@ struct customer_row {
     struct left_out *left_out; /* NULL: all events are kept, as of nearly everybody */
 };
 
-/* A customer whose stored rows the next collect deletes. */
+/* A customer whose stored rows are to be deleted. */
 struct erased_row {
     struct list list;
+    uint64_t index; /* of the collect that took it */
     struct hash128 id;
 };
 
@@ -120,6 +127,13 @@ struct customer_shard {
     struct list touched;
     struct list dirty;
     struct list erased;
+    struct list erasing; /* collected, and not known to be deleted */
+    struct list recent;  /* longest idle first */
+    struct row_trimmed trimmed;
+    struct {
+        struct buffer key; /* where it resumes; empty: no pass is under way */
+        int64_t before_ms; /* of the last pass begun */
+    } purge;               /* of this replica alone */
     struct list dirty_requests;
     struct list flying; /* blocks collected and not known to be stored, in that order */
     struct event_ids ids;
@@ -145,6 +159,9 @@ struct customer_shard {
     uint64_t events;
     uint64_t events_erased; /* since the shard was made */
     uint64_t memory_events;
+    uint64_t actors;      /* with a run */
+    uint64_t event_slots; /* capacity of the rows' `events` */
+    uint64_t profile_bytes;
     uint64_t imported_ids; /* over all customers */
     uint64_t left_out;     /* items in rows' left_out, room for more included */
     uint64_t places;       /* places in rows, those not filled included */
@@ -180,6 +197,22 @@ struct request_row *customer_request_add(struct customer_shard *shard,
 void customer_row_clear(struct customer_row *row);
 /* Frees a row that nothing points at any more. */
 void customer_row_drop(struct customer_shard *shard, struct customer_row *row);
+/* A row that is only there until its blocks are flushed counts as absent. */
+static inline bool customer_row_empty(const struct customer_row *row)
+{
+    return row->event_count == 0 && row->profile == NULL;
+}
+/* Adds an event of this log time to the row's run; returns its ordinal. */
+uint64_t customer_run_extend(struct customer_shard *shard, struct customer_row *row,
+                             int64_t log_ms);
+/* Frees all that follows from the run. The sink learns it from customer_derive. */
+void customer_run_clear(struct customer_shard *shard, struct customer_row *row);
+/* Event ids recorded before this log time are forgotten. */
+int64_t customer_ids_from_ms(const struct customer_shard *shard);
+/* Forgets the requests applied before this log time; `early`: only those that the floor
+ * can then refuse. */
+void customer_forget_requests(struct customer_shard *shard, int64_t before_ms,
+                              bool early);
 /* Lets go of what is older than log time allows. */
 void customer_forget(struct customer_shard *shard);
 void customer_memory_close(struct customer_shard *shard);
@@ -196,6 +229,27 @@ void customer_rules(const struct customer_shard *shard, struct session_rules *ou
 /* erase.c */
 /* Empties the row but for what the sink was told, which leaves at the end of the entry. */
 void customer_erase_row(struct customer_shard *shard, struct customer_row *row);
+
+/* Queues the deletion of an actor's stored rows. */
+void customer_erase_stored(struct customer_shard *shard, struct hash128 customer);
+/* Whether the store may still have rows of the actor from before an erasure. */
+bool customer_erasure_pending(const struct customer_shard *shard,
+                              struct hash128 customer);
+
+/* trim.c */
+void customer_trim_apply(struct customer_shard *shard, const struct customer_trim *trim);
+/* Whether the store may have events of actors that are not in memory. */
+static inline bool customer_has_cold(const struct customer_shard *shard)
+{
+    return shard->trimmed.ordinal_base > 0;
+}
+
+/* purge.c: deletes some of the blocks that are past their retention. */
+void customer_purge(struct customer_shard *shard, struct store_batch *batch);
+
+/* shard.c: the bounds of the shard's keys. */
+void customer_key_bounds(const struct customer_shard *shard, struct buffer *start,
+                         struct buffer *end);
 
 /* flush.c */
 void customer_block_add(struct customer_shard *shard, struct customer_row *row,

@@ -37,6 +37,7 @@ static void events_grow(struct customer_shard *shard, struct customer_row *row)
         row->places = memory_realloc(row->places, capacity * sizeof *row->places);
         shard->places += capacity - row->event_capacity;
     }
+    shard->event_slots += capacity - row->event_capacity;
     row->event_capacity = capacity;
 }
 

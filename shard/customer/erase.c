@@ -15,28 +15,45 @@ enum {
     ERASED_BYTES_ABOUT = 160, /* three keys in the batch, for dirty_bytes */
 };
 
+void customer_erase_stored(struct customer_shard *shard, struct hash128 customer)
+{
+    struct erased_row *erased = memory_zalloc(sizeof *erased);
+    erased->id = customer;
+    list_append(&shard->erased, &erased->list);
+    shard->dirty_bytes += ERASED_BYTES_ABOUT;
+}
+
+static bool erased_has(const struct list *list, struct hash128 customer)
+{
+    for (const struct list *node = list->next; node != list; node = node->next) {
+        const struct erased_row *erased = LIST_ENTRY(node, const struct erased_row, list);
+        if (erased->id.high == customer.high && erased->id.low == customer.low) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool customer_erasure_pending(const struct customer_shard *shard, struct hash128 customer)
+{
+    return erased_has(&shard->erased, customer) || erased_has(&shard->erasing, customer);
+}
+
 void customer_erase_row(struct customer_shard *shard, struct customer_row *row)
 {
     struct told_session *told = row->told;
-    struct left_out *left_out = row->left_out;
-    row->told = NULL;
-    row->left_out = NULL;
-    if (left_out != NULL) {
-        left_out->count = 0; /* what was told is taken back */
-    }
-    if (row->stored) {
-        struct erased_row *erased = memory_zalloc(sizeof *erased);
-        erased->id = row->id;
-        list_append(&shard->erased, &erased->list);
-        shard->dirty_bytes += ERASED_BYTES_ABOUT;
+    if (row->stored || customer_has_cold(shard)) {
+        customer_erase_stored(shard, row->id);
     }
     event_ids_erase(&shard->ids, &row->ids_head);
     shard->profiles -= row->profile != NULL;
+    shard->profile_bytes -= row->profile_size;
     shard->events -= row->event_count;
     shard->events_erased += row->event_count;
-    shard->memory_events -= row->event_kept;
-    shard->imported_ids -= row->imported.count;
-    shard->places -= row->places != NULL ? row->event_capacity : 0;
+    customer_run_clear(shard, row);
+    struct left_out *left_out = row->left_out;
+    row->told = NULL;
+    row->left_out = NULL;
     /* Blocks that a batch on its way holds are deleted by the batch behind it. */
     customer_row_clear(row);
     list_remove(&row->dirty);
@@ -48,12 +65,6 @@ void customer_erase_row(struct customer_shard *shard, struct customer_row *row)
     row->personalization_withdrawn = false;
     row->evidence_withdrawn = false;
     row->etag = 0;
-    row->event_count = 0;
-    row->imported = (struct imported_ids){0};
-    row->events = NULL;
-    row->places = NULL;
-    row->event_kept = 0;
-    row->event_capacity = 0;
     row->told = told;
     row->left_out = left_out;
 }

@@ -38,6 +38,12 @@ static int64_t entry_log_ms(const struct event_ids *ids,
     return ids->last_ms - (int64_t)(uint32_t)((uint32_t)ids->last_ms - entry->log_low);
 }
 
+int64_t event_ids_time_at(const struct event_ids *ids, size_t skip)
+{
+    ASSERT(skip < ids->count);
+    return entry_log_ms(ids, ring_at(ids, ids->first + skip));
+}
+
 static size_t index_mask(const struct event_ids *ids)
 {
     return ids->capacity * 2 - 1;

@@ -12,12 +12,15 @@ void customer_block_add(struct customer_shard *shard, struct customer_row *row,
                         const struct row_event *event)
 {
     struct event_block *block = NULL;
-    if (!list_empty(&row->blocks)) {
+    if (row->event_count == 0) {
+        row->first_ordinal = shard->trimmed.ordinal_base;
+    } else if (!list_empty(&row->blocks)) {
         block = LIST_ENTRY(row->blocks.previous, struct event_block, blocks);
     }
     if (block == NULL || block->index != 0 || block->bytes.size > EVENT_BLOCK_BYTES_MAX) {
         block = memory_zalloc(sizeof *block);
-        block->ordinal = row->event_count;
+        block->row = row;
+        block->ordinal = row->first_ordinal + row->event_count;
         list_init(&block->flying);
         buffer_init(&block->bytes);
         row_events_begin(&block->bytes);
@@ -27,7 +30,7 @@ void customer_block_add(struct customer_shard *shard, struct customer_row *row,
     size_t before = block->bytes.size;
     row_events_add(&block->bytes, event);
     shard->dirty_bytes += block->bytes.size - before;
-    row->event_count++;
+    (void)customer_run_extend(shard, row, event->log_ms);
     customer_mark_dirty(shard, row);
 }
 
@@ -79,7 +82,8 @@ static void collect_erased(struct collect *collect)
                                  buffer_slice(&collect->value));
         buffer_clear(&collect->key);
         buffer_clear(&collect->value);
-        free(erased);
+        erased->index = collect->shard->index;
+        list_append(&collect->shard->erasing, &erased->list);
     }
 }
 
@@ -130,6 +134,7 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch)
     ASSERT(!shard->open);
     buffer_init(&collect.key);
     buffer_init(&collect.value);
+    customer_purge(shard, batch);
     collect_erased(&collect);
     while ((node = list_pop(&shard->dirty)) != NULL) {
         collect_customer(&collect, LIST_ENTRY(node, struct customer_row, dirty));
@@ -139,7 +144,8 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch)
     if (shard->shard_dirty) {
         const struct row_shard row = {.log_ms = shard->log_ms,
                                       .event_floor_ms = shard->event_floor_ms,
-                                      .request_floor_ms = shard->request_floor_ms};
+                                      .request_floor_ms = shard->request_floor_ms,
+                                      .trimmed = shard->trimmed};
         row_key_shard(&collect.key, shard->options.range.first);
         row_shard_encode(&collect.value, &row);
         collect_put(&collect, buffer_slice(&collect.value));
@@ -160,8 +166,15 @@ void customer_flushed(struct customer_shard *shard, uint64_t index)
         }
         list_remove(&block->flying);
         list_remove(&block->blocks);
+        if (customer_row_empty(block->row) && list_empty(&block->row->blocks)) {
+            customer_row_drop(shard, block->row);
+        }
         buffer_close(&block->bytes);
         free(block);
+    }
+    while (!list_empty(&shard->erasing) &&
+           LIST_ENTRY(shard->erasing.next, struct erased_row, list)->index <= index) {
+        free(LIST_ENTRY(list_pop(&shard->erasing), struct erased_row, list));
     }
 }
 

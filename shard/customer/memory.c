@@ -35,6 +35,7 @@ struct customer_row *customer_find_or_add(struct customer_shard *shard,
         list_init(&row->touched);
         list_init(&row->dirty);
         list_init(&row->blocks);
+        list_init(&row->recent);
         map_insert(&shard->customers, &row->node, customer.low);
     }
     return row;
@@ -70,6 +71,39 @@ void customer_row_drop(struct customer_shard *shard, struct customer_row *row)
     list_remove(&row->dirty);
     customer_row_clear(row);
     free(row);
+}
+
+uint64_t customer_run_extend(struct customer_shard *shard, struct customer_row *row,
+                             int64_t log_ms)
+{
+    shard->actors += row->event_count == 0;
+    row->last_ms = log_ms;
+    list_remove(&row->recent);
+    list_append(&shard->recent, &row->recent);
+    return row->first_ordinal + row->event_count++;
+}
+
+void customer_run_clear(struct customer_shard *shard, struct customer_row *row)
+{
+    if (row->left_out != NULL) {
+        row->left_out->count = 0; /* what was told is taken back */
+        row->left_out->changed = true;
+    }
+    shard->actors -= row->event_count > 0;
+    shard->memory_events -= row->event_kept;
+    shard->event_slots -= row->event_capacity;
+    shard->imported_ids -= row->imported.count;
+    shard->places -= row->places != NULL ? row->event_capacity : 0;
+    free(row->events);
+    free(row->places);
+    free(row->imported.hashes);
+    list_remove(&row->recent);
+    row->event_count = 0;
+    row->imported = (struct imported_ids){0};
+    row->events = NULL;
+    row->places = NULL;
+    row->event_kept = 0;
+    row->event_capacity = 0;
 }
 
 struct hash128 customer_event_identity(struct hash128 customer, struct slice event_id)
@@ -215,19 +249,22 @@ struct request_row *customer_request_add(struct customer_shard *shard,
     return request;
 }
 
-static void requests_forget(struct customer_shard *shard)
+void customer_forget_requests(struct customer_shard *shard, int64_t before_ms, bool early)
 {
-    while (!list_empty(&shard->request_order)) {
-        struct request_row *oldest =
-            LIST_ENTRY(shard->request_order.next, struct request_row, order);
+    int64_t least_ms = shard->log_ms - CUSTOMER_REQUEST_KEEP_LEAST_MS;
+    for (struct list *node = shard->request_order.next, *next;
+         node != &shard->request_order; node = next) {
+        struct request_row *oldest = LIST_ENTRY(node, struct request_row, order);
         int64_t floor = oldest->row.request_ms;
-        if (oldest->row.log_ms >= shard->log_ms - CUSTOMER_REQUEST_KEEP_MS) {
+        next = node->next;
+        if (oldest->row.log_ms >= before_ms) {
             break;
         }
         /* A request from a clock far ahead must not shut out honest ones. */
-        if (floor > shard->log_ms - CUSTOMER_REQUEST_KEEP_LEAST_MS) {
-            floor = shard->log_ms - CUSTOMER_REQUEST_KEEP_LEAST_MS;
+        if (floor > least_ms && early) {
+            continue;
         }
+        floor = floor < least_ms ? floor : least_ms;
         if (floor > shard->request_floor_ms) {
             shard->request_floor_ms = floor;
         }
@@ -242,14 +279,26 @@ static void requests_forget(struct customer_shard *shard)
     }
 }
 
+int64_t customer_ids_from_ms(const struct customer_shard *shard)
+{
+    int64_t week = shard->log_ms - CUSTOMER_EVENT_ID_KEEP_MS;
+    int64_t trimmed = shard->trimmed.ids_before_ms;
+    return trimmed != 0 && trimmed > week ? trimmed : week;
+}
+
 void customer_forget(struct customer_shard *shard)
 {
-    int64_t newest =
-        event_ids_forget(&shard->ids, shard->log_ms - CUSTOMER_EVENT_ID_KEEP_MS);
-    if (newest != INT64_MIN && newest + CUSTOMER_CLOCK_AHEAD_MS > shard->event_floor_ms) {
-        shard->event_floor_ms = newest + CUSTOMER_CLOCK_AHEAD_MS;
+    int64_t newest = event_ids_forget(&shard->ids, customer_ids_from_ms(shard));
+    if (newest != INT64_MIN) {
+        /* However short the window has become, a fresh id is accepted. */
+        int64_t most = shard->log_ms - CUSTOMER_REQUEST_KEEP_LEAST_MS;
+        int64_t floor = newest + CUSTOMER_CLOCK_AHEAD_MS;
+        floor = floor < most ? floor : most;
+        if (floor > shard->event_floor_ms) {
+            shard->event_floor_ms = floor;
+        }
     }
-    requests_forget(shard);
+    customer_forget_requests(shard, shard->log_ms - CUSTOMER_REQUEST_KEEP_MS, false);
 }
 
 /* --- The end --------------------------------------------------------------------------- */
@@ -276,6 +325,8 @@ void customer_memory_close(struct customer_shard *shard)
     }
     map_close(&shard->customers);
     struct list *gone;
+    list_splice(&shard->erased, &shard->erasing);
+    buffer_close(&shard->purge.key);
     while ((gone = list_pop(&shard->erased)) != NULL) {
         free(LIST_ENTRY(gone, struct erased_row, list));
     }

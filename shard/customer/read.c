@@ -110,7 +110,7 @@ void customer_read_context(const struct customer_shard *shard,
     struct session_cut cut;
     const struct customer_row *row = customer_find(shard, query->customer);
     *out_context = context;
-    if (row == NULL) {
+    if (row == NULL || customer_row_empty(row)) {
         return;
     }
     context.known = true;
@@ -216,6 +216,7 @@ struct history {
     uint32_t count;
     uint32_t count_max;
     uint64_t before; /* ordinals below it are wanted */
+    bool more;       /* a wanted event found no room */
     struct hash128 customer;
     struct arena *arena;
 };
@@ -238,6 +239,7 @@ static enum status history_block(struct history *history, uint64_t ordinal,
     uint64_t end = ordinal + count < history->before ? ordinal + count : history->before;
     uint64_t room = history->count_max - history->count;
     uint64_t first = end > ordinal && end - ordinal > room ? end - room : ordinal;
+    history->more = first > ordinal;
     TRY(row_events_open(&reader, bytes));
     for (uint64_t n = ordinal; n < end; n++) {
         TRY(row_events_next(&reader, &event));
@@ -258,7 +260,11 @@ static enum status history_block(struct history *history, uint64_t ordinal,
 static enum status history_copy_block(struct history *history, uint64_t ordinal,
                                       struct slice bytes)
 {
-    if (ordinal >= history->before || history->count == history->count_max) {
+    if (ordinal >= history->before) {
+        return STATUS_OK;
+    }
+    if (history->count == history->count_max) {
+        history->more = true;
         return STATUS_OK;
     }
     struct slice copy = arena_slice(history->arena, bytes);
@@ -283,7 +289,7 @@ static enum status history_stored(const struct customer_shard *shard,
     struct store_scan scan = {
         .start = buffer_slice(&start), .end = buffer_slice(&end), .descending = true};
     enum status status = store_cursor_open(shard->options.store, &scan, &cursor);
-    while (status == STATUS_OK && cursor->valid && history->count < history->count_max) {
+    while (status == STATUS_OK && cursor->valid && !history->more) {
         if (!key_parse_state(cursor->key, &key) || key.id.size != 16) {
             status = STATUS_CHECKSUM;
             break;
@@ -302,37 +308,106 @@ static enum status history_stored(const struct customer_shard *shard,
     return status;
 }
 
+/* The actor's stored events below this ordinal count; those from it on are in memory. */
+static uint64_t history_stored_below(const struct customer_shard *shard,
+                                     struct hash128 customer,
+                                     const struct customer_row *row)
+{
+    if (customer_has_cold(shard) ? customer_erasure_pending(shard, customer)
+                                 : row == NULL || row->event_count == 0) {
+        return 0;
+    }
+    return row != NULL && !list_empty(&row->blocks)
+               ? LIST_ENTRY(row->blocks.next, struct event_block, blocks)->ordinal
+               : UINT64_MAX;
+}
+
+static enum status history_count_block(struct slice bytes, uint64_t *count)
+{
+    struct row_events_reader reader;
+    struct row_event event;
+    enum status status;
+    TRY(row_events_open(&reader, bytes));
+    while ((status = row_events_next(&reader, &event)) == STATUS_OK) {
+        (*count)++;
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status customer_event_count(const struct customer_shard *shard,
+                                 struct hash128 customer, uint64_t *out_count)
+{
+    const struct customer_row *row = customer_find(shard, customer);
+    uint64_t count = row != NULL ? row->event_count : 0;
+    uint64_t run = count > 0 ? row->first_ordinal : UINT64_MAX;
+    uint64_t below = history_stored_below(shard, customer, row);
+    struct buffer start = {0}, end = {0};
+    struct store_cursor *cursor = NULL;
+    *out_count = count;
+    if (!customer_has_cold(shard)) {
+        return STATUS_OK;
+    }
+    for (const struct list *node = row != NULL ? row->blocks.next : NULL;
+         row != NULL && node != &row->blocks; node = node->next) {
+        const struct event_block *block = LIST_ENTRY(node, struct event_block, blocks);
+        TRY(block->ordinal < run
+                ? history_count_block(buffer_slice(&block->bytes), &count)
+                : STATUS_OK);
+    }
+    row_key_events(&start, customer, 0);
+    row_key_events(&end, customer, below < run ? below : run);
+    struct store_scan scan = {.start = buffer_slice(&start), .end = buffer_slice(&end)};
+    enum status status = store_cursor_open(shard->options.store, &scan, &cursor);
+    for (; status == STATUS_OK && cursor->valid; store_cursor_next(cursor)) {
+        status = history_count_block(cursor->value, &count);
+    }
+    status = status == STATUS_OK ? cursor->status : status;
+    store_cursor_close(cursor);
+    buffer_close(&start);
+    buffer_close(&end);
+    *out_count = count;
+    return status;
+}
+
 enum status customer_history(const struct customer_shard *shard, struct hash128 customer,
                              uint64_t before, uint32_t count, struct arena *arena,
                              struct customer_history *out_history)
 {
     const struct customer_row *row = customer_find(shard, customer);
     struct history history = {.customer = customer, .arena = arena};
-    if (row == NULL) {
-        return STATUS_NOT_FOUND;
+    uint64_t end = customer_has_cold(shard) ? shard->trimmed.ordinal_base : 0;
+    uint64_t total = 0;
+    if (row != NULL && row->event_count > 0) {
+        end = row->first_ordinal + row->event_count;
     }
+    TRY(before == 0 ? customer_event_count(shard, customer, &total) : STATUS_OK);
     history.count_max = count < CUSTOMER_HISTORY_MAX ? count : CUSTOMER_HISTORY_MAX;
-    history.before = before > 0 && before < row->event_count ? before : row->event_count;
+    if (before == 0 && total < history.count_max) {
+        history.count_max = (uint32_t)total;
+    }
+    history.before = before > 0 && before < end ? before : end;
     history.events = arena_alloc(arena, history.count_max * sizeof *history.events);
     history.recorded_ms =
         arena_alloc(arena, history.count_max * sizeof *history.recorded_ms);
     if (history.events == NULL || history.recorded_ms == NULL) {
         return STATUS_TOO_LARGE;
     }
-    out_history->before = history.before;
-    uint64_t oldest_in_memory = row->event_count;
-    for (struct list *node = row->blocks.previous; node != &row->blocks;
-         node = node->previous) {
+    out_history->before = before == 0 ? total : history.before;
+    for (const struct list *node = row != NULL ? row->blocks.previous : NULL;
+         row != NULL && node != &row->blocks && !history.more; node = node->previous) {
         const struct event_block *block = LIST_ENTRY(node, struct event_block, blocks);
-        oldest_in_memory = block->ordinal;
         TRY(history_copy_block(&history, block->ordinal, buffer_slice(&block->bytes)));
     }
-    if (oldest_in_memory > 0 && history.count < history.count_max) {
-        TRY(history_stored(shard, &history, oldest_in_memory));
+    uint64_t stored_below = history_stored_below(shard, customer, row);
+    if (stored_below > 0 && !history.more) {
+        TRY(history_stored(shard, &history, stored_below));
+    }
+    if (history.count == 0 && !history.more && (row == NULL || customer_row_empty(row))) {
+        return STATUS_NOT_FOUND;
     }
     out_history->events = history.events;
     out_history->recorded_ms = history.recorded_ms;
     out_history->event_count = history.count;
-    out_history->next_before = history.before;
+    out_history->next_before = history.more ? history.before : 0;
     return STATUS_OK;
 }

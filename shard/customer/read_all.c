@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Everybody's events and profiles, customer by customer, a page at a time. */
+#include <stdlib.h>
+
+#include "shard/base/encode.h"
+#include "shard/base/feature_level.h"
 #include "shard/customer/customer_private.h"
+#include "shard/storage/key.h"
+#include "shard/storage/store.h"
+
+/* In customer_place.before: the walk goes by key, and so meets actors that are only stored. */
+#define READ_ALL_BY_KEY (UINT64_C(1) << 63)
 
 enum {
     /* Customers looked at for one page: each may cost a search in the store. */
@@ -40,41 +49,148 @@ static const struct customer_row *customer_behind(const struct customer_shard *s
 
 /* Older events of one customer than `place`, which moves on; its before is 0 behind the
  * last. */
-static enum status events_of(const struct customer_shard *shard,
-                             const struct customer_row *row, uint32_t room,
-                             struct arena *arena, struct customer_place *place,
-                             struct customer_events *out)
+static enum status events_of(const struct customer_shard *shard, struct hash128 customer,
+                             uint32_t room, struct arena *arena,
+                             struct customer_place *place, struct customer_events *out)
 {
     struct customer_history history;
     struct customer_profile profile = {0};
-    uint64_t wanted = row->event_count < room ? row->event_count : room;
-    enum status status = customer_get(shard, row->id, arena, &profile);
+    enum status status = customer_get(shard, customer, arena, &profile);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
         return status;
     }
-    TRY(customer_history(shard, row->id, place->before, (uint32_t)wanted, arena,
-                         &history));
+    status = customer_history(shard, customer, place->before, room, arena, &history);
+    if (status == STATUS_NOT_FOUND) {
+        history = (struct customer_history){0}; /* erased meanwhile */
+    } else {
+        TRY(status);
+    }
     for (uint32_t i = 0; i < history.event_count; i++) {
         out->events[out->event_count] = history.events[i];
         out->customer_ids[out->event_count++] = profile.customer_id;
     }
-    *place = (struct customer_place){row->id, history.next_before};
+    *place = (struct customer_place){customer, history.next_before};
     return STATUS_OK;
 }
 
-enum status customer_events(const struct customer_shard *shard,
-                            const struct customer_place *from, uint32_t count,
-                            struct arena *arena, struct customer_events *out)
+/* The actors with events in (after, through], perhaps repeated. */
+struct actor_span {
+    struct hash128 after;
+    struct hash128 through;
+    bool last; /* the shard ends with it */
+    struct hash128 *ids;
+    size_t count;
+    size_t capacity;
+};
+
+static int actor_compare(const void *left, const void *right)
+{
+    const struct hash128 *a = left, *b = right;
+    if (a->high != b->high) {
+        return a->high < b->high ? -1 : 1;
+    }
+    return a->low < b->low ? -1 : a->low > b->low;
+}
+
+static void actor_span_add(struct actor_span *span, struct hash128 id)
+{
+    if (actor_compare(&id, &span->after) > 0 && actor_compare(&id, &span->through) <= 0 &&
+        (span->count == 0 || actor_compare(&id, &span->ids[span->count - 1]) != 0)) {
+        memory_reserve((void **)&span->ids, &span->capacity, span->count + 1, sizeof id);
+        span->ids[span->count++] = id;
+    }
+}
+
+/* Ends the span between two hashes, once it is long enough. */
+static enum status actor_span_scan(const struct customer_shard *shard,
+                                   struct actor_span *span)
+{
+    struct buffer start = {0}, end = {0};
+    struct store_cursor *cursor = NULL;
+    struct key_state key;
+    uint64_t hash = 0;
+    customer_key_bounds(shard, &start, &end);
+    if (span->after.high >= shard->options.range.first) {
+        buffer_clear(&start);
+        row_key_events(&start, span->after, UINT64_MAX);
+    }
+    struct store_scan scan = {.start = buffer_slice(&start), .end = buffer_slice(&end)};
+    enum status status = store_cursor_open(shard->options.store, &scan, &cursor);
+    for (size_t rows = 0; status == STATUS_OK && cursor->valid && span->last; rows++) {
+        if (!key_parse_state(cursor->key, &key)) {
+            status = STATUS_CHECKSUM;
+        } else if (key.hash != hash &&
+                   (rows >= READ_ALL_ROWS_MAX || span->count >= READ_ALL_CUSTOMERS_MAX)) {
+            span->through.high = hash;
+            span->last = false;
+        } else {
+            hash = key.hash;
+            if (key.kind == ROW_EVENTS && key.id.size == 16) {
+                actor_span_add(span, (struct hash128){hash, load_be64(key.id.data)});
+            }
+            store_cursor_next(cursor);
+        }
+    }
+    status = status == STATUS_OK ? cursor->status : status;
+    store_cursor_close(cursor);
+    buffer_close(&start);
+    buffer_close(&end);
+    return status;
+}
+
+/* Stored actors and those whose blocks are still in memory, in the order of their keys. */
+static enum status actor_span_fill(const struct customer_shard *shard,
+                                   struct actor_span *span)
+{
+    TRY(actor_span_scan(shard, span));
+    for (struct list *node = shard->dirty.next; node != &shard->dirty;
+         node = node->next) {
+        actor_span_add(span, LIST_ENTRY(node, struct customer_row, dirty)->id);
+    }
+    for (struct list *node = shard->flying.next; node != &shard->flying;
+         node = node->next) {
+        actor_span_add(span, LIST_ENTRY(node, struct event_block, flying)->row->id);
+    }
+    if (span->count > 0) {
+        qsort(span->ids, span->count, sizeof *span->ids, actor_compare);
+    }
+    return STATUS_OK;
+}
+
+static enum status events_by_key(const struct customer_shard *shard, uint32_t room,
+                                 struct arena *arena, struct customer_events *out)
+{
+    struct customer_place *place = &out->next;
+    struct actor_span span = {
+        .after = place->customer, .through = {UINT64_MAX, UINT64_MAX}, .last = true};
+    size_t next = 0;
+    if (place->before > 0) {
+        TRY(events_of(shard, place->customer, room, arena, place, out));
+    }
+    if (place->before > 0 || out->event_count == room) {
+        return STATUS_OK;
+    }
+    enum status status = actor_span_fill(shard, &span);
+    for (; status == STATUS_OK && next < span.count && out->event_count < room; next++) {
+        if (actor_compare(&span.ids[next], &place->customer) != 0) {
+            status = events_of(shard, span.ids[next], room - out->event_count, arena,
+                               place, out);
+        }
+    }
+    if (next == span.count && place->before == 0) {
+        place->customer = span.through;
+        out->complete = span.last;
+    }
+    free(span.ids);
+    return status;
+}
+
+/* Level 1, where all actors are in memory and another version may serve the next page. */
+static enum status events_by_rank(const struct customer_shard *shard, uint32_t room,
+                                  struct arena *arena, struct customer_events *out)
 {
     const struct customer_row *row =
-        from->before > 0 ? customer_find(shard, from->customer) : NULL;
-    uint32_t room = count < CUSTOMER_HISTORY_MAX ? count : CUSTOMER_HISTORY_MAX;
-    *out = (struct customer_events){.next = *from};
-    out->events = arena_alloc(arena, room * sizeof *out->events);
-    out->customer_ids = arena_alloc(arena, room * sizeof *out->customer_ids);
-    if (out->events == NULL || out->customer_ids == NULL) {
-        return STATUS_TOO_LARGE;
-    }
+        out->next.before > 0 ? customer_find(shard, out->next.customer) : NULL;
     for (unsigned seen = 0; seen < READ_ALL_CUSTOMERS_MAX && out->event_count < room;
          seen++) {
         if (row == NULL || out->next.before == 0) {
@@ -86,12 +202,38 @@ enum status customer_events(const struct customer_shard *shard,
             return STATUS_OK;
         }
         if (row->event_count > 0) {
-            TRY(events_of(shard, row, room - out->event_count, arena, &out->next, out));
+            TRY(events_of(shard, row->id, room - out->event_count, arena, &out->next,
+                          out));
         } else {
             out->next = (struct customer_place){row->id, 0};
         }
     }
     return STATUS_OK;
+}
+
+enum status customer_events(const struct customer_shard *shard,
+                            const struct customer_place *from, uint32_t count,
+                            struct arena *arena, struct customer_events *out)
+{
+    uint32_t room = count < CUSTOMER_HISTORY_MAX ? count : CUSTOMER_HISTORY_MAX;
+    bool begins =
+        from->customer.high == 0 && from->customer.low == 0 && from->before == 0;
+    *out = (struct customer_events){.next = *from};
+    out->events = arena_alloc(arena, room * sizeof *out->events);
+    out->customer_ids = arena_alloc(arena, room * sizeof *out->customer_ids);
+    if (out->events == NULL || out->customer_ids == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    if (begins ? shard->feature_level < FEATURE_LEVEL_2
+               : (from->before & READ_ALL_BY_KEY) == 0) {
+        return customer_has_cold(shard) && !begins
+                   ? STATUS_BAD_TOKEN
+                   : events_by_rank(shard, room, arena, out);
+    }
+    out->next.before &= ~READ_ALL_BY_KEY;
+    enum status status = events_by_key(shard, room, arena, out);
+    out->next.before |= READ_ALL_BY_KEY;
+    return status;
 }
 
 enum status customer_profiles(const struct customer_shard *shard, struct hash128 after,

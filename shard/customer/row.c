@@ -299,20 +299,38 @@ enum status row_events_next(struct row_events_reader *events, struct row_event *
 
 void row_shard_encode(struct buffer *value, const struct row_shard *row)
 {
-    encode_u8(value, ROW_VERSION);
+    const struct row_trimmed *trimmed = &row->trimmed;
+    encode_u8(value, trimmed->ids_before_ms != 0 ? ROW_VERSION_TRIMMED : ROW_VERSION);
     encode_zigzag(value, row->log_ms);
     encode_zigzag(value, row->event_floor_ms);
     encode_zigzag(value, row->request_floor_ms);
+    if (trimmed->ids_before_ms != 0) {
+        encode_zigzag(value, trimmed->evidence_before_ms);
+        encode_zigzag(value, trimmed->ids_before_ms);
+        encode_zigzag(value, trimmed->purge_before_ms);
+        encode_varint(value, trimmed->ordinal_base);
+    }
 }
 
 enum status row_shard_decode(struct slice value, struct row_shard *out_row)
 {
     struct reader reader;
-    struct row_shard row;
-    TRY(value_open(&reader, value));
+    struct row_shard row = {0};
+    enum status status = value_open(&reader, value);
+    bool trimmed = status == STATUS_VERSION && value.data[0] == ROW_VERSION_TRIMMED;
+    TRY(trimmed ? STATUS_OK : status);
     row.log_ms = read_zigzag(&reader);
     row.event_floor_ms = read_zigzag(&reader);
     row.request_floor_ms = read_zigzag(&reader);
+    if (trimmed) {
+        row.trimmed.evidence_before_ms = read_zigzag(&reader);
+        row.trimmed.ids_before_ms = read_zigzag(&reader);
+        row.trimmed.purge_before_ms = read_zigzag(&reader);
+        row.trimmed.ordinal_base = read_varint(&reader);
+        if (row.trimmed.ids_before_ms <= 0) {
+            return STATUS_CHECKSUM;
+        }
+    }
     TRY(reader_finish(&reader));
     *out_row = row;
     return STATUS_OK;

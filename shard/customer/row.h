@@ -5,7 +5,8 @@
  *
  *     ROW_PROFILE  customer's hash, id = be64(low)                the profile
  *     ROW_EVENTS   customer's hash, id = be64(low) be64(ordinal)  a block of events; the
- *                  ordinal counts the customer's events, and is that of its first
+ *                  ordinal counts the customer's events, and is that of its first. It
+ *                  jumps where the actor left memory and came back (trim.c)
  *     ROW_REQUEST  anchor, id = be64(high) be64(low)              a remembered outcome
  *     ROW_LANE     first hash of the range, id = import id        an import's last line
  *     ROW_SHARD    first hash of the range, no id                 log time and floors
@@ -34,12 +35,23 @@ enum {
     ROW_VERSION = 1,
     ROW_VERSION_ERASURE = 2, /* of a remembered request that was an erasure, alone */
     ROW_VERSION_PLACES = 2,  /* of a block of events that names a location, alone */
+    ROW_VERSION_TRIMMED = 2, /* of the row of a shard that was trimmed */
+};
+
+/* What CUSTOMER_TRIM has done so far; all zero before the first. */
+struct row_trimmed {
+    int64_t evidence_before_ms;
+    int64_t ids_before_ms;
+    int64_t purge_before_ms;
+    uint64_t
+        ordinal_base; /* of an actor's first event; above all that have left memory */
 };
 
 struct row_shard {
     int64_t log_ms;
     int64_t event_floor_ms;
     int64_t request_floor_ms;
+    struct row_trimmed trimmed;
 };
 
 struct row_request {

@@ -29,6 +29,8 @@ struct customer_shard *customer_new(const struct customer_options *options,
     list_init(&shard->touched);
     list_init(&shard->dirty);
     list_init(&shard->erased);
+    list_init(&shard->erasing);
+    list_init(&shard->recent);
     import_lanes_init(&shard->lanes);
     list_init(&shard->dirty_requests);
     list_init(&shard->flying);
@@ -50,6 +52,7 @@ void customer_free(struct customer_shard *shard)
 /* Event ids and requests come in key order and must be remembered in log order. */
 struct load {
     struct customer_shard *shard;
+    struct customer_row *run; /* whose events were read last; NULL: nobody's */
     struct load_id {
         struct hash128 id;
         int64_t log_ms;
@@ -78,26 +81,59 @@ static enum status load_profile(struct load *load, struct hash128 customer,
         row->personalization_withdrawn = profile.personalization_withdrawn;
         row->evidence_withdrawn = profile.evidence_withdrawn;
         load->shard->profiles++;
+        load->shard->profile_bytes += value.size;
     }
     arena_close(&arena);
     return status;
+}
+
+/* A run that ended before the horizon had left memory. */
+static void load_end_run(struct load *load)
+{
+    struct customer_shard *shard = load->shard;
+    struct customer_row *row = load->run;
+    load->run = NULL;
+    if (row != NULL && row->last_ms < shard->trimmed.evidence_before_ms) {
+        customer_run_clear(shard, row);
+        left_out_tell(shard, row); /* frees it: nothing was told yet */
+        if (customer_row_empty(row)) {
+            customer_row_drop(shard, row);
+        }
+    }
+}
+
+/* CHECKSUM when a block of the customer is missing. */
+static enum status load_join_run(struct load *load, struct hash128 customer,
+                                 uint64_t ordinal)
+{
+    struct customer_row *row = load->run;
+    if (row != NULL && row->id.high == customer.high && row->id.low == customer.low &&
+        ordinal == row->first_ordinal + row->event_count) {
+        return STATUS_OK;
+    }
+    load_end_run(load);
+    row = customer_find_or_add(load->shard, customer);
+    if (row->event_count > 0 || ordinal > load->shard->trimmed.ordinal_base) {
+        return STATUS_CHECKSUM;
+    }
+    row->first_ordinal = ordinal;
+    load->run = row;
+    return STATUS_OK;
 }
 
 static enum status load_events(struct load *load, struct hash128 customer,
                                uint64_t ordinal, struct slice value)
 {
     struct customer_shard *shard = load->shard;
-    struct customer_row *row = customer_find_or_add(shard, customer);
     struct row_events_reader reader;
     struct row_event event;
     enum status status;
-    if (ordinal != row->event_count) {
-        return STATUS_CHECKSUM; /* a block of this customer is missing */
-    }
+    TRY(load_join_run(load, customer, ordinal));
+    struct customer_row *row = load->run;
     TRY(row_events_open(&reader, value));
     row->stored = true;
     while ((status = row_events_next(&reader, &event)) == STATUS_OK) {
-        uint64_t place = row->event_count++;
+        uint64_t place = customer_run_extend(shard, row, event.log_ms);
         shard->events++;
         if (event.event.sku_hash != 0) {
             customer_name_sku(shard, event.event.sku_hash, event.event.sku_id);
@@ -107,7 +143,7 @@ static enum status load_events(struct load *load, struct hash128 customer,
         }
         if (event.event.line != 0 && event.event.event_id.size > 0) {
             customer_imported_add(shard, row, event.event.event_id);
-        } else if (event.event.line == 0) {
+        } else if (event.event.line == 0 && event.log_ms >= customer_ids_from_ms(shard)) {
             memory_reserve((void **)&load->ids, &load->id_capacity, load->id_count + 1,
                            sizeof *load->ids);
             load->ids[load->id_count++] =
@@ -138,7 +174,23 @@ static enum status load_shard_row(struct load *load, struct slice value)
     load->shard->log_ms = row.log_ms;
     load->shard->event_floor_ms = row.event_floor_ms;
     load->shard->request_floor_ms = row.request_floor_ms;
+    load->shard->trimmed = row.trimmed;
     return STATUS_OK;
+}
+
+/* It says which of the other rows belong in memory. */
+static enum status load_shard_row_first(struct load *load)
+{
+    const struct customer_options *options = &load->shard->options;
+    struct buffer key = {0}, value = {0};
+    row_key_shard(&key, options->range.first);
+    enum status status = store_get(options->store, NULL, buffer_slice(&key), &value);
+    if (status == STATUS_OK) {
+        status = load_shard_row(load, buffer_slice(&value));
+    }
+    buffer_close(&key);
+    buffer_close(&value);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 static enum status load_lane(struct load *load, struct slice id, struct slice value)
@@ -181,17 +233,24 @@ static enum status load_row(struct load *load, struct slice key, struct slice va
     }
 }
 
-static enum status load_rows(struct load *load)
+void customer_key_bounds(const struct customer_shard *shard, struct buffer *start,
+                         struct buffer *end)
 {
-    const struct customer_options *options = &load->shard->options;
+    const struct customer_options *options = &shard->options;
     struct key_range range = {
         .start = options->range.first,
         .end = options->range.last == UINT64_MAX ? 0 : options->range.last + 1};
+    key_bounds_range(KEY_TABLE_CUSTOMER, range, start, end);
+}
+
+static enum status load_rows(struct load *load)
+{
+    const struct customer_options *options = &load->shard->options;
     struct buffer start, end;
     struct store_cursor *cursor = NULL;
     buffer_init(&start);
     buffer_init(&end);
-    key_bounds_range(KEY_TABLE_CUSTOMER, range, &start, &end);
+    customer_key_bounds(load->shard, &start, &end);
     struct store_scan scan = {
         .start = buffer_slice(&start), .end = buffer_slice(&end), .uncached = true};
     enum status status = store_cursor_open(options->store, &scan, &cursor);
@@ -222,6 +281,25 @@ static int request_compare(const void *left, const void *right)
     return a->row.log_ms < b->row.log_ms ? -1 : a->row.log_ms > b->row.log_ms;
 }
 
+static int recent_compare(const void *left, const void *right)
+{
+    const struct customer_row *const *a = left, *const *b = right;
+    return (*a)->last_ms < (*b)->last_ms ? -1 : (*a)->last_ms > (*b)->last_ms;
+}
+
+static void load_order_runs(struct customer_shard *shard)
+{
+    struct customer_row **rows = memory_alloc(shard->actors * sizeof(void *));
+    for (size_t i = 0; i < shard->actors; i++) {
+        rows[i] = LIST_ENTRY(list_pop(&shard->recent), struct customer_row, recent);
+    }
+    qsort(rows, shard->actors, sizeof(void *), recent_compare);
+    for (size_t i = 0; i < shard->actors; i++) {
+        list_append(&shard->recent, &rows[i]->recent);
+    }
+    free(rows);
+}
+
 static void load_remember(struct load *load)
 {
     struct customer_shard *shard = load->shard;
@@ -230,8 +308,7 @@ static void load_remember(struct load *load)
     }
     for (size_t i = 0; i < load->id_count; i++) {
         const struct load_id *entry = &load->ids[i];
-        if (entry->log_ms >= shard->log_ms - CUSTOMER_EVENT_ID_KEEP_MS &&
-            !event_ids_has(&shard->ids, entry->id)) {
+        if (!event_ids_has(&shard->ids, entry->id)) {
             customer_remember_event(shard, entry->row, entry->id, entry->log_ms);
         }
     }
@@ -250,8 +327,11 @@ enum status customer_load(struct customer_shard *shard)
 {
     struct load load = {.shard = shard};
     ASSERT(shard->customers.count == 0);
+    TRY(load_shard_row_first(&load));
     enum status status = load_rows(&load);
     if (status == STATUS_OK) {
+        load_end_run(&load);
+        load_order_runs(shard);
         load_remember(&load);
         /* The order of this walk does not matter: the sink's content is a set. */
         for (struct map_node *node = map_next(&shard->customers, NULL); node != NULL;
@@ -358,7 +438,11 @@ uint64_t customer_digest(const struct customer_shard *shard)
     uint64_t digest = event_ids_digest(&shard->ids);
     for (struct map_node *node = map_next(&shard->customers, NULL); node != NULL;
          node = map_next(&shard->customers, node)) {
-        digest += digest_customer(CONTAINER_OF(node, struct customer_row, node));
+        const struct customer_row *row = CONTAINER_OF(node, struct customer_row, node);
+        digest += customer_row_empty(row) ? 0 : digest_customer(row);
+    }
+    if (shard->trimmed.ids_before_ms != 0) {
+        digest += hash64(slice_of(&shard->trimmed, sizeof shard->trimmed), 0);
     }
     digest += import_lanes_digest(&shard->lanes);
     for (struct map_node *node = map_next(&shard->requests, NULL); node != NULL;

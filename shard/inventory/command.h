@@ -435,6 +435,11 @@ struct inventory_tick {
     const struct inventory_hold_id *holds;
     uint32_t hold_count;
     int64_t floor_ms; /* 0, or forget request ids up to here if the rules allow it */
+    /* Level 2. So many of the oldest ended holds leave memory early, and the ledger below this
+     * log index is deleted. */
+    uint32_t forget_ended;
+    uint32_t forget_expired;
+    uint64_t ledger_floor;
 };
 
 /* A stream of a warehouse system, as all its commands name it. */

@@ -281,7 +281,6 @@ void hold_change(struct inventory *inventory, enum inventory_command_kind kind,
 void hold_expire_sku(struct inventory *inventory, struct sku_row *sku);
 void hold_expire_due(struct inventory *inventory, uint32_t count_max);
 void hold_expire_named(struct inventory *inventory, struct inventory_hold_id id);
-void hold_forget_old(struct inventory *inventory);
 
 /* hold_create.c */
 struct hold_plan;

@@ -32,7 +32,8 @@ enum {
     /* Log time that a request id is remembered for at the least, and aimed at. */
     INVENTORY_REQUEST_KEEP_LEAST_MS = 10 * 60 * 1000,
     INVENTORY_REQUEST_KEEP_AIM_MS = 24 * 60 * 60 * 1000,
-    /* An ended hold stays readable for this long, if fewer than that many ended since. */
+    /* An ended hold stays readable for this long, if fewer than that many ended since. From
+     * level 2 on that count does not apply to expired holds. */
     INVENTORY_ENDED_KEEP_MS = 24 * 60 * 60 * 1000,
     INVENTORY_ENDED_KEEP_MAX = 200000,
     /* Due holds that an entry expires beside those on the SKUs it touches. */

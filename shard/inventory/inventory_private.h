@@ -22,6 +22,7 @@
 #include "shard/inventory/ledger_index.h"
 #include "shard/inventory/level_history.h"
 #include "shard/inventory/order.h"
+#include "shard/inventory/retention.h"
 #include "shard/inventory/sku_index.h"
 #include "shard/inventory/source_lane.h"
 #include "shard/inventory/table.h"
@@ -46,6 +47,7 @@ enum row_kind {
     ROW_ALIAS = 70,      /* the identifier; id = it */
     ROW_PRODUCT = 71,    /* the product; id = product_id */
     ROW_SOURCE = 80,     /* the shard; id = source id, 16 bytes: its lane */
+    ROW_LEDGER_FLOOR = 90, /* the shard; no id: retention.h */
 };
 
 enum {
@@ -247,7 +249,8 @@ struct inventory {
     uint32_t mail_count;
     bool leads;
     struct list ended;
-    uint64_t ended_count;
+    uint64_t ended_count; /* with retention.expired */
+    struct retention retention;
     struct import_lanes lanes;
     struct source_lanes sources;
     struct map requests;
@@ -522,6 +525,18 @@ MUST_USE enum status token_decode(const struct inventory *inventory, struct slic
                                   struct page_token *out_token);
 
 /* --- feed.c ------------------------------------------------------------------------------------- */
+struct feed_block {
+    bool found;
+    uint64_t index;
+    int64_t log_ms;
+};
+/* The first block at or behind an index. */
+enum status feed_first(const struct inventory *inventory, uint64_t index,
+                       struct feed_block *out);
+/* RESUME_POINT_COMPACTED, with the oldest place, if the query begins in the deleted ledger. */
+enum status feed_check_floor(const struct inventory *inventory,
+                             const struct inventory_query *query,
+                             struct inventory_answer *out);
 /* The oldest place that is not older than the cutoff; `low` is. */
 enum status feed_oldest(const struct inventory *inventory, uint64_t low,
                         int64_t cutoff_ms, struct ledger_position *out);

@@ -24,11 +24,16 @@ enum ledger_term_kind {
 
 uint64_t ledger_term(const struct inventory *inventory, enum ledger_term_kind kind,
                      struct slice text);
-uint64_t ledger_term_of_order(const struct inventory *inventory, struct inventory_hold_id id);
+uint64_t ledger_term_of_order(const struct inventory *inventory,
+                              struct inventory_hold_id id);
 struct key_order ledger_index_key(const struct inventory *inventory, uint64_t term,
                                   uint64_t index);
 /* The entry being applied mentions the term. */
 void ledger_index_add(struct inventory *inventory, uint64_t term);
+
+/* With each flush: deletes some of the stored rows that point into the deleted ledger. */
+struct store_batch;
+void ledger_index_sweep(struct inventory *inventory, struct store_batch *batch);
 
 struct ledger_search {
     uint64_t term;

@@ -21,6 +21,7 @@ struct customer_draft {
     PB(CustomerErase) erase;
     PB(RequestSeal) request_seal;
     PB(Tick) tick;
+    PB(CustomerTrim) trim;
 };
 
 static PB(Hash128) * encode_hash(PB(Hash128) * out, struct hash128 in)
@@ -155,6 +156,14 @@ static enum status encode_payload(struct customer_draft *draft,
         souk__internal__v1__customer_erase__init(&draft->erase);
         draft->erase.customer = encode_hash(&draft->customer, in->erase.customer);
         draft->command.erase = &draft->erase;
+        return STATUS_OK;
+    case CUSTOMER_TRIM:
+        souk__internal__v1__customer_trim__init(&draft->trim);
+        draft->trim.evidence_before_ms = in->trim.evidence_before_ms;
+        draft->trim.ids_before_ms = in->trim.ids_before_ms;
+        draft->trim.requests_before_ms = in->trim.requests_before_ms;
+        draft->trim.purge_before_ms = in->trim.purge_before_ms;
+        draft->command.trim = &draft->trim;
         return STATUS_OK;
     default:
         return STATUS_VERSION;
@@ -310,6 +319,13 @@ enum status command_decode_customer(struct slice bytes, struct arena *arena,
         return STATUS_OK;
     case CUSTOMER_ERASE:
         out_command->erase.customer = decode_hash(in->erase->customer);
+        return STATUS_OK;
+    case CUSTOMER_TRIM:
+        out_command->trim =
+            (struct customer_trim){.evidence_before_ms = in->trim->evidence_before_ms,
+                                   .ids_before_ms = in->trim->ids_before_ms,
+                                   .requests_before_ms = in->trim->requests_before_ms,
+                                   .purge_before_ms = in->trim->purge_before_ms};
         return STATUS_OK;
     default:
         return STATUS_VERSION;

@@ -194,7 +194,8 @@ static enum status decode_stock_adjust(const PB(StockAdjust) * in, struct arena 
     out->reference = command_slice(in->reference);
     out->etag = in->etag;
     out->occurred_ms = in->occurred_ms;
-    out->trace = (struct inventory_trace){command_slice(in->lot), command_slice(in->serials)};
+    out->trace =
+        (struct inventory_trace){command_slice(in->lot), command_slice(in->serials)};
     return STATUS_OK;
 }
 
@@ -474,6 +475,9 @@ static enum status decode_tick(const PB(Tick) * in, struct arena *arena,
     out->holds = holds;
     out->hold_count = (uint32_t)in->n_holds;
     out->floor_ms = in->floor_ms;
+    out->forget_ended = in->forget_ended;
+    out->forget_expired = in->forget_expired;
+    out->ledger_floor = in->ledger_floor;
     return STATUS_OK;
 }
 

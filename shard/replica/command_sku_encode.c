@@ -581,6 +581,9 @@ static enum status encode_tick(struct sku_draft *draft, const struct inventory_t
         out->holds[i] = &holds[i];
     }
     out->floor_ms = in->floor_ms;
+    out->forget_ended = in->forget_ended;
+    out->forget_expired = in->forget_expired;
+    out->ledger_floor = in->ledger_floor;
     return STATUS_OK;
 }
 

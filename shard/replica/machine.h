@@ -47,9 +47,11 @@ struct machine_ops {
      * between the commands of an entry, so where they cost much an entry has few. */
     size_t entry_bytes_max;
 
-    /* Before append. OK, OVERLOADED, DISK_FULL, VERSION. */
+    /* Before append. OK, OVERLOADED, DISK_FULL, MEMORY_FULL, REQUEST_MEMORY_FULL, VERSION. */
     enum status (*admit)(const struct machine *machine, const struct command_peek *peek,
                          bool disk_full);
+    /* The limits for `admit` and for its TICKs from now on; NULL where none apply. */
+    void (*allow)(struct machine *machine, const struct shard_allowance *allowance);
     /* When something is due by itself (Unix ms), INT64_MAX if never. */
     int64_t (*next_due)(const struct machine *machine);
     bool (*tick_wanted)(const struct machine *machine, int64_t bounded_ms);

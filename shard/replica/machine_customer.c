@@ -21,6 +21,9 @@ struct machine_customer {
     struct histories *histories;
     uint64_t buckets; /* virtual buckets that the range holds */
     uint64_t index;   /* of the newest entry begun, or loaded */
+    struct shard_allowance allowance;
+    uint64_t trimmed_from_bytes; /* of evidence, when the last trim was planned */
+    bool capped;                 /* level 1 */
     /* Scratch of what histories are told. */
     struct histories_action *actions;
     size_t action_capacity;
@@ -37,6 +40,11 @@ enum {
     /* Some ten events. Each makes its session anew in the evidence, which costs some 10 us,
      * where a stock command costs one. */
     ENTRY_BYTES_MAX = 512,
+    /* What the indexes take per thing, with the allocator's share and room to grow. */
+    INDEX_SESSION_BYTES = 80,
+    INDEX_POSTING_BYTES = 16,
+    INDEX_HISTORY_BYTES = 256,
+    INDEX_HISTORY_POSTING_BYTES = 48,
     KINDS_PURCHASES = 1 << CUSTOMER_EVENT_PURCHASE,
     KINDS_INTENTS =
         KINDS_PURCHASES | 1 << CUSTOMER_EVENT_CART_ADD | 1 << CUSTOMER_EVENT_WISHLIST,
@@ -151,6 +159,7 @@ static void customer_machine_begin(struct machine *machine,
                                    const struct apply_position *position)
 {
     customer_of(machine)->index = position->index;
+    customer_of(machine)->capped = position->feature_level < FEATURE_LEVEL_2;
     customer_set_feature_level(customer_of(machine)->shard, position->feature_level);
     customer_entry_begin(customer_of(machine)->shard, position->index, position->log_ms);
 }
@@ -212,6 +221,70 @@ static void customer_machine_end(struct machine *machine)
     customer_entry_end(customer_of(machine)->shard);
 }
 
+/* What of the indexes leaves with their actors. */
+static uint64_t customer_machine_index_bytes(const struct machine_customer *customer)
+{
+    const struct evidence_counters sessions = evidence_counters(customer->evidence);
+    const struct histories_counters histories = histories_counters(customer->histories);
+    return (sessions.sessions + sessions.waiting) * INDEX_SESSION_BYTES +
+           sessions.postings * INDEX_POSTING_BYTES +
+           histories.customers * INDEX_HISTORY_BYTES +
+           histories.postings * INDEX_HISTORY_POSTING_BYTES;
+}
+
+static uint64_t customer_machine_evidence_bytes(const struct machine_customer *customer)
+{
+    return customer_usage(customer->shard).evidence_bytes +
+           customer_machine_index_bytes(customer);
+}
+
+static void customer_machine_allow(struct machine *machine,
+                                   const struct shard_allowance *allowance)
+{
+    customer_of(machine)->allowance = *allowance;
+}
+
+static bool customer_machine_plan(const struct machine_customer *customer,
+                                  int64_t bounded_ms, struct customer_trim *out_trim)
+{
+    const struct customer_allowance allowance = {
+        .evidence_bytes = customer->allowance.evidence_bytes,
+        .index_bytes = customer_machine_index_bytes(customer),
+        .request_bytes = customer->allowance.request_bytes,
+        .retention_ms = customer->allowance.event_retention_ms};
+    return customer_trim_plan(customer->shard, &allowance, bounded_ms, out_trim);
+}
+
+static bool customer_machine_over(const struct machine_customer *customer)
+{
+    return !customer->capped && customer_usage(customer->shard).actors > 0 &&
+           customer_machine_evidence_bytes(customer) > customer->allowance.evidence_bytes;
+}
+
+/* Events wait only while they come faster than trims make room. */
+static enum status customer_machine_room(const struct machine_customer *customer,
+                                         const struct command_peek *peek)
+{
+    const struct shard_allowance *allowance = &customer->allowance;
+    if (allowance->full &&
+        (peek->kind == CUSTOMER_RECORD || peek->kind == CUSTOMER_UPSERT)) {
+        return STATUS_MEMORY_FULL;
+    }
+    if (peek->kind == CUSTOMER_RECORD && customer_machine_over(customer)) {
+        uint64_t used = customer_machine_evidence_bytes(customer);
+        return used - used / 8 > allowance->evidence_bytes &&
+                       used > customer->trimmed_from_bytes
+                   ? STATUS_OVERLOADED
+                   : STATUS_OK;
+    }
+    return !customer->capped && peek->has_request &&
+                   customer_usage(customer->shard).request_bytes >=
+                       allowance->request_bytes &&
+                   !customer_request_known(customer->shard, peek->request_id)
+               ? STATUS_REQUEST_MEMORY_FULL
+               : STATUS_OK;
+}
+
 static enum status customer_machine_admit(const struct machine *machine,
                                           const struct command_peek *peek, bool disk_full)
 {
@@ -223,21 +296,26 @@ static enum status customer_machine_admit(const struct machine *machine,
     }
     uint32_t events =
         peek->kind == CUSTOMER_RECORD ? command_peek_events(peek->payload) : 0;
+    TRY(customer_machine_room(customer_of_const(machine), peek));
     return customer_room(customer_of_const(machine)->shard, events);
 }
 
 static int64_t customer_machine_next_due(const struct machine *machine)
 {
-    (void)machine;
-    return INT64_MAX; /* nothing here expires by itself */
+    const struct machine_customer *customer = customer_of_const(machine);
+    return customer_machine_over(customer) ? customer_log_ms(customer->shard) + 1
+                                           : INT64_MAX;
 }
 
 static bool customer_machine_tick_wanted(const struct machine *machine,
                                          int64_t bounded_ms)
 {
-    (void)machine;
-    (void)bounded_ms;
-    return false;
+    const struct machine_customer *customer = customer_of_const(machine);
+    struct customer_trim trim;
+    /* While a cap refuses every write, nothing else would let log time pass. */
+    return customer_machine_plan(customer, bounded_ms, &trim) ||
+           (customer_usage(customer->shard).caps_percent >= 99 &&
+            bounded_ms >= customer_log_ms(customer->shard) + MILLISECONDS);
 }
 
 static enum machine_due customer_machine_query_due(struct machine *machine,
@@ -257,9 +335,12 @@ static enum status customer_machine_tick_make(struct machine *machine, int64_t b
                                               struct arena *scratch,
                                               struct slice *out_command)
 {
-    (void)machine;
-    (void)bounded_ms;
+    struct machine_customer *customer = customer_of(machine);
     struct customer_command command = {.kind = CUSTOMER_TICK};
+    if (customer_machine_plan(customer, bounded_ms, &command.trim)) {
+        command.kind = CUSTOMER_TRIM;
+        customer->trimmed_from_bytes = customer_machine_evidence_bytes(customer);
+    }
     return command_encode_customer(&command, scratch, out_command);
 }
 
@@ -358,6 +439,10 @@ static void customer_machine_read(const struct machine *machine,
     case REPLICA_QUERY_PROFILE:
         out->status =
             customer_get(customer->shard, about->customer, arena, &out->profile);
+        if (out->status == STATUS_OK) {
+            out->status = customer_event_count(customer->shard, about->customer,
+                                               &out->profile.event_count);
+        }
         break;
     case REPLICA_QUERY_CONTEXT:
         out->status = customer_machine_context(customer, about, bounded_ms, arena, out);
@@ -457,6 +542,23 @@ static void customer_machine_counters(const struct machine *machine,
     out_status->evidence_bytes = out_status->evidence.memory_bytes +
                                  histories_counters(customer->histories).memory_bytes;
     out_status->customer.memory_bytes += out_status->evidence_bytes;
+    const struct customer_usage usage = customer_usage(customer->shard);
+    uint64_t index_bytes = customer_machine_index_bytes(customer);
+    uint64_t
+        lasting_bytes = /* of items, the walk cache, and blocks that wait for reuse */
+        out_status->evidence_bytes > index_bytes
+            ? out_status->evidence_bytes - index_bytes
+            : 0;
+    out_status->usage =
+        (struct shard_usage){.fixed_bytes = usage.fixed_bytes + lasting_bytes,
+                             .evidence_bytes = usage.evidence_bytes + index_bytes,
+                             .request_bytes = usage.request_bytes,
+                             .evidence_from_ms = usage.evidence_from_ms,
+                             .event_ids_from_ms = usage.ids_from_ms,
+                             .requests_from_ms = usage.requests_from_ms,
+                             .imports = usage.imports,
+                             .imports_refused = usage.imports_refused,
+                             .level_1_caps_percent = usage.caps_percent};
 }
 
 static const struct machine_ops customer_ops = {
@@ -467,6 +569,7 @@ static const struct machine_ops customer_ops = {
     .entry_end = customer_machine_end,
     .entry_bytes_max = ENTRY_BYTES_MAX,
     .admit = customer_machine_admit,
+    .allow = customer_machine_allow,
     .next_due = customer_machine_next_due,
     .tick_wanted = customer_machine_tick_wanted,
     .query_due = customer_machine_query_due,
@@ -496,6 +599,10 @@ struct machine *machine_customer_new(const struct replica_options *options)
     struct machine_customer *customer = memory_zalloc(sizeof *customer);
     uint32_t bucket_count = (uint32_t)options->settings->virtual_buckets;
     customer->machine.ops = &customer_ops;
+    customer->capped = true;
+    customer->allowance =
+        allowances_least(&(const struct allowances){0}, 0,
+                         (uint64_t)options->settings->request_id_memory_max_bytes);
     customer->evidence = evidence_new(&(const struct evidence_options){
         .bucket_count = bucket_count,
         .bucket_sessions_max = (uint32_t)options->settings->bucket_sessions_max,

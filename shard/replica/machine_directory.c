@@ -5,10 +5,12 @@
 #include "shard/base/feature_level.h"
 #include "shard/base/memory.h"
 #include "shard/placement/directory.h"
+#include "shard/replica/cluster_limits.h"
 #include "shard/replica/machine.h"
 
 enum {
     DIRECTORY_ROW_KIND = 1, /* of table 'd', under the hash 0 */
+    DIRECTORY_ROW_LIMITS = 30,
 };
 
 struct machine_directory {
@@ -17,6 +19,8 @@ struct machine_directory {
     struct directory directory;
     uint32_t feature_level; /* at the entry being applied */
     bool dirty;
+    struct cluster_limits limits;
+    bool limits_dirty;
 };
 
 static struct machine_directory *directory_of(struct machine *machine)
@@ -35,6 +39,69 @@ void replica_membership_key(struct buffer *key)
                                               .kind = DIRECTORY_ROW_KIND});
 }
 
+static void directory_limits_key(struct buffer *key)
+{
+    key_append_state(key, &(struct key_state){.table = KEY_TABLE_DIRECTORY,
+                                              .kind = DIRECTORY_ROW_LIMITS});
+}
+
+static enum status directory_limits_load(struct machine_directory *directory)
+{
+    struct buffer key = {0}, value = {0};
+    directory_limits_key(&key);
+    enum status status = store_get(directory->store, NULL, buffer_slice(&key), &value);
+    if (status == STATUS_OK) {
+        status = cluster_limits_decode(buffer_slice(&value), &directory->limits);
+    }
+    buffer_close(&key);
+    buffer_close(&value);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static void directory_limits_collect(struct machine_directory *directory,
+                                     struct store_batch *batch)
+{
+    struct buffer key = {0}, value = {0};
+    if (!directory->limits_dirty) {
+        return;
+    }
+    directory->limits_dirty = false;
+    directory_limits_key(&key);
+    cluster_limits_encode(&directory->limits, &value);
+    store_batch_put(batch, buffer_slice(&key), buffer_slice(&value));
+    buffer_close(&key);
+    buffer_close(&value);
+}
+
+static void directory_limits_read(const struct machine_directory *directory,
+                                  const struct replica_read *read)
+{
+    struct buffer bytes = {0};
+    cluster_limits_encode(&directory->limits, &bytes);
+    read->answer->response = arena_slice(read->arena, buffer_slice(&bytes));
+    read->answer->status = read->answer->response.size > 0 ? STATUS_OK : STATUS_TOO_LARGE;
+    buffer_close(&bytes);
+}
+
+/* False when the command is another one. */
+static bool directory_limits_apply(struct machine_directory *directory,
+                                   struct slice bytes, struct arena *decode,
+                                   struct replica_outcome *out)
+{
+    struct command_peek peek;
+    if (command_peek(bytes, &peek) != STATUS_OK ||
+        peek.kind != CLUSTER_LIMITS_COMMAND_KIND) {
+        return false;
+    }
+    out->kind = REPLICA_DIRECTORY;
+    out->status = directory->feature_level >= FEATURE_LEVEL_2
+                      ? cluster_limits_apply(&directory->limits, peek.payload, decode)
+                      : STATUS_VERSION;
+    out->directory = (struct directory_outcome){.status = out->status};
+    directory->limits_dirty = directory->limits_dirty || out->status == STATUS_OK;
+    return true;
+}
+
 static void directory_machine_free(struct machine *machine)
 {
     directory_close(&directory_of(machine)->directory);
@@ -46,6 +113,7 @@ static enum status directory_machine_load(struct machine *machine, uint64_t inde
     struct machine_directory *directory = directory_of(machine);
     struct buffer key, value;
     (void)index;
+    TRY(directory_limits_load(directory));
     buffer_init(&key);
     buffer_init(&value);
     replica_membership_key(&key);
@@ -72,6 +140,9 @@ static enum status directory_machine_apply(struct machine *machine, struct slice
 {
     struct machine_directory *directory = directory_of(machine);
     struct directory_command command;
+    if (directory_limits_apply(directory, bytes, decode, out)) {
+        return STATUS_OK;
+    }
     enum status status = command_decode_directory(bytes, decode, &command);
     out->kind = REPLICA_DIRECTORY;
     if (status == STATUS_VERSION) {
@@ -102,7 +173,9 @@ static enum status directory_machine_admit(const struct machine *machine,
 {
     (void)machine;
     (void)disk_full; /* small, and how a full cluster gets another node */
-    return peek->kind > DIRECTORY_KIND_LAST ? STATUS_VERSION : STATUS_OK;
+    return peek->kind > DIRECTORY_KIND_LAST && peek->kind != CLUSTER_LIMITS_COMMAND_KIND
+               ? STATUS_VERSION
+               : STATUS_OK;
 }
 
 static int64_t directory_machine_next_due(const struct machine *machine)
@@ -148,6 +221,11 @@ static void directory_machine_read(const struct machine *machine,
     const struct machine_directory *directory = directory_of_const(machine);
     struct buffer bytes;
     (void)bounded_ms;
+    if (read->query->kind == REPLICA_QUERY_MESSAGE &&
+        read->query->message.method == REPLICA_METHOD_LIMITS) {
+        directory_limits_read(directory, read);
+        return;
+    }
     if (read->query->kind != REPLICA_QUERY_DIRECTORY) {
         read->answer->status = STATUS_INVALID;
         return;
@@ -174,6 +252,7 @@ static void directory_machine_collect(struct machine *machine, struct store_batc
 {
     struct machine_directory *directory = directory_of(machine);
     struct buffer key, value;
+    directory_limits_collect(directory, batch);
     if (!directory->dirty) {
         return;
     }
@@ -203,7 +282,12 @@ static uint64_t directory_machine_dirty_bytes(const struct machine *machine)
 
 static uint64_t directory_machine_digest(const struct machine *machine)
 {
-    return directory_digest(&directory_of_const(machine)->directory);
+    const struct machine_directory *directory = directory_of_const(machine);
+    uint64_t digest = directory_digest(&directory->directory);
+    for (uint64_t i = 0; i < CLUSTER_LIMIT_COUNT; i++) {
+        digest += (uint64_t)directory->limits.values[i] * hash_mix(i + 1);
+    }
+    return digest;
 }
 
 static void directory_machine_counters(const struct machine *machine,

@@ -9,6 +9,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/inventory/retention.h"
 #include "shard/replica/eligibility_message.h"
 #include "shard/replica/machine.h"
 
@@ -25,6 +26,7 @@ struct machine_sku {
     struct content_index *content;
     struct arrivals *arrivals;
     uint64_t index; /* of the newest entry begun, or loaded */
+    bool memory_full;
     /* Scratch of one SKU. */
     uint64_t tokens[SKU_TOKENS_MAX];
     uint32_t token_count;
@@ -271,6 +273,24 @@ static bool sku_frees(uint32_t kind)
            (kind > INVENTORY_HOLD_PREPARE && kind <= INVENTORY_ORDER_REPLY);
 }
 
+/* What takes memory that nothing evicts. Orders under way and stock changes are not among it. */
+static bool sku_grows(uint32_t kind)
+{
+    return kind == INVENTORY_SKU_UPSERT || kind == INVENTORY_PRODUCT_UPSERT ||
+           kind == INVENTORY_PRODUCT_GENERATE || kind == INVENTORY_ALIAS_RESERVE ||
+           kind == INVENTORY_HOLD_CREATE || kind == INVENTORY_COUNT_SUBMIT;
+}
+
+static void sku_allow(struct machine *machine, const struct shard_allowance *allowance)
+{
+    sku_of(machine)->memory_full = allowance->full;
+    inventory_allow(sku_of(machine)->inventory,
+                    &(const struct inventory_allowance){
+                        .request_bytes = allowance->request_bytes,
+                        .ended_bytes = allowance->ended_bytes,
+                        .ledger_retention_ms = allowance->ledger_retention_ms});
+}
+
 static enum status sku_admit(const struct machine *machine,
                              const struct command_peek *peek, bool disk_full)
 {
@@ -281,6 +301,10 @@ static enum status sku_admit(const struct machine *machine,
     if (disk_full && !sku_frees(peek->kind)) {
         return STATUS_DISK_FULL;
     }
+    if (sku_of_const(machine)->memory_full && sku_grows(peek->kind) &&
+        !inventory_request_decided(sku_of_const(machine)->inventory, peek->request_id)) {
+        return STATUS_MEMORY_FULL;
+    }
     /* What a line or a home is told only ends what is there already; but a line begins. */
     return (peek->has_request && !message) || peek->kind == INVENTORY_HOLD_PREPARE
                ? inventory_room(sku_of_const(machine)->inventory,
@@ -290,7 +314,9 @@ static enum status sku_admit(const struct machine *machine,
 
 static int64_t sku_next_due(const struct machine *machine)
 {
-    return inventory_next_due(sku_of_const(machine)->inventory);
+    const struct inventory *inventory = sku_of_const(machine)->inventory;
+    return inventory_over_allowance(inventory) ? inventory_log_ms(inventory)
+                                               : inventory_next_due(inventory);
 }
 
 static bool sku_tick_wanted(const struct machine *machine, int64_t bounded_ms)
@@ -337,7 +363,7 @@ static enum status sku_tick_make(struct machine *machine, int64_t bounded_ms,
     struct inventory_command wanted;
     struct inventory_command command = {.kind = INVENTORY_TICK};
     if (inventory_tick_wanted(sku->inventory, bounded_ms, &wanted)) {
-        command.tick.floor_ms = wanted.tick.floor_ms;
+        command.tick = wanted.tick;
     }
     command.tick.sku_hashes = sku->sku_hashes;
     command.tick.sku_count = sku->sku_count;
@@ -476,6 +502,17 @@ static void sku_counters(const struct machine *machine, struct replica_status *o
     out_status->evidence_bytes =
         content_memory_bytes(sku->content) + arrivals_memory_bytes(sku->arrivals);
     out_status->inventory.memory_bytes += out_status->evidence_bytes;
+    const struct inventory_usage usage = inventory_usage(sku->inventory);
+    out_status->usage = (struct shard_usage){
+        .fixed_bytes = usage.fixed_bytes + out_status->evidence_bytes,
+        .request_bytes = answer.counters.request_bytes,
+        .ended_bytes = usage.ended_bytes,
+        .requests_from_ms = usage.requests_from_ms,
+        .expired_from_ms = usage.expired_from_ms,
+        .imports = answer.counters.imports,
+        .imports_refused = answer.counters.imports_refused,
+        .sources = usage.sources,
+        .unowned_holds = usage.unowned_holds};
 }
 
 static const struct machine_ops sku_ops = {
@@ -486,6 +523,7 @@ static const struct machine_ops sku_ops = {
     .expect = sku_expect,
     .entry_end = sku_entry_end,
     .admit = sku_admit,
+    .allow = sku_allow,
     .next_due = sku_next_due,
     .tick_wanted = sku_tick_wanted,
     .query_due = sku_query_due,

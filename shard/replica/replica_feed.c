@@ -30,6 +30,16 @@ void replica_set_pressure(struct replica *replica, struct replica_pressure press
     replica->pressure = pressure;
 }
 
+static void replica_pass_allowance(struct replica *replica, struct moment now)
+{
+    if (replica->machine->ops->allow != NULL) {
+        const struct shard_allowance least = allowances_least(
+            &replica->allowances, now.monotonic_us,
+            (uint64_t)replica->options.settings->request_id_memory_max_bytes);
+        replica->machine->ops->allow(replica->machine, &least);
+    }
+}
+
 /* --- Proposals --------------------------------------------------------------------- */
 
 static enum status replica_admit(const struct replica *replica,
@@ -51,8 +61,12 @@ static enum status replica_admit(const struct replica *replica,
         if (peek.has_anchor && !key_range_contains(replica->options.range, peek.anchor)) {
             return STATUS_EPOCH_CHANGED;
         }
-        TRY(replica->machine->ops->admit(replica->machine, &peek,
-                                         replica->pressure.disk_full));
+        enum status status = replica->machine->ops->admit(replica->machine, &peek,
+                                                          replica->pressure.disk_full);
+        /* At level 1 the node that forwarded it may not know the status. */
+        bool unknown = status == STATUS_MEMORY_FULL && !replica->only &&
+                       replica->feature_level < FEATURE_LEVEL_2;
+        TRY(unknown ? STATUS_OVERLOADED : status);
     }
     return STATUS_OK;
 }
@@ -179,6 +193,12 @@ void replica_serve_read(struct replica *replica, struct moment now,
     } else if (read->query->kind == REPLICA_QUERY_MESSAGE &&
                read->query->message.method == REPLICA_METHOD_FEATURE_LEVEL) {
         read->answer->status = replica_serve_level(replica, read);
+    } else if (read->query->kind == REPLICA_QUERY_MESSAGE &&
+               read->query->message.method == REPLICA_METHOD_ALLOWANCE) {
+        read->answer->status =
+            allowances_take(&replica->allowances, read->query->message.request,
+                            read->arena, now.monotonic_us);
+        replica_pass_allowance(replica, now);
     } else if (read->query->kind == REPLICA_QUERY_MESSAGE &&
                read->query->message.method == REPLICA_METHOD_BACKUP) {
         read->answer->status = replica_backup_serve(replica, now, read);
@@ -432,6 +452,7 @@ void replica_tick(struct replica *replica, struct moment now)
     }
     replica_tick_core(replica, now);
     replica_snapshot_tick(replica, now);
+    replica_pass_allowance(replica, now);
     if (replica->role == RAFT_LEADER && !replica_tick_on_its_way(replica)) {
         replica->tick_due = replica->machine->ops->tick_wanted(
             replica->machine, replica_bounded_ms(replica, now));

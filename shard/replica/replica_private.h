@@ -84,6 +84,7 @@ struct replica {
     struct replica_backup backup;
     struct log_time clock;
     struct replica_pressure pressure;
+    struct allowances allowances;
     enum status failed; /* not OK: an entry could not be applied; it does nothing more */
 
     /* Consensus. */

@@ -27,6 +27,7 @@
 #include "shard/recommend/evidence.h"
 #include "shard/recommend/sources.h"
 #include "shard/recommend/together.h"
+#include "shard/replica/allowance.h"
 
 /* Numbered as souk.v1.ShardTable. */
 enum replica_kind {
@@ -87,6 +88,8 @@ enum replica_method {
     REPLICA_METHOD_IDENTIFY = 11,     /* likewise */
     REPLICA_METHOD_SIMILAR = 12,      /* likewise */
     REPLICA_METHOD_PROFILES = 50,     /* customer shards; profile_page.h */
+    REPLICA_METHOD_ALLOWANCE = 60,    /* data shards; allowance.h */
+    REPLICA_METHOD_LIMITS = 61,       /* the metadata group; cluster_limits.h */
 };
 
 struct replica_message_query {
@@ -126,6 +129,7 @@ struct replica_status {
         struct customer_counters customer;   /* REPLICA_CUSTOMER */
     };
     struct evidence_counters evidence; /* REPLICA_CUSTOMER; its bytes are in customer's */
+    struct shard_usage usage;          /* does not travel between nodes */
 };
 
 /* Of PROFILE, CONTEXT, HISTORY and EVENTS. */

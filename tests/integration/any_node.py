@@ -91,6 +91,8 @@ def the_cluster_is_looked_after(node):
     spec = {"nodes": [{"name": str(number)} for number in (1, 2, 3)]}
     assert node.ApplyClusterSpec(spec=spec, validate_only=True).changed
     assert [each.name for each in node.GetPlacement().nodes] == ["1", "2", "3"]
+    assert node.SetLimit(name="event_retention_s", value=86400).limit.value == 86400
+    assert [each.value for each in node.ListLimits().limits] == [0, 86400, 0]
     assert refusal(node.InitCluster) == "ALREADY_EXISTS"
     assert refusal(node.RemoveNode, node_id=9) == "NOT_FOUND"
     assert refusal(node.RemoveReplica, shard_id=1, node_id=9) == "NOT_FOUND"

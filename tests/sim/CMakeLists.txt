@@ -5,7 +5,7 @@ if(NOT TARGET souk_sim_check)
   add_subdirectory(check)
 endif()
 add_library(souk_sim STATIC
-  aim.c atlas.c client.c client_catalog.c client_choose.c client_counts.c client_orders.c
+  aim.c atlas.c budget.c client.c client_catalog.c client_choose.c client_counts.c client_orders.c
   conduct.c event.c history.c judge.c judge_ledger.c managed.c members.c
   nemesis.c network.c node.c node_recommend.c node_serve.c node_travel.c plot.c reconciler.c report.c schedule.c shrink.c
   streamer.c watch.c world.c

@@ -9,6 +9,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/replica/command.h"
+#include "tests/sim/budget.h"
 #include "tests/sim/judge.h"
 #include "tests/sim/reconciler.h"
 #include "tests/sim/world.h"
@@ -326,6 +327,7 @@ void conduct_tick(struct sim_node *node)
         return;
     }
     conduct_ask(node);
+    budget_tick(node);
     if (node->directory.version > 0) {
         conduct_tend(node);
         conduct_claim(node);

@@ -223,7 +223,8 @@ void node_call_ended(struct node_call *call)
         conduct_part(node, call);
     } else if (call->request.kind == SIM_REQUEST_SURVEY) {
         reconciler_answered(call);
-    } else if (call->request.kind == SIM_REQUEST_CLAIM) {
+    } else if (call->request.kind == SIM_REQUEST_CLAIM ||
+               call->request.kind == SIM_REQUEST_ALLOWANCE) {
         /* The next round sees what came of it. */
     } else if (base->travel.from_elsewhere) {
         node_travel_answer(call);

@@ -124,6 +124,7 @@ enum sim_request_kind {
     SIM_REQUEST_DIRECTORY, /* the node asks its own replica */
     SIM_REQUEST_MEMBERS,   /* the node asks whether a group does without its replica */
     SIM_REQUEST_SURVEY,    /* the node asks a leader about its members, for a manifest */
+    SIM_REQUEST_ALLOWANCE, /* the node tells its replica what it can afford */
     SIM_REQUEST_CLAIM,     /* the node asks a removed one for the lead */
 };
 

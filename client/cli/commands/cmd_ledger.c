@@ -5,7 +5,7 @@
 
 #include "client/cli/commands/ledger_audit.h"
 #include "client/cli/commands/stock_json.h"
-#include "client/cli/core/cli.h"
+#include "client/cli/core/cli_rpc.h"
 #include "client/cli/core/progress.h"
 #include "client/cli/core/text.h"
 
@@ -274,6 +274,27 @@ static uint64_t audit_size(struct cli *cli)
     return rows;
 }
 
+/* A server that cannot list its limits has no retention. */
+static bool audit_has_retention(struct cli *cli)
+{
+    json_t *response, *limit;
+    size_t place;
+    bool set = false;
+    if (cli_rpc_try(cli, "LimitService/ListLimits", json_object(), &response) !=
+        COMMAND_OK) {
+        souk_error_clear(&cli->error);
+        return false;
+    }
+    json_array_foreach(json_object_get(response, "limits"), place, limit)
+    {
+        const char *name = json_string_value(json_object_get(limit, "name"));
+        set = set || (name != NULL && strcmp(name, "ledger_retention_s") == 0 &&
+                      json_integer_value(json_object_get(limit, "value")) > 0);
+    }
+    json_decref(response);
+    return set;
+}
+
 enum command_exit cli_stock_audit(struct cli *cli)
 {
     struct audit_run run = {.cli = cli};
@@ -283,6 +304,12 @@ enum command_exit cli_stock_audit(struct cli *cli)
         return COMMAND_USAGE;
     }
     run.audit = ledger_audit_new();
+    if (cli_switch(cli, "truncated") || audit_has_retention(cli)) {
+        ledger_audit_truncated(run.audit);
+        fputs("the ledger is truncated: levels are checked from their oldest movement "
+              "left\n",
+              stderr);
+    }
     progress_init(&run.progress, stderr, isatty(STDERR_FILENO) == 1);
     progress_begin(&run.progress, "audit", audit_size(cli), progress_now_us());
     read = audit_levels(&run) && audit_movements(&run);

@@ -149,6 +149,15 @@ static const struct command table_commands[] = {
       {"wait", NULL, "show progress until the cluster matches the manifest"},
       {"timeout", "DURATION", "stop waiting after this long and exit 1 (default: no limit)"}}, cli_apply},
 
+    {"limit", "", 0, 0, "show and change cluster-wide limits", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
+    {"limit list", "", 0, 0, "show the cluster-wide limits and retention",
+     "A value of 0 is the default, which the description explains.\n",
+     "  souk limit list\n", {{NULL, NULL, NULL}}, cli_limit_list},
+    {"limit set", "NAME VALUE", 2, 2, "change a cluster-wide limit without a restart",
+     "It takes effect on every node within seconds; 0 restores the default. A retention also accepts\n"
+     "a duration. Setting or shortening one deletes older data, which cannot be undone.\n",
+     "  souk limit set event_retention_s 400d\n  souk limit set request_id_memory_max_bytes 4294967296\n",
+     {{NULL, NULL, NULL}}, cli_limit_set},
     {"cluster", "", 0, 0, "create and manage a cluster", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"cluster init", "", 0, 0, "turn a standalone node into a cluster that others can join",
      "Data and clients are unaffected. Nodes with an empty data directory can then join at the address\n"
@@ -323,7 +332,8 @@ static const struct command table_commands[] = {
      "Reads every level, sums its movements up to the same log position on the client, and compares\n"
      "each bucket. Writes can continue meanwhile. Prints the differences and exits with 3 if there are\n"
      "any.\n",
-     "  souk stock audit\n  souk stock audit -o json | jq .drift\n", {{NULL, NULL, NULL}}, cli_stock_audit},
+     "  souk stock audit\n  souk stock audit -o json | jq .drift\n",
+     {{"truncated", NULL, "old movements were deleted; implied while ledger_retention_s is set"}}, cli_stock_audit},
 
     {"stock stream", "FILE|-", 1, 1, "stream a warehouse system's updates, exactly once",
      "Reads CSV with a header. Required columns: sku_id, location_id, and delta (a change) or quantity\n"

@@ -27,6 +27,7 @@ struct audit_row {
     bool listed;
     bool fresh; /* its first movement is younger than the first page: not listed yet */
     bool moved;
+    bool summed; /* it moved before it was read */
 };
 
 struct audit_stamp {
@@ -56,6 +57,7 @@ struct ledger_audit {
     size_t page_capacity;
     struct ledger_audit_totals totals;
     bool full;
+    bool truncated;
 };
 
 struct ledger_audit *ledger_audit_new(void)
@@ -64,6 +66,11 @@ struct ledger_audit *ledger_audit_new(void)
     arena_init(&audit->arena, NULL, 0, 0);
     map_init(&audit->rows);
     return audit;
+}
+
+void ledger_audit_truncated(struct ledger_audit *audit)
+{
+    audit->truncated = true;
 }
 
 void ledger_audit_free(struct ledger_audit *audit)
@@ -246,6 +253,10 @@ static void audit_change(struct ledger_audit *audit, const struct audit_change *
     }
     audit_buckets(change->before, before);
     audit_buckets(change->after, after);
+    if (audit->truncated && !row->summed) {
+        memcpy(row->sum, before, sizeof before);
+    }
+    row->summed = true;
     audit->totals.broken += memcmp(before, row->sum, sizeof before) != 0;
     for (int i = 0; i < AUDIT_BUCKETS; i++) {
         uint64_t sum = (uint64_t)row->sum[i] + (uint64_t)after[i] - (uint64_t)before[i];
@@ -268,8 +279,11 @@ void ledger_audit_movement(struct ledger_audit *audit,
 
 /* --- The verdict ----------------------------------------------------------------------- */
 
-static bool audit_differs(const struct audit_row *row)
+static bool audit_differs(const struct ledger_audit *audit, const struct audit_row *row)
 {
+    if (audit->truncated && !row->summed) {
+        return false;
+    }
     if (!row->listed && row->fresh) {
         return false; /* made while the pages were read */
     }
@@ -292,7 +306,7 @@ void ledger_audit_finish(struct ledger_audit *audit, ledger_audit_report *report
     for (const struct map_node *node = map_next(&audit->rows, NULL); node != NULL;
          node = map_next(&audit->rows, node)) {
         const struct audit_row *row = CONTAINER_OF(node, const struct audit_row, node);
-        if (audit_differs(row)) {
+        if (audit_differs(audit, row)) {
             void *rows = drifted;
             memory_reserve(&rows, &capacity, count + 1, sizeof *drifted);
             drifted = rows;

@@ -40,6 +40,9 @@ struct ledger_audit_totals {
 typedef void ledger_audit_report(void *context, const struct ledger_drift *drift);
 
 struct ledger_audit *ledger_audit_new(void);
+/* Retention has deleted the oldest movements: a level begins with the first that is left, and
+ * one that has none is not checked. */
+void ledger_audit_truncated(struct ledger_audit *audit);
 void ledger_audit_free(struct ledger_audit *audit);
 /* The next levels were read at these positions. */
 void ledger_audit_page(struct ledger_audit *audit, const struct souk_stamp *stamps,

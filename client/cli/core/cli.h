@@ -114,6 +114,8 @@ enum command_exit cli_backup_verify(struct cli *cli);
 enum command_exit cli_cluster_init(struct cli *cli);
 enum command_exit cli_cluster_finalize(struct cli *cli);
 enum command_exit cli_cluster_remove_node(struct cli *cli);
+enum command_exit cli_limit_list(struct cli *cli);
+enum command_exit cli_limit_set(struct cli *cli);
 enum command_exit cli_completion(struct cli *cli);
 enum command_exit cli_customer_erase(struct cli *cli);
 enum command_exit cli_customer_export(struct cli *cli);

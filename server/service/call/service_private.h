@@ -15,6 +15,7 @@ void outcome_service_register(struct service *service, struct rpc_server *server
 void customer_service_register(struct service *service, struct rpc_server *server);
 void event_service_register(struct service *service, struct rpc_server *server);
 void recommend_service_register(struct service *service, struct rpc_server *server);
+void limit_service_register(struct service *service, struct rpc_server *server);
 void upgrade_service_register(struct service *service, struct rpc_server *server);
 void backup_service_register(struct service *service, struct rpc_server *server);
 void import_service_register(struct service *service, struct rpc_server *server);

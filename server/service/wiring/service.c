@@ -97,6 +97,7 @@ void service_register(struct service *service, struct rpc_server *server)
     customer_service_register(service, server);
     event_service_register(service, server);
     recommend_service_register(service, server);
+    limit_service_register(service, server);
     upgrade_service_register(service, server);
     backup_service_register(service, server);
     import_service_register(service, server);

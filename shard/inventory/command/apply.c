@@ -31,7 +31,7 @@ void inventory_entry_end(struct inventory *inventory)
         hold_part_mutant(inventory);
     }
     backorder_fill(inventory);
-    hold_forget_old(inventory);
+    retention_forget_old(inventory);
     ledger_block_close(inventory);
     flush_stage(inventory);
     inventory->apply.open = false;
@@ -57,6 +57,7 @@ static void apply_tick(struct inventory *inventory, const struct inventory_tick 
     if (tick->floor_ms > 0) {
         requests_drop(inventory, tick->floor_ms);
     }
+    retention_apply(inventory, tick);
 }
 
 static void apply_sku_delete(struct inventory *inventory,
@@ -394,10 +395,11 @@ bool inventory_tick_wanted(const struct inventory *inventory, int64_t bounded_ms
     bool due = inventory_next_due(inventory) <= bounded_ms;
     bool full = inventory->request_bytes > brim &&
                 requests_droppable(inventory, bounded_ms, &floor_ms);
-    if (!due && !full) {
+    struct inventory_tick tick = {.floor_ms = floor_ms};
+    if (!retention_plan(inventory, bounded_ms, &tick) && !due && !full) {
         return false;
     }
     *out_tick = (struct inventory_command){.kind = INVENTORY_TICK};
-    out_tick->tick.floor_ms = floor_ms;
+    out_tick->tick = tick;
     return true;
 }

@@ -4,10 +4,6 @@
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
 
-enum {
-    HOLD_FORGET_PER_ENTRY_MAX = 4096,
-};
-
 /*
  * What each call answers in each state; OK where the state allows it or the call was done
  * before (then nothing happens and the answer is the same again).
@@ -160,8 +156,7 @@ void hold_turn(struct inventory *inventory, struct hold_row *hold, enum hold_sta
         hold->owner->open_count--;
         if (hold->home == NULL) { /* else once all shards have applied it */
             hold->end_sequence = ++inventory->end_sequence;
-            list_append(&inventory->ended, &hold->ended);
-            inventory->ended_count++;
+            retention_hold_ended(inventory, hold);
         }
     }
     if (told) {
@@ -234,21 +229,6 @@ void hold_expire_named(struct inventory *inventory, struct inventory_hold_id id)
     struct hold_row *hold = state_hold_find(inventory, id);
     if (hold != NULL && hold_due(inventory, hold)) {
         hold_expire(inventory, hold);
-    }
-}
-
-void hold_forget_old(struct inventory *inventory)
-{
-    for (int i = 0; i < HOLD_FORGET_PER_ENTRY_MAX && !list_empty(&inventory->ended);
-         i++) {
-        struct hold_row *hold = LIST_ENTRY(inventory->ended.next, struct hold_row, ended);
-        if (inventory->ended_count <= INVENTORY_ENDED_KEEP_MAX &&
-            inventory->log_ms - (hold->kept_ms != 0 ? hold->kept_ms : hold->end_ms) <
-                INVENTORY_ENDED_KEEP_MS) {
-            return;
-        }
-        flush_delete_hold(inventory, hold);
-        state_hold_forget(inventory, hold);
     }
 }
 

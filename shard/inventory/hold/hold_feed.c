@@ -386,6 +386,7 @@ enum status read_hold_feed(const struct inventory *inventory,
                              .size = read_page_size(query),
                              .bytes_before = arena->used_bytes};
     enum status status;
+    TRY(feed_check_floor(inventory, query, out));
     if (query->keep_ms > 0) {
         feed.cutoff_ms = inventory->log_ms - query->keep_ms;
     }

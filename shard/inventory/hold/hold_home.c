@@ -540,8 +540,7 @@ void hold_home_settle(struct inventory *inventory, struct hold_row *hold)
         state_hold_forget(inventory, hold);
     } else if (hold->end_ms != 0 && hold->end_sequence == 0) {
         hold->end_sequence = ++inventory->end_sequence;
-        list_append(&inventory->ended, &hold->ended);
-        inventory->ended_count++;
+        retention_hold_ended(inventory, hold);
         hold_dirty(inventory, hold);
     }
 }

@@ -88,6 +88,7 @@ void state_hold_grow(struct inventory *inventory, struct hold_row *hold, uint32_
     hold->lines = lines;
     hold->line_count += count;
     inventory->row_bytes += count * sizeof *lines;
+    inventory->retention.hold_bytes += count * sizeof *lines;
     if (replaced != NULL) {
         hold->home->replaced = hold_replaced_new(hold->line_count);
         memcpy(hold->home->replaced, replaced,

@@ -23,7 +23,8 @@ struct archive_search {
     bool found;
 };
 
-static enum status archive_visit(void *context, const struct key_order *key, struct slice row)
+static enum status archive_visit(void *context, const struct key_order *key,
+                                 struct slice row)
 {
     struct archive_search *search = context;
     struct inventory_hold_event event;
@@ -47,7 +48,8 @@ static enum status archive_visit(void *context, const struct key_order *key, str
     return status == STATUS_NOT_FOUND ? STATUS_CANCELLED : status;
 }
 
-static enum status archive_find(const struct inventory *inventory, struct archive_search *search)
+static enum status archive_find(const struct inventory *inventory,
+                                struct archive_search *search)
 {
     uint64_t found[ARCHIVE_CANDIDATES_MAX];
     struct ledger_search entries = {.term = ledger_term_of_order(inventory, search->id),
@@ -74,7 +76,8 @@ static bool archive_returnable(enum hold_state state)
 }
 
 enum status order_read(const struct inventory *inventory, struct inventory_hold_id id,
-                       struct arena *arena, struct inventory_hold *out_hold, struct slice *out_copy)
+                       struct arena *arena, struct inventory_hold *out_hold,
+                       struct slice *out_copy)
 {
     const struct hold_row *hold = state_hold_find(inventory, id);
     if (hold == NULL) {
@@ -104,12 +107,16 @@ static uint64_t archive_forgotten(const struct inventory *inventory)
 {
     return list_empty(&inventory->ended)
                ? inventory->end_sequence
-               : LIST_ENTRY(inventory->ended.next, const struct hold_row, ended)->end_sequence - 1;
+               : LIST_ENTRY(inventory->ended.next, const struct hold_row, ended)
+                         ->end_sequence -
+                     1;
 }
 
-static struct hold_row *archive_build(struct inventory *inventory, const struct inventory_hold *from)
+static struct hold_row *archive_build(struct inventory *inventory,
+                                      const struct inventory_hold *from)
 {
-    struct hold_row *hold = state_hold_alloc(from->line_count, from->reference, from->channel);
+    struct hold_row *hold =
+        state_hold_alloc(from->line_count, from->reference, from->channel);
     hold->id = from->hold_id;
     hold->owner = state_owner_get(inventory, from->owner);
     hold->sequence = ++inventory->hold_sequence;
@@ -122,7 +129,8 @@ static struct hold_row *archive_build(struct inventory *inventory, const struct 
     hold->allow_backorder = from->allow_backorder;
     for (uint32_t i = 0; i < from->line_count; i++) {
         struct hold_line_row *line = &hold->lines[i];
-        state_line_bind(inventory, line, from->lines[i].sku_id, from->lines[i].location_id);
+        state_line_bind(inventory, line, from->lines[i].sku_id,
+                        from->lines[i].location_id);
         line->quantity = from->lines[i].quantity;
         line->granted = from->lines[i].granted;
         line->shipped = inventory_line_shipped(&from->lines[i]);
@@ -132,14 +140,14 @@ static struct hold_row *archive_build(struct inventory *inventory, const struct 
     }
     state_hold_link(inventory, hold);
     hold_home_cover(inventory, hold, 0, 0);
-    list_append(&inventory->ended, &hold->ended);
-    inventory->ended_count++;
+    retention_hold_ended(inventory, hold);
     hold_dirty(inventory, hold);
     return hold;
 }
 
-struct hold_row *order_revive(struct inventory *inventory, const struct inventory_order *command,
-                              struct arena *arena, struct inventory_outcome *out)
+struct hold_row *order_revive(struct inventory *inventory,
+                              const struct inventory_order *command, struct arena *arena,
+                              struct inventory_outcome *out)
 {
     const struct key_order nowhere = {0};
     struct inventory_hold_event event;
@@ -149,7 +157,9 @@ struct hold_row *order_revive(struct inventory *inventory, const struct inventor
     uint64_t read_at = read_varint(&reader);
     size_t left = reader_left(&reader);
     if (reader.failed ||
-        hold_events_init(&events, &nowhere, slice_of(command->copy.data + command->copy.size - left, left)) != STATUS_OK ||
+        hold_events_init(&events, &nowhere,
+                         slice_of(command->copy.data + command->copy.size - left,
+                                  left)) != STATUS_OK ||
         hold_events_next(&events, arena, &event) != STATUS_OK ||
         !order_id_equal(event.hold.hold_id, command->hold_id) ||
         !archive_returnable(event.hold.state) || event.hold.create_ms < 0 ||

@@ -64,10 +64,12 @@ static void step_choose_peers(const struct inventory *inventory, struct order_st
     }
 }
 
-static void step_message_items(const struct inventory *inventory, const struct order_step *step,
-                               struct arena *arena, struct inventory_hold_message *out)
+static void step_message_items(const struct inventory *inventory,
+                               const struct order_step *step, struct arena *arena,
+                               struct inventory_hold_message *out)
 {
-    struct inventory_order_item *items = arena_alloc(arena, (step->item_count + 1) * sizeof *items);
+    struct inventory_order_item *items =
+        arena_alloc(arena, (step->item_count + 1) * sizeof *items);
     ASSERT(items != NULL);
     for (uint32_t i = 0; i < step->item_count; i++) {
         if (order_item_stocked(&step->items[i]) &&
@@ -142,26 +144,33 @@ static void step_append_lines(struct inventory *inventory, const struct order_st
 }
 
 /* What order_items_apply does not count: returns, and lines without a level here. */
-static void step_count(struct hold_line_row *line, const struct inventory_order_item *item)
+static void step_count(struct hold_line_row *line,
+                       const struct inventory_order_item *item)
 {
     if (item->action == ORDER_RETURN || item->action == ORDER_RETURN_DAMAGED) {
         line->returned += item->quantity;
     } else if (item->action == ORDER_CONFIRM) {
         line->back = line->granted - item->quantity;
     } else if (!order_item_adds(item) && (line->remote || line->level == NULL)) {
-        *(item->action == ORDER_CANCEL ? &line->cancelled : &line->shipped) += item->quantity;
+        *(item->action == ORDER_CANCEL ? &line->cancelled : &line->shipped) +=
+            item->quantity;
         if (item->action == ORDER_CANCEL) { /* until its shard reports */
-            line->backordered -= item->quantity < line->backordered ? item->quantity : line->backordered;
+            line->backordered -=
+                item->quantity < line->backordered ? item->quantity : line->backordered;
         }
     }
 }
 
-static void step_announce(struct inventory *inventory, struct hold_row *hold, enum order_action action)
+static void step_announce(struct inventory *inventory, struct hold_row *hold,
+                          enum order_action action)
 {
     static const enum inventory_hold_event_kind events[] = {
-        [ORDER_SHIP] = HOLD_EVENT_PARTLY_FULFILLED, [ORDER_CLOSE] = HOLD_EVENT_PARTLY_FULFILLED,
-        [ORDER_CANCEL] = HOLD_EVENT_EDITED,         [ORDER_ADD] = HOLD_EVENT_EDITED,
-        [ORDER_RETURN] = HOLD_EVENT_RETURNED,       [ORDER_RETURN_DAMAGED] = HOLD_EVENT_RETURNED,
+        [ORDER_SHIP] = HOLD_EVENT_PARTLY_FULFILLED,
+        [ORDER_CLOSE] = HOLD_EVENT_PARTLY_FULFILLED,
+        [ORDER_CANCEL] = HOLD_EVENT_EDITED,
+        [ORDER_ADD] = HOLD_EVENT_EDITED,
+        [ORDER_RETURN] = HOLD_EVENT_RETURNED,
+        [ORDER_RETURN_DAMAGED] = HOLD_EVENT_RETURNED,
         [ORDER_ADOPT] = HOLD_EVENT_MERGED,
     };
     bool open = false, shipped = false;
@@ -189,7 +198,8 @@ static void step_apply(struct inventory *inventory, const struct order_step *ste
         step_count(&hold->lines[step->items[i].line], &step->items[i]);
     }
     backorder_fill(inventory);
-    step_announce(inventory, hold, step->item_count > 0 ? step->items[0].action : ORDER_SHIP);
+    step_announce(inventory, hold,
+                  step->item_count > 0 ? step->items[0].action : ORDER_SHIP);
     hold_dirty(inventory, hold);
 }
 
@@ -204,12 +214,12 @@ static void step_keep(struct inventory *inventory, struct hold_row *hold, bool p
         return;
     }
     list_remove(&hold->ended);
+    inventory->ended_count--;
     if (pending) {
-        inventory->ended_count--;
         hold->end_sequence = 0;
     } else {
         hold->end_sequence = ++inventory->end_sequence;
-        list_append(&inventory->ended, &hold->ended);
+        retention_hold_ended(inventory, hold);
     }
 }
 
@@ -241,7 +251,8 @@ void order_step_begin(struct inventory *inventory, struct order_step *step,
 
 /* --- Phases -------------------------------------------------------------------------------- */
 
-static void step_enter(struct inventory *inventory, struct order_step *step, enum order_phase phase)
+static void step_enter(struct inventory *inventory, struct order_step *step,
+                       enum order_phase phase)
 {
     step->phase = phase;
     step_choose_peers(inventory, step, &step->arena);
@@ -287,7 +298,9 @@ static void step_finish(struct inventory *inventory, struct hold_row *hold)
 {
     struct order_step *step = hold->step;
     /* Parts end with their last open unit, so these need not be told that the hold has. */
-    for (uint32_t i = 0; hold->end_ms != 0 && step->phase == ORDER_PHASE_APPLY && i < step->peer_count; i++) {
+    for (uint32_t i = 0;
+         hold->end_ms != 0 && step->phase == ORDER_PHASE_APPLY && i < step->peer_count;
+         i++) {
         struct hold_share *share = hold_home_share(hold, step->peers[i].key);
         if (share != NULL) {
             share->acked = hold->home->version;
@@ -306,12 +319,14 @@ static void step_finish(struct inventory *inventory, struct hold_row *hold)
 }
 
 /* The donor's lines become the items of the merge. False: the hold would have too many. */
-static bool step_take_donor(struct order_step *step, const struct inventory_hold_message *message)
+static bool step_take_donor(struct order_step *step,
+                            const struct inventory_hold_message *message)
 {
     if (step->hold->line_count + message->item_count > step->lines_max) {
         return false;
     }
-    step->items = arena_alloc(&step->arena, (message->item_count + 1) * sizeof *step->items);
+    step->items =
+        arena_alloc(&step->arena, (message->item_count + 1) * sizeof *step->items);
     step->item_count = message->item_count;
     for (uint32_t i = 0; i < message->item_count; i++) {
         const struct inventory_order_item *from = &message->items[i];
@@ -326,13 +341,15 @@ static bool step_take_donor(struct order_step *step, const struct inventory_hold
     return true;
 }
 
-static void step_take_locations(struct order_step *step, const struct inventory_hold_message *message)
+static void step_take_locations(struct order_step *step,
+                                const struct inventory_hold_message *message)
 {
     for (uint32_t i = 0; i < message->item_count; i++) {
         for (uint32_t k = 0; k < step->item_count; k++) {
             struct inventory_order_item *item = &step->items[k];
             if (item->action == ORDER_ADD && item->line == message->items[i].line) {
-                item->location_id = arena_slice(&step->arena, message->items[i].location_id);
+                item->location_id =
+                    arena_slice(&step->arena, message->items[i].location_id);
             }
         }
     }
@@ -353,15 +370,17 @@ static void step_vote(struct inventory *inventory, struct order_step *step,
     }
 }
 
-void order_step_take(struct inventory *inventory, const struct inventory_hold_message *message,
-                     struct arena *arena, struct inventory_outcome *out)
+void order_step_take(struct inventory *inventory,
+                     const struct inventory_hold_message *message, struct arena *arena,
+                     struct inventory_outcome *out)
 {
     struct hold_row *hold = state_hold_find(inventory, message->hold_id);
     struct order_step *step = hold != NULL ? hold->step : NULL;
     struct order_peer *peer = step != NULL ? step_peer(step, message->sku_hash) : NULL;
     bool last = true;
     (void)arena;
-    if (peer == NULL || peer->replied || step->id != message->step || step->phase != message->phase) {
+    if (peer == NULL || peer->replied || step->id != message->step ||
+        step->phase != message->phase) {
         out->status = STATUS_NOT_FOUND; /* late, or a duplicate */
         return;
     }

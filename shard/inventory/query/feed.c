@@ -87,12 +87,6 @@ static enum status feed_visit(void *context, struct ledger_page *page)
 
 /* --- The oldest place ------------------------------------------------------------------ */
 
-struct feed_block {
-    bool found;
-    uint64_t index;
-    int64_t log_ms;
-};
-
 /* All rows begin with their version and their time. */
 static enum status feed_first_visit(void *context, const struct key_order *key,
                                     struct slice row)
@@ -105,9 +99,8 @@ static enum status feed_first_visit(void *context, const struct key_order *key,
     return reader.failed ? STATUS_CHECKSUM : STATUS_CANCELLED;
 }
 
-/* The first block at or behind an index. */
-static enum status feed_first(const struct inventory *inventory, uint64_t index,
-                              struct feed_block *out)
+enum status feed_first(const struct inventory *inventory, uint64_t index,
+                       struct feed_block *out)
 {
     enum status status;
     *out = (struct feed_block){.found = false};
@@ -143,6 +136,18 @@ enum status feed_oldest(const struct inventory *inventory, uint64_t low,
     return STATUS_OK;
 }
 
+enum status feed_check_floor(const struct inventory *inventory,
+                             const struct inventory_query *query,
+                             struct inventory_answer *out)
+{
+    uint64_t floor = inventory->retention.ledger_floor;
+    if (query->from.index >= floor) {
+        return STATUS_OK;
+    }
+    out->next = (struct ledger_position){inventory->options.shard_id, floor, 0};
+    return STATUS_RESUME_POINT_COMPACTED;
+}
+
 enum status read_feed(const struct inventory *inventory,
                       const struct inventory_query *query, struct arena *arena,
                       struct inventory_answer *out)
@@ -153,6 +158,7 @@ enum status read_feed(const struct inventory *inventory,
                         .cutoff_ms = INT64_MIN,
                         .size = read_page_size(query)};
     enum status status;
+    TRY(feed_check_floor(inventory, query, out));
     if (query->keep_ms > 0) {
         feed.cutoff_ms = inventory->log_ms - query->keep_ms;
     }

@@ -167,6 +167,10 @@ static enum status ledger_follow(const struct inventory *inventory,
                              links < READ_LINKS_MAX && bytes < READ_ANSWER_BYTES_MAX / 2;
          links++) {
         const struct inventory_movement *movement;
+        if (at->index < inventory->retention.ledger_floor) {
+            *at = (struct ledger_position){0, 0, 0};
+            break;
+        }
         status = ledger_page_load(&page, inventory, at->shard_id, at->index);
         if (status == STATUS_NOT_FOUND ||
             (status == STATUS_OK && at->sub >= page.count)) {
@@ -361,6 +365,8 @@ enum status ledger_scan(const struct inventory *inventory, uint64_t from,
     const struct list *blocks = &inventory->blocks, *node = blocks->previous;
     enum status status = STATUS_OK;
     uint64_t in_memory = 0; /* 0: nothing is */
+    from = from > inventory->retention.ledger_floor ? from
+                                                    : inventory->retention.ledger_floor;
     if (!list_empty(blocks)) {
         in_memory = LIST_ENTRY(blocks->next, const struct ledger_block, blocks)->index;
     }
@@ -601,12 +607,14 @@ struct audit_row {
     struct slice location_id; /* empty for the SKU's chain */
     int64_t buckets[STOCK_BUCKET_COUNT];
     struct ledger_position last;
+    bool seen;
 };
 
 struct audit {
     struct arena arena;
     struct map rows;
     struct inventory_audit_report report;
+    uint64_t floor; /* not 0: a level begins with its oldest movement that is left */
 };
 
 static bool audit_equal(const struct map_node *node, const void *key)
@@ -647,9 +655,11 @@ static void audit_leg(struct audit *audit, struct slice sku_id,
                       const struct inventory_leg *leg)
 {
     struct audit_row *level = audit_row_get(audit, sku_id, leg->location_id);
-    if (memcmp(level->buckets, leg->before, sizeof level->buckets) != 0) {
+    if ((level->seen || audit->floor == 0) &&
+        memcmp(level->buckets, leg->before, sizeof level->buckets) != 0) {
         audit_mismatch(audit, sku_id, leg->location_id);
     }
+    level->seen = true;
     memcpy(level->buckets, leg->after, sizeof level->buckets);
 }
 
@@ -667,12 +677,14 @@ static enum status audit_visit(void *context, struct ledger_page *page)
                           : movement->previous.shard_id == chain->last.shard_id &&
                                 movement->previous.index == chain->last.index &&
                                 movement->previous.sub == chain->last.sub;
-        if (!linked) {
+        if (!linked && movement->previous.index >= audit->floor) {
             audit->report.broken_links++;
         }
-        if (memcmp(level->buckets, movement->before, sizeof level->buckets) != 0) {
+        if ((level->seen || audit->floor == 0) &&
+            memcmp(level->buckets, movement->before, sizeof level->buckets) != 0) {
             audit_mismatch(audit, movement->sku_id, movement->location_id);
         }
+        level->seen = true;
         memcpy(level->buckets, movement->after, sizeof level->buckets);
         if (movement->to.location_id.size != 0) {
             audit_leg(audit, movement->sku_id, &movement->to);
@@ -694,7 +706,8 @@ static void audit_levels(struct audit *audit, const struct inventory *inventory)
             const struct level_row *level = sku->levels[i];
             struct audit_row *row =
                 audit_row_get(audit, node->id, level->location->node.id);
-            if (memcmp(row->buckets, level->buckets, sizeof row->buckets) != 0) {
+            if (level->movement.index >= audit->floor &&
+                memcmp(row->buckets, level->buckets, sizeof row->buckets) != 0) {
                 audit_mismatch(audit, node->id, level->location->node.id);
             }
             memcpy(row->buckets, nothing, sizeof nothing);
@@ -713,7 +726,7 @@ static void audit_levels(struct audit *audit, const struct inventory *inventory)
 enum status inventory_audit(const struct inventory *inventory, struct arena *arena,
                             struct inventory_audit_report *out_report)
 {
-    struct audit audit = {.report = {.movements = 0}};
+    struct audit audit = {.floor = inventory->retention.ledger_floor};
     enum status status;
     arena_init(&audit.arena, NULL, 0, 0);
     map_init(&audit.rows);

@@ -469,6 +469,8 @@ void inventory_collect(struct inventory *inventory, struct store_batch *batch)
     flush_lanes(inventory, batch, scratch);
     flush_sources(inventory, batch, scratch);
     flush_ledger(inventory, batch, scratch);
+    retention_collect(inventory, batch);
+    ledger_index_sweep(inventory, batch);
     if (inventory->dirty_shard) {
         struct stored_shard stored;
         flush_shard_stored(inventory, &stored);

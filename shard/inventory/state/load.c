@@ -443,8 +443,7 @@ static void load_order_holds(struct inventory *inventory)
     qsort(holds, count, sizeof(struct hold_row *), load_by_ending);
     for (size_t i = 0; i < count; i++) {
         if (holds[i]->end_sequence != 0) {
-            list_append(&inventory->ended, &holds[i]->ended);
-            inventory->ended_count++;
+            retention_hold_ended(inventory, holds[i]);
         }
     }
     free(holds);
@@ -484,6 +483,8 @@ static enum status load_row(struct load *load, enum load_pass pass,
     case ROW_REFUSED:
     case ROW_SOURCE:
         return pass == LOAD_SHARD ? load_shard_row(load, key, value) : STATUS_OK;
+    case ROW_LEDGER_FLOOR:
+        return pass == LOAD_SHARD ? retention_load(load->inventory, value) : STATUS_OK;
     case ROW_SKU:
         return pass == LOAD_STOCK ? load_sku(load, key, value) : STATUS_OK;
     case ROW_ALIAS:

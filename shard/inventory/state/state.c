@@ -43,6 +43,7 @@ struct inventory *inventory_new(const struct inventory_options *options)
     list_init(&inventory->refills);
     hold_heaps_init(inventory);
     list_init(&inventory->ended);
+    list_init(&inventory->retention.expired);
     import_lanes_init(&inventory->lanes);
     source_lanes_init(&inventory->sources);
     map_init(&inventory->requests);
@@ -146,6 +147,7 @@ void inventory_free(struct inventory *inventory)
     heap_close(&inventory->steps);
     map_close(&inventory->prepared);
     store_batch_close(&inventory->staged);
+    buffer_close(&inventory->retention.sweep_key);
     buffer_close(&inventory->scratch.key);
     buffer_close(&inventory->scratch.value);
     free(inventory);
@@ -456,8 +458,10 @@ void state_hold_link(struct inventory *inventory, struct hold_row *hold)
 {
     map_insert(&inventory->holds, &hold->node, hash_mix(hold->id.unique));
     list_append(&hold->owner->holds, &hold->owned);
-    inventory->row_bytes +=
+    size_t bytes =
         state_hold_size(hold->line_count, hold->reference.size + hold->channel.size);
+    inventory->row_bytes += bytes;
+    inventory->retention.hold_bytes += bytes;
     for (uint32_t i = 0; i < hold->line_count; i++) {
         hold->lines[i].sku->hold_refs++;
     }
@@ -544,8 +548,10 @@ void state_hold_forget(struct inventory *inventory, struct hold_row *hold)
         free((void *)(uintptr_t)hold->lines[i].location.data);
         state_sku_unref(inventory, hold->lines[i].sku);
     }
-    inventory->row_bytes -=
+    size_t bytes =
         state_hold_size(hold->line_count, hold->reference.size + hold->channel.size);
+    inventory->row_bytes -= bytes;
+    inventory->retention.hold_bytes -= bytes;
     if (hold->lines != hold->first_lines) {
         free(hold->lines);
     }

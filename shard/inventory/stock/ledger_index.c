@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/inventory/inventory_private.h"
 
+enum {
+    INDEX_SWEEP_ROWS_MAX = 8192, /* looked at per flush */
+};
+
 static const uint64_t INDEX_TERM_MASK = (UINT64_C(1) << 47) - 1;
 static const uint64_t INDEX_LOG_END = (UINT64_C(1) << 48) - 1;
 
@@ -10,7 +14,8 @@ uint64_t ledger_term(const struct inventory *inventory, enum ledger_term_kind ki
     return hash64(text, inventory->options.hash_seed + kind) & INDEX_TERM_MASK;
 }
 
-uint64_t ledger_term_of_order(const struct inventory *inventory, struct inventory_hold_id id)
+uint64_t ledger_term_of_order(const struct inventory *inventory,
+                              struct inventory_hold_id id)
 {
     uint8_t bytes[16];
     store_be64(bytes, id.anchor);
@@ -22,7 +27,8 @@ struct key_order ledger_index_key(const struct inventory *inventory, uint64_t te
                                   uint64_t index)
 {
     return (struct key_order){.shard_id = inventory->options.shard_id,
-                              .index = LEDGER_INDEX_BASE | term << 16 | (index >> 32 & 0xffff),
+                              .index =
+                                  LEDGER_INDEX_BASE | term << 16 | (index >> 32 & 0xffff),
                               .sub = (uint32_t)index};
 }
 
@@ -39,15 +45,21 @@ void ledger_index_add(struct inventory *inventory, uint64_t term)
     inventory->dirty_bytes += KEY_ORDER_BYTES;
 }
 
-static void index_find_memory(const struct inventory *inventory, struct ledger_search *search)
+static void index_find_memory(const struct inventory *inventory,
+                              struct ledger_search *search)
 {
     const struct list *blocks = &inventory->blocks;
     for (const struct list *node = search->descending ? blocks->previous : blocks->next;
          node != blocks && search->count < search->capacity;
          node = search->descending ? node->previous : node->next) {
-        const struct ledger_block *block = LIST_ENTRY(node, const struct ledger_block, blocks);
+        const struct ledger_block *block =
+            LIST_ENTRY(node, const struct ledger_block, blocks);
         size_t at = 0;
-        if (search->descending ? block->index > search->from : block->index < search->from) {
+        if (block->index < inventory->retention.ledger_floor) {
+            continue;
+        }
+        if (search->descending ? block->index > search->from
+                               : block->index < search->from) {
             continue;
         }
         while (at < block->term_count && block->terms[at] != search->term) {
@@ -59,10 +71,56 @@ static void index_find_memory(const struct inventory *inventory, struct ledger_s
     }
 }
 
+static uint64_t index_entry_of(const struct key_order *key)
+{
+    return (key->index & 0xffff) << 32 | key->sub;
+}
+
+void ledger_index_sweep(struct inventory *inventory, struct store_batch *batch)
+{
+    struct retention *retention = &inventory->retention;
+    struct buffer *resume = &retention->sweep_key;
+    struct buffer start = {0}, end = {0};
+    struct store_cursor *cursor = NULL;
+    struct key_order key;
+    if (resume->size == 0 && retention->floor_swept == retention->ledger_floor) {
+        return;
+    }
+    key_bounds_order(inventory->options.shard_id, LEDGER_INDEX_BASE, 0, &start, &end);
+    if (resume->size == 0) {
+        retention->floor_swept = retention->ledger_floor;
+    } else {
+        buffer_clear(&start);
+        buffer_append_slice(&start, buffer_slice(resume));
+    }
+    const struct store_scan scan = {
+        .start = buffer_slice(&start), .end = buffer_slice(&end), .uncached = true};
+    /* After a failure the next pass meets these rows again. */
+    bool open = store_cursor_open(inventory->options.store, &scan, &cursor) == STATUS_OK;
+    for (unsigned rows = 0; open && cursor->valid && rows < INDEX_SWEEP_ROWS_MAX;
+         rows++) {
+        if (key_parse_order(cursor->key, &key) &&
+            index_entry_of(&key) < retention->ledger_floor) {
+            store_batch_delete(batch, cursor->key);
+        }
+        store_cursor_next(cursor);
+    }
+    buffer_clear(resume);
+    if (open && cursor->valid) {
+        buffer_append_slice(resume, cursor->key);
+    }
+    store_cursor_close(cursor);
+    buffer_close(&start);
+    buffer_close(&end);
+}
+
 /* Log indexes in [low, high). */
 static enum status index_find_stored(const struct inventory *inventory,
-                                     struct ledger_search *search, uint64_t low, uint64_t high)
+                                     struct ledger_search *search, uint64_t low,
+                                     uint64_t high)
 {
+    low =
+        low > inventory->retention.ledger_floor ? low : inventory->retention.ledger_floor;
     if (inventory->options.store == NULL || low >= high) {
         return STATUS_OK;
     }
@@ -81,7 +139,7 @@ static enum status index_find_stored(const struct inventory *inventory,
     while (status == STATUS_OK && cursor->valid && search->count < search->capacity) {
         struct key_order key;
         if (key_parse_order(cursor->key, &key)) {
-            search->found[search->count++] = (key.index & 0xffff) << 32 | key.sub;
+            search->found[search->count++] = index_entry_of(&key);
             store_cursor_next(cursor);
         } else {
             status = STATUS_CHECKSUM;
@@ -94,17 +152,20 @@ static enum status index_find_stored(const struct inventory *inventory,
     return status;
 }
 
-enum status ledger_index_find(const struct inventory *inventory, struct ledger_search *search)
+enum status ledger_index_find(const struct inventory *inventory,
+                              struct ledger_search *search)
 {
     uint64_t stored_end = INDEX_LOG_END;
     if (!list_empty(&inventory->blocks)) {
-        stored_end = LIST_ENTRY(inventory->blocks.next, const struct ledger_block, blocks)->index;
+        stored_end =
+            LIST_ENTRY(inventory->blocks.next, const struct ledger_block, blocks)->index;
     }
     search->count = 0;
     if (search->descending) {
         index_find_memory(inventory, search);
         return index_find_stored(inventory, search, 0,
-                                 search->from < stored_end ? search->from + 1 : stored_end);
+                                 search->from < stored_end ? search->from + 1
+                                                           : stored_end);
     }
     TRY(index_find_stored(inventory, search, search->from, stored_end));
     index_find_memory(inventory, search);

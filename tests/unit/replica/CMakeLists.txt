@@ -10,6 +10,6 @@ souk_test(test_replica_cluster SOURCES test_cluster.c test_cluster_install.c
                                       test_cluster_chance.c LINKS souk_test_shards)
 souk_test(test_replica_install SOURCES test_install.c test_peer.c LINKS souk_test_shards)
 souk_test(test_replica
-  SOURCES test_change_feed.c test_entry.c test_erase.c test_log_time.c test_reads.c test_replica.c test_restart.c
+  SOURCES test_allowance.c test_change_feed.c test_entry.c test_erase.c test_log_time.c test_reads.c test_replica.c test_restart.c
           test_sources.c
   LINKS souk_test_shards)

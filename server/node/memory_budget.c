@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/node/memory_budget.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+enum {
+    SHARE_STATE_PERCENT = 65,
+    SHARE_REQUESTS_PERCENT = 30,
+    SHARE_ENDED_PERCENT = 15,
+    SHARE_EVIDENCE_LEAST_PERCENT = 5,
+    SHARE_CACHE_PARTS = 32,     /* of the budget: each cache or queue gets one */
+    SHARE_WITHHELD_PARTS = 512, /* of the budget: the step per second */
+    STORE_CACHE_BYTES_MAX = 256 << 20,
+    STORE_WRITE_BUFFERS = 4,
+    STORE_WRITE_BUFFER_BYTES_MAX = 16 << 20,
+};
+
+static uint64_t least_of(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t left_of(uint64_t whole, uint64_t taken)
+{
+    return whole > taken ? whole - taken : 0;
+}
+
+/* --- The machine ----------------------------------------------------------------------- */
+
+/* The numbers that begin a small file; how many there were. */
+static size_t numbers_read(const char *path, uint64_t *out_numbers, size_t count_max)
+{
+    char line[256] = "";
+    FILE *file = fopen(path, "re");
+    size_t count = 0;
+    if (file == NULL) {
+        return 0;
+    }
+    char *next = fgets(line, sizeof line, file);
+    (void)fclose(file);
+    while (next != NULL && count < count_max) {
+        char *end;
+        uint64_t number = strtoull(next, &end, 10);
+        if (end == next) {
+            break;
+        }
+        out_numbers[count++] = number;
+        next = end;
+    }
+    return count;
+}
+
+/* A container sees its own group at the root, whatever the path says. Cuts `group`. */
+static uint64_t cgroup_walk(const char *root, const char *controller, char *group,
+                            const char *name)
+{
+    uint64_t least = UINT64_MAX;
+    for (char *cut = group + strlen(group); cut != NULL; cut = strrchr(group, '/')) {
+        char path[PATH_MAX];
+        uint64_t limit;
+        *cut = '\0';
+        int size =
+            snprintf(path, sizeof path, "%s%s%s/%s", root, controller, group, name);
+        if (size > 0 && (size_t)size < sizeof path &&
+            numbers_read(path, &limit, 1) == 1 && limit > 0) {
+            least = least_of(least, limit);
+        }
+    }
+    return least;
+}
+
+uint64_t memory_cgroup_limit(const char *cgroups, const char *root)
+{
+    uint64_t least = UINT64_MAX;
+    char line[PATH_MAX];
+    FILE *file = fopen(cgroups, "re");
+    while (file != NULL && fgets(line, sizeof line, file) != NULL) {
+        line[strcspn(line, "\n")] = '\0';
+        char *controllers = strchr(line, ':');
+        char *group = controllers != NULL ? strchr(controllers + 1, ':') : NULL;
+        if (group == NULL) {
+            continue;
+        }
+        *group++ = '\0';
+        if (controllers[1] == '\0') {
+            least = least_of(least, cgroup_walk(root, "", group, "memory.max"));
+        } else if (strstr(controllers, "memory") != NULL) {
+            least = least_of(
+                least, cgroup_walk(root, "/memory", group, "memory.limit_in_bytes"));
+        }
+    }
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+    return least;
+}
+
+static uint64_t address_space_limit(void)
+{
+    struct rlimit space = {.rlim_cur = RLIM_INFINITY}, data = space;
+    (void)getrlimit(RLIMIT_AS, &space);
+    (void)getrlimit(RLIMIT_DATA, &data);
+    return least_of(space.rlim_cur, data.rlim_cur);
+}
+
+static void budget_offer(struct memory_budget *budget, uint64_t bytes, const char *source)
+{
+    if (bytes < budget->bytes) {
+        budget->bytes = bytes;
+        budget->source = source;
+    }
+}
+
+static void budget_lower(int64_t *setting, int64_t standard, uint64_t share)
+{
+    if (*setting == standard) {
+        *setting = (int64_t)least_of((uint64_t)standard, share);
+    }
+}
+
+enum status memory_budget_find(struct settings *settings, struct problem *problem,
+                               struct memory_budget *out_budget)
+{
+    struct memory_budget budget = {.bytes = UINT64_MAX};
+    struct settings standard;
+    if (settings->memory_budget_bytes == 0) {
+        budget_offer(&budget,
+                     (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE),
+                     "the machine's memory");
+        budget_offer(&budget, memory_cgroup_limit("/proc/self/cgroup", "/sys/fs/cgroup"),
+                     "the cgroup's limit");
+        /* Stacks and the allocator's reserves count against it, too. */
+        budget_offer(&budget, address_space_limit() / 2, "half the address space limit");
+    } else if (settings->memory_budget_bytes >= MEMORY_BUDGET_BYTES_MIN) {
+        budget_offer(&budget, (uint64_t)settings->memory_budget_bytes, "the setting");
+    } else {
+        return problem_set(
+            problem, STATUS_INVALID, "memory_budget_bytes",
+            "memory_budget_bytes must be at least %d (256 MiB), or 0 to use "
+            "the cgroup's limit",
+            MEMORY_BUDGET_BYTES_MIN);
+    }
+    uint64_t part = budget.bytes / SHARE_CACHE_PARTS;
+    settings_init(&standard);
+    budget_lower(&settings->walk_kept_max_bytes, standard.walk_kept_max_bytes,
+                 part / (uint64_t)settings->customer_shards);
+    budget_lower(&settings->answers_kept_max_bytes, standard.answers_kept_max_bytes,
+                 part);
+    budget_lower(&settings->apply_queue_max_bytes, standard.apply_queue_max_bytes, part);
+    budget_lower(&settings->proposal_queue_max_bytes, standard.proposal_queue_max_bytes,
+                 part);
+    budget.store_cache_bytes = least_of(part, STORE_CACHE_BYTES_MAX);
+    budget.store_write_buffer_bytes =
+        least_of(part / STORE_WRITE_BUFFERS, STORE_WRITE_BUFFER_BYTES_MAX);
+    *out_budget = budget;
+    return STATUS_OK;
+}
+
+unsigned memory_use_read(uint64_t budget_bytes)
+{
+    enum {
+        SIZE,
+        RESIDENT,
+        SHARED,
+        FIELDS
+    };
+    uint64_t pages[FIELDS], page_bytes = (uint64_t)sysconf(_SC_PAGESIZE);
+    if (numbers_read("/proc/self/statm", pages, FIELDS) != FIELDS) {
+        return 0;
+    }
+    uint64_t resident =
+        left_of(pages[RESIDENT], pages[SHARED]) * page_bytes * 100 / budget_bytes;
+    struct rlimit space = {.rlim_cur = RLIM_INFINITY};
+    (void)getrlimit(RLIMIT_AS, &space);
+    uint64_t mapped = pages[SIZE] * page_bytes * 100 / space.rlim_cur;
+    return (unsigned)(resident > mapped ? resident : mapped);
+}
+
+/* --- The division ---------------------------------------------------------------------- */
+
+static uint64_t share_part(uint64_t pool, unsigned replicas, uint64_t used_by_others)
+{
+    uint64_t equal = pool / (replicas > 0 ? replicas : 1);
+    uint64_t left = left_of(pool, used_by_others);
+    return left > equal ? left : equal;
+}
+
+struct shard_allowance memory_share_of(const struct memory_share *share,
+                                       const struct shard_usage *usage)
+{
+    const struct shard_usage *total = &share->total;
+    const int64_t *limits = share->limits.values;
+    uint64_t percent = share->budget_bytes / 100;
+    uint64_t least = percent * SHARE_EVIDENCE_LEAST_PERCENT;
+    /* What cannot be evicted squeezes evidence first, then ended holds, then request ids. */
+    uint64_t room = left_of(percent * SHARE_STATE_PERCENT,
+                            total->fixed_bytes + share->withheld_bytes + least);
+    uint64_t requests =
+        least_of(percent * SHARE_REQUESTS_PERCENT, room > least ? room : least);
+    room = left_of(room, total->request_bytes);
+    uint64_t ended = least_of(percent * SHARE_ENDED_PERCENT, room > least ? room : least);
+    uint64_t evidence = least + left_of(room, total->ended_bytes);
+    return (struct shard_allowance){
+        .evidence_bytes =
+            share_part(evidence, share->customer_replicas,
+                       left_of(total->evidence_bytes, usage->evidence_bytes)),
+        .request_bytes =
+            least_of(share_part(requests, share->sku_replicas + share->customer_replicas,
+                                left_of(total->request_bytes, usage->request_bytes)),
+                     limits[CLUSTER_LIMIT_REQUEST_ID_MEMORY] != 0
+                         ? (uint64_t)limits[CLUSTER_LIMIT_REQUEST_ID_MEMORY]
+                         : share->request_max_bytes),
+        .ended_bytes = share_part(ended, share->sku_replicas,
+                                  left_of(total->ended_bytes, usage->ended_bytes)),
+        .event_retention_ms = limits[CLUSTER_LIMIT_EVENT_RETENTION] * 1000,
+        .ledger_retention_ms = limits[CLUSTER_LIMIT_LEDGER_RETENTION] * 1000,
+        .full = share->full,
+    };
+}
+
+void memory_share_observe(struct memory_share *share, unsigned used_percent)
+{
+    uint64_t step = share->budget_bytes / SHARE_WITHHELD_PARTS;
+    share->full =
+        used_percent >= (share->full ? MEMORY_ROOM_PERCENT : MEMORY_FULL_PERCENT);
+    if (used_percent >= MEMORY_TIGHT_PERCENT) {
+        share->withheld_bytes =
+            least_of(share->withheld_bytes + step, share->budget_bytes / 2);
+    } else {
+        share->withheld_bytes = left_of(share->withheld_bytes, step / 8);
+    }
+}

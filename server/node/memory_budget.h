@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A node's memory budget and its division. All but memory_budget_find and memory_use_read is pure.
+ *
+ *     65%  shard state: request ids up to 30%, ended holds up to 15%, catalogue, levels, open
+ *          holds and profiles what they need, and evidence the rest, but at least 5%
+ *     15%  caches and queues
+ *     20%  requests in flight, the allocator's slack and a reserve
+ */
+#ifndef SOUK_SERVER_NODE_MEMORY_BUDGET_H
+#define SOUK_SERVER_NODE_MEMORY_BUDGET_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "shard/base/setting.h"
+#include "shard/replica/allowance.h"
+#include "shard/replica/cluster_limits.h"
+
+enum {
+    MEMORY_BUDGET_BYTES_MIN = 256 << 20,
+    MEMORY_TIGHT_PERCENT =
+        85, /* from here on evidence yields, and free pages are returned */
+    MEMORY_FULL_PERCENT = 95,
+    MEMORY_ROOM_PERCENT = 90, /* below it a full node takes writes again */
+};
+
+struct memory_budget {
+    uint64_t bytes;
+    const char *source; /* static text, for the log */
+    size_t store_cache_bytes;
+    size_t store_write_buffer_bytes;
+};
+
+/* The lowest memory limit of a process's cgroup and its ancestors, version 1 or 2; UINT64_MAX
+ * if there is none. `cgroups` is the path of its /proc/PID/cgroup, `root` that of /sys/fs/cgroup. */
+uint64_t memory_cgroup_limit(const char *cgroups, const char *root);
+
+/* The setting, or else the least of the cgroup's limit, the resource limits and the machine's
+ * memory. Lowers the sizes of caches and queues that `settings` leave at their default.
+ * INVALID: the setting is below the minimum. */
+MUST_USE enum status memory_budget_find(struct settings *settings,
+                                        struct problem *problem,
+                                        struct memory_budget *out_budget);
+
+/* Anonymous resident memory in percent of the budget, or address space in percent of its
+ * limit if that is more. */
+unsigned memory_use_read(uint64_t budget_bytes);
+
+/* What a node divides among its replicas. */
+struct memory_share {
+    uint64_t budget_bytes;
+    uint64_t
+        withheld_bytes; /* from evidence, because the process is larger than accounted */
+    uint64_t request_max_bytes; /* the setting */
+    struct cluster_limits limits;
+    bool full;
+    struct shard_usage total; /* the four sizes, summed over its replicas */
+    unsigned sku_replicas;
+    unsigned customer_replicas;
+};
+
+/* A replica may take an equal part of each pool, or all that the others leave of it. */
+struct shard_allowance memory_share_of(const struct memory_share *share,
+                                       const struct shard_usage *usage);
+/* Follows the measured use, once a second: sets `full` and `withheld_bytes`. */
+void memory_share_observe(struct memory_share *share, unsigned used_percent);
+
+#endif

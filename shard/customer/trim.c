@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Bounding a shard's memory. The leader plans a CUSTOMER_TRIM from what the members can
+ * afford; every replica applies the log times in it, so all evict alike.
+ *
+ * Actors leave whole, the longest idle first. Their profile stays in memory, and their events
+ * in the store. An actor that returns begins a new run at `ordinal_base`, after a gap, so a
+ * load can tell the runs apart: it keeps the last one if that ends at the horizon or later.
+ * Cuts fall between two log times because the order within one differs after a load.
+ */
+#include "shard/base/feature_level.h"
+#include "shard/customer/customer_private.h"
+
+enum {
+    /* Work of one step, to keep the loop responsive. */
+    TRIM_EVENTS_MAX = 16 * 1024,
+    TRIM_IDS_MAX = 64 * 1024,
+    TRIM_REQUESTS_MAX = 32 * 1024,
+    TRIM_SLACK_PARTS = 256,     /* a step aims this fraction below the allowance */
+    TRIM_IDS_PARTS = 4,         /* event ids take at most this fraction of it */
+    TRIM_RETENTION_MS = 5000,   /* between steps for retention alone */
+    TRIM_ID_BYTES = 48,         /* in a ring that is between half full and full */
+    TRIM_ALLOCATION_BYTES = 16, /* the allocator's own, per block */
+};
+
+/* --- Apply ----------------------------------------------------------------------------- */
+
+static struct customer_row *trim_row(const struct list *node)
+{
+    return LIST_ENTRY(node, struct customer_row, recent);
+}
+
+/* Never past log time: later events must not be older than the cut. */
+static void trim_raise(const struct customer_shard *shard, int64_t *cut_ms, int64_t to_ms)
+{
+    to_ms = to_ms < shard->log_ms ? to_ms : shard->log_ms;
+    *cut_ms = to_ms > *cut_ms ? to_ms : *cut_ms;
+}
+
+void customer_trim_apply(struct customer_shard *shard, const struct customer_trim *trim)
+{
+    struct row_trimmed *done = &shard->trimmed;
+    trim_raise(shard, &done->evidence_before_ms, trim->evidence_before_ms);
+    trim_raise(shard, &done->ids_before_ms, trim->ids_before_ms);
+    /* An erasure finds event ids through their actor's row. */
+    trim_raise(shard, &done->ids_before_ms, done->evidence_before_ms);
+    trim_raise(shard, &done->purge_before_ms,
+               trim->purge_before_ms < done->evidence_before_ms
+                   ? trim->purge_before_ms
+                   : done->evidence_before_ms);
+    customer_forget(shard);
+    customer_forget_requests(shard, trim->requests_before_ms, true);
+    while (!list_empty(&shard->recent) &&
+           trim_row(shard->recent.next)->last_ms < done->evidence_before_ms) {
+        struct customer_row *row = trim_row(shard->recent.next);
+        uint64_t end = row->first_ordinal + row->event_count;
+        done->ordinal_base = end >= done->ordinal_base ? end + 1 : done->ordinal_base;
+        row->ids_head = 0;
+        customer_run_clear(shard, row);
+        list_remove(&row->touched);
+        list_append(&shard->touched, &row->touched);
+    }
+    shard->shard_dirty = true;
+}
+
+/* --- Plan ------------------------------------------------------------------------------ */
+
+static uint64_t trim_caps_percent(const struct customer_shard *shard)
+{
+    const struct customer_options *caps = &shard->options;
+    const uint64_t percents[] = {shard->ids.living * 100 / caps->event_ids_max,
+                                 shard->requests.count * 100 / caps->requests_max,
+                                 shard->memory_events * 100 / caps->memory_events_max,
+                                 shard->imported_ids * 100 / caps->memory_events_max};
+    uint64_t most = 0;
+    for (size_t i = 0; i < sizeof percents / sizeof percents[0]; i++) {
+        most = percents[i] > most ? percents[i] : most;
+    }
+    return most;
+}
+
+struct customer_usage customer_usage(const struct customer_shard *shard)
+{
+    const uint64_t row_bytes =
+        sizeof(struct customer_row) + 2 * sizeof(void *) + TRIM_ALLOCATION_BYTES;
+    const struct list *oldest = shard->request_order.next;
+    bool requests_cut =
+        shard->request_floor_ms > shard->log_ms - CUSTOMER_REQUEST_KEEP_MS;
+    bool ids_cut =
+        shard->trimmed.ids_before_ms > shard->log_ms - CUSTOMER_EVENT_ID_KEEP_MS;
+    return (struct customer_usage){
+        .fixed_bytes = shard->profiles * (row_bytes + TRIM_ALLOCATION_BYTES) +
+                       shard->profile_bytes + shard->name_bytes,
+        .evidence_bytes =
+            shard->actors * (row_bytes + 2 * (uint64_t)TRIM_ALLOCATION_BYTES) +
+            shard->event_slots * sizeof(struct session_event) +
+            shard->places * sizeof(uint64_t) +
+            shard->left_out * sizeof(struct customer_left_out) +
+            shard->imported_ids * 2 * sizeof(uint64_t) +
+            shard->sessions * sizeof(struct told_session) +
+            shard->ids.living * TRIM_ID_BYTES,
+        .request_bytes = shard->requests.count * (sizeof(struct request_row) +
+                                                  sizeof(void *) + TRIM_ALLOCATION_BYTES),
+        .evidence_from_ms = shard->trimmed.evidence_before_ms,
+        .ids_from_ms = ids_cut ? shard->trimmed.ids_before_ms : 0,
+        .requests_from_ms =
+            requests_cut && oldest != &shard->request_order ? shard->request_floor_ms : 0,
+        .actors = shard->actors,
+        .caps_percent =
+            shard->feature_level < FEATURE_LEVEL_2 ? trim_caps_percent(shard) : 0,
+        .imports = shard->lanes.lanes.count,
+        .imports_refused = shard->lanes.refused_count,
+    };
+}
+
+bool customer_request_known(const struct customer_shard *shard, struct hash128 request_id)
+{
+    return customer_request_find(shard, request_id) != NULL;
+}
+
+/* How many of `count` things that take `used` must go to get a little below `allowed`. */
+static uint64_t trim_excess(uint64_t count, uint64_t used, uint64_t allowed)
+{
+    if (used <= allowed || count == 0) {
+        return 0;
+    }
+    return (used - allowed + allowed / TRIM_SLACK_PARTS) / (used / count + 1) + 1;
+}
+
+/* The cut after `count` actors, or after those idle since `idle_ms`; 0: none goes. */
+static int64_t trim_plan_actors(const struct customer_shard *shard, uint64_t count,
+                                int64_t idle_ms)
+{
+    int64_t cut_ms = 0;
+    uint64_t work = 0;
+    for (const struct list *node = shard->recent.next;
+         node != &shard->recent && work < TRIM_EVENTS_MAX; node = node->next) {
+        const struct customer_row *row = trim_row(node);
+        if (count == 0 && row->last_ms >= idle_ms) {
+            break;
+        }
+        count -= count > 0;
+        work += row->event_kept + 1;
+        cut_ms = row->last_ms + 1;
+    }
+    return cut_ms;
+}
+
+static int64_t trim_plan_ids(const struct customer_shard *shard, uint64_t allowed_bytes)
+{
+    uint64_t allowed = allowed_bytes / TRIM_IDS_PARTS / TRIM_ID_BYTES;
+    allowed =
+        allowed < shard->options.event_ids_max ? allowed : shard->options.event_ids_max;
+    if (shard->ids.living <= allowed) {
+        return 0;
+    }
+    uint64_t count = shard->ids.living - allowed + allowed / TRIM_SLACK_PARTS;
+    count = count < TRIM_IDS_MAX ? count : TRIM_IDS_MAX;
+    return event_ids_time_at(&shard->ids, count - 1) + 1;
+}
+
+/* None of the last ten minutes, by the log's clock or by the request's own. */
+static int64_t trim_plan_requests(const struct customer_shard *shard, uint64_t count,
+                                  int64_t bounded_ms)
+{
+    int64_t least_ms = bounded_ms - CUSTOMER_REQUEST_KEEP_LEAST_MS, cut_ms = 0;
+    count = count < TRIM_REQUESTS_MAX ? count : TRIM_REQUESTS_MAX;
+    for (const struct list *node = shard->request_order.next;
+         node != &shard->request_order && count > 0; node = node->next) {
+        const struct row_request *row = &LIST_ENTRY(node, struct request_row, order)->row;
+        if (row->log_ms >= least_ms) {
+            break;
+        }
+        if (row->request_ms <= least_ms) {
+            count--;
+            cut_ms = row->log_ms + 1;
+        }
+    }
+    return cut_ms;
+}
+
+bool customer_trim_plan(const struct customer_shard *shard,
+                        const struct customer_allowance *allowance, int64_t bounded_ms,
+                        struct customer_trim *out_trim)
+{
+    struct customer_trim trim = {0};
+    if (shard->feature_level < FEATURE_LEVEL_2) {
+        return false;
+    }
+    const struct customer_usage usage = customer_usage(shard);
+    int64_t idle_ms =
+        allowance->retention_ms > 0 ? bounded_ms - allowance->retention_ms : 0;
+    uint64_t actors =
+        trim_excess(shard->actors, usage.evidence_bytes + allowance->index_bytes,
+                    allowance->evidence_bytes);
+    trim.evidence_before_ms = trim_plan_actors(shard, actors, idle_ms);
+    trim.ids_before_ms = trim_plan_ids(shard, allowance->evidence_bytes);
+    /* From three quarters on, so that a burst finds room. */
+    trim.requests_before_ms =
+        trim_plan_requests(shard,
+                           trim_excess(shard->requests.count, usage.request_bytes,
+                                       allowance->request_bytes / 4 * 3),
+                           bounded_ms);
+    if (trim.evidence_before_ms == 0 && shard->events > 0 &&
+        idle_ms >= shard->trimmed.purge_before_ms + TRIM_RETENTION_MS) {
+        trim.evidence_before_ms = trim.purge_before_ms = idle_ms;
+    } else if (trim.evidence_before_ms != 0 && idle_ms > 0) {
+        trim.purge_before_ms = idle_ms;
+    }
+    *out_trim = trim;
+    /* A cut in the present millisecond has to wait for the next. */
+    return (trim.evidence_before_ms != 0 &&
+            shard->trimmed.evidence_before_ms < bounded_ms) ||
+           (trim.ids_before_ms != 0 && shard->trimmed.ids_before_ms < bounded_ms) ||
+           trim.requests_before_ms != 0;
+}

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/replica/cluster_limits.h"
+
+#include "shard/base/encode.h"
+#include "shard/replica/command_private.h"
+#include "shard/replica/message.h"
+
+enum {
+    CLUSTER_LIMITS_VERSION = 1,
+};
+
+static const struct cluster_limit_row {
+    const char *name;
+    int64_t least;
+    int64_t most;
+    const char *help;
+} cluster_limit_rows[] = {
+#define CLUSTER_LIMIT_ROW(identifier, ...) {__VA_ARGS__},
+    CLUSTER_LIMIT_TABLE(CLUSTER_LIMIT_ROW)
+#undef CLUSTER_LIMIT_ROW
+};
+
+const char *cluster_limit_name(enum cluster_limit limit)
+{
+    return cluster_limit_rows[limit].name;
+}
+
+const char *cluster_limit_help(enum cluster_limit limit)
+{
+    return cluster_limit_rows[limit].help;
+}
+
+static bool cluster_limit_valid(uint32_t limit, int64_t value)
+{
+    return limit < CLUSTER_LIMIT_COUNT &&
+           (value == 0 || (value >= cluster_limit_rows[limit].least &&
+                           value <= cluster_limit_rows[limit].most));
+}
+
+enum status cluster_limits_command(struct slice name, int64_t value, struct arena *arena,
+                                   struct problem *problem, enum cluster_limit *out_limit,
+                                   struct slice *out_command)
+{
+    PB(DirectoryCommand) command = SOUK__INTERNAL__V1__DIRECTORY_COMMAND__INIT;
+    PB(DirectorySetLimit) set = SOUK__INTERNAL__V1__DIRECTORY_SET_LIMIT__INIT;
+    while (set.limit < CLUSTER_LIMIT_COUNT &&
+           !slice_equal(name, slice_from_string(cluster_limit_rows[set.limit].name))) {
+        set.limit++;
+    }
+    if (set.limit == CLUSTER_LIMIT_COUNT) {
+        return problem_set(problem, STATUS_INVALID, "name",
+                           "there is no limit of this name; souk limit list shows them");
+    }
+    const struct cluster_limit_row *row = &cluster_limit_rows[set.limit];
+    if (!cluster_limit_valid(set.limit, value)) {
+        return problem_set(problem, STATUS_INVALID, "value",
+                           "%s must be from %lld to %lld, or 0 for the default",
+                           row->name, (long long)row->least, (long long)row->most);
+    }
+    set.value = value;
+    command.command_case = SOUK__INTERNAL__V1__DIRECTORY_COMMAND__COMMAND_SET_LIMIT;
+    command.set_limit = &set;
+    *out_limit = (enum cluster_limit)set.limit;
+    return command_pack(&command.base, arena, out_command) == STATUS_OK
+               ? STATUS_OK
+               : problem_set(problem, STATUS_TOO_LARGE, "", "the request is too large");
+}
+
+enum status cluster_limits_apply(struct cluster_limits *limits, struct slice payload,
+                                 struct arena *arena)
+{
+    ProtobufCMessage *message;
+    if (message_unpack(&souk__internal__v1__directory_set_limit__descriptor, payload,
+                       arena, &message) != STATUS_OK) {
+        return STATUS_INVALID;
+    }
+    const PB(DirectorySetLimit) *set = (const void *)message;
+    if (!cluster_limit_valid(set->limit, set->value)) {
+        return STATUS_INVALID;
+    }
+    limits->values[set->limit] = set->value;
+    return STATUS_OK;
+}
+
+void cluster_limits_encode(const struct cluster_limits *limits, struct buffer *out)
+{
+    encode_u8(out, CLUSTER_LIMITS_VERSION);
+    for (uint32_t i = 0; i < CLUSTER_LIMIT_COUNT; i++) {
+        if (limits->values[i] != 0) {
+            encode_varint(out, i);
+            encode_zigzag(out, limits->values[i]);
+        }
+    }
+}
+
+enum status cluster_limits_decode(struct slice bytes, struct cluster_limits *out_limits)
+{
+    struct cluster_limits limits = {0};
+    struct reader reader;
+    reader_init(&reader, bytes);
+    if (read_u8(&reader) > CLUSTER_LIMITS_VERSION) {
+        return STATUS_VERSION;
+    }
+    while (!reader.failed && reader_left(&reader) > 0) {
+        uint64_t limit = read_varint(&reader);
+        int64_t value = read_zigzag(&reader);
+        if (limit >= CLUSTER_LIMIT_COUNT) {
+            return STATUS_VERSION;
+        }
+        if (!cluster_limit_valid((uint32_t)limit, value)) {
+            return STATUS_CHECKSUM;
+        }
+        limits.values[limit] = value;
+    }
+    TRY(reader_finish(&reader));
+    *out_limits = limits;
+    return STATUS_OK;
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Limits that hold for the whole cluster and change online. They are a row of the metadata
+ * group; nodes read them there and pass them on in their allowances (allowance.h). Pure.
+ *     X(NAME, "name", least value other than 0, most, "help")
+ * A limit's place in the table is stored: add rows at the end.
+ */
+#ifndef SOUK_SHARD_REPLICA_CLUSTER_LIMITS_H
+#define SOUK_SHARD_REPLICA_CLUSTER_LIMITS_H
+
+#include <stdint.h>
+
+#include "shard/base/arena.h"
+#include "shard/base/buffer.h"
+#include "shard/base/slice.h"
+#include "shard/base/status.h"
+
+/* clang-format off */
+#define CLUSTER_LIMIT_TABLE(X)                                                                  \
+    X(REQUEST_ID_MEMORY, "request_id_memory_max_bytes", 1048576, 68719476736, "Most memory per shard for request ids; 0: the node setting of this name") \
+    X(EVENT_RETENTION,   "event_retention_s",  1, 3153600000, "Delete an actor's events once it has been idle this long; 0: keep") \
+    X(LEDGER_RETENTION,  "ledger_retention_s", 1, 3153600000, "Delete stock movements and hold history older than this; 0: keep")
+/* clang-format on */
+
+enum cluster_limit {
+#define CLUSTER_LIMIT_ENUM(identifier, ...) CLUSTER_LIMIT_##identifier,
+    CLUSTER_LIMIT_TABLE(CLUSTER_LIMIT_ENUM)
+#undef CLUSTER_LIMIT_ENUM
+    CLUSTER_LIMIT_COUNT,
+};
+
+enum {
+    CLUSTER_LIMITS_COMMAND_KIND = 30, /* among the commands of the metadata group */
+};
+
+struct cluster_limits {
+    int64_t values[CLUSTER_LIMIT_COUNT];
+};
+
+const char *cluster_limit_name(enum cluster_limit limit);
+const char *cluster_limit_help(enum cluster_limit limit);
+
+/* The log command that sets one. INVALID with what is allowed; TOO_LARGE. */
+MUST_USE enum status cluster_limits_command(struct slice name, int64_t value,
+                                            struct arena *arena, struct problem *problem,
+                                            enum cluster_limit *out_limit,
+                                            struct slice *out_command);
+/* Applies the payload of that command. INVALID changes nothing. */
+MUST_USE enum status cluster_limits_apply(struct cluster_limits *limits,
+                                          struct slice payload, struct arena *arena);
+
+/* The stored row, and the response of REPLICA_METHOD_LIMITS. */
+void cluster_limits_encode(const struct cluster_limits *limits, struct buffer *out);
+/* CHECKSUM, VERSION. */
+MUST_USE enum status cluster_limits_decode(struct slice bytes,
+                                           struct cluster_limits *out_limits);
+
+#endif

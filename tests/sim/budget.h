@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * In some runs every node has another, tiny allowance for evidence, and some have a retention for
+ * events. Whichever node leads evicts by its own, and the replicas must stay equal.
+ */
+#ifndef SOUK_TESTS_SIM_BUDGET_H
+#define SOUK_TESTS_SIM_BUDGET_H
+
+struct sim_node;
+
+/* Every CONDUCT_TICK of a node that is up. */
+void budget_tick(struct sim_node *node);
+
+#endif

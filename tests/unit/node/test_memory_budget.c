@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "server/node/memory_budget.h"
+#include "tests/lib/test.h"
+
+#define MIB (UINT64_C(1) << 20)
+
+/* A file, or a directory where there is no text. */
+struct entry {
+    const char *path;
+    const char *text;
+};
+
+/* The first entry stands for /proc/self/cgroup. */
+static uint64_t limit_of(const struct entry *entries, size_t count)
+{
+    char root[] = "/tmp/souk-cgroup-XXXXXX", path[128];
+    EXPECT(mkdtemp(root) != NULL);
+    for (size_t i = 0; i < count; i++) {
+        (void)snprintf(path, sizeof path, "%s/%s", root, entries[i].path);
+        FILE *file = entries[i].text != NULL ? fopen(path, "w") : NULL;
+        EXPECT(file != NULL ? fputs(entries[i].text, file) >= 0 && fclose(file) == 0
+                            : mkdir(path, 0700) == 0);
+    }
+    (void)snprintf(path, sizeof path, "%s/%s", root, entries[0].path);
+    uint64_t limit = memory_cgroup_limit(path, root);
+    while (count-- > 0) {
+        (void)snprintf(path, sizeof path, "%s/%s", root, entries[count].path);
+        EXPECT(remove(path) == 0);
+    }
+    EXPECT(rmdir(root) == 0);
+    return limit;
+}
+
+TEST(memory_budget, the_lowest_limit_of_a_cgroup_and_its_ancestors_counts)
+{
+    const struct entry nested[] = {{"self", "0::/pod/app\n"},
+                                   {"pod", NULL},
+                                   {"pod/memory.max", "2147483648\n"},
+                                   {"pod/app", NULL},
+                                   {"pod/app/memory.max", "max\n"}};
+    const struct entry container_v1[] = {
+        {"self", "5:cpu:/\n4:memory:/docker/abc\n0::/\n"},
+        {"memory", NULL},
+        {"memory/memory.limit_in_bytes", "536870912\n"}};
+    const struct entry unlimited[] = {{"self", "nonsense\n0::/\n"},
+                                      {"memory.max", "max\n"}};
+    EXPECT_EQ(limit_of(nested, 5), 2048 * MIB);
+    EXPECT_EQ(limit_of(container_v1, 3), 512 * MIB);
+    EXPECT(limit_of(unlimited, 2) == UINT64_MAX);
+}
+
+TEST(memory_budget, it_sizes_the_caches_that_were_left_at_their_default)
+{
+    struct settings settings;
+    struct memory_budget budget;
+    struct problem problem;
+    settings_init(&settings);
+    settings.memory_budget_bytes = 1;
+    EXPECT_STATUS(memory_budget_find(&settings, &problem, &budget), STATUS_INVALID);
+    settings.memory_budget_bytes = 512 * MIB;
+    settings.answers_kept_max_bytes = 100 * MIB;
+    EXPECT_OK(memory_budget_find(&settings, &problem, &budget));
+    EXPECT_EQ(budget.store_cache_bytes, 16 * MIB);
+    EXPECT_EQ(settings.walk_kept_max_bytes, 16 * MIB);
+    EXPECT_EQ(settings.answers_kept_max_bytes, 100 * MIB);
+}
+
+TEST(memory_budget, evidence_yields_first_and_a_busy_shard_takes_what_others_leave)
+{
+    struct memory_share share = {.budget_bytes = 1000 * MIB,
+                                 .request_max_bytes = 1024 * MIB,
+                                 .sku_replicas = 4,
+                                 .customer_replicas = 1};
+    const struct shard_usage idle = {0}, busy = {.request_bytes = 280 * MIB};
+    EXPECT_EQ(memory_share_of(&share, &idle).evidence_bytes, 650 * MIB);
+    share.total = (struct shard_usage){
+        .fixed_bytes = 70 * MIB, .request_bytes = 280 * MIB, .ended_bytes = 100 * MIB};
+    EXPECT_EQ(memory_share_of(&share, &idle).evidence_bytes, 200 * MIB);
+    EXPECT_EQ(memory_share_of(&share, &busy).request_bytes, 300 * MIB);
+    EXPECT_EQ(memory_share_of(&share, &idle).request_bytes, 60 * MIB);
+    share.limits.values[CLUSTER_LIMIT_REQUEST_ID_MEMORY] = 2 * MIB;
+    EXPECT_EQ(memory_share_of(&share, &busy).request_bytes, 2 * MIB);
+    share.total.fixed_bytes = 900 * MIB;
+    EXPECT_EQ(memory_share_of(&share, &idle).evidence_bytes, 50 * MIB);
+}
+
+TEST(memory_budget, a_full_node_stays_full_until_it_has_real_room)
+{
+    static const struct {
+        unsigned percent;
+        bool full;
+    } steps[] = {{94, false}, {95, true}, {90, true}, {89, false}};
+    struct memory_share share = {.budget_bytes = 1000 * MIB};
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        memory_share_observe(&share, steps[i].percent);
+        EXPECT_EQ(share.full, steps[i].full);
+    }
+    EXPECT(share.withheld_bytes > 0);
+}

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/replica/allowance.h"
+#include "shard/replica/cluster_limits.h"
+#include "shard/replica/command.h"
+#include "tests/lib/test.h"
+
+static void offer(struct allowances *all, uint64_t node_id, uint64_t now_us,
+                  struct shard_allowance allowance)
+{
+    struct arena arena;
+    struct slice request;
+    arena_init(&arena, NULL, 0, 0);
+    EXPECT_OK(allowance_pack(node_id, &allowance, &arena, &request));
+    EXPECT_OK(allowances_take(all, request, &arena, now_us));
+    arena_close(&arena);
+}
+
+TEST(allowance, the_smallest_node_counts_until_it_falls_silent)
+{
+    struct allowances all = {0};
+    offer(&all, 1, 0, (struct shard_allowance){10, 500, 30, 0, 2000, true});
+    offer(&all, 2, 1000, (struct shard_allowance){100, 200, 300, 1000, 1000, false});
+    struct shard_allowance least = allowances_least(&all, 1000, 7);
+    EXPECT(least.evidence_bytes == 10 && least.request_bytes == 200 && least.full);
+    EXPECT(least.event_retention_ms == 0 && least.ledger_retention_ms == 2000);
+    least = allowances_least(&all, ALLOWANCE_LEASE_US, 7);
+    EXPECT(least.evidence_bytes == 100 && least.event_retention_ms == 1000 &&
+           !least.full);
+    least = allowances_least(&all, ALLOWANCE_LEASE_US + 1000, 7);
+    EXPECT(least.evidence_bytes == UINT64_MAX && least.request_bytes == 7);
+}
+
+TEST(cluster_limits, the_command_and_the_row_are_the_golden_ones)
+{
+    static const uint8_t command[] = {1, 0xc2, 2, 4, 8, 1, 16, 60}, row[] = {1, 1, 120};
+    static const uint8_t later[] = {1, 99, 2};
+    struct cluster_limits limits = {0}, back;
+    struct command_peek peek;
+    struct problem problem;
+    struct buffer stored = {0};
+    struct arena arena;
+    struct slice bytes, name = slice_from_string("event_retention_s");
+    enum cluster_limit limit;
+    arena_init(&arena, NULL, 0, 0);
+    EXPECT_STATUS(cluster_limits_command(name, -1, &arena, &problem, &limit, &bytes),
+                  STATUS_INVALID);
+    EXPECT_OK(cluster_limits_command(name, 60, &arena, &problem, &limit, &bytes));
+    EXPECT(slice_equal(bytes, slice_of(command, sizeof command)));
+    EXPECT_OK(command_peek(bytes, &peek));
+    EXPECT_EQ(peek.kind, CLUSTER_LIMITS_COMMAND_KIND);
+    EXPECT_OK(cluster_limits_apply(&limits, peek.payload, &arena));
+    cluster_limits_encode(&limits, &stored);
+    EXPECT(slice_equal(buffer_slice(&stored), slice_of(row, sizeof row)));
+    EXPECT_OK(cluster_limits_decode(slice_of(row, sizeof row), &back));
+    EXPECT_EQ(back.values[CLUSTER_LIMIT_EVENT_RETENTION], 60);
+    EXPECT_STATUS(cluster_limits_decode(slice_of(row, 2), &back), STATUS_CHECKSUM);
+    EXPECT_STATUS(cluster_limits_decode(slice_of(later, sizeof later), &back),
+                  STATUS_VERSION);
+    buffer_close(&stored);
+    arena_close(&arena);
+}
+
+TEST(allowance, the_trim_command_is_the_golden_one)
+{
+    static const uint8_t golden[] = {1, 0x82, 1, 8, 8, 1, 16, 2, 24, 3, 32, 4};
+    const struct customer_command command = {.kind = CUSTOMER_TRIM, .trim = {1, 2, 3, 4}};
+    struct customer_command back;
+    struct arena arena;
+    struct slice bytes;
+    arena_init(&arena, NULL, 0, 0);
+    EXPECT_OK(command_encode_customer(&command, &arena, &bytes));
+    EXPECT(slice_equal(bytes, slice_of(golden, sizeof golden)));
+    EXPECT_OK(command_decode_customer(bytes, &arena, &back));
+    EXPECT(back.kind == CUSTOMER_TRIM &&
+           memcmp(&back.trim, &command.trim, sizeof back.trim) == 0);
+    arena_close(&arena);
+}
