@@ -6,6 +6,7 @@
 
 #include "proto/rpc/rpc_private.h"
 #include "shard/base/metric.h"
+#include "shard/base/utf8.h"
 #include "shard/base/wake.h"
 
 static void call_arrived(struct rpc_tag *tag, bool ok);
@@ -400,6 +401,7 @@ void rpc_ending_make(struct rpc_ending *ending, const struct rpc_status *status,
     if (copy != NULL) {
         memcpy(copy, message, length);
         copy[length] = '\0';
+        utf8_repair(copy);
     }
     ending->message = copy ? copy : "";
 }

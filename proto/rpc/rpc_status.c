@@ -8,6 +8,7 @@
 #include "google/rpc/status.pb-c.h"
 #include "proto/rpc/rpc_message.h"
 #include "shard/base/assert.h"
+#include "shard/base/utf8.h"
 
 #define RPC_TYPE_PREFIX "type.googleapis.com/"
 
@@ -20,6 +21,7 @@ typedef Google__Rpc__ErrorInfo__MetadataEntry metadata_entry;
 
 /* Everything that is packed, so that a smaller version can be tried with other counts. */
 struct rpc_details {
+    struct arena *arena;
     Google__Rpc__ErrorInfo info;
     metadata_entry entries[RPC_STATUS_DETAILS_MAX];
     metadata_entry *entry_pointers[RPC_STATUS_DETAILS_MAX];
@@ -77,6 +79,29 @@ static char *unconst(const char *text)
     return pointer.to;
 }
 
+static bool utf8_whole(struct slice text)
+{
+    uint32_t point;
+    for (size_t size = 1; text.size > 0 && size > 0;) {
+        size = utf8_decode(text, &point);
+        text = slice_of(text.data + size, text.size - size);
+    }
+    return text.size == 0;
+}
+
+/* A client cannot decode any of the details if one string in them is not UTF-8. */
+static char *well_formed(const char *text, struct arena *arena)
+{
+    if (text == NULL || utf8_whole(slice_from_string(text))) {
+        return unconst(text);
+    }
+    char *copy = arena_string(arena, text);
+    if (copy != NULL) {
+        utf8_repair(copy);
+    }
+    return unconst(copy);
+}
+
 size_t rpc_status_message_length(const char *message)
 {
     size_t length = strnlen(message, RPC_STATUS_MESSAGE_MAX);
@@ -91,6 +116,7 @@ static void details_message(struct rpc_details *details, const char *message)
     size_t length = rpc_status_message_length(message);
     memcpy(details->message, message, length);
     details->message[length] = '\0';
+    utf8_repair(details->message);
 }
 
 static void details_info(struct rpc_details *details, const struct rpc_status *status,
@@ -103,8 +129,8 @@ static void details_info(struct rpc_details *details, const struct rpc_status *s
     details->info.metadata = details->entry_pointers;
     for (size_t i = 0; i < detail_count; i++) {
         google__rpc__error_info__metadata_entry__init(&details->entries[i]);
-        details->entries[i].key = unconst(status->details[i].key);
-        details->entries[i].value = unconst(status->details[i].value);
+        details->entries[i].key = well_formed(status->details[i].key, details->arena);
+        details->entries[i].value = well_formed(status->details[i].value, details->arena);
         details->entry_pointers[i] = &details->entries[i];
     }
 }
@@ -126,8 +152,10 @@ static void details_bad_request(struct rpc_details *details,
     details->bad.field_violations = details->field_pointers;
     for (size_t i = 0; i < count; i++) {
         google__rpc__bad_request__field_violation__init(&details->fields[i]);
-        details->fields[i].field = unconst(status->violations[i].field);
-        details->fields[i].description = unconst(status->violations[i].description);
+        details->fields[i].field =
+            well_formed(status->violations[i].field, details->arena);
+        details->fields[i].description =
+            well_formed(status->violations[i].description, details->arena);
         details->field_pointers[i] = &details->fields[i];
     }
 }
@@ -141,8 +169,10 @@ static void details_precondition(struct rpc_details *details,
     for (size_t i = 0; i < count; i++) {
         google__rpc__precondition_failure__violation__init(&details->violations[i]);
         details->violations[i].type = unconst(status_name(status->status));
-        details->violations[i].subject = unconst(status->violations[i].field);
-        details->violations[i].description = unconst(status->violations[i].description);
+        details->violations[i].subject =
+            well_formed(status->violations[i].field, details->arena);
+        details->violations[i].description =
+            well_formed(status->violations[i].description, details->arena);
         details->violation_pointers[i] = &details->violations[i];
     }
 }
@@ -182,7 +212,8 @@ static struct slice encode_counted(const struct rpc_status *status, size_t detai
                        RPC_TYPE_PREFIX "google.rpc.ErrorInfo", arena);
     if (retry_after_ms == 0 && status->status == STATUS_OVERLOADED) {
         retry_after_ms = RPC_STATUS_RETRY_AFTER_MS;
-    } else if (retry_after_ms == 0 && status->status == STATUS_REQUEST_MEMORY_FULL) {
+    } else if (retry_after_ms == 0 && (status->status == STATUS_REQUEST_MEMORY_FULL ||
+                                       status->status == STATUS_MEMORY_FULL)) {
         retry_after_ms = RPC_STATUS_RETRY_MEMORY_MS;
     }
     if (fits && retry_after_ms > 0) {
@@ -219,6 +250,7 @@ struct slice rpc_status_encode(const struct rpc_status *status, struct arena *ar
     if (status->status == STATUS_OK) {
         return slice_of(NULL, 0);
     }
+    details.arena = arena;
     details_message(&details,
                     status->message ? status->message : status_text(status->status));
     bytes = encode_counted(status, detail_count, violation_count, &details, arena);

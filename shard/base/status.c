@@ -97,6 +97,7 @@ enum status problem_set(struct problem *problem, enum status status, const char 
     va_start(arguments, format);
     vsnprintf(problem->message, sizeof problem->message, format, arguments);
     va_end(arguments);
+    utf8_repair(problem->field);
     utf8_repair(problem->message);
     return status;
 }

@@ -171,6 +171,10 @@ MUST_USE bool edge_many_read_ok(struct edge_many *many);
 Souk__V1__ReadStamp **edge_many_stamps(const struct edge_many *many, struct reply *reply,
                                        size_t *out_count);
 void edge_many_trailers(struct edge_many *many);
+/* Whether the response to a batch read may be sent: it was built whole, and is within
+ * message_max_bytes. If not, the call is answered with how to ask for less. */
+MUST_USE bool edge_many_fits(struct edge_many *many, const struct reply *reply,
+                             const ProtobufCMessage *response);
 /* After the reply: gives the parts' memory back. The edge is gone. */
 void edge_many_done(struct edge_many *many);
 
@@ -195,6 +199,7 @@ struct edge_list {
     struct edge_page **last;
     unsigned page_count;
     uint32_t item_count;
+    size_t bytes_before; /* of the call's arena, before the first shard was asked */
 };
 
 struct edge_list *edge_list_new(struct service *service, struct rpc_call *rpc,

@@ -10,6 +10,9 @@
 enum {
     /* Memory that one part's answer may take. */
     EDGE_PART_ARENA_BYTES_MAX = 16 << 20,
+    /* A page asks no further shard past this. With that shard's part, whose last item may have
+     * 1 MiB, it stays below the 4 MiB that gRPC clients accept by default. */
+    EDGE_PAGE_BYTES = 5 << 18,
 };
 
 /* --- Several shards at once -------------------------------------------------------- */
@@ -138,6 +141,35 @@ enum status edge_many_by_sku(struct edge_many *many, const char *field,
     return STATUS_OK;
 }
 
+/* `bytes` 0: it did not even fit into memory. */
+static void edge_many_fail_large(struct edge_many *many, size_t bytes)
+{
+    size_t most = (size_t)many->edge.service->settings->message_max_bytes, items = 0;
+    struct problem problem;
+    for (unsigned p = 0; p < many->part_count; p++) {
+        items += many->parts[p].group.count;
+    }
+    size_t fewer = bytes > 0 ? items * (most / 8 * 7) / bytes : items / 4;
+    problem_set(
+        &problem, STATUS_TOO_LARGE, "",
+        "the response is too large (message_max_bytes is %zu); ask for at most %zu "
+        "SKUs per request, or for fewer locations",
+        most, fewer > 0 ? fewer : 1);
+    edge_fail(&many->edge, &problem);
+}
+
+bool edge_many_fits(struct edge_many *many, const struct reply *reply,
+                    const ProtobufCMessage *response)
+{
+    size_t bytes = reply->failed ? 0 : protobuf_c_message_get_packed_size(response);
+    if (reply->failed ||
+        bytes > (size_t)many->edge.service->settings->message_max_bytes) {
+        edge_many_fail_large(many, bytes);
+        return false;
+    }
+    return true;
+}
+
 bool edge_many_read_ok(struct edge_many *many)
 {
     struct problem problem;
@@ -151,6 +183,11 @@ bool edge_many_read_ok(struct edge_many *many)
             refusal_missing(&problem, "location_ids", "location",
                             part->answer.inventory.missing[0], "UpsertLocation");
             edge_fail(&many->edge, &problem);
+            return false;
+        }
+        if (status == STATUS_TOO_LARGE && part->query.kind == REPLICA_QUERY_INVENTORY &&
+            part->query.inventory.sku_count > 0) {
+            edge_many_fail_large(many, 0);
             return false;
         }
         if (status != STATUS_OK) {
@@ -270,7 +307,9 @@ static void edge_list_ask(struct edge_list *list)
 {
     struct list_ask ask;
     enum status status;
-    if (!list_walk_next(&list->walk, &ask)) {
+    if (!list_walk_next(&list->walk, &ask) ||
+        (list->item_count > 0 &&
+         list->edge.arena->used_bytes - list->bytes_before > EDGE_PAGE_BYTES)) {
         list->finish(list);
         return;
     }
@@ -305,6 +344,7 @@ void edge_list_start(struct edge_list *list, const struct edge_listing *listing)
     }
     list->count = listing->count;
     list->finish = listing->finish;
+    list->bytes_before = list->edge.arena->used_bytes;
     edge_list_ask(list);
 }
 

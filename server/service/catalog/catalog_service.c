@@ -176,9 +176,7 @@ static void catalog_got_batch(struct edge_many *many)
     Souk__V1__BatchGetSkusResponse response = SOUK__V1__BATCH_GET_SKUS_RESPONSE__INIT;
     if (edge_many_read_ok(many)) {
         catalog_fill_batch(many, &reply, &response);
-        if (reply.failed) {
-            edge_fail_memory(&many->edge);
-        } else {
+        if (edge_many_fits(many, &reply, &response.base)) {
             edge_many_trailers(many);
             souk__v1__catalog_service__batch_get_skus__reply(many->edge.rpc, &response);
         }

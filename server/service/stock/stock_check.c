@@ -156,9 +156,7 @@ static void check_answered(struct edge_many *many)
         SOUK__V1__CHECK_AVAILABILITY_RESPONSE__INIT;
     if (edge_many_read_ok(many)) {
         check_fill(many, &reply, &response);
-        if (reply.failed) {
-            edge_fail_memory(&many->edge);
-        } else {
+        if (edge_many_fits(many, &reply, &response.base)) {
             edge_many_trailers(many);
             souk__v1__stock_service__check_availability__reply(many->edge.rpc, &response);
         }

@@ -91,9 +91,7 @@ static void stock_got_levels(struct edge_many *many)
         SOUK__V1__BATCH_GET_STOCK_LEVELS_RESPONSE__INIT;
     if (edge_many_read_ok(many)) {
         stock_fill_levels(many, &reply, &response);
-        if (reply.failed) {
-            edge_fail_memory(&many->edge);
-        } else {
+        if (edge_many_fits(many, &reply, &response.base)) {
             edge_many_trailers(many);
             souk__v1__stock_service__batch_get_stock_levels__reply(many->edge.rpc,
                                                                    &response);

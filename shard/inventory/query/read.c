@@ -33,7 +33,7 @@ bool read_page_full(const struct read_page *page, uint32_t count)
 {
     return count == page->size ||
            (count > 0 &&
-            page->arena->used_bytes - page->bytes_before > READ_ANSWER_BYTES_MAX);
+            page->arena->used_bytes - page->bytes_before > READ_ANSWER_BYTES_MAX / 2);
 }
 
 void *read_page_items(const struct read_page *page, size_t held, size_t item_size)
