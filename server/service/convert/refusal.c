@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shard/base/identifier.h"
+
 enum {
     REFUSAL_ID_BYTES_MAX = 128, /* as shown, escapes counted */
     REFUSAL_ESCAPE_BYTES = 4,   /* \xNN */
@@ -133,6 +135,12 @@ void refusal_names_of_command(const struct inventory_command *command, uint32_t 
 static void refusal_show_id(struct slice id, char out[REFUSAL_ID_BYTES_MAX + 1])
 {
     size_t size = 0;
+    if (identifier_valid(
+            id)) { /* printable; problem_set repairs a character that is cut */
+        snprintf(out, REFUSAL_ID_BYTES_MAX + 1, "%.*s", (int)id.size,
+                 (const char *)id.data);
+        return;
+    }
     for (size_t i = 0; i < id.size; i++) {
         uint8_t byte = id.data[i];
         bool plain = byte > 0x20 && byte < 0x7f && byte != '\'' && byte != '\\';
