@@ -44,9 +44,9 @@ def test_a_column_writes_its_own_field_and_no_other(world):
 def test_a_price_list_creates_no_sku_and_an_earlier_one_can_be_applied_again(world):
     with world.server() as server:
         bring(world, "catalog", "sku_id,name,price,currency\nA,Mug,1,CHF\n", server=server)
-        done, said, first = bring(world, "catalog", "sku;price\nA;2,50\nTYPO;3\n", server=server, code=1)
+        done, said, first = bring(world, "catalog", "sku;price\nA;2,50\nTÜR 1;3\n", server=server, code=1)
         same((done["applied"], done["rejected"]), (1, 1))
-        assert "no SKU 'TYPO'" in said and "stored with CHF" in said, said
+        assert "no SKU 'TÜR 1'" in said and "stored with CHF" in said, said
         bring(world, "catalog", "sku,price\nA,9\n", server=server)
         _, said = souk(server, "import", "catalog", str(first), code=1)
         assert "--again" in said and stored(server, "A").price.units == 9, said
@@ -87,6 +87,9 @@ def test_events_without_ids_count_once_across_files_and_each_within_one(world):
     header, rows = "kind,sku,customer_id,time\n", [f"view,{sku},{who},2025-03-04T08:00:00Z\n" for sku in "AAB"]
     done, _, _ = bring(world, "events", header + "".join(rows))
     same(done["applied"], 3)
+    # Derived ids are stored, so they must never change.
+    events = souk(world.shared, "customer", "export", who)[0]["events"]
+    same(events[0]["event_id"], "row:5a07ee3becc25454")
     grown = header + f"View,B,{who},2025-03-04T09:00:00+01:00\n" + rows[0] * 3
     done, _, _ = bring(world, "events", grown)
     same((done["applied"], done["duplicates"]), (1, 3))

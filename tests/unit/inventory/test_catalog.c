@@ -118,6 +118,39 @@ TEST(catalog, a_new_sku_takes_only_the_fields_of_its_mask)
     world_close(&world);
 }
 
+TEST(catalog, a_wide_id_is_refused_until_level_2)
+{
+    struct world world;
+    world_open(&world);
+    EXPECT_STATUS(world_apply(&world, world_sku_command("A/B"))->status, STATUS_INVALID);
+    world.feature_level = FEATURE_LEVEL_2;
+    EXPECT_OK(world_apply(&world, world_sku_command("A/B"))->status);
+    world_close(&world);
+}
+
+TEST(catalog, a_merge_that_would_exceed_the_limit_of_attributes_changes_nothing)
+{
+    const struct inventory_attribute hue = {.name = S("hue"),
+                                            .kind = INVENTORY_ATTRIBUTE_TEXT},
+                                     fit = {.name = S("fit"),
+                                            .kind = INVENTORY_ATTRIBUTE_TEXT};
+    struct inventory_command command = world_sku_command("A");
+    struct world world;
+    world_open(&world);
+    world.feature_level = FEATURE_LEVEL_2;
+    command.sku_upsert.sku.attributes = &hue;
+    command.sku_upsert.sku.attribute_count = command.sku_upsert.attributes_max = 1;
+    EXPECT_OK(world_apply(&world, command)->status);
+    command.sku_upsert.sku.attributes = &fit;
+    command.sku_upsert.merged_names = &fit.name;
+    command.sku_upsert.merged_count = 1;
+    EXPECT_STATUS(world_apply(&world, command)->status, STATUS_INVALID);
+    EXPECT_SLICE(read_sku(&world, "A").attributes[0].name, hue.name);
+    command.sku_upsert.attributes_max = 2;
+    EXPECT_EQ(world_apply(&world, command)->sku.attribute_count, 2);
+    world_close(&world);
+}
+
 TEST(catalog, an_etag_guards_upsert_and_delete)
 {
     struct world world;

@@ -2,6 +2,7 @@
 #include "shard/base/buffer.h"
 #include "shard/base/encode.h"
 #include "tests/lib/test.h"
+#include "tests/unit/customer/golden.h"
 #include "tests/unit/replica/sample_command.h"
 
 static struct slice encode_sku(unsigned kind, struct arena *arena)
@@ -410,6 +411,30 @@ TEST(command, carries_aliases_and_the_one_that_is_taken)
     EXPECT_SLICE(back.sku_upsert.reserved[0], aliases[0]);
     EXPECT_SLICE(back.sku_upsert.sku.embedding, slice_from_string("12345678"));
     EXPECT(back.sku_upsert.keeps_promises);
+    arena_close(&arena);
+}
+
+TEST(command, carries_the_attributes_to_merge)
+{
+    const struct slice names[] = {slice_from_string("hue"), slice_from_string("fit")};
+    struct inventory_command sku = sample_sku(INVENTORY_SKU_UPSERT), sku_back;
+    struct customer_command customer = sample_customer(CUSTOMER_UPSERT), customer_back;
+    struct arena arena;
+    struct slice bytes;
+    arena_init(&arena, NULL, 0, 0);
+    sku.sku_upsert.must_exist = customer.upsert.merges = true;
+    sku.sku_upsert.merged_names = customer.upsert.merged_names = names;
+    sku.sku_upsert.merged_count = customer.upsert.merged_count = 2;
+    EXPECT_OK(command_encode_sku(&sku, &arena, &bytes));
+    golden_expect("golden/replica/sku_merge.bin", bytes);
+    EXPECT_OK(command_decode_sku(bytes, &arena, &sku_back));
+    EXPECT(sku_back.sku_upsert.must_exist && sku_back.sku_upsert.merged_count == 2);
+    EXPECT_SLICE(sku_back.sku_upsert.merged_names[1], names[1]);
+    EXPECT_OK(command_encode_customer(&customer, &arena, &bytes));
+    golden_expect("golden/replica/customer_merge.bin", bytes);
+    EXPECT_OK(command_decode_customer(bytes, &arena, &customer_back));
+    EXPECT(customer_back.upsert.merges && customer_back.upsert.merged_count == 2);
+    EXPECT_SLICE(customer_back.upsert.merged_names[1], names[1]);
     arena_close(&arena);
 }
 
