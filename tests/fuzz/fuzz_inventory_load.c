@@ -6,6 +6,7 @@
  */
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
+#include "shard/base/feature_level.h"
 #include "shard/inventory/inventory.h"
 #include "shard/storage/store.h"
 #include "tests/lib/memory_store.h"
@@ -72,7 +73,9 @@ static void use(struct inventory *inventory, struct arena *arena)
     struct inventory_command command = {.kind = INVENTORY_HOLD_CREATE};
     struct inventory_answer answer;
     struct store_batch batch;
-    inventory_entry_begin(inventory, &(struct apply_position){1000000, 1, 0});
+    inventory_entry_begin(
+        inventory, &(struct apply_position){
+                       .index = 1000000, .term = 1, .feature_level = FEATURE_LEVEL_2});
     command.hold_create = (struct inventory_hold_create){.lines = &line,
                                                          .line_count = 1,
                                                          .mode = HOLD_MODE_BEST_EFFORT,

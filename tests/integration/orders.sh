@@ -39,6 +39,8 @@ refuses 'one serial number for each unit' stock adjust PHONE berlin +2 --serials
 says TEA stock set TEA berlin 2 --backorder-limit 5
 says TEA stock set TEA hamburg 2
 refuses INSUFFICIENT_STOCK hold create TEA:3
+says '"allAvailable":true' call CheckAvailability \
+  '{"lines": [{"skuId": "TEA", "quantity": 3}, {"skuId": "CARD", "quantity": 99}], "allowSplit": true}'
 says '"hamburg"' hold create TEA:3 CARD --split --owner guest
 guest=$(held)
 says held hold create MUG:4 PHONE:2 --owner anna
@@ -75,5 +77,7 @@ customer '"personalizationWithdrawn":true,"evidenceWithdrawn":true' '"consent": 
   consent.personalizationWithdrawn
 customer gold '"attributes": [{"name": "city", "text": "Jena"}]' attributes.city
 says '"personalization":false,"evidence":false' customer get anna
+says gold customer consent anna evidence granted
+says '"personalization":false,"evidence":true' customer get anna
 refuses 'customer.consent: required' call UpsertCustomer '{"customer": {"customerId": "anna"}, "updateMask": "consent"}'
 echo "ok - a customer is updated field by field"

@@ -53,6 +53,9 @@ bin=$old cluster_form
 {
   souk_at 1 location put shop && souk_at 1 sku put TEA --name Tea && souk_at 1 stock set TEA shop 5
 } > /dev/null
+for sku in CUP JUG POT; do souk_at 1 sku put $sku && souk_at 1 stock set $sku shop 5; done > /dev/null
+order=$(bin=$old souk_at 1 hold create CUP:2 JUG:2 POT:2 | awk '$1 == "hold_id" { print $2 }')
+bin=$old souk_at 1 hold commit "$order" > /dev/null || fail "hold commit"
 while_shopping mixed restart_as "$new" 2 3
 judged mixed 3
 for leader in 1 2; do
@@ -68,6 +71,11 @@ while_shopping upgraded restart_as "$new" 1
 judged upgraded 3
 shop_works upgraded
 level_is 1 1 || fail "the level rose by itself"
+for words in "hold fulfil $order JUG" "hold return $order JUG" "hold create CUP --split" \
+  "stock adjust CUP shop +1 --lot L7" "stock movements --lot L7" "sku tracking CUP untracked"; do
+  # shellcheck disable=SC2086
+  { souk_at 2 $words 2>&1 || true; } | grep -q UPGRADE_PENDING || fail "souk $words does not wait for the upgrade"
+done
 while_shopping back restart_as "$old" 3 2 1
 judged back 3
 shop_works back
@@ -86,6 +94,8 @@ judged final 3
 for node in 1 2 3; do await "node $node to reach level 2" 10 level_is $node 2; done
 finalize
 shop_works final
+souk_at 1 hold fulfil "$order" CUP JUG POT > /dev/null || fail "an order of the release does not ship in parts"
+souk_at 2 hold return "$order" JUG POT > /dev/null || fail "an order of the release takes no return"
 all_verified 1
 echo "ok - finalize raises the level under load, and can be repeated"
 

@@ -416,6 +416,32 @@ enum command_exit cli_sku_delete(struct cli *cli)
     return COMMAND_OK;
 }
 
+enum command_exit cli_customer_consent(struct cli *cli)
+{
+    const char *purpose = cli_argument(cli, 1), *answer = cli_argument(cli, 2);
+    bool evidence = strcmp(purpose, "evidence") == 0,
+         withdrawn = strcmp(answer, "withdrawn") == 0;
+    json_t *response;
+    if ((!evidence && strcmp(purpose, "personalization") != 0) ||
+        (!withdrawn && strcmp(answer, "granted") != 0)) {
+        return cli_usage(cli,
+                         "say personalization or evidence, then granted or withdrawn");
+    }
+    enum command_exit result = cli_rpc(
+        cli, "CustomerService/UpsertCustomer",
+        json_pack(
+            "{s:{s:s,s:{s:b}},s:s}", "customer", "customer_id", cli_argument(cli, 0),
+            "consent", evidence ? "evidence_withdrawn" : "personalization_withdrawn",
+            withdrawn, "update_mask",
+            evidence ? "consent.evidenceWithdrawn" : "consent.personalizationWithdrawn"),
+        &response);
+    if (result != COMMAND_OK) {
+        return result;
+    }
+    json_decref(response);
+    return cli_customer_get(cli);
+}
+
 enum command_exit cli_customer_get(struct cli *cli)
 {
     struct souk_customer_get_request request = {.customer_id = cli_argument(cli, 0)};

@@ -607,6 +607,9 @@ static const struct command table_commands[] = {
      {{"no-personalization", NULL, "withdraw consent to personalized recommendations"}, {"no-evidence", NULL, "withdraw consent to use the history as evidence for others"},
       {"consent", NULL, "grant consent to both"},
       OPTION_REQUEST_ID}, cli_customer_put},
+    {"customer consent", "CUSTOMER personalization|evidence granted|withdrawn", 3, 3, "change one purpose of a customer's consent",
+     "The attributes and the other purpose stay as they are.\n",
+     "  souk customer consent C-00017 evidence withdrawn\n", {OPTION_REQUEST_ID}, cli_customer_consent},
     {"customer export", "ID", 1, 1, "export everything stored for a customer or visitor",
      "Prints the profile, then every event, most recently recorded first. -o jsonl streams any amount\n"
      "of data: {customer, event_count}, then one event per line. The other formats buffer it all.\n",

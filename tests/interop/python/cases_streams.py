@@ -417,6 +417,17 @@ def test_a_late_absolute_value_is_superseded(world):
     same([f.status.field for f in other.ack().failures], ["occurred_time"])
 
 
+def test_a_streamed_receipt_has_a_lot_and_serial_numbers(world):
+    server = world.shared
+    sku, serial = server.sku(world.name(), 0), world.name("serial")
+    stream = Stream(server, world.name("wms")).opened()
+    stream.send(1, [delta(sku, 2, lot="L7", serials=["other", serial]),
+                    delta(sku, 2, serials=[serial]), absolute(sku, 9, lot="L7")])
+    same([f.status.field for f in stream.ack().failures], ["serials", "lot"])
+    found = server.stock.ListMovements(stock_pb2.ListMovementsRequest(serial=serial)).movements
+    same([(movement.lot, movement.after.on_hand) for movement in found], [("L7", 2)])
+
+
 def test_many_shards_take_each_update_once_over_restarts_and_broken_streams(world):
     folder = world.work / f"node{next(world.numbers)}"
     flags = ("--sku-shards", "4", "--shard-loops", "2", "--rpc-workers", "2")

@@ -63,6 +63,16 @@ TEST(dated, a_late_count_keeps_the_sales_since_and_covers_those_before)
     shop_close(shop);
 }
 
+TEST(dated, units_that_shipped_after_a_count_do_not_sell_again)
+{
+    struct shop *shop = shop_open(1);
+    send_dated(shop, "A@L1", (struct update){true, 3, 60});
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, shop_sell(shop, "A:3")));
+    send_dated(shop, "A@L1", (struct update){true, 3, 1});
+    EXPECT_SLICE(shop_buckets(shop, "A@L1"), S("0/0/0"));
+    shop_close(shop);
+}
+
 TEST(dated, every_order_of_arrival_gives_the_same_level)
 {
     static const struct update updates[UPDATES] = {{false, 4, 50},  {true, 100, 40},

@@ -223,13 +223,15 @@ SHOP_TEST(a_cart_can_always_be_reduced)
     shop_set(shop, "B@L1", 5);
     const struct inventory_hold_id old = shop_hold(shop, "A:5 B:5");
     struct inventory_command command = shop_hold_command(shop, "A:4 B:4");
+    struct inventory_command safety = shop_adjust_command(shop, "B@L1", 2);
+    safety.stock_adjust.bucket = STOCK_BUCKET_SAFETY_STOCK;
     shop_set(shop, "A@L1", 1);
-    shop_set(shop, "B@L1", 0);
+    EXPECT_OK(shop_ask(shop, safety));
     command.hold_create.replaces = &old;
     command.hold_create.replace_count = 1;
     EXPECT_OK(shop_ask(shop, command));
     EXPECT_LEVEL("A@L1", "1/4/0");
-    EXPECT_LEVEL("B@L1", "0/4/0");
+    EXPECT_LEVEL("B@L1", "5/4/0");
 }
 
 SHOP_TEST(two_carts_merge_without_letting_go_of_the_last_units)
@@ -280,6 +282,54 @@ SHOP_TEST(the_unit_cannot_change_under_stock)
     EXPECT_OK(shop_ask(shop, grams));
     shop_set(shop, "A@L1", 0);
     EXPECT_OK(shop_ask(shop, sku_command(shop, 'A')));
+}
+
+/* --- Steps under way -------------------------------------------------------------------------- */
+
+TEST(order, a_step_that_times_out_gives_back_what_it_took_and_can_be_retried)
+{
+    struct shop *shop = shop_open(SHOP_SKUS);
+    struct shards *shards = &shop->shards;
+    const struct inventory_hold_id id = sold_five_each(shop);
+    struct inventory_command edit = shop_order_command(shop, id, "add A:1 B:1");
+    struct inventory_command other = shop_order_command(shop, id, "ship A:1");
+    EXPECT(shards_apply(shards, &edit)->pending);
+    EXPECT_STATUS(shards_apply(shards, &other)->status, STATUS_STOCK_CONTENDED);
+    shards_pull(shards);
+    shards_deliver(shards, 0);
+    shards_die(shards, 1); /* prepared, and its reply is lost */
+    EXPECT_LEVEL("B@L1", "10/1/5");
+    shards_later(shards, SHARDS_PREPARE_MS);
+    world_tick(&shards->worlds[0]);
+    shards_come_clean(shards);
+    EXPECT_STATUS(shards_outcome(shards, &edit)->outcome->status, STATUS_QUORUM_LOST);
+    EXPECT_LEVEL("A@L1", "10/0/5");
+    EXPECT_LEVEL("B@L1", "10/0/5");
+    for (edit.identity.attempt = 1; edit.identity.attempt < 3; edit.identity.attempt++) {
+        EXPECT_OK(shop_ask(shop, edit));
+        EXPECT_LEVEL("B@L1", "10/0/6");
+    }
+    shop_close(shop);
+}
+
+TEST(order, two_orders_cannot_both_ship_the_last_units)
+{
+    struct shop *shop = shop_open(SHOP_SKUS);
+    struct shards *shards = &shop->shards;
+    struct inventory_command first =
+        world_change_command(INVENTORY_HOLD_FULFIL, sold_five_each(shop));
+    struct inventory_command second =
+        world_change_command(INVENTORY_HOLD_FULFIL, shop_sell(shop, "B:5 A:5"));
+    shop_set(shop, "B@L1", 5);
+    EXPECT(shards_apply(shards, &first)->pending);
+    EXPECT(shards_apply(shards, &second)->pending);
+    shards_carry(shards);
+    EXPECT_STATUS(shards_outcome(shards, &first)->outcome->status,
+                  STATUS_STOCK_CONTENDED);
+    EXPECT_OK(shards_outcome(shards, &second)->outcome->status);
+    EXPECT_LEVEL("A@L1", "5/0/5");
+    EXPECT_LEVEL("B@L1", "0/0/5");
+    shop_close(shop);
 }
 
 /* --- Feature level 1 -------------------------------------------------------------------------- */
