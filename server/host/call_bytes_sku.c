@@ -173,7 +173,8 @@ static void wire_hold(struct wire *wire, struct inventory_hold *hold)
         wire_slice(wire, &lines[i].location_id);
         wire_i64(wire, &lines[i].quantity);
         wire_i64(wire, &lines[i].granted);
-        if (wire_bool_extended(wire, &lines[i].fulfilled, inventory_line_extended(&lines[i]))) {
+        if (wire_bool_extended(wire, &lines[i].fulfilled,
+                               inventory_line_extended(&lines[i]))) {
             wire_i64(wire, &lines[i].shipped);
             wire_i64(wire, &lines[i].cancelled);
             wire_i64(wire, &lines[i].returned);
@@ -217,7 +218,9 @@ wire_hold_ids(struct wire *wire, const struct inventory_hold_id *from, uint32_t 
 /* The reason, and the fields of feature level 2 if a bit beside it announces them. */
 static void wire_reason(struct wire *wire, struct inventory_movement *movement)
 {
-    enum { REASON_EXTENDED = 0x40 };
+    enum {
+        REASON_EXTENDED = 0x40
+    };
     bool extended = movement->occurred_ms != 0 || inventory_trace_given(&movement->trace);
     uint32_t number = movement->reason | (extended ? REASON_EXTENDED : 0);
     wire_u32(wire, &number);
@@ -498,7 +501,8 @@ void wire_inventory_answer(struct wire *wire, struct inventory_answer *answer)
     WIRE_LIST(wire, answer, products, product_count, inventory_product, wire_product);
     WIRE_LIST(wire, answer, aliases, alias_count, inventory_alias, wire_alias);
     wire_position(wire, &answer->next);
-    if (wire_bool_extended(wire, &answer->missing_location, answer->order_copy.size > 0)) {
+    if (wire_bool_extended(wire, &answer->missing_location,
+                           answer->order_copy.size > 0)) {
         wire_slice(wire, &answer->order_copy);
     }
     wire_bool(wire, &answer->has_alias);
@@ -571,7 +575,8 @@ static void wire_made(struct wire *wire, struct inventory_outcome *outcome)
 void wire_inventory_outcome(struct wire *wire, struct inventory_outcome *outcome)
 {
     wire_status(wire, &outcome->status);
-    if (wire_bool_extended(wire, &outcome->pending, outcome->next_attempt != 0 || outcome->superseded)) {
+    if (wire_bool_extended(wire, &outcome->pending,
+                           outcome->next_attempt != 0 || outcome->superseded)) {
         wire_u32(wire, &outcome->next_attempt);
         wire_bool(wire, &outcome->superseded);
     }

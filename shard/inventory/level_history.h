@@ -37,8 +37,9 @@ struct level_history {
 };
 
 /* Does a dated value of the bucket include a change that occurred then? `level` may be NULL. */
-bool level_history_covers(const struct inventory *inventory, const struct level_row *level,
-                          enum stock_bucket bucket, int64_t occurred_ms);
+bool level_history_covers(const struct inventory *inventory,
+                          const struct level_row *level, enum stock_bucket bucket,
+                          int64_t occurred_ms);
 void level_history_change(struct inventory *inventory, struct level_row *level,
                           enum stock_bucket bucket, int64_t delta, int64_t occurred_ms);
 /* Records a value and adds the changes since to it. False: it is superseded. */

@@ -36,9 +36,10 @@ struct backorder {
     struct level_row *level;
     struct hold_row *hold; /* the line's row: one of the two */
     struct part_row *part;
-    int64_t units;     /* above 0 */
-    int64_t claim;     /* scratch of one command; 0 between commands */
-    uint64_t sequence; /* of the SKU's movement that promised them: the place in the queue */
+    int64_t units; /* above 0 */
+    int64_t claim; /* scratch of one command; 0 between commands */
+    uint64_t
+        sequence; /* of the SKU's movement that promised them: the place in the queue */
     bool committed;
 };
 
@@ -120,7 +121,8 @@ void backorder_drop(struct line_stock *stock);
 void backorder_follow(struct inventory *inventory, const struct hold_moved *moved,
                       enum stock_reason reason);
 /* The line's row is to be stored, and reported if its hold lives on another shard. */
-void backorder_changed(struct inventory *inventory, struct hold_row *hold, struct part_row *part);
+void backorder_changed(struct inventory *inventory, struct hold_row *hold,
+                       struct part_row *part);
 /* Hands free units of changed levels to their queues. Not while a hold is being replaced, so
  * that a cart that changes keeps its units. */
 void backorder_fill(struct inventory *inventory);
@@ -136,8 +138,9 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
 void order_merge(struct inventory *inventory, const struct inventory_order *command,
                  struct arena *arena, struct inventory_outcome *out);
 /* FulfilHold of all that is open. */
-void order_ship_all(struct inventory *inventory, struct hold_row *hold, int64_t prepare_ms,
-                    struct arena *arena, struct inventory_outcome *out);
+void order_ship_all(struct inventory *inventory, struct hold_row *hold,
+                    int64_t prepare_ms, struct arena *arena,
+                    struct inventory_outcome *out);
 /* CommitHold with require_stock, of all but the `back` of each line. */
 void order_confirm(struct inventory *inventory, struct hold_row *hold, int64_t prepare_ms,
                    struct arena *arena, struct inventory_outcome *out);
@@ -152,22 +155,25 @@ static inline bool order_item_stocked(const struct inventory_order_item *item)
 bool order_items_check(struct inventory *inventory, struct order_step *step,
                        struct arena *arena, struct inventory_outcome *out);
 /* Reserves what was checked (sign 1), or ends that (-1). Writes nothing. */
-void order_items_pin(struct inventory *inventory, const struct order_step *step, int sign);
+void order_items_pin(struct inventory *inventory, const struct order_step *step,
+                     int sign);
 /* Holds the units of ADD items (STOCK_REASON_HOLD), or releases them. */
 void order_items_hold(struct inventory *inventory, const struct order_step *step,
                       enum stock_reason reason);
 /* The lines of ADD and ADOPT items exist by now. CONFIRM is the caller's. */
 void order_items_apply(struct inventory *inventory, const struct order_step *step);
 /* Does the donor still have the line of an ADOPT item? */
-bool order_item_adoptable(const struct inventory *inventory, const struct order_step *step,
+bool order_item_adoptable(const struct inventory *inventory,
+                          const struct order_step *step,
                           const struct inventory_order_item *item);
 
 /* --- order_step.c: the coordinator --------------------------------------------------------- */
 /* Checks the step, then carries it out or leaves it pending. It may live in the arena. */
 void order_step_begin(struct inventory *inventory, struct order_step *step,
                       struct arena *arena, struct inventory_outcome *out);
-void order_step_take(struct inventory *inventory, const struct inventory_hold_message *message,
-                     struct arena *arena, struct inventory_outcome *out);
+void order_step_take(struct inventory *inventory,
+                     const struct inventory_hold_message *message, struct arena *arena,
+                     struct inventory_outcome *out);
 void order_step_overdue(struct inventory *inventory, struct hold_row *hold);
 /* Sends the present phase at once. */
 void order_step_send(struct inventory *inventory, struct order_step *step);
@@ -178,20 +184,23 @@ bool order_step_message(const struct inventory *inventory, struct order_step *st
                         struct arena *arena, struct inventory_hold_message *out);
 
 /* --- order_peer.c: a participant ------------------------------------------------------------ */
-void order_peer_take(struct inventory *inventory, const struct inventory_hold_message *message,
-                     struct arena *arena, struct inventory_outcome *out);
-struct order_step *order_peer_find(const struct inventory *inventory, uint64_t id, uint64_t key);
+void order_peer_take(struct inventory *inventory,
+                     const struct inventory_hold_message *message, struct arena *arena,
+                     struct inventory_outcome *out);
+struct order_step *order_peer_find(const struct inventory *inventory, uint64_t id,
+                                   uint64_t key);
 /* Into the shard's state, with its reservations or its lock. False: the donor is not there. */
 bool order_peer_link(struct inventory *inventory, struct order_step *step);
 
 /* --- order_archive.c: shipped orders that have left memory ----------------------------------- */
 /* `out_copy` may be NULL. Reads the store. */
-MUST_USE enum status order_read(const struct inventory *inventory, struct inventory_hold_id id,
-                                struct arena *arena, struct inventory_hold *out_hold,
-                                struct slice *out_copy);
+MUST_USE enum status order_read(const struct inventory *inventory,
+                                struct inventory_hold_id id, struct arena *arena,
+                                struct inventory_hold *out_hold, struct slice *out_copy);
 /* NULL: refused in `out`. */
-struct hold_row *order_revive(struct inventory *inventory, const struct inventory_order *command,
-                              struct arena *arena, struct inventory_outcome *out);
+struct hold_row *order_revive(struct inventory *inventory,
+                              const struct inventory_order *command, struct arena *arena,
+                              struct inventory_outcome *out);
 
 /* --- order_rows.c: stored forms --------------------------------------------------------------- */
 struct order_step *order_step_copy(const struct order_step *step);

@@ -84,7 +84,7 @@ struct inventory_outcome {
     bool created;   /* upserts: it was new */
     bool retaken; /* HOLD_COMMIT: the hold had expired, and its units were taken again */
     bool superseded; /* ADJUST, SET, MOVE: a later value covers it; nothing changed */
-    bool has_level; /* ADJUST, SET, MOVE; with STOCK_COMPARE_FAILED and ETAG_MISMATCH the
+    bool has_level;  /* ADJUST, SET, MOVE; with STOCK_COMPARE_FAILED and ETAG_MISMATCH the
                        present */
     bool has_level_to; /* MOVE: the level that the units came to, if it is another */
     bool has_hold;     /* HOLD_*, also with refusals for the hold's state */

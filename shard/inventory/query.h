@@ -72,7 +72,7 @@ struct inventory_demand {
                            * every location (and in levels, all units) */
     int64_t quantity;     /* least available at one location; 0 counts as 1 */
     bool allow_backorder; /* counts the backorder limit as available */
-    bool allow_split; /* CHECK: a line may come from several locations */
+    bool allow_split;     /* CHECK: a line may come from several locations */
 };
 
 /* What a CHECK wants of the SKU of the same index. */
@@ -84,8 +84,8 @@ struct inventory_check_line {
 /* Which movements of the ledger are wanted, beside those of a location. */
 struct inventory_movements_wanted {
     struct slice reference; /* exactly this one; empty: any */
-    struct slice lot; /* likewise */
-    struct slice serial; /* likewise */
+    struct slice lot;       /* likewise */
+    struct slice serial;    /* likewise */
     int64_t start_ms;       /* at this log time or later */
     int64_t end_ms;         /* before this log time; 0: no end */
 };

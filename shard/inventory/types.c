@@ -94,7 +94,8 @@ struct slice inventory_serial_next(struct slice *serials)
         size++;
     }
     struct slice serial = slice_of(serials->data, size);
-    *serials = size < serials->size ? slice_of(serials->data + size + 1, serials->size - size - 1)
-                                    : slice_of(NULL, 0);
+    *serials = size < serials->size
+                   ? slice_of(serials->data + size + 1, serials->size - size - 1)
+                   : slice_of(NULL, 0);
     return serial;
 }

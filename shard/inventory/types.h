@@ -41,7 +41,7 @@ enum {
     INVENTORY_SOURCE_ITEMS_MAX = 100000, /* of one command of a stream */
     INVENTORY_SPLIT_MAX = 16,            /* locations that one line is split over */
     INVENTORY_ORDER_ITEMS_MAX = 4 * INVENTORY_HOLD_LINES_MAX,
-    INVENTORY_SERIALS_MAX = 1000,        /* serial numbers of one movement */
+    INVENTORY_SERIALS_MAX = 1000, /* serial numbers of one movement */
     INVENTORY_HOLD_ID_TEXT_BYTES = 33,
     INVENTORY_ETAG_TEXT_BYTES = 16,
 };

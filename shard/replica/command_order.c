@@ -31,14 +31,16 @@ enum status encode_order_items(const struct inventory_order_item *in, uint32_t c
     return STATUS_OK;
 }
 
-enum status decode_order_items(PB(OrderItem) *const *in, size_t count, struct arena *arena,
+enum status decode_order_items(PB(OrderItem) *const *in, size_t count,
+                               struct arena *arena,
                                const struct inventory_order_item **out_items)
 {
     if (count == 0) {
         return STATUS_OK;
     }
-    struct inventory_order_item *items =
-        count <= INVENTORY_ORDER_ITEMS_MAX ? command_array(arena, count, sizeof *items) : NULL;
+    struct inventory_order_item *items = count <= INVENTORY_ORDER_ITEMS_MAX
+                                             ? command_array(arena, count, sizeof *items)
+                                             : NULL;
     if (items == NULL) {
         return STATUS_TOO_LARGE;
     }
@@ -79,7 +81,8 @@ enum status encode_order(struct sku_draft *draft, const struct inventory_order *
     return encode_order_items(in->items, in->item_count, arena, &out->items);
 }
 
-enum status decode_order(const PB(Order) * in, struct arena *arena, struct inventory_order *out)
+enum status decode_order(const PB(Order) * in, struct arena *arena,
+                         struct inventory_order *out)
 {
     *out = (struct inventory_order){
         .hold_id = {in->hold_anchor, in->hold_unique},

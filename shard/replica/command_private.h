@@ -62,10 +62,13 @@ struct sku_draft {
 /* command_order.c */
 enum status encode_order_items(const struct inventory_order_item *in, uint32_t count,
                                struct arena *arena, PB(OrderItem) * **out_items);
-enum status decode_order_items(PB(OrderItem) *const *in, size_t count, struct arena *arena,
+enum status decode_order_items(PB(OrderItem) *const *in, size_t count,
+                               struct arena *arena,
                                const struct inventory_order_item **out_items);
-enum status encode_order(struct sku_draft *draft, const struct inventory_order *in, struct arena *arena);
-enum status decode_order(const PB(Order) * in, struct arena *arena, struct inventory_order *out);
+enum status encode_order(struct sku_draft *draft, const struct inventory_order *in,
+                         struct arena *arena);
+enum status decode_order(const PB(Order) * in, struct arena *arena,
+                         struct inventory_order *out);
 
 /* command_source.c: the three commands of streams. */
 enum status encode_source_open(struct sku_draft *draft,

@@ -64,7 +64,8 @@ static void backorder_set(struct line_stock *stock, int64_t units, bool committe
     struct backorder *waiting = stock->waiting;
     struct level_orders *orders = waiting->level->orders;
     orders->waiting += (wide)units - waiting->units;
-    orders->waiting_committed += (wide)(committed ? units : 0) - (waiting->committed ? waiting->units : 0);
+    orders->waiting_committed +=
+        (wide)(committed ? units : 0) - (waiting->committed ? waiting->units : 0);
     waiting->units = units;
     waiting->committed = committed;
     if (units == 0) {
@@ -78,8 +79,10 @@ void backorder_restore(const struct hold_moved *line, int64_t units, uint64_t se
                        bool committed)
 {
     struct backorder *waiting = memory_alloc(sizeof *waiting);
-    *waiting = (struct backorder){
-        .level = line->level, .hold = line->hold, .part = line->part, .sequence = sequence};
+    *waiting = (struct backorder){.level = line->level,
+                                  .hold = line->hold,
+                                  .part = line->part,
+                                  .sequence = sequence};
     heap_push(&level_orders_get(line->level)->queue, &waiting->queue);
     line->stock->waiting = waiting;
     backorder_set(line->stock, units, committed);
@@ -92,7 +95,8 @@ void backorder_drop(struct line_stock *stock)
     }
 }
 
-void backorder_changed(struct inventory *inventory, struct hold_row *hold, struct part_row *part)
+void backorder_changed(struct inventory *inventory, struct hold_row *hold,
+                       struct part_row *part)
 {
     if (part == NULL) {
         hold_dirty(inventory, hold);
@@ -109,7 +113,9 @@ static int64_t backorder_after(const struct hold_moved *moved, enum stock_reason
     int64_t units = backorder_units(moved->stock);
     if (reason == STOCK_REASON_HOLD) {
         return moved->allow_backorder
-                   ? level_clip((wide)units + backorder_lacking(level_unpromised(moved->level), moved->quantity))
+                   ? level_clip((wide)units +
+                                backorder_lacking(level_unpromised(moved->level),
+                                                  moved->quantity))
                    : units;
     }
     if (reason == STOCK_REASON_FULFIL) {
@@ -129,7 +135,8 @@ void backorder_follow(struct inventory *inventory, const struct hold_moved *move
     int64_t before = backorder_units(stock), after = backorder_after(moved, reason);
     int64_t missing = stock->missing;
     if (before > 0) {
-        backorder_set(stock, after, stock->waiting->committed || reason == STOCK_REASON_COMMIT);
+        backorder_set(stock, after,
+                      stock->waiting->committed || reason == STOCK_REASON_COMMIT);
     } else if (after > 0) {
         backorder_restore(moved, after, moved->level->sku->movement_sequence, false);
     }
@@ -160,10 +167,12 @@ void backorder_fill(struct inventory *inventory)
         struct level_orders *orders = LIST_ENTRY(node, struct level_orders, refill);
         wide spare;
         while (orders->queue.count > 0 && (spare = level_unpromised(orders->level)) > 0) {
-            struct backorder *first = CONTAINER_OF(heap_peek(&orders->queue), struct backorder, queue);
+            struct backorder *first =
+                CONTAINER_OF(heap_peek(&orders->queue), struct backorder, queue);
             backorder_changed(inventory, first->hold, first->part);
             backorder_set(backorder_line(first),
-                          spare < first->units ? first->units - (int64_t)spare : 0, first->committed);
+                          spare < first->units ? first->units - (int64_t)spare : 0,
+                          first->committed);
         }
     }
 }
@@ -173,16 +182,18 @@ void backorder_fill(struct inventory *inventory)
 void backorder_report(const struct part_row *part, struct arena *arena,
                       struct inventory_hold_message *message)
 {
-    struct inventory_message_line *lines = arena_alloc(arena, (part->line_count + 1) * sizeof *lines);
+    struct inventory_message_line *lines =
+        arena_alloc(arena, (part->line_count + 1) * sizeof *lines);
     bool news = part->allow_backorder || part->unreported != 0;
     ASSERT(lines != NULL);
     for (uint32_t i = 0; i < part->line_count; i++) {
         const struct part_line *line = &part->lines[i];
-        lines[i] = (struct inventory_message_line){.place = line->place,
-                                                   .location_id = line->level->location->node.id,
-                                                   .quantity = line->quantity,
-                                                   .backordered = backorder_units(&line->stock),
-                                                   .missing = line->stock.missing};
+        lines[i] =
+            (struct inventory_message_line){.place = line->place,
+                                            .location_id = line->level->location->node.id,
+                                            .quantity = line->quantity,
+                                            .backordered = backorder_units(&line->stock),
+                                            .missing = line->stock.missing};
     }
     message->lines = lines;
     message->line_count = part->line_count;

@@ -2,8 +2,9 @@
 /* Requests about an order: whether its state allows them, and which lines they mean. */
 #include "shard/inventory/inventory_private.h"
 
-static struct order_step order_step_of(const struct inventory *inventory, struct hold_row *hold,
-                                       int64_t prepare_ms, size_t items_max, struct arena *arena)
+static struct order_step order_step_of(const struct inventory *inventory,
+                                       struct hold_row *hold, int64_t prepare_ms,
+                                       size_t items_max, struct arena *arena)
 {
     struct order_step step = {
         .hold_id = hold->id,
@@ -11,14 +12,16 @@ static struct order_step order_step_of(const struct inventory *inventory, struct
         .reference = hold->reference,
         .channel = hold->channel,
         .allow_backorder = hold->allow_backorder,
-        .due_ms = level_clip((wide)inventory->log_ms + (prepare_ms > 0 ? prepare_ms : ORDER_PREPARE_MS)),
+        .due_ms = level_clip((wide)inventory->log_ms +
+                             (prepare_ms > 0 ? prepare_ms : ORDER_PREPARE_MS)),
     };
     step.items = arena_alloc(arena, (items_max + 1) * sizeof *step.items);
     ASSERT(step.items != NULL);
     return step;
 }
 
-static struct inventory_order_item *order_item_put(struct order_step *step, enum order_action action,
+static struct inventory_order_item *order_item_put(struct order_step *step,
+                                                   enum order_action action,
                                                    uint32_t line, int64_t quantity)
 {
     const struct hold_line_row *row = &step->hold->lines[line];
@@ -34,8 +37,9 @@ static struct inventory_order_item *order_item_put(struct order_step *step, enum
 }
 
 /* One item for each line that has open units. */
-static void order_all(struct inventory *inventory, struct order_step step, enum order_action action,
-                      struct arena *arena, struct inventory_outcome *out)
+static void order_all(struct inventory *inventory, struct order_step step,
+                      enum order_action action, struct arena *arena,
+                      struct inventory_outcome *out)
 {
     for (uint32_t i = 0; i < step.hold->line_count; i++) {
         struct hold_line_row *line = &step.hold->lines[i];
@@ -47,17 +51,20 @@ static void order_all(struct inventory *inventory, struct order_step step, enum 
     order_step_begin(inventory, &step, arena, out);
 }
 
-void order_ship_all(struct inventory *inventory, struct hold_row *hold, int64_t prepare_ms,
-                    struct arena *arena, struct inventory_outcome *out)
+void order_ship_all(struct inventory *inventory, struct hold_row *hold,
+                    int64_t prepare_ms, struct arena *arena,
+                    struct inventory_outcome *out)
 {
-    order_all(inventory, order_step_of(inventory, hold, prepare_ms, hold->line_count, arena),
+    order_all(inventory,
+              order_step_of(inventory, hold, prepare_ms, hold->line_count, arena),
               ORDER_SHIP, arena, out);
 }
 
 void order_confirm(struct inventory *inventory, struct hold_row *hold, int64_t prepare_ms,
                    struct arena *arena, struct inventory_outcome *out)
 {
-    order_all(inventory, order_step_of(inventory, hold, prepare_ms, hold->line_count, arena),
+    order_all(inventory,
+              order_step_of(inventory, hold, prepare_ms, hold->line_count, arena),
               ORDER_CONFIRM, arena, out);
 }
 
@@ -79,7 +86,8 @@ static bool order_returns(enum order_action action)
 
 static struct order_room *order_rooms(const struct hold_row *hold, struct arena *arena)
 {
-    struct order_room *rooms = arena_zalloc(arena, (hold->line_count + 1) * sizeof *rooms);
+    struct order_room *rooms =
+        arena_zalloc(arena, (hold->line_count + 1) * sizeof *rooms);
     ASSERT(rooms != NULL);
     for (uint32_t i = 0; i < hold->line_count; i++) {
         struct inventory_hold_line line;
@@ -92,7 +100,8 @@ static struct order_room *order_rooms(const struct hold_row *hold, struct arena 
 }
 
 /* A shipment takes what is in stock first, a cancellation what is not. NULL: no such pass. */
-static int64_t *order_source(struct order_room *room, enum order_action action, bool first_pass)
+static int64_t *order_source(struct order_room *room, enum order_action action,
+                             bool first_pass)
 {
     if (order_returns(action)) {
         return first_pass ? &room->returnable : NULL;
@@ -137,15 +146,19 @@ static bool order_deal(struct order_step *step, struct order_room *rooms,
     if (left > 0) {
         outcome_refuse(out, STATUS_EXCEEDS_ORDER, INVENTORY_FIELD_QUANTITY);
         out->line = place;
-        out->shortages[out->shortage_count++] = (struct inventory_shortage){
-            .line = place, .requested = asked->quantity, .available = asked->quantity - left};
+        out->shortages[out->shortage_count++] =
+            (struct inventory_shortage){.line = place,
+                                        .requested = asked->quantity,
+                                        .available = asked->quantity - left};
         return false;
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {
         if (rooms[i].dealt > 0) {
-            struct inventory_order_item *item = order_item_put(step, asked->action, i, rooms[i].dealt);
+            struct inventory_order_item *item =
+                order_item_put(step, asked->action, i, rooms[i].dealt);
             item->asked = place;
-            item->to_location_id = order_returns(asked->action) ? asked->to_location_id : slice_of(NULL, 0);
+            item->to_location_id =
+                order_returns(asked->action) ? asked->to_location_id : slice_of(NULL, 0);
             item->trace.lot = asked->trace.lot;
             item->trace.serials = order_serials_take(&serials, rooms[i].dealt);
         }
@@ -170,12 +183,13 @@ static bool order_deal_all(struct order_step *step, const struct inventory_order
             outcome_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LINES);
             return false;
         }
-        step->items[step->item_count++] = (struct inventory_order_item){.action = ORDER_ADD,
-                                                                        .sku_id = asked->sku_id,
-                                                                        .location_id = asked->location_id,
-                                                                        .quantity = asked->quantity,
-                                                                        .line = line_count++,
-                                                                        .asked = i};
+        step->items[step->item_count++] =
+            (struct inventory_order_item){.action = ORDER_ADD,
+                                          .sku_id = asked->sku_id,
+                                          .location_id = asked->location_id,
+                                          .quantity = asked->quantity,
+                                          .line = line_count++,
+                                          .asked = i};
     }
     return true;
 }
@@ -192,7 +206,8 @@ static bool order_only_returns(const struct inventory_order *command)
     return command->item_count > 0;
 }
 
-static enum status order_verdict(const struct hold_row *hold, const struct inventory_order *command)
+static enum status order_verdict(const struct hold_row *hold,
+                                 const struct inventory_order *command)
 {
     enum hold_state state = state_hold_told(hold);
     bool ended = state == HOLD_STATE_FULFILLED || state == HOLD_STATE_CANCELLED;
@@ -207,7 +222,8 @@ static enum status order_verdict(const struct hold_row *hold, const struct inven
         return STATUS_STOCK_CONTENDED;
     }
     /* Some lines shipped at feature level 1, where shards did not count units. */
-    return hold->home != NULL && hold->home->own_fulfilled && !returns ? STATUS_INVALID : STATUS_OK;
+    return hold->home != NULL && hold->home->own_fulfilled && !returns ? STATUS_INVALID
+                                                                       : STATUS_OK;
 }
 
 void order_change(struct inventory *inventory, const struct inventory_order *command,
@@ -218,13 +234,15 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
         order_revive(inventory, command, arena, out) == NULL) {
         return;
     }
-    struct hold_row *hold = hold_open(inventory, command->hold_id, slice_of(NULL, 0), out);
+    struct hold_row *hold =
+        hold_open(inventory, command->hold_id, slice_of(NULL, 0), out);
     if (hold == NULL) {
         return;
     }
     /* An item either finishes a requested one or uses up one of a line's three rooms. */
-    struct order_step step = order_step_of(inventory, hold, command->prepare_ms,
-                                           command->item_count + (size_t)3 * hold->line_count, arena);
+    struct order_step step =
+        order_step_of(inventory, hold, command->prepare_ms,
+                      command->item_count + (size_t)3 * hold->line_count, arena);
     step.near = command->near;
     out->status = order_verdict(hold, command);
     if (out->status != STATUS_OK) {
@@ -241,7 +259,8 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
 void order_merge(struct inventory *inventory, const struct inventory_order *command,
                  struct arena *arena, struct inventory_outcome *out)
 {
-    struct hold_row *hold = hold_open(inventory, command->hold_id, slice_of(NULL, 0), out);
+    struct hold_row *hold =
+        hold_open(inventory, command->hold_id, slice_of(NULL, 0), out);
     if (hold == NULL) {
         return;
     }
@@ -249,10 +268,12 @@ void order_merge(struct inventory *inventory, const struct inventory_order *comm
     if (out->status != STATUS_OK) {
         out->field = INVENTORY_FIELD_HOLD_ID;
     } else {
-        struct order_step step = order_step_of(inventory, hold, command->prepare_ms, 0, arena);
+        struct order_step step =
+            order_step_of(inventory, hold, command->prepare_ms, 0, arena);
         step.donor = command->donor;
-        step.lines_max = command->lines_max < INVENTORY_HOLD_LINES_MAX ? command->lines_max
-                                                                       : INVENTORY_HOLD_LINES_MAX;
+        step.lines_max = command->lines_max < INVENTORY_HOLD_LINES_MAX
+                             ? command->lines_max
+                             : INVENTORY_HOLD_LINES_MAX;
         order_step_begin(inventory, &step, arena, out);
     }
     view_hold(hold, arena, &out->hold);

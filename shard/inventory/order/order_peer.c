@@ -12,10 +12,12 @@ static bool peer_equal(const struct map_node *node, const void *context)
     return step->id == key[0] && step->key == key[1];
 }
 
-struct order_step *order_peer_find(const struct inventory *inventory, uint64_t id, uint64_t key)
+struct order_step *order_peer_find(const struct inventory *inventory, uint64_t id,
+                                   uint64_t key)
 {
     const uint64_t both[2] = {id, key};
-    struct map_node *node = map_find(&inventory->prepared, hash_mix(id ^ key), peer_equal, both);
+    struct map_node *node =
+        map_find(&inventory->prepared, hash_mix(id ^ key), peer_equal, both);
     return node != NULL ? CONTAINER_OF(node, struct order_step, node) : NULL;
 }
 
@@ -36,11 +38,13 @@ bool order_peer_link(struct inventory *inventory, struct order_step *step)
 
 static struct hash128 peer_tombstone(const struct inventory_hold_message *message)
 {
-    return requests_tombstone_id((struct inventory_hold_id){message->hold_id.anchor, message->step},
-                                 message->sku_hash);
+    return requests_tombstone_id(
+        (struct inventory_hold_id){message->hold_id.anchor, message->step},
+        message->sku_hash);
 }
 
-static struct order_step peer_step_of(const struct inventory_hold_message *message, struct arena *arena)
+static struct order_step peer_step_of(const struct inventory_hold_message *message,
+                                      struct arena *arena)
 {
     struct order_step step = {.hold_id = message->hold_id,
                               .id = message->step,
@@ -66,11 +70,13 @@ static struct order_step peer_step_of(const struct inventory_hold_message *messa
 static bool peer_check_donor(struct inventory *inventory, struct order_step *step,
                              struct arena *arena, struct inventory_outcome *out)
 {
-    const struct hold_row *donor = hold_open(inventory, step->donor, slice_of(NULL, 0), out);
+    const struct hold_row *donor =
+        hold_open(inventory, step->donor, slice_of(NULL, 0), out);
     if (donor != NULL) {
         out->status = hold_verdict_held(donor);
     }
-    if (donor != NULL && out->status == STATUS_OK && !slice_equal(donor->channel, step->channel)) {
+    if (donor != NULL && out->status == STATUS_OK &&
+        !slice_equal(donor->channel, step->channel)) {
         out->status = STATUS_INVALID;
     }
     if (donor == NULL || out->status != STATUS_OK) {
@@ -83,19 +89,20 @@ static bool peer_check_donor(struct inventory *inventory, struct order_step *ste
     for (uint32_t i = 0; i < donor->line_count; i++) {
         const struct hold_line_row *line = &donor->lines[i];
         if (line->granted > 0) {
-            step->items[step->item_count++] = (struct inventory_order_item){
-                .action = ORDER_ADOPT,
-                .sku_id = line->sku->node.id,
-                .location_id = hold_line_location(line),
-                .quantity = line->granted,
-                .origin = line->origin};
+            step->items[step->item_count++] =
+                (struct inventory_order_item){.action = ORDER_ADOPT,
+                                              .sku_id = line->sku->node.id,
+                                              .location_id = hold_line_location(line),
+                                              .quantity = line->granted,
+                                              .origin = line->origin};
         }
     }
     return hold_home_acked(donor);
 }
 
 /* False: there is nothing to reply. */
-static bool peer_prepare(struct inventory *inventory, const struct inventory_hold_message *message,
+static bool peer_prepare(struct inventory *inventory,
+                         const struct inventory_hold_message *message,
                          struct arena *arena, struct inventory_outcome *vote)
 {
     struct order_step step = peer_step_of(message, arena);
@@ -130,12 +137,17 @@ static void peer_append_lines(struct inventory *inventory, const struct order_st
 {
     for (uint32_t i = 0; i < step->item_count; i++) {
         const struct inventory_order_item *item = &step->items[i];
-        struct sku_row *sku = order_item_adds(item) ? state_sku_find(inventory, item->sku_id) : NULL;
-        struct level_row *level = sku != NULL ? state_level_find(sku, item->location_id) : NULL;
+        struct sku_row *sku =
+            order_item_adds(item) ? state_sku_find(inventory, item->sku_id) : NULL;
+        struct level_row *level =
+            sku != NULL ? state_level_find(sku, item->location_id) : NULL;
         if (level != NULL && sku->node.hash == step->key) {
-            const struct part_line line = {.level = level, .place = item->line, .quantity = item->quantity};
+            const struct part_line line = {
+                .level = level, .place = item->line, .quantity = item->quantity};
             hold_part_append(inventory, message,
-                             item->action == ORDER_ADD ? HOLD_STATE_COMMITTED : HOLD_STATE_HELD, &line);
+                             item->action == ORDER_ADD ? HOLD_STATE_COMMITTED
+                                                       : HOLD_STATE_HELD,
+                             &line);
         }
     }
 }
@@ -143,8 +155,10 @@ static void peer_append_lines(struct inventory *inventory, const struct order_st
 static void peer_confirm(struct inventory *inventory, const struct order_step *step,
                          struct part_row *part, struct arena *arena)
 {
-    struct inventory_message_line *lines = arena_zalloc(arena, step->item_count * sizeof *lines);
-    const struct inventory_hold_message sold = {.lines = lines, .line_count = step->item_count};
+    struct inventory_message_line *lines =
+        arena_zalloc(arena, step->item_count * sizeof *lines);
+    const struct inventory_hold_message sold = {.lines = lines,
+                                                .line_count = step->item_count};
     ASSERT(lines != NULL);
     for (uint32_t i = 0; i < step->item_count; i++) {
         lines[i].place = step->items[i].origin;
@@ -167,7 +181,8 @@ static void peer_apply(struct inventory *inventory, const struct order_step *ste
     }
 }
 
-static void peer_unlock(struct inventory *inventory, const struct order_step *step, bool merged)
+static void peer_unlock(struct inventory *inventory, const struct order_step *step,
+                        bool merged)
 {
     struct hold_row *donor = state_hold_find(inventory, step->donor);
     donor->locked = false;
@@ -177,10 +192,11 @@ static void peer_unlock(struct inventory *inventory, const struct order_step *st
     order_schedule(inventory, donor);
 }
 
-static void peer_decide(struct inventory *inventory, const struct inventory_hold_message *message,
-                        struct arena *arena)
+static void peer_decide(struct inventory *inventory,
+                        const struct inventory_hold_message *message, struct arena *arena)
 {
-    struct order_step *step = order_peer_find(inventory, message->step, message->sku_hash);
+    struct order_step *step =
+        order_peer_find(inventory, message->step, message->sku_hash);
     const struct inventory_identity tombstone = {.anchor = message->sku_hash,
                                                  .request_id = peer_tombstone(message),
                                                  .fingerprint = PEER_TOMBSTONE,
@@ -205,20 +221,22 @@ static void peer_decide(struct inventory *inventory, const struct inventory_hold
 }
 
 /* Needs no record: once the donor's lines are empty, a duplicate finds nothing to adopt. */
-static void peer_adopt(struct inventory *inventory, const struct inventory_hold_message *message,
-                       struct arena *arena)
+static void peer_adopt(struct inventory *inventory,
+                       const struct inventory_hold_message *message, struct arena *arena)
 {
     const struct order_step step = peer_step_of(message, arena);
     for (uint32_t i = 0; i < step.item_count; i++) {
-        if (step.items[i].action != ORDER_ADOPT || !order_item_adoptable(inventory, &step, &step.items[i])) {
+        if (step.items[i].action != ORDER_ADOPT ||
+            !order_item_adoptable(inventory, &step, &step.items[i])) {
             return;
         }
     }
     peer_apply(inventory, &step, message, arena);
 }
 
-void order_peer_take(struct inventory *inventory, const struct inventory_hold_message *message,
-                     struct arena *arena, struct inventory_outcome *out)
+void order_peer_take(struct inventory *inventory,
+                     const struct inventory_hold_message *message, struct arena *arena,
+                     struct inventory_outcome *out)
 {
     struct inventory_outcome vote = {.status = STATUS_OK};
     if (!state_owns(inventory, message->sku_hash)) {

@@ -55,8 +55,9 @@ static void get_item(struct reader *reader, struct inventory_order_item *item)
 
 void order_step_encode(struct buffer *out, const struct order_step *step)
 {
-    const uint64_t fixed[] = {step->hold_id.anchor, step->hold_id.unique, step->id,
-                              step->key,            step->donor.anchor,   step->donor.unique};
+    const uint64_t fixed[] = {
+        step->hold_id.anchor, step->hold_id.unique, step->id, step->key,
+        step->donor.anchor,   step->donor.unique};
     encode_u8(out, ROW_VERSION);
     for (size_t i = 0; i < sizeof fixed / sizeof fixed[0]; i++) {
         encode_be64(out, fixed[i]);
@@ -90,7 +91,8 @@ static void get_coordinator(struct reader *reader, struct order_step *step)
     step->lines_max = get_u32(reader, INVENTORY_HOLD_LINES_MAX);
     rows_waiter_decode(reader, &step->ask);
     step->peer_count = get_u32(reader, reader_left(reader));
-    step->peers = arena_zalloc(&step->arena, (step->peer_count + 1) * sizeof *step->peers);
+    step->peers =
+        arena_zalloc(&step->arena, (step->peer_count + 1) * sizeof *step->peers);
     for (uint32_t i = 0; i < step->peer_count; i++) {
         step->peers[i].key = read_be64(reader);
         step->peers[i].replied = get_u32(reader, 1) != 0;
@@ -100,8 +102,9 @@ static void get_coordinator(struct reader *reader, struct order_step *step)
 struct order_step *order_step_decode(struct slice bytes)
 {
     struct order_step *step = memory_zalloc(sizeof *step);
-    uint64_t *fixed[] = {&step->hold_id.anchor, &step->hold_id.unique, &step->id,
-                         &step->key,            &step->donor.anchor,   &step->donor.unique};
+    uint64_t *fixed[] = {
+        &step->hold_id.anchor, &step->hold_id.unique, &step->id, &step->key,
+        &step->donor.anchor,   &step->donor.unique};
     struct reader reader;
     arena_init(&step->arena, NULL, 0, 0);
     reader_init(&reader, arena_slice(&step->arena, bytes));
@@ -115,7 +118,8 @@ struct order_step *order_step_decode(struct slice bytes)
     step->near.latitude_e7 = (int32_t)read_le32(&reader);
     step->near.longitude_e7 = (int32_t)read_le32(&reader);
     step->item_count = get_u32(&reader, reader_left(&reader));
-    step->items = arena_zalloc(&step->arena, (step->item_count + 1) * sizeof *step->items);
+    step->items =
+        arena_zalloc(&step->arena, (step->item_count + 1) * sizeof *step->items);
     for (uint32_t i = 0; i < step->item_count; i++) {
         get_item(&reader, &step->items[i]);
     }
@@ -166,7 +170,8 @@ static void put_stock(struct buffer *out, const struct line_stock *stock)
 }
 
 /* `line` is a move of the line's open units. */
-static void get_stock(struct reader *reader, const struct hold_moved *line, bool committed)
+static void get_stock(struct reader *reader, const struct hold_moved *line,
+                      bool committed)
 {
     line->stock->missing = get_number(reader, INT64_MAX);
     int64_t units = get_number(reader, line->level != NULL ? line->quantity : 0);
@@ -180,10 +185,12 @@ static bool hold_plain(const struct hold_row *hold)
     bool plain = hold->step == NULL && hold->kept_ms == 0 && !hold->allow_split;
     for (uint32_t i = 0; plain && i < hold->line_count; i++) {
         const struct hold_line_row *line = &hold->lines[i];
-        plain = line->origin == i && stock_plain(&line->stock) &&
-                (line->shipped | line->cancelled | line->returned | line->backordered) == 0;
+        plain =
+            line->origin == i && stock_plain(&line->stock) &&
+            (line->shipped | line->cancelled | line->returned | line->backordered) == 0;
     }
-    for (uint32_t i = 0; plain && hold->home != NULL && i < hold->home->share_count; i++) {
+    for (uint32_t i = 0; plain && hold->home != NULL && i < hold->home->share_count;
+         i++) {
         plain = hold->home->shares[i].heard == 0;
     }
     return plain;
@@ -217,11 +224,13 @@ void order_hold_encode(struct buffer *out, const struct hold_row *hold)
 static bool step_fits(const struct order_step *step, const struct hold_row *hold)
 {
     uint32_t line_count = hold->line_count;
-    for (uint32_t i = 0; step->phase == ORDER_PHASE_PREPARE && i < step->item_count; i++) {
+    for (uint32_t i = 0; step->phase == ORDER_PHASE_PREPARE && i < step->item_count;
+         i++) {
         const struct inventory_order_item *item = &step->items[i];
-        if (order_item_adds(item) ? item->line != line_count++
-                                  : item->line >= hold->line_count ||
-                                        item->quantity > hold->lines[item->line].granted) {
+        if (order_item_adds(item)
+                ? item->line != line_count++
+                : item->line >= hold->line_count ||
+                      item->quantity > hold->lines[item->line].granted) {
             return false;
         }
     }
@@ -229,7 +238,8 @@ static bool step_fits(const struct order_step *step, const struct hold_row *hold
            hold->state < HOLD_STATE_TENTATIVE && order_id_equal(step->hold_id, hold->id);
 }
 
-static enum status hold_load_step(struct inventory *inventory, struct hold_row *hold, struct slice bytes)
+static enum status hold_load_step(struct inventory *inventory, struct hold_row *hold,
+                                  struct slice bytes)
 {
     struct order_step *step = order_step_decode(bytes);
     if (step == NULL || !step_fits(step, hold)) {
@@ -246,7 +256,8 @@ static enum status hold_load_step(struct inventory *inventory, struct hold_row *
     return STATUS_OK;
 }
 
-enum status order_hold_load(struct inventory *inventory, struct hold_row *hold, struct slice bytes)
+enum status order_hold_load(struct inventory *inventory, struct hold_row *hold,
+                            struct slice bytes)
 {
     struct reader reader;
     if (bytes.size == 0) {
@@ -272,7 +283,8 @@ enum status order_hold_load(struct inventory *inventory, struct hold_row *hold, 
         return STATUS_CHECKSUM;
     }
     size_t left = reader_left(&reader);
-    return left > 0 ? hold_load_step(inventory, hold, slice_of(bytes.data + bytes.size - left, left))
+    return left > 0 ? hold_load_step(inventory, hold,
+                                     slice_of(bytes.data + bytes.size - left, left))
                     : STATUS_OK;
 }
 
