@@ -101,6 +101,13 @@ static bool set_line(void *context, uint64_t number, char *text, size_t size)
                           "souk import sessions";
         return false;
     }
+    if (reader->detect && reader->format == SET_BASKET_LINES &&
+        strchr(text, ',') == NULL && strpbrk(text, ";\t") != NULL) {
+        reader->problem =
+            "a line has semicolons or tabs and no comma: separate a basket's items with "
+            "commas (--format lines, if they are part of one name)";
+        return false;
+    }
     reader->header_seen = true;
     return set_line_items(reader, number, text);
 }

@@ -246,6 +246,15 @@ TEST(set_reader, a_json_list_is_no_line_of_names)
         "is one)");
 }
 
+TEST(set_reader, baskets_with_another_separator_are_refused_not_read_as_one_item)
+{
+    static const char why[] =
+        "a line has semicolons or tabs and no comma: separate a basket's items with "
+        "commas (--format lines, if they are part of one name)";
+    expect_refused(SET_BASKET_LINES, "milk\nbread;butter\n", why);
+    expect_refused(SET_BASKET_LINES, "bread\tbutter\n", why);
+}
+
 TEST(set_reader, an_empty_json_object_has_no_entries)
 {
     expect_told(SET_BASKET_JSON, "{ }", "");
