@@ -1,0 +1,89 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# presets: release
+# targets: soukd souk
+# timeout: 120
+# parallel: yes
+# Format 2 has to open in every later release, and say what it said: a data directory left by
+# kill -9, the same after SIGTERM, and a backup. folder.sh does this for format 1.
+#     folder_2.sh BUILD            the test
+#     folder_2.sh BUILD --write    writes folder_2/; never again once format 2 is released
+golden=$(cd "$(dirname "$0")" && pwd)/folder_2
+# shellcheck source=tests/integration/cluster.bash
+. "$(dirname "$0")/../integration/cluster.bash"
+cluster_begin "$1"
+node_settings="--log-segment-bytes 1048576"
+
+souk() { souk_at 1 "$@"; }
+held() { souk hold create "$@" -o json | jq -r .hold_id; }
+
+fill() {
+  local order cart
+  souk cluster init
+  souk limit set event_retention_s 36500d
+  souk location put 'Köln/1'
+  souk location put leipzig
+  souk sku put 'gid://shop/Phone 1' --name Phone --brand Souk
+  souk sku put MUG --name Mug
+  souk sku put EBOOK --name Ebook
+  souk sku tracking EBOOK untracked
+  souk stock adjust 'gid://shop/Phone 1' 'Köln/1' +3 --reason receipt --lot L7 --serials A17,A18,A19
+  souk stock set MUG leipzig 10 --occurred 2026-01-01T10:00:00Z
+  souk stock adjust MUG leipzig -3 --occurred 2026-01-01T10:05:00Z
+  souk stock adjust MUG leipzig -2 --occurred 2026-01-01T09:30:00Z
+  order=$(held 'gid\://shop/Phone 1:3' MUG:2 EBOOK:1 --owner ada --reference order-88)
+  souk hold commit "$order"
+  souk hold fulfil "$order" 'gid\://shop/Phone 1:2' --lot L7 --serials A17,A18
+  souk hold cancel "$order" MUG:1
+  souk hold return "$order" 'gid\://shop/Phone 1:1' --serials A18 --damaged
+  cart=$(held MUG:1 --owner bob)
+  souk hold release "$cart"
+  souk customer put ada@example.org club=gold --no-evidence
+  souk import events "$golden/events.csv" --rejects "$folder/rejects.csv"
+}
+
+# Values, not whole responses: later releases may add keys.
+look() {
+  souk limit list -o json | jq -c '.limits[] | select(.name == "event_retention_s") | .value'
+  souk stock list -o json | jq -c '[.levels[] | [.sku_id, .location_id, .on_hand, .held, .committed, .damaged]] | sort[]'
+  souk stock movements --serial A18 -o json | jq -c '.movements[] | [.sku_id, .reason, .lot, .serials]'
+  souk hold list --owner ada -o json | jq -c '.holds[] | [.state, .reference, [.lines[] | [.sku_id, .quantity, .granted]]]'
+  souk customer get ada@example.org -o json | jq -c '[.customer_id, .attributes]'
+  souk rec --customer bob@example.org --placement buy-again --count 1 -o json | jq -c '[.items[].sku_id]'
+  souk import events "$golden/events.csv" --rejects "$folder/rejects.csv" -o json | jq -c '[.applied, .duplicates]'
+  souk stock audit
+}
+
+pack() { # NAME; without the files that name directories
+  tar -C "$folder/node1" --owner 0 --group 0 --numeric-owner --exclude ports.json --exclude 'LOG*' \
+    --exclude 'OPTIONS-*' -cJf "$golden/$1.tar.xz" .
+}
+
+if [ "${2:-}" = --write ]; then
+  loopback=127.0.0.1
+  node_up 1
+  fill > /dev/null
+  souk backup create - > "$golden/backup.souk"
+  node_kill 1
+  pack killed
+  node_up 1
+  look > "$golden/expected.txt"
+  node_stop 1
+  pack stopped
+  exit 0
+fi
+
+for name in killed stopped backup; do
+  rm -rf "$folder/node1"
+  mkdir "$folder/node1"
+  if [ $name = backup ]; then
+    node_up 1 --restore "$golden/backup.souk"
+  else
+    tar -C "$folder/node1" -xJf "$golden/$name.tar.xz"
+    node_up 1
+  fi
+  look > "$folder/$name.txt" 2> "$folder/look.err" || fail "$name: $(cat "$folder/look.err")"
+  diff -u "$golden/expected.txt" "$folder/$name.txt" >&2 || fail "$name says something else now"
+  node_stop 1
+  echo "ok - format 2, $name, opens and says what it said"
+done
