@@ -33,6 +33,12 @@ admin_hosts: ""
 # HTTP port for /metrics, /health/live and /health/ready; 0 picks a free port (0..65535)
 admin_port: 0
 
+# Serve the read-only web console on the admin port, to callers on loopback only. It shows shop and customer data without authentication (on|off)
+console: "on"
+
+# Also serve each _seconds histogram under its _us name of release 0.1, in microseconds (on|off)
+metrics_legacy_names: "on"
+
 # Address on which the peer port listens; a non-loopback address requires the peer_tls_* settings (text)
 peer_listen: "127.0.0.1"
 

@@ -1,87 +1,64 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/rpc/rpc_metrics.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 
-#include "shard/base/assert.h"
+#include "shard/base/exposition.h"
 
-#define METHOD_ENDED   "souk_rpc_method_ended_total"
-#define METHOD_REFUSED "souk_rpc_method_refused_total"
-#define METHOD_LATENCY "souk_rpc_method_latency_us"
+enum {
+    RPC_METRICS_LABELS_BYTES = 256,
+};
 
-static void metrics_print(struct buffer *out, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static void metrics_print(struct buffer *out, const char *format, ...)
+/* Advances `*method` to the next method that has been called; false after the last. */
+static bool metrics_next(const struct rpc_server *server, size_t *method,
+                         struct rpc_method_count *out_count,
+                         char out_labels[RPC_METRICS_LABELS_BYTES])
 {
-    char line[512];
-    va_list arguments;
-    va_start(arguments, format);
-    int size = vsnprintf(line, sizeof line, format, arguments);
-    va_end(arguments);
-    ASSERT(size > 0 && (size_t)size < sizeof line);
-    buffer_append(out, line, (size_t)size);
-}
-
-static void metrics_print_ended(struct buffer *out, const struct rpc_method_count *count)
-{
-    metrics_print(out, METHOD_ENDED "{method=\"%s\"} %llu\n", count->path + 1,
-                  (unsigned long long)count->ended);
-}
-
-static void metrics_print_refused(struct buffer *out,
-                                  const struct rpc_method_count *count)
-{
-    metrics_print(out, METHOD_REFUSED "{method=\"%s\"} %llu\n", count->path + 1,
-                  (unsigned long long)count->refused);
-}
-
-static void metrics_print_latency(struct buffer *out,
-                                  const struct rpc_method_count *count)
-{
-    const char *method = count->path + 1;
-    uint64_t below = 0;
-    if (count->took_us == 0) {
-        return; /* a stream */
-    }
-    for (unsigned i = 0; i < METRIC_BUCKETS; i++) {
-        below += count->buckets[i];
-        metrics_print(out, METHOD_LATENCY "_bucket{method=\"%s\",le=\"%llu\"} %llu\n",
-                      method, (unsigned long long)metric_bucket_max_us(i),
-                      (unsigned long long)below);
-    }
-    /* The parts are read one by one, while calls end. */
-    unsigned long long all = count->ended > below ? count->ended : below;
-    metrics_print(out, METHOD_LATENCY "_bucket{method=\"%s\",le=\"+Inf\"} %llu\n", method,
-                  all);
-    metrics_print(out, METHOD_LATENCY "_sum{method=\"%s\"} %llu\n", method,
-                  (unsigned long long)count->took_us);
-    metrics_print(out, METHOD_LATENCY "_count{method=\"%s\"} %llu\n", method, all);
-}
-
-void rpc_metrics_render(const struct rpc_server *server, struct buffer *out)
-{
-    static const struct {
-        const char *name;
-        const char *kind;
-        const char *help;
-        void (*print)(struct buffer *out, const struct rpc_method_count *count);
-    } families[] = {
-        {METHOD_ENDED, "counter", "Calls and streams that ended", metrics_print_ended},
-        {METHOD_REFUSED, "counter", "Those with a status other than OK",
-         metrics_print_refused},
-        {METHOD_LATENCY, "histogram",
-         "Microseconds from arrival to answer of unary calls", metrics_print_latency},
-    };
-    for (size_t f = 0; f < sizeof families / sizeof families[0]; f++) {
-        struct rpc_method_count count;
-        metrics_print(out, "# HELP %s %s\n# TYPE %s %s\n", families[f].name,
-                      families[f].help, families[f].name, families[f].kind);
-        for (size_t i = 0; rpc_server_count(server, i, &count); i++) {
-            if (count.ended > 0) {
-                families[f].print(out, &count);
-            }
+    while (rpc_server_count(server, (*method)++, out_count)) {
+        if (out_count->ended > 0) {
+            snprintf(out_labels, RPC_METRICS_LABELS_BYTES, "method=\"%s\"",
+                     out_count->path + 1);
+            return true;
         }
+    }
+    return false;
+}
+
+static void metrics_render_latency(const struct rpc_server *server,
+                                   enum exposition_unit unit, struct buffer *out)
+{
+    static const char name[] = "souk_rpc_method_latency_us";
+    struct rpc_method_count count;
+    char labels[RPC_METRICS_LABELS_BYTES];
+    exposition_histogram_family(out, name, unit,
+                                "Latency of unary RPCs from arrival to response");
+    for (size_t i = 0; metrics_next(server, &i, &count, labels);) {
+        const struct exposition_histogram histogram = {
+            .count = count.ended, .sum_us = count.took_us, .buckets = count.buckets};
+        if (count.took_us > 0) { /* else it is a stream */
+            exposition_histogram(out, name, unit, labels, &histogram);
+        }
+    }
+}
+
+void rpc_metrics_render(const struct rpc_server *server, bool legacy_names,
+                        struct buffer *out)
+{
+    static const char ended[] = "souk_rpc_method_ended_total";
+    static const char refused[] = "souk_rpc_method_refused_total";
+    struct rpc_method_count count;
+    char labels[RPC_METRICS_LABELS_BYTES];
+    exposition_family(out, ended, METRIC_KIND_COUNTER, "Calls and streams that ended");
+    for (size_t i = 0; metrics_next(server, &i, &count, labels);) {
+        exposition_sample(out, ended, labels, (int64_t)count.ended);
+    }
+    exposition_family(out, refused, METRIC_KIND_COUNTER,
+                      "Calls and streams that ended with a status other than OK");
+    for (size_t i = 0; metrics_next(server, &i, &count, labels);) {
+        exposition_sample(out, refused, labels, (int64_t)count.refused);
+    }
+    metrics_render_latency(server, EXPOSITION_SECONDS, out);
+    if (legacy_names) {
+        metrics_render_latency(server, EXPOSITION_MICROSECONDS, out);
     }
 }

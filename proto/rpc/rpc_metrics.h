@@ -10,9 +10,11 @@
  * Appends, with method="souk.v1.StockService/AdjustStock" for a label:
  *     souk_rpc_method_ended_total      calls and streams that ended, however they did
  *     souk_rpc_method_refused_total    those with a status other than OK
- *     souk_rpc_method_latency_us       of unary calls, a histogram: arrival to answer
+ *     souk_rpc_method_latency_seconds  of unary calls, a histogram: arrival to answer
+ *     souk_rpc_method_latency_us       the same in microseconds, with `legacy_names`
  * From rpc_server_start to rpc_server_free; any thread.
  */
-void rpc_metrics_render(const struct rpc_server *server, struct buffer *out);
+void rpc_metrics_render(const struct rpc_server *server, bool legacy_names,
+                        struct buffer *out);
 
 #endif

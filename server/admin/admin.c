@@ -122,7 +122,7 @@ static enum MHD_Result admin_answer_path(const struct admin *admin,
     if (strcmp(path, "/metrics") == 0) {
         struct buffer body;
         buffer_init(&body);
-        metric_render(&body);
+        metric_render(&body, options->legacy_names);
         if (options->add_metrics != NULL) {
             options->add_metrics(options->user, &body);
         }

@@ -35,7 +35,8 @@ struct admin_options {
     /* Comma-separated names accepted as Host, besides localhost and IP addresses. Copied; may
      * be NULL. */
     const char *hosts;
-    uint16_t port; /* 0: the system chooses, see admin_port */
+    uint16_t port;     /* 0: the system chooses, see admin_port */
+    bool legacy_names; /* as for metric_render */
     bool (*live)(void *user);
     const char *(*unready)(void *user); /* the reason; NULL: the node is ready */
     void (*add_metrics)(void *user, struct buffer *out); /* or NULL */

@@ -10,9 +10,10 @@ souk_library(souk_roster SOURCES roster.c PUBLIC souk_placement souk_storage sou
 souk_library(souk_memory_budget SOURCES memory_budget.c PUBLIC souk_base)
 souk_library(souk_node
   SOURCES blocking_call.c client_tls.c cluster.c cluster_identity.c cluster_join.c
-          conductor.c descriptors.c disk.c gauges.c governor.c health.c
+          conductor.c descriptors.c disk.c gauges.c gauges_files.c gauges_shards.c governor.c health.c
           liveness.c newcomers.c node.c peer_tls.c ports.c reconciler.c
   PUBLIC souk_base souk_config souk_memory_budget souk_roster
-  PRIVATE souk_admin souk_coordinator souk_peer souk_rpc souk_runtime souk_service souk_storage)
+  PRIVATE souk_admin souk_coordinator souk_peer souk_rpc souk_runtime souk_service souk_storage
+          OpenSSL::Crypto)
 target_compile_definitions(souk_node PRIVATE SOUK_VERSION="${PROJECT_VERSION}")
 target_include_directories(souk_node SYSTEM PRIVATE ${CMAKE_BINARY_DIR})

@@ -7,9 +7,11 @@
 #include <unistd.h>
 
 #include "server/coordinator/shard_map.h"
+#include "server/node/gauges_shards.h"
 #include "server/runtime/runtime.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
+#include "shard/placement/directory.h"
 
 enum {
     GAUGES_INTERVAL_US = 1000000,
@@ -34,12 +36,17 @@ struct gauges {
     int64_t shards_led;
     int64_t shards_leaderless;
     uint64_t lag;
+    struct gauges_shards shards;
 };
 
 static void gauges_ask(struct gauges *gauges);
 
 static void gauges_add(struct gauges *gauges, const struct replica_status *status)
 {
+    gauges_shards_add(&gauges->shards, status);
+    if (status->kind == REPLICA_DIRECTORY) {
+        return;
+    }
     if (status->kind == REPLICA_SKU) {
         gauges->holds_open += status->inventory.holds_open;
     }
@@ -65,13 +72,30 @@ static void gauges_answered(struct shard_call *call)
     gauges_ask(gauges);
 }
 
+/* The SKU shards, the customer shards, then the metadata group; 0 after that. */
+static uint64_t gauges_shard_id(const struct shard_map *map, unsigned index)
+{
+    unsigned skus = shard_map_count(map, SHARD_MAP_SKU);
+    unsigned all = skus + shard_map_count(map, SHARD_MAP_CUSTOMER);
+    if (index < skus) {
+        return shard_map_range(map, SHARD_MAP_SKU, index)->shard_id;
+    }
+    if (index < all) {
+        return shard_map_range(map, SHARD_MAP_CUSTOMER, index - skus)->shard_id;
+    }
+    return index == all ? DIRECTORY_SHARD_ID : 0;
+}
+
 /* Asks the next shard, or shows the sum when all have answered. */
 static void gauges_ask(struct gauges *gauges)
 {
-    unsigned skus = shard_map_count(gauges->map, SHARD_MAP_SKU);
-    bool sku = gauges->shard < skus;
+    uint64_t shard_id = gauges_shard_id(gauges->map, gauges->shard);
     arena_reset(&gauges->arena);
-    if (gauges->shard == skus + shard_map_count(gauges->map, SHARD_MAP_CUSTOMER)) {
+    if (gauges->shard == 0) {
+        gauges_shards_begin(&gauges->shards);
+    }
+    if (shard_id == 0) {
+        gauges_shards_publish(&gauges->shards);
         metric_gauge_set(METRIC_HOLDS_OPEN, (int64_t)gauges->holds_open);
         metric_gauge_set(METRIC_SHARDS_LED, gauges->shards_led);
         metric_gauge_set(METRIC_SHARDS_LEADERLESS, gauges->shards_leaderless);
@@ -80,12 +104,7 @@ static void gauges_ask(struct gauges *gauges)
         return;
     }
     gauges->query = (struct replica_query){.kind = REPLICA_QUERY_STATUS};
-    shard_call_init_read(&gauges->call,
-                         shard_map_range(gauges->map,
-                                         sku ? SHARD_MAP_SKU : SHARD_MAP_CUSTOMER,
-                                         sku ? gauges->shard : gauges->shard - skus)
-                             ->shard_id,
-                         &gauges->query, &gauges->answer);
+    shard_call_init_read(&gauges->call, shard_id, &gauges->query, &gauges->answer);
     gauges->call.at_node = gauges->node_id; /* a shard without a replica here adds nothing */
     gauges->call.arena = &gauges->arena;
     gauges->call.done = gauges_answered;
@@ -145,8 +164,14 @@ struct gauges *gauges_start(struct runtime *runtime, const struct shard_map *map
     gauges->start.run = gauges_begin;
     gauges->timer.fire = gauges_fire;
     arena_init(&gauges->arena, NULL, 0, 0);
+    gauges_shards_init(&gauges->shards);
     runtime_post(runtime, GAUGES_LOOP, &gauges->start);
     return gauges;
+}
+
+void gauges_render(struct gauges *gauges, struct buffer *out)
+{
+    gauges_shards_render(&gauges->shards, out);
 }
 
 void gauges_stop(struct gauges *gauges)
@@ -159,6 +184,7 @@ void gauges_stop(struct gauges *gauges)
 void gauges_free(struct gauges *gauges)
 {
     if (gauges != NULL) {
+        gauges_shards_close(&gauges->shards);
         arena_close(&gauges->arena);
         free(gauges);
     }

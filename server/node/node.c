@@ -18,6 +18,7 @@
 #include "server/node/descriptors.h"
 #include "server/node/disk.h"
 #include "server/node/gauges.h"
+#include "server/node/gauges_files.h"
 #include "server/node/governor.h"
 #include "server/node/health.h"
 #include "server/node/liveness.h"
@@ -355,12 +356,19 @@ static enum status node_start_server(struct node *node, struct problem *problem)
     return STATUS_OK;
 }
 
+static bool node_legacy_names(const struct node *node)
+{
+    return strcmp(node->settings.metrics_legacy_names, "on") == 0;
+}
+
 /* The admin door opens before the server is there, and closes before it goes. */
 static void node_add_metrics(void *user, struct buffer *out)
 {
     const struct node *node = user;
     if (atomic_load(&node->serving)) {
-        rpc_metrics_render(node->server, out);
+        rpc_metrics_render(node->server, node_legacy_names(node), out);
+        gauges_render(node->gauges, out);
+        gauges_files_render(&node->settings, node->store, node->log, out);
     }
 }
 
@@ -371,6 +379,7 @@ static enum status node_start_admin(struct node *node, struct problem *problem)
     const struct admin_options admin = {.address = settings->admin_listen,
                                         .hosts = hosts,
                                         .port = (uint16_t)settings->admin_port,
+                                        .legacy_names = node_legacy_names(node),
                                         .live = node_is_live,
                                         .unready = node_why_unready,
                                         .add_metrics = node_add_metrics,

@@ -2,13 +2,14 @@
 #include "shard/base/metric.h"
 
 #include <stdatomic.h>
-#include <stdio.h>
 
 #include "shard/base/assert.h"
+#include "shard/base/exposition.h"
 
 static const uint64_t metric_buckets_us[METRIC_BUCKETS] = {
-    50,    100,   250,   500,    1000,   2500,   5000,
-    10000, 25000, 50000, 100000, 250000, 500000, 1000000,
+    50,      100,     250,      500,      1000,     2500,   5000,
+    10000,   25000,   50000,    100000,   250000,   500000, 1000000,
+    2500000, 5000000, 10000000, 30000000, 60000000,
 };
 
 struct metric_row {
@@ -92,58 +93,35 @@ uint64_t metric_sum_us(enum metric metric)
     return atomic_load_explicit(&metric_cells[metric].sum, memory_order_relaxed);
 }
 
-static void metric_print(struct buffer *out, const char *name, const char *suffix,
-                         uint64_t edge, int64_t value)
+static void metric_render_histogram(struct buffer *out, enum metric metric,
+                                    enum exposition_unit unit)
 {
-    char line[256];
-    int size;
-    if (edge > 0) {
-        size = snprintf(line, sizeof line, "%s%s{le=\"%llu\"} %lld\n", name, suffix,
-                        (unsigned long long)edge, (long long)value);
-    } else {
-        size = snprintf(line, sizeof line, "%s%s %lld\n", name, suffix, (long long)value);
-    }
-    buffer_append(out, line, (size_t)size);
-}
-
-static void metric_render_histogram(struct buffer *out, enum metric metric)
-{
-    const char *name = metric_rows[metric].name;
-    char infinite[128];
-    uint64_t below = 0;
-    int size;
-    /* The count is read first: a reader never sees a bucket above +Inf by more than what
-     * arrives meanwhile, and the last line repeats what the buckets add up to. */
-    int64_t count = metric_value(metric);
+    const struct metric_row *row = &metric_rows[metric];
+    uint64_t buckets[METRIC_BUCKETS];
+    const struct exposition_histogram histogram = {.count =
+                                                       (uint64_t)metric_value(metric),
+                                                   .sum_us = metric_sum_us(metric),
+                                                   .buckets = buckets};
     for (unsigned i = 0; i < METRIC_BUCKETS; i++) {
-        below +=
+        buckets[i] =
             atomic_load_explicit(&metric_cells[metric].buckets[i], memory_order_relaxed);
-        metric_print(out, name, "_bucket", metric_buckets_us[i], (int64_t)below);
     }
-    count = count > (int64_t)below ? count : (int64_t)below;
-    size = snprintf(infinite, sizeof infinite, "%s_bucket{le=\"+Inf\"} %lld\n", name,
-                    (long long)count);
-    buffer_append(out, infinite, (size_t)size);
-    metric_print(
-        out, name, "_sum", 0,
-        (int64_t)atomic_load_explicit(&metric_cells[metric].sum, memory_order_relaxed));
-    metric_print(out, name, "_count", 0, count);
+    exposition_histogram_family(out, row->name, unit, row->help);
+    exposition_histogram(out, row->name, unit, "", &histogram);
 }
 
-void metric_render(struct buffer *out)
+void metric_render(struct buffer *out, bool legacy_names)
 {
-    static const char *const kinds[] = {"counter", "gauge", "histogram"};
     for (unsigned i = 0; i < METRIC_COUNT; i++) {
         const struct metric_row *row = &metric_rows[i];
-        char head[512];
-        int size = snprintf(head, sizeof head, "# HELP %s %s\n# TYPE %s %s\n", row->name,
-                            row->help, row->name, kinds[row->kind]);
-        ASSERT(size > 0 && (size_t)size < sizeof head);
-        buffer_append(out, head, (size_t)size);
-        if (row->kind == METRIC_KIND_HISTOGRAM) {
-            metric_render_histogram(out, (enum metric)i);
-        } else {
-            metric_print(out, row->name, "", 0, metric_value((enum metric)i));
+        if (row->kind != METRIC_KIND_HISTOGRAM) {
+            exposition_family(out, row->name, row->kind, row->help);
+            exposition_sample(out, row->name, "", metric_value((enum metric)i));
+            continue;
+        }
+        metric_render_histogram(out, (enum metric)i, EXPOSITION_SECONDS);
+        if (legacy_names) {
+            metric_render_histogram(out, (enum metric)i, EXPOSITION_MICROSECONDS);
         }
     }
 }

@@ -4,11 +4,13 @@
  * reading is the admin edge's business. Names carry no personal data and labels are few:
  * a metric is a line here, and its documentation is generated from the line.
  *     X(identifier, kind, "prometheus_name", "help")
- * Histograms count microseconds in the buckets of METRIC_BUCKETS_US.
+ * A histogram counts microseconds and is named NAME_us here. It is served as NAME_seconds, with
+ * the unit appended to its help (exposition.h).
  */
 #ifndef SOUK_SHARD_BASE_METRIC_H
 #define SOUK_SHARD_BASE_METRIC_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/base/buffer.h"
@@ -22,7 +24,7 @@
     X(RPC_OPEN,             GAUGE,     "souk_rpc_open",                    "RPCs in flight") \
     X(CONNECTIONS_REFUSED,  COUNTER,   "souk_connections_refused_total",   "Client connections closed on arrival because the limit on open files was near") \
     X(READY,                GAUGE,     "souk_ready",                       "1 while this node has caught up and can serve, else 0") \
-    X(RPC_LATENCY,          HISTOGRAM, "souk_rpc_latency_us",              "Latency of unary RPCs from arrival to response, in microseconds") \
+    X(RPC_LATENCY,          HISTOGRAM, "souk_rpc_latency_us",              "Latency of unary RPCs from arrival to response") \
     X(MEMORY,               GAUGE,     "souk_memory_resident_bytes",       "Resident memory of the process, in bytes") \
     X(MEMORY_BUDGET,        GAUGE,     "souk_memory_budget_bytes",        "Memory budget of this node, in bytes") \
     X(MEMORY_FULL,          GAUGE,     "souk_memory_full",                "1 while this node is at its memory budget and writes that need more fail with MEMORY_FULL, else 0") \
@@ -43,13 +45,13 @@
     X(SLOW_CALLS,           COUNTER,   "souk_rpc_slow_total",             "Unary RPCs that took longer than slow_call_ms") \
     X(LOG_BATCHES,          COUNTER,   "souk_log_batches_total",           "Batches written and synced to the Raft log") \
     X(LOG_BYTES,            COUNTER,   "souk_log_bytes_total",             "Bytes written to the Raft log") \
-    X(LOG_SYNC_LATENCY,     HISTOGRAM, "souk_log_sync_latency_us",         "Time to write and sync one Raft log batch, in microseconds") \
+    X(LOG_SYNC_LATENCY,     HISTOGRAM, "souk_log_sync_latency_us",         "Time to write and sync one Raft log batch") \
     X(ENTRIES_APPLIED,      COUNTER,   "souk_entries_applied_total",       "Raft log entries applied") \
     X(COMMANDS_APPLIED,     COUNTER,   "souk_commands_applied_total",      "Commands applied; one log entry can hold many") \
     X(COMMANDS_REPLAYED,    COUNTER,   "souk_commands_replayed_total",     "Retried commands that returned their original result from the idempotency window") \
     X(PROPOSALS_OVERLOADED, COUNTER,   "souk_proposals_overloaded_total",  "Raft proposals rejected because a queue was full") \
     X(FLUSHES,              COUNTER,   "souk_flushes_total",               "State batches written to RocksDB") \
-    X(FLUSH_LATENCY,        HISTOGRAM, "souk_flush_latency_us",            "Time to write one state batch to RocksDB, in microseconds") \
+    X(FLUSH_LATENCY,        HISTOGRAM, "souk_flush_latency_us",            "Time to write one state batch to RocksDB") \
     X(PEER_MESSAGES_DROPPED, COUNTER,  "souk_peer_messages_dropped_total", "Incoming Raft messages dropped as corrupt, misaddressed, or from a removed or unknown replica") \
     X(PROPOSALS_DROPPED,    COUNTER,   "souk_proposals_dropped_total",     "Raft proposals still uncommitted when their leader lost leadership") \
     X(SNAPSHOTS_INSTALLED,  COUNTER,   "souk_snapshots_installed_total",   "Shard snapshots installed from another replica") \
@@ -72,11 +74,11 @@
     X(WATCHES_SLOW,         COUNTER,   "souk_watches_slow_total",          "Watches ended with WATCH_TOO_SLOW because the client read too slowly") \
     X(EVENTS_STORED,        COUNTER,   "souk_events_stored_total",         "Customer events stored, excluding duplicates") \
     X(RECOMMENDATIONS,      COUNTER,   "souk_recommendations_total",       "Recommendation requests served") \
-    X(RECOMMEND_LATENCY,    HISTOGRAM, "souk_recommend_latency_us",        "Latency of a recommendation, in microseconds") \
-    X(RECOMMEND_CONTEXT,    HISTOGRAM, "souk_recommend_context_us",        "Time a recommendation spent reading consent, session and history, in microseconds") \
-    X(RECOMMEND_TOKENS,     HISTOGRAM, "souk_recommend_tokens_us",         "Time a recommendation spent reading the attributes of its seed SKUs, in microseconds") \
-    X(RECOMMEND_SEARCH,     HISTOGRAM, "souk_recommend_search_us",         "Time a recommendation spent searching all shards for candidates, in microseconds") \
-    X(RECOMMEND_RANK,       HISTOGRAM, "souk_recommend_rank_us",           "Time a recommendation spent merging candidates and checking stock, in microseconds") \
+    X(RECOMMEND_LATENCY,    HISTOGRAM, "souk_recommend_latency_us",        "Latency of a recommendation") \
+    X(RECOMMEND_CONTEXT,    HISTOGRAM, "souk_recommend_context_us",        "Time a recommendation spent reading consent, session and history") \
+    X(RECOMMEND_TOKENS,     HISTOGRAM, "souk_recommend_tokens_us",         "Time a recommendation spent reading the attributes of its seed SKUs") \
+    X(RECOMMEND_SEARCH,     HISTOGRAM, "souk_recommend_search_us",         "Time a recommendation spent searching all shards for candidates") \
+    X(RECOMMEND_RANK,       HISTOGRAM, "souk_recommend_rank_us",           "Time a recommendation spent merging candidates and checking stock") \
     X(RECOMMEND_PARTIAL,    COUNTER,   "souk_recommendations_partial_total", "Recommendations served with coverage below 1") \
     X(SEARCHES_HANDED_OVER, COUNTER,   "souk_searches_handed_over_total",  "Recommendation searches run on a search worker instead of the shard loop") \
     X(SEARCHES_SHED,        COUNTER,   "souk_searches_shed_total",         "Recommendation searches rejected because the search workers were busy") \
@@ -85,7 +87,7 @@
 /* clang-format on */
 
 enum {
-    METRIC_BUCKETS = 14, /* of histograms; what is longer counts in none */
+    METRIC_BUCKETS = 19, /* of histograms; what is longer counts in none */
 };
 
 enum metric {
@@ -114,7 +116,8 @@ uint64_t metric_sum_us(enum metric metric);
 unsigned metric_bucket(uint64_t microseconds);
 /* The most that a bucket counts. */
 uint64_t metric_bucket_max_us(unsigned bucket);
-/* Appends the Prometheus text exposition of every metric. */
-void metric_render(struct buffer *out);
+/* Appends the Prometheus text exposition of every metric. `legacy_names` adds the _us form of
+ * each histogram. */
+void metric_render(struct buffer *out, bool legacy_names);
 
 #endif

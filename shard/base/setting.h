@@ -27,6 +27,8 @@
     S(admin_listen,         "127.0.0.1",    "",                     "IP address on which the admin port listens; the port is read-only and has no TLS or authentication") \
     S(admin_hosts,          "",             "",                     "Comma-separated host names that the admin port answers to, besides IP addresses, localhost and peer_advertise") \
     N(admin_port,           0, 0, 65535,    "",                     "HTTP port for /metrics, /health/live and /health/ready; 0 picks a free port") \
+    S(console,              "on",           "on|off",               "Serve the read-only web console on the admin port, to callers on loopback only. It shows shop and customer data without authentication") \
+    S(metrics_legacy_names, "on",           "on|off",               "Also serve each _seconds histogram under its _us name of release 0.1, in microseconds") \
     S(peer_listen,          "127.0.0.1",    "",                     "Address on which the peer port listens; a non-loopback address requires the peer_tls_* settings") \
     S(peer_advertise,       "",             "",                     "Address or host name at which other nodes reach this node; empty: peer_listen") \
     S(peer_tls_authority,   "",             "",                     "PEM CA certificate that signs node certificates; empty: plaintext, on loopback only") \

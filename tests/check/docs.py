@@ -67,6 +67,13 @@ def setting_line(row):
     return [f"`{name}`", value or "(empty)", choices.replace("|", ", ") or "text", text]
 
 
+def metric_line(row):
+    _, name, kind, text = row
+    if kind == "HISTOGRAM":
+        name = name.rpartition("_")[0] + "_seconds"
+    return [f"`{name}`", kind.lower(), text]
+
+
 def page_of(tree):
     rows = rows_of(tree)
     lines = [INTRODUCTION, "## Settings", "",
@@ -74,9 +81,10 @@ def page_of(tree):
     lines += table(["setting", "default", "allowed", "description"],
                    [setting_line(row) for row in rows if row[0] in "NS"])
     lines += ["", "## Metrics", "", "Served as Prometheus text by `/metrics` on the admin port. "
-              "Histograms count microseconds.", ""]
+              "[Monitoring](monitoring.md#metrics) lists the metrics that have labels or are read "
+              "at each scrape, and the `_us` names of the histograms.", ""]
     lines += table(["metric", "kind", "meaning"],
-                   [[f"`{row[1]}`", row[2].lower(), row[3]] for row in rows if row[0] == "M"])
+                   [metric_line(row) for row in rows if row[0] == "M"])
     lines += ["", "## Errors", "", "The reason in `google.rpc.ErrorInfo` (domain `souk.dev`), "
               "its gRPC code, and whether to retry. Two errors come from gRPC itself "
               "and have no reason: RESOURCE_EXHAUSTED for a message of more than four times "

@@ -8,7 +8,7 @@
 static const char *rendered(struct buffer *buffer)
 {
     buffer_clear(buffer);
-    metric_render(buffer);
+    metric_render(buffer, true);
     buffer_append(buffer, "", 1);
     return (const char *)buffer->data;
 }
@@ -20,7 +20,8 @@ TEST(metric, every_line_of_the_table_is_rendered_with_help_and_type)
     buffer_init(&buffer);
     text = rendered(&buffer);
 #define EXPECT_RENDERED(identifier, kind, name, help)                                    \
-    EXPECT(strstr(text, "# HELP " name " " help "\n# TYPE " name " ") != NULL);
+    EXPECT(strstr(text, "# HELP " name " " help) != NULL);                               \
+    EXPECT(strstr(text, "\n# TYPE " name " ") != NULL);
     METRIC_TABLE(EXPECT_RENDERED)
 #undef EXPECT_RENDERED
     buffer_close(&buffer);
@@ -55,6 +56,46 @@ TEST(metric, histogram_buckets_are_cumulative_and_end_with_the_count)
     EXPECT(strstr(text, "souk_log_sync_latency_us_bucket{le=\"+Inf\"} 3\n") != NULL);
     EXPECT(strstr(text, "souk_log_sync_latency_us_sum 9000101\n") != NULL);
     EXPECT(strstr(text, "souk_log_sync_latency_us_count 3\n") != NULL);
+    buffer_close(&buffer);
+}
+
+TEST(metric, histograms_are_in_seconds_with_buckets_up_to_a_minute)
+{
+    static const char *const lines[] = {
+        "# TYPE souk_recommend_rank_seconds histogram\n",
+        "souk_recommend_rank_seconds_bucket{le=\"0.00005\"} 1\n",
+        "souk_recommend_rank_seconds_bucket{le=\"1\"} 1\n",
+        "souk_recommend_rank_seconds_bucket{le=\"2.5\"} 1\n",
+        "souk_recommend_rank_seconds_bucket{le=\"10\"} 2\n",
+        "souk_recommend_rank_seconds_bucket{le=\"60\"} 3\n",
+        "souk_recommend_rank_seconds_bucket{le=\"+Inf\"} 4\n",
+        "souk_recommend_rank_seconds_sum 130.00005\n",
+        "souk_recommend_rank_seconds_count 4\n",
+        "souk_recommend_tokens_seconds_sum 0\n",
+        "_rank_us_bucket{le=\"1000000\"} 1\nsouk_recommend_rank_us_bucket{le=\"+Inf\"} "
+        "4\n",
+    };
+    struct buffer buffer;
+    buffer_init(&buffer);
+    metric_observe_us(METRIC_RECOMMEND_RANK, 50);
+    metric_observe_us(METRIC_RECOMMEND_RANK, 9000000);
+    metric_observe_us(METRIC_RECOMMEND_RANK, 60000000);
+    metric_observe_us(METRIC_RECOMMEND_RANK, 61000000);
+    const char *text = rendered(&buffer);
+    for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+        EXPECT(strstr(text, lines[i]) != NULL);
+    }
+    buffer_close(&buffer);
+}
+
+TEST(metric, microseconds_appear_only_with_legacy_names)
+{
+    struct buffer buffer;
+    buffer_init(&buffer);
+    metric_render(&buffer, false);
+    buffer_append(&buffer, "", 1);
+    EXPECT(strstr((const char *)buffer.data, "souk_rpc_latency_seconds_count ") != NULL);
+    EXPECT(strstr((const char *)buffer.data, "_us_count") == NULL);
     buffer_close(&buffer);
 }
 

@@ -368,7 +368,7 @@ static void log_counted(const struct rpc_call_record *record, void *user)
     EXPECT_EQ(count.buckets[metric_bucket(record->took_us)], 1);
     struct buffer text;
     buffer_init(&text);
-    rpc_metrics_render(world->server, &text);
+    rpc_metrics_render(world->server, true, &text);
     buffer_append(&text, "", 1);
     EXPECT(
         strstr(
