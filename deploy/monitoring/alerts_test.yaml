@@ -1,0 +1,213 @@
+# SPDX-License-Identifier: Apache-2.0
+# For `promtool test rules`. Each case has a series that must fire and one that must not, and
+# checks that the alert waits for its `for` period.
+rule_files: [alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - name: SoukNodeDown
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="a"}', values: 1 0x30}
+      - {series: 'souk_ready{instance="a"}', values: 1 stale}
+      - {series: 'up{instance="b"}', values: 1x30}
+      - {series: 'souk_ready{instance="b"}', values: 1x30}
+      - {series: 'up{instance="not-souk"}', values: 0x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukNodeDown",alertstate="firing"}', eval_time: 1m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukNodeDown",alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+  - name: SoukNodeNotReady
+    interval: 1m
+    input_series:
+      - {series: 'souk_ready{instance="a"}', values: 0x30}
+      - {series: 'souk_ready{instance="b"}', values: 0x5 1x25}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukNodeNotReady",alertstate="firing"}', eval_time: 9m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukNodeNotReady",alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+  - name: SoukShardLeaderless
+    interval: 1m
+    input_series:
+      - {series: 'souk_shard_has_leader{instance="a",shard="1"}', values: 0x30}
+      - {series: 'souk_shard_has_leader{instance="a",shard="2"}', values: 0x30}
+      - {series: 'souk_shard_has_leader{instance="b",shard="2"}', values: 1x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukShardLeaderless",alertstate="firing"}', eval_time: 0m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukShardLeaderless",alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{shard="1",severity="critical"}', value: 1}]
+  - name: SoukShardVoterDown
+    interval: 1m
+    input_series:
+      - {series: 'souk_shard_voters{instance="a",shard="1"}', values: 3x2 stale}
+      - {series: 'souk_shard_voters_active{instance="a",shard="1"}', values: 2x2 stale}
+      - {series: 'souk_shard_voters{instance="b",shard="1"}', values: _x3 3x30}
+      - {series: 'souk_shard_voters_active{instance="b",shard="1"}', values: _x3 2x30}
+      - {series: 'souk_shard_voters{instance="a",shard="2"}', values: 3x30}
+      - {series: 'souk_shard_voters_active{instance="a",shard="2"}', values: 3x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukShardVoterDown",alertstate="firing"}', eval_time: 4m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukShardVoterDown",alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{labels: '{shard="1",severity="warning"}', value: 1}]
+  - name: SoukShardsUnderReplicated
+    interval: 1m
+    input_series:
+      - {series: 'souk_shards_under_replicated{instance="a",job="shop"}', values: 2x30}
+      - {series: 'souk_shards_under_replicated{instance="b",job="staging"}', values: 0x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukShardsUnderReplicated",alertstate="firing"}', eval_time: 14m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukShardsUnderReplicated",alertstate="firing"})
+        eval_time: 17m
+        exp_samples: [{labels: '{job="shop",severity="warning"}', value: 1}]
+  - name: SoukReplicaLagging
+    interval: 1m
+    input_series:
+      - {series: 'souk_shard_lag_entries{instance="a",shard="1"}', values: 20000x30}
+      - {series: 'souk_shard_lag_entries{instance="a",shard="2"}', values: 500x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukReplicaLagging",alertstate="firing"}', eval_time: 9m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukReplicaLagging",alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{shard="1",severity="warning"}', value: 1}]
+  - name: SoukLeadershipUnstable
+    interval: 1m
+    input_series:
+      - {series: 'souk_shard_term{instance="a",shard="1"}', values: 1+20x30}
+      - {series: 'souk_shard_term{instance="a",shard="2"}', values: 1 2 3 4x27}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukLeadershipUnstable",alertstate="firing"}', eval_time: 4m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukLeadershipUnstable",alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{labels: '{shard="1",severity="warning"}', value: 1}]
+  - name: SoukDiskFilling
+    interval: 1m
+    input_series:
+      - {series: 'souk_disk_used_bytes{instance="a"}', values: 85x30}
+      - {series: 'souk_disk_limit_bytes{instance="a"}', values: 90x30}
+      - {series: 'souk_disk_used_bytes{instance="b"}', values: 80x30}
+      - {series: 'souk_disk_limit_bytes{instance="b"}', values: 90x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukDiskFilling",alertstate="firing"}', eval_time: 14m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukDiskFilling",alertstate="firing"})
+        eval_time: 17m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+  - name: SoukDiskFull
+    interval: 1m
+    input_series:
+      - {series: 'souk_disk_used_bytes{instance="a"}', values: 91x30}
+      - {series: 'souk_disk_limit_bytes{instance="a"}', values: 90x30}
+      - {series: 'souk_disk_used_bytes{instance="b"}', values: 80x30}
+      - {series: 'souk_disk_limit_bytes{instance="b"}', values: 90x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukDiskFull",alertstate="firing"}', eval_time: 0m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukDiskFull",alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{instance="a",severity="critical"}', value: 1}]
+  - name: SoukDiskSlow
+    interval: 1m
+    input_series:
+      - {series: 'souk_log_sync_latency_seconds_bucket{instance="a",le="0.01"}', values: 0+50x30}
+      - {series: 'souk_log_sync_latency_seconds_bucket{instance="a",le="1"}', values: 0+100x30}
+      - {series: 'souk_log_sync_latency_seconds_bucket{instance="a",le="+Inf"}', values: 0+100x30}
+      - {series: 'souk_log_sync_latency_seconds_bucket{instance="b",le="0.01"}', values: 0+100x30}
+      - {series: 'souk_log_sync_latency_seconds_bucket{instance="b",le="1"}', values: 0+100x30}
+      - {series: 'souk_log_sync_latency_seconds_bucket{instance="b",le="+Inf"}', values: 0+100x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukDiskSlow",alertstate="firing"}', eval_time: 9m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukDiskSlow",alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+  - name: SoukMemoryFilling
+    interval: 1m
+    input_series:
+      - {series: 'souk_memory_fixed_bytes{instance="a"}', values: 75x30}
+      - {series: 'souk_memory_budget_bytes{instance="a"}', values: 100x30}
+      - {series: 'souk_memory_fixed_bytes{instance="b"}', values: 60x30}
+      - {series: 'souk_memory_budget_bytes{instance="b"}', values: 100x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukMemoryFilling",alertstate="firing"}', eval_time: 14m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukMemoryFilling",alertstate="firing"})
+        eval_time: 17m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+  - name: SoukMemoryFull
+    interval: 1m
+    input_series:
+      - {series: 'souk_memory_full{instance="a"}', values: 1x30}
+      - {series: 'souk_memory_full{instance="b"}', values: 0x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukMemoryFull",alertstate="firing"}', eval_time: 0m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukMemoryFull",alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{instance="a",severity="critical"}', value: 1}]
+  - name: SoukLimitNear
+    interval: 1m
+    input_series:
+      - {series: 'souk_limit_sources_percent{instance="a"}', values: 90x30}
+      - {series: 'souk_limit_imports_percent{instance="a"}', values: 85x30}
+      - {series: 'souk_limit_sources_percent{instance="b"}', values: 70x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukLimitNear",alertstate="firing"}', eval_time: 14m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukLimitNear",alertstate="firing"})
+        eval_time: 17m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+  - name: SoukCertificateExpiring
+    interval: 1m
+    input_series:
+      - {series: 'souk_certificate_expiry_timestamp_seconds{instance="a"}', values: 1123200x30}
+      - {series: 'souk_certificate_expiry_timestamp_seconds{instance="b"}', values: 1296000x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukCertificateExpiring",alertstate="firing"}', eval_time: 14m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukCertificateExpiring",alertstate="firing"})
+        eval_time: 17m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+  - name: SoukCertificateAboutToExpire
+    interval: 1m
+    input_series:
+      - {series: 'souk_certificate_expiry_timestamp_seconds{instance="a"}', values: 0x30}
+      - {series: 'souk_certificate_expiry_timestamp_seconds{instance="b"}', values: 259200x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukCertificateAboutToExpire",alertstate="firing"}', eval_time: 4m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukCertificateAboutToExpire",alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{labels: '{instance="a",severity="critical"}', value: 1}]
+  - name: SoukOverloaded
+    interval: 1m
+    input_series:
+      - {series: 'souk_rpc_shed_total{instance="a"}', values: 0+50x30}
+      - {series: 'souk_rpc_started_total{instance="a"}', values: 0+1000x30}
+      - {series: 'souk_rpc_shed_total{instance="b"}', values: 0+5x30}
+      - {series: 'souk_rpc_started_total{instance="b"}', values: 0+1000x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukOverloaded",alertstate="firing"}', eval_time: 9m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukOverloaded",alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+  - name: SoukRequestsSlow
+    interval: 1m
+    input_series:
+      - {series: 'souk_rpc_latency_seconds_bucket{instance="a",le="0.5"}', values: 0+50x30}
+      - {series: 'souk_rpc_latency_seconds_bucket{instance="a",le="10"}', values: 0+100x30}
+      - {series: 'souk_rpc_latency_seconds_bucket{instance="a",le="+Inf"}', values: 0+100x30}
+      - {series: 'souk_rpc_latency_seconds_bucket{instance="b",le="0.5"}', values: 0+100x30}
+      - {series: 'souk_rpc_latency_seconds_bucket{instance="b",le="10"}', values: 0+100x30}
+      - {series: 'souk_rpc_latency_seconds_bucket{instance="b",le="+Inf"}', values: 0+100x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukRequestsSlow",alertstate="firing"}', eval_time: 9m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukRequestsSlow",alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+  - name: SoukRecommendationsPartial
+    interval: 1m
+    input_series:
+      - {series: 'souk_recommendations_partial_total{instance="a"}', values: 0+100x30}
+      - {series: 'souk_recommendations_total{instance="a"}', values: 0+1000x30}
+      - {series: 'souk_recommendations_partial_total{instance="b"}', values: 0+10x30}
+      - {series: 'souk_recommendations_total{instance="b"}', values: 0+1000x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukRecommendationsPartial",alertstate="firing"}', eval_time: 9m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukRecommendationsPartial",alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
