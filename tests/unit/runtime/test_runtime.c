@@ -403,7 +403,8 @@ static void expect_totals(struct runtime_world *world, int64_t sessions,
 {
     for (unsigned loop = 0; loop < runtime_loop_count(world->runtime); loop++) {
         EXPECT_EQ(degrees_total(world, loop, RECOMMEND_DEGREES_SESSIONS), sessions);
-        EXPECT_EQ(degrees_total(world, loop, RECOMMEND_DEGREES_CUSTOMERS), customers);
+        /* Each customer counts for their one item, and for the length of their history. */
+        EXPECT_EQ(degrees_total(world, loop, RECOMMEND_DEGREES_CUSTOMERS), 2 * customers);
         EXPECT_EQ(degrees_total(world, loop, RECOMMEND_DEGREES_TOKENS), tokens);
     }
 }
