@@ -6,6 +6,7 @@
  * there.
  */
 #include "server/coordinator/recommend_flow_private.h"
+#include "shard/recommend/adapt.h"
 #include "shard/recommend/habits.h"
 
 enum {
@@ -59,8 +60,12 @@ static void seeds_fit_budget(struct recommend_flow *flow)
 {
     uint32_t buckets = flow->plan.bucket_count;
     uint32_t history = recommend_seeds_count(flow, RECOMMEND_SEED_HISTORY);
-    double visits_max = flow->plan.walk.budget /
-                        habit_length(flow->tables.degrees[RECOMMEND_DEGREES_CUSTOMERS]);
+    const struct degree_table *degrees =
+        flow->tables.degrees[RECOMMEND_DEGREES_CUSTOMERS];
+    double visits_max = flow->plan.walk.budget / habit_length(degrees);
+    if (flow->plan.placement->adaptive && flow->action_count > 0) {
+        visits_max *= adapt_walk_budget(habit_share(degrees, HABIT_REPEATS));
+    }
     while (flow->walk_customers > buckets && seeds_visits(flow) > visits_max) {
         flow->walk_customers = (flow->walk_customers + 1) / 2;
     }

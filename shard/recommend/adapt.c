@@ -29,6 +29,13 @@ double adapt_factor(enum recommend_source source, const struct adapt_facts *fact
     return fmin(factor, ADAPT_FACTOR_MAX);
 }
 
+double adapt_walk_budget(double repeat_share)
+{
+    const struct adapt_facts facts = {.repeat_share = repeat_share};
+    double gain = adapt_factor(RECOMMEND_SOURCE_BUY_AGAIN, &facts) - 1;
+    return 1 - gain / (ADAPT_FACTOR_MAX - 1) / 2;
+}
+
 double adapt_revisit_boost(double revisit_share)
 {
     return fmin(revisit_gain * revisit_share, revisit_boost_max);

@@ -23,6 +23,9 @@ struct adapt_facts {
 
 /* Above 0, at most ADAPT_FACTOR_MAX; 1 for a source that does not adapt. */
 double adapt_factor(enum recommend_source source, const struct adapt_facts *facts);
+/* The part of their budget that the walks get, 1/2 to 1: less where BUY_AGAIN leaves them
+ * little weight. */
+double adapt_walk_budget(double repeat_share);
 /* What the session's earlier items gain, as a part of the best neighbour score. */
 double adapt_revisit_boost(double revisit_share);
 

@@ -120,8 +120,11 @@ static bool reference_over_budget(const struct reference *reference)
         double held = (double)degree_table_items(degrees, asker->seeds[i]);
         visits += held < asker->customers ? held : asker->customers;
     }
+    double part = reference->plan->placement->adaptive && asker->action_count > 0
+                      ? adapt_walk_budget(habit_share(degrees, HABIT_REPEATS))
+                      : 1;
     return reference->plan->walk.budget > 0 && asker->seed_count > 1 &&
-           visits > reference->plan->walk.budget / habit_length(degrees);
+           visits > reference->plan->walk.budget / habit_length(degrees) * part;
 }
 
 static void reference_weights(const struct asker *asker, uint32_t percent, uint32_t *out)

@@ -190,6 +190,7 @@ TEST(votes, weights_adapt_to_repeats_to_the_session_and_to_order)
     EXPECT(factor_is(RECOMMEND_SOURCE_WALK_THEN,
                      (struct adapt_facts){.walk_best = 4, .walk_then_best = 1}, 0.5));
     EXPECT(factor_is(RECOMMEND_SOURCE_WALK, (struct adapt_facts){.repeat_share = 1}, 1));
+    EXPECT(fabs(adapt_walk_budget(0) - 1) + fabs(adapt_walk_budget(1) - 0.5) < 1e-9);
 }
 
 TEST(votes, an_override_adapts_only_if_it_says_so)
