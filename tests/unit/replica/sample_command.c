@@ -323,7 +323,7 @@ static void sample_payload(struct inventory_command *command)
         break;
     case INVENTORY_TICK:
         command->tick =
-            (struct inventory_tick){tick_skus, 2, tick_holds, 1, 1779999999999};
+            (struct inventory_tick){tick_skus, 2, tick_holds, 1, 1779999999999, 0, 0, 0};
         break;
     default: /* REQUEST_SEAL has none */
         sample_apart(command);
