@@ -13,6 +13,7 @@
  *     ROW_REFUSED  first hash of the range,                       lines of the import that
  *                  id = import id be64(base)                      were refused
  *
+ * A split copies the kinds under the first hash to the upper child (replica_split.c).
  * The values of ROW_LANE and ROW_REFUSED are those of shard/base/import_lane.h.
  */
 #ifndef SOUK_SHARD_CUSTOMER_ROW_H

@@ -8,6 +8,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/base/mutant.h"
+#include "shard/placement/split.h"
 
 enum {
     /* A node from before there was a cluster calls its replicas by their shards' ids. */
@@ -27,6 +28,7 @@ void directory_close(struct directory *directory)
     directory->places = NULL;
     directory->place_count = 0;
     directory->place_capacity = 0;
+    layout_close(&directory->layout);
 }
 
 void directory_copy(struct directory *to, const struct directory *from)
@@ -34,6 +36,8 @@ void directory_copy(struct directory *to, const struct directory *from)
     struct directory copy = *from;
     copy.places = NULL;
     copy.place_capacity = 0;
+    copy.layout = (struct layout){0};
+    layout_copy(&copy.layout, &from->layout);
     memory_reserve((void **)&copy.places, &copy.place_capacity, from->place_count + 1,
                    sizeof *copy.places);
     if (from->place_count > 0) {
@@ -189,8 +193,7 @@ bool directory_replica_gone(const struct directory *directory, uint64_t replica_
 
 /* --- Changing ------------------------------------------------------------------------ */
 
-static void directory_add_place(struct directory *directory,
-                                const struct directory_place *place)
+void directory_add_place(struct directory *directory, const struct directory_place *place)
 {
     memory_reserve((void **)&directory->places, &directory->place_capacity,
                    directory->place_count + 1, sizeof *directory->places);
@@ -235,6 +238,22 @@ static enum status directory_addresses(const struct directory_command *command,
     return STATUS_OK;
 }
 
+/* The first node may not have heard of its last split yet, so the layout names its shards. */
+static void directory_place_layout(struct directory *directory, uint64_t node_id)
+{
+    const struct layout *layout = &directory->layout;
+    directory->place_count = 0;
+    for (size_t i = 0; i <= layout->shard_count; i++) {
+        bool own = i == layout->shard_count;
+        uint64_t id = own ? (uint64_t)DIRECTORY_SHARD_ID : layout->shards[i].shard_id;
+        if (own || layout->shards[i].retired_by == 0) {
+            directory_add_place(directory, &(struct directory_place){.shard_id = id,
+                                                                     .replica_id = id,
+                                                                     .node_id = node_id});
+        }
+    }
+}
+
 static enum status directory_begin(struct directory *directory,
                                    const struct directory_command *command)
 {
@@ -261,6 +280,9 @@ static enum status directory_begin(struct directory *directory,
                             &(struct directory_place){.shard_id = place->shard_id,
                                                       .replica_id = place->replica_id,
                                                       .node_id = command->node_id});
+    }
+    if (directory->layout.revision > 0) {
+        directory_place_layout(directory, command->node_id);
     }
     directory->nodes[directory->node_count++] = node;
     directory->next_node_id = command->node_id + 1;
@@ -542,6 +564,11 @@ static enum status directory_set_spec(struct directory *directory,
                     directory_holds_data(directory, node->node_id);
     }
     directory->spec = *command->spec;
+    /* A split may have ended since the spec was checked. */
+    uint32_t customer_shards = layout_count(&directory->layout, LAYOUT_CUSTOMER);
+    if (directory->spec.customer_shards < customer_shards) {
+        directory->spec.customer_shards = customer_shards;
+    }
     for (uint32_t i = 0; i < directory->node_count; i++) {
         struct directory_node *node = &directory->nodes[i];
         node->dropped = in_use[i] && directory_listed(directory, node) == NULL;
@@ -667,6 +694,8 @@ static enum status directory_decide(struct directory *directory,
         return directory_set_spec(directory, command);
     case DIRECTORY_STEP:
         return directory_take_step(directory, command, out);
+    case DIRECTORY_SPLIT:
+        return split_apply(directory, command->split);
     }
     return STATUS_INVALID;
 }

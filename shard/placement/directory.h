@@ -19,6 +19,7 @@
 #include "shard/base/hash.h"
 #include "shard/base/slice.h"
 #include "shard/base/status.h"
+#include "shard/placement/layout.h"
 #include "shard/placement/spec.h"
 
 enum {
@@ -62,6 +63,7 @@ struct directory {
     size_t place_capacity;
     uint64_t generation; /* counts changes of the spec; 0: there is none */
     struct spec spec;
+    struct layout layout; /* empty until the first split begins; also without a cluster */
 };
 
 void directory_init(struct directory *directory);
@@ -97,7 +99,9 @@ enum directory_command_kind {
     DIRECTORY_SET_SPEC = 11,
     /* One step of the planner. */
     DIRECTORY_STEP = 12,
-    DIRECTORY_KIND_LAST = DIRECTORY_STEP,
+    /* One phase of a shard split (split.h). */
+    DIRECTORY_SPLIT = 13,
+    DIRECTORY_KIND_LAST = DIRECTORY_SPLIT,
 };
 
 /* Stored in the log: do not renumber. */
@@ -125,6 +129,8 @@ struct directory_step {
     uint64_t from_node_id;
 };
 
+struct split_command;
+
 struct directory_command {
     enum directory_command_kind kind;
     uint64_t node_id;          /* INIT, ANNOUNCE, *_REPLICA, REMOVE_NODE */
@@ -139,8 +145,9 @@ struct directory_command {
     struct slice zone;
     /* SET_SPEC: the generation that it replaces. STEP: the version it was planned from. */
     uint64_t expected;
-    const struct spec *spec;    /* SET_SPEC */
-    struct directory_step step; /* STEP */
+    const struct spec *spec;           /* SET_SPEC */
+    struct directory_step step;        /* STEP */
+    const struct split_command *split; /* SPLIT */
 };
 
 struct directory_outcome {
@@ -172,6 +179,10 @@ void directory_apply(struct directory *directory, const struct directory_command
 /* As directory_apply, for planning on a copy: returns the status alone. */
 MUST_USE enum status directory_try(struct directory *directory,
                                    const struct directory_command *command);
+
+/* For the commands of this directory: keeps the order. */
+void directory_add_place(struct directory *directory,
+                         const struct directory_place *place);
 
 /* NULL when there is none. */
 const struct directory_node *directory_find_node(const struct directory *directory,
@@ -217,6 +228,7 @@ bool directory_node_removed(const struct directory *directory, uint64_t node_id)
  *     1  (per node that needs one) id varint | name, zone: bytes | flags u8 (1 dropped, 2 dead)
  *     2  generation varint | spec_encode: bytes
  *     3  (per preferred leader) replica id varint
+ *     4  layout_encode: bytes
  */
 void directory_encode(const struct directory *directory, struct buffer *out);
 /* Replaces `out_directory` (initialised). CHECKSUM, VERSION. */

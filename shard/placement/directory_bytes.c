@@ -15,6 +15,7 @@ enum {
     DIRECTORY_RECORD_NODE = 1,
     DIRECTORY_RECORD_SPEC = 2,
     DIRECTORY_RECORD_PREFERRED = 3,
+    DIRECTORY_RECORD_LAYOUT = 4,
 };
 
 static void encode_node(const struct directory_node *node, struct buffer *out)
@@ -56,6 +57,13 @@ static void encode_records(const struct directory *directory, struct buffer *out
             encode_varint(&payload, directory->places[i].replica_id);
             record_flush(out, DIRECTORY_RECORD_PREFERRED, &payload);
         }
+    }
+    if (directory->layout.revision > 0) {
+        struct buffer layout = {0};
+        layout_encode(&directory->layout, &layout);
+        encode_bytes(&payload, buffer_slice(&layout));
+        record_flush(out, DIRECTORY_RECORD_LAYOUT, &payload);
+        buffer_close(&layout);
     }
     buffer_close(&payload);
 }
@@ -197,6 +205,12 @@ static bool read_record(uint64_t tag, struct reader *reader, void *context)
             out->places[place - out->places].preferred = true;
         }
         return true;
+    case DIRECTORY_RECORD_LAYOUT:
+        status = layout_decode(read_bytes(reader), &out->layout);
+        if (status != STATUS_OK || out->layout.revision == 0) {
+            reader_fail(reader);
+        }
+        return status != STATUS_VERSION;
     default:
         return false;
     }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/placement/split.h"
 #include "shard/replica/command_private.h"
 
 static struct hash128 decode_nonce(const PB(Hash128) * in)
@@ -28,6 +29,16 @@ static enum status encode_init(const struct directory_command *command,
     out->n_places = count;
     out->places = pointers;
     return STATUS_OK;
+}
+
+static void encode_join(const struct directory_command *command, PB(Hash128) * nonce,
+                        PB(DirectoryJoin) * out)
+{
+    nonce->high = command->nonce.high;
+    nonce->low = command->nonce.low;
+    out->nonce = nonce;
+    out->peer_address = command_bytes(command->peer_address);
+    out->client_address = command_bytes(command->client_address);
 }
 
 static enum status encode_spec(const struct directory_command *command,
@@ -60,6 +71,23 @@ static enum status encode_step(const struct directory_command *command,
     return command_pack(&out.base, arena, out_bytes);
 }
 
+static enum status encode_split(const struct split_command *command,
+                                PB(DirectoryCommand) out, struct arena *arena,
+                                struct slice *out_bytes)
+{
+    PB(DirectorySplit) split = SOUK__INTERNAL__V1__DIRECTORY_SPLIT__INIT;
+    struct split_command copy = *command;
+    split.phase = (uint32_t)copy.phase;
+    split.operation = copy.operation;
+    split.shard_id = copy.shard_id;
+    split.seed = command_bytes(copy.seed);
+    split.cut = copy.cut;
+    split.replica_ids = copy.replica_ids;
+    split.n_replica_ids = copy.replica_count;
+    out.split = &split;
+    return command_pack(&out.base, arena, out_bytes);
+}
+
 enum status command_encode_directory(const struct directory_command *command,
                                      struct arena *arena, struct slice *out_bytes)
 {
@@ -85,11 +113,7 @@ enum status command_encode_directory(const struct directory_command *command,
         join.zone = command_bytes(command->zone);
         __attribute__((fallthrough));
     case DIRECTORY_JOIN:
-        nonce.high = command->nonce.high;
-        nonce.low = command->nonce.low;
-        join.nonce = &nonce;
-        join.peer_address = command_bytes(command->peer_address);
-        join.client_address = command_bytes(command->client_address);
+        encode_join(command, &nonce, &join);
         out.join = &join;
         break;
     case DIRECTORY_ANNOUNCE:
@@ -126,6 +150,8 @@ enum status command_encode_directory(const struct directory_command *command,
         return encode_spec(command, out, arena, out_bytes);
     case DIRECTORY_STEP:
         return encode_step(command, out, arena, out_bytes);
+    case DIRECTORY_SPLIT:
+        return encode_split(command->split, out, arena, out_bytes);
     }
     return command_pack(&out.base, arena, out_bytes);
 }
@@ -184,6 +210,28 @@ static enum status decode_step(const PB(DirectoryStep) * in,
     return STATUS_OK;
 }
 
+static enum status decode_split(const PB(DirectorySplit) * in, struct arena *arena,
+                                struct directory_command *out)
+{
+    if (in->phase < SPLIT_BEGIN || in->phase > SPLIT_END) {
+        return STATUS_VERSION;
+    }
+    struct split_command *split = command_array(arena, 1, sizeof *split);
+    if (split == NULL || in->n_replica_ids > DIRECTORY_NODES_MAX) {
+        return STATUS_TOO_LARGE;
+    }
+    *split = (struct split_command){.phase = (enum split_phase)in->phase,
+                                    .operation = in->operation,
+                                    .shard_id = in->shard_id,
+                                    .seed = command_slice(in->seed),
+                                    .cut = in->cut};
+    for (size_t i = 0; i < in->n_replica_ids; i++) {
+        split->replica_ids[split->replica_count++] = in->replica_ids[i];
+    }
+    out->split = split;
+    return STATUS_OK;
+}
+
 enum status command_decode_directory(struct slice bytes, struct arena *arena,
                                      struct directory_command *out_command)
 {
@@ -238,6 +286,8 @@ enum status command_decode_directory(struct slice bytes, struct arena *arena,
         return decode_spec(in->set_spec, arena, out_command);
     case DIRECTORY_STEP:
         return decode_step(in->step, out_command);
+    case DIRECTORY_SPLIT:
+        return decode_split(in->split, arena, out_command);
     default:
         return STATUS_VERSION;
     }

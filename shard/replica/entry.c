@@ -53,6 +53,32 @@ enum status entry_read_level(struct slice payload, int64_t *out_log_time_ms,
     return STATUS_OK;
 }
 
+void entry_make_freeze(struct buffer *payload, uint64_t operation, bool frozen)
+{
+    buffer_clear(payload);
+    encode_u8(payload, ENTRY_FREEZE);
+    encode_le64(payload, operation);
+    encode_u8(payload, frozen);
+}
+
+bool entry_is_freeze(struct slice payload)
+{
+    return payload.size > 0 && payload.data[0] == ENTRY_FREEZE;
+}
+
+enum status entry_read_freeze(struct slice payload, uint64_t *out_operation,
+                              bool *out_frozen)
+{
+    struct reader reader;
+    reader_init(&reader, payload);
+    uint8_t version = read_u8(&reader);
+    *out_operation = read_le64(&reader);
+    uint8_t frozen = read_u8(&reader);
+    *out_frozen = frozen != 0;
+    TRY(reader_finish(&reader));
+    return version == ENTRY_FREEZE && frozen <= 1 ? STATUS_OK : STATUS_CHECKSUM;
+}
+
 enum status entry_open(struct entry_reader *entry, struct slice payload)
 {
     struct reader *reader = &entry->reader;

@@ -9,6 +9,10 @@
  *
  *     2 u8 | log time le64 | level le32
  *
+ * or, likewise, the freezing or thawing of the shard (replica_freeze.h):
+ *
+ *     3 u8 | operation le64 | frozen u8
+ *
  * (The core's own entries are empty, or begin with 0xfe.)
  *
  * Pure; the caller owns the buffers. Integrity is the log's business, so a payload that
@@ -27,7 +31,8 @@
 
 enum {
     ENTRY_VERSION = 1,
-    ENTRY_LEVEL = 2, /* the first byte of one that raises the level */
+    ENTRY_LEVEL = 2,  /* the first byte of one that raises the level */
+    ENTRY_FREEZE = 3, /* and of one that freezes or thaws */
     ENTRY_HEADER_BYTES = 13,
     ENTRY_COMMAND_OVERHEAD_BYTES = 10, /* at most, for one command's size */
 };
@@ -42,6 +47,12 @@ bool entry_is_level(struct slice payload);
 /* CHECKSUM when malformed. */
 MUST_USE enum status entry_read_level(struct slice payload, int64_t *out_log_time_ms,
                                       uint32_t *out_level);
+
+void entry_make_freeze(struct buffer *payload, uint64_t operation, bool frozen);
+bool entry_is_freeze(struct slice payload);
+/* CHECKSUM when malformed. */
+MUST_USE enum status entry_read_freeze(struct slice payload, uint64_t *out_operation,
+                                       bool *out_frozen);
 
 struct entry_reader {
     struct reader reader;

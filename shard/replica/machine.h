@@ -101,5 +101,6 @@ struct machine {
 struct machine *machine_sku_new(const struct replica_options *options);
 struct machine *machine_customer_new(const struct replica_options *options);
 struct machine *machine_directory_new(const struct replica_options *options);
+const struct directory *machine_directory_state(const struct machine *machine);
 
 #endif

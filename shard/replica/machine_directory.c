@@ -324,3 +324,8 @@ struct machine *machine_directory_new(const struct replica_options *options)
     directory_init(&directory->directory);
     return &directory->machine;
 }
+
+const struct directory *machine_directory_state(const struct machine *machine)
+{
+    return &directory_of_const(machine)->directory;
+}

@@ -139,7 +139,7 @@ bool replica_state_urgent(const struct replica *replica)
 {
     return replica->failed == STATUS_OK &&
            (install_state_ready(&replica->install) ||
-            replica_backup_wants_state(replica) ||
+            replica_backup_wants_state(replica) || replica_freeze_wants_state(replica) ||
             (replica->sending.stage == SENDING_WANTED && replica->applied_index > 0 &&
              !install_freezes(&replica->install)));
 }
@@ -227,6 +227,7 @@ uint64_t replica_collect_state(struct replica *replica, struct store_batch *batc
         replica_tell_metrics(replica);
         replica->machine->ops->collect(replica->machine, batch);
         replica_collect_meta(replica, batch);
+        replica_freeze_collect_state(replica, batch);
         replica->state_index = replica->applied_index;
         if (replica->applied_index > 0) {
             replica_collect_snapshot(replica, batch);
@@ -244,6 +245,7 @@ void replica_state_written(struct replica *replica, struct moment now, uint64_t 
 {
     sending_state_written(&replica->sending);
     replica_backup_state_written(replica);
+    replica->freeze.durable = replica->freeze.flushing;
     replica->machine->ops->flushed(replica->machine, index);
     if (!replica->install_collected) {
         return;

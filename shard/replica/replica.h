@@ -109,6 +109,8 @@ struct replica_options {
     uint64_t replaces_replica_id;
     uint32_t healthy_voters;
 
+    bool
+        campaigns; /* of a new group: asks for votes at each tick until it has a leader */
     bool loads_elsewhere; /* the host loads installed snapshots: replica_load_take */
 
     /* For tests; 0: what the version has. */
@@ -182,6 +184,7 @@ uint64_t replica_next_tick_us(const struct replica *replica, struct moment now);
  *   NOT_LEADER     another replica decides
  *   OVERLOADED     the state store stalls, or the memory of request ids is full
  *   DISK_FULL      and it frees nothing (releases, cancellations, expiry are taken)
+ *   SHARD_MOVING   the shard is frozen for a split
  *   EPOCH_CHANGED  a command's key lies outside the range
  *   TOO_LARGE      a command above log_entry_max_bytes
  *   VERSION        a command that this version cannot read, or of the other table

@@ -121,7 +121,8 @@ static enum status replica_entry_time(const struct replica *replica,
     struct entry_reader reader;
     uint32_t level;
     *out_ms = replica->applied_log_ms;
-    if (raft_payload_kind(entry->payload) != RAFT_ENTRY_COMMAND) {
+    if (raft_payload_kind(entry->payload) != RAFT_ENTRY_COMMAND ||
+        entry_is_freeze(entry->payload) || replica->freeze.row.frozen) {
         return STATUS_OK;
     }
     if (entry_is_level(entry->payload)) {
@@ -143,8 +144,14 @@ static enum status replica_apply_payload(struct replica *replica,
     case RAFT_ENTRY_COMMAND:
         break;
     }
-    return entry_is_level(entry->payload) ? replica_apply_level(replica, entry)
-                                          : replica_apply_commands(replica, entry);
+    if (entry_is_level(entry->payload)) {
+        return replica_apply_level(replica, entry);
+    }
+    if (entry_is_freeze(entry->payload)) {
+        return replica_freeze_apply(replica, entry->payload);
+    }
+    return replica->freeze.row.frozen ? STATUS_OK
+                                      : replica_apply_commands(replica, entry);
 }
 
 enum status replica_apply_entry(struct replica *replica, const struct log_entry *entry)
@@ -165,9 +172,13 @@ enum status replica_apply_entry(struct replica *replica, const struct log_entry 
     replica->applied_index = entry->index;
     replica->applied_term = entry->term;
     replica->applied_log_ms = position.log_ms;
-    replica->machine->ops->entry_begin(replica->machine, &position);
-    TRY(replica_apply_payload(replica, entry));
-    replica->machine->ops->entry_end(replica->machine);
+    if (replica->freeze.row.frozen) { /* even an empty entry lets request ids expire */
+        TRY(replica_apply_payload(replica, entry));
+    } else {
+        replica->machine->ops->entry_begin(replica->machine, &position);
+        TRY(replica_apply_payload(replica, entry));
+        replica->machine->ops->entry_end(replica->machine);
+    }
     replica_serve_digests(replica);
     metric_add(METRIC_ENTRIES_APPLIED, 1);
     metric_add(METRIC_COMMANDS_APPLIED, replica->commands_applied - applied);

@@ -51,6 +51,7 @@ static bool replica_entry_ready(const struct replica *replica)
                  !list_empty(&replica->untold_reads);
     return waits && replica->role == RAFT_LEADER &&
            replica->backup.paused_until_us == 0 && !replica_gathers(replica) &&
+           !replica_freeze_blocks(replica) &&
            replica->entry_count < REPLICA_ENTRIES_IN_FLIGHT_MAX;
 }
 
@@ -75,7 +76,7 @@ bool replica_ready(const struct replica *replica)
     }
     return replica->write.sequence != 0 || replica->forget_replica_id != 0 ||
            replica->level_wanted != 0 || !list_empty(&replica->asking_reads) ||
-           replica_entry_ready(replica);
+           replica_entry_ready(replica) || replica_freeze_ready(replica);
 }
 
 size_t replica_waiting_bytes(const struct replica *replica)
@@ -251,6 +252,7 @@ uint64_t replica_collect(struct replica *replica, struct moment now,
     }
     if (!install_freezes(&replica->install)) {
         replica_raise_level(replica, now);
+        replica_freeze_append(replica, now);
         if (replica_entry_ready(replica)) {
             replica_append_entry(replica, now);
         }

@@ -46,6 +46,9 @@ static enum status replica_admit(const struct replica *replica,
                                  const struct replica_proposal *proposal)
 {
     size_t size_max = (size_t)replica->options.settings->log_entry_max_bytes;
+    if (replica->freeze.wanted != 0 || replica_freeze_blocks(replica)) {
+        return STATUS_SHARD_MOVING;
+    }
     if (replica->pressure.store_stall) {
         return STATUS_OVERLOADED;
     }
@@ -132,6 +135,7 @@ void replica_step_down(struct replica *replica)
     replica->entry_count = 0;
     replica->tick_due = false;
     replica->tick_index = 0;
+    replica->freeze.wanted = replica->freeze.appended_index = 0;
     replica_end_reads(replica, &replica->untold_reads);
     replica_end_reads(replica, &replica->ticked_reads);
     replica_end_reads(replica, &replica->asking_reads);
@@ -183,12 +187,22 @@ void replica_end_read(struct replica *replica, struct replica_read *read,
     list_append(&replica->done_reads, &read->link);
 }
 
+static bool replica_is_method(const struct replica_query *query, uint32_t method)
+{
+    return query->kind == REPLICA_QUERY_MESSAGE && query->message.method == method;
+}
+
 void replica_serve_read(struct replica *replica, struct moment now,
                         struct replica_read *read)
 {
     memset(read->answer, 0, sizeof *read->answer);
-    if (read->query->kind == REPLICA_QUERY_STATUS ||
-        read->query->kind == REPLICA_QUERY_MEMBERS) {
+    if (replica_freeze_refuses(replica, read->query)) {
+        read->answer->status = STATUS_SHARD_MOVING;
+    } else if (replica_is_method(read->query, REPLICA_METHOD_FREEZE) ||
+               replica_is_method(read->query, REPLICA_METHOD_FREEZE_STATE)) {
+        read->answer->status = replica_freeze_serve(replica, read);
+    } else if (read->query->kind == REPLICA_QUERY_STATUS ||
+               read->query->kind == REPLICA_QUERY_MEMBERS) {
         replica_status(replica, &read->answer->replica);
     } else if (read->query->kind == REPLICA_QUERY_MESSAGE &&
                read->query->message.method == REPLICA_METHOD_FEATURE_LEVEL) {
@@ -256,6 +270,7 @@ static bool replica_reads_here(const struct replica *replica,
                                const struct replica_query *query)
 {
     return query->kind == REPLICA_QUERY_DIRECTORY ||
+           replica_is_method(query, REPLICA_METHOD_FREEZE_STATE) ||
            (query->kind == REPLICA_QUERY_STATUS &&
             (!query->at_leader || replica_leads(replica)));
 }
@@ -304,7 +319,7 @@ static struct evidence *replica_evidence(const struct replica *replica,
                                          struct recommend_query *out_search)
 {
     if (query->kind != REPLICA_QUERY_SEARCH || !replica->single ||
-        replica->machine->ops->evidence == NULL ||
+        replica->freeze.row.frozen || replica->machine->ops->evidence == NULL ||
         query->customer_search->sources != 1u << RECOMMEND_SOURCE_NEIGHBOURS) {
         return NULL; /* histories are read by their own thread alone */
     }
@@ -429,6 +444,11 @@ static void replica_tick_core(struct replica *replica, struct moment now)
     if (count > 0) {
         replica->next_raft_tick_us = replica_next_beat_us(replica, now, tick_us);
         replica_raft_step(replica, now, events, count);
+    }
+    replica->options.campaigns &= replica_leader(replica) == 0;
+    if (count > 0 && replica->options.campaigns) {
+        events[0] = (struct raft_event){.kind = RAFT_EVENT_CAMPAIGN};
+        replica_raft_step(replica, now, events, 1);
     }
 }
 

@@ -129,6 +129,7 @@ enum status replica_load_meta(struct replica *replica, struct moment now)
     if (here) {
         TRY(meta_applied_decode(buffer_slice(&replica->value), &applied));
     }
+    TRY(replica_freeze_load(replica));
     replica->applied_index = applied.index;
     replica->applied_term = applied.term;
     replica->applied_log_ms = applied.log_time_ms;

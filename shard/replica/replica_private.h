@@ -11,6 +11,7 @@
 #include "shard/replica/peer.h"
 #include "shard/replica/replica.h"
 #include "shard/replica/replica_backup.h"
+#include "shard/replica/replica_freeze.h"
 #include "shard/replica/sending.h"
 #include "shard/storage/meta_row.h"
 
@@ -82,6 +83,7 @@ struct replica {
         _Atomic(bool) running; /* `machine` and `status` are another thread's */
     } load;
     struct replica_backup backup;
+    struct replica_freeze freeze;
     struct log_time clock;
     struct replica_pressure pressure;
     struct allowances allowances;

@@ -84,6 +84,8 @@ enum replica_method {
     REPLICA_METHOD_FEATURE_LEVEL = 1, /* any shard; souk/internal/v1/upgrade.proto */
     REPLICA_METHOD_SUBSCRIBE = 2,     /* data shards; souk/internal/v1/subscribe.proto */
     REPLICA_METHOD_BACKUP = 3,        /* any shard; souk/internal/v1/backup.proto */
+    REPLICA_METHOD_FREEZE = 4,        /* customer shards; souk/internal/v1/freeze.proto */
+    REPLICA_METHOD_FREEZE_STATE = 5,  /* likewise */
     REPLICA_METHOD_ELIGIBLE = 10,     /* SKU shards; souk/internal/v1/eligibility.proto */
     REPLICA_METHOD_IDENTIFY = 11,     /* likewise */
     REPLICA_METHOD_SIMILAR = 12,      /* likewise */

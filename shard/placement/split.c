@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/placement/split.h"
+
+#include <string.h>
+
+/* --- The directory's commands ---------------------------------------------------------- */
+
+static enum status split_check_parent(const struct layout *layout, uint64_t shard_id)
+{
+    const struct layout_shard *parent = layout_find(layout, shard_id);
+    if (parent == NULL || parent->retired_by != 0) {
+        return STATUS_NOT_FOUND;
+    }
+    return parent->table == LAYOUT_CUSTOMER ? STATUS_OK : STATUS_INVALID;
+}
+
+static enum status split_begin(struct layout *layout, const struct split_command *command)
+{
+    struct layout seed = {0};
+    bool seeds = layout->revision == 0;
+    if (layout->splitting_id != 0 || command->operation != layout->operation + 1) {
+        return STATUS_ETAG_MISMATCH;
+    }
+    if (seeds && layout_decode(command->seed, &seed) != STATUS_OK) {
+        return STATUS_INVALID;
+    }
+    enum status status = split_check_parent(seeds ? &seed : layout, command->shard_id);
+    if (status == STATUS_OK && seeds) {
+        layout_copy(layout, &seed);
+    }
+    layout_close(&seed);
+    TRY(status);
+    layout->operation = command->operation;
+    layout->splitting_id = command->shard_id;
+    return STATUS_OK;
+}
+
+static bool split_confirmed(const struct split_survey *survey,
+                            const struct split_command *command)
+{
+    bool same = survey->count == command->replica_count;
+    for (uint32_t i = 0; same && i < survey->count; i++) {
+        same = survey->reports[i].replica_id == command->replica_ids[i];
+    }
+    return same;
+}
+
+/* The parent's places go, those that it has let go too: the layout tells a node that was away
+ * what to discard. */
+static void split_replace_places(struct directory *directory, uint64_t parent_id,
+                                 uint64_t first_child_id)
+{
+    struct directory_place staying[DIRECTORY_NODES_MAX];
+    size_t first, staying_count = 0;
+    size_t count = directory_shard_places(directory, parent_id, &first);
+    struct directory_place *places = directory->places;
+    for (size_t i = first; i < first + count; i++) {
+        if (!places[i].leaving) {
+            staying[staying_count++] = places[i];
+        }
+    }
+    memmove(&places[first], &places[first + count],
+            (directory->place_count - first - count) * sizeof *places);
+    directory->place_count -= count;
+    for (uint64_t child = 0; child < 2; child++) {
+        for (size_t i = 0; i < staying_count; i++) {
+            staying[i].shard_id = first_child_id + child;
+            staying[i].replica_id = directory->next_replica_id++;
+            directory_add_place(directory, &staying[i]);
+        }
+    }
+}
+
+static enum status split_commit(struct directory *directory,
+                                const struct split_command *command)
+{
+    struct layout *layout = &directory->layout;
+    struct layout_shard *parent =
+        &layout->shards[layout_find(layout, layout->splitting_id) - layout->shards];
+    struct layout_shard lower = *parent;
+    struct split_survey survey = {0};
+    if (command->cut <= parent->start ||
+        (parent->end != 0 && command->cut >= parent->end)) {
+        return STATUS_INVALID;
+    }
+    if (directory->version > 0 &&
+        !(split_survey_begin(directory, parent->shard_id, 0, &survey) &&
+          split_confirmed(&survey, command))) {
+        return STATUS_SHARD_MOVING;
+    }
+    if (layout->shard_count + 2 > LAYOUT_SHARDS_MAX ||
+        directory->place_count + survey.count > DIRECTORY_PLACES_MAX) {
+        return STATUS_QUANTITY_LIMIT;
+    }
+    parent->retired_by = layout->operation;
+    lower.parent_id = parent->shard_id;
+    lower.shard_id = layout->shards[layout->shard_count - 1].shard_id + 1;
+    lower.born_replicas = survey.count;
+    struct layout_shard upper = lower;
+    upper.shard_id++;
+    lower.end = upper.start = command->cut;
+    layout_add(layout, &lower);
+    layout_add(layout, &upper);
+    layout->splitting_id = 0;
+    if (directory->version > 0) {
+        split_replace_places(directory, lower.parent_id, lower.shard_id);
+    }
+    uint32_t count = layout_count(layout, LAYOUT_CUSTOMER);
+    if (directory->generation > 0 && directory->spec.customer_shards < count) {
+        directory->spec.customer_shards = count;
+        directory->generation++;
+    }
+    return STATUS_OK;
+}
+
+static enum status split_go_on(struct directory *directory,
+                               const struct split_command *command)
+{
+    struct layout *layout = &directory->layout;
+    if (layout->splitting_id == 0 || command->operation != layout->operation ||
+        layout->aborting != (command->phase == SPLIT_END)) {
+        return STATUS_ETAG_MISMATCH;
+    }
+    if (command->phase == SPLIT_COMMIT) {
+        return split_commit(directory, command);
+    }
+    layout->aborting = command->phase == SPLIT_ABORT;
+    layout->splitting_id = layout->aborting ? layout->splitting_id : 0;
+    return STATUS_OK;
+}
+
+enum status split_apply(struct directory *directory, const struct split_command *command)
+{
+    TRY(command->phase == SPLIT_BEGIN ? split_begin(&directory->layout, command)
+                                      : split_go_on(directory, command));
+    directory->layout.revision++;
+    directory->version += directory->version > 0; /* a standalone node stays one */
+    return STATUS_OK;
+}
+
+/* --- The leader's decisions ------------------------------------------------------------ */
+
+bool split_survey_begin(const struct directory *directory, uint64_t shard_id,
+                        uint64_t node_id, struct split_survey *out_survey)
+{
+    size_t first, count = directory_shard_places(directory, shard_id, &first);
+    *out_survey = (struct split_survey){0};
+    if (directory->version == 0) {
+        out_survey->reports[out_survey->count++] =
+            (struct split_report){.replica_id = shard_id, .node_id = node_id};
+    }
+    for (size_t i = first; i < first + count; i++) {
+        const struct directory_place *place = &directory->places[i];
+        /* A removed node never reports that its replica was let go. */
+        if (place->let_go || directory_node_removed(directory, place->node_id)) {
+            continue;
+        }
+        if (place->leaving || out_survey->count == DIRECTORY_NODES_MAX) {
+            out_survey->count = 0;
+            break;
+        }
+        out_survey->reports[out_survey->count++] = (struct split_report){
+            .replica_id = place->replica_id, .node_id = place->node_id};
+    }
+    return out_survey->count > 0;
+}
+
+bool split_survey_ready(const struct split_survey *survey)
+{
+    bool ready = survey->count > 0;
+    for (uint32_t i = 0; i < survey->count; i++) {
+        ready = ready && survey->reports[i].answered && survey->reports[i].ready;
+    }
+    return ready;
+}
+
+enum split_action split_decide(const struct split_survey *survey, uint64_t operation,
+                               uint64_t running_ms, uint64_t unready_ms)
+{
+    uint32_t frozen = 0;
+    for (uint32_t i = 0; i < survey->count; i++) {
+        frozen +=
+            survey->reports[i].answered && survey->reports[i].frozen_by == operation;
+    }
+    if (frozen > 0 && frozen == survey->count) {
+        return SPLIT_DO_COMMIT;
+    }
+    if (running_ms >= SPLIT_FREEZE_MS || unready_ms >= SPLIT_SILENCE_MS) {
+        return SPLIT_DO_ABORT;
+    }
+    return frozen == 0 && split_survey_ready(survey) ? SPLIT_DO_FREEZE : SPLIT_WAIT;
+}

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Splitting a shard, as the directory records it and its leader decides it. One split runs at
+ * a time, and any leader continues it.
+ *
+ *     BEGIN -- the parent is frozen, and every replica has that on disk --> COMMIT
+ *       |
+ *       +---> ABORT -- the parent is thawed --> END
+ *
+ * COMMIT retires the parent and places two children on its nodes. Each node then converts its
+ * own rows (shard/replica/replica_split.h). The parent never thaws after COMMIT, and the
+ * children do not exist before it, so no key has two serving shards. Pure; any thread.
+ */
+#ifndef SOUK_SHARD_PLACEMENT_SPLIT_H
+#define SOUK_SHARD_PLACEMENT_SPLIT_H
+
+#include "shard/placement/directory.h"
+
+enum {
+    SPLIT_SILENCE_MS = 2000, /* of a replica, before the attempt is aborted */
+    SPLIT_FREEZE_MS = 10000, /* the longest that an attempt may take */
+};
+
+/* Stored in the log: do not renumber. */
+enum split_phase {
+    SPLIT_BEGIN = 1,
+    SPLIT_COMMIT = 2,
+    SPLIT_ABORT = 3,
+    SPLIT_END = 4,
+};
+
+struct split_command {
+    enum split_phase phase;
+    uint64_t operation; /* BEGIN: one above the layout's; else the running one */
+    uint64_t shard_id;  /* BEGIN */
+    struct slice seed; /* BEGIN: layout_encode; used if the directory has no layout yet */
+    uint64_t cut;      /* COMMIT: the first hash of the upper child */
+    uint64_t
+        replica_ids[DIRECTORY_NODES_MAX]; /* COMMIT: those that confirmed, ascending */
+    uint32_t replica_count;
+};
+
+/*
+ * ETAG_MISMATCH: not the operation or the phase that is due. NOT_FOUND: no such serving shard.
+ * INVALID: a SKU shard, or a cut outside the range. SHARD_MOVING: the replicas that confirmed
+ * are not the parent's. QUANTITY_LIMIT: no room for the children.
+ */
+MUST_USE enum status split_apply(struct directory *directory,
+                                 const struct split_command *command);
+
+/* What one replica of the parent said. */
+struct split_report {
+    uint64_t replica_id;
+    uint64_t node_id;
+    bool answered;      /* and it is that replica */
+    bool ready;         /* it hears its leader and is not far behind */
+    uint64_t frozen_by; /* the operation whose freeze it has on disk; 0: none */
+};
+
+struct split_survey {
+    struct split_report reports[DIRECTORY_NODES_MAX];
+    uint32_t count;
+};
+
+/* Lists the replicas to ask; `node_id` is this node's. False while one of them is leaving. */
+bool split_survey_begin(const struct directory *directory, uint64_t shard_id,
+                        uint64_t node_id, struct split_survey *out_survey);
+/* Has every replica answered that it is ready? */
+bool split_survey_ready(const struct split_survey *survey);
+
+enum split_action {
+    SPLIT_WAIT,
+    SPLIT_DO_FREEZE,
+    SPLIT_DO_COMMIT,
+    SPLIT_DO_ABORT,
+};
+/* For a running attempt. `unready_ms`: since the last survey that found all replicas ready. */
+enum split_action split_decide(const struct split_survey *survey, uint64_t operation,
+                               uint64_t running_ms, uint64_t unready_ms);
+
+#endif
