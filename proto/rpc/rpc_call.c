@@ -108,6 +108,8 @@ void rpc_call_arm(struct rpc_seat *seat, struct rpc_binding *binding)
     call->close_armed = false;
     call->close_cancelled = 0;
     call->on_cancel = NULL;
+    call->again = false;
+    call->request = NULL;
     call->trailer_count = 0;
     atomic_store_explicit(&call->request_id, NULL, memory_order_relaxed);
     call->outcome = STATUS_OK;
@@ -166,6 +168,7 @@ static void call_arm_close(struct rpc_call *call)
 static void call_serve_unary(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const struct rpc_binding *binding = call->binding;
+    call->request = request;
     binding->method->thunk.unary(call, request, binding->handlers, binding->context);
 }
 
@@ -464,6 +467,24 @@ static void call_join_burst(struct rpc_call *call)
     gpr_free(peer);
 }
 
+/* The call was claimed as if answered, which kept its grpc side alive. */
+static void call_serve_again(struct rpc_call *call)
+{
+    call->again = false;
+    call->trailer_count = 0;
+    call->on_cancel = NULL;
+    if (call->close_cancelled != 0 || call->deadline_us <= call->worker->now_us) {
+        const struct rpc_status late = {.status = STATUS_OUTCOME_UNKNOWN,
+                                        .message = "the deadline has passed"};
+        rpc_ending_make(&call->ending, &late, &call->arena);
+        call_join_burst(call);
+        rpc_call_unref(call);
+        return;
+    }
+    atomic_store(&call->state, RPC_CALL_OPEN);
+    call_serve_unary(call, call->request);
+}
+
 void rpc_call_send_posted(struct rpc_tag *tag, bool ok)
 {
     struct rpc_worker *worker = CONTAINER_OF(tag, struct rpc_worker, posted);
@@ -472,7 +493,11 @@ void rpc_call_send_posted(struct rpc_tag *tag, bool ok)
     while (node != NULL) {
         struct rpc_call *call = CONTAINER_OF(node, struct rpc_call, answer_node);
         node = node->next;
-        call_join_burst(call);
+        if (call->again) {
+            call_serve_again(call);
+        } else {
+            call_join_burst(call);
+        }
     }
     rpc_burst_leave(worker); /* whoever posted them has had a burst already */
 }
@@ -520,6 +545,19 @@ void rpc_call_reply(struct rpc_call *call, const ProtobufCMessage *response)
         call_hand_in(call);
     }
     rpc_call_unref(call);
+}
+
+void rpc_call_again(struct rpc_call *call)
+{
+    ASSERT(call->request != NULL);
+    if (!call_claim(call)) {
+        rpc_call_unref(call);
+        return;
+    }
+    call->again = true;
+    if (mailbox_post(&call->worker->answers, &call->answer_node)) {
+        wake_send(call_wake_worker, call);
+    }
 }
 
 void rpc_call_fail_status(struct rpc_call *call, const struct rpc_status *status)

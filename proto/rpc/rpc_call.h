@@ -29,6 +29,10 @@ void rpc_call_fail_status(struct rpc_call *call, const struct rpc_status *status
 /* The answer of generated <method>__reply(); the response is packed before it returns. */
 void rpc_call_reply(struct rpc_call *call, const ProtobufCMessage *response);
 
+/* In place of an answer: the handler of a unary call runs again, with the server's current
+ * context. Trailers are dropped; what was taken from the arena stays taken. */
+void rpc_call_again(struct rpc_call *call);
+
 /* Memory that lives as long as the call; limited by rpc_server_options. */
 struct arena *rpc_call_arena(struct rpc_call *call);
 const struct rpc_method *rpc_call_method(const struct rpc_call *call);

@@ -185,7 +185,7 @@ struct rpc_tally {
 struct rpc_binding {
     const struct rpc_method *method;
     const void *handlers;
-    void *context;
+    _Atomic(void *) context;
     void *registered; /* C-core's handle */
     struct rpc_tally tally;
 };
@@ -225,6 +225,8 @@ struct rpc_call {
     atomic_bool cancelled;
     unsigned ops;
     bool close_armed;
+    bool again;                      /* posted to its worker for rpc_call_again */
+    const ProtobufCMessage *request; /* of a unary call */
     struct rpc_tag arrived;
     struct rpc_tag answered;
     struct rpc_tag closed;

@@ -172,6 +172,16 @@ static grpc_server *server_create(const struct rpc_server_options *options)
     return handle;
 }
 
+void rpc_server_replace_context(struct rpc_server *server, const void *context,
+                                void *replacement)
+{
+    for (size_t i = 0; i < server->binding_count; i++) {
+        if (atomic_load(&server->bindings[i].context) == context) {
+            atomic_store(&server->bindings[i].context, replacement);
+        }
+    }
+}
+
 static void server_bind_methods(struct rpc_server *server)
 {
     size_t capacity = 0;

@@ -70,6 +70,11 @@ void rpc_server_options_init(struct rpc_server_options *options);
 
 /* The options are copied; strings must last until start. */
 struct rpc_server *rpc_server_new(const struct rpc_server_options *options);
+/* Calls that arrive from now on get `replacement` in place of `context`. Both must outlive the
+ * server. Any thread, once the server has started. */
+void rpc_server_replace_context(struct rpc_server *server, const void *context,
+                                void *replacement);
+
 /* Used by generated <service>__register(); the handlers and the context must outlive the
  * server. Before start. */
 void rpc_server_register(struct rpc_server *server, const struct rpc_service *service,

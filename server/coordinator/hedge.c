@@ -16,8 +16,9 @@ void hedge_init(struct hedge *hedge, const struct shard_map *map, uint32_t perce
     *hedge = (struct hedge){.percent = percent, .earned = HEDGE_BURST * HEDGE_WHOLE};
     for (enum shard_map_table table = SHARD_MAP_SKU; table <= SHARD_MAP_CUSTOMER;
          table++) {
-        hedge->nodes_of[table] = memory_zalloc((shard_map_count(map, table) + 1) *
-                                               sizeof *hedge->nodes_of[table]);
+        /* With room for splits. They shift positions, which costs one wrong guess each. */
+        size_t count = (size_t)shard_map_count(map, table) + SHARD_MAP_VIRTUAL_BUCKETS;
+        hedge->nodes_of[table] = memory_zalloc(count * sizeof *hedge->nodes_of[table]);
     }
 }
 

@@ -10,6 +10,15 @@ enum {
     LIST_WALK_HASH_BYTES = 8,
 };
 
+/* A hash in the shard's range. For a place inside the shard it also tells the shard from a
+ * parent with the same start, whose order was another. */
+static uint64_t list_walk_mark(const struct list_walk *walk)
+{
+    const struct shard_range *range =
+        shard_map_range(walk->map, walk->table, walk->shard);
+    return range->start + (walk->inner.size > 0 ? range->depth : 0);
+}
+
 enum status list_walk_begin(struct list_walk *walk, const struct shard_map *map,
                             const struct list_question *question, struct arena *arena,
                             struct problem *problem)
@@ -41,6 +50,11 @@ enum status list_walk_begin(struct list_walk *walk, const struct shard_map *map,
     }
     walk->inner =
         slice_of(key.data + LIST_WALK_HASH_BYTES, key.size - LIST_WALK_HASH_BYTES);
+    if (table == SHARD_MAP_CUSTOMER && load_be64(key.data) != list_walk_mark(walk)) {
+        return problem_set(problem, STATUS_BAD_TOKEN, "page_token",
+                           "the shard that this page continues was split; leave "
+                           "page_token empty to start again");
+    }
     return STATUS_OK;
 }
 
@@ -78,7 +92,7 @@ const char *list_walk_token(const struct list_walk *walk)
         return "";
     }
     ASSERT(walk->inner.size <= sizeof key - LIST_WALK_HASH_BYTES);
-    store_be64(key, shard_map_range(walk->map, walk->table, walk->shard)->start);
+    store_be64(key, list_walk_mark(walk));
     if (walk->inner.size > 0) {
         memcpy(key + LIST_WALK_HASH_BYTES, walk->inner.data, walk->inner.size);
     }

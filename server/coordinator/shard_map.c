@@ -28,6 +28,14 @@ void shard_map_close(struct shard_map *map)
         map->ranges[table] = NULL;
         map->counts[table] = 0;
     }
+    for (struct shard_map *newer = atomic_exchange(&map->newer, NULL), *next;
+         newer != NULL; newer = next) {
+        next = atomic_load(&newer->newer);
+        for (unsigned table = 0; table < SHARD_MAP_TABLES; table++) {
+            free(newer->ranges[table]);
+        }
+        free(newer);
+    }
 }
 
 static int shard_range_compare(const void *a, const void *b)
@@ -83,6 +91,43 @@ enum status shard_map_set(struct shard_map *map, enum shard_map_table table,
     map->ranges[table] = sorted;
     map->counts[table] = count;
     return STATUS_OK;
+}
+
+const struct shard_map *shard_map_split(struct shard_map *first,
+                                        enum shard_map_table table, uint64_t cut,
+                                        uint64_t lower_id, uint64_t upper_id)
+{
+    struct shard_map *last = first, *map = memory_alloc(sizeof *map);
+    while (atomic_load(&last->newer) != NULL) {
+        last = atomic_load(&last->newer);
+    }
+    shard_map_init(map, last->version + 1, last->hash_seed);
+    map->virtual_buckets = last->virtual_buckets;
+    for (enum shard_map_table t = SHARD_MAP_SKU; t <= SHARD_MAP_CUSTOMER; t++) {
+        map->ranges[t] = memory_alloc((last->counts[t] + 1) * sizeof *map->ranges[t]);
+        for (unsigned i = 0; i < last->counts[t]; i++) {
+            struct shard_range range = last->ranges[t][i];
+            if (t == table && i == shard_map_find(last, table, cut)) {
+                range.depth++;
+                struct shard_range lower = range;
+                lower.shard_id = lower_id;
+                range.shard_id = upper_id;
+                lower.end = range.start = cut;
+                map->ranges[t][map->counts[t]++] = lower;
+            }
+            map->ranges[t][map->counts[t]++] = range;
+        }
+    }
+    atomic_store(&last->newer, map);
+    return map;
+}
+
+const struct shard_map *shard_map_newest(const struct shard_map *map)
+{
+    for (const struct shard_map *newer; (newer = atomic_load(&map->newer)) != NULL;) {
+        map = newer;
+    }
+    return map;
 }
 
 uint64_t shard_map_even_start(enum shard_map_table table, unsigned index, unsigned count)

@@ -3,11 +3,13 @@
  * Which shard owns which key. Every table's ranges tile the whole space of 64-bit key
  * hashes, so each key has exactly one owner.
  *
- * Built by one thread, then never changed: any thread reads it.
+ * Built by one thread, then never changed: any thread reads it. A split appends a newer map,
+ * and all of them live until the first is closed, so positions in a map stay valid.
  */
 #ifndef SOUK_SERVER_COORDINATOR_SHARD_MAP_H
 #define SOUK_SERVER_COORDINATOR_SHARD_MAP_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -31,6 +33,7 @@ struct shard_range {
     uint64_t start; /* inclusive */
     uint64_t end;   /* exclusive; 0 = 2^64 */
     uint64_t epoch;
+    uint32_t depth; /* splits that led to it */
 };
 
 struct shard_map {
@@ -41,6 +44,7 @@ struct shard_map {
     uint32_t virtual_buckets;
     struct shard_range *ranges[SHARD_MAP_TABLES];
     unsigned counts[SHARD_MAP_TABLES];
+    _Atomic(struct shard_map *) newer;
 };
 
 void shard_map_init(struct shard_map *map, uint64_t version, uint64_t hash_seed);
@@ -51,6 +55,13 @@ void shard_map_close(struct shard_map *map);
 MUST_USE enum status shard_map_set(struct shard_map *map, enum shard_map_table table,
                                    const struct shard_range *ranges, unsigned count,
                                    struct problem *problem);
+
+/* Appends to the maps that follow `first` one in which a shard is cut in two, and returns it.
+ * One thread at a time. */
+const struct shard_map *shard_map_split(struct shard_map *first,
+                                        enum shard_map_table table, uint64_t cut,
+                                        uint64_t lower_id, uint64_t upper_id);
+const struct shard_map *shard_map_newest(const struct shard_map *map);
 
 /* Where range `index` of `count` equal ranges of a table begins: a whole number of
  * virtual buckets for customers, of 2^54 hashes (1,024 pieces) for SKUs. */

@@ -15,6 +15,13 @@ static bool route_again(const struct shard_call *call)
         return true;
     case STATUS_EPOCH_CHANGED:
         return call->travel.sent_to != 0; /* no replica there (any more) */
+    case STATUS_SHARD_MOVING:
+        /* Frozen for a split: it thaws, or this node learns of its children. A backup holds
+         * other shards paused, and does not wait. */
+        return call->kind == SHARD_CALL_PROPOSE ||
+               (call->kind == SHARD_CALL_READ &&
+                (call->query->kind != REPLICA_QUERY_MESSAGE ||
+                 call->query->message.method != REPLICA_METHOD_BACKUP));
     case STATUS_DISK_FULL:
         /* Its leader, if it is not alone, is about to let another one lead. */
         return call->leader_node_id != 0 &&
@@ -28,7 +35,8 @@ static bool route_again(const struct shard_call *call)
 static bool route_refused(enum status status)
 {
     return status == STATUS_NOT_LEADER || status == STATUS_DRAINING ||
-           status == STATUS_EPOCH_CHANGED || status == STATUS_DISK_FULL;
+           status == STATUS_EPOCH_CHANGED || status == STATUS_DISK_FULL ||
+           status == STATUS_SHARD_MOVING;
 }
 
 static bool route_has_time(const struct shard_call *call, uint64_t now_us)

@@ -36,6 +36,14 @@ static void reconcile_listen(struct reconcile *reconcile, const struct replica *
     memcpy(reconcile->nodes, nodes, sizeof nodes);
 }
 
+/* The highest id of a data shard. The directory's own places are the last. */
+static size_t reconcile_last_shard(const struct directory *directory)
+{
+    size_t first;
+    (void)directory_shard_places(directory, DIRECTORY_SHARD_ID, &first);
+    return first > 0 ? (size_t)directory->places[first - 1].shard_id : 0;
+}
+
 bool reconcile_tick(struct reconcile *reconcile, const struct replica *replica,
                     const struct directory *directory, uint64_t now_us)
 {
@@ -48,8 +56,11 @@ bool reconcile_tick(struct reconcile *reconcile, const struct replica *replica,
     if (status.term != reconcile->term) {
         reconcile_close(reconcile);
         reconcile->term = status.term;
-        reconcile->view.group_count =
-            (size_t)directory->spec.sku_shards + directory->spec.customer_shards;
+    }
+    if (reconcile->groups == NULL ||
+        reconcile->view.group_count != reconcile_last_shard(directory)) {
+        free(reconcile->groups);
+        reconcile->view.group_count = reconcile_last_shard(directory);
         reconcile->groups =
             memory_zalloc((reconcile->view.group_count + 1) * sizeof *reconcile->groups);
         reconcile->view.groups = reconcile->groups;
@@ -64,7 +75,9 @@ bool reconcile_tick(struct reconcile *reconcile, const struct replica *replica,
         reconcile->pending =
             plan_next(directory, NULL).step.action != DIRECTORY_ACTION_NONE;
     }
-    return status.directory_version == directory->version;
+    /* A move would abort the split, which ends within seconds. */
+    return status.directory_version == directory->version &&
+           (directory->layout.splitting_id == 0 || directory->layout.aborting);
 }
 
 uint64_t reconcile_next_shard(struct reconcile *reconcile)

@@ -165,6 +165,11 @@ void cluster_place(const struct cluster *cluster, struct store *store,
     }
 }
 
+const struct directory *cluster_first_directory(const struct cluster *cluster)
+{
+    return &cluster->directory;
+}
+
 const struct runtime_network *cluster_network(const struct cluster *cluster)
 {
     return peers_network(cluster->peers);

@@ -43,6 +43,8 @@ MUST_USE enum status cluster_load(struct cluster *cluster, struct folder *folder
                                   struct problem *problem);
 /* Do other nodes know of an identity that this start made? Then a failure must not undo it. */
 bool cluster_has_joined(const struct cluster *cluster);
+/* The directory as known at the start; empty for a standalone node. */
+const struct directory *cluster_first_directory(const struct cluster *cluster);
 /* Names the replicas of `shards` as the directory and what is on the disks do, 0 where none
  * shall be here, and adds the directory's own; room for one more than there are. */
 void cluster_place(const struct cluster *cluster, struct store *store,

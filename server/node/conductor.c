@@ -16,6 +16,7 @@
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
 #include "shard/replica/command.h"
+#include "shard/replica/replica_split.h"
 
 enum {
     MILLISECOND_US = 1000,
@@ -28,11 +29,11 @@ struct conductor_loop {
     struct runtime_timer timer;
     struct tend_counted counted; /* of this loop's groups; the lock's */
     struct newcomers *newcomers;
-    uint64_t claim_us;       /* when leads are claimed next */
-    uint64_t full_from_us;   /* when handing over for want of room began last */
-    _Atomic(size_t) leads;   /* groups that others could lead, at the last tick */
+    uint64_t claim_us;         /* when leads are claimed next */
+    uint64_t full_from_us;     /* when handing over for want of room began last */
+    _Atomic(size_t) leads;     /* groups that others could lead, at the last tick */
     uint32_t under_replicated; /* shards led by this loop; the lock's */
-    _Atomic(bool) retreated; /* a tick has seen that the node stops */
+    _Atomic(bool) retreated;   /* a tick has seen that the node stops */
 };
 
 struct conductor {
@@ -356,6 +357,16 @@ static void conductor_measure(struct conductor_loop *self, const struct shard_ho
     metric_gauge_set(METRIC_SHARDS_UNDER_REPLICATED, total);
 }
 
+/* With the lock held. A standalone node has no roster to write first. */
+static void conductor_follow_standalone(struct conductor *conductor,
+                                        const struct directory *applied)
+{
+    if (applied->version == 0 && conductor->directory.version == 0 &&
+        applied->layout.revision > conductor->directory.layout.revision) {
+        layout_copy(&conductor->directory.layout, &applied->layout);
+    }
+}
+
 static void conductor_tick(struct runtime_timer *timer, struct moment now)
 {
     struct conductor_loop *self = CONTAINER_OF(timer, struct conductor_loop, timer);
@@ -390,8 +401,15 @@ static void conductor_tick(struct runtime_timer *timer, struct moment now)
     atomic_store(&self->retreated, atomic_load(&conductor->stopping));
     ASSERT(pthread_mutex_lock(&conductor->lock) == 0);
     conductor_measure(self, host);
-    newcomers_tick(self->newcomers, now, &conductor->directory);
     const struct replica *directory = host_replica(host, DIRECTORY_SHARD_ID);
+    if (directory != NULL) {
+        conductor_follow_standalone(conductor, replica_directory(directory));
+    }
+    if (!newcomers_idle(self->newcomers) ||
+        !runtime_follow_layout(conductor->options.runtime, self->loop,
+                               &conductor->directory)) {
+        newcomers_tick(self->newcomers, now, &conductor->directory);
+    }
     if (directory != NULL) {
         reconciler_tick(conductor->reconciler, now, directory, &conductor->directory);
     }

@@ -134,6 +134,7 @@ static void gauges_tick(struct gauges *gauges, struct moment now)
     }
     gauges_show_memory();
     if (!atomic_exchange(&gauges->asking, true)) {
+        gauges->map = shard_map_newest(gauges->map);
         gauges->shard = 0;
         gauges->holds_open = 0;
         gauges->shards_led = 0;
@@ -155,7 +156,8 @@ static void gauges_begin(struct runtime_task *task, struct moment now)
     gauges_tick(CONTAINER_OF(task, struct gauges, start), now);
 }
 
-struct gauges *gauges_start(struct runtime *runtime, const struct shard_map *map, uint64_t node_id)
+struct gauges *gauges_start(struct runtime *runtime, const struct shard_map *map,
+                            uint64_t node_id)
 {
     struct gauges *gauges = memory_zalloc(sizeof *gauges);
     gauges->runtime = runtime;

@@ -305,9 +305,9 @@ static void governor_limits_read(struct shard_call *call)
 }
 
 /* The map may have other shards than in the last round. */
-static void governor_list_shards(struct governor *governor, unsigned count)
+static void governor_list_shards(struct governor *governor, const struct shard_map *map,
+                                 unsigned count)
 {
-    const struct shard_map *map = governor->options.map;
     if (count != governor->shard_count) {
         for (unsigned i = 0; i < governor->shard_count; i++) {
             arena_close(&governor->shards[i].ask.arena);
@@ -332,14 +332,15 @@ static void governor_list_shards(struct governor *governor, unsigned count)
 
 static void governor_tick(struct governor *governor, struct moment now)
 {
-    const struct shard_map *map = governor->options.map;
+    const struct shard_map *map = shard_map_newest(governor->options.map);
     if (atomic_load(&governor->stopped)) {
         return;
     }
     if (!atomic_exchange(&governor->busy, true)) {
         governor->round++;
-        governor_list_shards(governor, shard_map_count(map, SHARD_MAP_SKU) +
-                                           shard_map_count(map, SHARD_MAP_CUSTOMER));
+        governor_list_shards(governor, map,
+                             shard_map_count(map, SHARD_MAP_SKU) +
+                                 shard_map_count(map, SHARD_MAP_CUSTOMER));
         arena_reset(&governor->limits.arena);
         governor->limits.query = (struct replica_query){
             .kind = REPLICA_QUERY_MESSAGE, .message.method = REPLICA_METHOD_LIMITS};
@@ -386,7 +387,7 @@ void governor_stop(struct governor *governor)
 void governor_free(struct governor *governor)
 {
     if (governor != NULL) {
-        governor_list_shards(governor, 0);
+        governor_list_shards(governor, NULL, 0);
         arena_close(&governor->limits.arena);
         free(governor);
     }

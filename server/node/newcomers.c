@@ -257,6 +257,11 @@ static void newcomers_clear(struct newcomers *newcomers)
     }
 }
 
+bool newcomers_idle(const struct newcomers *newcomers)
+{
+    return newcomers->state == NEWCOMERS_IDLE;
+}
+
 void newcomers_tick(struct newcomers *newcomers, struct moment now,
                     const struct directory *directory)
 {

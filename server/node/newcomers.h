@@ -34,4 +34,7 @@ void newcomers_free(struct newcomers *newcomers);
 void newcomers_tick(struct newcomers *newcomers, struct moment now,
                     const struct directory *directory);
 
+/* Is no replica being asked for, opened or discarded? */
+bool newcomers_idle(const struct newcomers *newcomers);
+
 #endif

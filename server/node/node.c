@@ -12,6 +12,7 @@
 #include "proto/rpc/rpc_metrics.h"
 #include "proto/rpc/rpc_server.h"
 #include "server/admin/admin.h"
+#include "server/coordinator/shard_layout.h"
 #include "server/node/client_tls.h"
 #include "server/node/cluster.h"
 #include "server/node/config.h"
@@ -24,6 +25,7 @@
 #include "server/node/liveness.h"
 #include "server/node/memory_budget.h"
 #include "server/node/ports.h"
+#include "server/node/splitter.h"
 #include "server/runtime/runtime.h"
 #include "server/runtime/system_clock.h"
 #include "server/service/service.h"
@@ -33,6 +35,7 @@
 #include "shard/base/memory.h"
 #include "shard/base/rng.h"
 #include "shard/recommend/placement.h"
+#include "shard/replica/replica_split.h"
 #include "shard/storage/folder.h"
 
 enum {
@@ -54,6 +57,8 @@ struct node {
     struct gauges *gauges;
     struct memory_budget budget;
     struct governor *governor;
+    struct splitter *splitter;
+    struct runtime_split_listener splits;
     struct service *service;
     struct rpc_server *server;
     struct admin *admin;
@@ -181,37 +186,66 @@ static enum status node_open_folder(struct node *node, struct problem *problem)
     TRY(folder_open(file_system_posix(), settings->dir, &fresh, problem, &node->folder));
     TRY(cluster_load(node->cluster, node->folder, problem));
     node_check_shards(settings, folder_identity(node->folder));
-    return node_check_buckets(settings, folder_identity(node->folder)->customer_shards,
-                              problem);
+    return STATUS_OK;
 }
 
 /* --- Shards ------------------------------------------------------------------------ */
 
-/* Equal ranges; ids count up, SKU shards first. */
-static enum status node_add_shards(struct node *node, enum shard_map_table table,
-                                   unsigned count, struct runtime_shard *shards,
-                                   struct problem *problem)
+/* Builds the map, and finishes the splits that this node has not converted yet. `out_known` is
+ * the directory with the newest layout that the roster or the store has. */
+static enum status node_find_shards(struct node *node, struct directory *out_known,
+                                    struct problem *problem)
 {
-    struct shard_range *ranges = memory_alloc(count * sizeof *ranges);
-    unsigned before =
-        table == SHARD_MAP_SKU ? 0 : shard_map_count(&node->map, SHARD_MAP_SKU);
-    enum status status;
-    for (unsigned i = 0; i < count; i++) {
-        struct shard_range *range = &ranges[i];
-        *range = (struct shard_range){.shard_id = before + i + 1,
-                                      .start = shard_map_even_start(table, i, count),
-                                      .end = shard_map_even_start(table, i + 1, count),
-                                      .epoch = 1};
-        shards[before + i] = (struct runtime_shard){
-            .shard_id = range->shard_id,
-            .kind = table == SHARD_MAP_SKU ? REPLICA_SKU : REPLICA_CUSTOMER,
-            .replica_id = range->shard_id,
-            .range = {.start = range->start, .end = range->end},
-            .range_epoch = range->epoch};
+    const struct folder_identity *identity = folder_identity(node->folder);
+    directory_copy(out_known, cluster_first_directory(node->cluster));
+    enum status status = replica_layout_read(node->store, &out_known->layout);
+    if (status == STATUS_OK) {
+        status =
+            replica_split_catch_up(node->store, node->log, out_known, identity->node_id);
     }
-    status = shard_map_set(&node->map, table, ranges, count, problem);
-    free(ranges);
-    return status;
+    if (status != STATUS_OK) {
+        return problem_set(problem, status, "dir", "a shard split cannot be finished: %s",
+                           status_text(status));
+    }
+    if (out_known->layout.revision == 0) {
+        TRY(node_check_buckets(&node->settings, identity->customer_shards, problem));
+        shard_layout_even(&out_known->layout, identity->sku_shards,
+                          identity->customer_shards);
+    }
+    shard_map_init(&node->map, 1, identity->hash_seed);
+    node->map.virtual_buckets = (uint32_t)node->settings.virtual_buckets;
+    return shard_layout_to_map(&out_known->layout, &node->map, problem);
+}
+
+/* Those that serve, with room for one more. */
+static struct runtime_shard *node_list_shards(const struct layout *layout,
+                                              size_t *out_count)
+{
+    struct runtime_shard *shards =
+        memory_zalloc((layout->shard_count + 1) * sizeof *shards);
+    *out_count = 0;
+    for (size_t i = 0; i < layout->shard_count; i++) {
+        const struct layout_shard *shard = &layout->shards[i];
+        if (shard->retired_by == 0) {
+            shards[(*out_count)++] = (struct runtime_shard){
+                .shard_id = shard->shard_id,
+                .kind = shard->table == LAYOUT_SKU ? REPLICA_SKU : REPLICA_CUSTOMER,
+                .replica_id = shard->shard_id,
+                .range = {.start = shard->start, .end = shard->end},
+                .range_epoch = 1};
+        }
+    }
+    return shards;
+}
+
+static void node_split(struct runtime_split_listener *listener,
+                       const struct runtime_shard children[2])
+{
+    struct node *node = CONTAINER_OF(listener, struct node, splits);
+    service_use_map(node->service, node->server,
+                    shard_map_split(&node->map, SHARD_MAP_CUSTOMER,
+                                    children[1].range.start, children[0].shard_id,
+                                    children[1].shard_id));
 }
 
 static struct hash128 node_cluster_id(const struct folder_identity *identity)
@@ -225,20 +259,17 @@ static enum status node_start_runtime(struct node *node, struct problem *problem
     const struct folder_identity *identity = folder_identity(node->folder);
     size_t count = identity->sku_shards + identity->customer_shards;
     struct runtime_shard *shards;
+    struct directory known;
     enum status status;
     if (count >= RUNTIME_SHARDS_MAX) {
         return problem_set(problem, STATUS_INVALID, "sku_shards",
                            "%zu shards in all; a node takes %d", count,
                            RUNTIME_SHARDS_MAX - 1);
     }
-    shards = memory_zalloc((count + 1) * sizeof *shards);
-    shard_map_init(&node->map, 1, identity->hash_seed);
-    node->map.virtual_buckets = (uint32_t)node->settings.virtual_buckets;
-    status = node_add_shards(node, SHARD_MAP_SKU, identity->sku_shards, shards, problem);
-    if (status == STATUS_OK) {
-        status = node_add_shards(node, SHARD_MAP_CUSTOMER, identity->customer_shards,
-                                 shards, problem);
-    }
+    directory_init(&known);
+    status = node_find_shards(node, &known, problem);
+    shards = node_list_shards(&known.layout, &count);
+    directory_close(&known);
     if (status == STATUS_OK) {
         cluster_place(node->cluster, node->store, node->log, shards, &count);
         struct runtime_options options = {.settings = &node->settings,
@@ -395,6 +426,10 @@ static enum status node_start_doors(struct node *node, struct problem *problem)
 {
     node_make_service(node);
     TRY(node_start_server(node, problem));
+    node->splits.split = node_split;
+    runtime_listen_to_splits(node->runtime, &node->splits);
+    node->splitter =
+        splitter_start(node->runtime, &node->map, folder_identity(node->folder)->node_id);
     cluster_guard(node->cluster, node->server);
     health_start(node->health, &(struct health_options){
                                    .runtime = node->runtime,
@@ -554,6 +589,7 @@ void node_stop(struct node *node)
     liveness_free(node->liveness);
     gauges_free(node->gauges);
     governor_free(node->governor);
+    splitter_free(node->splitter);
     rpc_server_free(node->server);
     rpc_tls_free(node->tls);
     service_free(node->service);

@@ -97,7 +97,7 @@ static bool reconciler_asks(const struct reconciler *reconciler, uint64_t shard_
 
 static void reconciler_survey(struct reconciler *reconciler,
                               struct reconciler_survey *survey, struct moment now,
-                              bool plans)
+                              bool plans, const struct directory *directory)
 {
     struct reconciler_call *pending = &survey->pending;
     if (reconciler_receive(pending)) {
@@ -107,7 +107,9 @@ static void reconciler_survey(struct reconciler *reconciler,
     }
     uint64_t shard_id =
         plans && !pending->sent ? reconcile_next_shard(&reconciler->reconcile) : 0;
-    if (shard_id != 0 && !reconciler_asks(reconciler, shard_id)) {
+    size_t first;
+    if (directory_shard_places(directory, shard_id, &first) > 0 &&
+        !reconciler_asks(reconciler, shard_id)) {
         arena_reset(&pending->arena);
         survey->query = (struct replica_query){.kind = REPLICA_QUERY_MEMBERS};
         shard_call_init_read(&pending->call, shard_id, &survey->query, &survey->answer);
@@ -159,7 +161,7 @@ void reconciler_tick(struct reconciler *reconciler, struct moment now,
     bool plans =
         reconcile_tick(&reconciler->reconcile, replica, directory, now.monotonic_us);
     for (unsigned i = 0; i < RECONCILER_SURVEYS; i++) {
-        reconciler_survey(reconciler, &reconciler->surveys[i], now, plans);
+        reconciler_survey(reconciler, &reconciler->surveys[i], now, plans, directory);
     }
     if (reconciler_receive(&reconciler->proposal)) {
         reconciler_log(reconciler);

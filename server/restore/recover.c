@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "server/coordinator/shard_map.h"
+#include "server/coordinator/shard_layout.h"
 #include "server/restore/restore.h"
 #include "server/restore/staging.h"
 #include "server/restore/survivor.h"
@@ -16,6 +16,7 @@
 #include "shard/base/encode.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "shard/replica/replica_split.h"
 
 enum {
     RECOVER_BATCH_BYTES = 4 << 20
@@ -25,6 +26,7 @@ struct recovery {
     struct staging staging;
     struct survivor survivors[DIRECTORY_NODES_MAX];
     size_t survivor_count;
+    struct layout layout;
     struct backup_header header;
 };
 
@@ -80,34 +82,6 @@ static enum status recover_open_survivors(struct recovery *recovery, const char 
     return STATUS_OK;
 }
 
-static void recover_list_shards(struct recovery *recovery)
-{
-    const struct folder_identity *identity =
-        folder_identity(recovery->survivors[0].folder);
-    struct backup_header *header = &recovery->header;
-    memcpy(header->pseudonym_id, identity->cluster_id, sizeof header->pseudonym_id);
-    store_le64(header->pseudonym_id,
-               load_le64(header->pseudonym_id) ^ identity->pseudonym_mask);
-    header->hash_seed = identity->hash_seed;
-    header->shards =
-        memory_zalloc(((size_t)identity->sku_shards + identity->customer_shards + 1) *
-                      sizeof *header->shards);
-    for (enum shard_map_table table = SHARD_MAP_SKU; table <= SHARD_MAP_CUSTOMER;
-         table++) {
-        unsigned count =
-            table == SHARD_MAP_SKU ? identity->sku_shards : identity->customer_shards;
-        for (unsigned i = 0; i < count; i++, header->shard_count++) {
-            header->shards[header->shard_count] = (struct backup_shard){
-                .shard_id = header->shard_count + 1,
-                .table = table == SHARD_MAP_SKU ? KEY_TABLE_SKU : KEY_TABLE_CUSTOMER,
-                .range_start = shard_map_even_start(table, i, count),
-                .range_end = shard_map_even_start(table, i + 1, count)};
-        }
-    }
-    header->shards[header->shard_count++] = (struct backup_shard){
-        .shard_id = DIRECTORY_SHARD_ID, .table = KEY_TABLE_DIRECTORY};
-}
-
 /* `out_copies`: how many survivors have a whole copy. */
 static struct survivor_copy recover_choose(const struct recovery *recovery,
                                            uint64_t shard_id, unsigned *out_copies)
@@ -126,6 +100,82 @@ static struct survivor_copy recover_choose(const struct recovery *recovery,
         }
     }
     return best;
+}
+
+/* The newest layout that a survivor knows. One that cannot be read leaves shards missing. */
+static void recover_find_layout(struct recovery *recovery)
+{
+    const struct folder_identity *identity =
+        folder_identity(recovery->survivors[0].folder);
+    struct layout *layout = &recovery->layout;
+    for (size_t i = 0; i < recovery->survivor_count; i++) {
+        const struct survivor *survivor = &recovery->survivors[i];
+        if (survivor->directory.layout.revision > layout->revision) {
+            layout_copy(layout, &survivor->directory.layout);
+        }
+        if (replica_layout_read(survivor->store, layout) != STATUS_OK) {
+            log_event(LOG_WARN, "a survivor's list of shards cannot be read",
+                      LOG_STRING("dir", folder_path(survivor->folder)));
+        }
+    }
+    if (layout->revision == 0) {
+        shard_layout_even(layout, identity->sku_shards, identity->customer_shards);
+    }
+}
+
+/* Whether a split shard stands in for its descendants: a survivor has it, and none of them. */
+static bool recover_keeps_parent(const struct recovery *recovery,
+                                 const struct layout_shard *parent)
+{
+    const struct layout *layout = &recovery->layout;
+    const struct key_range range = {.start = parent->start, .end = parent->end};
+    unsigned copies;
+    for (const struct layout_shard *later = parent + 1;
+         later < layout->shards + layout->shard_count; later++) {
+        if (later->table == parent->table && key_range_contains(range, later->start) &&
+            recover_choose(recovery, later->shard_id, &copies).survivor != NULL) {
+            return false;
+        }
+    }
+    return recover_choose(recovery, parent->shard_id, &copies).survivor != NULL;
+}
+
+static bool recover_takes(const struct recovery *recovery,
+                          const struct layout_shard *shard)
+{
+    const struct layout_shard *above = shard;
+    while ((above = layout_find(&recovery->layout, above->parent_id)) != NULL) {
+        if (recover_keeps_parent(recovery, above)) {
+            return false;
+        }
+    }
+    return shard->retired_by == 0 || recover_keeps_parent(recovery, shard);
+}
+
+static void recover_list_shards(struct recovery *recovery)
+{
+    const struct folder_identity *identity =
+        folder_identity(recovery->survivors[0].folder);
+    const struct layout *layout = &recovery->layout;
+    struct backup_header *header = &recovery->header;
+    memcpy(header->pseudonym_id, identity->cluster_id, sizeof header->pseudonym_id);
+    store_le64(header->pseudonym_id,
+               load_le64(header->pseudonym_id) ^ identity->pseudonym_mask);
+    header->hash_seed = identity->hash_seed;
+    recover_find_layout(recovery);
+    header->shards = memory_zalloc((layout->shard_count + 1) * sizeof *header->shards);
+    for (size_t i = 0; i < layout->shard_count; i++) {
+        const struct layout_shard *shard = &layout->shards[i];
+        if (recover_takes(recovery, shard)) {
+            header->shards[header->shard_count++] = (struct backup_shard){
+                .shard_id = shard->shard_id,
+                .table = shard->table == LAYOUT_SKU ? KEY_TABLE_SKU : KEY_TABLE_CUSTOMER,
+                .range_start = shard->start,
+                .range_end = shard->end};
+        }
+    }
+    header->shards[header->shard_count++] = (struct backup_shard){
+        .shard_id = DIRECTORY_SHARD_ID, .table = KEY_TABLE_DIRECTORY};
 }
 
 static enum status recover_check_missing(const struct recovery *recovery, bool accepted)
@@ -298,7 +348,8 @@ static enum status recover_shard(struct recovery *recovery, struct backup_shard 
     TRY(staging_place(&recovery->staging, shard, copy.feature_level));
     TRY(recover_copy_log(recovery, &copy, shard->shard_id));
     TRY(recover_replay(&recovery->staging, shard));
-    bool complete = recover_is_complete(copy.survivor, shard->shard_id, copies);
+    bool complete = recover_is_complete(copy.survivor, shard->shard_id, copies) &&
+                    layout_children(&recovery->layout, shard->shard_id) == NULL;
     log_event(complete ? LOG_INFO : LOG_WARN,
               complete ? "shard recovered with every acknowledged write"
                        : "shard recovered; writes after last_write_ms may be missing",
@@ -341,6 +392,7 @@ enum status restore_survivors(const struct settings *settings,
     }
     staging_close(&recovery->staging);
     backup_header_close(&recovery->header);
+    layout_close(&recovery->layout);
     free(recovery);
     return status;
 }

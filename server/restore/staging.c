@@ -9,11 +9,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "server/coordinator/shard_layout.h"
 #include "server/node/disk.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
 #include "shard/base/log.h"
+#include "shard/replica/replica_split.h"
 #include "shard/storage/meta_row.h"
 
 /* Etags and ledger positions derive from log indexes. The old cluster may have handed out
@@ -202,9 +204,52 @@ enum status staging_place(struct staging *staging, const struct backup_shard *sh
     return staging_unwritten(staging, status);
 }
 
+/* The new directory has no members. It names the shards unless they are those of a new store,
+ * which the identity's counts describe. No shard stays frozen. */
+static void staging_put_layout(const struct staging *staging,
+                               const struct backup_header *header,
+                               struct store_batch *batch)
+{
+    const struct folder_identity *identity = folder_identity(staging->folder);
+    struct buffer key = {0}, value = {0};
+    struct layout even = {0};
+    struct directory directory;
+    directory_init(&directory);
+    shard_layout_even(&even, identity->sku_shards, identity->customer_shards);
+    for (size_t i = 0; i < header->shard_count; i++) {
+        const struct backup_shard *shard = &header->shards[i];
+        const struct layout_shard *usual = layout_find(&even, shard->shard_id);
+        bool sku = shard->table == KEY_TABLE_SKU;
+        if (shard->table == KEY_TABLE_DIRECTORY) {
+            continue;
+        }
+        layout_add(&directory.layout,
+                   &(struct layout_shard){.shard_id = shard->shard_id,
+                                          .table = sku ? LAYOUT_SKU : LAYOUT_CUSTOMER,
+                                          .start = shard->range_start,
+                                          .end = shard->range_end});
+        directory.layout.revision |= usual == NULL || usual->start != shard->range_start;
+        if (!sku) {
+            replica_freeze_key(shard->shard_id, &key);
+            store_batch_delete(batch, buffer_slice(&key));
+            buffer_clear(&key);
+        }
+    }
+    replica_membership_key(&key);
+    store_batch_delete(batch, buffer_slice(&key));
+    if (directory.layout.revision > 0) {
+        directory_encode(&directory, &value);
+        store_batch_put(batch, buffer_slice(&key), buffer_slice(&value));
+        replica_layout_put(batch, &directory.layout);
+    }
+    directory_close(&directory);
+    layout_close(&even);
+    buffer_close(&key);
+    buffer_close(&value);
+}
+
 enum status staging_seal(struct staging *staging, const struct backup_header *header)
 {
-    struct buffer key = {0};
     struct store_batch batch;
     for (size_t i = 0; i < header->shard_count; i++) {
         struct backup_shard shard = header->shards[i];
@@ -213,12 +258,10 @@ enum status staging_seal(struct staging *staging, const struct backup_header *he
         TRY(staging_place(staging, &shard, FEATURE_LEVEL_NEWEST));
     }
     store_batch_init(&batch);
-    replica_membership_key(&key);
-    store_batch_delete(&batch, buffer_slice(&key));
+    staging_put_layout(staging, header, &batch);
     batch.flush = true;
     enum status status = staging_write(staging, &batch);
     store_batch_close(&batch);
-    buffer_close(&key);
     return status;
 }
 

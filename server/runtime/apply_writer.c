@@ -180,6 +180,33 @@ void apply_writer_restart(struct apply_writer *writer, uint64_t shard_id)
     }
 }
 
+struct apply_writer_addition {
+    struct apply_writer_job job;
+    struct apply_writer *writer;
+    uint64_t shard_id;
+};
+
+static void apply_writer_add(struct apply_writer_job *job)
+{
+    struct apply_writer_addition *addition =
+        CONTAINER_OF(job, struct apply_writer_addition, job);
+    struct apply_writer *writer = addition->writer;
+    size_t at = writer->options.shard_count++, id_room = at, index_room = at;
+    memory_reserve((void **)&writer->shard_ids, &id_room, at + 1, sizeof(uint64_t));
+    memory_reserve((void **)&writer->persisted, &index_room, at + 1, sizeof(uint64_t));
+    writer->shard_ids[at] = addition->shard_id;
+    writer->persisted[at] = 0;
+    free(addition);
+}
+
+void apply_writer_add_shard(struct apply_writer *writer, uint64_t shard_id)
+{
+    struct apply_writer_addition *addition = memory_alloc(sizeof *addition);
+    *addition = (struct apply_writer_addition){
+        .job.run = apply_writer_add, .writer = writer, .shard_id = shard_id};
+    apply_writer_post(writer, &addition->job);
+}
+
 void apply_writer_post(struct apply_writer *writer, struct apply_writer_job *job)
 {
     if (mailbox_post(&writer->jobs, &job->node)) {

@@ -77,6 +77,8 @@ void apply_writer_start(struct apply_writer *writer,
 void apply_writer_stop(struct apply_writer *writer);
 /* On the writer's thread (run): another replica begins there with index 0. */
 void apply_writer_restart(struct apply_writer *writer, uint64_t shard_id);
+/* Any thread: the persisted index of one more shard is reported. */
+void apply_writer_add_shard(struct apply_writer *writer, uint64_t shard_id);
 /* Any thread; jobs of one thread are written in the order posted. */
 void apply_writer_post(struct apply_writer *writer, struct apply_writer_job *job);
 

@@ -151,10 +151,16 @@ static void loop_take_searched(struct loop *loop)
 
 void loop_take_call(struct loop *loop, struct moment now, struct shard_call *call)
 {
+    struct runtime_place *place = runtime_find(loop->runtime, call->shard_id);
+    if (atomic_load_explicit(&place->retired, memory_order_relaxed)) {
+        call->status = STATUS_EPOCH_CHANGED;
+        call->appended_count = call->decided_count = 0;
+        loop_end_call(loop, call);
+        return;
+    }
     if (loop_travel_sends(loop, call)) {
         return;
     }
-    struct runtime_place *place = runtime_find(loop->runtime, call->shard_id);
     if (subscription_takes(place, call) || publisher_takes(place, now, call)) {
         return;
     }
@@ -313,12 +319,32 @@ static void loop_judge_pressure(struct loop *loop)
     host_set_pressure(loop->host, pressure);
 }
 
+/* The loop's place after `place`, or its first; NULL at the end. The first places go to the
+ * loops in turn, and the children of a split to their parent's. */
+static struct runtime_place *loop_next_place(const struct loop *loop,
+                                             const struct runtime_place *place)
+{
+    const struct runtime *runtime = loop->runtime;
+    size_t first = runtime->first_place_count;
+    size_t at = place != NULL ? (size_t)(place - runtime->places) : 0;
+    size_t next = place != NULL ? at + runtime->loop_count : loop->index;
+    if (next < first) {
+        return &runtime->places[next];
+    }
+    for (next = at < first ? first : at + 1; next < runtime->place_count; next++) {
+        if (runtime->places[next].loop == loop) {
+            return &runtime->places[next];
+        }
+    }
+    return NULL;
+}
+
 static void loop_publish_degrees(struct loop *loop)
 {
-    struct runtime *runtime = loop->runtime;
     struct host_news news;
-    for (size_t i = loop->index; i < runtime->place_count; i += runtime->loop_count) {
-        subscription_hand_over(&runtime->places[i]);
+    for (struct runtime_place *place = loop_next_place(loop, NULL); place != NULL;
+         place = loop_next_place(loop, place)) {
+        subscription_hand_over(place);
     }
     while (host_take_degrees(loop->host, &news)) {
         runtime_publish_degrees(loop->runtime, loop, &news);
@@ -337,11 +363,11 @@ static void loop_check_replicas(struct loop *loop)
 /* After the watchers: they put erasures into the feeds, and take them from subscriptions. */
 static void loop_serve_subscriptions(struct loop *loop, struct moment now)
 {
-    struct runtime *runtime = loop->runtime;
     loop->subscription_news = false;
-    for (size_t i = loop->index; i < runtime->place_count; i += runtime->loop_count) {
-        subscription_serve(&runtime->places[i], now);
-        publisher_serve(&runtime->places[i], now);
+    for (struct runtime_place *place = loop_next_place(loop, NULL); place != NULL;
+         place = loop_next_place(loop, place)) {
+        subscription_serve(place, now);
+        publisher_serve(place, now);
     }
 }
 

@@ -19,7 +19,15 @@ struct runtime_place *runtime_find(const struct runtime *runtime, uint64_t shard
 {
     struct map_node *node =
         map_find(&runtime->by_shard, hash_mix(shard_id), runtime_place_equal, &shard_id);
-    return node != NULL ? CONTAINER_OF(node, struct runtime_place, node) : NULL;
+    if (node != NULL) {
+        return CONTAINER_OF(node, struct runtime_place, node);
+    }
+    for (size_t i = runtime->place_count; i-- > runtime->first_place_count;) {
+        if (runtime->places[i].shard_id == shard_id) {
+            return &runtime->places[i];
+        }
+    }
+    return NULL;
 }
 
 /* --- Start ------------------------------------------------------------------------- */
@@ -107,6 +115,7 @@ static void runtime_free(struct runtime *runtime)
         subscription_close(&runtime->places[i].subscription);
         change_feed_close(&runtime->places[i].publisher.feed);
     }
+    runtime_split_free(runtime);
     map_close(&runtime->by_shard);
     free(runtime->places);
     free(runtime->loops);
@@ -125,7 +134,9 @@ enum status runtime_start(const struct runtime_options *options, struct problem 
     runtime->loop_count = (unsigned)options->settings->shard_loops;
     runtime->queue_share_bytes = (size_t)options->settings->proposal_queue_max_bytes;
     runtime->loops = memory_zalloc(runtime->loop_count * sizeof *runtime->loops);
-    runtime->places = memory_zalloc(options->shard_count * sizeof *runtime->places);
+    runtime->places = memory_zalloc((options->shard_count + LAYOUT_CHILDREN_MAX) *
+                                    sizeof *runtime->places);
+    runtime->first_place_count = options->shard_count;
     map_init(&runtime->by_shard);
     atomic_init(&runtime->draining, false);
     atomic_init(&runtime->tasks_pending, 0);
@@ -267,7 +278,8 @@ bool runtime_owner(const struct runtime *runtime, enum replica_kind kind, uint64
 {
     for (size_t i = 0; i < runtime->place_count; i++) {
         const struct runtime_place *place = &runtime->places[i];
-        if (place->kind == kind && key_range_contains(place->range, hash)) {
+        if (place->kind == kind && key_range_contains(place->range, hash) &&
+            !atomic_load(&place->retired)) {
             *out_shard_id = place->shard_id;
             return true;
         }

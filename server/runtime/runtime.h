@@ -170,6 +170,19 @@ struct runtime_opening {
 };
 /* On the loop of the shard. */
 void runtime_open(struct runtime *runtime, struct runtime_opening *opening);
+/* `split` runs on the parent's loop, one at a time: the two children take calls now. Once it
+ * returns, calls to the parent end with EPOCH_CHANGED. */
+struct runtime_split_listener {
+    void (*split)(struct runtime_split_listener *listener,
+                  const struct runtime_shard children[2]);
+};
+/* No shard is replaced before this. The listener outlives the runtime. */
+void runtime_listen_to_splits(struct runtime *runtime,
+                              struct runtime_split_listener *listener);
+/* On a loop, at each tick: begins to replace one of its shards that `directory` has retired.
+ * While it returns true, no replica may be opened or discarded on that loop. */
+bool runtime_follow_layout(struct runtime *runtime, unsigned loop,
+                           const struct directory *directory);
 /* On a loop: notes how its replicas stand. */
 void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now);
 /* Any thread: as of the last survey; OUTSIDE also where there is no replica, or one that has heard no

@@ -7,14 +7,16 @@
 #include "server/runtime/subscription.h"
 #include "shard/base/map.h"
 
-/* Where a shard lives; the fields before `standing` never change after runtime_start. */
+/* Where a shard lives; the fields before `retired` never change. */
 struct runtime_place {
     struct map_node node; /* by shard id */
     uint64_t shard_id;
     enum replica_kind kind;
     struct key_range range;
     struct loop *loop;
-    uint64_t damaged_replica_id;             /* left out at the start; 0: none */
+    uint64_t damaged_replica_id; /* left out at the start; 0: none */
+    _Atomic(bool) retired; /* split: its children have places, and the map names them */
+    bool closed;           /* for that; its loop's */
     _Atomic(enum replica_standing) standing; /* written by its loop */
     uint64_t trusted_until_us;               /* without a leader; its loop's */
     /* Its loop's. */
@@ -31,8 +33,12 @@ struct runtime {
     struct loop *loops;
     unsigned loop_count;
     struct runtime_place *places;
-    size_t place_count;
-    struct map by_shard; /* read by any thread once started */
+    _Atomic(size_t) place_count; /* a split appends */
+    size_t first_place_count;
+    struct map by_shard; /* of the first places; read by any thread once started */
+    _Atomic(struct runtime_split_listener *) split_listener;
+    _Atomic(bool) splitting;
+    struct runtime_split *split; /* of the loop that set `splitting` */
     struct log_writer log_writer;
     struct apply_writer apply_writer;
     struct search_pool search_pool;
@@ -45,6 +51,12 @@ struct runtime {
 
 /* NULL: there is no such shard. */
 struct runtime_place *runtime_find(const struct runtime *runtime, uint64_t shard_id);
+void runtime_place_init(struct runtime_place *place, const struct runtime_shard *shard,
+                        struct loop *loop);
+struct replica_options runtime_replica_options(const struct runtime *runtime,
+                                               const struct runtime_shard *shard);
+/* Also of a split that the stop has cut short. */
+void runtime_split_free(struct runtime *runtime);
 /* How long a replica or a subscription is trusted without word from the shard's leader. */
 uint64_t runtime_trust_us(const struct runtime_place *place);
 void runtime_note_standing(struct runtime_place *place, struct moment now);

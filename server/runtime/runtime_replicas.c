@@ -10,8 +10,8 @@
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 
-static struct replica_options runtime_replica_options(const struct runtime *runtime,
-                                                      const struct runtime_shard *shard)
+struct replica_options runtime_replica_options(const struct runtime *runtime,
+                                               const struct runtime_shard *shard)
 {
     const struct runtime_options *options = &runtime->options;
     return (struct replica_options){
@@ -196,6 +196,17 @@ static enum status runtime_open_known(struct runtime *runtime,
     return status;
 }
 
+void runtime_place_init(struct runtime_place *place, const struct runtime_shard *shard,
+                        struct loop *loop)
+{
+    place->shard_id = shard->shard_id;
+    place->kind = shard->kind;
+    place->range = shard->range;
+    place->loop = loop;
+    list_init(&place->subscription.waiting);
+    list_init(&place->publisher.polls);
+}
+
 static enum status runtime_open_shard(struct runtime *runtime,
                                       const struct runtime_shard *shard,
                                       struct problem *problem)
@@ -215,12 +226,7 @@ static enum status runtime_open_shard(struct runtime *runtime,
         ASSERT(status == STATUS_OK); /* the first of its shard */
     }
     runtime->place_count++;
-    place->shard_id = shard->shard_id;
-    place->kind = shard->kind;
-    place->range = shard->range;
-    place->loop = loop;
-    list_init(&place->subscription.waiting);
-    list_init(&place->publisher.polls);
+    runtime_place_init(place, shard, loop);
     runtime_note_standing(place, system_clock_now());
     map_insert(&runtime->by_shard, &place->node, hash_mix(shard->shard_id));
     return STATUS_OK;

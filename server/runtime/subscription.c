@@ -139,6 +139,17 @@ void subscription_watched(struct runtime_place *place)
     }
 }
 
+void subscription_stop(struct runtime_place *place)
+{
+    struct subscription *subscription = &place->subscription;
+    subscription->active = false;
+    subscription->index = 0;
+    subscription->poll = NULL;
+    change_cursor_reset(&subscription->cursor);
+    loop_timer_clear(place->loop, &subscription->timer);
+    loop_rouse_watchers(place->loop, place->shard_id);
+}
+
 void subscription_hand_over(struct runtime_place *place)
 {
     struct subscription *subscription = &place->subscription;
@@ -148,12 +159,7 @@ void subscription_hand_over(struct runtime_place *place)
         replica_applied_index(replica) < subscription->index) {
         return;
     }
-    subscription->active = false;
-    subscription->index = 0;
-    subscription->poll = NULL;
-    change_cursor_reset(&subscription->cursor);
-    loop_timer_clear(place->loop, &subscription->timer);
-    loop_rouse_watchers(place->loop, place->shard_id);
+    subscription_stop(place);
     runtime_forget_degrees(place); /* the replica's first deltas are whole */
     host_hold_degrees(place->loop->host, place->shard_id, false);
     place->loop->subscription_news = true;
@@ -163,7 +169,7 @@ void subscription_tend(struct runtime_place *place, struct moment now)
 {
     struct subscription *subscription = &place->subscription;
     struct loop *loop = place->loop;
-    if (!subscription->active && place->kind != REPLICA_DIRECTORY &&
+    if (!subscription->active && !place->closed && place->kind != REPLICA_DIRECTORY &&
         loop->network != NULL && host_replica(loop->host, place->shard_id) == NULL &&
         runtime_cluster_level(loop->runtime) >= FEATURE_LEVEL_2) {
         subscription->active = true;

@@ -51,6 +51,7 @@ struct publisher {
 
 /* Starts, expires or hands over the subscription as the shard's state requires. */
 void subscription_tend(struct runtime_place *place, struct moment now);
+void subscription_stop(struct runtime_place *place);
 /* Ends the subscription if the local replica has caught up with it. */
 void subscription_hand_over(struct runtime_place *place);
 /* A watcher was added, so the next poll has to ask for every new index. */

@@ -48,6 +48,9 @@ struct service_options {
 struct service;
 
 struct service *service_new(const struct service_options *options);
+/* Calls that arrive at `server` from now on are routed by `map`. One thread at a time. */
+void service_use_map(struct service *service, struct rpc_server *server,
+                     const struct shard_map *map);
 /* Once nobody calls any more, before runtime_stop. NULL is fine. */
 void service_stop(struct service *service);
 void service_free(struct service *service); /* NULL is fine */

@@ -18,6 +18,14 @@ enum {
     SERVICE_DIGEST_BYTES = 32,
 };
 
+struct service *service_newest(struct service *service)
+{
+    for (struct service *newer; (newer = atomic_load(&service->newer)) != NULL;) {
+        service = newer;
+    }
+    return service;
+}
+
 void service_pseudonym_id(const struct service *service,
                           uint8_t out_id[SERVICE_CLUSTER_ID_BYTES])
 {

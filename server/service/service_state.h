@@ -18,7 +18,18 @@ enum {
     SERVICE_SECRET_BYTES = 32,
 };
 
+/*
+ * A split adds a newer service with the new map. A call or a stream keeps the one it began with,
+ * and all of them live until the first is freed.
+ */
 struct service {
+    /* Its own. */
+    struct log_limit slow_log;
+    struct log_limit given_up_log;
+    struct log_limit retry_log; /* refusals that say "try again" */
+    _Atomic unsigned next_loop; /* recommendations take loops in turn */
+    _Atomic(struct service *) newer;
+    /* Copied to the newer one from here on, so state that changes lies behind a pointer. */
     struct service_options options;
     const struct settings *settings;
     const struct shard_map *map;
@@ -34,11 +45,9 @@ struct service {
     struct hedge *hedges; /* one for each loop, which owns it */
     unsigned hedge_count;
     struct scan_gate *scan_gates; /* likewise */
-    struct log_limit slow_log;
-    struct log_limit given_up_log;
-    struct log_limit retry_log; /* refusals that say "try again" */
-    _Atomic unsigned next_loop; /* recommendations take loops in turn */
 };
+
+struct service *service_newest(struct service *service);
 
 /* The cluster's feature level (shard/base/feature_level.h). */
 uint32_t service_cluster_level(const struct service *service);

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "client/cli/core/cli.h"
+#include "client/cli/core/cli_rpc.h"
 
 /* A node's or a shard's number; false: said what is wrong. */
 static bool cluster_number(struct cli *cli, size_t index, const char *what,
@@ -212,6 +213,22 @@ static void shard_tell_verdict(const struct souk_shard_verify_reply *reply)
         fprintf(stderr, "only %zu of %zu replicas answered%s", answered,
                 reply->replica_count, answered > 1 ? ", and agree" : "");
     }
+}
+
+enum command_exit cli_shard_split(struct cli *cli)
+{
+    json_t *response;
+    uint64_t shard_id;
+    if (!cluster_number(cli, 0, "SHARD", &shard_id)) {
+        return COMMAND_USAGE;
+    }
+    enum command_exit result =
+        cli_rpc(cli, "ShardService/SplitShard",
+                json_pack("{s:s}", "shard_id", cli_argument(cli, 0)), &response);
+    if (result == COMMAND_OK) {
+        output_object(&cli->output, response);
+    }
+    return result;
 }
 
 enum command_exit cli_shard_verify(struct cli *cli)

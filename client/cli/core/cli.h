@@ -160,6 +160,7 @@ enum command_exit cli_shard_remove_replica(struct cli *cli);
 enum command_exit cli_shard_status(struct cli *cli);
 enum command_exit cli_shard_transfer(struct cli *cli);
 enum command_exit cli_shard_verify(struct cli *cli);
+enum command_exit cli_shard_split(struct cli *cli);
 enum command_exit cli_sku_delete(struct cli *cli);
 enum command_exit cli_sku_generate(struct cli *cli);
 enum command_exit cli_sku_get(struct cli *cli);

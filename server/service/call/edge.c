@@ -40,6 +40,13 @@ static void edge_log(const struct edge *edge, enum status status, const char *fi
 
 void edge_fail(struct edge *edge, const struct problem *problem)
 {
+    /* A shard was split under the call. Running it again is as safe as the caller's retry. */
+    if (problem->status == STATUS_EPOCH_CHANGED &&
+        service_newest(edge->service) != edge->service &&
+        rpc_call_method(edge->rpc)->kind == RPC_UNARY) {
+        rpc_call_again(edge->rpc);
+        return;
+    }
     edge_log(edge, problem->status, problem->field, problem->message);
     rpc_call_fail(edge->rpc, problem);
 }
@@ -204,8 +211,8 @@ static enum status edge_take_token(struct edge *edge, struct slice bytes,
 {
     struct session_token token;
     const struct service *service = edge->service;
-    TRY(session_token_decode(bytes, service->incarnation, service->map->version, &token,
-                             problem));
+    /* Another node may know of a split sooner. Its marks are by shard id, so they hold. */
+    TRY(session_token_decode(bytes, service->incarnation, UINT64_MAX, &token, problem));
     if (edge->seen == NULL) {
         edge->seen = arena_copy(edge->arena, &token, sizeof token);
         return edge->seen ? STATUS_OK

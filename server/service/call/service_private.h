@@ -16,6 +16,7 @@ void customer_service_register(struct service *service, struct rpc_server *serve
 void event_service_register(struct service *service, struct rpc_server *server);
 void recommend_service_register(struct service *service, struct rpc_server *server);
 void limit_service_register(struct service *service, struct rpc_server *server);
+void shard_service_register(struct service *service, struct rpc_server *server);
 void upgrade_service_register(struct service *service, struct rpc_server *server);
 void backup_service_register(struct service *service, struct rpc_server *server);
 void import_service_register(struct service *service, struct rpc_server *server);

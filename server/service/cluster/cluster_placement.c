@@ -141,6 +141,10 @@ static void report_waiting(const struct placement_report *report,
     } else if (response->n_changing_shard_ids > 0) {
         what = "a replica change of";
         shard_id = response->changing_shard_ids[0];
+    } else if (directory->layout.splitting_id != 0 ||
+               (!paused && report->shard_count < (size_t)directory->spec.sku_shards +
+                                                     directory->spec.customer_shards)) {
+        (void)snprintf(out, PLACEMENT_WAITING_BYTES, "the split of a customer shard");
     } else if (response->steps_remaining > 0) {
         (void)snprintf(out, PLACEMENT_WAITING_BYTES, "the next step");
     } else if (!paused && response->n_under_replicated_shard_ids > 0) {

@@ -80,6 +80,12 @@ static enum status spec_take(const struct shard_map *map, const Souk__V1__Cluste
         .dead_after_ms = (uint64_t)dead_after_ms,
         .paused = in->paused,
         .node_count = (uint32_t)in->n_nodes};
+    if (out->customer_shards > map->virtual_buckets) {
+        return problem_set(problem, STATUS_INVALID, "spec.shards.customer",
+                           "a customer shard holds at least one virtual bucket, and the "
+                           "cluster has %u of them",
+                           map->virtual_buckets);
+    }
     for (size_t i = 0; i < in->n_nodes; i++) {
         TRY(spec_take_label(out->nodes[i].name, in->nodes[i]->name, i, "name", problem));
         TRY(spec_take_label(out->nodes[i].zone, in->nodes[i]->zone, i, "zone", problem));

@@ -226,6 +226,9 @@ static void export_answered(struct shard_call *call)
         (call->status == STATUS_OK || call->status == STATUS_NOT_FOUND)) {
         export_take_profile(export);
         again = true;
+    } else if (call->status == STATUS_EPOCH_CHANGED &&
+               !shard_map_names(shard_map_newest(export->service->map), call->shard_id)) {
+        again = true; /* a child of the shard has the same events */
     } else if (call->status != STATUS_OK) {
         export_fail(export, call->status,
                     call->status != STATUS_NOT_FOUND ? NULL
@@ -247,7 +250,7 @@ static void export_answered(struct shard_call *call)
 static void export_ask(struct customer_export *export)
 {
     struct arena *memory = export->profiled ? &export->page : &export->profile_memory;
-    const struct shard_map *map = export->service->map;
+    const struct shard_map *map = shard_map_newest(export->service->map);
     uint64_t hash = customer_hash(export->query.customer.customer);
     export->query.kind = export->profiled ? REPLICA_QUERY_HISTORY : REPLICA_QUERY_PROFILE;
     export->query.customer.before = export->below;

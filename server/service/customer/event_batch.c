@@ -36,34 +36,48 @@ static enum status event_part_encode(struct event_batch *batch, struct event_par
     return STATUS_OK;
 }
 
-static enum status event_batch_parts(struct event_batch *batch,
-                                     const struct customer_event *events)
+/* Adds parts for some of the accepted events; `items` NULL: for all. After a failure the batch
+ * is as it was. */
+static enum status event_batch_parts(struct event_batch *batch, const unsigned *items,
+                                     unsigned count)
 {
     const struct shard_map *map = batch->service->map;
-    unsigned *shards = arena_alloc(batch->arena, (batch->accepted + 1) * sizeof *shards);
+    unsigned *shards = arena_alloc(batch->arena, (count + 1) * sizeof *shards);
     struct fan_groups groups;
     if (shards == NULL) {
         return STATUS_TOO_LARGE;
     }
-    for (uint32_t i = 0; i < batch->accepted; i++) {
+    for (unsigned i = 0; i < count; i++) {
+        const struct customer_event *event = &batch->events[items != NULL ? items[i] : i];
         shards[i] =
-            shard_map_find(map, SHARD_MAP_CUSTOMER, customer_hash(events[i].customer));
+            shard_map_find(map, SHARD_MAP_CUSTOMER, customer_hash(event->customer));
     }
-    TRY(fan_groups_make(batch->arena, shards, batch->accepted,
+    TRY(fan_groups_make(batch->arena, shards, count,
                         shard_map_count(map, SHARD_MAP_CUSTOMER), &groups));
-    batch->parts = arena_zalloc(batch->arena, (groups.count + 1) * sizeof *batch->parts);
-    if (batch->parts == NULL) {
+    struct event_part *parts = arena_zalloc(
+        batch->arena, (batch->part_count + groups.count + 1) * sizeof *parts);
+    uint32_t *grouped = arena_alloc(batch->arena, (count + 1) * sizeof *grouped);
+    if (parts == NULL || grouped == NULL) {
         return STATUS_TOO_LARGE;
     }
     for (unsigned p = 0; p < groups.count; p++) {
-        struct event_part *part = &batch->parts[p];
+        struct event_part *part = &parts[batch->part_count + p];
         part->batch = batch;
         part->group = groups.groups[p];
+        part->group.items = grouped;
+        for (unsigned i = 0; i < part->group.count; i++) {
+            uint32_t item = groups.groups[p].items[i];
+            *grouped++ = items != NULL ? items[item] : item;
+        }
         part->call.shard_id =
             shard_map_range(map, SHARD_MAP_CUSTOMER, part->group.shard)->shard_id;
-        TRY(event_part_encode(batch, part, events));
+        TRY(event_part_encode(batch, part, batch->events));
     }
-    batch->part_count = groups.count;
+    for (unsigned p = 0; p < batch->part_count; p++) {
+        parts[p] = batch->parts[p];
+    }
+    batch->parts = parts;
+    batch->part_count += groups.count;
     return STATUS_OK;
 }
 
@@ -74,7 +88,7 @@ enum status event_batch_make(struct event_batch *batch, struct service *service,
     int64_t now_ms = service_now().wall_ms;
     struct customer_event *plain;
     enum status status = STATUS_TOO_LARGE;
-    *batch = (struct event_batch){.service = service, .arena = arena};
+    *batch = (struct event_batch){.service = service_newest(service), .arena = arena};
     TRY(check_count("events", count, 1, (size_t)service->settings->event_batch_max,
                     problem));
     batch->count = (uint32_t)count;
@@ -92,7 +106,8 @@ enum status event_batch_make(struct event_batch *batch, struct service *service,
                 batch->refused[i] = arena_copy(arena, problem, sizeof *problem);
             }
         }
-        status = event_batch_parts(batch, plain);
+        batch->events = plain;
+        status = event_batch_parts(batch, NULL, batch->accepted);
     }
     if (status != STATUS_OK) {
         return problem_set(problem, status, "events",
@@ -101,41 +116,86 @@ enum status event_batch_make(struct event_batch *batch, struct service *service,
     return STATUS_OK;
 }
 
-static void event_batch_ended(struct event_batch *batch)
+/* Gives the events that a split shard refused to new parts. Returns the first of those. */
+static unsigned event_batch_reroute(struct event_batch *batch)
 {
-    if (atomic_fetch_sub_explicit(&batch->open, 1, memory_order_acq_rel) == 1) {
-        batch->finish(batch);
+    unsigned first = batch->part_count, count = 0, *items = NULL;
+    if (service_newest(batch->service) != batch->service) {
+        batch->service = service_newest(batch->service);
+        items = arena_alloc(batch->arena, (batch->accepted + 1) * sizeof *items);
     }
+    for (unsigned p = 0; items != NULL && p < first; p++) {
+        const struct event_part *part = &batch->parts[p];
+        for (unsigned i = 0;
+             part->call.status == STATUS_EPOCH_CHANGED && i < part->group.count; i++) {
+            items[count++] = part->group.items[i];
+        }
+    }
+    if (count > 0 && event_batch_parts(batch, items, count) == STATUS_OK) {
+        for (unsigned p = 0; p < first; p++) {
+            if (batch->parts[p].call.status == STATUS_EPOCH_CHANGED) {
+                batch->parts[p].group.count = 0;
+                batch->parts[p].command_count = 0;
+            }
+        }
+    }
+    return first;
 }
+
+/* True for whoever ends the last open part. */
+static bool event_batch_leave(struct event_batch *batch)
+{
+    return atomic_fetch_sub_explicit(&batch->open, 1, memory_order_acq_rel) == 1;
+}
+
+static void event_batch_run(struct event_batch *batch, unsigned first);
 
 static void event_part_done(struct shard_call *call)
 {
-    event_batch_ended(CONTAINER_OF(call, struct event_part, call)->batch);
+    struct event_batch *batch = CONTAINER_OF(call, struct event_part, call)->batch;
+    if (event_batch_leave(batch)) {
+        event_batch_run(batch, event_batch_reroute(batch));
+    }
+}
+
+static void event_part_submit(struct event_batch *batch, struct event_part *part)
+{
+    uint64_t shard_id = part->call.shard_id;
+    arena_init(&part->own_arena, NULL, 0, 0);
+    shard_call_init_propose(&part->call, shard_id, part->commands, part->command_count,
+                            part->outcomes);
+    part->call.deadline_us = batch->deadline_us;
+    part->call.arena = &part->own_arena;
+    part->call.timeline = batch->timeline;
+    part->call.done = event_part_done;
+    enum status status = runtime_submit(batch->service->runtime, &part->call);
+    if (status != STATUS_OK) {
+        part->call.status = status;
+        (void)event_batch_leave(batch); /* the submitter still holds it open */
+    }
+}
+
+/* Submits the parts from `first` on, and finishes when none is left. */
+static void event_batch_run(struct event_batch *batch, unsigned first)
+{
+    for (; first < batch->part_count; first = event_batch_reroute(batch)) {
+        atomic_store(&batch->open, batch->part_count - first + 1);
+        for (unsigned p = first; p < batch->part_count; p++) {
+            event_part_submit(batch, &batch->parts[p]);
+        }
+        if (!event_batch_leave(batch)) {
+            return;
+        }
+    }
+    batch->finish(batch);
 }
 
 void event_batch_submit(struct event_batch *batch, uint64_t deadline_us,
                         void (*finish)(struct event_batch *batch))
 {
     batch->finish = finish;
-    atomic_init(&batch->open, batch->part_count + 1);
-    for (unsigned p = 0; p < batch->part_count; p++) {
-        struct event_part *part = &batch->parts[p];
-        uint64_t shard_id = part->call.shard_id;
-        enum status status;
-        arena_init(&part->own_arena, NULL, 0, 0);
-        shard_call_init_propose(&part->call, shard_id, part->commands,
-                                part->command_count, part->outcomes);
-        part->call.deadline_us = deadline_us;
-        part->call.arena = &part->own_arena;
-        part->call.timeline = batch->timeline;
-        part->call.done = event_part_done;
-        status = runtime_submit(batch->service->runtime, &part->call);
-        if (status != STATUS_OK) {
-            part->call.status = status;
-            event_batch_ended(batch);
-        }
-    }
-    event_batch_ended(batch);
+    batch->deadline_us = deadline_us;
+    event_batch_run(batch, 0);
 }
 
 /* What became of a command: those before the decided_count stand whatever the call says. */

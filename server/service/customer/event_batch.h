@@ -36,9 +36,11 @@ struct event_batch {
     struct arena *arena;
     struct timeline *timeline; /* of its calls; or NULL */
     uint32_t count;
-    const struct problem **refused; /* per event, or NULL */
-    uint32_t *places;               /* of the accepted events, in the request */
+    const struct problem **refused;      /* per event, or NULL */
+    uint32_t *places;                    /* of the accepted events, in the request */
+    const struct customer_event *events; /* those */
     uint32_t accepted;
+    uint64_t deadline_us;
     struct event_part *parts;
     unsigned part_count;
     _Atomic unsigned open;

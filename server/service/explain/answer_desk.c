@@ -106,7 +106,7 @@ static void desk_tell(struct desk *desk, const struct answer_head *head)
     struct reply reply = {.arena = desk->asked->arena};
     Souk__V1__ExplainAnswerResponse response = SOUK__V1__EXPLAIN_ANSWER_RESPONSE__INIT;
     uint8_t *bytes = NULL;
-    answer_record_explain(head, desk->service->map, desk->totals, &reply, &response);
+    answer_record_explain(head, desk->totals, &reply, &response);
     if (!reply.failed) {
         bytes = reply_alloc(&reply, protobuf_c_message_get_packed_size(&response.base));
     }
@@ -215,7 +215,7 @@ static void desk_begin(struct desk *desk, const struct answer_head *head)
 void answer_desk_serve(void *context, struct shard_call *call)
 {
     struct desk *desk = memory_zalloc(sizeof *desk);
-    desk->service = context;
+    desk->service = service_newest(context);
     desk->asked = call;
     desk->task.run = desk_run;
     desk->next = desk_begin;

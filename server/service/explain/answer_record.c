@@ -48,7 +48,7 @@ struct answer_record {
     struct recommend_source_report sources[PLACEMENT_SOURCES_MAX];
     struct recommend_dropped dropped;
     struct recommend_stage_report stages[RECOMMEND_STATES];
-    struct coverage coverage; /* its map is set again when it is read */
+    struct coverage coverage; /* its map lives as long as the node */
     struct answer_seed *seeds;
     uint32_t seed_count;
     struct answer_item *items;
@@ -403,16 +403,14 @@ static void answer_tell_dropped(const struct answer_record *record, struct reply
     }
 }
 
-void answer_record_explain(const struct answer_head *head, const struct shard_map *map,
-                           const uint64_t *totals, struct reply *reply,
-                           Souk__V1__ExplainAnswerResponse *out)
+void answer_record_explain(const struct answer_head *head, const uint64_t *totals,
+                           struct reply *reply, Souk__V1__ExplainAnswerResponse *out)
 {
     const struct answer_record *record =
         CONTAINER_OF(head, const struct answer_record, head);
     struct answer_totals left = {totals, totals != NULL ? TOGETHER_PAIRS_MAX : 0};
     struct coverage coverage = record->coverage;
     char id[UUID_TEXT_BYTES + 1];
-    coverage.map = map;
     answer_id_format(&head->id, id);
     out->answer_id = reply_text(reply, slice_of(id, UUID_TEXT_BYTES));
     out->answer_time = reply_time(reply, record->wall_ms);

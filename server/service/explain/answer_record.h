@@ -26,8 +26,8 @@ bool answer_record_together(const struct answer_head *head, uint64_t hash_seed,
                             struct arena *arena, struct together_query *out_query);
 /* The same as a message in the reply's arena; texts are borrowed from the record. `map` is
  * that of the flow; `totals` answer answer_record_together, or are NULL. */
-void answer_record_explain(const struct answer_head *head, const struct shard_map *map,
-                           const uint64_t *totals, struct reply *reply,
+void answer_record_explain(const struct answer_head *head, const uint64_t *totals,
+                           struct reply *reply,
                            Souk__V1__ExplainAnswerResponse *out_answer);
 
 #endif

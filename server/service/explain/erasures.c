@@ -20,6 +20,7 @@ struct erasures {
     struct runtime *runtime;
     const struct shard_map *map;
     struct answer_memory *answers;
+    _Atomic(bool) stopped;
     struct erasures_shard shards[]; /* as in the map */
 };
 
@@ -85,6 +86,9 @@ struct erasures *erasures_start(struct runtime *runtime, const struct shard_map 
 
 void erasures_stop(struct erasures *erasures)
 {
+    if (atomic_exchange(&erasures->stopped, true)) {
+        return; /* by a split, while the node stops */
+    }
     for (unsigned i = 0; i < shard_map_count(erasures->map, SHARD_MAP_CUSTOMER); i++) {
         struct erasures_shard *shard = &erasures->shards[i];
         runtime_post(erasures->runtime, shard->loop, &shard->stop);
@@ -100,5 +104,6 @@ bool erasures_heard(const struct erasures *erasures, struct hash128 actor)
 {
     unsigned place =
         shard_map_find(erasures->map, SHARD_MAP_CUSTOMER, customer_hash(actor));
-    return !atomic_load(&erasures->shards[place].absent);
+    return !atomic_load(&erasures->stopped) &&
+           !atomic_load(&erasures->shards[place].absent);
 }

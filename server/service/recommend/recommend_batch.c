@@ -63,6 +63,7 @@ struct batch_wave {
 };
 
 struct batch_message {
+    struct service *service; /* the newest when it came */
     struct batch_stream *stream;
     struct rpc_taken *taken; /* the questions lie in its arena, and so does this */
     uint64_t sequence;
@@ -220,7 +221,7 @@ static struct batch_run *batch_run_new(struct batch_wave *wave, struct batch_ite
     mine->wave = wave;
     mine->item = item;
     mine->run = (struct recommend_run){
-        .edge = {.service = message->stream->service,
+        .edge = {.service = message->service,
                  .arena = &wave->scratch,
                  .request_id = "",
                  .deadline_us = message->stream->deadline_us,
@@ -298,7 +299,7 @@ static void batch_intake(struct batch_message *message, struct recommend_run *ru
         (uint64_t)message->stream->service->settings->deadline_max_ms * 1000;
     struct problem problem;
     *run = (struct recommend_run){
-        .edge = {.service = message->stream->service,
+        .edge = {.service = message->service,
                  .arena = arena,
                  .request_id = "",
                  .deadline_us = most_us < message->stream->deadline_us
@@ -392,6 +393,7 @@ void recommend_batch_message(struct rpc_stream *rpc,
     enum status status = STATUS_TOO_LARGE;
     if (message != NULL) {
         message->stream = stream;
+        message->service = service_newest(stream->service);
         message->taken = taken;
         status = batch_make(message, request, &problem);
     } else {

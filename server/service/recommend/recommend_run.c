@@ -156,6 +156,7 @@ static void recommend_run_take(struct recommend_question *question, struct momen
                                     .log_time_ms = call->stamp.log_time_ms,
                                     .by_follower = question->late != NULL};
     run->asks_open--;
+    run->met_split |= reply.status == STATUS_EPOCH_CHANGED;
     if (!recommend_question_end(question, reply.status)) {
         recommend_run_leave(run);
         return;

@@ -48,13 +48,26 @@ static void recommend_go(struct recommend_run *run, enum status status,
     recommend_run_start(run);
 }
 
+/* False when the call has failed, or starts again because the shards are other ones now. */
+static bool recommend_responds(struct recommend_run *run)
+{
+    struct problem problem;
+    if (run->met_split && service_newest(run->edge.service) != run->edge.service) {
+        rpc_call_again(run->edge.rpc);
+        return false;
+    }
+    if (recommend_check(run, &problem) != STATUS_OK) {
+        edge_fail(&run->edge, &problem);
+        return false;
+    }
+    return true;
+}
+
 static void recommend_finish(struct recommend_run *run)
 {
     struct reply reply = {.arena = run->edge.arena};
     Souk__V1__RecommendResponse response = SOUK__V1__RECOMMEND_RESPONSE__INIT;
-    struct problem problem;
-    if (recommend_check(run, &problem) != STATUS_OK) {
-        edge_fail(&run->edge, &problem);
+    if (!recommend_responds(run)) {
         return;
     }
     recommend_reply_answer(run, &reply, &response);
@@ -81,9 +94,7 @@ static void recommend_rank_finish(struct recommend_run *run)
 {
     struct reply reply = {.arena = run->edge.arena};
     Souk__V1__RankItemsResponse response = SOUK__V1__RANK_ITEMS_RESPONSE__INIT;
-    struct problem problem;
-    if (recommend_check(run, &problem) != STATUS_OK) {
-        edge_fail(&run->edge, &problem);
+    if (!recommend_responds(run)) {
         return;
     }
     recommend_reply_rank(run, &reply, &response);

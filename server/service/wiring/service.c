@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "proto/rpc/rpc_message.h"
 #include "proto/rpc/rpc_server.h"
@@ -20,6 +21,21 @@
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 
+static void service_init_own(struct service *service)
+{
+    log_limit_init(&service->slow_log);
+    log_limit_init(&service->given_up_log);
+    log_limit_init(&service->retry_log);
+}
+
+static void service_close_own(struct service *service)
+{
+    erasures_free(service->erasures);
+    log_limit_close(&service->slow_log);
+    log_limit_close(&service->given_up_log);
+    log_limit_close(&service->retry_log);
+}
+
 struct service *service_new(const struct service_options *options)
 {
     struct service *service = memory_zalloc(sizeof *service);
@@ -33,9 +49,7 @@ struct service *service_new(const struct service_options *options)
         snprintf(service->cluster_id + 2 * i, 3, "%02x", options->cluster_id[i]);
     }
     service_make_secret(service);
-    log_limit_init(&service->slow_log);
-    log_limit_init(&service->given_up_log);
-    log_limit_init(&service->retry_log);
+    service_init_own(service);
     service->hedge_count = runtime_loop_count(service->runtime);
     service->hedges = memory_zalloc(service->hedge_count * sizeof *service->hedges);
     service->scan_gates =
@@ -52,26 +66,44 @@ struct service *service_new(const struct service_options *options)
     return service;
 }
 
+void service_use_map(struct service *service, struct rpc_server *server,
+                     const struct shard_map *map)
+{
+    struct service *last = service_newest(service);
+    struct service *newer = memory_zalloc(sizeof *newer);
+    size_t own = offsetof(struct service, options);
+    memcpy((char *)newer + own, (const char *)last + own, sizeof *newer - own);
+    service_init_own(newer);
+    newer->map = newer->options.map = map;
+    newer->erasures = erasures_start(newer->runtime, map, newer->answers);
+    atomic_store(&last->newer, newer);
+    rpc_server_replace_context(server, last, newer);
+    erasures_stop(last->erasures);
+}
+
 void service_stop(struct service *service)
 {
     if (service != NULL) {
-        erasures_stop(service->erasures);
+        erasures_stop(service_newest(service)->erasures);
     }
 }
 
 void service_free(struct service *service)
 {
     if (service != NULL) {
-        erasures_free(service->erasures);
+        for (struct service *newer = atomic_load(&service->newer), *next; newer != NULL;
+             newer = next) {
+            next = atomic_load(&newer->newer);
+            service_close_own(newer);
+            free(newer);
+        }
+        service_close_own(service);
         answer_memory_free(service->answers);
         for (unsigned i = 0; i < service->hedge_count; i++) {
             hedge_close(&service->hedges[i]);
         }
         free(service->hedges);
         free(service->scan_gates);
-        log_limit_close(&service->slow_log);
-        log_limit_close(&service->given_up_log);
-        log_limit_close(&service->retry_log);
     }
     free(service);
 }
@@ -99,6 +131,7 @@ void service_register(struct service *service, struct rpc_server *server)
     recommend_service_register(service, server);
     limit_service_register(service, server);
     upgrade_service_register(service, server);
+    shard_service_register(service, server);
     backup_service_register(service, server);
     import_service_register(service, server);
     cluster_service_register(service, server);

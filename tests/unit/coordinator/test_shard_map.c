@@ -50,11 +50,11 @@ TEST(shard_map, the_shares_of_a_table_add_up_to_all)
 TEST(shard_map, ranges_that_do_not_tile_are_refused)
 {
     const uint64_t half = (uint64_t)1 << 63;
-    const struct shard_range gap[] = {{1, 0, half, 1}, {2, half + 1, 0, 1}};
-    const struct shard_range overlap[] = {{1, 0, half, 1}, {2, half - 1, 0, 1}};
-    const struct shard_range no_end[] = {{1, 0, half, 1}, {2, half, UINT64_MAX, 1}};
-    const struct shard_range no_start[] = {{1, 1, 0, 1}};
-    const struct shard_range twice[] = {{1, 0, 0, 1}, {2, 0, 0, 1}};
+    const struct shard_range gap[] = {{1, 0, half, 1, 0}, {2, half + 1, 0, 1, 0}};
+    const struct shard_range overlap[] = {{1, 0, half, 1, 0}, {2, half - 1, 0, 1, 0}};
+    const struct shard_range no_end[] = {{1, 0, half, 1, 0}, {2, half, UINT64_MAX, 1, 0}};
+    const struct shard_range no_start[] = {{1, 1, 0, 1, 0}};
+    const struct shard_range twice[] = {{1, 0, 0, 1, 0}, {2, 0, 0, 1, 0}};
     struct shard_map map;
     struct problem problem;
     shard_map_init(&map, 1, 0);
@@ -72,7 +72,7 @@ TEST(shard_map, ranges_that_do_not_tile_are_refused)
 
 TEST(shard_map, customer_ranges_begin_at_virtual_buckets)
 {
-    const struct shard_range split[] = {{1, 0, 12345, 1}, {2, 12345, 0, 1}};
+    const struct shard_range split[] = {{1, 0, 12345, 1, 0}, {2, 12345, 0, 1, 0}};
     struct shard_map map;
     struct problem problem;
     shard_map_init(&map, 1, 0);
@@ -85,9 +85,9 @@ TEST(shard_map, customer_ranges_begin_at_virtual_buckets)
 TEST(shard_map, with_fewer_buckets_takes_fewer_ranges)
 {
     const uint64_t half = (uint64_t)1 << 63, quarter = (uint64_t)1 << 62;
-    const struct shard_range whole[] = {{1, 0, 0, 1}};
-    const struct shard_range halves[] = {{1, 0, half, 1}, {2, half, 0, 1}};
-    const struct shard_range odd[] = {{1, 0, quarter, 1}, {2, quarter, 0, 1}};
+    const struct shard_range whole[] = {{1, 0, 0, 1, 0}};
+    const struct shard_range halves[] = {{1, 0, half, 1, 0}, {2, half, 0, 1, 0}};
+    const struct shard_range odd[] = {{1, 0, quarter, 1, 0}, {2, quarter, 0, 1, 0}};
     struct shard_map map;
     struct problem problem;
     shard_map_init(&map, 1, 0);

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Replaces a retired shard by its children while the node runs, one shard at a time:
+ *
+ *     the parent's loop    closes the parent; its calls are retried meanwhile
+ *     a thread             converts the rows through the two writers, and loads the children
+ *     the parent's loop    adds the children, publishes the map, then ends the parent's calls
+ *
+ * The children stay on the parent's loop until the next start.
+ */
+#include <stdlib.h>
+
+#include "server/runtime/failure.h"
+#include "server/runtime/runtime_private.h"
+#include "server/runtime/system_clock.h"
+#include "server/runtime/thread.h"
+#include "shard/base/assert.h"
+#include "shard/base/log.h"
+#include "shard/base/memory.h"
+#include "shard/replica/replica_split.h"
+
+enum {
+    SPLIT_CLOSE_POLL_US = 2 * 1000,
+    SPLIT_WAIT_MS = 1000,
+};
+
+struct runtime_split {
+    struct runtime *runtime;
+    struct runtime_place *parent;
+    struct directory directory;
+    struct runtime_shard shards[2];
+    struct replica *replicas[2];
+    uint64_t started_us;
+    struct runtime_timer timer;
+    struct runtime_task task;
+    pthread_t thread;
+    sem_t written;
+    struct log_writer_job log_job;
+    struct apply_writer_job state_job;
+};
+
+/* --- On the split's thread ------------------------------------------------------------- */
+
+static void split_wait(struct runtime_split *split)
+{
+    while (!thread_wait(&split->written, SPLIT_WAIT_MS)) {
+    }
+}
+
+static void split_log_written(struct log_writer_job *job)
+{
+    sem_post(&CONTAINER_OF(job, struct runtime_split, log_job)->written);
+}
+
+static void split_state_written(struct apply_writer_job *job)
+{
+    sem_post(&CONTAINER_OF(job, struct runtime_split, state_job)->written);
+}
+
+static void split_write_log(struct runtime_split *split)
+{
+    if (!log_batch_empty(&split->log_job.batch)) {
+        split->log_job.written = split_log_written;
+        log_writer_post(&split->runtime->log_writer, &split->log_job);
+        split_wait(split);
+    }
+    log_batch_clear(&split->log_job.batch);
+}
+
+static void split_convert(struct runtime_split *split, struct replica_split *rows)
+{
+    struct runtime *runtime = split->runtime;
+    enum status status =
+        replica_split_prepare(runtime->options.store, &split->directory,
+                              runtime->options.node_id, split->parent->shard_id, rows);
+    if (status != STATUS_OK) {
+        runtime_fail("split", "the rows of a retired shard cannot be read", status);
+    }
+    log_batch_merge(&split->log_job.batch, &rows->log);
+    split_write_log(split);
+    split->state_job.batch = rows->state;
+    split->state_job.written = split_state_written;
+    apply_writer_post(&runtime->apply_writer, &split->state_job);
+    split_wait(split);
+    rows->state = split->state_job.batch;
+    if (rows->parent_replica_id != 0) {
+        log_batch_add_forget(&split->log_job.batch, rows->parent_replica_id);
+        split_write_log(split);
+    }
+}
+
+static void *split_run(void *context)
+{
+    struct runtime_split *split = context;
+    struct runtime *runtime = split->runtime;
+    const struct layout_shard *children =
+        layout_children(&split->directory.layout, split->parent->shard_id);
+    struct replica_split rows;
+    struct problem problem;
+    split_convert(split, &rows);
+    for (unsigned i = 0; i < 2; i++) {
+        split->shards[i] = (struct runtime_shard){
+            .shard_id = children[i].shard_id,
+            .kind = split->parent->kind,
+            .replica_id = rows.children[i].replica_id,
+            .range = {.start = children[i].start, .end = children[i].end},
+            .range_epoch = 1};
+        struct replica_options options =
+            runtime_replica_options(runtime, &split->shards[i]);
+        options.campaigns = rows.children[i].campaigns;
+        /* A child has no log to replay, so opening it writes nothing. */
+        if (options.replica_id != 0 &&
+            replica_open(&options, system_clock_now(), &problem, &split->replicas[i]) !=
+                STATUS_OK) {
+            runtime_fail("split", problem.message, problem.status);
+        }
+    }
+    replica_split_close(&rows);
+    loop_post_task(split->parent->loop, &split->task);
+    return NULL;
+}
+
+/* --- On the parent's loop -------------------------------------------------------------- */
+
+static void split_add_child(struct runtime_split *split, unsigned side, struct moment now)
+{
+    struct runtime *runtime = split->runtime;
+    struct loop *loop = split->parent->loop;
+    ASSERT(runtime->place_count < runtime->first_place_count + LAYOUT_CHILDREN_MAX);
+    struct runtime_place *place = &runtime->places[runtime->place_count];
+    runtime_place_init(place, &split->shards[side], loop);
+    atomic_fetch_add(&runtime->place_count, 1);
+    apply_writer_add_shard(&runtime->apply_writer, place->shard_id);
+    if (split->replicas[side] != NULL &&
+        loop_take_replica(loop, &split->replicas[side]) == STATUS_OK) {
+        place->trusted_until_us = now.monotonic_us + runtime_trust_us(place);
+    }
+    replica_close(split->replicas[side]); /* not taken: the node stops */
+    runtime_note_standing(place, now);
+    if (!atomic_load(&loop->stopping)) {
+        subscription_tend(place, now);
+    }
+}
+
+static void split_finish(struct runtime_task *task, struct moment now)
+{
+    struct runtime_split *split = CONTAINER_OF(task, struct runtime_split, task);
+    struct runtime *runtime = split->runtime;
+    struct runtime_place *parent = split->parent;
+    pthread_join(split->thread, NULL);
+    split_add_child(split, 0, now);
+    split_add_child(split, 1, now);
+    struct runtime_split_listener *listener = atomic_load(&runtime->split_listener);
+    listener->split(listener, split->shards);
+    atomic_store(&parent->retired, true);
+    runtime_forget_degrees(parent); /* the children's follow in this turn */
+    runtime_note_standing(parent, now);
+    parent->loop->subscription_news = true;
+    log_event(LOG_INFO, "shard split", LOG_U64("shard", parent->shard_id),
+              LOG_U64("lower", split->shards[0].shard_id),
+              LOG_U64("upper", split->shards[1].shard_id),
+              LOG_U64("took_ms", (now.monotonic_us - split->started_us) / 1000));
+    atomic_fetch_sub(&runtime->tasks_pending, 1);
+    runtime_split_free(runtime);
+    atomic_store(&runtime->splitting, false);
+}
+
+static void split_await_close(struct runtime_timer *timer, struct moment now)
+{
+    struct runtime_split *split = CONTAINER_OF(timer, struct runtime_split, timer);
+    struct loop *loop = split->parent->loop;
+    if (host_retiring(loop->host, split->parent->shard_id)) {
+        loop_timer_set(loop, timer, now.monotonic_us + SPLIT_CLOSE_POLL_US);
+        return;
+    }
+    atomic_fetch_add(&split->runtime->tasks_pending, 1); /* the runtime waits for it */
+    thread_start(&split->thread, "souk-split", split_run, split);
+}
+
+static void split_begin(struct runtime *runtime, struct runtime_place *parent,
+                        const struct directory *directory)
+{
+    struct runtime_split *split = memory_zalloc(sizeof *split);
+    runtime->split = split;
+    split->runtime = runtime;
+    split->parent = parent;
+    split->started_us = system_clock_monotonic_us();
+    split->timer.fire = split_await_close;
+    split->task.run = split_finish;
+    directory_init(&split->directory);
+    directory_copy(&split->directory, directory);
+    log_batch_init(&split->log_job.batch);
+    int failed = sem_init(&split->written, 0, 0);
+    ASSERT(failed == 0);
+    parent->closed = true;
+    subscription_stop(parent);
+    host_retire(parent->loop->host, parent->shard_id);
+    loop_timer_set(parent->loop, &split->timer, 0);
+}
+
+void runtime_split_free(struct runtime *runtime)
+{
+    struct runtime_split *split = runtime->split;
+    if (split != NULL) {
+        directory_close(&split->directory);
+        log_batch_close(&split->log_job.batch);
+        sem_destroy(&split->written);
+        free(split);
+        runtime->split = NULL;
+    }
+}
+
+void runtime_listen_to_splits(struct runtime *runtime,
+                              struct runtime_split_listener *listener)
+{
+    atomic_store(&runtime->split_listener, listener);
+}
+
+bool runtime_follow_layout(struct runtime *runtime, unsigned loop,
+                           const struct directory *directory)
+{
+    const struct layout *layout = &directory->layout;
+    ASSERT(runtime_on_loop(runtime, loop));
+    for (size_t i = 0; i < layout->shard_count; i++) {
+        struct runtime_place *place =
+            layout->shards[i].retired_by != 0
+                ? runtime_find(runtime, layout->shards[i].shard_id)
+                : NULL;
+        if (place == NULL || place->loop->index != loop || atomic_load(&place->retired)) {
+            continue;
+        }
+        if (atomic_load(&runtime->split_listener) != NULL &&
+            !atomic_exchange(&runtime->splitting, true)) {
+            split_begin(runtime, place, directory);
+        }
+        return true;
+    }
+    return false;
+}
