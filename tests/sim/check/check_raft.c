@@ -22,6 +22,7 @@ struct raft_entry {
     uint64_t index, term;
     uint64_t previous_term, hash; /* once applied */
     uint64_t digest;
+    uint64_t commit_term; /* of the leader that first committed it; 0: not seen */
     bool applied, digested;
 };
 
@@ -39,6 +40,7 @@ struct raft_shard {
     struct raft_version versions[VERSIONS_MAX]; /* ascending, a ring */
     uint64_t version_count;
     uint64_t committed; /* the highest index */
+    uint64_t counted;   /* the highest that a leader was seen to commit */
     struct raft_entry entries[CHECK_ENTRIES_MAX];
 };
 
@@ -346,6 +348,14 @@ static void raft_counted(struct check_raft *raft, struct raft_shard *shard,
                    members.count, members.version);
     }
     replica->led_by = members;
+    for (uint64_t i = seen->index;
+         i > shard->counted && seen->index - i < CHECK_STORED_MAX; i--) {
+        struct raft_entry *earlier = raft_entry_at(raft, shard, i);
+        if (earlier != NULL) {
+            earlier->commit_term = seen->term;
+        }
+    }
+    shard->counted = seen->index > shard->counted ? seen->index : shard->counted;
     struct raft_entry *entry = raft_entry_at(raft, shard, seen->index);
     if (entry != NULL) {
         raft_term_committed(raft, shard, entry, seen->term, seen->replica);
@@ -504,7 +514,9 @@ static void raft_leads(struct check_raft *raft, struct raft_shard *shard,
     for (uint64_t i = shard->committed; i >= low; i--) {
         const struct raft_entry *entry = &shard->entries[i % CHECK_ENTRIES_MAX];
         const struct raft_stored *stored = &replica->stored[i % CHECK_STORED_MAX];
-        if (entry->index != i || entry->term == 0 || entry->term >= seen->term) {
+        /* A slow candidate may win its term after a later leader has committed older entries. */
+        if (entry->index != i || entry->term == 0 || entry->term >= seen->term ||
+            entry->commit_term > seen->term) {
             continue;
         }
         if (i > seen->last_index || (stored->index == i && stored->term != entry->term)) {
