@@ -195,6 +195,27 @@ class Tour:
                  "   The second run changed nothing: rows are deduplicated by sequence number.\n"
                  "   The watch reported the first movement live.")
 
+    def step_forecast(self):
+        """A forecast says what to reorder, and is not fooled by sold-out days"""
+        place = self.free_levels(1)[0]["location_id"]
+        sku = f"UMBRELLA-{os.getpid()}-{int(time.time())}"
+        now = time.time()
+
+        def ago(days):
+            return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(now - days * 86400))
+        file = self.work / "history.csv"
+        file.write_text(f"sku_id,location_id,delta,reason,time\n{sku},{place},84,receipt,{ago(29)}\n"
+                        + "".join(f"{sku},{place},-4,sale,{ago(days)}\n" for days in range(29, 8, -1)))
+        self.souk.ask("sku", "put", sku, "--name", "Umbrella")
+        self.souk.ask("stock", "stream", file, "--source", sku)
+        self.show("stock forecast", sku, "--lead-days 14")
+        found = self.souk.ask("stock", "forecast", sku, "--lead-days", 14)["forecasts"][0]
+        check(found["daily_demand"] == 4 and found["reorder_quantity"] > 14 * 4,
+              f"the forecast is {found}")
+        self.say(f"   Umbrellas sold 4 a day, then were sold out for {found['sold_out_days']} days. "
+                 f"Demand is still 4 a day:\n   order {found['reorder_quantity']} to last a 14-day "
+                 "lead time with 95% probability.")
+
     def step_cart(self):
         """A cart is reserved atomically across shards"""
         levels = self.free_levels(4)
@@ -446,7 +467,7 @@ class Tour:
     STEPS = (
         ("start", step_start), ("import", step_import), ("last unit", step_last_unit),
         ("hold expires", step_expiry), ("cart", step_cart), ("stream", step_stream),
-        ("recommendation", step_recommendation),
+        ("forecast", step_forecast), ("recommendation", step_recommendation),
         ("clicks", step_clicks), ("why this", step_why), ("sold out", step_sold_out),
         ("purchase", step_purchase), ("erased", step_erase), ("trending", step_place),
         ("kill -9", step_kill),

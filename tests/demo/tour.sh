@@ -31,7 +31,7 @@ code=0
 "$top/deploy/demo" --bin "$build/bin" --once --dir "$work/node" > "$work/out" 2> "$work/err" ||
     code=$?
 [ "$code" = 0 ] || { cat "$work/out" "$work/err" && fail "the tour ended with $code"; }
-grep -q 'All 20 steps passed' "$work/out" || fail "the tour did not say that all went well"
+grep -q 'All 21 steps passed' "$work/out" || fail "the tour did not say that all went well"
 ! grep -q 'SOUK_ADDRESS' "$work/out" || fail "the tour tells the address of a node that is gone"
 [ -z "$(left_over "$work/node")" ] || fail "soukd still runs"
 

@@ -2,6 +2,7 @@
 """The cases of any_node.sh."""
 import os
 import signal
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from nodes import METHODS, SKUS, called, given, lead_all, lines, once, purchases, refusal, run
@@ -42,6 +43,8 @@ def stock_is_kept(node):
         assert len(node.ListStockLevels(read=read).levels) == len(SKUS) + 1
         assert node.CheckAvailability(lines=lines(SKUS), read=read).all_available
         assert len(node.ListMovements(sku_id="S0", read=read).movements) == 4
+        forecasts = node.ForecastStock(sku_id="S0", read=read).forecasts
+        assert [(each.location_id, each.available) for each in forecasts] == [("a", 1000), ("b", 1)]
     node.StartCount(count_id="c", location_id="a")
     node.SubmitCount(count_id="c", lines=[{"sku_id": sku, "counted": 900} for sku in SKUS])
     assert node.GetCount(count_id="c").lines == node.CloseCount(count_id="c").changed == len(SKUS)
@@ -184,6 +187,37 @@ def streams_and_watches_outlive_their_leaders(node, leader_pid):
     assert node.GetStockLevel(sku_id="S3", location_id="b").level.on_hand == 5
 
 
+def demand_is_forecast(node):
+    def change(delta, reason, days_ago, place="a"):
+        return dict(once(), adjustment=dict(
+            sku_id="F", location_id=place, quantity=delta, reason=f"STOCK_REASON_{reason}",
+            occurred_time={"seconds": now - days_ago * 86400}))
+
+    now = int(time.time())
+    node.UpsertSku(sku={"sku_id": "F"})
+    assert not node.ForecastStock(sku_id="F").forecasts
+    node.BatchAdjustStock(requests=[change(1505, "RECEIPT", 5), change(-5, "LOSS", 5)])
+    for days_ago in 5, 4, 3:  # more than one page of the ledger
+        node.BatchAdjustStock(requests=[change(-1, "SALE", days_ago) for _ in range(500)])
+    node.BatchAdjustStock(requests=[change(1000, "RECEIPT", 0), change(9, "RECEIPT", 0, "b")])
+    a, b = node.ForecastStock(sku_id="F").forecasts
+    assert (a.daily_demand, a.observed_days, a.days_of_cover) == (500, 2, 2), a
+    assert a.sold_out_days >= 3 and a.reorder_quantity == 3598 - 1000, a  # 3500 + 1.645 * 59.2
+    assert b.observed_days == 0 and not b.HasField("days_of_cover"), b
+    assert node.ForecastStock(sku_id="F", location_id="a").forecasts[0].daily_demand == 500
+    for bad in (dict(service_level=1), dict(service_level=float("nan")), dict(history_days=731),
+                dict(lead_time_days=-1), dict(review_days=366), dict(page_token="x"),
+                dict(location_id="nowhere"), dict(sku_id="unknown")):
+        assert refusal(node.ForecastStock, **{"sku_id": "F", **bad}) == (
+            "NOT_FOUND" if bad.keys() & {"sku_id", "location_id"} else "INVALID_ARGUMENT"), bad
+    for place in (f"f{number}" for number in range(100)):
+        node.UpsertLocation(location={"location_id": place})
+        node.SetStock(sku_id="F", location_id=place, on_hand=1)
+    first = node.ForecastStock(sku_id="F")
+    rest = node.ForecastStock(sku_id="F", page_token=first.next_page_token)
+    assert (len(first.forecasts), len(rest.forecasts), rest.next_page_token) == (100, 2, "")
+
+
 def no_method_was_left_out():
     assert called == set(METHODS), set(METHODS) - called
 
@@ -197,6 +231,7 @@ def main():
     run(customers_come_and_go, third)
     run(the_cluster_is_looked_after, third)
     run(a_token_shows_its_write_on_another_node, first, third)
+    run(demand_is_forecast, third)
     run(streams_and_watches_outlive_their_leaders, third, first.pid)
     run(no_method_was_left_out)
 

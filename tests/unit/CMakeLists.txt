@@ -3,6 +3,7 @@
 add_subdirectory(base)
 add_subdirectory(recommend)
 add_subdirectory(backup)
+add_subdirectory(forecast)
 add_subdirectory(raft)
 add_subdirectory(placement)
 add_subdirectory(rpc)

@@ -308,6 +308,17 @@ static const struct command table_commands[] = {
       {"lot", "LOT", "of this lot"}, {"serial", "SERIAL", "of the unit with this serial number"},
       {"deleted", NULL, "include deleted SKUs with this id; oldest first"}, OPTION_LIMIT},
      cli_stock_movements},
+    {"stock forecast", "[SKU]", 0, 1, "forecast demand and suggest what to reorder",
+     "Learns daily demand from the sales and committed holds in the ledger, up to yesterday (UTC).\n"
+     "COVER is the days that the available units will last. REORDER brings available plus incoming\n"
+     "units up to TARGET. Without SKU, forecasts every SKU, with one request each.\n",
+     "  souk stock forecast MUG-RED --lead-days 14\n"
+     "  souk stock forecast --location berlin --review-days 7 --reorder\n",
+     {{"location", "LOCATION", "only this location"}, {"lead-days", "N", "days from order to receipt (default 7)"},
+      {"review-days", "N", "days until you can order again (default 0)"},
+      {"service-level", "P", "probability of not running out (default 0.95)"},
+      {"history-days", "N", "days to learn from (default 180)"}, {"reorder", NULL, "only levels that need an order"}},
+     cli_stock_forecast},
     {"stock count", "", 0, 0, "run a cycle count while the location keeps selling",
      "Starting a count records on_hand as the baseline. Closing it posts the differences from that\n"
      "baseline, so sales and receipts during the count are preserved. A location can have one open\n"

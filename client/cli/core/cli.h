@@ -182,6 +182,7 @@ enum command_exit cli_stock_get(struct cli *cli);
 enum command_exit cli_stock_list(struct cli *cli);
 enum command_exit cli_stock_allot(struct cli *cli);
 enum command_exit cli_stock_move(struct cli *cli);
+enum command_exit cli_stock_forecast(struct cli *cli);
 enum command_exit cli_stock_movements(struct cli *cli);
 enum command_exit cli_stock_set(struct cli *cli);
 enum command_exit cli_stock_stream(struct cli *cli);

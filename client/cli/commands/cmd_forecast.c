@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* souk stock forecast */
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/progress.h"
+#include "shard/base/memory.h"
+
+static const char *forecast_text(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text != NULL ? text : "";
+}
+
+static bool forecast_days(struct cli *cli, const char *option, int64_t least,
+                          int64_t most, json_t *request, const char *field)
+{
+    int64_t days = 0;
+    if (!cli_option_number(cli, option, least, most, &days)) {
+        return false;
+    }
+    output_number(request, field, days);
+    return true;
+}
+
+static bool forecast_options(struct cli *cli, json_t *request)
+{
+    const char *level = cli_option(cli, "service-level");
+    if (level != NULL) {
+        char *end;
+        double value = strtod(level, &end);
+        if (*end != '\0' || !(value >= 0.5 && value <= 0.999)) {
+            cli_usage(cli, "--service-level must be a number from 0.5 to 0.999");
+            return false;
+        }
+        json_object_set_new(request, "service_level", json_real(value));
+    }
+    return forecast_days(cli, "lead-days", 1, 365, request, "lead_time_days") &&
+           forecast_days(cli, "review-days", 0, 365, request, "review_days") &&
+           forecast_days(cli, "history-days", 1, 730, request, "history_days");
+}
+
+/* Moves `request` on to the next page, and takes the reference to `response`. Returns
+ * whether there is a next page. */
+static bool forecast_turn_page(json_t *request, json_t *response)
+{
+    json_object_set_new(request, "page_token",
+                        json_string(forecast_text(response, "next_page_token")));
+    json_decref(response);
+    return forecast_text(request, "page_token")[0] != '\0';
+}
+
+static enum command_exit forecast_sku(struct cli *cli, json_t *request, json_t *rows)
+{
+    json_t *response;
+    do {
+        enum command_exit result = cli_rpc(cli, "ForecastService/ForecastStock",
+                                           json_incref(request), &response);
+        if (result != COMMAND_OK) {
+            return result;
+        }
+        const json_t *forecasts = json_object_get(response, "forecasts");
+        for (size_t i = 0; i < json_array_size(forecasts); i++) {
+            json_t *row = json_array_get(forecasts, i);
+            const char *method = strrchr(forecast_text(row, "method"), '_');
+            if (method != NULL) {
+                json_object_set_new(row, "method", json_string(method + 1));
+            }
+            if (!cli_switch(cli, "reorder") ||
+                json_integer_value(json_object_get(row, "reorder_quantity")) > 0) {
+                json_array_append(rows, row);
+            }
+        }
+    } while (forecast_turn_page(request, response));
+    return COMMAND_OK;
+}
+
+/* Every SKU that has a level, at the request's location if it names one. */
+static enum command_exit forecast_all(struct cli *cli, json_t *request, json_t *rows)
+{
+    const char *location = forecast_text(request, "location_id");
+    json_t *list = json_pack("{s:i}", "page_size", CLI_PAGE_ROWS);
+    json_t *response = NULL;
+    enum command_exit result;
+    struct progress progress;
+    uint64_t done = 0;
+    progress_init(&progress, stderr, isatty(STDERR_FILENO));
+    progress_begin(&progress, "forecasting", 0, progress_now_us());
+    do {
+        result =
+            cli_rpc(cli, "StockService/ListStockLevels", json_incref(list), &response);
+        if (result != COMMAND_OK) {
+            break;
+        }
+        const json_t *levels = json_object_get(response, "levels");
+        for (size_t i = 0; i < json_array_size(levels) && result == COMMAND_OK; i++) {
+            const json_t *level = json_array_get(levels, i);
+            const char *sku = forecast_text(level, "sku_id");
+            /* The levels of one SKU are adjacent. */
+            if (strcmp(sku, forecast_text(request, "sku_id")) != 0 &&
+                (location[0] == '\0' ||
+                 strcmp(location, forecast_text(level, "location_id")) == 0)) {
+                json_object_set_new(request, "sku_id", json_string(sku));
+                result = forecast_sku(cli, request, rows);
+                progress_update(&progress, ++done, progress_now_us());
+            }
+        }
+    } while (forecast_turn_page(list, response) && result == COMMAND_OK);
+    if (progress.shown) {
+        progress_end(&progress, done, progress_now_us());
+    }
+    json_decref(list);
+    return result;
+}
+
+static int forecast_compare(const void *left, const void *right)
+{
+    const json_t *a = *(json_t *const *)left;
+    const json_t *b = *(json_t *const *)right;
+    int order = strcmp(forecast_text(a, "sku_id"), forecast_text(b, "sku_id"));
+    return order != 0
+               ? order
+               : strcmp(forecast_text(a, "location_id"), forecast_text(b, "location_id"));
+}
+
+static json_t *forecast_sorted(const json_t *rows)
+{
+    size_t count = json_array_size(rows);
+    json_t **order = memory_alloc((count + 1) * sizeof(json_t *));
+    json_t *sorted = json_array();
+    for (size_t i = 0; i < count; i++) {
+        order[i] = json_array_get(rows, i);
+    }
+    qsort(order, count, sizeof(json_t *), forecast_compare);
+    for (size_t i = 0; i < count; i++) {
+        json_array_append(sorted, order[i]);
+    }
+    free(order);
+    return sorted;
+}
+
+enum command_exit cli_stock_forecast(struct cli *cli)
+{
+    static const struct output_column columns[] = {
+        {"SKU", "sku_id", false},
+        {"LOCATION", "location_id", false},
+        {"METHOD", "method", false},
+        {"DAYS", "observed_days", true},
+        {"SOLD OUT", "sold_out_days", true},
+        {"PER DAY", "daily_demand", true},
+        {"AVAILABLE", "available", true},
+        {"INCOMING", "incoming", true},
+        {"COVER", "days_of_cover", true},
+        {"TARGET", "target_stock", true},
+        {"REORDER", "reorder_quantity", true},
+        {NULL, NULL, false},
+    };
+    const char *sku = cli_argument(cli, 0);
+    const char *location = cli_option(cli, "location");
+    json_t *request = json_pack("{s:s*,s:s*}", "sku_id", sku, "location_id", location);
+    if (request == NULL) {
+        return cli_usage(cli, "SKU and LOCATION must be valid UTF-8");
+    }
+    json_t *rows = json_array();
+    enum command_exit result = COMMAND_USAGE;
+    if (forecast_options(cli, request)) {
+        result = COMMAND_OK;
+        if (sku == NULL && location != NULL) {
+            /* A misspelt location must not read as "nothing to order". */
+            json_t *found = NULL;
+            result = cli_rpc(cli, "LocationService/GetLocation",
+                             json_pack("{s:s}", "location_id", location), &found);
+            json_decref(found);
+        }
+    }
+    if (result == COMMAND_OK) {
+        result = (sku != NULL ? forecast_sku : forecast_all)(cli, request, rows);
+    }
+    if (result == COMMAND_OK) {
+        output_rows(&cli->output, "forecasts", columns, forecast_sorted(rows), NULL);
+    }
+    json_decref(rows);
+    json_decref(request);
+    return result;
+}
