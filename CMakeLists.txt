@@ -120,13 +120,16 @@ set_target_properties(souk_shared PROPERTIES OUTPUT_NAME souk VERSION ${PROJECT_
 # Relative, so that the file stays true under another --prefix.
 file(RELATIVE_PATH SOUK_PC_TO_PREFIX /p/${CMAKE_INSTALL_LIBDIR}/pkgconfig /p)
 configure_file(deploy/souk.pc.in ${CMAKE_BINARY_DIR}/souk.pc @ONLY)
-install(TARGETS souk_shared LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR})
-install(TARGETS soukd RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
-install(DIRECTORY client/include/souk DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
-install(FILES ${CMAKE_BINARY_DIR}/souk.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+install(TARGETS souk_shared LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}
+        COMPONENT library NAMELINK_COMPONENT development)
+install(TARGETS soukd RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT server)
+install(DIRECTORY client/include/souk DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT development)
+install(FILES ${CMAKE_BINARY_DIR}/souk.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig
+        COMPONENT development)
 if(SOUK_BENCH)
-  install(TARGETS souk-load RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+  install(TARGETS souk-load RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT cli)
 endif()
+include(deploy/packaging/packages.cmake)
 
 # --- What test scripts run --------------------------------------------------------------
 # `programs` is `all` without the unit tests and the C++ peer of the RPC benchmark.

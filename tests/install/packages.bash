@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# The cases of packages.sh, run as root inside its overlay. The packages are in /tmp.
+set -eu
+trap 'echo "FAIL: line $LINENO: $BASH_COMMAND"' ERR
+cd /tmp
+as_service=(setpriv --reuid souk --regid souk --clear-groups --no-new-privs)
+unit=/usr/lib/systemd/system/souk.service
+
+dpkg --install ./*.deb
+[[ $(dpkg-query -W -f '${Depends}' souk-server) == *librocksdb* ]]
+[[ $(dpkg-query -W -f '${Depends}' souk-cli) != *librocksdb* ]]
+[[ $(getent passwd souk) == */var/lib/souk:/usr/sbin/nologin ]]
+[ "$(stat -c '%U %a' /var/lib/souk)" = "souk 700" ]
+echo "ok - the packages install and create the service user"
+
+systemd-analyze verify "$unit" > verify.txt 2>&1
+if grep souk.service verify.txt; then false; fi
+systemd-analyze security --offline=true --threshold=15 "$unit" > security.txt
+echo "ok - $(tail -n 1 security.txt)"
+
+read -r -a start <<< "$(sed -n 's/^ExecStart=//p' "$unit")"
+"${as_service[@]}" "${start[@]}" &
+node=$!
+curl -fsS --retry 30 --retry-delay 1 --retry-all-errors 127.0.0.1:7402/health/ready 2> /dev/null
+souk location put berlin > /dev/null
+kill "$node"
+wait "$node"
+echo "ok - the unit's command serves as the service user, and stops cleanly"
+
+sed 's/^#\([a-z]\)/\1/' /etc/souk/soukd.yaml > cluster.yaml
+soukd --config cluster.yaml --print-config | grep -q 'shop3.example:7401'
+echo "ok - the settings that are commented out exist"
+
+printf '#include <souk/souk.h>\nint main(void) { return !souk_version()[0]; }\n' > use.c
+read -r -a flags <<< "$(pkg-config --cflags --libs souk)"
+cc use.c -o use "${flags[@]}"
+./use
+echo "ok - a program builds and runs with the library packages"
+
+setpriv --reuid nobody --regid nogroup --clear-groups souk demo --once > demo.txt ||
+    { tail -n 20 demo.txt && false; }
+echo "ok - souk demo --once: $(grep 'steps passed' demo.txt)"
+
+echo 'log_level: warn' >> /etc/souk/soukd.yaml
+dpkg --install souk-server_*.deb > /dev/null
+grep -q 'log_level: warn' /etc/souk/soukd.yaml
+dpkg --purge souk-server souk-cli libsouk-dev libsouk0 > /dev/null
+[ ! -e /usr/bin/soukd ]
+[ ! -e /etc/souk/soukd.yaml ]
+[ -s /var/lib/souk/identity ]
+echo "ok - an upgrade keeps the configuration, and a purge keeps the data"
