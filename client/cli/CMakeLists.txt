@@ -11,7 +11,7 @@ souk_sources(sources)
 souk_library(souk_cli
   SOURCES ${sources}
   PUBLIC souk_client souk_base PkgConfig::JANSSON
-  PRIVATE souk_backup PkgConfig::YAML PkgConfig::SMARTCOLS PkgConfig::LIBARCHIVE PkgConfig::LIBCRYPTO ${CSV_LIBRARY})
+  PRIVATE souk_admin souk_backup PkgConfig::YAML PkgConfig::SMARTCOLS PkgConfig::LIBARCHIVE PkgConfig::LIBCRYPTO ${CSV_LIBRARY})
 souk_program(souk SOURCES main.c LINKS souk_cli)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME cli)
 install(TARGETS souk RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

@@ -9,9 +9,16 @@
 #include <string.h>
 #include <strings.h>
 
+#include "server/admin/console.h"
 #include "shard/base/buffer.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
+
+/* No inline code, no other origin, and no way for a script to turn text into markup. */
+#define ADMIN_CONTENT_POLICY                                                             \
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "          \
+    "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "  \
+    "require-trusted-types-for 'script'; trusted-types 'none'"
 
 enum {
     ADMIN_REASON_BYTES = 256,
@@ -40,6 +47,9 @@ static enum MHD_Result admin_answer(struct MHD_Connection *connection, unsigned 
     MHD_add_response_header(response, "Content-Type", type);
     MHD_add_response_header(response, "Cache-Control", "no-store");
     MHD_add_response_header(response, "X-Content-Type-Options", "nosniff");
+    MHD_add_response_header(response, "Content-Security-Policy", ADMIN_CONTENT_POLICY);
+    MHD_add_response_header(response, "Cross-Origin-Resource-Policy", "same-origin");
+    MHD_add_response_header(response, "Referrer-Policy", "no-referrer");
     if (code == MHD_HTTP_METHOD_NOT_ALLOWED) {
         MHD_add_response_header(response, "Allow", "GET, HEAD");
     }
@@ -114,11 +124,76 @@ static bool admin_host_own(const struct admin *admin, const char *host)
            admin_host_listed(admin->hosts, host, size);
 }
 
+/* Not all of 127.0.0.0/8: a service mesh delivers remote traffic from addresses in there. */
+static bool admin_peer_is_loopback(struct MHD_Connection *connection)
+{
+    static const uint8_t mapped[16] = {[10] = 0xff, 0xff, 127, 0, 0, 1};
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+    union admin_address peer;
+    if (info == NULL || info->client_addr == NULL) {
+        return false;
+    }
+    if (info->client_addr->sa_family == AF_INET) {
+        memcpy(&peer.v4, info->client_addr, sizeof peer.v4);
+        return peer.v4.sin_addr.s_addr == htonl(INADDR_LOOPBACK);
+    }
+    memcpy(&peer.v6, info->client_addr, sizeof peer.v6);
+    return IN6_IS_ADDR_LOOPBACK(&peer.v6.sin6_addr) ||
+           memcmp(&peer.v6.sin6_addr, mapped, sizeof mapped) == 0;
+}
+
+static bool admin_is_local(struct MHD_Connection *connection)
+{
+    static const char *const proxied[] = {"Forwarded", "X-Forwarded-For", "X-Real-IP",
+                                          "Via"};
+    const char *site =
+        MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Sec-Fetch-Site");
+    for (size_t i = 0; i < sizeof proxied / sizeof proxied[0]; i++) {
+        if (MHD_lookup_connection_value(connection, MHD_HEADER_KIND, proxied[i]) !=
+            NULL) {
+            return false;
+        }
+    }
+    return (site == NULL || strcmp(site, "same-origin") == 0 ||
+            strcmp(site, "none") == 0) &&
+           admin_peer_is_loopback(connection);
+}
+
+static struct slice admin_argument(struct MHD_Connection *connection, const char *name)
+{
+    const char *value = NULL;
+    size_t size = 0;
+    MHD_lookup_connection_value_n(connection, MHD_GET_ARGUMENT_KIND, name, strlen(name),
+                                  &value, &size);
+    return slice_of(value, size);
+}
+
+static enum MHD_Result admin_answer_console(struct console *console,
+                                            struct MHD_Connection *connection,
+                                            const char *path)
+{
+    const struct console_request request = {.path = path,
+                                            .json = admin_argument(connection, "request"),
+                                            .token = admin_argument(connection, "token"),
+                                            .local = admin_is_local(connection)};
+    struct console_response response;
+    buffer_init(&response.body);
+    if (console != NULL && console_serve(console, &request, &response)) {
+        return admin_answer(connection, response.code, response.type, &response.body);
+    }
+    return admin_answer_text(connection, MHD_HTTP_NOT_FOUND,
+                             "try /metrics, /health/live or /health/ready\n");
+}
+
 static enum MHD_Result admin_answer_path(const struct admin *admin,
                                          struct MHD_Connection *connection,
                                          const char *path)
 {
     const struct admin_options *options = &admin->options;
+    if (options->console_only) {
+        return admin_answer_console(options->console, connection, path);
+    }
     if (strcmp(path, "/metrics") == 0) {
         struct buffer body;
         buffer_init(&body);
@@ -143,8 +218,7 @@ static enum MHD_Result admin_answer_path(const struct admin *admin,
             connection, reason != NULL ? MHD_HTTP_SERVICE_UNAVAILABLE : MHD_HTTP_OK,
             line);
     }
-    return admin_answer_text(connection, MHD_HTTP_NOT_FOUND,
-                             "try /metrics, /health/live or /health/ready\n");
+    return admin_answer_console(options->console, connection, path);
 }
 
 static enum MHD_Result admin_handle(void *user, struct MHD_Connection *connection,
@@ -200,8 +274,9 @@ enum status admin_start(const struct admin_options *options, struct problem *pro
     admin->options = *options;
     errno = 0;
     admin->daemon = MHD_start_daemon(
-        MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL | family, options->port, NULL,
-        NULL, admin_handle, admin, MHD_OPTION_SOCK_ADDR, &address,
+        MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL |
+            MHD_USE_ITC | family,
+        options->port, NULL, NULL, admin_handle, admin, MHD_OPTION_SOCK_ADDR, &address,
         MHD_OPTION_CONNECTION_LIMIT, (unsigned)ADMIN_CONNECTIONS_MAX,
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)ADMIN_CONNECTION_BYTES_MAX,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)ADMIN_IDLE_S, MHD_OPTION_END);

@@ -8,9 +8,11 @@
  *     GET /health/live    200 while the node's loops turn
  *     GET /health/ready   200 while the node can serve, else 503 with the reason; GET /health
  *                         is the same
+ *     GET /, /api/...     the console, if there is one (console.h)
  *
  * 403 for a foreign Host, 405 for any method but GET and HEAD, 404 for any other path.
- * Runs on one thread of its own; the functions here belong to the program's thread.
+ * Each connection has a thread, so that a slow console request delays no probe;
+ * the functions here belong to the program's thread.
  */
 #ifndef SOUK_SERVER_ADMIN_ADMIN_H
 #define SOUK_SERVER_ADMIN_ADMIN_H
@@ -22,6 +24,7 @@
 #include "shard/base/status.h"
 
 struct admin;
+struct console;
 
 enum {
     ADMIN_CONNECTIONS_MAX = 32,
@@ -29,14 +32,16 @@ enum {
     ADMIN_IDLE_S = 10,                      /* then a connection is closed */
 };
 
-/* Asked on the admin thread. */
+/* The callbacks run on the connections' threads, several at a time. */
 struct admin_options {
     const char *address; /* IPv4, or IPv6 in brackets; NULL: 127.0.0.1 */
     /* Comma-separated names accepted as Host, besides localhost and IP addresses. Copied; may
      * be NULL. */
     const char *hosts;
-    uint16_t port;     /* 0: the system chooses, see admin_port */
-    bool legacy_names; /* as for metric_render */
+    uint16_t port;           /* 0: the system chooses, see admin_port */
+    bool legacy_names;       /* as for metric_render */
+    struct console *console; /* outlives the port; may be NULL */
+    bool console_only;       /* no metrics and no probes */
     bool (*live)(void *user);
     const char *(*unready)(void *user); /* the reason; NULL: the node is ready */
     void (*add_metrics)(void *user, struct buffer *out); /* or NULL */

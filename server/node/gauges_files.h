@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Metrics that are read from the file system at each scrape: disk space and the expiry of
- * certificates. These calls can block, so they run on the admin thread, never on a shard loop.
+ * certificates. These calls can block, so they run on an admin thread, never on a shard loop.
  */
 #ifndef SOUK_SERVER_NODE_GAUGES_FILES_H
 #define SOUK_SERVER_NODE_GAUGES_FILES_H

@@ -12,6 +12,7 @@
 #include "proto/rpc/rpc_metrics.h"
 #include "proto/rpc/rpc_server.h"
 #include "server/admin/admin.h"
+#include "server/admin/console.h"
 #include "server/coordinator/shard_layout.h"
 #include "server/node/client_tls.h"
 #include "server/node/cluster.h"
@@ -24,6 +25,7 @@
 #include "server/node/health.h"
 #include "server/node/liveness.h"
 #include "server/node/memory_budget.h"
+#include "server/node/node_console.h"
 #include "server/node/ports.h"
 #include "server/node/splitter.h"
 #include "server/runtime/runtime.h"
@@ -62,6 +64,7 @@ struct node {
     struct service *service;
     struct rpc_server *server;
     struct admin *admin;
+    struct console *console; /* NULL: off */
     struct health *health;
     _Atomic bool serving;
 };
@@ -407,10 +410,12 @@ static enum status node_start_admin(struct node *node, struct problem *problem)
 {
     const struct settings *settings = &node->settings;
     char hosts[sizeof settings->admin_hosts + sizeof settings->peer_advertise];
+    node->console = strcmp(settings->console, "on") == 0 ? console_new(NULL) : NULL;
     const struct admin_options admin = {.address = settings->admin_listen,
                                         .hosts = hosts,
                                         .port = (uint16_t)settings->admin_port,
                                         .legacy_names = node_legacy_names(node),
+                                        .console = node->console,
                                         .live = node_is_live,
                                         .unready = node_why_unready,
                                         .add_metrics = node_add_metrics,
@@ -430,6 +435,7 @@ static enum status node_start_doors(struct node *node, struct problem *problem)
     runtime_listen_to_splits(node->runtime, &node->splits);
     node->splitter =
         splitter_start(node->runtime, &node->map, folder_identity(node->folder)->node_id);
+    node_console_connect(node->console, &node->settings, rpc_server_port(node->server));
     cluster_guard(node->cluster, node->server);
     health_start(node->health, &(struct health_options){
                                    .runtime = node->runtime,
@@ -566,6 +572,9 @@ void node_stop(struct node *node)
     if (node == NULL) {
         return;
     }
+    if (node->console != NULL) {
+        console_disconnect(node->console, "This node is stopping.");
+    }
     health_stop(node->health);
     atomic_store(&node->serving, false);
     if (node->server != NULL) {
@@ -585,6 +594,7 @@ void node_stop(struct node *node)
         runtime_stop(node->runtime);
     }
     admin_stop(node->admin);
+    console_free(node->console);
     health_free(node->health);
     liveness_free(node->liveness);
     gauges_free(node->gauges);

@@ -129,6 +129,12 @@ static const struct command table_commands[] = {
      "buckets. A node that does not respond within a second is marked.\n",
      "  souk top\n  souk top --once\n  souk top -o json | jq '.methods[] | {method, p99_ms}'\n",
      {{"once", NULL, "print one sample with all methods, then exit"}, {"interval", "DURATION", "time between samples (1s)"}}, cli_top},
+    {"console", "", 0, 0, "serve the web console on this machine",
+     "Serves the read-only console on 127.0.0.1 until Ctrl-C, and prints its address. The console\n"
+     "calls the cluster with this command's --address and TLS options, so it works from another\n"
+     "machine and shows only what that certificate may read.\n",
+     "  souk console\n  souk console --address shop1.example:7400 --port 8080\n",
+     {{"port", "N", "local port; 0 picks a free one (0)"}}, cli_console},
 
     {"node", "NODE", 1, 1, "show the metrics of one node",
      "Queries the node directly, at the address shown by souk cluster status. A histogram is shown as\n"

@@ -117,6 +117,7 @@ enum command_exit cli_cluster_remove_node(struct cli *cli);
 enum command_exit cli_limit_list(struct cli *cli);
 enum command_exit cli_limit_set(struct cli *cli);
 enum command_exit cli_completion(struct cli *cli);
+enum command_exit cli_console(struct cli *cli);
 enum command_exit cli_customer_consent(struct cli *cli);
 enum command_exit cli_customer_erase(struct cli *cli);
 enum command_exit cli_customer_export(struct cli *cli);

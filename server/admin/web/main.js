@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+// Polls the live panels, and keeps the forms in the address so that a view can be shared.
+import { call } from "./api.js";
+import { refreshCluster } from "./cluster.js";
+import { showRecommendations } from "./recommend.js";
+import { showStock } from "./stock.js";
+import { refreshTraffic } from "./traffic.js";
+import { html } from "./view.js";
+
+const POLL_MS = 2000;
+const SUGGESTIONS = 100;
+const [stockForm, recommendForm] = document.forms;
+const valuesOf = (form) => Object.fromEntries(new FormData(form));
+
+// A customer id stays out of the address, and so out of the browser's history.
+function address(changes) {
+  const { customer, ...values } = { ...valuesOf(stockForm), ...valuesOf(recommendForm), ...changes };
+  return `#${new URLSearchParams(Object.entries(values).filter(([, value]) => value))}`;
+}
+
+const stock = () => showStock(valuesOf(stockForm).sku);
+const recommend = () => showRecommendations(valuesOf(recommendForm), (sku) => address({ sku }));
+
+function follow(defaults) {
+  const values = { ...defaults, ...Object.fromEntries(new URLSearchParams(location.hash.slice(1))) };
+  for (const field of document.querySelectorAll("form [name]:not([name=customer])")) {
+    field.value = values[field.name] ?? field.options?.[0].value ?? "";
+  }
+  stock();
+  recommend();
+}
+
+async function poll(refresh) {
+  if (!document.hidden) await refresh();
+  setTimeout(poll, POLL_MS, refresh);
+}
+
+poll(refreshCluster);
+poll(refreshTraffic);
+for (const [form, show] of [[stockForm, stock], [recommendForm, recommend]]) {
+  form.addEventListener("submit", (event) => {
+    event.preventDefault();
+    history.replaceState(null, "", address({}));
+    show();
+  });
+}
+addEventListener("hashchange", () => follow({}));
+
+// Suggestions are optional; the panels report the error if the node cannot be read.
+const { skus } = await call("ListSkus", { page_size: SUGGESTIONS }).catch(() => ({ skus: [] }));
+document.getElementById("skus").append(
+  ...skus.map((sku) => html("option", { value: sku.sku_id }, sku.name)));
+follow(location.hash ? {} : { sku: skus[0]?.sku_id, seed: skus[0]?.sku_id });
