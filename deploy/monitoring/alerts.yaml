@@ -90,6 +90,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects writes with MEMORY_FULL."
           runbook: docs/monitoring.md#soukmemoryfull
+      - alert: SoukIdempotencyWindowShort
+        expr: souk_request_id_window_seconds > 0 and souk_request_id_window_seconds < 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} remembers request ids for only {{ $value | humanizeDuration }}."
+          runbook: docs/monitoring.md#soukidempotencywindowshort
       - alert: SoukLimitNear
         expr: max by (job, namespace, instance) ({__name__=~"souk_limit_.+_percent"}) > 80
         for: 15m

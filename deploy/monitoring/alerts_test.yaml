@@ -142,6 +142,16 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukMemoryFull",alertstate="firing"})
         eval_time: 3m
         exp_samples: [{labels: '{instance="a",severity="critical"}', value: 1}]
+  - name: SoukIdempotencyWindowShort
+    interval: 1m
+    input_series:
+      - {series: 'souk_request_id_window_seconds{instance="a"}', values: 900x30}
+      - {series: 'souk_request_id_window_seconds{instance="b"}', values: 86400x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukIdempotencyWindowShort",alertstate="firing"}', eval_time: 14m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukIdempotencyWindowShort",alertstate="firing"})
+        eval_time: 17m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
   - name: SoukLimitNear
     interval: 1m
     input_series:
