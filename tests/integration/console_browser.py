@@ -65,6 +65,7 @@ def recommends_with_reasons(page):
     page.submit("recommend", placement="similar", seed=SCRIPT)
     page.wait_for("#recommend td", f"Shares attributes with {SCRIPT}")
     page.wait_for("#recommend .line", "Coverage 100%")
+    assert page.texts("#recommend .line .warn") == []
     page.evaluate("[...document.querySelectorAll('#recommend a')]"
                   ".find((link) => link.textContent === 'Odd mug').click()")
     page.wait_for("#stock h3", "Odd mug")

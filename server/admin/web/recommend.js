@@ -32,10 +32,11 @@ function reasonText(reason) {
 
 function coverageLine({ coverage, consent_used: consent }) {
   const complete = (range) => range.outcome === "COVERAGE_OUTCOME_COMPLETE";
+  const asked = coverage.ranges.filter((range) => range.outcome !== "COVERAGE_OUTCOME_SKIPPED");
   return html("p", { class: "line muted" },
     pill(coverage.fraction < 1 ? "warn" : "good", `Coverage ${percent(coverage.fraction)}`),
-    `${coverage.ranges.filter(complete).length} of ${coverage.ranges.length} shards complete`,
-    coverage.ranges.filter((range) => !complete(range)).map((range) =>
+    `${asked.filter(complete).length} of ${asked.length} queried shards answered in full`,
+    asked.filter((range) => !complete(range)).map((range) =>
       pill("warn", `shard ${range.shard_id}: ${words(range.outcome, "COVERAGE_OUTCOME_")}`)),
     consent.length > 0 && pill("", `consent used: ${consent.join(", ")}`));
 }
