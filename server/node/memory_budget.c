@@ -10,11 +10,13 @@
 
 enum {
     SHARE_STATE_PERCENT = 65,
+    SHARE_PROCESS_BYTES =
+        64 << 20, /* of that: buffers that do not scale with the budget */
     SHARE_REQUESTS_PERCENT = 30,
     SHARE_ENDED_PERCENT = 15,
     SHARE_EVIDENCE_LEAST_PERCENT = 5,
-    SHARE_CACHE_PARTS = 32,     /* of the budget: each cache or queue gets one */
-    SHARE_WITHHELD_PARTS = 512, /* of the budget: the step per second */
+    SHARE_CACHE_PARTS = 32, /* of the budget: each cache or queue gets one */
+    SHARE_RETURN_S = 60,    /* for one percent of what was withheld to come back */
     STORE_CACHE_BYTES_MAX = 256 << 20,
     STORE_WRITE_BUFFERS = 4,
     STORE_WRITE_BUFFER_BYTES_MAX = 16 << 20,
@@ -199,12 +201,12 @@ struct shard_allowance memory_share_of(const struct memory_share *share,
     uint64_t least = percent * SHARE_EVIDENCE_LEAST_PERCENT;
     /* What cannot be evicted squeezes evidence first, then ended holds, then request ids. */
     uint64_t room = left_of(percent * SHARE_STATE_PERCENT,
-                            total->fixed_bytes + share->withheld_bytes + least);
+                            SHARE_PROCESS_BYTES + total->fixed_bytes + least);
     uint64_t requests =
         least_of(percent * SHARE_REQUESTS_PERCENT, room > least ? room : least);
     room = left_of(room, total->request_bytes);
     uint64_t ended = least_of(percent * SHARE_ENDED_PERCENT, room > least ? room : least);
-    uint64_t evidence = least + left_of(room, total->ended_bytes);
+    uint64_t evidence = least + left_of(room, total->ended_bytes + share->withheld_bytes);
     return (struct shard_allowance){
         .evidence_bytes =
             share_part(evidence, share->customer_replicas,
@@ -225,13 +227,20 @@ struct shard_allowance memory_share_of(const struct memory_share *share,
 
 void memory_share_observe(struct memory_share *share, unsigned used_percent)
 {
-    uint64_t step = share->budget_bytes / SHARE_WITHHELD_PARTS;
+    uint64_t percent = share->budget_bytes / 100;
     share->full =
         used_percent >= (share->full ? MEMORY_ROOM_PERCENT : MEMORY_FULL_PERCENT);
-    if (used_percent >= MEMORY_TIGHT_PERCENT) {
-        share->withheld_bytes =
-            least_of(share->withheld_bytes + step, share->budget_bytes / 2);
-    } else {
-        share->withheld_bytes = left_of(share->withheld_bytes, step / 8);
+    if (used_percent < MEMORY_TIGHT_PERCENT) {
+        share->withheld_bytes = left_of(share->withheld_bytes, percent / SHARE_RETURN_S);
+        share->peak_percent = MEMORY_TIGHT_PERCENT;
+        return;
     }
+    /* Freed memory is reused rather than returned, so only further growth calls for more. */
+    uint64_t growth = left_of(used_percent, share->peak_percent > MEMORY_TIGHT_PERCENT
+                                                ? share->peak_percent
+                                                : MEMORY_TIGHT_PERCENT);
+    share->peak_percent = growth > 0 ? used_percent : share->peak_percent;
+    share->withheld_bytes =
+        least_of(share->withheld_bytes + (2 * growth + share->full) * percent,
+                 SHARE_STATE_PERCENT * percent);
 }

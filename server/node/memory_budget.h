@@ -2,8 +2,8 @@
 /*
  * A node's memory budget and its division. All but memory_budget_find and memory_use_read is pure.
  *
- *     65%  shard state: request ids up to 30%, ended holds up to 15%, catalogue, levels, open
- *          holds and profiles what they need, and evidence the rest, but at least 5%
+ *     65%  less 64 MiB, shard state: request ids up to 30%, ended holds up to 15%, catalogue,
+ *          levels, open holds and profiles what they need, and evidence the rest, but at least 5%
  *     15%  caches and queues
  *     20%  requests in flight, the allocator's slack and a reserve
  */
@@ -56,6 +56,7 @@ struct memory_share {
     uint64_t request_max_bytes; /* the setting */
     struct cluster_limits limits;
     bool full;
+    unsigned peak_percent;    /* of use, since it was last below MEMORY_TIGHT_PERCENT */
     struct shard_usage total; /* the four sizes, summed over its replicas */
     unsigned sku_replicas;
     unsigned customer_replicas;

@@ -88,17 +88,21 @@ struct customer_usage customer_usage(const struct customer_shard *shard)
         shard->request_floor_ms > shard->log_ms - CUSTOMER_REQUEST_KEEP_MS;
     bool ids_cut =
         shard->trimmed.ids_before_ms > shard->log_ms - CUSTOMER_EVENT_ID_KEEP_MS;
+    uint64_t ring_bytes =
+        shard->ids.capacity * (sizeof *shard->ids.ring + 2 * sizeof *shard->ids.index);
+    uint64_t id_bytes = shard->ids.living * TRIM_ID_BYTES;
+    uint64_t spare_bytes =
+        ring_bytes > id_bytes ? ring_bytes - id_bytes : 0; /* never shrinks */
     return (struct customer_usage){
         .fixed_bytes = shard->profiles * (row_bytes + TRIM_ALLOCATION_BYTES) +
-                       shard->profile_bytes + shard->name_bytes,
+                       shard->profile_bytes + shard->name_bytes + spare_bytes,
         .evidence_bytes =
             shard->actors * (row_bytes + 2 * (uint64_t)TRIM_ALLOCATION_BYTES) +
             shard->event_slots * sizeof(struct session_event) +
             shard->places * sizeof(uint64_t) +
             shard->left_out * sizeof(struct customer_left_out) +
             shard->imported_ids * 2 * sizeof(uint64_t) +
-            shard->sessions * sizeof(struct told_session) +
-            shard->ids.living * TRIM_ID_BYTES,
+            shard->sessions * sizeof(struct told_session) + id_bytes,
         .request_bytes = shard->requests.count * (sizeof(struct request_row) +
                                                   sizeof(void *) + TRIM_ALLOCATION_BYTES),
         .evidence_from_ms = shard->trimmed.evidence_before_ms,

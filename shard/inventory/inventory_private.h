@@ -59,7 +59,7 @@ enum {
     LEDGER_SUB_HOLDS = 1,     /* of what became of holds, in the same entry */
     REQUEST_CHUNK_RECORDS_MAX = 16384,
     REQUEST_CHUNK_SPAN_MS = 10 * 60 * 1000,
-    REQUEST_SLAB_BYTES = 64 * 1024,
+    REQUEST_SLAB_BYTES = 1008, /* fits the gaps that eviction leaves in the heap */
 };
 
 struct location_row {

@@ -77,10 +77,10 @@ TEST(memory_budget, evidence_yields_first_and_a_busy_shard_takes_what_others_lea
                                  .sku_replicas = 4,
                                  .customer_replicas = 1};
     const struct shard_usage idle = {0}, busy = {.request_bytes = 280 * MIB};
-    EXPECT_EQ(memory_share_of(&share, &idle).evidence_bytes, 650 * MIB);
+    EXPECT_EQ(memory_share_of(&share, &idle).evidence_bytes, 586 * MIB);
     share.total = (struct shard_usage){
         .fixed_bytes = 70 * MIB, .request_bytes = 280 * MIB, .ended_bytes = 100 * MIB};
-    EXPECT_EQ(memory_share_of(&share, &idle).evidence_bytes, 200 * MIB);
+    EXPECT_EQ(memory_share_of(&share, &idle).evidence_bytes, 136 * MIB);
     EXPECT_EQ(memory_share_of(&share, &busy).request_bytes, 300 * MIB);
     EXPECT_EQ(memory_share_of(&share, &idle).request_bytes, 60 * MIB);
     share.limits.values[CLUSTER_LIMIT_REQUEST_ID_MEMORY] = 2 * MIB;
@@ -100,5 +100,10 @@ TEST(memory_budget, a_full_node_stays_full_until_it_has_real_room)
         memory_share_observe(&share, steps[i].percent);
         EXPECT_EQ(share.full, steps[i].full);
     }
-    EXPECT(share.withheld_bytes > 0);
+    uint64_t withheld = share.withheld_bytes;
+    EXPECT(withheld > 0);
+    memory_share_observe(&share, 89); /* high, but not growing */
+    EXPECT_EQ(share.withheld_bytes, withheld);
+    memory_share_observe(&share, 50);
+    EXPECT(share.withheld_bytes < withheld);
 }
