@@ -125,8 +125,8 @@ static void splitter_ask_replicas(struct splitter *splitter, struct moment now,
     splitter->round = SPLITTER_SURVEY;
     splitter->query = (struct replica_query){
         .kind = REPLICA_QUERY_MESSAGE, .message.method = REPLICA_METHOD_FREEZE_STATE};
-    (void)split_survey_begin(directory, splitter->shard_id, splitter->node_id,
-                             &splitter->survey);
+    split_survey_begin(directory, splitter->shard_id, splitter->node_id,
+                       &splitter->survey);
     for (uint32_t i = 0; i < splitter->survey.count; i++) {
         struct splitter_call *pending = &splitter->calls[i];
         arena_reset(&pending->arena);

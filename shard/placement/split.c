@@ -38,14 +38,14 @@ static enum status split_begin(struct layout *layout, const struct split_command
 static bool split_confirmed(const struct split_survey *survey,
                             const struct split_command *command)
 {
-    bool same = survey->count == command->replica_count;
+    bool same = survey->count > 0 && survey->count == command->replica_count;
     for (uint32_t i = 0; same && i < survey->count; i++) {
         same = survey->reports[i].replica_id == command->replica_ids[i];
     }
     return same;
 }
 
-/* The parent's places go, those that it has let go too: the layout tells a node that was away
+/* The parent's places go, those that are leaving too: the layout tells a node that was away
  * what to discard. */
 static void split_replace_places(struct directory *directory, uint64_t parent_id,
                                  uint64_t first_child_id)
@@ -83,10 +83,11 @@ static enum status split_commit(struct directory *directory,
         (parent->end != 0 && command->cut >= parent->end)) {
         return STATUS_INVALID;
     }
-    if (directory->version > 0 &&
-        !(split_survey_begin(directory, parent->shard_id, 0, &survey) &&
-          split_confirmed(&survey, command))) {
-        return STATUS_SHARD_MOVING;
+    if (directory->version > 0) {
+        split_survey_begin(directory, parent->shard_id, 0, &survey);
+        if (!split_confirmed(&survey, command)) {
+            return STATUS_SHARD_MOVING;
+        }
     }
     if (layout->shard_count + 2 > LAYOUT_SHARDS_MAX ||
         directory->place_count + survey.count > DIRECTORY_PLACES_MAX) {
@@ -140,7 +141,7 @@ enum status split_apply(struct directory *directory, const struct split_command 
 
 /* --- The leader's decisions ------------------------------------------------------------ */
 
-bool split_survey_begin(const struct directory *directory, uint64_t shard_id,
+void split_survey_begin(const struct directory *directory, uint64_t shard_id,
                         uint64_t node_id, struct split_survey *out_survey)
 {
     size_t first, count = directory_shard_places(directory, shard_id, &first);
@@ -151,18 +152,12 @@ bool split_survey_begin(const struct directory *directory, uint64_t shard_id,
     }
     for (size_t i = first; i < first + count; i++) {
         const struct directory_place *place = &directory->places[i];
-        /* A removed node never reports that its replica was let go. */
-        if (place->let_go || directory_node_removed(directory, place->node_id)) {
-            continue;
-        }
         if (place->leaving || out_survey->count == DIRECTORY_NODES_MAX) {
-            out_survey->count = 0;
-            break;
+            continue;
         }
         out_survey->reports[out_survey->count++] = (struct split_report){
             .replica_id = place->replica_id, .node_id = place->node_id};
     }
-    return out_survey->count > 0;
 }
 
 bool split_survey_ready(const struct split_survey *survey)

@@ -62,8 +62,9 @@ struct split_survey {
     uint32_t count;
 };
 
-/* Lists the replicas to ask; `node_id` is this node's. False while one of them is leaving. */
-bool split_survey_begin(const struct directory *directory, uint64_t shard_id,
+/* Lists the replicas that are to stay; `node_id` is this node's. One that is leaving gets no
+ * child, so it need not respond. */
+void split_survey_begin(const struct directory *directory, uint64_t shard_id,
                         uint64_t node_id, struct split_survey *out_survey);
 /* Has every replica answered that it is ready? */
 bool split_survey_ready(const struct split_survey *survey);

@@ -86,3 +86,20 @@ step unchanged 6 7
 node_kill 6 7
 node_up 5 --recover --recover-from "$folder/node2,$folder/node3,$folder/node4"
 step unchanged 5
+node_kill 5 9
+
+node_up 8
+"$bin/souk" demo store "$folder/store" --events 60000 > /dev/null 2>&1 || fail "demo store"
+import_events() { souk_at 8 import events "$folder/store/events.csv" -o json 2> "$folder/import.err"; }
+import_events > "$folder/import.json" &
+importing=$!
+await "the import to begin" 30 cluster_is 8 'c["shards"][4]["applied_index"] > 3'
+souk_at 8 shard split 5 > /dev/null || fail "a split during an import"
+wait "$importing" || fail "the import did not resume: $(cat "$folder/import.err")"
+import_events > "$folder/again.json" || fail "the repeated import"
+grep -q '"applied": 0' "$folder/again.json" || fail "lines were lost: $(cat "$folder/again.json")"
+rows=$(($(wc -l < "$folder/store/events.csv") - 1))
+souk_at 8 export events "$folder/exported.csv" > /dev/null 2>&1 || fail "export"
+[ $(($(wc -l < "$folder/exported.csv") - 1)) = "$rows" ] || fail "not $rows events"
+node_stop 8
+echo "ok - an import resumes across a split, and applies each line once"

@@ -38,7 +38,7 @@ static enum status phase(struct fixture *f, enum split_phase phase, uint64_t ope
         split.seed = buffer_slice(&f->seed);
     } else if (phase == SPLIT_COMMIT) {
         split.cut = layout_cut(parent, LAYOUT_BUCKETS_MAX);
-        (void)split_survey_begin(&f->directory, shard_id, 1, &survey);
+        split_survey_begin(&f->directory, shard_id, 1, &survey);
         for (uint32_t i = 0; i < survey.count; i++) {
             split.replica_ids[split.replica_count++] = survey.reports[i].replica_id;
         }
@@ -125,7 +125,7 @@ TEST(split_directory, an_attempt_commits_or_aborts_and_late_commands_change_noth
     fixture_close(&f);
 }
 
-TEST(split_directory, a_replica_that_did_not_confirm_prevents_the_commit)
+TEST(split_directory, a_replica_that_did_not_confirm_prevents_the_commit_unless_it_leaves)
 {
     struct fixture f;
     struct split_command commit = {.phase = SPLIT_COMMIT,
@@ -142,9 +142,9 @@ TEST(split_directory, a_replica_that_did_not_confirm_prevents_the_commit)
     EXPECT_OK(apply(&f, (struct directory_command){.kind = DIRECTORY_REMOVE_REPLICA,
                                                    .shard_id = 2,
                                                    .node_id = 2}));
-    EXPECT_STATUS(
-        apply(&f, (struct directory_command){.kind = DIRECTORY_SPLIT, .split = &commit}),
-        STATUS_SHARD_MOVING); /* it is still a member */
+    EXPECT_OK(
+        apply(&f, (struct directory_command){.kind = DIRECTORY_SPLIT, .split = &commit}));
+    EXPECT(places_of(&f, 2) == 0 && places_of(&f, 3) == 1 && places_of(&f, 4) == 1);
     fixture_close(&f);
 }
 
@@ -182,6 +182,4 @@ TEST(split_directory, only_ready_replicas_are_frozen_and_only_all_of_them_commit
     EXPECT_EQ(split_decide(&survey, 2, SPLIT_FREEZE_MS, 0), SPLIT_DO_ABORT);
     survey.reports[1].frozen_by = 2;
     EXPECT_EQ(split_decide(&survey, 2, SPLIT_FREEZE_MS, 0), SPLIT_DO_COMMIT);
-    survey.count = 0; /* a replica is leaving */
-    EXPECT_EQ(split_decide(&survey, 2, 0, 0), SPLIT_WAIT);
 }
