@@ -24,6 +24,15 @@ tls_key: ""
 # PEM CA certificate for mutual TLS: clients must present a certificate signed by it; empty: no client authentication (text)
 tls_client_authority: ""
 
+# PEM list of revoked client certificates (see souk cert revoke), reloaded within two seconds of a change (text)
+tls_client_crl: ""
+
+# Deny client certificates that have no role; if false, they may call every RPC. Needs tls_client_authority (true|false)
+require_roles: "false"
+
+# File to which audit records are appended as JSON lines; empty: the node's log, at any log_level (text)
+audit_log: ""
+
 # IP address on which the admin port listens; the port is read-only and has no TLS or authentication (text)
 admin_listen: "127.0.0.1"
 
@@ -92,6 +101,12 @@ deadline_max_ms: 60000
 
 # Load shedding: a request expected to queue longer than this, or than a third of its deadline, fails at once with OVERLOADED; 0 disables shedding (0..3600000 ms)
 call_wait_max_ms: 2000
+
+# Rate limit of each client certificate, or of each IP address without mutual TLS; excess requests fail with QUOTA. Operator certificates are exempt. 0 disables it (0..100000000 requests/s)
+caller_requests_per_s: 0
+
+# Age at which a client is asked to reconnect, so that load spreads to new nodes; open requests and streams continue. 0 disables it (0..604800 s)
+connection_age_max_s: 0
 
 # Time that in-flight requests get to finish after SIGTERM (0..600000 ms)
 stop_grace_ms: 5000
@@ -287,6 +302,9 @@ session_items_max: 200
 
 # Inactivity that ends a session whose events have no session_id (1..86400 s)
 session_gap_s: 1800
+
+# Time within which an erased customer's bytes leave this node's files; a purge starts after half of it (2..2592000 s)
+erase_purge_s: 3600
 
 # Unary requests slower than this are logged with per-stage timings; 0 disables the slow log (0..3600000 ms)
 slow_call_ms: 1000

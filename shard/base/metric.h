@@ -20,6 +20,8 @@
     X(RPC_STARTED,          COUNTER,   "souk_rpc_started_total",           "RPCs received") \
     X(RPC_OK,               COUNTER,   "souk_rpc_ok_total",                "RPCs that completed with status OK") \
     X(RPC_SHED,             COUNTER,   "souk_rpc_shed_total",              "RPCs rejected on arrival by load shedding") \
+    X(RPC_DENIED,           COUNTER,   "souk_rpc_denied_total",            "RPCs denied because of the role, locations, revocation or expiry of the caller's certificate") \
+    X(RPC_RATE_LIMITED,     COUNTER,   "souk_rpc_rate_limited_total",      "RPCs rejected by caller_requests_per_s") \
     X(RPC_REFUSED,          COUNTER,   "souk_rpc_refused_total",           "RPCs that completed with a status other than OK") \
     X(RPC_OPEN,             GAUGE,     "souk_rpc_open",                    "RPCs in flight") \
     X(CONNECTIONS_REFUSED,  COUNTER,   "souk_connections_refused_total",   "Client connections closed on arrival because the limit on open files was near") \
@@ -51,6 +53,8 @@
     X(COMMANDS_REPLAYED,    COUNTER,   "souk_commands_replayed_total",     "Retried commands that returned their original result from the idempotency window") \
     X(PROPOSALS_OVERLOADED, COUNTER,   "souk_proposals_overloaded_total",  "Raft proposals rejected because a queue was full") \
     X(FLUSHES,              COUNTER,   "souk_flushes_total",               "State batches written to RocksDB") \
+    X(PURGES,               COUNTER,   "souk_purges_total",                "Completed purges of erased data from this node's files") \
+    X(PURGE_PENDING,        GAUGE,     "souk_purge_pending_seconds",       "Age of the oldest erasure, replica removal or restart that no purge has followed yet; 0 if there is none") \
     X(FLUSH_LATENCY,        HISTOGRAM, "souk_flush_latency_us",            "Time to write one state batch to RocksDB") \
     X(PEER_MESSAGES_DROPPED, COUNTER,  "souk_peer_messages_dropped_total", "Incoming Raft messages dropped as corrupt, misaddressed, or from a removed or unknown replica") \
     X(PROPOSALS_DROPPED,    COUNTER,   "souk_proposals_dropped_total",     "Raft proposals still uncommitted when their leader lost leadership") \

@@ -24,6 +24,9 @@
     S(tls_certificate,      "",             "",                     "PEM certificate presented to clients (see souk cert), reloaded every minute; empty: plaintext") \
     S(tls_key,              "",             "",                     "PEM private key of tls_certificate") \
     S(tls_client_authority, "",             "",                     "PEM CA certificate for mutual TLS: clients must present a certificate signed by it; empty: no client authentication") \
+    S(tls_client_crl,       "",             "",                     "PEM list of revoked client certificates (see souk cert revoke), reloaded within two seconds of a change") \
+    S(require_roles,        "false",        "true|false",           "Deny client certificates that have no role; if false, they may call every RPC. Needs tls_client_authority") \
+    S(audit_log,            "",             "",                     "File to which audit records are appended as JSON lines; empty: the node's log, at any log_level") \
     S(admin_listen,         "127.0.0.1",    "",                     "IP address on which the admin port listens; the port is read-only and has no TLS or authentication") \
     S(admin_hosts,          "",             "",                     "Comma-separated host names that the admin port answers to, besides IP addresses, localhost and peer_advertise") \
     N(admin_port,           0, 0, 65535,    "",                     "HTTP port for /metrics, /health/live and /health/ready; 0 picks a free port") \
@@ -47,6 +50,8 @@
     N(metadata_max_bytes,   8192, 4096, 1048576, "bytes",           "Largest total size of the metadata (headers) of one request") \
     N(deadline_max_ms,      60000, 10, 3600000, "ms",               "Deadline of requests that set none, and the longest deadline honoured") \
     N(call_wait_max_ms,     2000, 0, 3600000, "ms",                 "Load shedding: a request expected to queue longer than this, or than a third of its deadline, fails at once with OVERLOADED; 0 disables shedding") \
+    N(caller_requests_per_s, 0, 0, 100000000, "requests/s",         "Rate limit of each client certificate, or of each IP address without mutual TLS; excess requests fail with QUOTA. Operator certificates are exempt. 0 disables it") \
+    N(connection_age_max_s, 0, 0, 604800,   "s",                    "Age at which a client is asked to reconnect, so that load spreads to new nodes; open requests and streams continue. 0 disables it") \
     N(stop_grace_ms,        5000, 0, 600000, "ms",                  "Time that in-flight requests get to finish after SIGTERM") \
     N(batch_max_items,      1000, 1, 100000, "",                    "Maximum items in one batch request") \
     N(hold_lines_max,       200, 1, 10000,  "",                     "Maximum lines in one hold (reservation)") \
@@ -112,6 +117,7 @@
     N(bucket_sessions_max,  1000000, 1, 100000000, "sessions",      "Most recent sessions per virtual bucket (of 64) that are used as recommendation evidence") \
     N(session_items_max,    200, 1, 10000,  "",                     "Sessions with more items than this are not used as recommendation evidence") \
     N(session_gap_s,        1800, 1, 86400, "s",                    "Inactivity that ends a session whose events have no session_id") \
+    N(erase_purge_s,        3600, 2, 2592000, "s",                  "Time within which an erased customer's bytes leave this node's files; a purge starts after half of it") \
     N(slow_call_ms,         1000, 0, 3600000, "ms",                 "Unary requests slower than this are logged with per-stage timings; 0 disables the slow log") \
     N(disk_full_percent,    90, 10, 100,    "%",                    "Disk usage above which new writes fail with DISK_FULL")
 /* clang-format on */
