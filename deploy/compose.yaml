@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # A cluster of three nodes, each in a container:
 #     docker compose -f deploy/compose.yaml up --detach --wait
+#     docker compose -f deploy/compose.yaml cp certs:/certs/export ./certs
+#     export SOUK_TLS_AUTHORITY=certs/authority.pem SOUK_TLS_CERTIFICATE=certs/operator.pem SOUK_TLS_KEY=certs/operator.key
 #     souk --address 127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403 status
-# The image is built from this source, or taken from SOUK_IMAGE. Clients use plaintext, so the
-# ports are published on loopback unless SOUK_HOST names another address of this machine.
+# The image is built from this source, or taken from SOUK_IMAGE. The ports are published on loopback
+# unless SOUK_HOST names another address of this machine. Clients need a certificate with a role
+# (docs/security.md); ./certs has one for each role.
 x-node: &node
   image: ${SOUK_IMAGE:-souk}
   restart: on-failure
@@ -20,6 +23,11 @@ x-node: &node
     - --peer-tls-authority=/certs/authority.pem
     - --peer-tls-certificate=/certs/node.pem
     - --peer-tls-key=/certs/node.key
+    - --tls-certificate=/certs/node.pem
+    - --tls-key=/certs/node.key
+    - --tls-client-authority=/certs/authority.pem
+    - --tls-client-crl=/certs/revoked.pem
+    - --require-roles=true
     - --join=node1:7401,node2:7401,node3:7401
   healthcheck:
     test: [CMD, curl, --silent, --fail-with-body, "http://127.0.0.1:7402/health/ready"]
@@ -29,8 +37,9 @@ x-node: &node
     start_period: 10m # replay and catching up
 
 services:
-  # Creates the CA at the first start. Only this container mounts the CA's key; each node gets a
-  # volume with nothing but its own certificate and key and the CA's certificate.
+  # Creates the CA at the first start and renews the nodes' certificates at each. Only this container
+  # mounts the CA's key. A node's volume has its own certificate and key, the CA's certificate and
+  # the revocation list.
   certs:
     image: ${SOUK_IMAGE:-souk}
     build: {context: .., dockerfile: deploy/Dockerfile}
@@ -40,10 +49,15 @@ services:
     command:
       - |
         [ -e /certs/authority.pem ] || souk cert authority /certs
+        souk cert revoke /certs
+        for role in storefront warehouse analyst operator; do
+          [ -e /certs/$$role.pem ] || souk cert client /certs $$role --role $$role
+          install -D -m 600 -t /certs/export /certs/authority.pem /certs/$$role.pem /certs/$$role.key
+        done
         for node in node1 node2 node3; do
-          [ -e /certs/$$node.pem ] || souk cert node /certs $$node
+          souk cert node /certs $$node --replace --host "$$node,localhost,${SOUK_HOST:-127.0.0.1}"
           chown souk:souk /mnt/$$node
-          install -m 644 /certs/authority.pem /mnt/$$node/authority.pem
+          install -m 644 /certs/authority.pem /certs/revoked.pem /mnt/$$node
           install -m 644 /certs/$$node.pem /mnt/$$node/node.pem
           install -m 600 -o souk -g souk /certs/$$node.key /mnt/$$node/node.key
         done

@@ -104,6 +104,7 @@ void rpc_call_arm(struct rpc_seat *seat, struct rpc_binding *binding)
     call->payload = NULL;
     call->response = NULL;
     call->gate = NULL;
+    call->pass = (struct rpc_pass){0};
     call->ops = 0;
     call->close_armed = false;
     call->close_cancelled = 0;
@@ -215,6 +216,7 @@ static enum status call_admit(struct rpc_call *call, const ProtobufCMessage **ou
         return problem_set(problem, STATUS_OUTCOME_UNKNOWN, "",
                            "the deadline had passed when the call arrived");
     }
+    TRY(rpc_guard_admit(call, problem));
     if (call->binding->method->kind == RPC_CLIENT_STREAM ||
         call->binding->method->kind == RPC_BIDI_STREAM) {
         return STATUS_OK;
@@ -227,7 +229,7 @@ static enum status call_admit(struct rpc_call *call, const ProtobufCMessage **ou
                               &call->arena, out_request, problem);
     grpc_byte_buffer_destroy(call->payload);
     call->payload = NULL;
-    return status;
+    return status == STATUS_OK ? rpc_guard_inspect(call, *out_request, problem) : status;
 }
 
 static void call_arrived(struct rpc_tag *tag, bool ok)
@@ -302,6 +304,9 @@ void rpc_call_account(struct rpc_call *call)
     }
     if (call->binding != NULL) {
         call_count(&call->binding->tally, call, unary, took_us);
+    }
+    if (call->pass.call != NULL) {
+        options->guard->ended(options->guard->user, &call->pass, call->outcome);
     }
     if (options->log != NULL) {
         const struct rpc_call_record record = {

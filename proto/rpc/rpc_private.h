@@ -187,6 +187,7 @@ struct rpc_binding {
     const void *handlers;
     _Atomic(void *) context;
     void *registered; /* C-core's handle */
+    const void *rule; /* the guard's */
     struct rpc_tally tally;
 };
 
@@ -239,6 +240,7 @@ struct rpc_call {
     grpc_metadata_array metadata;
     grpc_call_details details; /* catch-all only */
     grpc_byte_buffer *payload;
+    struct rpc_pass pass;  /* `call` is NULL unless the guard has seen it */
     struct rpc_gate *gate; /* that has let it in; NULL: none */
     uint64_t request_bytes;
     grpc_byte_buffer *response;
@@ -271,6 +273,11 @@ grpc_op rpc_ending_op(struct rpc_ending *ending, struct rpc_call *call);
 void rpc_call_expire(struct rpc_call *call);
 /* worker->posted: sends what other threads have answered. */
 void rpc_call_send_posted(struct rpc_tag *tag, bool ok);
+/* The guard's hooks (rpc_guard.h); OK if the server has none. */
+MUST_USE enum status rpc_guard_admit(struct rpc_call *call, struct problem *problem);
+MUST_USE enum status rpc_guard_inspect(struct rpc_call *call,
+                                       const ProtobufCMessage *request,
+                                       struct problem *problem);
 /* Counts and reports the end of a call; on the worker's thread. */
 void rpc_call_account(struct rpc_call *call);
 /* Drops the grpc side of a call whose batches are all done. */

@@ -184,6 +184,7 @@ void rpc_server_replace_context(struct rpc_server *server, const void *context,
 
 static void server_bind_methods(struct rpc_server *server)
 {
+    const struct rpc_guard *guard = server->options.guard;
     size_t capacity = 0;
     for (size_t i = 0; i < server->registration_count; i++) {
         capacity += server->registrations[i].service->method_count;
@@ -203,6 +204,7 @@ static void server_bind_methods(struct rpc_server *server)
             binding->method = method;
             binding->handlers = registration->handlers;
             binding->context = registration->context;
+            binding->rule = guard != NULL ? guard->rule(method) : NULL;
             binding->registered = grpc_server_register_method(
                 server->handle, method->path, NULL,
                 has_request ? GRPC_SRM_PAYLOAD_READ_INITIAL_BYTE_BUFFER

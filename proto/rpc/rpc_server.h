@@ -11,6 +11,7 @@
 #ifndef SOUK_PROTO_RPC_RPC_SERVER_H
 #define SOUK_PROTO_RPC_RPC_SERVER_H
 
+#include "proto/rpc/rpc_guard.h"
 #include "proto/rpc/rpc_method.h"
 #include "proto/rpc/rpc_stream.h"
 #include "proto/rpc/rpc_threads.h"
@@ -61,6 +62,7 @@ struct rpc_server_options {
     const struct rpc_items *items; /* rpc_message.h; with known_enums_only. NULL: none */
     bool reflection;               /* true */
     const struct rpc_tls *tls;     /* NULL: plain text */
+    const struct rpc_guard *guard; /* NULL: every call is allowed; outlives the server */
     void (*log)(const struct rpc_call_record *record, void *user); /* worker thread */
     void *log_user;
 };

@@ -390,6 +390,9 @@ static void stream_deliver(struct rpc_stream *stream, grpc_byte_buffer *buffer)
     enum status status = rpc_bytes_unpack(buffer, stream->incoming, &stream->rules,
                                           &room->arena, &message, &problem);
     grpc_byte_buffer_destroy(buffer);
+    if (status == STATUS_OK && stream->call != NULL) {
+        status = rpc_guard_inspect(stream->call, message, &problem);
+    }
     if (status != STATUS_OK) {
         stream_reject(stream, &problem);
         return;
@@ -545,6 +548,7 @@ static bool stream_stalled(struct rpc_stream *stream, int64_t now_us)
 
 void rpc_stream_check_all(struct rpc_worker *worker, int64_t now_us)
 {
+    struct problem problem;
     ASSERT(pthread_mutex_lock(&worker->lock) == 0);
     for (struct list *node = worker->streams.next; node != &worker->streams;
          node = node->next) {
@@ -554,6 +558,12 @@ void rpc_stream_check_all(struct rpc_worker *worker, int64_t now_us)
             stream_stalled(stream, now_us)) {
             grpc_call_cancel_with_status(stream->handle, GRPC_STATUS_RESOURCE_EXHAUSTED,
                                          "the reader does not read", NULL);
+        }
+        if (stream->call != NULL && !stream->end_reached && !stream->finishing &&
+            rpc_guard_inspect(stream->call, NULL, &problem) != STATUS_OK) {
+            grpc_call_cancel_with_status(stream->handle,
+                                         (grpc_status_code)status_code(problem.status),
+                                         problem.message, NULL);
         }
         stream_unlock(stream);
     }

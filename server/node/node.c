@@ -11,6 +11,7 @@
 
 #include "proto/rpc/rpc_metrics.h"
 #include "proto/rpc/rpc_server.h"
+#include "server/access/access.h"
 #include "server/admin/admin.h"
 #include "server/admin/console.h"
 #include "server/coordinator/shard_layout.h"
@@ -47,6 +48,7 @@ enum {
 struct node {
     struct settings settings;
     struct rpc_tls *tls; /* of clients; NULL: plain text */
+    struct access *access;
     struct folder *folder;
     struct store *store;
     struct log_store *log;
@@ -361,7 +363,9 @@ static enum status node_start_server(struct node *node, struct problem *problem)
     struct rpc_server_options options;
     char address[sizeof settings->listen + 16];
     TRY(client_tls_open(settings, &node->tls, problem));
+    TRY(access_open(settings, &node->access, problem));
     rpc_server_options_init(&options);
+    options.guard = access_guard(node->access);
     options.tls = node->tls;
     options.address = settings->listen;
     options.port = (uint16_t)settings->port;
@@ -602,6 +606,7 @@ void node_stop(struct node *node)
     splitter_free(node->splitter);
     rpc_server_free(node->server);
     rpc_tls_free(node->tls);
+    access_close(node->access);
     service_free(node->service);
     cluster_free(node->cluster);
     rpc_threads_free(node->threads);

@@ -16,19 +16,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
-#define AUTHORITY_FILE_NAME "authority"
+#include "client/cli/commands/authority_private.h"
 
-struct authority {
-    X509 *certificate;
-    EVP_PKEY *key;
-};
-
-static bool authority_fail(struct authority_issue *issue, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static bool authority_fail(struct authority_issue *issue, const char *format, ...)
+bool authority_fail(struct authority_issue *issue, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
@@ -66,6 +59,15 @@ static bool authority_number(X509 *certificate)
     return set;
 }
 
+void authority_note_serial(struct authority_issue *issue, const ASN1_INTEGER *serial)
+{
+    BIGNUM *number = ASN1_INTEGER_to_BN(serial, NULL);
+    char *text = number != NULL ? BN_bn2hex(number) : NULL;
+    snprintf(issue->serial, sizeof issue->serial, "%s", text != NULL ? text : "");
+    OPENSSL_free(text);
+    BN_free(number);
+}
+
 static bool authority_times(X509 *certificate, const struct authority_issue *issue)
 {
     return ASN1_TIME_set(X509_getm_notBefore(certificate), (time_t)issue->valid_from_s) !=
@@ -86,7 +88,7 @@ static bool authority_subject(X509 *certificate, const char *name)
 static bool authority_is_host(const char *host, size_t size)
 {
     for (size_t i = 0; i < size; i++) {
-        if (!isalnum((unsigned char)host[i]) && strchr(".-:*", host[i]) == NULL) {
+        if (!isalnum((unsigned char)host[i]) && strchr(".-*", host[i]) == NULL) {
             return false;
         }
     }
@@ -103,12 +105,15 @@ static bool authority_names(const struct authority_issue *issue, char *out, size
     while (*host != '\0') {
         char one[256];
         size_t length = strcspn(host, ",");
-        if (!authority_is_host(host, length) || length >= sizeof one) {
+        if (length >= sizeof one) {
             return false;
         }
         snprintf(one, sizeof one, "%.*s", (int)length, host);
         bool is_address = inet_pton(AF_INET, one, address) == 1 ||
                           inet_pton(AF_INET6, one, address) == 1;
+        if (!is_address && !authority_is_host(host, length)) {
+            return false;
+        }
         used += (size_t)snprintf(out + used, size - used, "%s%s:%s", used > 0 ? "," : "",
                                  is_address ? "IP" : "DNS", one);
         if (used >= size) {
@@ -116,7 +121,11 @@ static bool authority_names(const struct authority_issue *issue, char *out, size
         }
         host += length + (host[length] == ',');
     }
-    return true;
+    if (issue->uris != NULL) {
+        used += (size_t)snprintf(out + used, size - used, "%s%s", used > 0 ? "," : "",
+                                 issue->uris);
+    }
+    return used < size;
 }
 
 static bool authority_describe_leaf(X509 *certificate, X509 *issuer, const char *names)
@@ -152,8 +161,10 @@ static bool authority_make(struct authority_issue *issue, const struct authority
     if (!authority_names(issue, names, sizeof names)) {
         X509_free(certificate);
         EVP_PKEY_free(key);
-        return authority_fail(issue, "'%.300s' are no host names and addresses",
-                              issue->hosts);
+        return authority_fail(issue,
+                              "'%.300s' is not a list of host names and IP addresses; "
+                              "leave out ports and brackets",
+                              issue->hosts != NULL ? issue->hosts : "");
     }
     bool made =
         certificate != NULL && key != NULL && X509_set_version(certificate, 2) &&
@@ -171,11 +182,12 @@ static bool authority_make(struct authority_issue *issue, const struct authority
         return authority_fail(issue, "OpenSSL made no certificate: %s",
                               ERR_reason_error_string(ERR_peek_last_error()));
     }
+    authority_note_serial(issue, X509_get0_serialNumber(certificate));
     *out_made = (struct authority){certificate, key};
     return true;
 }
 
-static void authority_close(struct authority *authority)
+void authority_close(struct authority *authority)
 {
     X509_free(authority->certificate);
     EVP_PKEY_free(authority->key);
@@ -183,7 +195,7 @@ static void authority_close(struct authority *authority)
 
 /* --- Files ----------------------------------------------------------------------------- */
 
-static bool authority_paths(struct authority_issue *issue, const char *name)
+bool authority_paths(struct authority_issue *issue, const char *name)
 {
     int certificate = snprintf(issue->certificate, sizeof issue->certificate, "%s/%s.pem",
                                issue->dir, name);
@@ -194,8 +206,8 @@ static bool authority_paths(struct authority_issue *issue, const char *name)
 }
 
 /* Written beside; authority_keep moves it into place. */
-static bool authority_write(struct authority_issue *issue, const char *path, mode_t mode,
-                            const struct authority *made, bool secret)
+bool authority_write(struct authority_issue *issue, const char *path, mode_t mode,
+                     int (*put)(FILE *file, const void *what), const void *what)
 {
     char part[AUTHORITY_PATH_BYTES + 8];
     snprintf(part, sizeof part, "%s.part", path);
@@ -210,10 +222,7 @@ static bool authority_write(struct authority_issue *issue, const char *path, mod
         return authority_fail(issue, "%.300s cannot be written: %s", part,
                               strerror(reason));
     }
-    int written = secret
-                      ? PEM_write_PrivateKey(file, made->key, NULL, NULL, 0, NULL, NULL)
-                      : PEM_write_X509(file, made->certificate);
-    bool kept = written == 1 && fflush(file) == 0 && fsync(fd) == 0;
+    bool kept = put(file, what) == 1 && fflush(file) == 0 && fsync(fd) == 0;
     kept = fclose(file) == 0 && kept;
     if (!kept) {
         int reason = errno;
@@ -224,12 +233,22 @@ static bool authority_write(struct authority_issue *issue, const char *path, mod
     return true;
 }
 
-static bool authority_place(struct authority_issue *issue, const char *path)
+bool authority_place(struct authority_issue *issue, const char *path)
 {
     char part[AUTHORITY_PATH_BYTES + 8];
     snprintf(part, sizeof part, "%s.part", path);
     return rename(part, path) == 0 ||
            authority_fail(issue, "%.300s cannot be written: %s", path, strerror(errno));
+}
+
+static int authority_put_key(FILE *file, const void *key)
+{
+    return PEM_write_PrivateKey(file, key, NULL, NULL, 0, NULL, NULL);
+}
+
+static int authority_put_certificate(FILE *file, const void *certificate)
+{
+    return PEM_write_X509(file, certificate);
 }
 
 /* Both are whole on the disk before either takes the place of an old one: a node that reads
@@ -240,13 +259,14 @@ static bool authority_keep(struct authority_issue *issue, const struct authority
         (access(issue->certificate, F_OK) == 0 || access(issue->key, F_OK) == 0)) {
         return authority_fail(issue, "%.300s is there already", issue->certificate);
     }
-    return authority_write(issue, issue->key, 0600, made, true) &&
-           authority_write(issue, issue->certificate, 0644, made, false) &&
+    return authority_write(issue, issue->key, 0600, authority_put_key, made->key) &&
+           authority_write(issue, issue->certificate, 0644, authority_put_certificate,
+                           made->certificate) &&
            authority_place(issue, issue->key) &&
            authority_place(issue, issue->certificate);
 }
 
-static bool authority_load(struct authority_issue *issue, struct authority *out_authority)
+bool authority_load(struct authority_issue *issue, struct authority *out_authority)
 {
     static char no_password[] = "";
     *out_authority = (struct authority){0};
@@ -289,6 +309,22 @@ bool authority_create(struct authority_issue *issue)
     return kept;
 }
 
+/* A certificate stops working when its CA expires, so it must not claim a later date. */
+static bool authority_limit(struct authority_issue *issue, const struct authority *by)
+{
+    struct tm end;
+    if (ASN1_TIME_to_tm(X509_get0_notAfter(by->certificate), &end) != 1 ||
+        X509_cmp_current_time(X509_get0_notAfter(by->certificate)) <= 0) {
+        return authority_fail(issue,
+                              "the CA in %.300s has expired; create a new one with souk "
+                              "cert authority",
+                              issue->dir);
+    }
+    int64_t end_s = timegm(&end);
+    issue->valid_until_s = end_s < issue->valid_until_s ? end_s : issue->valid_until_s;
+    return true;
+}
+
 bool authority_sign(struct authority_issue *issue)
 {
     struct authority authority, made;
@@ -296,11 +332,15 @@ bool authority_sign(struct authority_issue *issue)
         return authority_fail(issue,
                               "authority is the name of the authority's own files");
     }
+    if (strcmp(issue->name, AUTHORITY_LIST_NAME) == 0) {
+        return authority_fail(issue, "revoked is the name of the revocation list");
+    }
     if (!authority_load(issue, &authority)) {
         return false;
     }
-    bool kept =
-        authority_paths(issue, issue->name) && authority_make(issue, &authority, &made);
+    bool kept = authority_limit(issue, &authority) &&
+                authority_paths(issue, issue->name) &&
+                authority_make(issue, &authority, &made);
     if (kept) {
         kept = authority_keep(issue, &made);
         authority_close(&made);

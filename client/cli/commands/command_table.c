@@ -210,10 +210,20 @@ static const struct command table_commands[] = {
       {"days", "N", "validity in days (365)"}, {"replace", NULL, "overwrite existing files"}},
      cli_cert_node},
     {"cert client", "DIR NAME", 2, 2, "issue a client certificate from the CA in DIR",
-     "For nodes that require mutual TLS: soukd --tls-client-authority DIR/authority.pem.\n",
-     "  souk cert client ./certs shop\n",
-     {{"days", "N", "validity in days (365)"}, {"replace", NULL, "overwrite existing files"}},
+     "For nodes that require mutual TLS: soukd --tls-client-authority DIR/authority.pem. The role\n"
+     "decides which RPCs the client may call. A certificate never outlives its CA.\n",
+     "  souk cert client ./certs shop --role storefront\n"
+     "  souk cert client ./certs wms --role warehouse --location berlin,hamburg\n",
+     {{"role", "ROLE", "storefront, warehouse, analyst or operator"},
+      {"location", "ID,ID...", "the only locations at which a warehouse may change stock"},
+      {"days", "N", "validity in days (365)"}, {"replace", NULL, "overwrite existing files; this does not revoke the old certificate"}},
      cli_cert_client},
+    {"cert revoke", "DIR [NAME]", 1, 2, "revoke a client certificate",
+     "Adds DIR/NAME.pem to the revocation list DIR/revoked.pem. Nodes read that list from\n"
+     "--tls-client-crl and apply a new one without a restart, also to open connections and streams.\n"
+     "Without NAME, creates an empty list if there is none.\n",
+     "  souk cert revoke ./certs shop\n  souk cert revoke ./certs 4F21A0C3 --serial\n",
+     {{"serial", NULL, "NAME is a serial number, as in the audit log"}}, cli_cert_revoke},
 
     {"shard", "", 0, 0, "inspect shards and move replicas or leadership", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"shard status", "SHARD", 1, 1, "show a shard's replicas, leader and lag",

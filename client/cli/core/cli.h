@@ -109,6 +109,7 @@ enum command_exit cli_call(struct cli *cli);
 enum command_exit cli_cert_authority(struct cli *cli);
 enum command_exit cli_cert_node(struct cli *cli);
 enum command_exit cli_cert_client(struct cli *cli);
+enum command_exit cli_cert_revoke(struct cli *cli);
 enum command_exit cli_backup_create(struct cli *cli);
 enum command_exit cli_backup_verify(struct cli *cli);
 enum command_exit cli_cluster_init(struct cli *cli);

@@ -7,7 +7,7 @@ import shutil
 import sys
 
 import yaml
-from sandbox import SOUK_UID, Container, Network, new_volume, run, until
+from sandbox import SOUK_UID, Container, Network, new_volume, until
 
 COMPOSE = yaml.safe_load((pathlib.Path(__file__).parents[3] / "deploy/compose.yaml").read_text())
 NODES = ["node1", "node2", "node3"]
@@ -49,9 +49,17 @@ def down(*names):
 
 
 def souk(name, *words):
-    return json.loads(
-        run(network.bin / "souk", "--address", f"{nodes[name].address}:7400", *words, "-o", "json")
-    )
+    tls = [
+        "--tls-authority=/certs/authority.pem",
+        "--tls-certificate=/certs/operator.pem",
+        "--tls-key=/certs/operator.key",
+    ]
+    command = ["souk", f"--address={name}:7400", *tls, *words, "-o", "json"]
+    mounts = [(volumes / "certs/export", "/certs", True)]
+    (network.folder / "client.log").unlink(missing_ok=True)
+    client = Container(network, "client", command, mounts=mounts, uid=0, own_network=False)
+    assert client.process.wait() == 0, client.log.read_text()
+    return json.JSONDecoder().raw_decode(client.log.read_text())[0]
 
 
 nodes = {}

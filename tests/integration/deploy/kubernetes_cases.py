@@ -30,6 +30,7 @@ def until(what, seen):
 
 def create_secret(secret, name):
     files = {"ca.crt": "authority.pem", "tls.crt": f"{name}.pem", "tls.key": f"{name}.key"}
+    files["ca.crl"] = "revoked.pem"
     sources = [f"--from-file={key}={certs / file}" for key, file in files.items()]
     api.kubectl("create", "secret", "generic", secret, *sources)
 
@@ -139,7 +140,7 @@ run(
     "--host",
     "souk.souk.svc,*.souk-peers.souk.svc",
 )
-run(network.bin / "souk", "cert", "client", certs, "shop")
+run(network.bin / "souk", "cert", "client", certs, "shop", "--role", "operator")
 for secret, name in {
     "souk-peer-tls": "peer",
     "souk-server-tls": "server",

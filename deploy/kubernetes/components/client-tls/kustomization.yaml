@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Mutual TLS on the client port. Needs the Secrets souk-server-tls, for the nodes, and
-# souk-client-tls, for the Jobs. List it after the component backup.
+# Mutual TLS with roles on the client port. Needs the Secrets souk-server-tls, for the nodes, and
+# souk-client-tls, an operator's, for the Jobs. List it after the component backup.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
@@ -15,6 +15,12 @@ patches:
       - op: add
         path: /spec/template/spec/containers/0/args/-
         value: --tls-client-authority=/etc/souk/server-tls/ca.crt
+      - op: add
+        path: /spec/template/spec/containers/0/args/-
+        value: --tls-client-crl=/etc/souk/server-tls/ca.crl
+      - op: add
+        path: /spec/template/spec/containers/0/args/-
+        value: --require-roles=true
       - op: add
         path: /spec/template/spec/containers/0/volumeMounts/-
         value: {name: server-tls, mountPath: /etc/souk/server-tls, readOnly: true}

@@ -4,6 +4,7 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: souk
 resources: [../../base]
+components: [../../components/client-tls]
 images:
   - {name: souk, newName: registry.example/souk, newTag: dev}
 configMapGenerator:

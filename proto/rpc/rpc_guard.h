@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Hooks through which a server's owner authorizes calls. They run on the call's worker, and
+ * a status other than OK ends the call with the problem.
+ *
+ *     admit -> decode -> inspect -> handler -> ended
+ */
+#ifndef SOUK_PROTO_RPC_RPC_GUARD_H
+#define SOUK_PROTO_RPC_RPC_GUARD_H
+
+#include "proto/rpc/rpc_method.h"
+#include "shard/base/slice.h"
+
+/* One call, as the guard sees it. */
+struct rpc_pass {
+    struct rpc_call *call;
+    const void *rule; /* of its method */
+    int64_t now_us;   /* monotonic */
+    void *state;      /* the guard's; NULL at first */
+};
+
+struct rpc_guard {
+    /* Once for each method, when the server starts. */
+    const void *(*rule)(const struct rpc_method *method);
+    /* Before the request is decoded. */
+    enum status (*admit)(void *user, struct rpc_pass *pass, struct problem *problem);
+    /* For each decoded request; and with NULL, a few times a second, for an open stream. */
+    enum status (*inspect)(void *user, struct rpc_pass *pass,
+                           const ProtobufCMessage *request, struct problem *problem);
+    /* Once for each call that `admit` has seen, whatever it returned. */
+    void (*ended)(void *user, struct rpc_pass *pass, enum status outcome);
+    void *user;
+};
+
+/* The client certificate that the handshake verified, in PEM; empty if there is none. It lives
+ * as long as the call. */
+struct slice rpc_pass_certificate(const struct rpc_pass *pass);
+/* Of a unary call, as set by rpc_call_set_request_id; else "". */
+const char *rpc_pass_request_id(const struct rpc_pass *pass);
+
+#endif

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/access/audit.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "shard/base/log.h"
+
+enum {
+    AUDIT_FIELDS_MAX = 14,
+};
+
+struct audit_fields {
+    struct log_field at[AUDIT_FIELDS_MAX];
+    size_t count;
+};
+
+static int audit_open(const char *path)
+{
+    return open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+}
+
+enum status audit_check(const char *path, struct problem *problem)
+{
+    if (path[0] == '\0') {
+        return STATUS_OK;
+    }
+    int fd = audit_open(path);
+    if (fd < 0) {
+        return problem_set(problem, STATUS_IO, "audit_log",
+                           "the audit log %.150s cannot be written: %s", path,
+                           strerror(errno));
+    }
+    close(fd);
+    return STATUS_OK;
+}
+
+static void audit_text(struct audit_fields *fields, const char *key, const char *text)
+{
+    if (text != NULL && text[0] != '\0') {
+        fields->at[fields->count++] = LOG_STRING(key, text);
+    }
+}
+
+static void audit_number(struct audit_fields *fields, const char *key, uint64_t number)
+{
+    if (number != 0) {
+        fields->at[fields->count++] = LOG_U64(key, number);
+    }
+}
+
+static void audit_target(struct audit_fields *fields, const ProtobufCMessage *request,
+                         const char *name)
+{
+    const ProtobufCFieldDescriptor *field =
+        request != NULL
+            ? protobuf_c_message_descriptor_get_field_by_name(request->descriptor, name)
+            : NULL;
+    if (field != NULL && field->type == PROTOBUF_C_TYPE_UINT64 &&
+        field->label == PROTOBUF_C_LABEL_NONE &&
+        (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) == 0) {
+        uint64_t number;
+        memcpy(&number, (const char *)request + field->offset, sizeof number);
+        audit_number(fields, name, number);
+    }
+}
+
+static bool audit_append(const char *path, const struct audit_fields *fields)
+{
+    char line[LOG_LINE_BYTES_MAX];
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    const struct log_head head = {.format = LOG_FORMAT_JSON,
+                                  .level = LOG_INFO,
+                                  .wall_ms = now.tv_sec * 1000 + now.tv_nsec / 1000000,
+                                  .message = "audit"};
+    size_t size =
+        log_format_line(line, sizeof line - 1, &head, fields->at, fields->count);
+    line[size++] = '\n';
+    int fd = audit_open(path);
+    if (fd < 0) {
+        return false;
+    }
+    bool written = write(fd, line, size) == (ssize_t)size;
+    return close(fd) == 0 && written;
+}
+
+void audit_write(const char *path, const struct audit_record *record)
+{
+    struct audit_fields fields = {0};
+    audit_text(&fields, "event", record->event);
+    audit_number(&fields, "call", record->call);
+    audit_text(&fields, "method", record->method);
+    audit_text(&fields, "status", record->status);
+    audit_text(&fields, "role", role_name(record->credential->role));
+    audit_text(&fields, "serial", record->credential->serial);
+    audit_text(&fields, "peer", record->peer);
+    audit_number(&fields, "omitted", record->omitted);
+    audit_target(&fields, record->request, "node_id");
+    audit_target(&fields, record->request, "shard_id");
+    /* Text of the caller's choosing comes last, where a long line is cut. */
+    audit_text(&fields, "caller", record->credential->name);
+    audit_text(&fields, "why", record->why);
+    audit_text(&fields, "request_id", record->request_id);
+    if (path[0] == '\0') {
+        log_write(LOG_INFO, "audit", fields.at, fields.count);
+    } else if (!audit_append(path, &fields)) {
+        log_write(LOG_ERROR, "audit_log cannot be written", fields.at, fields.count);
+    }
+}

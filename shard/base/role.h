@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The roles of clients, and how a certificate states them: as URIs among its subject
+ * alternative names, such as souk://role/warehouse and souk://location/berlin. Pure.
+ */
+#ifndef SOUK_SHARD_BASE_ROLE_H
+#define SOUK_SHARD_BASE_ROLE_H
+
+#include <stdbool.h>
+
+#include "shard/base/buffer.h"
+#include "shard/base/slice.h"
+
+#define ROLE_SCHEME       "souk:"
+#define ROLE_URI          ROLE_SCHEME "//role/"
+#define ROLE_LOCATION_URI ROLE_SCHEME "//location/"
+
+enum role {
+    ROLE_NONE, /* the certificate states none */
+    ROLE_STOREFRONT,
+    ROLE_WAREHOUSE,
+    ROLE_ANALYST,
+    ROLE_OPERATOR,
+    ROLE_INVALID, /* unknown or contradictory; it may call nothing */
+};
+
+const char *role_name(enum role role);
+/* One of the four roles, or ROLE_INVALID. */
+enum role role_from_name(struct slice name);
+/* Append a location id with and without percent-encoding (RFC 3986). Decoding fails on a bad
+ * escape and on NUL. */
+void role_location_encode(struct slice id, struct buffer *out);
+bool role_location_decode(struct slice text, struct buffer *out);
+
+#endif
