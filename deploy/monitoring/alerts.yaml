@@ -118,6 +118,13 @@ groups:
         annotations:
           summary: "{{ $labels.setting }} of {{ $labels.instance }} expires within 2 days, or cannot be read."
           runbook: docs/monitoring.md#soukcertificateabouttoexpire
+      - alert: SoukPurgeOverdue
+        expr: souk_purge_pending_seconds > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not purged erased customers for over an hour."
+          runbook: docs/monitoring.md#soukpurgeoverdue
       - alert: SoukOverloaded
         expr: rate(souk_rpc_shed_total[5m]) > 0.01 * rate(souk_rpc_started_total[5m])
         for: 10m

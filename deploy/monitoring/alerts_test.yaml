@@ -183,6 +183,16 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukCertificateAboutToExpire",alertstate="firing"})
         eval_time: 7m
         exp_samples: [{labels: '{instance="a",severity="critical"}', value: 1}]
+  - name: SoukPurgeOverdue
+    interval: 1m
+    input_series:
+      - {series: 'souk_purge_pending_seconds{instance="a"}', values: 3500+60x30}
+      - {series: 'souk_purge_pending_seconds{instance="b"}', values: 0+60x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukPurgeOverdue",alertstate="firing"}', eval_time: 5m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukPurgeOverdue",alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
   - name: SoukOverloaded
     interval: 1m
     input_series:

@@ -66,6 +66,7 @@ static const struct role_rule role_table[] = {
     {"LocationService/ListLocations",        EVERYONE},
     {"LocationService/UpsertLocation",       RULE_LOCATED},
     {"OutcomeService/GetOutcome",            RULE_STOREFRONT | RULE_WAREHOUSE},
+    {"PurgeService/PurgeErased",             OPERATOR},
     {"RecommendService/Recommend",           RULE_STOREFRONT | RULE_ANALYST},
     {"RecommendService/BatchRecommend",      RULE_STOREFRONT | RULE_ANALYST},
     {"RecommendService/RankItems",           RULE_STOREFRONT | RULE_ANALYST},

@@ -68,6 +68,14 @@ static void log_writer_idle(struct log_writer *writer)
     writer->marked = true;
 }
 
+static void log_writer_run_errand(struct log_writer *writer)
+{
+    struct log_writer_errand *errand = atomic_exchange(&writer->errand, NULL);
+    if (errand != NULL) {
+        errand->run(errand);
+    }
+}
+
 static void *log_writer_run(void *context)
 {
     struct log_writer *writer = context;
@@ -77,8 +85,10 @@ static void *log_writer_run(void *context)
         if (jobs == NULL && !woken) {
             log_writer_idle(writer);
         }
+        log_writer_run_errand(writer);
         while (jobs != NULL) {
             jobs = log_writer_write(writer, jobs);
+            log_writer_run_errand(writer);
             if (jobs == NULL) {
                 jobs = mailbox_take(&writer->jobs);
             }
@@ -116,4 +126,10 @@ void log_writer_post(struct log_writer *writer, struct log_writer_job *job)
     if (mailbox_post(&writer->jobs, &job->node)) {
         sem_post(&writer->wake);
     }
+}
+
+void log_writer_post_errand(struct log_writer *writer, struct log_writer_errand *errand)
+{
+    ASSERT(atomic_exchange(&writer->errand, errand) == NULL);
+    sem_post(&writer->wake);
 }

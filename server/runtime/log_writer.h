@@ -31,11 +31,17 @@ struct log_writer_job {
     void (*written)(struct log_writer_job *job);
 };
 
+/* Other work on the log, done on the writer's thread between two writes. */
+struct log_writer_errand {
+    void (*run)(struct log_writer_errand *errand);
+};
+
 struct log_writer {
     struct log_store *store;
     struct mailbox jobs; /* any thread posts */
     sem_t wake;          /* posted when `jobs` was empty, and to stop */
     _Atomic(bool) stopping;
+    _Atomic(struct log_writer_errand *) errand;
     struct log_batch merged; /* the writer's */
     bool marked;             /* the writer's: idle is already on the disk */
     pthread_t thread;
@@ -46,5 +52,7 @@ void log_writer_start(struct log_writer *writer, struct log_store *store);
 void log_writer_stop(struct log_writer *writer);
 /* Any thread; jobs of one thread are written in the order posted. */
 void log_writer_post(struct log_writer *writer, struct log_writer_job *job);
+/* Any thread; one at a time. */
+void log_writer_post_errand(struct log_writer *writer, struct log_writer_errand *errand);
 
 #endif

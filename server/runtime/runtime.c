@@ -152,7 +152,9 @@ enum status runtime_start(const struct runtime_options *options, struct problem 
         return status;
     }
     runtime_first_degrees(runtime);
+    runtime->purger = purger_new(runtime);
     runtime_start_threads(runtime, options);
+    purger_start(runtime->purger);
     *out_runtime = runtime;
     return STATUS_OK;
 }
@@ -162,6 +164,7 @@ void runtime_stop(struct runtime *runtime)
     if (runtime == NULL) {
         return;
     }
+    purger_stop(runtime->purger);
     atomic_store(&runtime->draining, true);
     for (unsigned i = 0; i < runtime->loop_count; i++) {
         loop_stop(&runtime->loops[i]);
@@ -172,6 +175,7 @@ void runtime_stop(struct runtime *runtime)
     search_pool_stop(&runtime->search_pool);
     log_writer_stop(&runtime->log_writer);
     apply_writer_stop(&runtime->apply_writer);
+    purger_free(runtime->purger);
     runtime_free(runtime);
 }
 

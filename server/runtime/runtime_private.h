@@ -4,6 +4,7 @@
 #define SOUK_SERVER_RUNTIME_RUNTIME_PRIVATE_H
 
 #include "server/runtime/loop.h"
+#include "server/runtime/purger.h"
 #include "server/runtime/subscription.h"
 #include "shard/base/map.h"
 
@@ -42,6 +43,7 @@ struct runtime {
     struct log_writer log_writer;
     struct apply_writer apply_writer;
     struct search_pool search_pool;
+    struct purger *purger;
     size_t queue_share_bytes;              /* proposal_queue_max_bytes, of each loop */
     const struct runtime_network *network; /* or NULL */
     _Atomic(uint32_t) cluster_level;

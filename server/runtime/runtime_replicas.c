@@ -49,6 +49,9 @@ static enum status runtime_discard(const struct runtime *runtime,
                            "what shard %llu has left here cannot be deleted: %s",
                            (unsigned long long)shard->shard_id, status_text(status));
     }
+    if (shard->kind == REPLICA_CUSTOMER && runtime->purger != NULL) {
+        purger_note(runtime->purger);
+    }
     log_event(LOG_INFO, "a replica was discarded", LOG_U64("shard", shard->shard_id),
               LOG_U64("replica", options.replica_id));
     return STATUS_OK;
@@ -131,6 +134,9 @@ enum replica_erased runtime_take_erased(struct runtime *runtime, uint64_t shard_
     if (erased == REPLICA_ERASED_NOBODY && replica != NULL &&
         !place->subscription.active) {
         erased = replica_take_erased(replica, out_actor);
+        if (erased != REPLICA_ERASED_NOBODY) {
+            purger_note(runtime->purger);
+        }
     }
     if (erased != REPLICA_ERASED_NOBODY) {
         change_feed_add_erased(&place->publisher.feed,

@@ -65,11 +65,21 @@ struct log_usage {
     uint64_t laggard_index;
 };
 
+/* The progress of log_store_purge; zero at first. */
+struct log_purge {
+    bool begun;
+    uint64_t sequence; /* of the first segment to keep */
+    bool
+        waiting; /* for replicas to release entries; else the next step can follow at once */
+    bool done;
+};
+
 struct log_store;
 
 struct log_store_ops {
     enum status (*append)(struct log_store *store, const struct log_batch *batch);
     enum status (*mark_idle)(struct log_store *store);
+    enum status (*purge)(struct log_store *store, struct log_purge *purge); /* or NULL */
     enum status (*read)(struct log_store *store, const struct log_read *read,
                         log_entry_visitor *visit, void *context);
     enum status (*term)(struct log_store *store, uint64_t replica_id, uint64_t index,
@@ -105,6 +115,18 @@ static inline MUST_USE enum status log_store_append(struct log_store *store,
 static inline MUST_USE enum status log_store_mark_idle(struct log_store *store)
 {
     return store->ops->mark_idle(store);
+}
+
+/*
+ * One short step towards deleting every file that holds an entry appended before the first
+ * step; on the log writer. It is done only once all those entries are released. After
+ * DISK_FULL the step may be repeated.
+ */
+static inline MUST_USE enum status log_store_purge(struct log_store *store,
+                                                   struct log_purge *purge)
+{
+    return store->ops->purge != NULL ? store->ops->purge(store, purge)
+                                     : STATUS_UNIMPLEMENTED;
 }
 
 /* Visits entries in order. NOT_FOUND: the replica or from_index is not (or no longer)

@@ -130,7 +130,7 @@ static enum status segment_demote(struct segment_files *files, uint64_t sequence
     char from[FILE_PATH_BYTES_MAX];
     char to[FILE_PATH_BYTES_MAX];
     segment_live_path(files, sequence, from);
-    if (files->spare_count == SEGMENT_SPARES_MAX) {
+    if (files->spare_count == SEGMENT_SPARES_MAX || sequence < files->discard_below) {
         return file_system_remove(files->fs, from);
     }
     ASSERT(files->growing == NULL);
@@ -312,7 +312,7 @@ enum status segment_files_make(struct segment_files *files, uint64_t bytes,
     return STATUS_OK;
 }
 
-static enum status segment_grow_step(struct segment_files *files)
+enum status segment_files_grow_step(struct segment_files *files)
 {
     char path[FILE_PATH_BYTES_MAX];
     uint64_t target = files->growing_bytes + SEGMENT_GROW_BYTES;
@@ -342,7 +342,19 @@ enum status segment_files_grow(struct segment_files *files, uint64_t logged)
         return STATUS_OK;
     }
     files->owed_bytes = 0;
-    return segment_grow_step(files);
+    return segment_files_grow_step(files);
+}
+
+enum status segment_files_discard(struct segment_files *files)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    files->discard_below = files->live[files->live_count - 1]->sequence + 1;
+    while (files->spare_count > 0) {
+        segment_spare_path(files, files->spares[files->spare_count - 1], path);
+        TRY(file_system_remove(files->fs, path));
+        files->spare_count--;
+    }
+    return STATUS_OK;
 }
 
 size_t segment_files_below(const struct segment_files *files, uint64_t number)

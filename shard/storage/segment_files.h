@@ -49,7 +49,8 @@ struct segment_files {
     uint64_t next_spare;
     struct file *growing; /* the spare being made, or NULL; then next_spare is its id */
     uint64_t growing_bytes;
-    uint64_t owed_bytes; /* logged since the last step */
+    uint64_t owed_bytes;    /* logged since the last step */
+    uint64_t discard_below; /* segments of a lower sequence are removed, never reused */
 };
 
 /* Reads the folder and opens the live segments. `first_number` is left 0. */
@@ -71,6 +72,10 @@ MUST_USE enum status segment_files_retire(struct segment_files *files,
                                           struct segment **segment);
 /* `logged` bytes were appended: makes the next spare a little longer when needed. */
 MUST_USE enum status segment_files_grow(struct segment_files *files, uint64_t logged);
+/* Removes the spares, which hold old entries, and keeps the live segments from becoming spares. */
+MUST_USE enum status segment_files_discard(struct segment_files *files);
+/* One step of making a spare, while there is none. */
+MUST_USE enum status segment_files_grow_step(struct segment_files *files);
 /* The live segment that holds batch `number`. */
 struct segment *segment_files_find(const struct segment_files *files, uint64_t number);
 /* How many of the oldest segments hold only batches below `number`. */

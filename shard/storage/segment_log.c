@@ -295,6 +295,34 @@ static enum status segment_log_mark_idle(struct log_store *store)
     return STATUS_OK;
 }
 
+/* The next segment is zero-filled in steps first, so that appends do not wait for all of it. */
+static enum status segment_log_purge(struct log_store *store, struct log_purge *purge)
+{
+    struct segment_log *log = segment_log_of(store);
+    struct segment_files *files = &log->files;
+    if (log->broken) {
+        return STATUS_IO;
+    }
+    if (!purge->begun) {
+        TRY(segment_files_discard(files));
+        *purge = (struct log_purge){.begun = true, .sequence = files->discard_below};
+    }
+    if (segment_log_newest(log)->sequence < purge->sequence) {
+        if (files->spare_count == 0) {
+            return segment_files_grow_step(files);
+        }
+        segment_log_prepare(log, NULL, true);
+        TRY(segment_log_roll(log, &log->scratch, true));
+    }
+    TRY(segment_log_mark_idle(store));
+    purge->waiting = files->live[0]->sequence < purge->sequence;
+    if (!purge->waiting) {
+        TRY(file_system_sync_folder(files->fs, files->folder));
+        purge->done = true;
+    }
+    return STATUS_OK;
+}
+
 /* --- Asking ---------------------------------------------------------------------------- */
 
 static enum status segment_log_read(struct log_store *store, const struct log_read *read,
@@ -435,6 +463,7 @@ static void segment_log_close(struct log_store *store)
 static const struct log_store_ops segment_log_ops = {
     .append = segment_log_append,
     .mark_idle = segment_log_mark_idle,
+    .purge = segment_log_purge,
     .read = segment_log_read,
     .term = segment_log_term,
     .bounds = segment_log_bounds,

@@ -144,6 +144,18 @@ struct store_usage {
 /* One prepared file; `name` is borrowed. Returning false ends the walk. */
 typedef bool store_file_visitor(void *context, struct slice name);
 
+/* The progress of store_purge; zero at first. */
+struct store_purge {
+    enum store_purge_stage {
+        STORE_PURGE_BEGIN,
+        STORE_PURGE_SNAPSHOTS, /* waits until older snapshots are closed */
+        STORE_PURGE_FILES,     /* waits until cursors let go of the old files */
+        STORE_PURGE_DONE,
+    } stage;
+    uint64_t sequence;  /* of the last change to cover */
+    uint64_t last_file; /* the newest file that may hold deleted rows */
+};
+
 struct store_ops {
     enum status (*get)(struct store *store, const struct store_snapshot *snapshot,
                        struct slice key, struct buffer *out_value);
@@ -159,6 +171,9 @@ struct store_ops {
     enum status (*file_list)(struct store *store, store_file_visitor *visit,
                              void *context);
     void (*usage)(struct store *store, struct store_usage *out_usage);
+    /* NULL in a store without files. */
+    enum status (*purge)(struct store *store, uint8_t table, struct store_purge *purge);
+    void (*purge_abort)(struct store *store);
     void (*close)(struct store *store);
 };
 
@@ -244,6 +259,26 @@ store_file_list(struct store *store, store_file_visitor *visit, void *context)
 static inline void store_usage(struct store *store, struct store_usage *out_usage)
 {
     store->ops->usage(store, out_usage);
+}
+
+/*
+ * Removes from the files whatever was deleted or overwritten, before the first call, among the
+ * keys that begin with `table`. Call it until the stage is DONE; one call may take minutes. Any
+ * one thread, beside the writer. After a failure, start a new purge.
+ */
+static inline MUST_USE enum status store_purge(struct store *store, uint8_t table,
+                                               struct store_purge *purge)
+{
+    return store->ops->purge != NULL ? store->ops->purge(store, table, purge)
+                                     : STATUS_UNIMPLEMENTED;
+}
+
+/* Makes a running store_purge, and all later ones, fail soon. Any thread. */
+static inline void store_purge_abort(struct store *store)
+{
+    if (store->ops->purge_abort != NULL) {
+        store->ops->purge_abort(store);
+    }
 }
 
 /* Accepts NULL. Does not promise to flush: call store_flush before, if wanted. */

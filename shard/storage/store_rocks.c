@@ -440,6 +440,8 @@ static const struct store_ops rocks_ops = {
     .snapshot_close = rocks_snapshot_close,
     .file_list = store_rocks_file_list,
     .usage = rocks_usage,
+    .purge = store_rocks_purge,
+    .purge_abort = store_rocks_purge_abort,
     .close = rocks_close,
 };
 

@@ -216,9 +216,23 @@ enum status store_rocks_ingest_batch(struct store_rocks *rocks,
         rocks, &(struct files_ingest){.paths = {path}, .count = 1, .move = true});
 }
 
+static bool files_forget_unfinished(void *rocks, const char *name)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    const char *suffix = strrchr(name, '.');
+    if (suffix != NULL && strcmp(suffix, FILES_NEW) == 0) {
+        files_path(rocks, slice_from_string(name), "", path);
+        (void)files_remove(path);
+    }
+    return true;
+}
+
 enum status store_rocks_forget_batch(struct store_rocks *rocks)
 {
     char path[FILE_PATH_BYTES_MAX];
+    enum status status = file_system_list(file_system_posix(), rocks->files_folder,
+                                          files_forget_unfinished, rocks);
+    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
     files_path(rocks, slice_from_string(FILES_BATCH), "", path);
     return files_remove(path);
 }

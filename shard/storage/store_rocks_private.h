@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The inside of the store in RocksDB, shared by its two files; stays in this folder. */
+/* The inside of the store in RocksDB, shared by its files; stays in this folder. */
 #ifndef SOUK_SHARD_STORAGE_STORE_ROCKS_PRIVATE_H
 #define SOUK_SHARD_STORAGE_STORE_ROCKS_PRIVATE_H
 
@@ -34,9 +34,12 @@ enum status store_rocks_file_change(struct store_rocks *rocks,
 /* A batch of puts and deletes, at least one, as a table file: visible and durable together. */
 enum status store_rocks_ingest_batch(struct store_rocks *rocks,
                                      const struct store_batch *batch);
-/* Removes what a crash has left of such a file. */
+/* Removes what a crash has left of such a file, and of prepared files. */
 enum status store_rocks_forget_batch(struct store_rocks *rocks);
 enum status store_rocks_file_list(struct store *store, store_file_visitor *visit,
                                   void *context);
+enum status store_rocks_purge(struct store *store, uint8_t table,
+                              struct store_purge *purge);
+void store_rocks_purge_abort(struct store *store);
 
 #endif

@@ -655,6 +655,12 @@ static const struct command table_commands[] = {
      "  souk customer erase C-00017\n  souk customer erase C-00017 --yes -o json > proof.json\n"
      "  souk customer erase cookie-88 --visitor --yes\n",
      {{"visitor", NULL, "ID is a visitor id"}, {"yes", NULL, "skip the confirmation"}, OPTION_REQUEST_ID}, cli_customer_erase},
+    {"customer purge", "", 0, 0, "remove erased customers from the files of every node now",
+     "Nodes do this by themselves within erase_purge_s, an hour by default. This command starts it at\n"
+     "once and waits until every node has finished. It covers all erasures made before it, but not\n"
+     "backups. If you interrupt it, the nodes that have started go on.\n",
+     "  souk customer purge\n  souk customer purge --timeout 10m -o json > purged.json\n",
+     {{"timeout", "DURATION", "give up waiting after this long (1h)"}}, cli_customer_purge},
 
     {"events", "", 0, 0, "record customer events",
      "Events are stored even if their SKU is not in the catalogue. A misspelt SKU id is therefore not\n"

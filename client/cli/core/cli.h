@@ -123,6 +123,7 @@ enum command_exit cli_customer_consent(struct cli *cli);
 enum command_exit cli_customer_erase(struct cli *cli);
 enum command_exit cli_customer_export(struct cli *cli);
 enum command_exit cli_customer_get(struct cli *cli);
+enum command_exit cli_customer_purge(struct cli *cli);
 enum command_exit cli_customer_put(struct cli *cli);
 enum command_exit cli_demo(struct cli *cli);
 enum command_exit cli_demo_store(struct cli *cli);

@@ -20,6 +20,9 @@ void limit_service_register(struct service *service, struct rpc_server *server);
 void shard_service_register(struct service *service, struct rpc_server *server);
 void upgrade_service_register(struct service *service, struct rpc_server *server);
 void backup_service_register(struct service *service, struct rpc_server *server);
+void purge_service_register(struct service *service, struct rpc_server *server);
+/* As shard_call_desk.serve; false if the question is not about a purge. */
+bool purge_desk_serve(struct service *service, struct shard_call *call);
 void import_service_register(struct service *service, struct rpc_server *server);
 void cluster_service_register(struct service *service, struct rpc_server *server);
 

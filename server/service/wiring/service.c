@@ -36,6 +36,13 @@ static void service_close_own(struct service *service)
     log_limit_close(&service->retry_log);
 }
 
+static void service_desk_serve(void *service, struct shard_call *call)
+{
+    if (!purge_desk_serve(service, call)) {
+        answer_desk_serve(service, call);
+    }
+}
+
 struct service *service_new(const struct service_options *options)
 {
     struct service *service = memory_zalloc(sizeof *service);
@@ -62,7 +69,7 @@ struct service *service_new(const struct service_options *options)
     service->answers = answer_memory_new(service->runtime, service->settings,
                                          options->node_id, service_nonce());
     service->erasures = erasures_start(service->runtime, service->map, service->answers);
-    service->desk = (struct shard_call_desk){answer_desk_serve, service};
+    service->desk = (struct shard_call_desk){service_desk_serve, service};
     return service;
 }
 
@@ -134,6 +141,7 @@ void service_register(struct service *service, struct rpc_server *server)
     upgrade_service_register(service, server);
     shard_service_register(service, server);
     backup_service_register(service, server);
+    purge_service_register(service, server);
     import_service_register(service, server);
     cluster_service_register(service, server);
 }

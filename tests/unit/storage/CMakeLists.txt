@@ -18,3 +18,4 @@ souk_program(storage_kill_child SOURCES kill_child.c LINKS souk_storage)
 target_compile_definitions(test_storage_store PRIVATE
   STORAGE_KILL_CHILD="$<TARGET_FILE:storage_kill_child>")
 add_dependencies(test_storage_store storage_kill_child)
+souk_test(test_storage_purge SOURCES test_purge.c LINKS souk_test_log_world)
