@@ -181,9 +181,15 @@ static enum status call_pass_gate(struct rpc_call *call, struct problem *problem
         .request_bytes = grpc_byte_buffer_length(call->payload),
         .left_us = call->deadline_us - call->arrived_us,
         .wait_max_us = (int64_t)server->options.wait_max_ms * RPC_US_PER_MS,
+        .yields = call->pass.priority == RPC_PRIORITY_LOW &&
+                  call->arrived_us < call->seat->yield_until_us,
     };
     if (asking.wait_max_us == 0 || call->method->kind != RPC_UNARY) {
         return STATUS_OK;
+    }
+    if (call->pass.priority == RPC_PRIORITY_HIGH &&
+        rpc_gate_strained(gate, call->arrived_us, asking)) {
+        call->seat->yield_until_us = call->arrived_us + RPC_GATE_YIELD_US;
     }
     if (!rpc_gate_enter(gate, call->arrived_us, asking)) {
         metric_add(METRIC_RPC_SHED, 1);
@@ -232,6 +238,15 @@ static enum status call_admit(struct rpc_call *call, const ProtobufCMessage **ou
     return status == STATUS_OK ? rpc_guard_inspect(call, *out_request, problem) : status;
 }
 
+static void call_refuse(struct rpc_call *call, const struct problem *problem)
+{
+    struct rpc_status status;
+    struct rpc_violation violation;
+    rpc_status_from_problem(problem, &status, &violation);
+    status.retry_after_ms = call->pass.retry_after_ms;
+    rpc_call_fail_status(call, &status);
+}
+
 static void call_arrived(struct rpc_tag *tag, bool ok)
 {
     struct rpc_call *call = CONTAINER_OF(tag, struct rpc_call, arrived);
@@ -257,7 +272,7 @@ static void call_arrived(struct rpc_tag *tag, bool ok)
     metric_gauge_add(METRIC_RPC_OPEN, 1);
     call_set_deadline(call);
     if (call_admit(call, &request, &problem) != STATUS_OK) {
-        rpc_call_fail(call, &problem);
+        call_refuse(call, &problem);
     } else if (call->binding->method->kind == RPC_UNARY) {
         call_serve_unary(call, request);
     } else {
@@ -405,6 +420,7 @@ void rpc_ending_make(struct rpc_ending *ending, const struct rpc_status *status,
     size_t length = rpc_status_message_length(message);
     char *copy = status->status == STATUS_OK ? NULL : arena_alloc(arena, length + 1);
     ending->status = status->status;
+    rpc_status_pushback(status, ending->pushback, sizeof ending->pushback);
     ending->details = rpc_status_encode(status, arena);
     if (copy != NULL) {
         memcpy(copy, message, length);
@@ -423,6 +439,11 @@ grpc_op rpc_ending_op(struct rpc_ending *ending, struct rpc_call *call)
         grpc_metadata *trailer = &call->trailers[call->trailer_count++];
         trailer->key = grpc_slice_from_static_string("grpc-status-details-bin");
         trailer->value = rpc_bytes_borrowed(ending->details);
+    }
+    if (ending->pushback[0] != '\0') {
+        grpc_metadata *trailer = &call->trailers[call->trailer_count++];
+        trailer->key = grpc_slice_from_static_string("grpc-retry-pushback-ms");
+        trailer->value = rpc_bytes_borrowed(slice_from_string(ending->pushback));
     }
     if (ending->status != STATUS_OK) {
         grpc_metadata *trailer = &call->trailers[call->trailer_count++];

@@ -20,14 +20,28 @@ static int64_t gate_wait_us(const struct rpc_gate *gate, int64_t now_us)
     return (int64_t)(gate->open_bytes * GATE_SECOND_US / bytes_per_s);
 }
 
+static bool gate_exceeds(const struct rpc_gate *gate, int64_t now_us,
+                         struct rpc_gate_call call, int64_t factor)
+{
+    if (gate->open_calls < RPC_GATE_OPEN_CALLS_MIN ||
+        gate->open_bytes < RPC_GATE_OPEN_BYTES_MIN) {
+        return false;
+    }
+    int64_t wait_us = gate_wait_us(gate, now_us) * factor;
+    return wait_us > call.wait_max_us || wait_us > call.left_us / RPC_GATE_TIME_SHARE;
+}
+
+bool rpc_gate_strained(const struct rpc_gate *gate, int64_t now_us,
+                       struct rpc_gate_call call)
+{
+    return gate_exceeds(gate, now_us, call, 2);
+}
+
 bool rpc_gate_enter(struct rpc_gate *gate, int64_t now_us, struct rpc_gate_call call)
 {
-    if (gate->open_calls >= RPC_GATE_OPEN_CALLS_MIN &&
-        gate->open_bytes >= RPC_GATE_OPEN_BYTES_MIN) {
-        int64_t wait_us = gate_wait_us(gate, now_us);
-        if (wait_us > call.wait_max_us || wait_us > call.left_us / RPC_GATE_TIME_SHARE) {
-            return false;
-        }
+    if ((call.yields && gate->open_calls >= RPC_GATE_OPEN_CALLS_MIN) ||
+        gate_exceeds(gate, now_us, call, 1)) {
+        return false;
     }
     gate->open_calls++;
     gate->open_bytes += call.request_bytes + RPC_GATE_CALL_BYTES;

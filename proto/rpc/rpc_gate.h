@@ -24,6 +24,8 @@ enum {
     RPC_GATE_BYTES_PER_S_MIN = 256 << 10,
     /* The wait may be this part of a call's time; the rest is for what the estimate misses. */
     RPC_GATE_TIME_SHARE = 3,
+    /* How long low-priority calls yield after a high-priority one found its gate strained. */
+    RPC_GATE_YIELD_US = 1000000,
 };
 
 struct rpc_gate {
@@ -39,8 +41,12 @@ struct rpc_gate_call {
     uint64_t request_bytes;
     int64_t left_us;     /* until its deadline; above 0 */
     int64_t wait_max_us; /* however far that is */
+    bool yields;         /* to other work: at most RPC_GATE_OPEN_CALLS_MIN may be open */
 };
 
+/* Is the gate at least halfway to refusing this call? */
+bool rpc_gate_strained(const struct rpc_gate *gate, int64_t now_us,
+                       struct rpc_gate_call call);
 /* True: it is open from now on, until rpc_gate_leave. Times are monotonic. */
 bool rpc_gate_enter(struct rpc_gate *gate, int64_t now_us, struct rpc_gate_call call);
 /* `answered`: its work was done, and in time. */

@@ -11,12 +11,22 @@
 #include "proto/rpc/rpc_method.h"
 #include "shard/base/slice.h"
 
+/* While high-priority calls queue up, few low-priority ones are admitted; unary calls only. */
+enum rpc_priority {
+    RPC_PRIORITY_NORMAL,
+    RPC_PRIORITY_HIGH,
+    RPC_PRIORITY_LOW,
+};
+
 /* One call, as the guard sees it. */
 struct rpc_pass {
     struct rpc_call *call;
     const void *rule; /* of its method */
     int64_t now_us;   /* monotonic */
     void *state;      /* the guard's; NULL at first */
+    /* For `admit` to set. */
+    enum rpc_priority priority;
+    uint32_t retry_after_ms; /* of its refusal; 0: none */
 };
 
 struct rpc_guard {

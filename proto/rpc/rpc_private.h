@@ -102,6 +102,7 @@ struct rpc_seat {
     struct rpc_worker *worker;
     struct rpc_server *server;
     struct rpc_gate *gates; /* one for each of the server's bindings */
+    int64_t yield_until_us; /* for low-priority calls */
     size_t live; /* armed requests and calls not yet ended: they need the queue */
     struct rpc_tag stopped;
     bool stopped_seen;
@@ -196,6 +197,7 @@ struct rpc_ending {
     enum status status;
     const char *message;
     struct slice details; /* a google.rpc.Status; empty for OK */
+    char pushback[12];    /* grpc-retry-pushback-ms; "": none */
     grpc_slice text;
 };
 
@@ -254,7 +256,7 @@ struct rpc_call {
     struct list deadline_node; /* or in the worker's pool */
     void (*on_cancel)(struct rpc_call *call, void *user);
     void *on_cancel_user;
-    grpc_metadata trailers[RPC_CALL_TRAILERS_MAX + 2]; /* + reason and details */
+    grpc_metadata trailers[RPC_CALL_TRAILERS_MAX + 3]; /* + reason, details, pushback */
     size_t trailer_count;
     struct rpc_ending ending;
     enum status outcome;

@@ -140,6 +140,10 @@ static void server_arguments(const struct rpc_server_options *options,
     add_integer(arguments, GRPC_ARG_KEEPALIVE_TIME_MS, RPC_SERVER_KEEPALIVE_MS);
     add_integer(arguments, GRPC_ARG_KEEPALIVE_TIMEOUT_MS,
                 RPC_SERVER_KEEPALIVE_TIMEOUT_MS);
+    if (options->connection_age_max_ms != 0) {
+        add_integer(arguments, GRPC_ARG_MAX_CONNECTION_AGE_MS,
+                    (int)options->connection_age_max_ms);
+    }
     if (quota != NULL) {
         union {
             const char *from;

@@ -52,11 +52,12 @@ struct rpc_server_options {
     uint32_t arena_max_bytes; /* RPC_MESSAGE_ARENA_BYTES_MAX, per call and message */
     uint32_t deadline_max_ms; /* 60000: of unary calls that bring none, or a longer one */
     uint32_t wait_max_ms; /* 0: no admission; else as rpc_gate.h says, with OVERLOADED */
-    uint32_t queue_max_bytes;      /* RPC_STREAM_QUEUE_BYTES_MAX */
-    uint32_t stream_stall_ms;      /* RPC_STREAM_STALL_MS */
-    uint32_t metadata_max_bytes;   /* RPC_SERVER_METADATA_BYTES_MAX, per request */
-    uint32_t streams_max;          /* 1024 concurrent calls on one connection */
-    uint32_t handshake_timeout_ms; /* 10000 */
+    uint32_t queue_max_bytes;       /* RPC_STREAM_QUEUE_BYTES_MAX */
+    uint32_t stream_stall_ms;       /* RPC_STREAM_STALL_MS */
+    uint32_t metadata_max_bytes;    /* RPC_SERVER_METADATA_BYTES_MAX, per request */
+    uint32_t streams_max;           /* 1024 concurrent calls on one connection */
+    uint32_t handshake_timeout_ms;  /* 10000 */
+    uint32_t connection_age_max_ms; /* then GOAWAY, and open calls go on; 0: never */
     uint32_t memory_max_bytes;     /* 256 MiB: what gRPC may buffer for all connections */
     bool known_enums_only;         /* true: an enum number that has no name is INVALID */
     const struct rpc_items *items; /* rpc_message.h; with known_enums_only. NULL: none */

@@ -56,6 +56,30 @@ void rpc_status_from_problem(const struct problem *problem, struct rpc_status *o
     }
 }
 
+static uint32_t status_retry_after_ms(const struct rpc_status *status)
+{
+    if (status->retry_after_ms != 0) {
+        return status->retry_after_ms;
+    }
+    if (status->status == STATUS_REQUEST_MEMORY_FULL ||
+        status->status == STATUS_MEMORY_FULL) {
+        return RPC_STATUS_RETRY_MEMORY_MS;
+    }
+    return status->status == STATUS_OVERLOADED ? RPC_STATUS_RETRY_AFTER_MS : 0;
+}
+
+void rpc_status_pushback(const struct rpc_status *status, char *out, size_t size)
+{
+    uint32_t retry_after_ms = status_retry_after_ms(status);
+    out[0] = '\0';
+    if (retry_after_ms > 0) {
+        snprintf(out, size, "%u", retry_after_ms);
+    } else if (status_code(status->status) == STATUS_CODE_RESOURCE_EXHAUSTED &&
+               status_retry(status->status) == STATUS_RETRY_NEVER) {
+        snprintf(out, size, "-1");
+    }
+}
+
 const char *rpc_status_detail(const struct rpc_status *status, const char *key)
 {
     for (size_t i = 0; i < status->detail_count; i++) {
@@ -200,7 +224,7 @@ static struct slice encode_counted(const struct rpc_status *status, size_t detai
                                    struct arena *arena)
 {
     enum status_code code = status_code(status->status);
-    uint32_t retry_after_ms = status->retry_after_ms;
+    uint32_t retry_after_ms = status_retry_after_ms(status);
     uint8_t *bytes;
     bool fits;
     google__rpc__status__init(&details->status);
@@ -210,12 +234,6 @@ static struct slice encode_counted(const struct rpc_status *status, size_t detai
     details_info(details, status, detail_count);
     fits = details_add(details, &details->info.base,
                        RPC_TYPE_PREFIX "google.rpc.ErrorInfo", arena);
-    if (retry_after_ms == 0 && status->status == STATUS_OVERLOADED) {
-        retry_after_ms = RPC_STATUS_RETRY_AFTER_MS;
-    } else if (retry_after_ms == 0 && (status->status == STATUS_REQUEST_MEMORY_FULL ||
-                                       status->status == STATUS_MEMORY_FULL)) {
-        retry_after_ms = RPC_STATUS_RETRY_MEMORY_MS;
-    }
     if (fits && retry_after_ms > 0) {
         details_retry(details, retry_after_ms);
         fits = details_add(details, &details->retry.base,

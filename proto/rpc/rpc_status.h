@@ -58,6 +58,10 @@ struct rpc_status {
 void rpc_status_from_problem(const struct problem *problem, struct rpc_status *out_status,
                              struct rpc_violation *out_violation);
 
+/* The value of grpc-retry-pushback-ms (gRFC A6): RetryInfo's delay, "-1" if a retry policy for
+ * RESOURCE_EXHAUSTED would retry in vain, or "". */
+void rpc_status_pushback(const struct rpc_status *status, char *out, size_t size);
+
 /* The value of an ErrorInfo.metadata key; NULL when absent. */
 const char *rpc_status_detail(const struct rpc_status *status, const char *key);
 

@@ -142,6 +142,30 @@ static enum status access_authorize(const struct access *access,
                        strrchr(rpc_call_method(pass->call)->path, '/') + 1);
 }
 
+static enum status access_limit(struct access *access, struct rpc_pass *pass,
+                                struct caller *caller, struct problem *problem)
+{
+    const struct role_rule *rule = pass->rule;
+    int64_t per_s = access->settings->caller_requests_per_s;
+    if (per_s == 0 || caller->credential.role == ROLE_OPERATOR ||
+        (rule != NULL && (rule->flags & RULE_HEALTH) != 0)) {
+        return STATUS_OK;
+    }
+    pthread_mutex_lock(&access->lock);
+    int64_t wait_us = token_bucket_take(&caller->requests, pass->now_us, per_s, per_s);
+    pthread_mutex_unlock(&access->lock);
+    if (wait_us == 0) {
+        return STATUS_OK;
+    }
+    metric_add(METRIC_RPC_RATE_LIMITED, 1);
+    pass->retry_after_ms = (uint32_t)(wait_us / 1000) + RPC_STATUS_RETRY_AFTER_MS;
+    return problem_set(
+        problem, STATUS_QUOTA, "",
+        "this caller exceeds %lld requests a second (caller_requests_per_s); "
+        "nothing was done, retry after a pause",
+        (long long)per_s);
+}
+
 /* --- The guard ------------------------------------------------------------------------- */
 
 static const void *access_rule(const struct rpc_method *method)
@@ -174,7 +198,13 @@ static enum status access_admit(void *user, struct rpc_pass *pass,
                                 struct problem *problem)
 {
     struct access *access = user;
-    if (!access->certified && !access_always_audited(pass->rule)) {
+    const struct role_rule *rule = pass->rule;
+    if (rule != NULL && (rule->flags & (RULE_URGENT | RULE_SHEDDABLE)) != 0) {
+        pass->priority =
+            (rule->flags & RULE_URGENT) != 0 ? RPC_PRIORITY_HIGH : RPC_PRIORITY_LOW;
+    }
+    if (!access->certified && access->settings->caller_requests_per_s == 0 &&
+        !access_always_audited(rule)) {
         return STATUS_OK;
     }
     struct access_call *call = arena_zalloc(rpc_call_arena(pass->call), sizeof *call);
@@ -189,7 +219,7 @@ static enum status access_admit(void *user, struct rpc_pass *pass,
         access_authorize(access, pass, &call->caller->credential, problem) != STATUS_OK) {
         return access_deny(access, pass, problem);
     }
-    return STATUS_OK;
+    return access_limit(access, pass, call->caller, problem);
 }
 
 static enum status access_inspect(void *user, struct rpc_pass *pass,

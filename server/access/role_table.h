@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which role may call which RPC. Pure. */
+/* Which role may call which RPC, and which RPCs are shed first. Pure. */
 #ifndef SOUK_SERVER_ACCESS_ROLE_TABLE_H
 #define SOUK_SERVER_ACCESS_ROLE_TABLE_H
 
@@ -14,6 +14,8 @@ enum role_flag {
     RULE_UNBOUND = 1 << 4,   /* a warehouse that is not bound to locations */
     RULE_AUDITED = 1 << 5,   /* whoever calls it */
     RULE_HEALTH = 1 << 6,    /* needs no role and is not rate limited */
+    RULE_URGENT = 1 << 7,    /* a stock write: RPC_PRIORITY_HIGH */
+    RULE_SHEDDABLE = 1 << 8, /* RPC_PRIORITY_LOW */
 };
 
 struct role_rule {

@@ -374,6 +374,7 @@ static enum status node_start_server(struct node *node, struct problem *problem)
     options.message_max_bytes = (uint32_t)settings->message_max_bytes;
     options.metadata_max_bytes = (uint32_t)settings->metadata_max_bytes;
     options.wait_max_ms = (uint32_t)settings->call_wait_max_ms;
+    options.connection_age_max_ms = (uint32_t)settings->connection_age_max_s * 1000;
     options.deadline_max_ms = (uint32_t)settings->deadline_max_ms;
     options.items = service_items();
     options.log = service_log_call;

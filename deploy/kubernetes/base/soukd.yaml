@@ -9,6 +9,7 @@ customer_shards: 4
 
 listen: 0.0.0.0
 port: 7400
+connection_age_max_s: 1800 # the Service balances connections, not requests
 peer_listen: 0.0.0.0
 peer_port: 7401
 admin_listen: 0.0.0.0 # "::" if pods have only IPv6 addresses

@@ -126,3 +126,88 @@ TEST(rpc_gate,
     rpc_client_call_unref(call);
     echo_world_close(&world);
 }
+
+TEST(rpc_gate, is_strained_halfway_to_refusing)
+{
+    const struct rpc_gate_call call = {
+        .request_bytes = REQUEST_BYTES, .left_us = 60000000, .wait_max_us = 2000000};
+    struct rpc_gate gate = {0};
+    while (!rpc_gate_strained(&gate, 0, call)) {
+        EXPECT(rpc_gate_enter(&gate, 0, call));
+    }
+    EXPECT_EQ(gate.open_calls, RPC_GATE_BYTES_PER_S_MIN / 1000 + 1);
+    EXPECT(rpc_gate_enter(&gate, 0, call));
+}
+
+static const void *no_rule(const struct rpc_method *method)
+{
+    (void)method;
+    return NULL;
+}
+
+static enum status admit_at(void *priority, struct rpc_pass *pass,
+                            struct problem *problem)
+{
+    (void)problem;
+    pass->priority = (enum rpc_priority)atomic_load((atomic_int *)priority);
+    return STATUS_OK;
+}
+
+static enum status inspect_nothing(void *user, struct rpc_pass *pass,
+                                   const ProtobufCMessage *request,
+                                   struct problem *problem)
+{
+    (void)user, (void)pass, (void)request, (void)problem;
+    return STATUS_OK;
+}
+
+static void end_nothing(void *user, struct rpc_pass *pass, enum status outcome)
+{
+    (void)user, (void)pass, (void)outcome;
+}
+
+TEST(rpc_gate, low_priority_is_shed_once_high_priority_queues)
+{
+    static uint8_t payload[RPC_GATE_BYTES_PER_S_MIN];
+    static const struct {
+        enum rpc_priority priority;
+        enum status status;
+    } steps[] = {{RPC_PRIORITY_LOW, STATUS_OK},         {RPC_PRIORITY_NORMAL, STATUS_OK},
+                 {RPC_PRIORITY_LOW, STATUS_OK},         {RPC_PRIORITY_HIGH, STATUS_OK},
+                 {RPC_PRIORITY_LOW, STATUS_OVERLOADED}, {RPC_PRIORITY_NORMAL, STATUS_OK}};
+    struct echo_world world;
+    Souk__Test__V1__EchoRequest request = SOUK__TEST__V1__ECHO_REQUEST__INIT;
+    const Souk__Test__V1__EchoResponse *response;
+    const struct rpc_call_options options = {.wait_for_ready = true, .timeout_ms = 60000};
+    struct rpc_client_call *open[RPC_GATE_OPEN_CALLS_MIN], *call;
+    atomic_int done = 0, priority = RPC_PRIORITY_NORMAL;
+    const struct rpc_guard guard = {no_rule, admit_at, inspect_nothing, end_nothing,
+                                    &priority};
+    echo_world_init(&world);
+    world.server_options.guard = &guard;
+    world.server_options.wait_max_ms = 12000; /* the open calls are worth 8 seconds */
+    echo_world_open(&world);
+    request.command = SOUK__TEST__V1__ECHO_REQUEST__COMMAND__COMMAND_NEVER;
+    request.payload = (ProtobufCBinaryData){sizeof payload, payload};
+    for (unsigned i = 0; i < RPC_GATE_OPEN_CALLS_MIN; i++) {
+        souk__test__v1__echo_service__echo__call(world.channel, &request, &options,
+                                                 count_done, &done, &open[i]);
+    }
+    echo_await(&world.echo.unary, RPC_GATE_OPEN_CALLS_MIN);
+    souk__test__v1__echo_request__init(&request);
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        atomic_store(&priority, (int)steps[i].priority);
+        EXPECT_STATUS(echo_call(&world, &request, 60000, &response, &call),
+                      steps[i].status);
+        EXPECT(slice_equal(rpc_client_call_trailer(call, "grpc-retry-pushback-ms"),
+                           slice_from_string(steps[i].status == STATUS_OK ? "" : "50")));
+        rpc_client_call_unref(call);
+    }
+    for (unsigned i = 0; i < RPC_GATE_OPEN_CALLS_MIN; i++) {
+        rpc_client_call_cancel(open[i]);
+        rpc_client_call_unref(open[i]);
+    }
+    echo_await(&done, RPC_GATE_OPEN_CALLS_MIN);
+    echo_await(&world.echo.cancelled, RPC_GATE_OPEN_CALLS_MIN);
+    echo_world_close(&world);
+}
