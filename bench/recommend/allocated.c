@@ -27,7 +27,8 @@ __attribute__((constructor)) static void total_map(void)
     const char *path = getenv("SOUK_ALLOCATED");
     int file = path != NULL ? open(path, O_RDWR | O_CLOEXEC) : -1;
     if (file >= 0) {
-        void *mapped = mmap(NULL, sizeof *total, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+        void *mapped =
+            mmap(NULL, sizeof *total, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
         total = mapped != MAP_FAILED ? mapped : NULL;
         close(file);
     }

@@ -18,6 +18,7 @@ MUST_USE enum status recommend_call_query(const struct recommend_plan *plan,
  * arena. CHECKSUM, VERSION, TOO_LARGE (arena). */
 MUST_USE enum status recommend_call_reply(const struct recommend_ask *ask,
                                           const struct replica_answer *answer,
-                                          struct arena *arena, struct recommend_reply *reply);
+                                          struct arena *arena,
+                                          struct recommend_reply *reply);
 
 #endif

@@ -111,7 +111,8 @@ static bool id_list_add(struct recommend_flow *flow, const struct id_list *list)
         }
         if (list->ids[i].size < GTIN_DIGITS_MAX && gtin_canonical(list->ids[i], digits)) {
             recommend_lookup_add(
-                flow, hash64(slice_of(digits, GTIN_DIGITS_MAX), flow->plan.map->hash_seed),
+                flow,
+                hash64(slice_of(digits, GTIN_DIGITS_MAX), flow->plan.map->hash_seed),
                 &hashes[i]);
         }
         recommend_lookup_add(flow, hashes[i], &hashes[i]);

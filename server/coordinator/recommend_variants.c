@@ -11,7 +11,8 @@ uint64_t recommend_product_of(const struct recommend_flow *flow,
                               const struct inventory_sku *sku)
 {
     return recommend_pushes_down(flow) && sku->product_id.size > 0
-               ? sku_term_of(flow->plan.map->hash_seed, sku, SKU_TERM_PRODUCT, (struct slice){0})
+               ? sku_term_of(flow->plan.map->hash_seed, sku, SKU_TERM_PRODUCT,
+                             (struct slice){0})
                : 0;
 }
 
@@ -35,7 +36,8 @@ uint64_t recommend_group_of(const struct recommend_flow *flow,
 }
 
 /* Among the first `count` items shown. */
-static uint32_t group_size(const struct recommend_flow *flow, uint64_t group, uint32_t count)
+static uint32_t group_size(const struct recommend_flow *flow, uint64_t group,
+                           uint32_t count)
 {
     uint32_t size = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -46,14 +48,14 @@ static uint32_t group_size(const struct recommend_flow *flow, uint64_t group, ui
 
 bool recommend_group_full(const struct recommend_flow *flow, uint64_t group)
 {
-    return group != 0 &&
-           group_size(flow, group, flow->shown_count) >= flow->plan.diversity_group_items_max;
+    return group != 0 && group_size(flow, group, flow->shown_count) >=
+                             flow->plan.diversity_group_items_max;
 }
 
 bool recommend_product_shown(const struct recommend_flow *flow, uint64_t product)
 {
-    for (uint32_t i = 0; product != 0 && !flow->plan.separate_variants && i < flow->shown_count;
-         i++) {
+    for (uint32_t i = 0;
+         product != 0 && !flow->plan.separate_variants && i < flow->shown_count; i++) {
         if (flow->shown[i].product == product) {
             return true;
         }
@@ -65,8 +67,8 @@ bool recommend_product_shown(const struct recommend_flow *flow, uint64_t product
 
 bool recommend_product_excluded(const struct recommend_flow *flow, uint64_t product)
 {
-    return product != 0 &&
-           recommend_hashes_has(flow->variants.excluded, flow->variants.excluded_count, product);
+    return product != 0 && recommend_hashes_has(flow->variants.excluded,
+                                                flow->variants.excluded_count, product);
 }
 
 /* Catalogues without products never pay for the lookup. */
@@ -77,7 +79,8 @@ static bool products_needed(const struct recommend_flow *flow)
     }
     for (uint32_t i = flow->candidate_judge; i < flow->candidate_next; i++) {
         const struct inventory_availability *stock = flow->candidates[i].stock;
-        if (stock != NULL && stock->sku != NULL && recommend_product_of(flow, stock->sku) != 0) {
+        if (stock != NULL && stock->sku != NULL &&
+            recommend_product_of(flow, stock->sku) != 0) {
             return true;
         }
     }
@@ -125,8 +128,10 @@ bool recommend_products_enter(struct recommend_flow *flow)
     if (!products_needed(flow)) {
         return false;
     }
-    variants->products = arena_zalloc(flow->arena, flow->excluded_count * sizeof(uint64_t));
-    variants->excluded = arena_alloc(flow->arena, flow->excluded_count * sizeof(uint64_t));
+    variants->products =
+        arena_zalloc(flow->arena, flow->excluded_count * sizeof(uint64_t));
+    variants->excluded =
+        arena_alloc(flow->arena, flow->excluded_count * sizeof(uint64_t));
     if (variants->products == NULL || variants->excluded == NULL ||
         !recommend_lookup_reserve(flow, flow->excluded_count)) {
         recommend_fail(flow, STATUS_TOO_LARGE);
@@ -196,7 +201,8 @@ bool recommend_closed_terms_update(struct recommend_flow *flow)
         return true;
     }
     uint64_t *terms = arena_alloc(
-        flow->arena, (2 * (size_t)flow->shown_count + variants->excluded_count + 1) * sizeof *terms);
+        flow->arena,
+        (2 * (size_t)flow->shown_count + variants->excluded_count + 1) * sizeof *terms);
     if (terms == NULL) {
         return false;
     }
@@ -204,7 +210,8 @@ bool recommend_closed_terms_update(struct recommend_flow *flow)
     for (uint32_t i = 0; i < flow->shown_count; i++) {
         const struct recommend_shown *shown = &flow->shown[i];
         closed_add(terms, &count, products ? shown->product : 0);
-        if (group_size(flow, shown->group, i + 1) == flow->plan.diversity_group_items_max) {
+        if (group_size(flow, shown->group, i + 1) ==
+            flow->plan.diversity_group_items_max) {
             closed_add(terms, &count, shown->group);
         }
     }

@@ -146,7 +146,8 @@ bool tend_may_lead(const struct replica_status *leader, const struct replica *re
 {
     struct placement_group group;
     tend_see(leader, &group);
-    const struct placement_member *member = placement_find_member(&group, replica_id(replica));
+    const struct placement_member *member =
+        placement_find_member(&group, replica_id(replica));
     return member != NULL && member->voter && member->active && member->caught_up &&
            replica_applied_index(replica) + TEND_LAG_MAX >= leader->commit_index;
 }

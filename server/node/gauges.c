@@ -105,7 +105,8 @@ static void gauges_ask(struct gauges *gauges)
     }
     gauges->query = (struct replica_query){.kind = REPLICA_QUERY_STATUS};
     shard_call_init_read(&gauges->call, shard_id, &gauges->query, &gauges->answer);
-    gauges->call.at_node = gauges->node_id; /* a shard without a replica here adds nothing */
+    gauges->call.at_node =
+        gauges->node_id; /* a shard without a replica here adds nothing */
     gauges->call.arena = &gauges->arena;
     gauges->call.done = gauges_answered;
     if (runtime_submit(gauges->runtime, &gauges->call) != STATUS_OK) {

@@ -14,7 +14,8 @@ struct runtime;
 struct shard_map;
 
 /* Both outlive the gauges. */
-struct gauges *gauges_start(struct runtime *runtime, const struct shard_map *map, uint64_t node_id);
+struct gauges *gauges_start(struct runtime *runtime, const struct shard_map *map,
+                            uint64_t node_id);
 /* Appends the per-shard metrics of the last round as Prometheus text. Any thread. */
 void gauges_render(struct gauges *gauges, struct buffer *out);
 /* Before runtime_stop. NULL is fine. */

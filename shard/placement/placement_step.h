@@ -49,7 +49,7 @@ struct placement_step {
 
 /* NULL when the replica is no member. */
 const struct placement_member *placement_find_member(const struct placement_group *group,
-                                              uint64_t replica_id);
+                                                     uint64_t replica_id);
 /* A voter that is to go keeps its vote until its replacement has one. */
 struct placement_step placement_next(const struct directory *directory,
                                      const struct placement_group *group);

@@ -13,7 +13,8 @@ bool rollout_under_replicated(const struct directory *directory,
     return healthy < directory->spec.replication_factor;
 }
 
-bool rollout_misled(const struct directory *directory, const struct placement_group *group)
+bool rollout_misled(const struct directory *directory,
+                    const struct placement_group *group)
 {
     size_t first, count = directory_shard_places(directory, group->shard_id, &first);
     for (size_t i = first; i < first + count && !directory->spec.paused; i++) {

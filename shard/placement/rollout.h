@@ -11,7 +11,8 @@
 bool rollout_under_replicated(const struct directory *directory,
                               const struct placement_group *group);
 /* Is a data shard led by another replica than the preferred one? False while paused. */
-bool rollout_misled(const struct directory *directory, const struct placement_group *group);
+bool rollout_misled(const struct directory *directory,
+                    const struct placement_group *group);
 /* Do exactly the chosen nodes vote in the directory's group, and have removed nodes left it? */
 bool rollout_directory_settled(const struct directory *directory,
                                const struct placement_group *group);

@@ -13,16 +13,20 @@
 #include "shard/recommend/sources.h"
 
 MUST_USE enum status eligible_request_pack(const struct eligibility_query *query,
-                                           struct arena *arena, struct slice *out_request);
-MUST_USE enum status eligible_serve(const struct inventory *inventory, struct slice request,
-                                    struct arena *arena, struct slice *out_response);
+                                           struct arena *arena,
+                                           struct slice *out_request);
+MUST_USE enum status eligible_serve(const struct inventory *inventory,
+                                    struct slice request, struct arena *arena,
+                                    struct slice *out_response);
 MUST_USE enum status eligible_response_unpack(struct slice response, struct arena *arena,
                                               const struct eligibility_slice **out_slice);
 
 MUST_USE enum status identify_request_pack(const uint64_t *hashes, uint32_t count,
-                                           struct arena *arena, struct slice *out_request);
-MUST_USE enum status identify_serve(const struct inventory *inventory, struct slice request,
-                                    struct arena *arena, struct slice *out_response);
+                                           struct arena *arena,
+                                           struct slice *out_request);
+MUST_USE enum status identify_serve(const struct inventory *inventory,
+                                    struct slice request, struct arena *arena,
+                                    struct slice *out_response);
 /* `count` is that of the request. */
 MUST_USE enum status
 identify_response_unpack(struct slice response, uint32_t count, struct arena *arena,
@@ -33,9 +37,11 @@ MUST_USE enum status similar_request_pack(const struct content_query *query,
                                           struct arena *arena, struct slice *out_request);
 /* `tokens` is NULL while the weights of tokens are unknown; nothing is searched then. */
 MUST_USE enum status similar_serve(const struct content_index *index,
-                                   const struct degree_table *tokens, struct slice request,
-                                   struct arena *arena, struct slice *out_response);
-MUST_USE enum status similar_response_unpack(struct slice response, struct arena *arena,
-                                             const struct recommend_sku_found **out_found);
+                                   const struct degree_table *tokens,
+                                   struct slice request, struct arena *arena,
+                                   struct slice *out_response);
+MUST_USE enum status
+similar_response_unpack(struct slice response, struct arena *arena,
+                        const struct recommend_sku_found **out_found);
 
 #endif

@@ -85,7 +85,8 @@ static enum command_exit apply_submit(struct apply *apply, bool validate_only, b
         }
         output_text(result, "kind", kind->name);
         json_array_append_new(apply->results, result);
-        apply->differs = apply->differs || json_is_true(json_object_get(result, "differs"));
+        apply->differs =
+            apply->differs || json_is_true(json_object_get(result, "differs"));
         if (show && cli->output.format == OUTPUT_TABLE) {
             kind->show(cli, result, validate_only);
             (void)fflush(cli->output.data);
@@ -97,8 +98,9 @@ static enum command_exit apply_submit(struct apply *apply, bool validate_only, b
 static void apply_finish(struct apply *apply, enum command_exit result)
 {
     if (result == COMMAND_OK && apply->cli->output.format != OUTPUT_TABLE) {
-        output_object(&apply->cli->output, json_pack("{s:b,s:O}", "differs", apply->differs,
-                                                     "manifests", apply->results));
+        output_object(&apply->cli->output,
+                      json_pack("{s:b,s:O}", "differs", apply->differs, "manifests",
+                                apply->results));
     }
     json_decref(apply->results);
     manifest_close(&apply->file);
@@ -138,7 +140,8 @@ enum command_exit cli_apply(struct cli *cli)
     }
     for (size_t i = 0; result == COMMAND_OK && i < apply.file.count; i++) {
         if (cli_switch(cli, "wait") && apply.kinds[i]->wait != NULL) {
-            result = apply.kinds[i]->wait(cli, json_array_get(apply.results, i), timeout_ms);
+            result =
+                apply.kinds[i]->wait(cli, json_array_get(apply.results, i), timeout_ms);
         }
     }
     apply_finish(&apply, result);

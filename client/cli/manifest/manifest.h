@@ -28,7 +28,7 @@ struct manifest_position {
 struct manifest {
     const char *file_name;
     const char *kind; /* in `document` */
-    json_t *spec;     /* in `document`; scalars are strings, except true, false and null */
+    json_t *spec; /* in `document`; scalars are strings, except true, false and null */
     json_t *document;
     json_t *positions;
 };
@@ -45,6 +45,7 @@ bool manifest_read(FILE *in, const char *file_name, struct manifest_file *out_fi
 void manifest_close(struct manifest_file *file);
 /* Where a field such as "spec.nodes[2].zone" stands, or else its nearest parent. camelCase and
  * snake_case are the same. */
-struct manifest_position manifest_locate(const struct manifest *manifest, const char *path);
+struct manifest_position manifest_locate(const struct manifest *manifest,
+                                         const char *path);
 
 #endif

@@ -28,6 +28,7 @@ enum command_exit manifest_refuse(struct cli *cli, const struct manifest *manife
                                   const char *path, const char *message);
 /* As cli_rpc. An error about a field of `spec` is reported with its line and column. */
 enum command_exit manifest_rpc(struct cli *cli, const struct manifest *manifest,
-                               const char *method, json_t *request, json_t **out_response);
+                               const char *method, json_t *request,
+                               json_t **out_response);
 
 #endif

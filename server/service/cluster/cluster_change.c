@@ -170,7 +170,8 @@ static void change_send(struct cluster_change *change, shard_call_done *done)
 static void change_propose(struct cluster_change *change,
                            const struct directory_command *command, shard_call_done *done)
 {
-    if (command_encode_directory(command, change->edge.arena, &change->bytes) != STATUS_OK) {
+    if (command_encode_directory(command, change->edge.arena, &change->bytes) !=
+        STATUS_OK) {
         edge_fail_memory(&change->edge);
         return;
     }
@@ -218,7 +219,8 @@ static void change_guard(struct cluster_change *change,
 {
     change->allowed = allowed;
     change->query = (struct replica_query){.kind = REPLICA_QUERY_DIRECTORY};
-    shard_call_init_read(&change->call, DIRECTORY_SHARD_ID, &change->query, &change->answer);
+    shard_call_init_read(&change->call, DIRECTORY_SHARD_ID, &change->query,
+                         &change->answer);
     change_send(change, change_guard_read);
 }
 
@@ -388,7 +390,8 @@ static void transfer_begin(struct cluster_change *change)
 {
     change->query =
         (struct replica_query){.kind = REPLICA_QUERY_STATUS, .at_leader = true};
-    shard_call_init_read(&change->call, change->shard_id, &change->query, &change->answer);
+    shard_call_init_read(&change->call, change->shard_id, &change->query,
+                         &change->answer);
     change_send(change, transfer_asked);
 }
 

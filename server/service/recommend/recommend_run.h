@@ -32,7 +32,7 @@ struct recommend_run {
     struct arena hedges; /* apart: a batch has no room for those of all its runs */
     unsigned asks_open;  /* home loop only */
     bool finished;
-    bool met_split; /* a shard that it asked was retired */
+    bool met_split;                       /* a shard that it asked was retired */
     struct recommend_question *questions; /* all that were asked, newest first */
     struct recommend_question *spare;     /* of slices that are over, to be used again */
     struct scan_ticket scan;
