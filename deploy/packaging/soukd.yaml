@@ -11,6 +11,7 @@ admin_port: 7402
 #tls_certificate: /etc/souk/node.pem
 #tls_key: /etc/souk/node.key
 #tls_client_authority: /etc/souk/authority.pem
+#require_roles: true
 
 # To form a cluster, also enable these, with the same seed list on every node.
 #name: shop1

@@ -52,16 +52,23 @@ certs=$folder/certs
 {
   "$bin/souk" cert authority "$certs"
   "$bin/souk" cert node "$certs" node --host 127.0.0.1
-  "$bin/souk" cert client "$certs" operator
+  "$bin/souk" cert client "$certs" operator --role operator
+  "$bin/souk" cert client "$certs" shop --role storefront
 } > "$folder/certs.log" 2>&1 || fail "souk cert"
 operator=(--tls-authority "$certs/authority.pem" --tls-certificate "$certs/operator.pem"
   --tls-key "$certs/operator.key")
 node_start 1 --tls-certificate "$certs/node.pem" --tls-key "$certs/node.key" \
-  --tls-client-authority "$certs/authority.pem"
+  --tls-client-authority "$certs/authority.pem" --require-roles true
 serves() { souk_at 1 "${operator[@]}" sku get MUG; }
 await "the node to serve with TLS" 30 serves
 expect "loopback is no way around client certificates" 503 "souk console" \
   "http://127.0.0.1:$(port 1 admin)/api/ListSkus"
+
+if timeout 20 "$bin/souk" console --address "$(address 1)" "${operator[@]/operator./shop.}" \
+  > "$folder/reply" 2>&1 || ! grep -q storefront "$folder/reply"; then
+  fail "a storefront certificate: $(cat "$folder/reply")"
+fi
+echo "ok - a storefront certificate opens no console"
 
 "$bin/souk" console --address "$(address 1)" "${operator[@]}" -o json > "$folder/url" 2> "$folder/console.log" &
 console=$!
