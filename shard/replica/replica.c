@@ -25,11 +25,8 @@ void replica_tell_metrics(struct replica *replica)
         return;
     }
     const struct inventory_counters *counters = &status.inventory;
-    metric_gauge_add(METRIC_HOLDS_OPEN,
-                     (int64_t)(counters->holds_open - replica->told_holds_open));
     metric_add(METRIC_HOLDS_EXPIRED,
                counters->holds_expired - replica->told_holds_expired);
-    replica->told_holds_open = counters->holds_open;
     replica->told_holds_expired = counters->holds_expired;
 }
 

@@ -161,7 +161,6 @@ struct replica {
     uint64_t commands_applied;
     uint64_t commands_replayed;
     /* As last told to the metrics. */
-    uint64_t told_holds_open;
     uint64_t told_holds_expired;
     uint64_t told_events;
 
