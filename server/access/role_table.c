@@ -42,6 +42,7 @@ static const struct role_rule role_table[] = {
     {"CustomerService/ListCustomers",        OPERATOR},
     {"CustomerService/ExportCustomer",       OPERATOR},
     {"CustomerService/EraseCustomer",        OPERATOR},
+    {"InsightService/GetInsights",           OPERATOR},
     {"EventService/RecordEvents",            RULE_STOREFRONT},
     {"EventService/StreamEvents",            RULE_STOREFRONT},
     {"EventService/ListEvents",              OPERATOR},

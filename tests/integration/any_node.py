@@ -218,6 +218,52 @@ def demand_is_forecast(node):
     assert (len(first.forecasts), len(rest.forecasts), rest.next_page_token) == (100, 2, "")
 
 
+def insights_follow_events_and_consent(node):
+    def record(skus, day, actor=None, **fields):
+        events = [dict(event, occurred_time={"seconds": start + day * 86400}, **fields)
+                  for event in purchases("ida", skus)]
+        for event in events if actor else []:
+            event[actor] = event.pop("customer_id")
+        assert node.RecordEvents(events=events).stored == len(skus)
+
+    def ask(**fields):
+        return node.GetInsights(customer_id="ida", **fields)
+
+    start = int(time.time()) - 100 * 86400
+    price = {"currency": "EUR", "nanos": 100_000_000}
+    skus = [f"I{number}" for number in range(8)]
+    for sku in skus:
+        node.UpsertSku(sku=dict(sku_id=sku, brand=f"of {sku}", category_path=["Home", "Mugs"]))
+    record(["unknown"] * 50 + ["I7"] * 950, 0, price=price)  # more than one page in all
+    record(skus + ["I3"], 10, price=price)
+    record(["I7"], 20, kind="EVENT_KIND_RETURN", quantity=2)
+    found = ask().insights
+    assert (found.purchase_days, found.truncated) == (2, False), found
+    assert (found.spend[0].total.units, found.spend[0].total.nanos) == (100, 700_000_000), found
+    assert found.purchases.expected_next_time.seconds == start + 20 * 86400, found
+    assert [(each.name, each.purchases) for each in found.brands] == [
+        ("of I7", 949), ("of I3", 2), ("of I0", 1), ("of I1", 1), ("of I2", 1)], found
+    assert [(each.name, each.purchases) for each in found.categories] == [("Home > Mugs", 957)]
+    assert ask(horizon_days=7).insights.purchases.churn_risk > found.purchases.churn_risk
+    early = ask(as_of_time={"seconds": start}).insights
+    assert (early.purchase_days, early.spend[0].total.units) == (1, 100), early
+    for bad in (dict(horizon_days=-1), dict(horizon_days=731), dict(as_of_time={"seconds": -1})):
+        assert refusal(node.GetInsights, customer_id="ida", **bad) == "INVALID_ARGUMENT", bad
+    assert refusal(node.GetInsights) == "INVALID_ARGUMENT"
+    assert refusal(node.GetInsights, visitor_id="ida") == "NOT_FOUND"
+    record(["I0"], 0, actor="visitor_id")
+    assert node.GetInsights(visitor_id="ida").insights.purchase_days == 1
+    for _ in range(19):
+        record(["I0"] * 1000, 30, kind="EVENT_KIND_IMPRESSION")
+    assert ask().insights.truncated and ask().insights.spend[0].total.units == 99
+    node.UpsertCustomer(customer=dict(customer_id="ida", consent={"personalization_withdrawn": True}))
+    assert ask().personalization_withdrawn and not ask().HasField("insights")
+    node.EraseCustomer(customer_id="ida")
+    assert refusal(node.GetInsights, customer_id="ida") == "NOT_FOUND"
+    node.UpsertCustomer(customer={"customer_id": "ida"})
+    assert ask().HasField("insights") and not ask().insights.HasField("purchases")
+
+
 def no_method_was_left_out():
     assert called == set(METHODS), set(METHODS) - called
 
@@ -232,6 +278,7 @@ def main():
     run(the_cluster_is_looked_after, third)
     run(a_token_shows_its_write_on_another_node, first, third)
     run(demand_is_forecast, third)
+    run(insights_follow_events_and_consent, third)
     run(streams_and_watches_outlive_their_leaders, third, first.pid)
     run(no_method_was_left_out)
 

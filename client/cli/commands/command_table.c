@@ -641,6 +641,13 @@ static const struct command table_commands[] = {
     {"customer consent", "CUSTOMER personalization|evidence granted|withdrawn", 3, 3, "change one purpose of a customer's consent",
      "The attributes and the other purpose stay as they are.\n",
      "  souk customer consent C-00017 evidence withdrawn\n", {OPTION_REQUEST_ID}, cli_customer_consent},
+    {"customer insights", "ID...", 1, 200, "show spend, favourites, churn risk and lifetime value",
+     "Computed from the customer's events on every call. Churn risk is the probability of no purchase\n"
+     "within the horizon, and EXPECTED is the spend within it. LIFETIME VALUE covers 365 days.\n",
+     "  souk customer insights C-00017\n  souk customer insights C-00017 C-00018 --horizon-days 30 -o jsonl\n",
+     {{"visitor", NULL, "the ids are visitor ids"}, {"horizon-days", "N", "days ahead to predict (default 90)"},
+      {"as-of", "TIME", "ignore later events, and predict from this RFC 3339 time (default now)"}},
+     cli_customer_insights},
     {"customer export", "ID", 1, 1, "export everything stored for a customer or visitor",
      "Prints the profile, then every event, most recently recorded first. -o jsonl streams any amount\n"
      "of data: {customer, event_count}, then one event per line. The other formats buffer it all.\n",

@@ -122,6 +122,7 @@ enum command_exit cli_console(struct cli *cli);
 enum command_exit cli_customer_consent(struct cli *cli);
 enum command_exit cli_customer_erase(struct cli *cli);
 enum command_exit cli_customer_export(struct cli *cli);
+enum command_exit cli_customer_insights(struct cli *cli);
 enum command_exit cli_customer_get(struct cli *cli);
 enum command_exit cli_customer_purge(struct cli *cli);
 enum command_exit cli_customer_put(struct cli *cli);

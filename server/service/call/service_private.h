@@ -15,6 +15,7 @@ void hold_service_register(struct service *service, struct rpc_server *server);
 void outcome_service_register(struct service *service, struct rpc_server *server);
 void customer_service_register(struct service *service, struct rpc_server *server);
 void event_service_register(struct service *service, struct rpc_server *server);
+void insight_service_register(struct service *service, struct rpc_server *server);
 void recommend_service_register(struct service *service, struct rpc_server *server);
 void limit_service_register(struct service *service, struct rpc_server *server);
 void shard_service_register(struct service *service, struct rpc_server *server);

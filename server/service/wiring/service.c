@@ -136,6 +136,7 @@ void service_register(struct service *service, struct rpc_server *server)
     outcome_service_register(service, server);
     customer_service_register(service, server);
     event_service_register(service, server);
+    insight_service_register(service, server);
     recommend_service_register(service, server);
     limit_service_register(service, server);
     upgrade_service_register(service, server);

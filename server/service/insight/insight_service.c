@@ -1,0 +1,400 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* souk.v1.InsightService: reads the consent, then the events a page at a time, then the SKUs
+ * that were purchased most. */
+#include <string.h>
+
+#include "proto/souk/v1/insight.grpc-c.h"
+#include "server/service/call/service_private.h"
+#include "server/service/convert/intake.h"
+#include "server/service/convert/reply.h"
+#include "shard/base/buffer.h"
+#include "shard/insight/activity.h"
+#include "shard/insight/favourite.h"
+
+enum {
+    HORIZON_DAYS_DEFAULT = 90,
+    HORIZON_DAYS_MAX = 730,
+    LIFETIME_DAYS = 365,
+    EVENTS_MAX = 20000,
+    CURRENCIES_MAX = 200, /* more than ISO 4217 has */
+    SKUS_MAX = 250,
+    FAVOURITES_MAX = 5,
+};
+
+struct insight_call {
+    struct edge_many *many;
+    struct edge *edge;
+    const char *actor_field;
+    int32_t horizon_days;
+    int64_t as_of_ms; /* 0: now */
+    struct shard_call call;
+    struct replica_query query;
+    struct replica_answer answer;
+    struct arena page;          /* of one answer; empty between reads */
+    struct replica_stamp stamp; /* of the first page of events, or else the profile */
+    bool withdrawn;
+    bool truncated;
+    struct activity_event *events; /* NULL before the first page */
+    size_t event_count;
+    size_t events_left; /* that may still be read */
+    struct favourite *skus;
+    size_t sku_count;
+};
+
+/* --- The response ------------------------------------------------------------------ */
+
+static Souk__V1__Money *insight_money(struct reply *reply, struct customer_money money)
+{
+    struct inventory_money same = {.units = money.units, .nanos = money.nanos};
+    memcpy(same.currency, money.currency, sizeof same.currency);
+    return reply_money(reply, &same);
+}
+
+static void insight_fill_purchases(const struct insight_call *run,
+                                   const struct activity *activity, struct reply *reply,
+                                   Souk__V1__Insights *out)
+{
+    double expected = lifetime_purchases(&activity->history, run->horizon_days);
+    double lifetime = lifetime_purchases(&activity->history, LIFETIME_DAYS);
+    struct customer_money total = {0};
+    out->purchases = reply_alloc(reply, sizeof *out->purchases);
+    out->spend = reply_alloc(reply, CURRENCIES_MAX * sizeof(Souk__V1__CustomerSpend *));
+    if (out->purchases == NULL || out->spend == NULL) {
+        return;
+    }
+    souk__v1__purchase_pattern__init(out->purchases);
+    out->purchases->first_time = reply_time(reply, activity->first_ms);
+    out->purchases->last_time = reply_time(reply, activity->last_ms);
+    out->purchases->expected_next_time = reply_time(reply, activity->next_ms);
+    out->purchases->recency_days = activity->recency_days;
+    out->purchases->churn_risk =
+        lifetime_churn_risk(&activity->history, run->horizon_days);
+    out->purchases->expected_purchase_days = expected;
+    while (out->n_spend < CURRENCIES_MAX &&
+           activity_next_spend(run->events, run->event_count, &total)) {
+        Souk__V1__CustomerSpend *spend = reply_alloc(reply, sizeof *spend);
+        if (spend == NULL) {
+            return;
+        }
+        souk__v1__customer_spend__init(spend);
+        spend->total = insight_money(reply, total);
+        spend->expected = insight_money(
+            reply, activity_scale(&total, expected / activity->purchase_days));
+        spend->lifetime_value = insight_money(
+            reply, activity_scale(&total, lifetime / activity->purchase_days));
+        out->spend[out->n_spend++] = spend;
+    }
+}
+
+static struct slice insight_category(struct reply *reply, const struct inventory_sku *sku)
+{
+    struct buffer path = {0};
+    for (uint32_t i = 0; i < sku->category_count; i++) {
+        if (i > 0) {
+            buffer_append(&path, " > ", 3);
+        }
+        buffer_append(&path, sku->categories[i].data, sku->categories[i].size);
+    }
+    struct slice name = arena_slice(reply->arena, buffer_slice(&path));
+    reply->failed |= name.size != path.size;
+    buffer_close(&path);
+    return name;
+}
+
+static Souk__V1__Favourite **insight_rank(struct reply *reply, struct favourite *items,
+                                          size_t count, size_t *out_count)
+{
+    Souk__V1__Favourite *each = reply_alloc(reply, FAVOURITES_MAX * sizeof *each);
+    Souk__V1__Favourite **all =
+        reply_alloc(reply, FAVOURITES_MAX * sizeof(Souk__V1__Favourite *));
+    *out_count =
+        each != NULL && all != NULL ? favourite_rank(items, count, FAVOURITES_MAX) : 0;
+    for (size_t i = 0; i < *out_count; i++) {
+        souk__v1__favourite__init(&each[i]);
+        each[i].name = reply_text(reply, items[i].name);
+        each[i].purchases = (int32_t)items[i].purchases;
+        all[i] = &each[i];
+    }
+    return all;
+}
+
+static void insight_fill_favourites(const struct insight_call *run, struct reply *reply,
+                                    Souk__V1__Insights *out)
+{
+    struct favourite brands[SKUS_MAX];
+    struct favourite categories[SKUS_MAX];
+    size_t count = 0;
+    for (unsigned p = 0; p < run->many->part_count; p++) {
+        const struct edge_part *part = &run->many->parts[p];
+        const struct inventory_answer *answer = &part->answer.inventory;
+        /* The SKUs that exist, in the order in which they were asked for. */
+        for (unsigned i = 0, found = 0;
+             i < part->group.count && found < answer->sku_count; i++) {
+            const struct favourite *asked = &run->skus[part->group.items[i]];
+            const struct inventory_sku *sku = &answer->skus[found];
+            if (slice_equal(sku->sku_id, asked->name)) {
+                brands[count] = (struct favourite){sku->brand, asked->purchases};
+                categories[count++] =
+                    (struct favourite){insight_category(reply, sku), asked->purchases};
+                found++;
+            }
+        }
+    }
+    out->brands = insight_rank(reply, brands, count, &out->n_brands);
+    out->categories = insight_rank(reply, categories, count, &out->n_categories);
+}
+
+/* An event's time may be a little ahead of this node's clock. */
+static int64_t insight_now_ms(const struct insight_call *run)
+{
+    int64_t now_ms = run->as_of_ms != 0 ? run->as_of_ms : service_now().wall_ms;
+    int64_t newest_ms =
+        run->event_count > 0 ? run->events[run->event_count - 1].at_ms : 0;
+    return newest_ms > now_ms ? newest_ms : now_ms;
+}
+
+static void insight_reply(struct insight_call *run)
+{
+    struct reply reply = {.arena = run->edge->arena};
+    Souk__V1__GetInsightsResponse response = SOUK__V1__GET_INSIGHTS_RESPONSE__INIT;
+    Souk__V1__Insights insights = SOUK__V1__INSIGHTS__INIT;
+    struct activity activity =
+        activity_summarize(run->events, run->event_count, insight_now_ms(run));
+    insights.funnel_stage = (Souk__V1__FunnelStage)activity.stage;
+    insights.purchase_days = (int32_t)activity.purchase_days;
+    insights.truncated = run->truncated;
+    if (activity.purchase_days > 0) {
+        insight_fill_purchases(run, &activity, &reply, &insights);
+        insight_fill_favourites(run, &reply, &insights);
+    }
+    response.insights = run->withdrawn ? NULL : &insights;
+    response.personalization_withdrawn = run->withdrawn;
+    response.stamp = reply_stamp(&reply, &run->stamp);
+    if (reply.failed) {
+        edge_fail_memory(run->edge);
+        return;
+    }
+    edge_trailers(run->edge, &run->stamp, 1, false);
+    souk__v1__insight_service__get_insights__reply(run->edge->rpc, &response);
+}
+
+/* --- The catalogue ----------------------------------------------------------------- */
+
+static void insight_got_skus(struct edge_many *many)
+{
+    if (edge_many_read_ok(many)) {
+        insight_reply(many->user);
+    }
+    edge_many_done(many);
+}
+
+static void insight_read_skus(struct insight_call *run)
+{
+    struct reply memory = {.arena = run->edge->arena};
+    size_t batch_max = (size_t)run->edge->service->settings->batch_max_items;
+    char **ids = reply_alloc(&memory, SKUS_MAX * sizeof(char *));
+    struct problem problem;
+    run->skus = reply_alloc(&memory, (run->event_count + 1) * sizeof *run->skus);
+    if (ids == NULL || run->skus == NULL) {
+        edge_fail_memory(run->edge);
+        return;
+    }
+    for (size_t i = 0; i < run->event_count; i++) {
+        if (activity_is_purchase(&run->events[i])) {
+            run->skus[run->sku_count++] = (struct favourite){run->events[i].sku_id, 1};
+        }
+    }
+    run->sku_count = favourite_rank(run->skus, run->sku_count,
+                                    batch_max < SKUS_MAX ? batch_max : SKUS_MAX);
+    for (size_t i = 0; i < run->sku_count; i++) {
+        ids[i] = reply_text(&memory, run->skus[i].name);
+    }
+    if (memory.failed) {
+        edge_fail_memory(run->edge);
+    } else if (run->sku_count == 0) {
+        insight_reply(run);
+    } else if (edge_many_by_sku(run->many, "sku_ids", ids, run->sku_count, &problem) !=
+               STATUS_OK) {
+        edge_fail(run->edge, &problem);
+    } else {
+        for (unsigned p = 0; p < run->many->part_count; p++) {
+            run->many->parts[p].query.inventory.kind = INVENTORY_QUERY_SKU_BATCH;
+        }
+        edge_many_submit(run->many, insight_got_skus);
+    }
+}
+
+/* --- The customer ------------------------------------------------------------------ */
+
+static enum status insight_take_event(struct insight_call *run,
+                                      const struct customer_event *event)
+{
+    struct activity_event *taken = &run->events[run->event_count++];
+    *taken =
+        (struct activity_event){.at_ms = event->occurred_ms,
+                                .sku_hash = event->sku_hash,
+                                .quantity = event->quantity > 0 ? event->quantity : 1,
+                                .price = event->price,
+                                .kind = event->kind,
+                                .order = (uint32_t)run->events_left};
+    if (event->kind != CUSTOMER_EVENT_PURCHASE) {
+        return STATUS_OK;
+    }
+    taken->sku_id = arena_slice(run->edge->arena, event->sku_id);
+    return taken->sku_id.size == event->sku_id.size ? STATUS_OK : STATUS_TOO_LARGE;
+}
+
+static enum status insight_take_page(struct insight_call *run, bool *out_more)
+{
+    const struct customer_history *page = &run->answer.history;
+    uint32_t i = 0;
+    if (run->events == NULL) {
+        run->stamp = run->call.stamp;
+        run->events_left = page->before < EVENTS_MAX ? page->before : EVENTS_MAX;
+        run->events =
+            arena_alloc(run->edge->arena, (run->events_left + 1) * sizeof *run->events);
+        if (run->events == NULL) {
+            return STATUS_TOO_LARGE;
+        }
+    } else if (page->before != run->query.customer.before ||
+               (page->event_count > 0 && page->recorded_ms[0] > run->stamp.log_time_ms)) {
+        return STATUS_NOT_FOUND; /* erased since the first page, and the id used again */
+    }
+    for (; i < page->event_count && run->events_left > 0; i++, run->events_left--) {
+        if (run->as_of_ms == 0 || page->events[i].occurred_ms <= run->as_of_ms) {
+            TRY(insight_take_event(run, &page->events[i]));
+        }
+    }
+    run->query.customer.before = page->next_before;
+    run->truncated = i < page->event_count || page->next_before > 0;
+    *out_more = page->next_before > 0 && run->events_left > 0;
+    return STATUS_OK;
+}
+
+/* Takes the answer, and says whether run->query is to be sent next. */
+static enum status insight_take(struct insight_call *run, bool *out_more)
+{
+    enum status status = run->call.status;
+    if (status == STATUS_EPOCH_CHANGED &&
+        !shard_map_names(shard_map_newest(run->edge->service->map), run->call.shard_id)) {
+        *out_more = true; /* the shard was split, and a child has the same events */
+        return STATUS_OK;
+    }
+    if (run->query.kind == REPLICA_QUERY_HISTORY) {
+        return status == STATUS_OK ? insight_take_page(run, out_more) : status;
+    }
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+        return status;
+    }
+    run->withdrawn = status == STATUS_OK && run->answer.profile.personalization_withdrawn;
+    run->stamp = run->call.stamp;
+    run->query.kind = REPLICA_QUERY_HISTORY;
+    *out_more = !run->withdrawn;
+    return STATUS_OK;
+}
+
+static void insight_read(struct insight_call *run);
+
+static void insight_answered(struct shard_call *call)
+{
+    struct insight_call *run = CONTAINER_OF(call, struct insight_call, call);
+    struct problem problem;
+    bool more = false;
+    enum status status = insight_take(run, &more);
+    arena_close(&run->page);
+    if (status == STATUS_NOT_FOUND) {
+        problem_set(&problem, status, run->actor_field,
+                    "nothing is stored under this id");
+        edge_fail(run->edge, &problem);
+    } else if (status != STATUS_OK) {
+        edge_fail_status(run->edge, status);
+    } else if (more) {
+        insight_read(run);
+    } else if (edge_check_seen(run->edge, &run->stamp, &problem) != STATUS_OK) {
+        edge_fail(run->edge, &problem);
+    } else if (run->withdrawn) {
+        insight_reply(run);
+    } else {
+        activity_settle(run->events, run->event_count);
+        insight_read_skus(run);
+    }
+}
+
+static void insight_read(struct insight_call *run)
+{
+    const struct shard_map *map = shard_map_newest(run->edge->service->map);
+    uint64_t hash = customer_hash(run->query.customer.customer);
+    const struct shard_range *range = shard_map_range(
+        map, SHARD_MAP_CUSTOMER, shard_map_find(map, SHARD_MAP_CUSTOMER, hash));
+    arena_init(&run->page, NULL, 0, 0);
+    run->answer = (struct replica_answer){0};
+    shard_call_init_read(&run->call, range->shard_id, &run->query, &run->answer);
+    run->call.deadline_us = run->edge->deadline_us;
+    run->call.arena = &run->page;
+    run->call.timeline = rpc_call_timeline(run->edge->rpc);
+    run->call.done = insight_answered;
+    enum status status = runtime_submit(run->edge->service->runtime, &run->call);
+    if (status != STATUS_OK) {
+        edge_fail_status(run->edge, status);
+    }
+}
+
+static enum status insight_check(struct insight_call *run,
+                                 const Souk__V1__GetInsightsRequest *request,
+                                 struct problem *problem)
+{
+    bool customer =
+        request->actor_case == SOUK__V1__GET_INSIGHTS_REQUEST__ACTOR_CUSTOMER_ID;
+    bool visitor =
+        request->actor_case == SOUK__V1__GET_INSIGHTS_REQUEST__ACTOR_VISITOR_ID;
+    TRY(intake_person(run->edge->service, customer ? request->customer_id : NULL,
+                      visitor ? request->visitor_id : NULL, &run->query.customer.customer,
+                      problem));
+    if (request->horizon_days < 0 || request->horizon_days > HORIZON_DAYS_MAX) {
+        return problem_set(problem, STATUS_INVALID, "horizon_days",
+                           "horizon_days: must be 0 to %d", HORIZON_DAYS_MAX);
+    }
+    if (request->as_of_time != NULL) {
+        TRY(check_time("as_of_time", request->as_of_time, &run->as_of_ms, problem));
+    }
+    if (request->as_of_time != NULL && run->as_of_ms <= 0) {
+        return problem_set(problem, STATUS_INVALID, "as_of_time",
+                           "as_of_time: must be after 1970-01-01T00:00:00Z");
+    }
+    run->horizon_days =
+        request->horizon_days > 0 ? request->horizon_days : HORIZON_DAYS_DEFAULT;
+    run->actor_field = visitor ? "visitor_id" : "customer_id";
+    run->query.kind = visitor ? REPLICA_QUERY_HISTORY : REPLICA_QUERY_PROFILE;
+    run->query.customer.count = CUSTOMER_HISTORY_MAX;
+    return edge_read_options(run->edge, request->read, problem);
+}
+
+static void insight_get(struct rpc_call *rpc, const Souk__V1__GetInsightsRequest *request,
+                        void *context)
+{
+    struct edge_many *many = edge_many_new(context, rpc, request);
+    struct problem problem;
+    if (many == NULL) {
+        return;
+    }
+    struct insight_call *run = arena_zalloc(many->edge.arena, sizeof *run);
+    if (run == NULL) {
+        edge_fail_memory(&many->edge);
+        return;
+    }
+    many->user = run;
+    run->many = many;
+    run->edge = &many->edge;
+    if (insight_check(run, request, &problem) != STATUS_OK) {
+        edge_fail(run->edge, &problem);
+        return;
+    }
+    insight_read(run);
+}
+
+void insight_service_register(struct service *service, struct rpc_server *server)
+{
+    static const struct souk__v1__insight_service__handlers handlers = {.get_insights =
+                                                                            insight_get};
+    souk__v1__insight_service__register(server, &handlers, service);
+}

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/insight/activity.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define DAY_MS              INT64_C(86400000)
+#define FUNNEL_WINDOW_MS    (30 * DAY_MS)
+#define NANOS_PER_UNIT      1000000000
+#define NANOS_PER_HUNDREDTH 10000000
+
+__extension__ typedef __int128 wide_nanos;
+#define NANOS_MAX ((wide_nanos)INT64_MAX * NANOS_PER_UNIT)
+
+static int activity_by_time(const void *left, const void *right)
+{
+    const struct activity_event *a = left, *b = right;
+    if (a->at_ms != b->at_ms) {
+        return a->at_ms < b->at_ms ? -1 : 1;
+    }
+    return a->order < b->order ? -1 : a->order > b->order;
+}
+
+static int activity_by_sku(const void *left, const void *right)
+{
+    const struct activity_event *a = left, *b = right;
+    if (a->sku_hash != b->sku_hash) {
+        return a->sku_hash < b->sku_hash ? -1 : 1;
+    }
+    return activity_by_time(a, b);
+}
+
+void activity_settle(struct activity_event *events, size_t count)
+{
+    int64_t returned = 0;
+    size_t removed = 0;
+    qsort(events, count, sizeof *events, activity_by_sku);
+    for (size_t i = count; i-- > 0;) {
+        struct activity_event *event = &events[i];
+        if (i + 1 < count && event->sku_hash != events[i + 1].sku_hash) {
+            returned = 0;
+            removed = 0;
+        }
+        if (event->kind == CUSTOMER_EVENT_RETURN) {
+            if (__builtin_add_overflow(returned, event->quantity, &returned)) {
+                returned = INT64_MAX;
+            }
+        } else if (event->kind == CUSTOMER_EVENT_PURCHASE) {
+            int64_t undone = returned < event->quantity ? returned : event->quantity;
+            event->quantity -= undone;
+            returned -= undone;
+        } else if (event->kind == CUSTOMER_EVENT_CART_REMOVE) {
+            removed++;
+        } else if (event->kind == CUSTOMER_EVENT_CART_ADD && removed > 0) {
+            event->quantity = 0;
+            removed--;
+        }
+    }
+    qsort(events, count, sizeof *events, activity_by_time);
+}
+
+static bool activity_is_browsing(enum customer_event_kind kind)
+{
+    return kind == CUSTOMER_EVENT_VIEW || kind == CUSTOMER_EVENT_CLICK ||
+           kind == CUSTOMER_EVENT_SEARCH || kind == CUSTOMER_EVENT_WISHLIST ||
+           kind == CUSTOMER_EVENT_STORE_VISIT || kind == CUSTOMER_EVENT_CART_ADD;
+}
+
+static enum activity_stage activity_advance(enum activity_stage stage,
+                                            const struct activity_event *event)
+{
+    if (event->kind == CUSTOMER_EVENT_PURCHASE) {
+        /* Even if it was returned later, it emptied the cart. */
+        return event->quantity > 0 || stage == ACTIVITY_PURCHASED ? ACTIVITY_PURCHASED
+                                                                  : ACTIVITY_BROWSING;
+    }
+    if (event->kind == CUSTOMER_EVENT_CART_ADD && event->quantity > 0) {
+        return ACTIVITY_CART;
+    }
+    return stage != ACTIVITY_CART && activity_is_browsing(event->kind) ? ACTIVITY_BROWSING
+                                                                       : stage;
+}
+
+struct activity activity_summarize(const struct activity_event *events, size_t count,
+                                   int64_t now_ms)
+{
+    struct activity out = {.stage = ACTIVITY_INACTIVE};
+    for (size_t i = 0; i < count; i++) {
+        const struct activity_event *event = &events[i];
+        if (event->at_ms >= now_ms - FUNNEL_WINDOW_MS) {
+            out.stage = activity_advance(out.stage, event);
+        }
+        if (!activity_is_purchase(event)) {
+            continue;
+        }
+        if (out.purchase_days == 0) {
+            out.first_ms = event->at_ms;
+            out.purchase_days = 1;
+        } else if (event->at_ms / DAY_MS != out.last_ms / DAY_MS) {
+            out.purchase_days++;
+        }
+        out.last_ms = event->at_ms;
+    }
+    if (out.purchase_days == 0) {
+        return out;
+    }
+    int64_t repeats = out.purchase_days - 1;
+    int64_t span_days = out.last_ms / DAY_MS - out.first_ms / DAY_MS;
+    out.recency_days = (int32_t)(now_ms / DAY_MS - out.last_ms / DAY_MS);
+    out.next_ms = repeats > 0 ? out.last_ms + span_days * DAY_MS / repeats : 0;
+    out.history =
+        (struct lifetime_history){.repeats = (double)repeats,
+                                  .last_day = (double)span_days,
+                                  .age_days = (double)(span_days + out.recency_days)};
+    return out;
+}
+
+static wide_nanos activity_nanos(const struct customer_money *money)
+{
+    return (wide_nanos)money->units * NANOS_PER_UNIT + money->nanos;
+}
+
+static void activity_set_amount(struct customer_money *money, wide_nanos nanos)
+{
+    nanos = nanos > NANOS_MAX ? NANOS_MAX : nanos < -NANOS_MAX ? -NANOS_MAX : nanos;
+    money->units = (int64_t)(nanos / NANOS_PER_UNIT);
+    money->nanos = (int32_t)(nanos % NANOS_PER_UNIT);
+}
+
+static void activity_add(struct customer_money *total, const struct activity_event *event)
+{
+    wide_nanos price = activity_nanos(&event->price);
+    wide_nanos most = NANOS_MAX / event->quantity;
+    wide_nanos amount = price > most    ? NANOS_MAX
+                        : price < -most ? -NANOS_MAX
+                                        : price * event->quantity;
+    activity_set_amount(total, activity_nanos(total) + amount);
+}
+
+bool activity_next_spend(const struct activity_event *events, size_t count,
+                         struct customer_money *total)
+{
+    struct customer_money next = {0};
+    for (size_t i = 0; i < count; i++) {
+        const char *currency = events[i].price.currency;
+        if (!activity_is_purchase(&events[i]) || strcmp(currency, total->currency) <= 0) {
+            continue;
+        }
+        if (next.currency[0] == '\0' || strcmp(currency, next.currency) < 0) {
+            next = events[i].price;
+            activity_set_amount(&next, 0);
+        }
+        if (strcmp(currency, next.currency) == 0) {
+            activity_add(&next, &events[i]);
+        }
+    }
+    *total = next;
+    return next.currency[0] != '\0';
+}
+
+struct customer_money activity_scale(const struct customer_money *money, double factor)
+{
+    struct customer_money out = *money;
+    double hundredths =
+        round((double)activity_nanos(money) * factor / NANOS_PER_HUNDREDTH);
+    activity_set_amount(&out, (wide_nanos)hundredths * NANOS_PER_HUNDREDTH);
+    return out;
+}

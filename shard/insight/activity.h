@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Summaries of one customer's events. Call activity_settle first; the rest read its result. */
+#ifndef SOUK_SHARD_INSIGHT_ACTIVITY_H
+#define SOUK_SHARD_INSIGHT_ACTIVITY_H
+
+#include "shard/customer/types.h"
+#include "shard/insight/lifetime.h"
+
+struct activity_event {
+    int64_t at_ms;
+    uint64_t sku_hash;
+    struct slice sku_id;
+    int64_t quantity; /* at least 1; after settling, what has not been undone */
+    struct customer_money price;
+    enum customer_event_kind kind;
+    uint32_t order; /* of recording; breaks ties in time */
+};
+
+/* The numbers are those of souk.v1.FunnelStage. */
+enum activity_stage {
+    ACTIVITY_INACTIVE = 1,
+    ACTIVITY_BROWSING = 2,
+    ACTIVITY_CART = 3,
+    ACTIVITY_PURCHASED = 4,
+};
+
+struct activity {
+    enum activity_stage stage;
+    uint32_t purchase_days; /* if 0, so is the rest */
+    int64_t first_ms;
+    int64_t last_ms;
+    int64_t next_ms; /* 0 with one purchase day */
+    int32_t recency_days;
+    struct lifetime_history history;
+};
+
+/* Applies returns and cart removals, and sorts by time. No event may be later than the `now_ms`
+ * of activity_summarize. */
+void activity_settle(struct activity_event *events, size_t count);
+struct activity activity_summarize(const struct activity_event *events, size_t count,
+                                   int64_t now_ms);
+
+static inline bool activity_is_purchase(const struct activity_event *event)
+{
+    return event->kind == CUSTOMER_EVENT_PURCHASE && event->quantity > 0;
+}
+
+/* Sums the purchases in the first currency after that of `*total`; start from a zeroed one.
+ * False when none is left. Amounts saturate at INT64_MAX units. */
+bool activity_next_spend(const struct activity_event *events, size_t count,
+                         struct customer_money *total);
+/* `money` times `factor`, to the nearest hundredth, halves away from zero. */
+struct customer_money activity_scale(const struct customer_money *money, double factor);
+
+#endif
