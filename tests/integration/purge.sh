@@ -19,7 +19,7 @@ quietly() { souk_at 1 "$@" > "$folder/out" 2>&1 || fail "souk $*: $(cat "$folder
 erase() { quietly customer erase "canary-$1-id" --yes; }
 
 cluster_form
-for name in ann bob carl dora; do
+for name in ann bob carl dora eve; do
   quietly call UpsertCustomer "{\"customer\": {\"customerId\": \"canary-$name-id\"}}"
   quietly call RecordEvents "{\"events\": [{\"eventId\": \"e1\", \"customerId\": \"canary-$name-id\",
     \"kind\": \"EVENT_KIND_SEARCH\", \"detail\": \"canary-$name-query $(printf 'ab%.0s' {1..100})\"}]}"
@@ -64,6 +64,12 @@ await "node 3 to purge its removed replica" 60 absent dora "$folder/node3"
 quietly customer purge --timeout 60s
 expect_absent carl "$folder"/node*
 echo "ok - a removed replica leaves no customer behind"
+
+erase eve
+quietly shard split $customer_shard
+quietly customer purge --timeout 60s
+expect_absent eve "$folder"/node*
+echo "ok - a purge covers an erasure from before a split"
 
 node_kill 1 2 3
 for node in 1 2 3; do node_start $node; done
