@@ -68,7 +68,7 @@ def resumed(tour: Any) -> contextlib.AbstractContextManager[None]:
 
 
 def step_scale(tour: Any) -> None:
-    """Scale from 3 to 6 to 4 nodes and back by manifest, while the shop keeps selling"""
+    """Scale from 3 to 6 to 4 nodes and back, and split into 4 customer shards, while selling"""
     load = Load(tour.souk, tour.work)
     extras = [extra_node(tour, number) for number in (4, 5, 6)]
     seed = f"127.0.0.1:{tour.node.port('peer')}"
@@ -78,7 +78,7 @@ def step_scale(tour: Any) -> None:
             tour.say(f"   $ soukd --dir EMPTY {' '.join(node.naming)} --join {seed}")
             node.launch("0", "--join", seed)
         for count in 6, 4, 3:
-            manifest = write_manifest(tour.work, range(1, count + 1))
+            manifest = write_manifest(tour.work, range(1, count + 1), "shards: {customer: 4}")
             tour.show("apply -f", manifest.name, "--wait")
             shares = (f"{node['name']} {node['sku_replicas'] + node['customer_replicas']}"
                       f"/{node['sku_leaders'] + node['customer_leaders']}"
