@@ -8,6 +8,7 @@
  *
  * The children stay on the parent's loop until the next start.
  */
+#include <errno.h>
 #include <stdlib.h>
 
 #include "server/runtime/failure.h"
@@ -21,7 +22,6 @@
 
 enum {
     SPLIT_CLOSE_POLL_US = 2 * 1000,
-    SPLIT_WAIT_MS = 1000,
 };
 
 struct runtime_split {
@@ -43,7 +43,8 @@ struct runtime_split {
 
 static void split_wait(struct runtime_split *split)
 {
-    while (!thread_wait(&split->written, SPLIT_WAIT_MS)) {
+    while (sem_wait(&split->written) != 0) {
+        ASSERT(errno == EINTR);
     }
 }
 
