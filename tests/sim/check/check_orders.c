@@ -31,7 +31,9 @@ struct order_level {
     uint32_t sku, location;
     int64_t held, committed;      /* at the end */
     int64_t units[ORDER_ACTIONS]; /* by the action that moves them */
-    int64_t commits;              /* rows */
+    int64_t
+        unclear; /* of those under CLOSE: fulfilled at on_hand 0, so perhaps shipped */
+    int64_t commits; /* rows */
 };
 
 struct order_hold {
@@ -157,6 +159,7 @@ void check_orders_movement(struct check_orders *orders, const struct history_row
     if (row->reason == REASON_FULFIL) {
         level->units[on_hand != 0 ? HISTORY_ORDER_SHIP : HISTORY_ORDER_CLOSE] -=
             committed;
+        level->unclear -= row->before[HISTORY_ON_HAND] == 0 ? committed : 0;
     } else if (row->reason == REASON_CANCEL) {
         level->units[HISTORY_ORDER_CANCEL] -= committed;
     } else if (row->reason == REASON_RETURN) {
@@ -201,6 +204,27 @@ static void order_judge_levels(struct check_orders *orders, const struct order_h
     }
 }
 
+/* A count may empty a level between the check of a shipment and its last step. on_hand stops at
+ * 0, and the row looks like that of a CLOSE. Then only the sum of both can be judged. */
+static void order_join_unclear(struct order_hold *hold)
+{
+    bool unclear = false;
+    for (uint32_t i = 0; i < hold->level_count; i++) {
+        unclear = unclear || hold->levels[i].unclear > 0;
+    }
+    if (!unclear) {
+        return;
+    }
+    for (uint32_t i = 0; i < hold->level_count; i++) {
+        int64_t *units = hold->levels[i].units;
+        units[HISTORY_ORDER_SHIP] += units[HISTORY_ORDER_CLOSE];
+        units[HISTORY_ORDER_CLOSE] = 0;
+    }
+    hold->least[HISTORY_ORDER_SHIP] += hold->least[HISTORY_ORDER_CLOSE];
+    hold->most[HISTORY_ORDER_SHIP] += hold->most[HISTORY_ORDER_CLOSE];
+    hold->least[HISTORY_ORDER_CLOSE] = hold->most[HISTORY_ORDER_CLOSE] = 0;
+}
+
 static void order_judge_action(struct check_orders *orders, struct order_hold *hold,
                                int action)
 {
@@ -239,6 +263,7 @@ void check_orders_finish(struct check_orders *orders)
         if (hold->too_many) {
             continue;
         }
+        order_join_unclear(hold);
         order_judge_levels(orders, hold);
         for (int action = HISTORY_ORDER_SHIP; action <= last; action++) {
             order_judge_action(orders, hold, action);
