@@ -16,6 +16,8 @@ NOT_SCRIPTS = {"lib", "check", "unit", "fuzz"}
 UNIT_PRESETS = {"unit": "release", "unit-asan": "asan", "unit-tsan": "tsan"}
 # Run only with --all or by name, like the scripts marked `# all: only`.
 LONG_GROUPS = {"unit-tsan", "fuzz", "bench"}
+# Under ASan only with --all or by name: long random runs of the simulator and its checkers.
+LONG_UNDER_ASAN = {"test_crash", "test_raft_schedules", "test_sim", "test_sim_check"}
 # The checks that read a build; the simulator links every library that must be pure.
 CHECK_TARGETS = {"symbols": ["souk-sim"], "lint": ["souk_proto"]}
 FUZZ_TOTAL_S = 40
@@ -94,6 +96,7 @@ def unit_jobs(group, preset, quick, long):
         f":suppressions={suppressions}" if suppressions.exists() else "")
     return [jobs.Job(group, name, [str(build / "bin" / "tests" / name)], "unit",
                      environment=environment, timeout_s=places.TIMEOUT_S * (10 if long else 2),
+                     all_only=group == "unit-asan" and name in LONG_UNDER_ASAN,
                      needs={preset: [name]}) for name in names]
 
 
