@@ -16,7 +16,11 @@ probe docker ps
 probe docker compose version
 probe docker image inspect "${SOUK_IMAGE:-$base}"
 
-compose() { docker compose -p $project -f "$top/deploy/compose.yaml" "$@" 2>> "$folder/compose.log"; }
+# The shoppers speak plain text; compose.sh covers the client certificates.
+grep -v -e '- --tls-' -e '- --require-roles' "$top/deploy/compose.yaml" > "$folder/compose.yaml"
+compose() {
+  docker compose -p $project --project-directory "$top/deploy" -f "$folder/compose.yaml" "$@" 2>> "$folder/compose.log"
+}
 containers_end() {
   compose logs > "$folder/containers.log" || true
   compose down --volumes --timeout 1 || true
