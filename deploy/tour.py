@@ -303,7 +303,9 @@ class Tour:
               f"personal history was {why['personal']}")
         asked = [source["source"] for source in why["sources"] if source["asked"]]
         check("neighbours" in asked, f"asked were {asked}")
-        check(all(source["tier"] > 0 for source in why["sources"] if not source["asked"]),
+        # The content source needs attributes, which the SKUs of Online Retail lack.
+        check(all(source["tier"] > 0 or source["source"] == "content"
+                  for source in why["sources"] if not source["asked"]),
               f"a source of the first tier was not asked: {why['sources']}")
         self.say("     seeds: " + ", ".join(self.name(sku) for sku in self.clicked[::-1]))
         self.say(f"     sources: {', '.join(asked)}; fallbacks were not needed"
