@@ -40,6 +40,8 @@ fill() {
   souk hold release "$cart"
   souk customer put ada@example.org club=gold --no-evidence
   souk import events "$golden/events.csv" --rejects "$folder/rejects.csv"
+  souk shard split 5
+  await "the split" 20 cluster_is 1 "len(c['shards']) == 7 and all(s['from_leader'] for s in c['shards'])"
 }
 
 # Values, not whole responses: later releases may add keys.
