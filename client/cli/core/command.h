@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The command line as one table (command_table.c): parsing, help at every level,
+ * The command line as one table (commands/rows): parsing, help at every level,
  * completion and the man page all read it, so none of them can disagree.
  */
 #ifndef SOUK_CLIENT_CLI_COMMAND_H

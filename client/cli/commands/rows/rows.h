@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The command table, in one file per area. To add an area, define its rows with
+ * COMMAND_ROWS and list it in COMMAND_AREAS.
+ */
+#ifndef SOUK_CLIENT_CLI_COMMANDS_ROWS_ROWS_H
+#define SOUK_CLIENT_CLI_COMMANDS_ROWS_ROWS_H
+
+#include "client/cli/core/cli.h"
+
+/* In the order in which help lists them. */
+/* clang-format off */
+#define COMMAND_AREAS(X) \
+    X(cluster) \
+    X(stock) \
+    X(hold) \
+    X(rec) \
+    X(catalog) \
+    X(customer) \
+    X(files) \
+    X(tools)
+/* clang-format on */
+
+struct command_rows {
+    const struct command *rows;
+    size_t count;
+};
+
+#define COMMAND_ROWS(AREA, ROWS)                                                         \
+    const struct command_rows command_rows_##AREA = {ROWS,                               \
+                                                     sizeof(ROWS) / sizeof((ROWS)[0])}
+
+#define COMMAND_ROWS_DECLARE(AREA) extern const struct command_rows command_rows_##AREA;
+COMMAND_AREAS(COMMAND_ROWS_DECLARE)
+
+/* How a write is repeated by hand. */
+#define OPTION_REQUEST_ID                                                                \
+    {"request-id", "ID",                                                                 \
+     "idempotency key, 1-64 characters: a retry with the same key "                      \
+     "is applied at most once"},                                                         \
+    {                                                                                    \
+        "request-time", "TIME",                                                          \
+            "time of the first attempt (now); repeat it in every retry"                  \
+    }
+#define OPTION_OCCURRED                                                                  \
+    {                                                                                    \
+        "occurred", "TIME",                                                              \
+            "when it happened, in UTC (now); late updates are put in their place"        \
+    }
+#define OPTIONS_TRACE                                                                    \
+    {"lot", "LOT", "lot number, for the ledger"},                                        \
+    {                                                                                    \
+        "serials", "SERIAL,...", "one serial number for each unit"                       \
+    }
+#define OPTION_REFERENCE                                                                 \
+    {                                                                                    \
+        "reference", "TEXT", "free text, such as an order number"                        \
+    }
+#define OPTION_LIMIT                                                                     \
+    {                                                                                    \
+        "limit", "N", "maximum number of rows (all)"                                     \
+    }
+
+/* clang-format off */
+/* Of every command that reads rows from a file. */
+#define NOTATION_OPTIONS \
+    {"decimal", "MARK", "point or comma; settles numbers like 1.299"}, \
+    {"date-order", "ORDER", "dmy or mdy; settles dates like 03/04/2025"}, \
+    {"encoding", "NAME", "encoding, if not UTF-8, UTF-16 or Windows-1252"}
+#define READER_OPTIONS \
+    {"map", "FIELD=COLUMN", "read a field from this column; A|B takes B where A is blank"}, \
+    {"set", "FIELD=VALUE", "give a field this value in every row"}, \
+    {"ignore", "COLUMN", "leave out this column, or those of A|B"}, \
+    {"replace", "FIELD:OLD=NEW", "replace one value of a field"}, \
+    {"skip", "FIELD=VALUE", "skip the rows with this value"}, \
+    {"time-zone", "ZONE", "zone of times without an offset (UTC)"}, \
+    NOTATION_OPTIONS
+#define DRY_RUN_OPTION {"dry-run", NULL, "show how the file is understood, and send nothing"}
+
+#define IMPORT_JOB_OPTIONS \
+    {"rejects", "FILE", "file for rejected rows (FILE.rejects.csv)"}, \
+    {"batch", "ROWS", "rows per message, 1 to 1000 (750)"}, \
+    {"outage", "DURATION", "how long to keep reconnecting (60s)"}
+#define IMPORT_OPTIONS \
+    DRY_RUN_OPTION, READER_OPTIONS, \
+    {"again", "NAME", "apply an already imported file again, once per NAME"}, IMPORT_JOB_OPTIONS
+/* clang-format on */
+
+#endif

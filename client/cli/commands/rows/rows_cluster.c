@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Commands that start, inspect and operate a cluster. */
+#include "client/cli/commands/rows/rows.h"
+
+/* clang-format off */
+static const struct command rows[] = {
+    {"demo", "[ARGUMENT...]", 0, COMMAND_ARGUMENTS_MAX,
+     "start a cluster with sample data and run a guided tour",
+     "Runs deploy/demo without the build: starts a node on a free port, loads about 2,000 synthetic\n"
+     "SKUs, runs a tour that checks every result, and stays up until Ctrl-C.\n",
+     "  souk demo\n  souk demo --once               ends after the tour\n"
+     "  souk demo --data FILE          with the Online Retail invoices\n",
+     {{"once", NULL, "exit after the tour"}, {"data", "FILE", "load Online Retail invoices instead of synthetic data"},
+      {"dir", "D", "use and keep the data directory D"}, {"nodes", "N", "3 skips scaling to six nodes, 1 also the cluster steps (6)"},
+      {"events", "N", "number of synthetic events (100000)"}, {"seed", "N", "random seed of the synthetic data (1)"}}, cli_demo},
+    {"demo store", "DIRECTORY", 1, 1, "write the sample data as Souk CSV files",
+     "Writes locations.csv, catalog.csv, stock.csv, customers.csv and events.csv. The same seed\n"
+     "gives the same bytes.\n",
+     "  souk demo store /tmp/store --seed 7\n",
+     {{"seed", "N", "random seed (1)"}, {"skus", "N", "approximate number of SKUs (2000)"},
+      {"customers", "N", "customers (5000)"}, {"events", "N", "events (100000)"}}, cli_demo_store},
+    {"outcome", "REQUEST_ID", 1, 1, "find out whether a write with a lost response was applied",
+     "The outcome is final: a request that has not arrived yet will never be applied, so repeat it\n"
+     "with a new --request-id. For hold create, pass the SKU of the first line.\n",
+     "  souk outcome 01a22192-d331-7b39-94b9-0d8edb6a4a52 --sku MUG-RED\n"
+     "  souk outcome order-7 --sku MUG-RED --request-time 2026-12-01T08:26:00Z\n",
+     {{"sku", "SKU", "the SKU that the request wrote"}, {"location", "LOCATION", "the location that the request wrote"},
+      {"hold", "HOLD", "the hold that the request changed"},
+      {"request-time", "TIME", "time of the first attempt; required unless the id is a UUIDv7"}}, cli_outcome},
+    {"status", "", 0, 0, "show nodes, shards and totals",
+     "APPLIED is a shard's last log entry that is durable and visible to reads. FLUSHED is the last\n"
+     "entry that a restart need not replay; it catches up within 30 seconds (setting\n"
+     "persist_interval_ms). Exit 3: a node is not ready, a shard has no leader, or a shard has fewer\n"
+     "responsive voters than the manifest's replication factor.\n",
+     "  souk status\n  souk status -o json\n", {{NULL, NULL, NULL}}, cli_status},
+
+    {"top", "", 0, 0, "monitor all nodes live",
+     "Shows request rates and latencies by method, leaders, log and state writes, and memory, until\n"
+     "Ctrl-C. COMMANDS counts all commands that a node applied, as leader or follower. -o json prints\n"
+     "one sample and -o jsonl one line per sample. Percentiles have the resolution of the /metrics\n"
+     "buckets. A node that does not respond within a second is marked.\n",
+     "  souk top\n  souk top --once\n  souk top -o json | jq '.methods[] | {method, p99_ms}'\n",
+     {{"once", NULL, "print one sample with all methods, then exit"}, {"interval", "DURATION", "time between samples (1s)"}}, cli_top},
+    {"console", "", 0, 0, "serve the web console on this machine",
+     "Serves the read-only console on 127.0.0.1 until Ctrl-C, and prints its address. The console\n"
+     "calls the cluster with this command's --address and TLS options, so it works from another\n"
+     "machine and shows only what that certificate may read.\n",
+     "  souk console\n  souk console --address shop1.example:7400 --port 8080\n",
+     {{"port", "N", "local port; 0 picks a free one (0)"}}, cli_console},
+
+    {"node", "NODE", 1, 1, "show the metrics of one node",
+     "Queries the node directly, at the address shown by souk cluster status. A histogram is shown as\n"
+     "its count and mean.\n",
+     "  souk node 2\n  souk node 2 -o json | jq '.metrics[] | select(.name == \"souk_replica_lag_entries\")'\n",
+     {{NULL, NULL, NULL}}, cli_node},
+
+    {"diff", "", 0, 0, "show what applying a manifest would change",
+     "Prints the changes to the spec and the steps that the cluster would take. Changes nothing.\n"
+     "Exit 0: no difference; 1: some; above 1: an error.\n",
+     "  souk diff -f deploy/cluster-6.yaml\n",
+     {{"file", "FILE", "the manifest, or - for stdin; also -f"}}, cli_diff},
+    {"apply", "", 0, 0, "store a manifest, which the cluster then works towards",
+     "A Cluster manifest lists the nodes, their zones and the replication factor. The cluster moves\n"
+     "replicas and leaders while it serves. A node dropped from the list is drained, then removed.\n",
+     "  souk apply -f deploy/cluster-6.yaml --wait\n",
+     {{"file", "FILE", "the manifest, or - for stdin; also -f"},
+      {"wait", NULL, "show progress until the cluster matches the manifest"},
+      {"timeout", "DURATION", "stop waiting after this long and exit 1 (default: no limit)"}}, cli_apply},
+
+    {"limit", "", 0, 0, "show and change cluster-wide limits", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
+    {"limit list", "", 0, 0, "show the cluster-wide limits and retention",
+     "A value of 0 is the default, which the description explains.\n",
+     "  souk limit list\n", {{NULL, NULL, NULL}}, cli_limit_list},
+    {"limit set", "NAME VALUE", 2, 2, "change a cluster-wide limit without a restart",
+     "It takes effect on every node within seconds; 0 restores the default. A retention also accepts\n"
+     "a duration. Setting or shortening one deletes older data, which cannot be undone.\n",
+     "  souk limit set event_retention_s 400d\n  souk limit set request_id_memory_max_bytes 4294967296\n",
+     {{NULL, NULL, NULL}}, cli_limit_set},
+    {"cluster", "", 0, 0, "create and manage a cluster", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
+    {"cluster init", "", 0, 0, "turn a standalone node into a cluster that others can join",
+     "Data and clients are unaffected. Nodes with an empty data directory can then join at the address\n"
+     "that this prints. A cluster of three nodes fails over automatically when one is lost.\n",
+     "  souk cluster init\n  soukd --dir /var/lib/souk --join 127.0.0.1:7401     on each further node\n",
+     {{NULL, NULL, NULL}}, cli_cluster_init},
+    {"cluster finalize", "", 0, 0, "end a rolling upgrade and enable the new release's features",
+     "Run it once every node has the new release. Until then any node can be rolled back, and new\n"
+     "features fail with UPGRADE_PENDING. It cannot be undone. It is safe to repeat.\n",
+     "  souk cluster finalize --dry-run\n  souk cluster finalize\n",
+     {{"dry-run", NULL, "check that every node is ready, and change nothing"}}, cli_cluster_finalize},
+    {"cluster status", "", 0, 0, "show nodes and each shard's leader and followers",
+     "Same as souk status. LAG is the number of log entries by which the slowest replica is behind.\n",
+     "  souk cluster status\n  souk cluster status -o json | jq '.shards[].replicas'\n", {{NULL, NULL, NULL}}, cli_status},
+    {"cluster remove-node", "NODE", 1, 1, "remove a node and its replicas permanently",
+     "Its replicas leave once the others form a quorum without them. To replace a node that lost its\n"
+     "data directory, join a new node with an empty directory, then remove the old one.\n",
+     "  souk cluster remove-node 3\n", {{"yes", NULL, "skip the confirmation, even if one replica or no majority would remain"}}, cli_cluster_remove_node},
+
+    {"backup", "", 0, 0, "create and verify backups", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
+    {"backup create", "DIR|-", 1, 1, "back up the running cluster to a directory or to standard output",
+     "The backup is one consistent cut of all shards, compressed and checksummed. Writes pause for less\n"
+     "than a second. It holds all customer data, so keep it secret. Restore it with soukd --restore.\n",
+     "  souk backup create /backups/$(date +%F)\n  souk backup create - | rclone rcat remote:souk/$(date +%F).souk\n",
+     {{NULL, NULL, NULL}}, cli_backup_create},
+    {"backup verify", "DIR|FILE|-", 1, 1, "check that a backup is complete and undamaged",
+     "Reads the whole backup. It needs no server.\n",
+     "  souk backup verify /backups/2026-03-01\n", {{NULL, NULL, NULL}}, cli_backup_verify},
+
+    {"cert", "", 0, 0, "create TLS certificates for nodes and clients", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
+    {"cert authority", "DIR", 1, 1, "create a certificate authority (CA) for a cluster",
+     "Writes DIR/authority.pem, which every node needs, and the signing key DIR/authority.key, which\n"
+     "no node needs. If you use your own CA, a node certificate must have the DNS name peer.souk among\n"
+     "its subject alternative names and allow both server and client authentication.\n",
+     "  souk cert authority ./certs\n",
+     {{"days", "N", "validity in days (3650)"}, {"replace", NULL, "overwrite existing files; all nodes then need new certificates"}},
+     cli_cert_authority},
+    {"cert node", "DIR NAME", 2, 2, "issue a node certificate from the CA in DIR",
+     "Writes DIR/NAME.pem and DIR/NAME.key. The node needs both, and authority.pem. It reloads them\n"
+     "every minute, so you can rotate them without a restart. With --host, the same certificate also\n"
+     "serves the client port.\n",
+     "  souk cert node ./certs node1 --host shop1.example,10.0.0.1\n  souk cert node ./certs node1 --replace     before it expires\n",
+     {{"host", "HOST,HOST...", "host names and addresses at which clients reach the node"},
+      {"days", "N", "validity in days (365)"}, {"replace", NULL, "overwrite existing files"}},
+     cli_cert_node},
+    {"cert client", "DIR NAME", 2, 2, "issue a client certificate from the CA in DIR",
+     "For nodes that require mutual TLS: soukd --tls-client-authority DIR/authority.pem. The role\n"
+     "decides which RPCs the client may call. A certificate never outlives its CA.\n",
+     "  souk cert client ./certs shop --role storefront\n"
+     "  souk cert client ./certs wms --role warehouse --location berlin,hamburg\n",
+     {{"role", "ROLE", "storefront, warehouse, analyst or operator"},
+      {"location", "ID,ID...", "the only locations at which a warehouse may change stock"},
+      {"days", "N", "validity in days (365)"}, {"replace", NULL, "overwrite existing files; this does not revoke the old certificate"}},
+     cli_cert_client},
+    {"cert revoke", "DIR [NAME]", 1, 2, "revoke a client certificate",
+     "Adds DIR/NAME.pem to the revocation list DIR/revoked.pem. Nodes read that list from\n"
+     "--tls-client-crl and apply a new one without a restart, also to open connections and streams.\n"
+     "Without NAME, creates an empty list if there is none.\n",
+     "  souk cert revoke ./certs shop\n  souk cert revoke ./certs 4F21A0C3 --serial\n",
+     {{"serial", NULL, "NAME is a serial number, as in the audit log"}}, cli_cert_revoke},
+
+    {"shard", "", 0, 0, "inspect shards and move replicas or leadership", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
+    {"shard status", "SHARD", 1, 1, "show a shard's replicas, leader and lag",
+     "HEARD means that the leader has heard from the replica recently. LAG is in log entries. Exits\n"
+     "with 3 if the leader does not respond.\n",
+     "  souk shard status 1\n", {{NULL, NULL, NULL}}, cli_shard_status},
+    {"shard transfer", "SHARD [NODE]", 1, 2, "transfer a shard's leadership to another node",
+     "Without NODE, picks the most up-to-date replica.\n",
+     "  souk shard transfer 1 2\n", {{NULL, NULL, NULL}}, cli_shard_transfer},
+    {"shard add-replica", "SHARD NODE", 2, 2, "add a replica of a shard on a node",
+     "The replica starts as a learner and becomes a voter once it has caught up. Follow its progress\n"
+     "with souk cluster status.\n",
+     "  souk shard add-replica 1 3\n", {{NULL, NULL, NULL}}, cli_shard_add_replica},
+    {"shard remove-replica", "SHARD NODE", 2, 2, "remove a shard's replica from a node",
+     "The replica serves until the others form a quorum without it. The node then deletes its data and\n"
+     "forwards requests. A node without a replica of a customer shard lacks that shard's popularity\n"
+     "counts, so its recommendations are incomplete.\n",
+     "  souk shard remove-replica 1 3\n", {{"yes", NULL, "skip the confirmation, even if one replica or no majority would remain"}}, cli_shard_remove_replica},
+    {"shard split", "SHARD", 1, 1, "split a customer shard in two, while it is online",
+     "Two new shards on the same nodes take over its keys; requests for them wait meanwhile. Every\n"
+     "replica must be up. It cannot be undone. With a manifest, raise shards.customer instead.\n",
+     "  souk shard split 5\n", {{NULL, NULL, NULL}}, cli_shard_split},
+    {"shard verify", "SHARD", 1, 1, "check that a shard's replicas are identical, while it is online",
+     "Exits with 0 if all replicas respond with the same digest, otherwise with 3. Each replica scans\n"
+     "its whole state once.\n",
+     "  souk shard verify 1\n", {{NULL, NULL, NULL}}, cli_shard_verify},
+};
+/* clang-format on */
+
+COMMAND_ROWS(cluster, rows);

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The customer and event commands. */
+#include "client/cli/commands/rows/rows.h"
+
+/* clang-format off */
+static const struct command rows[] = {
+    {"customer", "", 0, 0, "manage customer profiles, consent and erasure", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
+    {"customer get", "CUSTOMER", 1, 1, "show one customer", NULL, "  souk customer get C-00017\n", {{NULL, NULL, NULL}}, cli_customer_get},
+    {"customer put", "CUSTOMER [NAME=VALUE...]", 1, 65, "create or replace a customer profile",
+     "Attributes are replaced as a set. Consent is unchanged unless an option sets it. --consent\n"
+     "grants both purposes, except one that another option withdraws.\n",
+     "  souk customer put C-00017 country=DE club=gold\n  souk customer put C-00017 --no-evidence\n",
+     {{"no-personalization", NULL, "withdraw consent to personalized recommendations"}, {"no-evidence", NULL, "withdraw consent to use the history as evidence for others"},
+      {"consent", NULL, "grant consent to both"},
+      OPTION_REQUEST_ID}, cli_customer_put},
+    {"customer consent", "CUSTOMER personalization|evidence granted|withdrawn", 3, 3, "change one purpose of a customer's consent",
+     "The attributes and the other purpose stay as they are.\n",
+     "  souk customer consent C-00017 evidence withdrawn\n", {OPTION_REQUEST_ID}, cli_customer_consent},
+    {"customer insights", "ID...", 1, 200, "show spend, favourites, churn risk and lifetime value",
+     "Computed from the customer's events on every call. Churn risk is the probability of no purchase\n"
+     "within the horizon, and EXPECTED is the spend within it. LIFETIME VALUE covers 365 days.\n",
+     "  souk customer insights C-00017\n  souk customer insights C-00017 C-00018 --horizon-days 30 -o jsonl\n",
+     {{"visitor", NULL, "the ids are visitor ids"}, {"horizon-days", "N", "days ahead to predict (default 90)"},
+      {"as-of", "TIME", "ignore later events, and predict from this RFC 3339 time (default now)"}},
+     cli_customer_insights},
+    {"customer export", "ID", 1, 1, "export everything stored for a customer or visitor",
+     "Prints the profile, then every event, most recently recorded first. -o jsonl streams any amount\n"
+     "of data: {customer, event_count}, then one event per line. The other formats buffer it all.\n",
+     "  souk customer export C-00017\n  souk customer export C-00017 -o jsonl > C-00017.jsonl\n"
+     "  souk customer export cookie-88 --visitor -o json\n",
+     {{"visitor", NULL, "ID is a visitor id"}}, cli_customer_export},
+    {"customer erase", "ID", 1, 1, "erase a customer or visitor permanently",
+     "Deletes the profile, consent and events, and removes their effect on all recommendations. Prints\n"
+     "a proof: shard, log index and time, what was removed, and which nodes confirmed. Erasing an\n"
+     "unknown id succeeds and removes nothing. Export first if you need a copy, and stop sending\n"
+     "events for the id: later ones create a new customer. Asks for confirmation; scripts pass --yes.\n",
+     "  souk customer erase C-00017\n  souk customer erase C-00017 --yes -o json > proof.json\n"
+     "  souk customer erase cookie-88 --visitor --yes\n",
+     {{"visitor", NULL, "ID is a visitor id"}, {"yes", NULL, "skip the confirmation"}, OPTION_REQUEST_ID}, cli_customer_erase},
+    {"customer purge", "", 0, 0, "remove erased customers from the files of every node now",
+     "Nodes do this by themselves within erase_purge_s, an hour by default. This command starts it at\n"
+     "once and waits until every node has finished. It covers all erasures made before it, but not\n"
+     "backups. If you interrupt it, the nodes that have started go on.\n",
+     "  souk customer purge\n  souk customer purge --timeout 10m -o json > purged.json\n",
+     {{"timeout", "DURATION", "give up waiting after this long (1h)"}}, cli_customer_purge},
+
+    {"events", "", 0, 0, "record customer events",
+     "Events are stored even if their SKU is not in the catalogue. A misspelt SKU id is therefore not\n"
+     "an error, and is never recommended.\n", NULL, {{NULL, NULL, NULL}}, NULL},
+    {"events record", "KIND [SKU...]", 1, 200, "record events, which affect the next recommendation",
+     "KIND is view, click, cart_add, wishlist or purchase (evidence for recommendations); cart_remove\n"
+     "or return (undoes an earlier event); dismiss (hides the SKU from this actor); or search, rating,\n"
+     "impression or store_visit (stored only). Records one event per SKU. Unknown SKUs are accepted.\n",
+     "  souk events record purchase MUG-RED TEA-GREEN --customer C-00017\n"
+     "  souk events record view MUG-RED --visitor cookie-88\n",
+     {{"customer", "CUSTOMER", "customer id"}, {"visitor", "VISITOR", "anonymous visitor id, such as a cookie"}, {"session", "SESSION", "session id"},
+      {"quantity", "N", "quantity of each SKU (1)"}, {"time", "TIME", "time of the event (now)"}, {"detail", "TEXT", "free text, such as a search query or rating"},
+      {"location", "LOCATION", "location of the event"},
+      {"event-id", "ID", "idempotency key of a single event"}}, cli_events_record},
+};
+/* clang-format on */
+
+COMMAND_ROWS(customer, rows);

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The hold and order commands. */
+#include "client/cli/commands/rows/rows.h"
+
+/* clang-format off */
+static const struct command rows[] = {
+    {"hold", "", 0, 0, "reserve stock and take the reservation through checkout",
+     "held -> committed -> fulfilled; held -> released | expired; committed -> cancelled\n", NULL,
+     {{NULL, NULL, NULL}}, NULL},
+    {"hold create", "SKU[:QTY][@LOCATION]...", 1, 200, "reserve units until a TTL expires",
+     "Reserves all lines or none, unless --best-effort is given. A line without a location uses the\n"
+     "one with the most units available or, with --near, the nearest that has enough. If a SKU id ends\n"
+     "in ':digits', add an explicit quantity such as ':1'.\n",
+     "  souk hold create MUG-RED:2 --owner cart-19 --ttl 15m\n"
+     "  souk hold create MUG-RED:3 --owner cart-19 --replaces HOLD      the cart has changed\n"
+     "  souk hold create MUG-RED:2@berlin TEA-GREEN -o json\n"
+     "  souk hold create MUG-RED:2 --near 52.52,13.40\n",
+     {{"owner", "OWNER", "owner of the hold, such as a cart or customer id"}, {"ttl", "DURATION", "time until the hold expires (15m)"},
+      {"best-effort", NULL, "reserve what is available, at least one unit"},
+      {"backorder", NULL, "count the backorder limit as available"}, {"channel", "CHANNEL", "sales channel whose allotment may be used"},
+      {"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location"},
+      {"split", NULL, "let a line draw on several locations if no single one has enough"},
+      {"substitutes", "N", "if stock is short, suggest N similar SKUs that are in stock"},
+      {"replaces", "HOLD,...", "atomically replace these holds of the same owner"},
+      OPTION_REFERENCE, OPTION_REQUEST_ID}, cli_hold_create},
+    {"hold get", "HOLD", 1, 1, "show one hold", NULL, "  souk hold get HOLD\n", {{NULL, NULL, NULL}}, cli_hold_get},
+    {"hold list", "", 0, 0, "list the holds of an owner",
+     "Lists held and committed holds unless --state is given. Ended holds are kept for up to 24 hours.\n",
+     "  souk hold list --owner cart-19\n  souk hold list --owner cart-19 --state expired,released\n",
+     {{"owner", "OWNER", "owner of the holds (required)"},
+      {"state", "STATE,...", "all, or some of held committed fulfilled released expired cancelled (held,committed)"},
+      OPTION_LIMIT}, cli_hold_list},
+    {"hold commit", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX,
+     "mark a hold as sold, so that it no longer expires",
+     "If lines are given, only those are sold and the rest of the hold is released.\n",
+     "  souk hold commit HOLD\n  souk hold commit HOLD MUG-RED:1\n"
+     "  souk hold commit HOLD --retake      payment arrived after the expiry\n",
+     {{"retake", NULL, "if the hold has expired, reserve its units again if they are available"},
+      {"require-stock", NULL, "fail if reserved units are no longer on hand"},
+      OPTION_REQUEST_ID},
+     cli_hold_commit},
+    {"hold release", "HOLD", 1, 1, "release a hold, making its units available", NULL, "  souk hold release HOLD\n",
+     {OPTION_REQUEST_ID}, cli_hold_release},
+    {"hold extend", "HOLD [TTL]", 1, 2, "extend a hold; the TTL counts from now", NULL,
+     "  souk hold extend HOLD --ttl 30m\n  souk hold extend HOLD 30m\n",
+     {{"ttl", "DURATION", "alternative to the TTL argument; one of them is required"}, OPTION_REQUEST_ID}, cli_hold_extend},
+    {"hold fulfil", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX, "ship a committed hold, or part of it",
+     "Removes the given units from on_hand, or all open ones. If a line is short or backordered,\n"
+     "nothing ships.\n",
+     "  souk hold fulfil HOLD\n  souk hold fulfil HOLD MUG-RED:1\n  souk hold fulfil HOLD PHONE:2 --serials A17,A18\n",
+     {{"deducted", NULL, "another system has already taken the units out of on_hand"}, OPTIONS_TRACE, OPTION_REQUEST_ID}, cli_hold_fulfil},
+    {"hold cancel", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX, "cancel a committed hold, or part of it",
+     "Makes the given units available again, or all that have not shipped.\n",
+     "  souk hold cancel HOLD\n  souk hold cancel HOLD MUG-RED:1\n", {OPTION_REQUEST_ID}, cli_hold_cancel},
+    {"hold edit", "HOLD add|remove SKU[:QTY][@LOCATION]...", 3, 1 + SOUK_HOLD_LINES_MAX, "add units to a committed hold and remove others",
+     "All of the edit happens, or none. To change a hold that is not committed yet, use\n"
+     "souk hold create --replaces.\n",
+     "  souk hold edit HOLD remove MUG-RED:1 add MUG-BLUE:1\n",
+     {{"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location"}, OPTION_REQUEST_ID}, cli_hold_edit},
+    {"hold return", "HOLD SKU[:QTY][@LOCATION]...", 2, 1 + SOUK_HOLD_LINES_MAX, "take shipped units back into stock",
+     "An order cannot take back more than it shipped. LOCATION is the one that shipped the units.\n",
+     "  souk hold return HOLD MUG-RED:1\n  souk hold return HOLD MUG-RED:1 --damaged --to hamburg\n",
+     {{"damaged", NULL, "the units are not sellable"}, {"to", "LOCATION", "where they arrive (where they shipped from)"},
+      OPTIONS_TRACE, OPTION_REQUEST_ID}, cli_hold_return},
+    {"hold merge", "HOLD OTHER", 2, 2, "move all lines of OTHER into HOLD",
+     "Both must be held, through the same channel. The units stay reserved, and OTHER ends as released.\n",
+     "  souk hold merge HOLD OTHER\n", {OPTION_REQUEST_ID}, cli_hold_merge},
+    {"hold watch", "[HOLD...]", 0, COMMAND_ARGUMENTS_MAX, "stream current holds, then every change",
+     "Watches the given holds, an owner's holds, or all, until Ctrl-C. Changes are created, extended,\n"
+     "committed, fulfilled, released, expired, cancelled, partly_fulfilled, edited, returned and\n"
+     "merged. The watch resumes automatically after a lost connection. On exit it prints a token;\n"
+     "pass it to --token to resume later without gaps.\n",
+     "  souk hold watch\n  souk hold watch --owner cart-19\n  souk hold watch HOLD --limit 1     wait for its next change\n"
+     "  souk hold watch --token TOKEN -o jsonl >> holds.jsonl\n",
+     {{"owner", "OWNER", "only this owner's holds"}, {"token", "TOKEN", "resume after this token and skip the initial snapshot"},
+      {"changes-only", NULL, "skip the initial snapshot"}, {"limit", "N", "exit after N changes"},
+      {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_hold_watch},
+
+    {"hold stream", "FILE|-", 1, 1, "create many holds over one stream",
+     "Creates one hold per row of a CSV file with a header, or of JSON Lines. The column lines is\n"
+     "required and has the arguments of souk hold create, separated by spaces. Optional: owner, ttl,\n"
+     "reference, channel, near, best_effort and backorder (yes or no), request_id, request_time.\n"
+     "Results name their row and may arrive in any order; a rejected row does not stop the others.\n"
+     "Rows with a request_id (and a request_time, unless the id is a UUIDv7) are idempotent.\n",
+     "  souk hold stream carts.csv\n"
+     "  tail -f carts.jsonl | souk hold stream - -o jsonl\n"
+     "  echo '{\"lines\": \"MUG-RED:2 TEA-GREEN\", \"owner\": \"cart-19\"}' | souk hold stream -\n",
+     {{"window", "N", "holds in flight, 1 to 1024 (512)"},
+      {"outage", "DURATION", "how long to keep reconnecting (60s)"}, READER_OPTIONS}, cli_hold_stream},
+    {"hold batch", "FILE|-", 1, 1, "create many holds in batches of up to 1000",
+     "Reads the same rows as souk hold stream. Results are in row order.\n",
+     "  souk hold batch carts.csv -o json | jq .held\n", {READER_OPTIONS}, cli_hold_batch},
+};
+/* clang-format on */
+
+COMMAND_ROWS(hold, rows);

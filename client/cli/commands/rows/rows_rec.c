@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The recommendation commands. */
+#include "client/cli/commands/rec.h"
+#include "client/cli/commands/rows/rows.h"
+
+/* clang-format off */
+static const struct command rows[] = {
+    {"rec", "[CUSTOMER]", 0, 1, "recommend in-stock SKUs for a customer or session",
+     "Computes recommendations from live histories and checks each item against current stock. Every\n"
+     "item has a reason with the number of customers, sessions or attributes that support it.\n"
+     "\n"
+     "PLACEMENT is for-you (a blend; the default for only a customer or visitor), session (what\n"
+     "followed in similar sessions; the default otherwise), also-bought, bought-together or similar\n"
+     "(for the --seed items), buy-again or recently-viewed (for the customer), trending, or new. If a\n"
+     "placement finds too few items, fallbacks fill the list and are labelled.\n"
+     "\n"
+     "FILTER example: price < 20 AND (attributes.colour = \"red\" OR brand = acme) AND NOT name:mug\n"
+     "Fields: sku_id product_id name brand category price price.currency options.NAME attributes.NAME\n"
+     "Comparators: = != < <= > >= and : (contains; field:* tests presence)\n"
+     "OR binds tighter than AND. Text comparison is case-sensitive.\n",
+     "  souk rec C-00017                                  for this customer\n"
+     "  souk rec --session MUG-RED,TEA-GREEN --count 5    after these clicks\n"
+     "  souk rec --placement also-bought --seed MUG-RED   on a product page\n"
+     "  souk rec --placement trending --filter 'price < 10' --diversity brand:2\n"
+     "  souk rec C-00017 --explain                        with sources, seeds and stages\n"
+     "  souk rec explain ANSWER                           explain an earlier response by its id\n"
+     "  souk rec C-00017 -o json | jq '.items[].reasons'\n",
+     {{"placement", "PLACEMENT", "kind of recommendation (for-you or session)"}, {"customer", "CUSTOMER", "alternative to the CUSTOMER argument"},
+      {"visitor", "VISITOR", "anonymous visitor id, such as a cookie"}, {"session", "SKU,SKU...", "the session so far, oldest first, up to " REC_TEXT(REC_IDS_MAX)},
+      {"seed", "SKU,SKU...", "context items (ids, aliases or GTINs), such as a product page, up to " REC_TEXT(REC_SEEDS_MAX)}, {"filter", "FILTER", "only items that match"},
+      {"diversity", "FIELD:N", "at most N items of one brand, category, product_id, options.NAME or attribute"}, {"count", "N", "items, 1 to " REC_TEXT(REC_ITEMS_MAX) " (10)"},
+      {"cart", "SKU,SKU...", "SKUs to exclude; the seeds of bought-together if there are no others"}, {"location", "LOCATION,...", "require stock at these locations and prefer their trends (all)"},
+      {"stock", "MODE", "verified (default), indexed, none"}, {"min-quantity", "N", "units required at a single location (1); the table shows the total"},
+      {"channel", "CHANNEL", "count the stock available to this sales channel"},
+      {"backorder", NULL, "count the backorder limit as available"},
+      {"budget", "DURATION", "return partial results after this time, such as 50ms (80% of --deadline)"},
+      {"exclude-seen", NULL, "exclude the session's items"},
+      {"exclude-purchased", NULL, "exclude what the customer has bought"},
+      {"separate-variants", NULL, "treat each variant as a product (default: distinct products first)"},
+      {"exclude-current", NULL, "exclude the current item (the default with --session or --seed)"},
+      {"include-current", NULL, "with --session or --seed, allow the current item"},
+      {"no-personalization", NULL, "ignore the customer's own history"},
+      {"explain", NULL, "also print how the response was computed"}}, cli_rec},
+    {"rec rank", "SKU,SKU...", 1, COMMAND_ARGUMENTS_MAX, "rank given SKUs for a customer or session",
+     "Up to " REC_TEXT(REC_RANK_MAX) " SKUs, separated by commas or spaces. Sellable SKUs come first. In each\n"
+     "part, SKUs without evidence come last, in the order given. For a customer whose id is 'rank',\n"
+     "use souk rec --customer rank.\n",
+     "  souk rec rank MUG-RED,TEA-GREEN,POT-BLUE --customer C-00017\n"
+     "  souk rec rank MUG-RED TEA-GREEN --seed POT-BLUE --placement also-bought\n",
+     {{"placement", "PLACEMENT", "placement to rank by (for-you); see souk rec --help"}, {"customer", "CUSTOMER", "customer to rank for"},
+      {"visitor", "VISITOR", "anonymous visitor id, such as a cookie"}, {"session", "SKU,SKU...", "the session so far, oldest first, up to " REC_TEXT(REC_IDS_MAX)},
+      {"seed", "SKU,SKU...", "context items, such as a product page, up to " REC_TEXT(REC_SEEDS_MAX)}, {"location", "LOCATION,...", "require stock at these locations and prefer their trends (all)"},
+      {"stock", "MODE", "verified (default), indexed, none"}, {"min-quantity", "N", "units required at a single location (1); the table shows the total"},
+      {"channel", "CHANNEL", "count the stock available to this sales channel"},
+      {"backorder", NULL, "count the backorder limit as available"},
+      {"budget", "DURATION", "return partial results after this time, such as 50ms (80% of --deadline)"},
+      {"no-personalization", NULL, "ignore the customer's own history"}}, cli_rec_rank},
+    {"rec explain", "ANSWER", 1, 1, "explain how a recent recommendation was computed",
+     "Shows the seeds, the sources that ran, the candidates that were dropped and why, and the time of\n"
+     "each stage. A node keeps only its latest responses (setting answers_kept).\n"
+     "\n"
+     "Stages: context (consent and history), tokens (attributes of the seeds), search (candidate\n"
+     "sources on all shards), merge, rank (stock, filter and diversity), catalogue (the last fallback:\n"
+     "anything in stock). Only stages that ran are listed.\n",
+     "  souk rec C-00017 -o json | jq -r .answer_id\n  souk rec explain 01a21fe9-f81a-7237-9614-18295108f9d7\n",
+     {{NULL, NULL, NULL}}, cli_rec_explain},
+};
+/* clang-format on */
+
+COMMAND_ROWS(rec, rows);

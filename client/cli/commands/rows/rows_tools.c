@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The generic commands: call, bench and help. */
+#include "client/cli/commands/rows/rows.h"
+
+/* clang-format off */
+static const struct command rows[] = {
+    {"call", "[SERVICE/METHOD [JSON|-]]", 0, 2, "call any RPC with a JSON request",
+     "Without a method, lists the methods; with a service, lists its methods. JSON follows the proto3\n"
+     "mapping, with field names in either spelling; - reads it from stdin. A write without a\n"
+     "request_id gets one and is retried with it.\n"
+     "\n"
+     "A streaming method prints one response per line and has no deadline unless --deadline is given.\n"
+     "If the client streams, each line of JSON, or of stdin, is one request. Streams are not resumed.\n",
+     "  souk call\n"
+     "  souk call StockService/GetStockLevel '{\"sku_id\": \"MUG-RED\", \"location_id\": \"berlin\"}'\n"
+     "  souk call CreateHold '{\"lines\": [{\"sku_id\": \"MUG-RED\", \"quantity\": 2}], \"ttl\": \"600s\"}'\n"
+     "  souk call StreamHolds < requests.jsonl\n",
+     {{"defaults", NULL, "also print fields that are 0, false or empty"},
+      {"proto-names", NULL, "print field names as in the .proto files: sku_id, not skuId"},
+      {"limit", "N", "end a stream after N responses"}, OPTION_REQUEST_ID}, cli_call},
+    {"bench", "[ARGUMENT...]", 0, COMMAND_ARGUMENTS_MAX, "run the load generator (souk-load)",
+     "Passes the arguments to souk-load, which is installed beside souk. Put its options after --.\n",
+     "  souk bench -- --help\n", {{NULL, NULL, NULL}}, cli_bench},
+    {"completion", "", 0, 0, "print the bash completion script", NULL, "  source <(souk completion)\n",
+     {{NULL, NULL, NULL}}, cli_completion},
+    {"manual", "", 0, 0, "print the man page", NULL, "  souk manual | man -l -\n", {{NULL, NULL, NULL}}, cli_manual},
+    {"version", "", 0, 0, "print the version", NULL, NULL, {{NULL, NULL, NULL}}, cli_version},
+    {"help", "[COMMAND...]", 0, 4, "show help for a command", NULL,
+     "  souk help\n  souk help stock adjust\n", {{NULL, NULL, NULL}}, cli_help},
+};
+/* clang-format on */
+
+COMMAND_ROWS(tools, rows);
