@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Runs splits (shard/placement/split.h) while this node leads the directory: it begins those
- * that the spec asks for, and takes any running one to its end. It remembers nothing that the
- * next leader would need.
+ * Submits the calls of the split driver (server/host/split_driver.h) and logs its steps.
  *
  * Lives on the directory's loop. Started after the runtime, freed after it.
  */
@@ -14,7 +12,7 @@
 
 struct splitter;
 
-/* `map` is the one the node started with, and outlives the splitter. */
+/* `map` is the one the node started with. */
 struct splitter *splitter_start(struct runtime *runtime, const struct shard_map *map,
                                 uint64_t node_id);
 void splitter_free(struct splitter *splitter); /* NULL is fine */

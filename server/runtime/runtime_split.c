@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "server/host/split_follow.h"
 #include "server/runtime/failure.h"
 #include "server/runtime/runtime_private.h"
 #include "server/runtime/system_clock.h"
@@ -18,7 +19,6 @@
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
-#include "shard/replica/replica_split.h"
 
 enum {
     SPLIT_CLOSE_POLL_US = 2 * 1000,
@@ -58,35 +58,40 @@ static void split_state_written(struct apply_writer_job *job)
     sem_post(&CONTAINER_OF(job, struct runtime_split, state_job)->written);
 }
 
-static void split_write_log(struct runtime_split *split)
+static void split_write_log(struct runtime_split *split, struct log_batch *batch)
 {
-    if (!log_batch_empty(&split->log_job.batch)) {
-        split->log_job.written = split_log_written;
-        log_writer_post(&split->runtime->log_writer, &split->log_job);
-        split_wait(split);
-    }
+    log_batch_merge(&split->log_job.batch, batch);
+    split->log_job.written = split_log_written;
+    log_writer_post(&split->runtime->log_writer, &split->log_job);
+    split_wait(split);
     log_batch_clear(&split->log_job.batch);
+}
+
+static void split_write_state(struct runtime_split *split, struct store_batch *batch)
+{
+    split->state_job.batch = *batch;
+    split->state_job.written = split_state_written;
+    apply_writer_post(&split->runtime->apply_writer, &split->state_job);
+    split_wait(split);
+    *batch = split->state_job.batch;
 }
 
 static void split_convert(struct runtime_split *split, struct replica_split *rows)
 {
     struct runtime *runtime = split->runtime;
+    enum split_write write = SPLIT_WRITE_NOTHING;
     enum status status =
         replica_split_prepare(runtime->options.store, &split->directory,
                               runtime->options.node_id, split->parent->shard_id, rows);
     if (status != STATUS_OK) {
         runtime_fail("split", "the rows of a retired shard cannot be read", status);
     }
-    log_batch_merge(&split->log_job.batch, &rows->log);
-    split_write_log(split);
-    split->state_job.batch = rows->state;
-    split->state_job.written = split_state_written;
-    apply_writer_post(&runtime->apply_writer, &split->state_job);
-    split_wait(split);
-    rows->state = split->state_job.batch;
-    if (rows->parent_replica_id != 0) {
-        log_batch_add_forget(&split->log_job.batch, rows->parent_replica_id);
-        split_write_log(split);
+    while ((write = split_follow_write(rows, write)) != SPLIT_WRITE_NOTHING) {
+        if (write == SPLIT_WRITE_STATE) {
+            split_write_state(split, &rows->state);
+        } else {
+            split_write_log(split, &rows->log);
+        }
     }
 }
 
@@ -217,24 +222,22 @@ void runtime_listen_to_splits(struct runtime *runtime,
     atomic_store(&runtime->split_listener, listener);
 }
 
+static bool split_serves_here(void *context, uint64_t shard_id)
+{
+    const struct loop *loop = context;
+    const struct runtime_place *place = runtime_find(loop->runtime, shard_id);
+    return place != NULL && place->loop == loop && !atomic_load(&place->retired);
+}
+
 bool runtime_follow_layout(struct runtime *runtime, unsigned loop,
                            const struct directory *directory)
 {
-    const struct layout *layout = &directory->layout;
     ASSERT(runtime_on_loop(runtime, loop));
-    for (size_t i = 0; i < layout->shard_count; i++) {
-        struct runtime_place *place =
-            layout->shards[i].retired_by != 0
-                ? runtime_find(runtime, layout->shards[i].shard_id)
-                : NULL;
-        if (place == NULL || place->loop->index != loop || atomic_load(&place->retired)) {
-            continue;
-        }
-        if (atomic_load(&runtime->split_listener) != NULL &&
-            !atomic_exchange(&runtime->splitting, true)) {
-            split_begin(runtime, place, directory);
-        }
-        return true;
+    uint64_t parent_id =
+        split_follow_next(&directory->layout, split_serves_here, &runtime->loops[loop]);
+    if (parent_id != 0 && atomic_load(&runtime->split_listener) != NULL &&
+        !atomic_exchange(&runtime->splitting, true)) {
+        split_begin(runtime, runtime_find(runtime, parent_id), directory);
     }
-    return false;
+    return parent_id != 0;
 }
