@@ -5,8 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DAY_MS              INT64_C(86400000)
-#define FUNNEL_WINDOW_MS    (30 * DAY_MS)
 #define NANOS_PER_UNIT      1000000000
 #define NANOS_PER_HUNDREDTH 10000000
 
@@ -67,8 +65,8 @@ static bool activity_is_browsing(enum customer_event_kind kind)
            kind == CUSTOMER_EVENT_STORE_VISIT || kind == CUSTOMER_EVENT_CART_ADD;
 }
 
-static enum activity_stage activity_advance(enum activity_stage stage,
-                                            const struct activity_event *event)
+enum activity_stage activity_advance(enum activity_stage stage,
+                                     const struct activity_event *event)
 {
     if (event->kind == CUSTOMER_EVENT_PURCHASE) {
         /* Even if it was returned later, it emptied the cart. */
@@ -88,7 +86,7 @@ struct activity activity_summarize(const struct activity_event *events, size_t c
     struct activity out = {.stage = ACTIVITY_INACTIVE};
     for (size_t i = 0; i < count; i++) {
         const struct activity_event *event = &events[i];
-        if (event->at_ms >= now_ms - FUNNEL_WINDOW_MS) {
+        if (event->at_ms >= now_ms - ACTIVITY_FUNNEL_WINDOW_MS) {
             out.stage = activity_advance(out.stage, event);
         }
         if (!activity_is_purchase(event)) {
@@ -97,7 +95,7 @@ struct activity activity_summarize(const struct activity_event *events, size_t c
         if (out.purchase_days == 0) {
             out.first_ms = event->at_ms;
             out.purchase_days = 1;
-        } else if (event->at_ms / DAY_MS != out.last_ms / DAY_MS) {
+        } else if (event->at_ms / ACTIVITY_DAY_MS != out.last_ms / ACTIVITY_DAY_MS) {
             out.purchase_days++;
         }
         out.last_ms = event->at_ms;
@@ -106,9 +104,10 @@ struct activity activity_summarize(const struct activity_event *events, size_t c
         return out;
     }
     int64_t repeats = out.purchase_days - 1;
-    int64_t span_days = out.last_ms / DAY_MS - out.first_ms / DAY_MS;
-    out.recency_days = (int32_t)(now_ms / DAY_MS - out.last_ms / DAY_MS);
-    out.next_ms = repeats > 0 ? out.last_ms + span_days * DAY_MS / repeats : 0;
+    int64_t span_days = out.last_ms / ACTIVITY_DAY_MS - out.first_ms / ACTIVITY_DAY_MS;
+    out.recency_days =
+        (int32_t)(now_ms / ACTIVITY_DAY_MS - out.last_ms / ACTIVITY_DAY_MS);
+    out.next_ms = repeats > 0 ? out.last_ms + span_days * ACTIVITY_DAY_MS / repeats : 0;
     out.history =
         (struct lifetime_history){.repeats = (double)repeats,
                                   .last_day = (double)span_days,

@@ -6,6 +6,9 @@
 #include "shard/customer/types.h"
 #include "shard/insight/lifetime.h"
 
+#define ACTIVITY_DAY_MS           INT64_C(86400000)
+#define ACTIVITY_FUNNEL_WINDOW_MS (30 * ACTIVITY_DAY_MS)
+
 struct activity_event {
     int64_t at_ms;
     uint64_t sku_hash;
@@ -39,6 +42,9 @@ struct activity {
 void activity_settle(struct activity_event *events, size_t count);
 struct activity activity_summarize(const struct activity_event *events, size_t count,
                                    int64_t now_ms);
+/* The stage after one more settled event within the funnel's window. */
+enum activity_stage activity_advance(enum activity_stage stage,
+                                     const struct activity_event *event);
 
 static inline bool activity_is_purchase(const struct activity_event *event)
 {

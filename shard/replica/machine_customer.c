@@ -11,6 +11,7 @@
 #include "shard/base/mutant.h"
 #include "shard/recommend/evidence.h"
 #include "shard/recommend/histories.h"
+#include "shard/replica/facts_message.h"
 #include "shard/replica/machine.h"
 #include "shard/replica/profile_page.h"
 
@@ -19,8 +20,9 @@ struct machine_customer {
     struct customer_shard *shard;
     struct evidence *evidence;
     struct histories *histories;
-    uint64_t buckets; /* virtual buckets that the range holds */
-    uint64_t index;   /* of the newest entry begun, or loaded */
+    struct facts_cache *facts; /* no part of the state */
+    uint64_t buckets;          /* virtual buckets that the range holds */
+    uint64_t index;            /* of the newest entry begun, or loaded */
     struct shard_allowance allowance;
     uint64_t trimmed_from_bytes; /* of evidence, when the last trim was planned */
     bool capped;                 /* level 1 */
@@ -144,6 +146,7 @@ static void customer_machine_free(struct machine *machine)
     customer_free(customer->shard);
     evidence_free(customer->evidence);
     histories_free(customer->histories);
+    facts_cache_free(customer->facts);
     free(customer->actions);
     free(customer->places);
     free(customer);
@@ -167,6 +170,7 @@ static void customer_machine_begin(struct machine *machine,
 static void customer_machine_note_erased(struct machine_customer *customer,
                                          struct hash128 who)
 {
+    facts_cache_forget(customer->facts, who);
     if (customer->erased_count == REPLICA_ERASED_MAX) {
         customer->erased_known = false;
     } else {
@@ -426,6 +430,20 @@ static enum status customer_machine_together(const struct machine_customer *cust
     return STATUS_OK;
 }
 
+static enum status customer_machine_message(const struct machine_customer *customer,
+                                            const struct replica_message_query *query,
+                                            struct arena *arena, struct slice *out)
+{
+    switch (query->method) {
+    case REPLICA_METHOD_PROFILES:
+        return profile_page_serve(customer->shard, query->request, arena, out);
+    case REPLICA_METHOD_FACTS:
+        return facts_serve(customer->shard, customer->facts, query->request, arena, out);
+    default:
+        return STATUS_UNIMPLEMENTED;
+    }
+}
+
 static void customer_machine_read(const struct machine *machine,
                                   const struct replica_read *read, int64_t bounded_ms)
 {
@@ -469,10 +487,8 @@ static void customer_machine_read(const struct machine *machine,
         out->status = customer_machine_together(customer, query->together, arena, out);
         break;
     case REPLICA_QUERY_MESSAGE:
-        out->status = query->message.method == REPLICA_METHOD_PROFILES
-                          ? profile_page_serve(customer->shard, query->message.request,
-                                               arena, &out->response)
-                          : STATUS_UNIMPLEMENTED;
+        out->status =
+            customer_machine_message(customer, &query->message, arena, &out->response);
         break;
     case REPLICA_QUERY_STATUS:
     case REPLICA_QUERY_DIRECTORY:
@@ -550,7 +566,8 @@ static void customer_machine_counters(const struct machine *machine,
             ? out_status->evidence_bytes - index_bytes
             : 0;
     out_status->usage =
-        (struct shard_usage){.fixed_bytes = usage.fixed_bytes + lasting_bytes,
+        (struct shard_usage){.fixed_bytes = usage.fixed_bytes + lasting_bytes +
+                                            facts_cache_bytes(customer->facts),
                              .evidence_bytes = usage.evidence_bytes + index_bytes,
                              .request_bytes = usage.request_bytes,
                              .evidence_from_ms = usage.evidence_from_ms,
@@ -600,6 +617,7 @@ struct machine *machine_customer_new(const struct replica_options *options)
     uint32_t bucket_count = (uint32_t)options->settings->virtual_buckets;
     customer->machine.ops = &customer_ops;
     customer->capped = true;
+    customer->facts = facts_cache_new();
     customer->allowance =
         allowances_least(&(const struct allowances){0}, 0,
                          (uint64_t)options->settings->request_id_memory_max_bytes);

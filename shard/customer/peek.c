@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/customer/peek.h"
+
+#include "shard/customer/customer_private.h"
+
+struct customer_peek customer_peek(const struct customer_shard *shard,
+                                   struct hash128 customer)
+{
+    const struct customer_row *row = customer_find(shard, customer);
+    struct customer_peek peek = {.has_events = customer_has_cold(shard),
+                                 .personalization_withdrawn =
+                                     row != NULL && row->personalization_withdrawn};
+    if (row != NULL && row->event_count > 0) {
+        peek.has_events = true;
+        peek.mark = (struct customer_history_mark){row->first_ordinal,
+                                                   row->first_ordinal + row->event_count};
+    } else {
+        /* They may have come and gone since, or lost events to retention. */
+        peek.mark.base = ~(uint64_t)shard->trimmed.evidence_before_ms;
+    }
+    return peek;
+}

@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/insight/facts.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "shard/base/memory.h"
+#include "shard/customer/peek.h"
+
+#define FACTS_OF_EVENTS (FACTS_ACTIVITY | FACTS_EXPECTED | FACTS_SKUS)
+
+enum {
+    CACHE_SLOTS = 4096,
+    CACHE_BYTES_MAX = 8 * 1024 * 1024,
+};
+
+/* One allocation: the spend and the SKUs follow it. */
+struct facts_entry {
+    struct hash128 customer;
+    struct customer_history_mark mark;
+    uint32_t wants;
+    size_t bytes;
+    int64_t newest_ms; /* of the events */
+    int64_t from_ms;   /* the summary holds in [from_ms, until_ms) */
+    int64_t until_ms;
+    struct facts facts;
+};
+
+struct facts_cache {
+    struct facts_entry **slots; /* NULL until first used */
+    uint64_t bytes;
+};
+
+/* --- From events to facts -------------------------------------------------------------- */
+
+static struct activity_event facts_event(const struct customer_shard *shard,
+                                         const struct customer_event *event,
+                                         uint32_t order)
+{
+    struct activity_event taken = {.at_ms = event->occurred_ms,
+                                   .sku_hash = event->sku_hash,
+                                   .quantity = event->quantity > 0 ? event->quantity : 1,
+                                   .price = event->price,
+                                   .kind = event->kind,
+                                   .order = order};
+    if (event->sku_hash != 0) {
+        (void)customer_sku_id(shard, event->sku_hash, &taken.sku_id);
+    }
+    return taken;
+}
+
+enum status facts_events(const struct customer_shard *shard,
+                         const struct facts_query *query, struct arena *arena,
+                         struct activity_event **out_events, size_t *out_count)
+{
+    struct activity_event *events = NULL;
+    struct customer_history page = {0};
+    enum status status = STATUS_NOT_FOUND;
+    size_t count = 0;
+    uint32_t left = 0;
+    struct arena scratch;
+    arena_init(&scratch, NULL, 0, 0);
+    bool more = customer_peek(shard, query->customer).has_events;
+    while (more && (status = customer_history(shard, query->customer, page.next_before,
+                                              CUSTOMER_HISTORY_MAX, &scratch, &page)) ==
+                       STATUS_OK) {
+        if (events == NULL) {
+            left = (uint32_t)(page.before < FACTS_EVENTS_MAX ? page.before
+                                                             : FACTS_EVENTS_MAX);
+            events = arena_alloc(arena, (left + 1) * sizeof *events);
+        }
+        for (uint32_t i = 0; i < page.event_count && left > 0; i++, left--) {
+            if (!query->as_of || page.events[i].occurred_ms <= query->now_ms) {
+                events[count++] = facts_event(shard, &page.events[i], left);
+            }
+        }
+        more = page.next_before > 0 && left > 0;
+        arena_reset(&scratch);
+    }
+    arena_close(&scratch);
+    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+    if (count > 0) {
+        activity_settle(events, count);
+    }
+    *out_events = events;
+    *out_count = count;
+    return STATUS_OK;
+}
+
+static void facts_summarize_skus(const struct activity_event *events, size_t count,
+                                 struct arena *arena, struct facts *facts)
+{
+    struct favourite *skus = arena_alloc(arena, count * sizeof *skus);
+    size_t purchases = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (activity_is_purchase(&events[i])) {
+            skus[purchases++] = (struct favourite){events[i].sku_id, 1};
+        }
+    }
+    facts->skus = skus;
+    facts->sku_count = (uint32_t)favourite_rank(skus, purchases, FACTS_SKUS_MAX);
+}
+
+void facts_summarize(const struct activity_event *events, size_t count,
+                     const struct facts_query *query, struct arena *arena,
+                     struct facts *facts)
+{
+    int64_t newest_ms = count > 0 ? events[count - 1].at_ms : 0;
+    *facts = (struct facts){.profile = facts->profile, .events_read = (uint32_t)count};
+    facts->now_ms = newest_ms > query->now_ms ? newest_ms : query->now_ms;
+    facts->activity = activity_summarize(events, count, facts->now_ms);
+    if (facts->activity.purchase_days == 0) {
+        return;
+    }
+    const struct lifetime_history *history = &facts->activity.history;
+    struct customer_money *spend =
+        arena_alloc(arena, FACTS_CURRENCIES_MAX * sizeof *spend);
+    struct customer_money total = {0};
+    while (facts->spend_count < FACTS_CURRENCIES_MAX &&
+           activity_next_spend(events, count, &total)) {
+        spend[facts->spend_count++] = total;
+    }
+    facts->spend = spend;
+    facts->churn_risk = lifetime_churn_risk(history, FACTS_HORIZON_DAYS);
+    if (query->wants & FACTS_EXPECTED) {
+        facts->expected_purchase_days = lifetime_purchases(history, FACTS_HORIZON_DAYS);
+        facts->lifetime_purchase_days = lifetime_purchases(history, FACTS_LIFETIME_DAYS);
+    }
+    if (query->wants & FACTS_SKUS) {
+        facts_summarize_skus(events, count, arena, facts);
+    }
+}
+
+/* --- The cache ------------------------------------------------------------------------- */
+
+struct facts_cache *facts_cache_new(void)
+{
+    return memory_zalloc(sizeof(struct facts_cache));
+}
+
+void facts_cache_free(struct facts_cache *cache)
+{
+    if (cache == NULL) {
+        return;
+    }
+    for (size_t i = 0; cache->slots != NULL && i < CACHE_SLOTS; i++) {
+        free(cache->slots[i]);
+    }
+    free((void *)cache->slots);
+    free(cache);
+}
+
+uint64_t facts_cache_bytes(const struct facts_cache *cache)
+{
+    return cache->bytes;
+}
+
+void facts_cache_forget(struct facts_cache *cache, struct hash128 customer)
+{
+    struct facts_entry *entry =
+        cache->slots != NULL ? cache->slots[customer.low % CACHE_SLOTS] : NULL;
+    if (entry != NULL) {
+        cache->slots[customer.low % CACHE_SLOTS] = NULL;
+        cache->bytes -= entry->bytes;
+        free(entry);
+    }
+}
+
+/* A summary changes at midnight, and when an event leaves the funnel's window. */
+static int64_t facts_until_ms(const struct activity_event *events, size_t count,
+                              int64_t now_ms)
+{
+    int64_t midnight_ms = (now_ms / ACTIVITY_DAY_MS + 1) * ACTIVITY_DAY_MS;
+    for (size_t i = 0; i < count; i++) {
+        int64_t leaves_ms = events[i].at_ms + ACTIVITY_FUNNEL_WINDOW_MS + 1;
+        if (leaves_ms > now_ms) {
+            return leaves_ms < midnight_ms ? leaves_ms : midnight_ms;
+        }
+    }
+    return midnight_ms;
+}
+
+static void facts_cache_put(struct facts_cache *cache, const struct facts_entry *draft)
+{
+    size_t spend_bytes = draft->facts.spend_count * sizeof *draft->facts.spend;
+    size_t sku_bytes = draft->facts.sku_count * sizeof *draft->facts.skus;
+    size_t bytes = sizeof *draft + spend_bytes + sku_bytes;
+    if (cache->slots == NULL) {
+        cache->slots = (struct facts_entry **)memory_zalloc(CACHE_SLOTS * sizeof(void *));
+        cache->bytes = CACHE_SLOTS * sizeof(void *);
+    }
+    facts_cache_forget(cache, draft->customer);
+    if (cache->bytes + bytes > CACHE_BYTES_MAX) {
+        return;
+    }
+    struct facts_entry *entry = memory_alloc(bytes);
+    uint8_t *tail = (uint8_t *)(entry + 1);
+    *entry = *draft;
+    entry->bytes = bytes;
+    entry->facts.spend =
+        spend_bytes ? memcpy(tail, draft->facts.spend, spend_bytes) : NULL;
+    entry->facts.skus =
+        sku_bytes ? memcpy(tail + spend_bytes, draft->facts.skus, sku_bytes) : NULL;
+    cache->slots[draft->customer.low % CACHE_SLOTS] = entry;
+    cache->bytes += bytes;
+}
+
+/* False if the event can change more than the funnel stage. */
+static bool facts_entry_add(struct facts_entry *entry, const struct activity_event *event)
+{
+    if (event->kind == CUSTOMER_EVENT_PURCHASE || event->kind == CUSTOMER_EVENT_RETURN ||
+        event->kind == CUSTOMER_EVENT_CART_REMOVE || event->at_ms < entry->newest_ms ||
+        event->at_ms + ACTIVITY_FUNNEL_WINDOW_MS < entry->until_ms) {
+        return false;
+    }
+    entry->newest_ms = event->at_ms;
+    entry->facts.activity.stage = activity_advance(entry->facts.activity.stage, event);
+    return true;
+}
+
+/* Most events are views and impressions between two requests: only those are read. */
+static bool facts_entry_catch_up(const struct customer_shard *shard,
+                                 struct facts_entry *entry, uint64_t end)
+{
+    struct customer_history page;
+    struct arena scratch;
+    uint64_t count = end - entry->mark.end;
+    arena_init(&scratch, NULL, 0, 0);
+    bool ok = entry->facts.events_read + count <= FACTS_EVENTS_MAX &&
+              customer_history(shard, entry->customer, end, (uint32_t)count, &scratch,
+                               &page) == STATUS_OK &&
+              page.event_count == count;
+    for (uint64_t i = count; ok && i-- > 0;) {
+        const struct activity_event event = facts_event(shard, &page.events[i], 0);
+        ok = facts_entry_add(entry, &event);
+    }
+    arena_close(&scratch);
+    entry->mark.end = end;
+    entry->facts.events_read += (uint32_t)count;
+    return ok;
+}
+
+/* Borrows from the cache. */
+static bool facts_cache_get(const struct customer_shard *shard, struct facts_cache *cache,
+                            const struct facts_query *query,
+                            struct customer_history_mark mark, struct facts *out)
+{
+    struct facts_entry *entry =
+        cache->slots != NULL ? cache->slots[query->customer.low % CACHE_SLOTS] : NULL;
+    if (entry == NULL || entry->customer.high != query->customer.high ||
+        entry->customer.low != query->customer.low || entry->mark.base != mark.base ||
+        entry->mark.end > mark.end || (query->wants & FACTS_OF_EVENTS & ~entry->wants)) {
+        return false;
+    }
+    uint64_t added = mark.end - entry->mark.end;
+    if (added > 0 && !facts_entry_catch_up(shard, entry, mark.end)) {
+        facts_cache_forget(cache, query->customer);
+        return false;
+    }
+    int64_t now_ms = entry->newest_ms > query->now_ms ? entry->newest_ms : query->now_ms;
+    *out = entry->facts;
+    out->now_ms = now_ms;
+    out->events_read = (uint32_t)added;
+    return now_ms >= entry->from_ms && now_ms < entry->until_ms;
+}
+
+/* --- Reading --------------------------------------------------------------------------- */
+
+static enum status facts_compute(const struct customer_shard *shard,
+                                 struct facts_cache *cache,
+                                 const struct facts_query *query,
+                                 struct customer_history_mark mark, struct arena *scratch,
+                                 struct facts *out)
+{
+    struct activity_event *events;
+    size_t count;
+    TRY(facts_events(shard, query, scratch, &events, &count));
+    facts_summarize(events, count, query, scratch, out);
+    if (cache != NULL && count > 0) {
+        facts_cache_put(cache, &(const struct facts_entry){
+                                   .customer = query->customer,
+                                   .mark = mark,
+                                   .wants = query->wants | FACTS_ACTIVITY,
+                                   .newest_ms = events[count - 1].at_ms,
+                                   .from_ms = out->now_ms,
+                                   .until_ms = facts_until_ms(events, count, out->now_ms),
+                                   .facts = *out});
+    }
+    return STATUS_OK;
+}
+
+/* Moves what is wanted into the arena. */
+static enum status facts_keep(struct facts *facts, uint32_t wants, struct arena *arena)
+{
+    if ((wants & FACTS_EXPECTED) == 0) {
+        facts->expected_purchase_days = facts->lifetime_purchase_days = 0;
+    }
+    facts->sku_count = wants & FACTS_SKUS ? facts->sku_count : 0;
+    facts->spend =
+        facts->spend_count == 0
+            ? NULL
+            : arena_copy(arena, facts->spend, facts->spend_count * sizeof *facts->spend);
+    facts->skus =
+        facts->sku_count == 0
+            ? NULL
+            : arena_copy(arena, facts->skus, facts->sku_count * sizeof *facts->skus);
+    return (facts->spend_count > 0 && facts->spend == NULL) ||
+                   (facts->sku_count > 0 && facts->skus == NULL)
+               ? STATUS_TOO_LARGE
+               : STATUS_OK;
+}
+
+enum status facts_read(const struct customer_shard *shard, struct facts_cache *cache,
+                       const struct facts_query *query, struct arena *arena,
+                       struct facts *out_facts)
+{
+    const struct customer_peek peek = customer_peek(shard, query->customer);
+    struct facts facts = {.now_ms = query->now_ms};
+    enum status status = STATUS_OK;
+    if (peek.personalization_withdrawn) {
+        *out_facts = (struct facts){.withdrawn = true};
+        return STATUS_OK;
+    }
+    if (query->wants & FACTS_OF_EVENTS) {
+        struct arena scratch;
+        arena_init(&scratch, NULL, 0, 0);
+        cache = query->as_of ? NULL : cache;
+        if (cache == NULL || !facts_cache_get(shard, cache, query, peek.mark, &facts)) {
+            status = facts_compute(shard, cache, query, peek.mark, &scratch, &facts);
+        }
+        status = status == STATUS_OK ? facts_keep(&facts, query->wants, arena) : status;
+        arena_close(&scratch);
+        TRY(status);
+    }
+    if (query->wants & FACTS_PROFILE) {
+        status = customer_get(shard, query->customer, arena, &facts.profile);
+        TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+    }
+    *out_facts = facts;
+    return STATUS_OK;
+}

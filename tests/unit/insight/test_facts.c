@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/base/feature_level.h"
+#include "shard/base/rng.h"
+#include "shard/replica/facts_message.h"
+#include "shard/replica/work.h"
+#include "tests/lib/test.h"
+#include "tests/unit/customer/world.h"
+
+#define EVERYTHING (FACTS_PROFILE | FACTS_ACTIVITY | FACTS_EXPECTED | FACTS_SKUS)
+
+static struct hash128 actor(uint64_t number)
+{
+    return (struct hash128){hash_mix(number), number};
+}
+
+static void record(struct world *world, uint64_t number, enum customer_event_kind kind,
+                   unsigned item, int64_t at_ms)
+{
+    struct customer_event event = event_make(&world->arena, number, kind, item, at_ms);
+    event.price = (struct customer_money){"EUR", 2, 500000000};
+    EXPECT_OK(world_event(world, &event).status);
+}
+
+static void put_profile(struct world *world, uint64_t number, bool withdrawn)
+{
+    const struct customer_command command = {
+        .kind = CUSTOMER_UPSERT,
+        .identity = {.kind = CUSTOMER_IDENTITY_REQUEST,
+                     .request_id = {1, world->index},
+                     .request_ms = world->log_ms},
+        .upsert = {.customer = actor(number),
+                   .profile = {.customer_id = slice_from_string("ann"),
+                               .personalization_withdrawn = withdrawn}}};
+    EXPECT_OK(world_apply(world, &command).status);
+}
+
+/* Through the messages, as another node would. */
+static struct facts ask(struct world *world, struct facts_cache *cache,
+                        const struct facts_query *query)
+{
+    struct replica_query request;
+    struct slice response;
+    struct facts facts;
+    EXPECT_OK(facts_request_pack(query, &world->arena, &request));
+    EXPECT_OK(facts_serve(world->shard, cache, request.message.request, &world->arena,
+                          &response));
+    EXPECT_OK(facts_response_unpack(response, &world->arena, &facts));
+    return facts;
+}
+
+TEST(facts, summarize_the_profile_and_the_events)
+{
+    struct world world;
+    world_open(&world);
+    struct facts_query query = {actor(1), world.log_ms, EVERYTHING, false};
+    EXPECT_EQ(ask(&world, NULL, &query).activity.stage, ACTIVITY_INACTIVE);
+    put_profile(&world, 1, false);
+    record(&world, 1, CUSTOMER_EVENT_PURCHASE, 7, world.log_ms - 9 * ACTIVITY_DAY_MS);
+    record(&world, 1, CUSTOMER_EVENT_PURCHASE, 7, world.log_ms - 4 * ACTIVITY_DAY_MS);
+    record(&world, 1, CUSTOMER_EVENT_CART_ADD, 8, world.log_ms);
+    struct facts facts = ask(&world, NULL, &query);
+    EXPECT(slice_equal(facts.profile.customer_id, slice_from_string("ann")));
+    EXPECT_EQ(facts.activity.stage, ACTIVITY_CART);
+    EXPECT_EQ(facts.activity.purchase_days, 2);
+    EXPECT_EQ(facts.activity.recency_days, 4);
+    EXPECT(facts.spend_count == 1 && facts.spend[0].units == 5);
+    EXPECT(facts.sku_count == 1 && facts.skus[0].purchases == 2);
+    EXPECT(slice_equal(facts.skus[0].name, slice_from_string("s7")));
+    EXPECT(facts.lifetime_purchase_days > facts.expected_purchase_days);
+
+    query.as_of = true;
+    query.now_ms -= 5 * ACTIVITY_DAY_MS;
+    facts = ask(&world, NULL, &query);
+    EXPECT(facts.activity.stage == ACTIVITY_PURCHASED &&
+           facts.activity.purchase_days == 1);
+
+    put_profile(&world, 1, true);
+    facts = ask(&world, NULL, &query);
+    EXPECT(facts.withdrawn && facts.profile.customer_id.size == 0);
+    EXPECT(facts.activity.stage == 0 && facts.spend_count == 0 && facts.sku_count == 0);
+    world_close(&world);
+}
+
+static struct slice served(struct world *world, struct facts_cache *cache,
+                           const struct facts_query *query)
+{
+    struct replica_query request;
+    struct slice response;
+    EXPECT_OK(facts_request_pack(query, &world->arena, &request));
+    EXPECT_OK(facts_serve(world->shard, cache, request.message.request, &world->arena,
+                          &response));
+    return response;
+}
+
+TEST(facts, are_the_same_with_and_without_the_cache)
+{
+    struct facts_cache *cache = facts_cache_new();
+    struct world world;
+    struct rng rng;
+    rng_init(&rng, 25);
+    world_open(&world);
+    customer_set_feature_level(world.shard, FEATURE_LEVEL_2);
+    for (int step = 0; step < 1200; step++) {
+        uint64_t number = 1 + rng_below(&rng, 6) + (uint64_t)step / 200 * 3;
+        uint64_t pause_ms = rng_below(&rng, 12) == 0 ? 12 * ACTIVITY_DAY_MS : 3600000;
+        world.log_ms += 1 + (int64_t)rng_below(&rng, pause_ms);
+        if (rng_below(&rng, 2) == 0) {
+            int64_t ago_ms =
+                rng_below(&rng, 8) == 0 ? 30 * ACTIVITY_DAY_MS - 60000 : -1000;
+            record(&world, number, (enum customer_event_kind)(1 + rng_below(&rng, 7)),
+                   (unsigned)rng_below(&rng, 3), world.log_ms - ago_ms);
+        }
+        if (rng_below(&rng, 10) == 0) {
+            world_flush(&world);
+        }
+        if (rng_below(&rng, 100) == 0) {
+            const struct customer_command evict = {
+                .kind = CUSTOMER_TRIM, .trim.evidence_before_ms = world.log_ms};
+            EXPECT_OK(world_apply(&world, &evict).status);
+        }
+        const struct facts_query query = {actor(number), world.log_ms,
+                                          step % 50 == 0 ? EVERYTHING : FACTS_ACTIVITY,
+                                          false};
+        EXPECT(slice_equal(served(&world, cache, &query), served(&world, NULL, &query)));
+    }
+    facts_cache_free(cache);
+    world_close(&world);
+}
+
+TEST(facts, after_a_view_only_that_event_is_read)
+{
+    struct facts_cache *cache = facts_cache_new();
+    struct world world;
+    struct facts facts;
+    world_open(&world);
+    const struct facts_query query = {actor(1), world.log_ms, FACTS_ACTIVITY, false};
+    for (unsigned i = 0; i < 50; i++) {
+        record(&world, 1, CUSTOMER_EVENT_PURCHASE, i, world.log_ms - 1000);
+    }
+    EXPECT_OK(facts_read(world.shard, cache, &query, &world.arena, &facts));
+    EXPECT(facts.events_read == 50 && facts.activity.stage == ACTIVITY_PURCHASED);
+    record(&world, 1, CUSTOMER_EVENT_VIEW, 1, world.log_ms);
+    EXPECT_OK(facts_read(world.shard, cache, &query, &world.arena, &facts));
+    EXPECT(facts.events_read == 1 && facts.activity.stage == ACTIVITY_BROWSING);
+    facts_cache_forget(cache, actor(1));
+    EXPECT_OK(facts_read(world.shard, cache, &query, &world.arena, &facts));
+    EXPECT_EQ(facts.events_read, 51);
+    facts_cache_free(cache);
+    world_close(&world);
+}
+
+TEST(facts, pages_list_each_consenting_profile_once)
+{
+    struct world world;
+    struct facts_page page = {0};
+    unsigned listed = 0, pages = 0;
+    world_open(&world);
+    for (uint64_t number = 1; number <= 30; number++) {
+        record(&world, number, CUSTOMER_EVENT_VIEW, 1, world.log_ms);
+        if (number % 3 != 0) {
+            put_profile(&world, number, number % 3 == 2);
+        }
+    }
+    for (; !page.complete; pages++) {
+        const struct facts_query query = {page.last, world.log_ms, FACTS_PROFILE, false};
+        struct replica_query request;
+        struct slice response;
+        EXPECT_OK(facts_page_request_pack(&query, 4, &world.arena, &request));
+        EXPECT_OK(facts_serve(world.shard, NULL, request.message.request, &world.arena,
+                              &response));
+        EXPECT_OK(facts_page_unpack(response, &world.arena, &page));
+        listed += page.count;
+    }
+    EXPECT(listed == 10 && pages == 6);
+    world_close(&world);
+}
