@@ -161,6 +161,27 @@ static void event_record_decode(struct call *call, const ProtobufCMessage *respo
 CALL_DEFINE(event_record, souk__v1__event_service__service, "RecordEvents", true,
             souk_event_record_request, souk_event_record_reply);
 
+static ProtobufCMessage *event_record_attributed_encode(struct call *call,
+                                                        const void *request)
+{
+    const struct souk_event_record_attributed_request *in = request;
+    Souk__V1__RecordEventsRequest *out = (void *)event_record_encode(call, &in->record);
+    for (size_t i = 0; in->answer_ids != NULL && i < out->n_events; i++) {
+        out->events[i]->answer_id = convert_text(in->answer_ids[i]);
+    }
+    return &out->base;
+}
+
+static void event_record_attributed_decode(struct call *call,
+                                           const ProtobufCMessage *response,
+                                           void *out_reply)
+{
+    event_record_decode(call, response, out_reply);
+}
+
+CALL_DEFINE(event_record_attributed, souk__v1__event_service__service, "RecordEvents",
+            true, souk_event_record_attributed_request, souk_event_record_reply);
+
 static ProtobufCMessage *event_list_encode(struct call *call, const void *request)
 {
     const struct souk_event_list_request *in = request;
@@ -180,9 +201,13 @@ static void event_list_decode(struct call *call, const ProtobufCMessage *respons
     struct souk_event_list_reply *out = out_reply;
     struct souk_event *events =
         arena_zalloc(call_arena(call), in->n_events * sizeof *events);
+    const char **answer_ids =
+        arena_alloc(call_arena(call), in->n_events * sizeof *answer_ids);
     for (size_t i = 0; i < in->n_events; i++) {
         convert_event_back(in->events[i], &events[i]);
+        answer_ids[i] = in->events[i]->answer_id;
     }
+    out->answer_ids = answer_ids;
     out->events = events;
     out->event_count = in->n_events;
     out->next_page_token = in->next_page_token;

@@ -33,8 +33,11 @@ static void export_message(struct rpc_stream *stream,
     arena_init(&arena, NULL, 0, 0);
     struct souk_exported_event *events =
         arena_zalloc(&arena, message->n_events * sizeof *events);
+    const char **answer_ids = arena_alloc(&arena, message->n_events * sizeof *answer_ids);
     for (size_t i = 0; i < message->n_events; i++) {
-        convert_event_back(message->events[i]->event, &events[i].event);
+        const Souk__V1__Event *event = message->events[i]->event;
+        convert_event_back(event, &events[i].event);
+        answer_ids[i] = event != NULL ? event->answer_id : "";
         events[i].record_time_ms = convert_time_back(message->events[i]->record_time);
         events[i].import_line = message->events[i]->import_line;
     }
@@ -42,6 +45,7 @@ static void export_message(struct rpc_stream *stream,
     struct souk_customer_export_part part = {.first = !export->begun,
                                              .event_count = message->event_count,
                                              .events = events,
+                                             .answer_ids = answer_ids,
                                              .events_here = message->n_events};
     if (message->customer != NULL) {
         convert_customer_back(&arena, message->customer, &customer);

@@ -179,6 +179,9 @@ static Souk__V1__Identifier *import_identifier(struct arena *arena,
     return out;
 }
 
+_Static_assert(sizeof(struct souk_import_attributed_event) <= sizeof(struct souk_sku),
+               "souk_import_row keeps its size");
+
 static void import_row(struct arena *arena, const struct souk_import_row *row,
                        Souk__V1__ImportRow *out)
 {
@@ -210,6 +213,11 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
     case SOUK_IMPORT_CUSTOMER:
         out->customer = convert_customer(arena, &row->record.customer);
         out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
+        break;
+    case SOUK_IMPORT_ATTRIBUTED_EVENT:
+        out->record_case = SOUK__V1__IMPORT_ROW__RECORD_EVENT;
+        out->event = convert_event(arena, &row->record.attributed_event.event);
+        out->event->answer_id = convert_text(row->record.attributed_event.answer_id);
         break;
     case SOUK_IMPORT_EVENT:
     default:

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What customer shards are asked and answer, field by field, and recommendations. */
 #include "server/host/call_bytes_private.h"
+#include "shard/base/uuid.h"
 #include "shard/recommend/sources.h"
 
 WIRE_KNOWS(customer_attribute, 48);
 WIRE_KNOWS(customer_profile, 64);
 WIRE_KNOWS(customer_erasure, 40);
-WIRE_KNOWS(customer_event, 168);
+WIRE_KNOWS(customer_event, 184);
 WIRE_KNOWS(customer_action, 24);
 WIRE_KNOWS(customer_context, 56);
 WIRE_KNOWS(customer_actions, 16);
@@ -27,6 +28,9 @@ WIRE_KNOWS(together_query, 48);
 
 enum {
     CUSTOMER_KIND_LAST = UINT8_MAX, /* event kinds are judged by who reads them */
+    /* Added to the kind: an answer id follows the event. Only level 2 stores such events, so
+     * the layout of level 1 is unchanged. */
+    CUSTOMER_KIND_ANSWERED = CUSTOMER_KIND_LAST + 1,
 };
 
 void wire_customer_query(struct wire *wire, struct replica_customer_query *query)
@@ -88,7 +92,10 @@ static void wire_event(struct wire *wire, struct customer_event *event)
 {
     wire_slice(wire, &event->event_id);
     wire_hash(wire, &event->customer);
-    WIRE_ENUM(wire, event->kind, customer_event_kind, CUSTOMER_KIND_LAST);
+    uint32_t kind = wire_number(
+        wire, event->kind | (uuid_is_nil(event->answer_id) ? 0 : CUSTOMER_KIND_ANSWERED),
+        CUSTOMER_KIND_LAST | CUSTOMER_KIND_ANSWERED);
+    event->kind = (enum customer_event_kind)(kind & CUSTOMER_KIND_LAST);
     wire_fixed(wire, &event->sku_hash);
     wire_slice(wire, &event->sku_id);
     wire_i64(wire, &event->quantity);
@@ -101,6 +108,9 @@ static void wire_event(struct wire *wire, struct customer_event *event)
     wire_slice(wire, &event->location_id);
     wire_u64(wire, &event->line);
     wire_u64(wire, &event->prev_line);
+    if (kind & CUSTOMER_KIND_ANSWERED) {
+        wire_hash(wire, &event->answer_id);
+    }
 }
 
 void wire_customer_history(struct wire *wire, struct customer_history *history)

@@ -4,6 +4,7 @@
 
 #include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
+#include "shard/base/uuid.h"
 #include "shard/customer/customer_private.h"
 
 #define CLOCK_BEHIND_MS ((int64_t)CUSTOMER_CLOCK_BEHIND_DAYS * 24 * 60 * 60 * 1000)
@@ -78,7 +79,9 @@ static enum status event_check(const struct customer_shard *shard,
                                const struct customer_event *event)
 {
     TRY(customer_event_check(event, NULL));
-    return id_allowed(shard, event->sku_id) && id_allowed(shard, event->location_id)
+    return id_allowed(shard, event->sku_id) && id_allowed(shard, event->location_id) &&
+                   (shard->feature_level >= FEATURE_LEVEL_2 ||
+                    uuid_is_nil(event->answer_id))
                ? STATUS_OK
                : STATUS_INVALID;
 }

@@ -252,6 +252,21 @@ MUST_USE enum status customer_events(const struct customer_shard *shard,
                                      const struct customer_place *from, uint32_t count,
                                      struct arena *arena, struct customer_events *out);
 
+struct customer_actors {
+    const struct hash128 *ids; /* ascending; in the arena */
+    uint32_t count;
+    /* `after` of the next page. {range.last, UINT64_MAX} on the shard's last page. */
+    struct hash128 through;
+};
+/* Level 2. The next actors with events after `after`, in the order of their pseudonyms: about
+ * `count`, perhaps none. Reads the store. TOO_LARGE, CHECKSUM, IO. */
+MUST_USE enum status customer_actors(const struct customer_shard *shard,
+                                     struct hash128 after, uint32_t count,
+                                     struct arena *arena, struct customer_actors *out);
+
+/* Whether the actor has withdrawn personalization or evidence consent. */
+bool customer_any_withdrawn(const struct customer_shard *shard, struct hash128 customer);
+
 struct customer_stored_profile {
     struct slice row; /* row_profile_decode; borrowed until the next entry */
     uint64_t event_count;

@@ -78,6 +78,7 @@ struct actor_span {
     struct hash128 after;
     struct hash128 through;
     bool last; /* the shard ends with it */
+    size_t wanted;
     struct hash128 *ids;
     size_t count;
     size_t capacity;
@@ -120,7 +121,7 @@ static enum status actor_span_scan(const struct customer_shard *shard,
         if (!key_parse_state(cursor->key, &key)) {
             status = STATUS_CHECKSUM;
         } else if (key.hash != hash &&
-                   (rows >= READ_ALL_ROWS_MAX || span->count >= READ_ALL_CUSTOMERS_MAX)) {
+                   (rows >= READ_ALL_ROWS_MAX || span->count >= span->wanted)) {
             span->through.high = hash;
             span->last = false;
         } else {
@@ -157,12 +158,40 @@ static enum status actor_span_fill(const struct customer_shard *shard,
     return STATUS_OK;
 }
 
+enum status customer_actors(const struct customer_shard *shard, struct hash128 after,
+                            uint32_t count, struct arena *arena,
+                            struct customer_actors *out)
+{
+    struct actor_span span = {.after = after,
+                              .through = {shard->options.range.last, UINT64_MAX},
+                              .last = true,
+                              .wanted = count};
+    enum status status = actor_span_fill(shard, &span);
+    struct hash128 *ids = arena_alloc(arena, (span.count + 1) * sizeof *ids);
+    *out = (struct customer_actors){.ids = ids, .through = span.through};
+    for (size_t i = 0; ids != NULL && i < span.count; i++) {
+        if (i == 0 || actor_compare(&span.ids[i - 1], &span.ids[i]) != 0) {
+            ids[out->count++] = span.ids[i];
+        }
+    }
+    free(span.ids);
+    return ids != NULL ? status : STATUS_TOO_LARGE;
+}
+
+bool customer_any_withdrawn(const struct customer_shard *shard, struct hash128 customer)
+{
+    const struct customer_row *row = customer_find(shard, customer);
+    return row != NULL && (row->personalization_withdrawn || row->evidence_withdrawn);
+}
+
 static enum status events_by_key(const struct customer_shard *shard, uint32_t room,
                                  struct arena *arena, struct customer_events *out)
 {
     struct customer_place *place = &out->next;
-    struct actor_span span = {
-        .after = place->customer, .through = {UINT64_MAX, UINT64_MAX}, .last = true};
+    struct actor_span span = {.after = place->customer,
+                              .through = {UINT64_MAX, UINT64_MAX},
+                              .last = true,
+                              .wanted = READ_ALL_CUSTOMERS_MAX};
     size_t next = 0;
     if (place->before > 0) {
         TRY(events_of(shard, place->customer, room, arena, place, out));

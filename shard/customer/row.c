@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "shard/base/encode.h"
+#include "shard/base/uuid.h"
 #include "shard/storage/key.h"
 
 enum {
@@ -19,6 +20,8 @@ enum {
     EVENT_HAS_LINE = 64,
     EVENT_FLAGS = 127,
     EVENT_HAS_LOCATION = 128, /* in a block of ROW_VERSION_PLACES */
+    EVENT_HAS_ANSWER = 256,   /* ROW_VERSION_ANSWERS; stored as KIND_HAS_ANSWER */
+    KIND_HAS_ANSWER = 128,
 };
 
 /* --- Keys ---------------------------------------------------------------------------- */
@@ -182,7 +185,8 @@ void row_events_add(struct buffer *value, const struct row_event *row)
 {
     const struct customer_event *event = &row->event;
     uint8_t flags = event_flags(event);
-    encode_u8(value, (uint8_t)event->kind);
+    bool answered = !uuid_is_nil(event->answer_id);
+    encode_u8(value, (uint8_t)(event->kind | (answered ? KIND_HAS_ANSWER : 0)));
     encode_u8(value, flags);
     encode_zigzag(value, row->log_ms);
     encode_zigzag(value, event->occurred_ms);
@@ -212,7 +216,14 @@ void row_events_add(struct buffer *value, const struct row_event *row)
     }
     if (flags & EVENT_HAS_LOCATION) {
         encode_bytes(value, event->location_id);
-        value->data[0] = ROW_VERSION_PLACES;
+        if (value->data[0] < ROW_VERSION_PLACES) {
+            value->data[0] = ROW_VERSION_PLACES;
+        }
+    }
+    if (answered) {
+        encode_le64(value, event->answer_id.high);
+        encode_le64(value, event->answer_id.low);
+        value->data[0] = ROW_VERSION_ANSWERS;
     }
 }
 
@@ -224,11 +235,12 @@ enum status row_events_open(struct row_events_reader *reader, struct slice value
     if (version == 0 || bytes.failed) {
         return STATUS_CHECKSUM;
     }
-    if (version > ROW_VERSION_PLACES) {
+    if (version > ROW_VERSION_ANSWERS) {
         return STATUS_VERSION;
     }
-    reader->flags =
-        EVENT_FLAGS | (version == ROW_VERSION_PLACES ? EVENT_HAS_LOCATION : 0);
+    reader->flags = EVENT_FLAGS |
+                    (version >= ROW_VERSION_PLACES ? EVENT_HAS_LOCATION : 0) |
+                    (version >= ROW_VERSION_ANSWERS ? EVENT_HAS_ANSWER : 0);
     reader->left = slice_of(bytes.next, reader_left(&bytes));
     return STATUS_OK;
 }
@@ -259,7 +271,8 @@ enum status row_events_next(struct row_events_reader *events, struct row_event *
     }
     reader_init(&reader, events->left);
     uint8_t kind = read_u8(&reader);
-    uint8_t flags = read_u8(&reader);
+    uint32_t flags = read_u8(&reader) | (kind & KIND_HAS_ANSWER ? EVENT_HAS_ANSWER : 0u);
+    kind &= (uint8_t)~KIND_HAS_ANSWER;
     row.log_ms = read_zigzag(&reader);
     event->kind = (enum customer_event_kind)kind;
     event->occurred_ms = read_zigzag(&reader);
@@ -287,6 +300,10 @@ enum status row_events_next(struct row_events_reader *events, struct row_event *
     }
     if (flags & EVENT_HAS_LOCATION) {
         event->location_id = read_bytes(&reader);
+    }
+    if (flags & EVENT_HAS_ANSWER) {
+        event->answer_id.high = read_le64(&reader);
+        event->answer_id.low = read_le64(&reader);
     }
     if (reader.failed || (flags & ~events->flags) != 0 || kind < CUSTOMER_EVENT_VIEW ||
         kind >= CUSTOMER_EVENT_KINDS) {

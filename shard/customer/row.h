@@ -36,6 +36,7 @@ enum {
     ROW_VERSION = 1,
     ROW_VERSION_ERASURE = 2, /* of a remembered request that was an erasure, alone */
     ROW_VERSION_PLACES = 2,  /* of a block of events that names a location, alone */
+    ROW_VERSION_ANSWERS = 3, /* of a block of events with an answer id */
     ROW_VERSION_TRIMMED = 2, /* of the row of a shard that was trimmed */
 };
 
@@ -90,7 +91,7 @@ MUST_USE enum status row_profile_decode(struct slice value, struct arena *arena,
                                         struct customer_profile *out_profile);
 
 /* A block is its version byte and then events, one behind the other. An event with a
- * location raises the version of its block. */
+ * location or an answer id raises the version of its block. */
 void row_events_begin(struct buffer *value);
 void row_events_add(struct buffer *value, const struct row_event *event);
 

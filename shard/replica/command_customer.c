@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* struct customer_command <-> bytes: a mirror, one line per field. */
+#include "shard/base/uuid.h"
 #include "shard/replica/command_private.h"
 
 /* --- Encode ------------------------------------------------------------------------ */
@@ -8,6 +9,7 @@
 struct event_draft {
     PB(CommandEvent) event;
     PB(Hash128) customer;
+    PB(Hash128) answer_id;
     PB(CommandMoney) price;
 };
 
@@ -75,6 +77,9 @@ static void encode_event(struct event_draft *draft, const struct customer_event 
     out->session_id = command_bytes(in->session_id);
     out->detail = command_bytes(in->detail);
     out->location_id = command_bytes(in->location_id);
+    if (!uuid_is_nil(in->answer_id)) {
+        out->answer_id = encode_hash(&draft->answer_id, in->answer_id);
+    }
     out->line = in->line;
     out->prev_line = in->prev_line;
 }
@@ -225,6 +230,7 @@ static enum status decode_event(const PB(CommandEvent) * in, struct customer_eve
         .session_id = command_slice(in->session_id),
         .detail = command_slice(in->detail),
         .location_id = command_slice(in->location_id),
+        .answer_id = decode_hash(in->answer_id),
         .line = in->line,
         .prev_line = in->prev_line,
     };

@@ -32,7 +32,8 @@ static bool events_options(struct cli *cli, struct souk_event *event)
     event->detail = cli_option(cli, "detail");
     event->location_id = cli_option(cli, "location");
     event->quantity = 1;
-    return cli_option_number(cli, "quantity", 1, INT64_MAX, &event->quantity);
+    return cli_option_money(cli, "price", &event->price) &&
+           cli_option_number(cli, "quantity", 1, INT64_MAX, &event->quantity);
 }
 
 static enum command_exit events_show(struct cli *cli,
@@ -61,7 +62,9 @@ enum command_exit cli_events_record(struct cli *cli)
 {
     struct souk_event events[EVENTS_MAX];
     struct souk_event event = {.event_id = cli_option(cli, "event-id")};
-    struct souk_event_record_request request = {.events = events};
+    const char *answer_ids[EVENTS_MAX];
+    struct souk_event_record_attributed_request request = {{.events = events},
+                                                           answer_ids};
     struct souk_event_record_reply *reply = NULL;
     if (!events_options(cli, &event)) {
         return COMMAND_USAGE;
@@ -69,15 +72,18 @@ enum command_exit cli_events_record(struct cli *cli)
     if (event.event_id != NULL && cli->line.argument_count > 2) {
         return cli_usage(cli, "--event-id names a single event");
     }
-    request.event_count = cli->line.argument_count > 1 ? cli->line.argument_count - 1 : 1;
-    for (size_t i = 0; i < request.event_count; i++) {
+    request.record.event_count =
+        cli->line.argument_count > 1 ? cli->line.argument_count - 1 : 1;
+    for (size_t i = 0; i < request.record.event_count; i++) {
         events[i] = event;
         events[i].sku_id = cli_argument(cli, i + 1);
+        answer_ids[i] = cli_option(cli, "answer");
     }
     if (cli_client(cli) == NULL) {
         return COMMAND_USAGE;
     }
-    if (souk_event_record(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
+    if (souk_event_record_attributed(cli->client, &request, NULL, &reply, &cli->error) !=
+        SOUK_OK) {
         return cli_failed(cli);
     }
     return events_show(cli, reply);

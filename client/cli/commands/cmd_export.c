@@ -179,7 +179,11 @@ static bool export_events(struct export_job *job)
     for (size_t i = 0; i < reply->event_count; i++) {
         const char *visitor_id = reply->events[i].visitor_id;
         job->anonymous += visitor_id != NULL && visitor_id[0] != '\0';
-        export_put(job, export_event(&reply->events[i]));
+        json_t *row = export_event(&reply->events[i]);
+        if (reply->answer_ids[i][0] != '\0') {
+            output_text(row, "answer_id", reply->answer_ids[i]);
+        }
+        export_put(job, row);
     }
     return export_paged(job, reply->event_count, reply->stamps, reply->stamp_count,
                         reply->next_page_token, reply);
@@ -262,7 +266,7 @@ static const struct export_kind export_kinds[] = {
      NULL},
     {"events",
      {"time", "kind", "sku_id", "customer_id", "visitor_id", "session_id", "quantity",
-      "price", "currency", "detail", "location_id", "event_id"},
+      "price", "currency", "detail", "location_id", "event_id", "answer_id"},
      export_events,
      export_total_events},
     {"ledger",

@@ -73,6 +73,7 @@ static uint64_t identity_key(const struct souk_import_row *row)
                                            row->record.allotment.location_id),
                              row->record.allotment.allotment.channel);
     case SOUK_IMPORT_EVENT:
+    case SOUK_IMPORT_ATTRIBUTED_EVENT:
         return event->event_id != NULL
                    ? identity_of_actor(identity_text(0, event->event_id), event)
                    : 0;
@@ -80,6 +81,13 @@ static uint64_t identity_key(const struct souk_import_row *row)
         break;
     }
     return 0;
+}
+
+/* Both kinds begin with record.event. */
+static bool identity_is_event(const struct souk_import_row *record)
+{
+    return record->kind == SOUK_IMPORT_EVENT ||
+           record->kind == SOUK_IMPORT_ATTRIBUTED_EVENT;
 }
 
 static bool identity_has_gtin(const struct souk_import_row *record)
@@ -94,7 +102,7 @@ bool import_identity_note(struct import_identity *identity,
     uint64_t key = identity_key(record);
     identity->keyed = identity->keyed || key != 0;
     return (key == 0 || repeats_note(&identity->repeats, key)) &&
-           (record->kind != SOUK_IMPORT_EVENT ||
+           (!identity_is_event(record) ||
             repeats_note(&identity->repeats,
                          identity_of_actor(identity_content(event), event))) &&
            (!identity_has_gtin(record) ||
@@ -131,7 +139,7 @@ void import_identity_count(struct import_identity *identity,
             entry->differs = true;
         }
     } else if (entry != NULL) {
-        identity_compare(entry, record->kind == SOUK_IMPORT_EVENT
+        identity_compare(entry, identity_is_event(record)
                                     ? identity_content(&record->record.event)
                                     : 0);
     }
@@ -234,7 +242,7 @@ enum import_lane import_identity_settle(struct import_identity *identity, struct
     if (identity_has_gtin(record) && row->mapping->vendor != NULL) {
         identity_settle_gtin(identity, row, &record->record.sku);
     }
-    if (record->kind == SOUK_IMPORT_EVENT) {
+    if (identity_is_event(record)) {
         identity_settle_event(identity, row, entry, &record->record.event);
     } else if (entry != NULL && record->kind == SOUK_IMPORT_STOCK) {
         identity_settle_level(identity, row, entry, &record->record.stock);

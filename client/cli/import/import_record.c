@@ -55,7 +55,7 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         {"customer_id", SCHEMA_EITHER, "user_id|customer|email"}, {"visitor_id", SCHEMA_EITHER, "anonymous_id|visitor"},
         MAY("event_id"), ALSO("session_id", "session|user_session|order_id|order_number"), ALSO("quantity", "qty"),
         ALSO("price", "unit_price"), MAY("currency"), ALSO("time", SCHEMA_TIME), MAY("detail"),
-        ALSO("location_id", "store_id")}},
+        ALSO("location_id", "store_id"), MAY("answer_id")}},
 };
 /* clang-format on */
 
@@ -451,8 +451,8 @@ static bool import_event_row(struct import_rules *rules, struct row *row,
         "store_visit",
         NULL};
     struct souk_event *event = &out->record.event;
+    const char *answer_id = NULL;
     unsigned kind = 0;
-    out->kind = SOUK_IMPORT_EVENT;
     event->quantity = 1;
     if (row_value(row, "kind") == NULL) {
         return row_bad(row, "kind", "is missing");
@@ -466,9 +466,12 @@ static bool import_event_row(struct import_rules *rules, struct row *row,
         !row_number(row, "quantity", 1, &event->quantity) ||
         !import_price(rules, row, "price", "currency", &event->price) ||
         !row_text(row, "detail", &event->detail) ||
+        !row_id(row, "answer_id", false, &answer_id) ||
         !row_id(row, "location_id", false, &event->location_id)) {
         return false;
     }
+    out->kind = answer_id != NULL ? SOUK_IMPORT_ATTRIBUTED_EVENT : SOUK_IMPORT_EVENT;
+    out->record.attributed_event.answer_id = answer_id;
     event->kind = (enum souk_event_kind)(SOUK_EVENT_VIEW + kind);
     import_label(row, "event_id", REQUEST_ID_BYTES_MAX, &event->event_id);
     import_label(row, "session_id", IDENTIFIER_BYTES_MAX, &event->session_id);

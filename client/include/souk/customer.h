@@ -115,6 +115,7 @@ struct souk_customer_export_part {
     const struct souk_exported_event *events;
     size_t events_here;
     struct souk_stamp stamp;
+    const char *const *answer_ids; /* of each event; empty: none */
 };
 
 typedef bool souk_customer_on_part(void *context,

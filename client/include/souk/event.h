@@ -44,6 +44,12 @@ struct souk_event_record_request {
     size_t event_count;
 };
 
+/* Events that follow recommendations, for reports; feature level 2. */
+struct souk_event_record_attributed_request {
+    struct souk_event_record_request record;
+    const char *const *answer_ids; /* one for each event; an entry may be NULL */
+};
+
 struct souk_event_failure {
     uint32_t index; /* position in the request, from 0 */
     struct souk_item_status status;
@@ -72,10 +78,13 @@ struct souk_event_list_reply {
     const char *next_page_token; /* empty on the last page */
     const struct souk_stamp *stamps;
     size_t stamp_count;
+    const char *const *answer_ids; /* of each event; empty: none */
 };
 
 SOUK_CALL(event_list, souk_event_list_request, souk_event_list_reply);
 SOUK_CALL(event_record, souk_event_record_request, souk_event_record_reply);
+SOUK_CALL(event_record_attributed, souk_event_record_attributed_request,
+          souk_event_record_reply);
 
 /*
  * Events as a stream of messages. A lost connection is opened again and what was not

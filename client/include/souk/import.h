@@ -28,6 +28,7 @@ enum souk_import_kind {
     SOUK_IMPORT_PRODUCT = 8,
     SOUK_IMPORT_ALLOTMENT = 9,
     SOUK_IMPORT_IDENTIFIER = 10,
+    SOUK_IMPORT_ATTRIBUTED_EVENT = 106, /* sent as ImportRow.event */
 };
 
 /* Opening stock: writes on_hand of a level, and what else is set. */
@@ -55,6 +56,12 @@ struct souk_import_allotment {
     struct souk_stock_allotment allotment;
 };
 
+/* An event with the answer_id of the recommendation that it follows; feature level 2. */
+struct souk_import_attributed_event {
+    struct souk_event event;
+    const char *answer_id;
+};
+
 struct souk_import_row {
     uint64_t line; /* greater than the row before it */
     enum souk_import_kind kind;
@@ -64,6 +71,7 @@ struct souk_import_row {
         struct souk_import_stock stock;
         struct souk_customer customer;
         struct souk_event event;
+        struct souk_import_attributed_event attributed_event;
         struct souk_product product;
         struct souk_import_allotment allotment;
         struct souk_identifier identifier;

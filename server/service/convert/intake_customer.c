@@ -6,6 +6,7 @@
 #include "server/service/convert/intake.h"
 #include "server/service/service_state.h"
 #include "shard/base/identifier.h"
+#include "shard/base/uuid.h"
 
 enum {
     INTAKE_FIELD_BYTES = 96,
@@ -235,6 +236,19 @@ static enum status intake_occurred(const Souk__V1__Event *event, uint64_t line,
     return STATUS_OK;
 }
 
+static enum status intake_answer_id(const struct service *service, const char *text,
+                                    struct hash128 *out_id, struct problem *problem)
+{
+    if (text[0] == '\0') {
+        return STATUS_OK;
+    }
+    if (!uuid_parse(slice_from_string(text), out_id) || uuid_is_nil(*out_id)) {
+        return problem_set(problem, STATUS_INVALID, "answer_id",
+                           "answer_id: must be the UUID that a recommendation returned");
+    }
+    return service_require_level(service, FEATURE_LEVEL_2, "answer_id", problem);
+}
+
 enum status intake_event(const struct service *service, const Souk__V1__Event *event,
                          uint64_t line, int64_t now_ms, struct customer_event *out,
                          struct problem *problem)
@@ -260,6 +274,7 @@ enum status intake_event(const struct service *service, const Souk__V1__Event *e
     TRY(check_id_or_empty("location_id", event->location_id, &out->location_id, problem));
     TRY(service_require_id(service, "sku_id", out->sku_id, problem));
     TRY(service_require_id(service, "location_id", out->location_id, problem));
+    TRY(intake_answer_id(service, event->answer_id, &out->answer_id, problem));
     if (event->quantity < 0) {
         return problem_set(
             problem, STATUS_INVALID, "quantity",

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "shard/base/encode.h"
+#include "shard/base/uuid.h"
 
 #define Souk__V1__name Souk__V1__##name
 
@@ -508,6 +509,11 @@ Souk__V1__Event *reply_event(struct reply *reply, const struct customer_event *e
     message->occurred_time = reply_time(reply, event->occurred_ms);
     message->detail = reply_text(reply, event->detail);
     message->location_id = reply_text(reply, event->location_id);
+    if (!uuid_is_nil(event->answer_id)) {
+        char text[UUID_TEXT_BYTES + 1];
+        uuid_format(event->answer_id, text);
+        message->answer_id = reply_text(reply, slice_of(text, UUID_TEXT_BYTES));
+    }
     return message;
 }
 

@@ -5,6 +5,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/base/uuid.h"
 
 enum {
     ANSWER_LOOP_BITS = 6,
@@ -35,53 +36,18 @@ unsigned answer_id_loop(const struct answer_id *id, uint64_t key)
     return answer_id_place(id, key) & (ANSWER_LOOPS_MAX - 1);
 }
 
-static bool answer_id_dash(unsigned digit)
-{
-    return digit == 8 || digit == 12 || digit == 16 || digit == 20;
-}
-
 void answer_id_format(const struct answer_id *id, char out_text[UUID_TEXT_BYTES + 1])
 {
-    static const char digits[] = "0123456789abcdef";
-    char *out = out_text;
-    for (unsigned i = 0; i < 32; i++) {
-        uint64_t half = i < 16 ? id->high : id->low;
-        if (answer_id_dash(i)) {
-            *out++ = '-';
-        }
-        *out++ = digits[half >> (60 - i % 16 * 4) & 15];
-    }
-    *out = '\0';
-}
-
-static int answer_digit(uint8_t byte)
-{
-    if (byte >= '0' && byte <= '9') {
-        return byte - '0';
-    }
-    byte |= 0x20;
-    return byte >= 'a' && byte <= 'f' ? byte - 'a' + 10 : -1;
+    uuid_format((struct hash128){id->high, id->low}, out_text);
 }
 
 bool answer_id_parse(struct slice text, struct answer_id *out_id)
 {
-    uint64_t halves[2] = {0, 0};
-    size_t at = 0;
-    if (text.size != UUID_TEXT_BYTES) {
+    struct hash128 bits;
+    if (!uuid_parse(text, &bits)) {
         return false;
     }
-    for (unsigned i = 0; i < 32; i++) {
-        int digit;
-        if (answer_id_dash(i) && text.data[at++] != '-') {
-            return false;
-        }
-        digit = answer_digit(text.data[at++]);
-        if (digit < 0) {
-            return false;
-        }
-        halves[i / 16] = halves[i / 16] << 4 | (unsigned)digit;
-    }
-    *out_id = (struct answer_id){halves[0], halves[1]};
+    *out_id = (struct answer_id){bits.high, bits.low};
     return true;
 }
 

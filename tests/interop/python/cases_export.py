@@ -10,6 +10,7 @@ from world import *
 from cases_cli import souk
 
 KINDS = ("locations", "products", "catalog", "identifiers", "stock", "allotments", "events")
+ANSWER = "01a2ae7e-80e2-7475-8000-4e8db1bb4872"
 STOCK = ("on_hand", "damaged", "quality_control", "incoming", "safety_stock", "backorder_limit")
 
 
@@ -65,7 +66,7 @@ def fill(server):
     server.event.RecordEvents(event_pb2.RecordEventsRequest(events=[
         event_pb2.Event(event_id=f"e{i}", kind=event_pb2.EVENT_KIND_PURCHASE, sku_id="PLAIN",
                         quantity=i + 1, occurred_time=timestamp(1_700_000_000 + i),
-                        price={"currency": "EUR", "units": i}, **who)
+                        price={"currency": "EUR", "units": i}, answer_id=ANSWER * (i % 2), **who)
         for i, who in enumerate(({"customer_id": "C-1"}, {"customer_id": "C-1"},
                                  {"customer_id": "C-2"}, {"visitor_id": "C-1"}))]))
 
@@ -166,6 +167,8 @@ def test_a_store_exported_and_imported_into_an_empty_node_is_the_same(world):
             same(sorted((e.event_id, e.quantity, e.price.units, e.occurred_time.seconds)
                         for e in back),
                  [(f"e{i}", i + 1, i, 1_700_000_000 + i) for i in range(4)])
+            same(sorted((e.event_id, e.answer_id) for e in back),
+                 [(f"e{i}", ANSWER * (i % 2)) for i in range(4)])
             same(len({e.customer_id or e.visitor_id for e in back}), 3)
 
 

@@ -110,8 +110,33 @@ TEST(rows, a_block_that_names_a_location_has_a_version_of_its_own)
     EXPECT_OK(row_events_open(&reader, buffer_slice(&value)));
     EXPECT_OK(row_events_next(&reader, &back));
     EXPECT_STATUS(row_events_next(&reader, &back), STATUS_CHECKSUM);
-    value.data[0] = ROW_VERSION_PLACES + 1;
+    value.data[0] = ROW_VERSION_ANSWERS + 1;
     EXPECT_STATUS(row_events_open(&reader, buffer_slice(&value)), STATUS_VERSION);
+    buffer_close(&value);
+}
+
+TEST(rows, a_block_with_an_answer_id_has_a_version_of_its_own)
+{
+    struct row_event answered = event_full(), located = event_full(), back;
+    struct row_events_reader reader;
+    struct buffer value = {0};
+    answered.event.answer_id = anna;
+    located.event.location_id = slice_from_string("rotterdam");
+    row_events_begin(&value);
+    row_events_add(&value, &answered);
+    row_events_add(&value, &located);
+    golden_expect("golden/customer/events_answers.bin", buffer_slice(&value));
+    EXPECT_OK(row_events_open(&reader, buffer_slice(&value)));
+    EXPECT_OK(row_events_next(&reader, &back));
+    EXPECT_EQ(back.event.kind, CUSTOMER_EVENT_PURCHASE);
+    EXPECT(back.event.answer_id.high == anna.high &&
+           back.event.answer_id.low == anna.low);
+    EXPECT_OK(row_events_next(&reader, &back));
+    EXPECT(back.event.answer_id.high == 0 && back.event.answer_id.low == 0);
+    EXPECT_SLICE(back.event.location_id, located.event.location_id);
+    value.data[0] = ROW_VERSION_PLACES;
+    EXPECT_OK(row_events_open(&reader, buffer_slice(&value)));
+    EXPECT_STATUS(row_events_next(&reader, &back), STATUS_CHECKSUM);
     buffer_close(&value);
 }
 

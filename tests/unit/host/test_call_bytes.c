@@ -346,7 +346,11 @@ TEST(call_bytes, a_page_of_everybodys_events_comes_with_who_and_where_it_goes_on
     struct world world;
     world_open(&world);
     struct customer_event events[] = {
-        {.event_id = slice_from_string("e1"), .customer = {3, 4}, .quantity = 2},
+        {.event_id = slice_from_string("e1"),
+         .customer = {3, 4},
+         .quantity = 2,
+         .kind = CUSTOMER_EVENT_CLICK,
+         .answer_id = {7, 8}},
         {.event_id = slice_from_string("e2"), .customer = {5, 6}, .quantity = -1}};
     struct slice ids[] = {slice_from_string("C-1"), {0}};
     struct replica_query query = {
@@ -362,6 +366,8 @@ TEST(call_bytes, a_page_of_everybodys_events_comes_with_who_and_where_it_goes_on
         .events = events, .customer_ids = ids, .event_count = 2, .next = {{5, 6}, 8}};
     come_back(&world);
     EXPECT_EQ(answer.events.event_count, 2);
+    EXPECT_EQ(answer.events.events[0].kind, CUSTOMER_EVENT_CLICK);
+    EXPECT_EQ(answer.events.events[0].answer_id.low, 8);
     EXPECT_EQ(answer.events.events[1].quantity, -1);
     EXPECT(slice_equal(answer.events.customer_ids[0], ids[0]));
     EXPECT_EQ(answer.events.next.customer.low, 6);

@@ -55,7 +55,8 @@ static const struct command rows[] = {
      "  souk events record view MUG-RED --visitor cookie-88\n",
      {{"customer", "CUSTOMER", "customer id"}, {"visitor", "VISITOR", "anonymous visitor id, such as a cookie"}, {"session", "SESSION", "session id"},
       {"quantity", "N", "quantity of each SKU (1)"}, {"time", "TIME", "time of the event (now)"}, {"detail", "TEXT", "free text, such as a search query or rating"},
-      {"location", "LOCATION", "location of the event"},
+      {"location", "LOCATION", "location of the event"}, {"price", "AMOUNT", "unit price, such as '9.90 EUR'"},
+      {"answer", "ANSWER_ID", "the recommendation that showed the SKUs"},
       {"event-id", "ID", "idempotency key of a single event"}}, cli_events_record},
 };
 /* clang-format on */

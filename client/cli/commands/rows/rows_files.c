@@ -86,7 +86,8 @@ static const struct command rows[] = {
     {"import events", "FILE", 1, 1,
      "import customer events",
      "Columns:\n"
-     "  event_id,customer_id,visitor_id,kind,sku_id,session_id,quantity,price,currency,time,detail,location_id\n"
+     "  event_id,customer_id,visitor_id,kind,sku_id,session_id,quantity,price,currency,time,detail,location_id,\n"
+     "  answer_id\n"
      "Fill customer_id or visitor_id. Each event counts once across all files: by its event_id, or else\n"
      "by its content. Equal rows within one file are separate events. Times are RFC 3339 with any offset,\n"
      "or Unix time. Unknown SKUs and locations are accepted. Also reads Shopify orders, Amazon Personalize\n"
