@@ -75,7 +75,7 @@ Souk__V1__Money *convert_money(struct arena *arena, const struct souk_money *mon
     }
     message = arena_alloc(arena, sizeof *message);
     souk__v1__money__init(message);
-    message->currency = convert_text(money->currency);
+    message->currency = arena_copy(arena, money->currency, sizeof money->currency);
     message->units = money->units;
     message->nanos = money->nanos;
     return message;
