@@ -10,7 +10,7 @@ WIRE_KNOWS(inventory_sku, 264);
 WIRE_KNOWS(inventory_location, 128);
 WIRE_KNOWS(inventory_level, 160);
 WIRE_KNOWS(inventory_allotment, 64);
-WIRE_KNOWS(inventory_hold, 120);
+WIRE_KNOWS(inventory_hold, 136);
 WIRE_KNOWS(inventory_hold_line, 96);
 WIRE_KNOWS(inventory_alias, 48);
 WIRE_KNOWS(inventory_movement, 496);
@@ -18,10 +18,10 @@ WIRE_KNOWS(inventory_query, 344);
 WIRE_KNOWS(inventory_availability, 56);
 WIRE_KNOWS(inventory_counters, 104);
 WIRE_KNOWS(inventory_answer, 456);
-WIRE_KNOWS(inventory_hold_event, 160);
+WIRE_KNOWS(inventory_hold_event, 176);
 WIRE_KNOWS(inventory_open_count, 80);
 WIRE_KNOWS(inventory_counted, 32);
-WIRE_KNOWS(inventory_outcome, 1680);
+WIRE_KNOWS(inventory_outcome, 1696);
 WIRE_KNOWS(inventory_source_outcome, 80);
 WIRE_KNOWS(inventory_source_failure, 40);
 WIRE_KNOWS(inventory_product, 104);
@@ -187,7 +187,9 @@ static void wire_hold(struct wire *wire, struct inventory_hold *hold)
     wire_i64(wire, &hold->create_ms);
     wire_i64(wire, &hold->expire_ms);
     wire_i64(wire, &hold->end_ms);
-    wire_bool(wire, &hold->unsettled);
+    if (wire_bool_extended(wire, &hold->unsettled, hold->prices.size > 0)) {
+        wire_slice(wire, &hold->prices);
+    }
 }
 
 static void wire_position(struct wire *wire, struct ledger_position *position)

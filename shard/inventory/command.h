@@ -291,6 +291,9 @@ struct inventory_hold_create {
      * one anchor, which is the new hold's, too. */
     const struct inventory_hold_id *replaces;
     uint32_t replace_count; /* to INVENTORY_REPLACES_MAX */
+    /* Level 2. The quote to freeze (prices.h), verified by the handler; empty: none. */
+    struct slice prices;
+    int64_t quote_expire_ms;
 };
 
 /* EXTEND, COMMIT, RELEASE, FULFIL, CANCEL. */
@@ -425,6 +428,8 @@ struct inventory_hold_message {
     struct inventory_hold_id donor;
     const struct inventory_order_item *items;
     uint32_t item_count;
+    /* PREPARE, STATE to the shard of a promotion (redemption.h): its discounted units. */
+    struct slice prices;
 };
 
 /* What waiting reads touch, and what the shard's memory needs. Due holds on the SKUs and

@@ -188,6 +188,7 @@ struct hold_row {
     struct hold_row *replacer; /* a TENTATIVE one that would take its place; not stored */
     struct slice reference;    /* behind the lines, and so is the channel */
     struct slice channel;
+    struct slice prices;         /* owned; prices.h */
     struct order_step *step;     /* NULL: none is under way */
     int64_t kept_ms;             /* an ended hold: when it last changed; 0: not since */
     struct hold_line_row *lines; /* first_lines, until it grows */
@@ -199,6 +200,8 @@ struct hold_row *state_hold_find(const struct inventory *inventory,
                                  struct inventory_hold_id id);
 struct hold_row *state_hold_alloc(uint32_t line_count, struct slice reference,
                                   struct slice channel);
+/* Copies them; before the hold is linked. */
+void state_hold_price(struct hold_row *hold, struct slice prices);
 /* Into the map, the owner's list and, if HELD, the heaps. */
 void state_hold_link(struct inventory *inventory, struct hold_row *hold);
 /* Moves it within the heaps. */

@@ -22,6 +22,7 @@
 #include "shard/inventory/ledger_index.h"
 #include "shard/inventory/level_history.h"
 #include "shard/inventory/order.h"
+#include "shard/inventory/redemption.h"
 #include "shard/inventory/retention.h"
 #include "shard/inventory/sku_index.h"
 #include "shard/inventory/source_lane.h"
@@ -44,6 +45,7 @@ enum row_kind {
     ROW_COUNT_LINE = 13, /* the SKU; id = count_id NUL sku_id: what a count knows of it */
     ROW_HOLD_PART = 60,  /* the SKU; id = be64(anchor) be64(unique) of the hold */
     ROW_ORDER_STEP = 61, /* the participant's key; id = be64(step): a prepared step */
+    ROW_REDEMPTION = 65, /* the promotion; price/redemption_table.c */
     ROW_ALIAS = 70,      /* the identifier; id = it */
     ROW_PRODUCT = 71,    /* the product; id = product_id */
     ROW_SOURCE = 80,     /* the shard; id = source id, 16 bytes: its lane */
@@ -240,7 +242,8 @@ struct inventory {
     struct map part_requests;
     uint64_t parts_undecided; /* TENTATIVE */
     struct map prepared;      /* steps, as a participant */
-    struct list refills;      /* level_orders; empty between commands */
+    struct redemptions redemptions;
+    struct list refills; /* level_orders; empty between commands */
     /* What to tell other shards; not of the state, and empty unless it leads. */
     struct heap outbox; /* homes by send_us */
     struct heap asks;   /* parts by ask_ms */

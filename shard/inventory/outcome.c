@@ -22,7 +22,8 @@ static void outcome_path(const struct inventory_outcome *outcome,
 {
     const char *field = check_field_path(outcome->field);
     bool of_line =
-        outcome->status == STATUS_SKU_NOT_ACTIVE || outcome->line > 0 ||
+        outcome->status == STATUS_SKU_NOT_ACTIVE ||
+        outcome->status == STATUS_PROMOTION_EXHAUSTED || outcome->line > 0 ||
         (outcome->shortage_count > 0 && outcome->field == INVENTORY_FIELD_QUANTITY);
     if (outcome->field == INVENTORY_FIELD_CHANNEL) {
         snprintf(out_path, OUTCOME_PATH_BYTES, "allotments[%u].channel", outcome->line);

@@ -344,6 +344,8 @@ static enum status decode_hold_create(const PB(HoldCreate) * in, struct arena *a
     out->prepare_ms = in->prepare_ms;
     out->best_effort_spans = in->best_effort_spans;
     out->uncountable_is_short = in->uncountable_is_short;
+    out->prices = command_slice(in->prices);
+    out->quote_expire_ms = in->quote_expire_ms;
     out->allow_split = in->allow_split;
     out->near = (struct geo_point){in->near_latitude_e7, in->near_longitude_e7};
     out->replace_count = (uint32_t)in->n_replaces;
@@ -424,6 +426,7 @@ static enum status decode_hold_message(const PB(HoldMessage) * in, struct arena 
     out->allow_split = in->allow_split;
     out->untracked = in->untracked;
     out->reported = in->reported;
+    out->prices = command_slice(in->prices);
     out->step = in->step;
     out->phase = (enum order_phase)in->phase;
     out->donor = (struct inventory_hold_id){in->donor_anchor, in->donor_unique};

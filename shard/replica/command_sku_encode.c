@@ -439,6 +439,8 @@ static enum status encode_hold_create(struct sku_draft *draft,
     out->prepare_ms = in->prepare_ms;
     out->best_effort_spans = in->best_effort_spans;
     out->uncountable_is_short = in->uncountable_is_short;
+    out->prices = command_bytes(in->prices);
+    out->quote_expire_ms = in->quote_expire_ms;
     out->allow_split = in->allow_split;
     out->channel = command_bytes(in->channel);
     out->near_latitude_e7 = in->near.latitude_e7;
@@ -521,6 +523,7 @@ static enum status encode_hold_message(struct sku_draft *draft,
     out->allow_split = in->allow_split;
     out->untracked = in->untracked;
     out->reported = in->reported;
+    out->prices = command_bytes(in->prices);
     out->step = in->step;
     out->phase = in->phase;
     out->donor_anchor = in->donor.anchor;

@@ -95,6 +95,10 @@ enum replica_method {
     REPLICA_METHOD_FACTS = 90,        /* customer shards; facts_message.h */
     REPLICA_METHOD_TRIGGER_SCAN = 91, /* customer shards; trigger_message.h */
     REPLICA_METHOD_TRIGGER_FEED = 92, /* likewise */
+    REPLICA_METHOD_PROMOTION_USES =
+        100,                          /* SKU shards; souk/internal/v1/redemption.proto */
+    REPLICA_METHOD_REDEMPTIONS = 101, /* likewise */
+    REPLICA_METHOD_BUYERS = 102,      /* customer shards; likewise */
 };
 
 struct replica_message_query {

@@ -32,6 +32,7 @@ void inventory_entry_end(struct inventory *inventory)
     }
     backorder_fill(inventory);
     retention_forget_old(inventory);
+    redemptions_forget_old(inventory);
     ledger_block_close(inventory);
     flush_stage(inventory);
     inventory->apply.open = false;

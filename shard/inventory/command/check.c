@@ -296,6 +296,19 @@ static bool check_replaces(const struct inventory_hold_create *command,
     return true;
 }
 
+static bool check_prices(const struct inventory_hold_create *command,
+                         struct check_fault *fault)
+{
+    if (command->prices.size == 0) {
+        return true;
+    }
+    return check_level_2(true, "quote_token", fault) &&
+           ((prices_valid(command->prices) &&
+             prices_cover(command->prices, command->lines, command->line_count)) ||
+            check_refuse(fault, INVENTORY_FIELD_OTHER, "quote_token",
+                         "the quote is for other SKUs or quantities; quote these lines"));
+}
+
 static bool check_create(const struct inventory_hold_create *command,
                          struct check_fault *fault)
 {
@@ -307,7 +320,8 @@ static bool check_create(const struct inventory_hold_create *command,
     if (!check_lines(command->lines, command->line_count, fault)) {
         return false;
     }
-    if (!check_level_2(command->allow_split, "allow_split", fault)) {
+    if (!check_level_2(command->allow_split, "allow_split", fault) ||
+        !check_prices(command, fault)) {
         return false;
     }
     if (command->allow_split &&
@@ -381,6 +395,12 @@ bool check_message(enum inventory_command_kind kind,
                     (unsigned)message->state > HOLD_STATE_ABORTED ||
                     message->state == HOLD_STATE_TENTATIVE))) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "state", "no such state");
+    }
+    if (message->prices.size > 0 && (prepares || states)) {
+        return check_level_2(true, "prices", fault) &&
+               ((prices_valid(message->prices) &&
+                 check_utf8(message->reference, INVENTORY_REFERENCE_BYTES_MAX)) ||
+                check_refuse(fault, INVENTORY_FIELD_OTHER, "prices", "malformed"));
     }
     if (message->line_count > INVENTORY_HOLD_LINES_MAX ||
         message->shortage_count > INVENTORY_SHORTAGES_MAX ||

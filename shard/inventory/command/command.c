@@ -270,6 +270,9 @@ static void command_put_create(struct buffer *out,
     if (command->allow_split) {
         encode_bytes(out, slice_from_string("split"));
     }
+    if (command->prices.size > 0) {
+        encode_bytes(out, command->prices);
+    }
 }
 
 static void command_put_change(struct buffer *out,

@@ -30,6 +30,8 @@
     X(21, INTERNAL)                                                                      \
     X(22, SKU_UNTRACKED)                                                                 \
     X(23, EXCEEDS_ORDER)                                                                 \
+    X(24, PROMOTION_EXHAUSTED)                                                           \
+    X(25, QUOTE_EXPIRED)                                                                 \
     X(40, QUORUM_LOST)                                                                   \
     X(41, REQUEST_ID_EXPIRED)
 
@@ -311,6 +313,7 @@ static void result_get_hold(const struct inventory *inventory, struct reader *re
         hold->reference = arena_slice(arena, command->hold_create.reference);
         hold->channel = arena_slice(arena, command->hold_create.channel);
         hold->allow_backorder = command->hold_create.allow_backorder;
+        hold->prices = arena_slice(arena, command->hold_create.prices);
     } else if (row != NULL) {
         view_hold(row, arena, hold);
         if (command->kind == INVENTORY_HOLD_COMMIT ||

@@ -479,7 +479,8 @@ static struct hold_row *hold_build(struct inventory *inventory,
 {
     struct hold_row *hold =
         state_hold_alloc(hold_placed_count(placed), command->reference, command->channel);
-    bool spans = false;
+    state_hold_price(hold, command->prices);
+    bool spans = hold_price_promoted(hold);
     hold->id = hold_id_mint(inventory, command);
     hold->owner = state_owner_get(inventory, command->owner);
     hold->sequence = ++inventory->hold_sequence;
@@ -522,6 +523,10 @@ void hold_create(struct inventory *inventory, const struct inventory_hold_create
         expire_ms > (wide)inventory->log_ms + command->life_max_ms ||
         expire_ms > INT64_MAX) {
         outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_TTL);
+        return;
+    }
+    if (command->prices.size > 0 && command->quote_expire_ms <= inventory->log_ms) {
+        outcome_refuse(out, STATUS_QUOTE_EXPIRED, INVENTORY_FIELD_NONE);
         return;
     }
     if (!hold_replace_may(inventory, command, out)) {

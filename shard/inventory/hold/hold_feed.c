@@ -22,7 +22,8 @@ enum {
     HOLD_EVENT_CHANNEL = 2,
     HOLD_EVENT_SOME_LEFT = 4, /* each line says whether it is fulfilled */
     HOLD_EVENT_COUNTED = 8,
-    HOLD_EVENT_FLAGS = 15,
+    HOLD_EVENT_PRICES = 16, /* `bytes prices` follow the channel */
+    HOLD_EVENT_FLAGS = 31,
     HOLD_EVENT_BLOCK_BYTES = 2048,      /* enough for the view of most holds */
     HOLD_FEED_ROWS_MAX = 8000,          /* passed over for one page */
     HOLD_OPEN_PASSED_MAX = 20000,       /* holds that one page looks at */
@@ -70,6 +71,7 @@ void hold_event_encode(struct buffer *out, const struct inventory_hold *hold,
 {
     encode_u8(out, (uint8_t)kind);
     encode_u8(out, HOLD_EVENT_COUNTED | HOLD_EVENT_SOME_LEFT | HOLD_EVENT_CHANNEL |
+                       (hold->prices.size > 0 ? HOLD_EVENT_PRICES : 0) |
                        (hold->allow_backorder ? HOLD_EVENT_BACKORDER : 0));
     encode_u8(out, (uint8_t)hold->state);
     encode_be64(out, hold->hold_id.anchor);
@@ -77,6 +79,9 @@ void hold_event_encode(struct buffer *out, const struct inventory_hold *hold,
     encode_bytes(out, hold->owner);
     encode_bytes(out, hold->reference);
     encode_bytes(out, hold->channel);
+    if (hold->prices.size > 0) {
+        encode_bytes(out, hold->prices);
+    }
     encode_zigzag(out, hold->create_ms);
     encode_zigzag(out, hold->expire_ms);
     encode_zigzag(out, hold->end_ms);
@@ -122,7 +127,7 @@ void hold_tell(struct inventory *inventory, const struct hold_row *hold,
                enum inventory_hold_event_kind kind)
 {
     struct buffer *out = &ledger_block_open(inventory)->holds;
-    bool counted = kind > HOLD_EVENT_CANCELLED, shipped = false;
+    bool counted = kind > HOLD_EVENT_CANCELLED || hold->prices.size > 0, shipped = false;
     if (out->size == 0) {
         hold_events_begin(out, inventory->log_ms);
     }
@@ -264,6 +269,9 @@ enum status hold_events_next(struct hold_events *events, struct arena *arena,
     if (flags & HOLD_EVENT_CHANNEL) {
         hold->channel = read_bytes(reader);
     }
+    if (flags & HOLD_EVENT_PRICES) {
+        hold->prices = read_bytes(reader);
+    }
     hold->create_ms = read_zigzag(reader);
     hold->expire_ms = read_zigzag(reader);
     hold->end_ms = read_zigzag(reader);
@@ -317,6 +325,7 @@ void hold_event_copy(const struct inventory_hold_event *event, struct arena *are
     out->hold.owner = arena_slice(arena, hold->owner);
     out->hold.reference = arena_slice(arena, hold->reference);
     out->hold.channel = arena_slice(arena, hold->channel);
+    out->hold.prices = arena_slice(arena, hold->prices);
     out->hold.lines = lines;
     out->hold.line_count = lines != NULL ? hold->line_count : 0;
     for (uint32_t i = 0; i < out->hold.line_count; i++) {

@@ -121,9 +121,11 @@ static uint32_t home_count_shares(const struct hold_row *hold,
 void hold_home_begin(struct inventory *inventory, struct hold_row *hold,
                      const struct inventory_hold_create *command)
 {
-    uint64_t *hashes = memory_alloc(hold->line_count * sizeof *hashes);
-    uint32_t *first_lines = memory_alloc(hold->line_count * sizeof *first_lines);
+    size_t most = 2 * (size_t)hold->line_count; /* its SKU, and a promotion */
+    uint64_t *hashes = memory_alloc(most * sizeof *hashes);
+    uint32_t *first_lines = memory_alloc(most * sizeof *first_lines);
     uint32_t count = home_count_shares(hold, inventory, hashes, first_lines);
+    count += hold_price_shares(inventory, hold, hashes + count, first_lines + count);
     struct hold_home *home = hold_home_new(count);
     wide due_ms = (wide)inventory->log_ms + command->prepare_ms;
     home->hold = hold;
@@ -335,7 +337,8 @@ void hold_home_again(struct inventory *inventory, struct hold_row *hold,
     hold->due_ms = home->due_ms;
     home->version++;
     for (uint32_t i = 0; i < home->share_count; i++) {
-        home->shares[i].voted = !hold_share_granted(hold, &home->shares[i]);
+        home->shares[i].voted = !hold_share_granted(hold, &home->shares[i]) &&
+                                !hold_price_uses(inventory, hold, &home->shares[i]);
     }
     state_hold_due_begin(inventory, hold);
     hold_outbox_put(inventory, hold);

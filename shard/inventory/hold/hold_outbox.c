@@ -263,8 +263,8 @@ static bool share_waits(const struct hold_row *hold, const struct hold_share *sh
 }
 
 /* The next share of the record that has to be told something; false: none is left. */
-static bool parcel_of_home(struct hold_home *home, struct arena *arena,
-                           struct inventory_command *out)
+static bool parcel_of_home(const struct inventory *inventory, struct hold_home *home,
+                           struct arena *arena, struct inventory_command *out)
 {
     const struct hold_row *hold = home->hold;
     while (home->cursor < home->share_count) {
@@ -283,6 +283,9 @@ static bool parcel_of_home(struct hold_home *home, struct arena *arena,
             .expire_ms = hold->expire_ms,
             .fulfil = home->fulfilling,
         };
+        if (hold_price_message(inventory, hold, share, arena, &out->hold_message)) {
+            return true;
+        }
         if (prepares) {
             parcel_prepare(hold, share, arena, &out->hold_message);
         } else if (!parcel_lines(hold, share, arena, &out->hold_message)) {
@@ -330,7 +333,7 @@ static bool parcel_outbox(struct inventory *inventory, uint64_t now_us,
         if (home->send_us > now_us) {
             return false;
         }
-        if (parcel_of_home(home, arena, out)) {
+        if (parcel_of_home(inventory, home, arena, out)) {
             return true;
         }
         home->cursor = 0;

@@ -766,6 +766,8 @@ void hold_part_take(struct inventory *inventory, enum inventory_command_kind kin
 {
     if (!state_owns(inventory, message->sku_hash)) {
         outcome_refuse(out, STATUS_EPOCH_CHANGED, INVENTORY_FIELD_SKU_ID);
+    } else if (message->prices.size > 0) {
+        redemption_take(inventory, kind, message);
     } else if (kind == INVENTORY_HOLD_PREPARE) {
         part_prepare(inventory, message, arena, out);
     } else {

@@ -91,6 +91,7 @@ void view_hold_row(const struct hold_row *hold, struct arena *arena,
         .expire_ms = hold->expire_ms,
         .end_ms = hold->end_ms,
         .unsettled = !hold_home_settled(hold),
+        .prices = arena_slice(arena, hold->prices),
     };
     for (uint32_t i = 0; i < out->line_count; i++) {
         const struct hold_line_row *row = &hold->lines[i];

@@ -142,6 +142,7 @@ uint64_t inventory_digest(const struct inventory *inventory)
     sum += digest_requests(inventory, &row);
     sum += digest_maps(inventory, &row);
     sum += digest_counts(inventory, &row);
+    sum += redemptions_digest(inventory);
     sum += inventory->retention.ledger_floor * hash_mix(ROW_LEDGER_FLOOR);
     flush_shard_stored(inventory, &stored);
     rows_shard_encode(&row, &stored);

@@ -356,6 +356,7 @@ static enum status load_hold_enter(struct inventory *inventory, struct hold_row 
     hold->state = stored->hold.state;
     hold->allow_backorder = stored->hold.allow_backorder;
     hold->partly = stored->partly;
+    state_hold_price(hold, stored->hold.prices);
     if (stored->home != NULL) {
         load_home(inventory, hold, stored->home);
     }
@@ -491,6 +492,9 @@ static enum status load_row(struct load *load, enum load_pass pass,
         return pass == LOAD_SHARD ? load_alias(load, key, value) : STATUS_OK;
     case ROW_PRODUCT:
         return pass == LOAD_SHARD ? load_product(load, key, value) : STATUS_OK;
+    case ROW_REDEMPTION:
+        return pass == LOAD_SHARD ? redemption_load(load->inventory, key, value)
+                                  : STATUS_OK;
     case ROW_LEVEL:
         return pass == LOAD_STOCK ? load_level(load, key, value) : STATUS_OK;
     case ROW_COUNT:

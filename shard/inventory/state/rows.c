@@ -118,7 +118,7 @@ rows_get_attributes(struct reader *reader, struct arena *arena, uint32_t *out_co
     return items;
 }
 
-static void rows_put_money(struct buffer *out, const struct inventory_money *money)
+void rows_put_money(struct buffer *out, const struct inventory_money *money)
 {
     encode_u8(out, money->currency[0] != '\0');
     if (money->currency[0] != '\0') {
@@ -130,7 +130,7 @@ static void rows_put_money(struct buffer *out, const struct inventory_money *mon
     }
 }
 
-static void rows_get_money(struct reader *reader, struct inventory_money *out)
+void rows_get_money(struct reader *reader, struct inventory_money *out)
 {
     int64_t nanos;
     *out = (struct inventory_money){.units = 0};
@@ -446,7 +446,8 @@ enum status rows_level_decode(struct slice value, struct stored_level *out_level
 enum {
     HOLD_BACKORDER = 1,
     HOLD_PARTLY = 2,
-    HOLD_ORDER = 4, /* what feature level 2 adds follows the lines */
+    HOLD_ORDER = 4,  /* what feature level 2 adds follows the lines */
+    HOLD_PRICES = 8, /* and then its prices */
 };
 
 void rows_hold_encode(struct buffer *out, const struct stored_hold *stored)
@@ -457,7 +458,8 @@ void rows_hold_encode(struct buffer *out, const struct stored_hold *stored)
     encode_u8(out, (uint8_t)hold->state);
     encode_u8(out, (uint8_t)((hold->allow_backorder ? HOLD_BACKORDER : 0) |
                              (stored->partly ? HOLD_PARTLY : 0) |
-                             (stored->order.size > 0 ? HOLD_ORDER : 0)));
+                             (stored->order.size > 0 ? HOLD_ORDER : 0) |
+                             (hold->prices.size > 0 ? HOLD_PRICES : 0)));
     encode_varint(out, stored->sequence);
     encode_varint(out, stored->end_sequence);
     encode_zigzag(out, hold->create_ms);
@@ -477,6 +479,9 @@ void rows_hold_encode(struct buffer *out, const struct stored_hold *stored)
     }
     if (stored->order.size > 0) {
         encode_bytes(out, stored->order);
+    }
+    if (hold->prices.size > 0) {
+        encode_bytes(out, hold->prices);
     }
     if (stored->home != NULL) {
         rows_home_encode(out, stored->home);
@@ -589,9 +594,13 @@ enum status rows_hold_decode(struct slice value, struct arena *arena,
     if (flags & HOLD_ORDER) {
         stored.order = read_bytes(&reader);
     }
+    if (flags & HOLD_PRICES) {
+        hold->prices = read_bytes(&reader);
+    }
     if (hold->state < HOLD_STATE_HELD || hold->state > last ||
-        flags > (HOLD_BACKORDER | HOLD_PARTLY | HOLD_ORDER) ||
-        (flags >= HOLD_ORDER && stored.order.size == 0) || hold->create_ms < 0 ||
+        flags > (HOLD_BACKORDER | HOLD_PARTLY | HOLD_ORDER | HOLD_PRICES) ||
+        (flags & HOLD_ORDER && stored.order.size == 0) ||
+        (flags & HOLD_PRICES && !prices_valid(hold->prices)) || hold->create_ms < 0 ||
         hold->expire_ms < 0 || hold->end_ms < 0) {
         return STATUS_CHECKSUM;
     }

@@ -50,6 +50,8 @@ struct stored_hold {
 void rows_hold_encode(struct buffer *out, const struct stored_hold *hold);
 MUST_USE enum status rows_hold_decode(struct slice value, struct arena *arena,
                                       struct stored_hold *out_hold);
+void rows_put_money(struct buffer *out, const struct inventory_money *money);
+void rows_get_money(struct reader *reader, struct inventory_money *out);
 void rows_waiter_encode(struct buffer *out, const struct hold_waiter *waiter);
 void rows_waiter_decode(struct reader *reader, struct hold_waiter *out);
 void rows_home_encode(struct buffer *out, const struct hold_home *home);

@@ -40,6 +40,7 @@ struct inventory *inventory_new(const struct inventory_options *options)
     map_init(&inventory->parts);
     map_init(&inventory->part_requests);
     map_init(&inventory->prepared);
+    redemptions_init(&inventory->redemptions);
     list_init(&inventory->refills);
     hold_heaps_init(inventory);
     list_init(&inventory->ended);
@@ -121,6 +122,7 @@ void inventory_free(struct inventory *inventory)
         return;
     }
     count_free_all(inventory);
+    redemptions_close(inventory);
     hold_mail_clear(inventory);
     state_free_rows(inventory);
     requests_free(inventory);
@@ -454,12 +456,19 @@ struct hold_row *state_hold_alloc(uint32_t line_count, struct slice reference,
     return hold;
 }
 
+void state_hold_price(struct hold_row *hold, struct slice prices)
+{
+    if (prices.size > 0) {
+        hold->prices = slice_of(memory_copy(prices.data, prices.size), prices.size);
+    }
+}
+
 void state_hold_link(struct inventory *inventory, struct hold_row *hold)
 {
     map_insert(&inventory->holds, &hold->node, hash_mix(hold->id.unique));
     list_append(&hold->owner->holds, &hold->owned);
-    size_t bytes =
-        state_hold_size(hold->line_count, hold->reference.size + hold->channel.size);
+    size_t bytes = state_hold_size(
+        hold->line_count, hold->reference.size + hold->channel.size + hold->prices.size);
     inventory->row_bytes += bytes;
     inventory->retention.hold_bytes += bytes;
     for (uint32_t i = 0; i < hold->line_count; i++) {
@@ -548,13 +557,14 @@ void state_hold_forget(struct inventory *inventory, struct hold_row *hold)
         free((void *)(uintptr_t)hold->lines[i].location.data);
         state_sku_unref(inventory, hold->lines[i].sku);
     }
-    size_t bytes =
-        state_hold_size(hold->line_count, hold->reference.size + hold->channel.size);
+    size_t bytes = state_hold_size(
+        hold->line_count, hold->reference.size + hold->channel.size + hold->prices.size);
     inventory->row_bytes -= bytes;
     inventory->retention.hold_bytes -= bytes;
     if (hold->lines != hold->first_lines) {
         free(hold->lines);
     }
+    free((void *)(uintptr_t)hold->prices.data);
     free(hold);
 }
 

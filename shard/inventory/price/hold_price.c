@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a hold tells the shards of its promotions. redemption.h has the protocol. */
+#include "shard/inventory/inventory_private.h"
+
+static bool item_of(const struct inventory *inventory, const struct price_item *item,
+                    uint64_t key)
+{
+    return item->promotion.size > 0 &&
+           promotion_key(item->promotion, inventory->options.hash_seed) == key;
+}
+
+bool hold_price_promoted(const struct hold_row *hold)
+{
+    struct price_reader reader;
+    struct price_item item;
+    if (hold->prices.size == 0) {
+        return false;
+    }
+    for (prices_open(&reader, hold->prices); prices_next(&reader, &item);) {
+        if (item.promotion.size > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint32_t hold_price_shares(const struct inventory *inventory, const struct hold_row *hold,
+                           uint64_t *hashes, uint32_t *first_lines)
+{
+    struct price_reader reader;
+    struct price_item item;
+    uint32_t count = 0;
+    for (prices_open(&reader, hold->prices); prices_next(&reader, &item);) {
+        uint64_t key = promotion_key(item.promotion, inventory->options.hash_seed);
+        uint32_t at = 0, line = 0;
+        while (at < count && hashes[at] != key) {
+            at++;
+        }
+        if (item.promotion.size == 0 || at < count) {
+            continue;
+        }
+        while (!slice_equal(hold->lines[line].sku->node.id, item.sku_id)) {
+            line++; /* prices_cover has found it */
+        }
+        hashes[count] = key;
+        first_lines[count++] = line;
+    }
+    return count;
+}
+
+/* The item's units that the hold has, or has shipped. Lines beyond the quoted quantity came
+ * later, by a merge or an edit, and have no frozen price. */
+static int64_t item_units(const struct hold_row *hold, const struct price_item *item)
+{
+    int64_t quoted = item->quantity, units = 0;
+    if (hold->state == HOLD_STATE_RELEASED || hold->state == HOLD_STATE_EXPIRED ||
+        hold->state == HOLD_STATE_ABORTED) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < hold->line_count && quoted > 0; i++) {
+        const struct hold_line_row *line = &hold->lines[i];
+        if (slice_equal(line->sku->node.id, item->sku_id) && line->quantity <= quoted) {
+            quoted -= line->quantity;
+            units += hold->state == HOLD_STATE_CANCELLED
+                         ? line->shipped
+                         : line->granted - line->cancelled;
+        }
+    }
+    return units;
+}
+
+bool hold_price_uses(const struct inventory *inventory, const struct hold_row *hold,
+                     const struct hold_share *share)
+{
+    struct price_reader reader;
+    struct price_item item;
+    for (prices_open(&reader, hold->prices); prices_next(&reader, &item);) {
+        if (item_of(inventory, &item, share->sku_hash) && item_units(hold, &item) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool hold_price_message(const struct inventory *inventory, const struct hold_row *hold,
+                        const struct hold_share *share, struct arena *arena,
+                        struct inventory_hold_message *message)
+{
+    struct price_reader reader;
+    struct price_item item;
+    struct buffer used = {0};
+    if (hold->prices.size == 0) {
+        return false;
+    }
+    for (prices_open(&reader, hold->prices); prices_next(&reader, &item);) {
+        if (!item_of(inventory, &item, share->sku_hash)) {
+            continue;
+        }
+        if (used.size == 0) {
+            prices_begin(&used, reader.buyer);
+        }
+        item.quantity = item_units(hold, &item);
+        if (item.quantity > 0) {
+            prices_append(&used, &item);
+        }
+    }
+    if (used.size == 0) {
+        return false;
+    }
+    message->prices = arena_slice(arena, buffer_slice(&used));
+    buffer_close(&used);
+    message->line = share->first_line;
+    message->reference = hold->reference;
+    message->request_ms = hold->home->ask.request_ms;
+    if (hold->home->replaced != NULL) {
+        message->replaces = hold->home->replaced->unique;
+        message->replace_count = hold->home->replaced->count;
+    }
+    return true;
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The shard of a promotion: votes on uses and follows their holds. See redemption.h. */
+#include "shard/inventory/inventory_private.h"
+
+static const uint64_t REDEMPTION_TOMBSTONE = 0x72656465656d6564U; /* its fingerprint */
+
+/* --- Counting ------------------------------------------------------------------------------ */
+
+struct tally {
+    uint64_t used;
+    uint64_t undecided;
+};
+
+/* A replaced hold does not count: the hold's shard lets only it or its replacement live. */
+static struct tally group_tally(const struct inventory *inventory,
+                                enum redemption_index index, uint64_t key,
+                                struct hash128 value,
+                                const struct inventory_hold_id *replaced, uint32_t count)
+{
+    const struct redemption_group *group =
+        redemption_group_find(inventory, index, key, value);
+    if (group == NULL) {
+        return (struct tally){0};
+    }
+    struct tally tally = {group->used, group->undecided};
+    for (uint32_t i = 0; i < count; i++) {
+        const struct redemption_row *row = redemption_find(inventory, key, replaced[i]);
+        bool repeated = false;
+        for (uint32_t k = 0; k < i; k++) {
+            repeated = repeated || order_id_equal(replaced[k], replaced[i]);
+        }
+        if (row == NULL || repeated || row->groups[index] != group) {
+            continue;
+        }
+        tally.undecided -= row->view.state == HOLD_STATE_TENTATIVE;
+        tally.used -=
+            row->view.state == HOLD_STATE_TENTATIVE || row->view.state == HOLD_STATE_HELD;
+    }
+    return tally;
+}
+
+struct promotion_uses redemption_uses(const struct inventory *inventory, uint64_t key,
+                                      struct hash128 buyer,
+                                      const struct inventory_hold_id *replaced,
+                                      uint32_t replaced_count)
+{
+    struct tally all = group_tally(inventory, REDEMPTIONS_OF_PROMOTION, key,
+                                   (struct hash128){0}, replaced, replaced_count);
+    struct tally own = group_tally(inventory, REDEMPTIONS_OF_BUYER, key, buyer, replaced,
+                                   replaced_count);
+    return (struct promotion_uses){.total = all.used - all.undecided,
+                                   .by_buyer =
+                                       buyer_known(buyer) ? own.used - own.undecided : 0};
+}
+
+static enum status limit_verdict(struct tally tally, uint64_t limit)
+{
+    if (limit == 0 || tally.used < limit) {
+        return STATUS_OK;
+    }
+    return tally.used - tally.undecided < limit ? STATUS_STOCK_CONTENDED
+                                                : STATUS_PROMOTION_EXHAUSTED;
+}
+
+static enum status redemption_verdict(const struct inventory *inventory,
+                                      const struct inventory_hold_message *message)
+{
+    struct inventory_hold_id replaced[INVENTORY_REPLACES_MAX];
+    uint64_t key = message->sku_hash;
+    uint32_t count = message->replace_count;
+    struct price_reader reader;
+    struct price_item item;
+    prices_open(&reader, message->prices);
+    if (!prices_next(&reader, &item) || count > INVENTORY_REPLACES_MAX) {
+        return STATUS_INVALID;
+    }
+    if (message->request_ms <= inventory->floor_ms) {
+        return STATUS_REQUEST_ID_EXPIRED; /* its tombstone may be gone */
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        replaced[i] =
+            (struct inventory_hold_id){message->hold_id.anchor, message->replaces[i]};
+    }
+    enum status total =
+        limit_verdict(group_tally(inventory, REDEMPTIONS_OF_PROMOTION, key,
+                                  (struct hash128){0}, replaced, count),
+                      item.limit_total);
+    enum status own = limit_verdict(
+        group_tally(inventory, REDEMPTIONS_OF_BUYER, key, reader.buyer, replaced, count),
+        item.limit_per_customer);
+    return total == STATUS_OK || own == STATUS_PROMOTION_EXHAUSTED ? own : total;
+}
+
+/* --- Messages ------------------------------------------------------------------------------ */
+
+/* The hold's version up to which the use is over; 0 if it never ended. */
+static uint64_t buried_version(const struct inventory *inventory,
+                               const struct inventory_hold_message *message)
+{
+    const struct request_record *record = requests_find(
+        inventory, requests_tombstone_id(message->hold_id, message->sku_hash));
+    return record != NULL && record->result_size == sizeof(uint64_t)
+               ? load_be64(record->result)
+               : 0;
+}
+
+static void redemption_bury(struct inventory *inventory,
+                            const struct inventory_hold_message *message)
+{
+    const struct inventory_identity identity = {
+        .anchor = message->sku_hash,
+        .request_id = requests_tombstone_id(message->hold_id, message->sku_hash),
+        .fingerprint = REDEMPTION_TOMBSTONE,
+        .request_ms = message->request_ms,
+    };
+    uint8_t version[sizeof message->version];
+    store_be64(version, message->version);
+    if (buried_version(inventory, message) < message->version) {
+        requests_remember(inventory, &identity, slice_of(version, sizeof version));
+    }
+}
+
+static void redemption_prepare(struct inventory *inventory,
+                               const struct inventory_hold_message *message)
+{
+    const struct redemption_row *row =
+        redemption_find(inventory, message->sku_hash, message->hold_id);
+    if (row == NULL && message->version <= buried_version(inventory, message)) {
+        return;
+    }
+    enum status status = row != NULL ? STATUS_OK : redemption_verdict(inventory, message);
+    if (row == NULL && status == STATUS_OK) {
+        const struct redemption view = {
+            .id = {inventory->log_ms, message->hold_id, message->sku_hash},
+            .state = HOLD_STATE_TENTATIVE,
+            .reference = message->reference,
+            .prices = message->prices};
+        redemption_put(inventory, &view, message->version);
+    }
+    const struct inventory_hold_message vote = {
+        .hold_id = message->hold_id,
+        .sku_hash = message->sku_hash,
+        .version = message->version,
+        .code = result_code(status),
+        .field = status == STATUS_OK ? INVENTORY_FIELD_NONE : INVENTORY_FIELD_SKU_ID,
+        .line = message->line};
+    hold_mail_put(inventory, INVENTORY_HOLD_VOTE, message->hold_id.anchor, &vote);
+}
+
+static void redemption_follow(struct inventory *inventory, struct redemption_row *row,
+                              const struct inventory_hold_message *message)
+{
+    struct price_reader reader;
+    struct price_item item;
+    prices_open(&reader, message->prices);
+    bool used = prices_next(&reader, &item);
+    bool was_order =
+        message->state == HOLD_STATE_CANCELLED || message->state == HOLD_STATE_FULFILLED;
+    if (row != NULL && (used || was_order)) {
+        struct redemption view = row->view;
+        view.state = message->state;
+        view.given_back = !used;
+        view.prices = used ? message->prices : view.prices;
+        redemption_put(inventory, &view, message->version);
+    } else if (!used) {
+        if (row != NULL) {
+            redemption_delete(inventory, row);
+        }
+        redemption_bury(inventory, message);
+    }
+}
+
+void redemption_take(struct inventory *inventory, enum inventory_command_kind kind,
+                     const struct inventory_hold_message *message)
+{
+    if (kind == INVENTORY_HOLD_PREPARE) {
+        redemption_prepare(inventory, message);
+        return;
+    }
+    struct redemption_row *row =
+        redemption_find(inventory, message->sku_hash, message->hold_id);
+    if (row == NULL || row->version < message->version) {
+        redemption_follow(inventory, row, message);
+    }
+    const struct inventory_hold_message ack = {.hold_id = message->hold_id,
+                                               .sku_hash = message->sku_hash,
+                                               .version = message->version};
+    hold_mail_put(inventory, INVENTORY_HOLD_ACK, message->hold_id.anchor, &ack);
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Promotion limits, as a part of the cross-shard hold protocol. Private to this directory.
+ *
+ * Each promotion in a hold's prices is one more share of the hold (hold_home.c), without lines.
+ * The shard that owns the promotion's key votes on it and follows the hold's state, so that one
+ * log counts all uses of a promotion, in total and per customer:
+ *
+ *     PREPARE -> TENTATIVE -> HELD -> COMMITTED -> FULFILLED | CANCELLED     kept for support
+ *                    +----------+---------+--> gone, when no discounted unit is left
+ *
+ * The hold's shard resends its state until it is acknowledged, so a row never has to ask. An end
+ * leaves a tombstone even where there was no row, which stops a PREPARE that arrives late.
+ */
+#ifndef SOUK_SHARD_INVENTORY_REDEMPTION_H
+#define SOUK_SHARD_INVENTORY_REDEMPTION_H
+
+#include "shard/inventory/hold.h"
+#include "shard/inventory/prices.h"
+
+enum redemption_index {
+    REDEMPTIONS_OF_PROMOTION,
+    REDEMPTIONS_OF_BUYER,
+    REDEMPTIONS_OF_REFERENCE,
+    REDEMPTION_INDEXES,
+};
+
+/* The redemptions of one promotion that have one value in an index. Derived from the rows. */
+struct redemption_group {
+    struct map_node node;
+    uint64_t key;
+    struct hash128 value;
+    struct list rows; /* newest first */
+    uint64_t used;
+    uint64_t undecided; /* of `used`, TENTATIVE ones */
+};
+
+struct redemption_row {
+    struct map_node node;
+    struct heap_node aging;
+    struct list links[REDEMPTION_INDEXES];
+    struct redemption_group *groups[REDEMPTION_INDEXES];
+    uint64_t version;       /* of the hold */
+    struct redemption view; /* its slices follow the struct */
+};
+
+struct redemptions {
+    struct map rows;
+    struct map groups[REDEMPTION_INDEXES];
+    struct heap aging;
+};
+
+/* --- redemption_table.c: rows in memory and in the store --------------------------------- */
+void redemptions_init(struct redemptions *table);
+void redemptions_close(struct inventory *inventory);
+struct redemption_row *redemption_find(const struct inventory *inventory, uint64_t key,
+                                       struct inventory_hold_id hold_id);
+/* `value` is 0, the buyer or the hash of the reference. NULL: it has no rows. */
+struct redemption_group *redemption_group_find(const struct inventory *inventory,
+                                               enum redemption_index index, uint64_t key,
+                                               struct hash128 value);
+struct redemption_row *redemption_of_link(const struct list *link,
+                                          enum redemption_index index);
+/* Copies the view, which may borrow from the row that it replaces. */
+void redemption_put(struct inventory *inventory, const struct redemption *view,
+                    uint64_t version);
+void redemption_delete(struct inventory *inventory, struct redemption_row *row);
+void redemptions_forget_old(struct inventory *inventory);
+MUST_USE enum status redemption_load(struct inventory *inventory,
+                                     const struct key_state *key, struct slice value);
+uint64_t redemptions_digest(const struct inventory *inventory);
+
+/* --- redemption.c: the promotion's shard --------------------------------------------------- */
+/* A PREPARE or STATE message that has prices. */
+void redemption_take(struct inventory *inventory, enum inventory_command_kind kind,
+                     const struct inventory_hold_message *message);
+
+/* --- hold_price.c: the hold's shard --------------------------------------------------------- */
+/* Appends a share for each promotion; the arrays have room for one per line. */
+uint32_t hold_price_shares(const struct inventory *inventory, const struct hold_row *hold,
+                           uint64_t *hashes, uint32_t *first_lines);
+bool hold_price_promoted(const struct hold_row *hold);
+/* Whether the share is a promotion's, and the hold has units that it discounts. */
+bool hold_price_uses(const struct inventory *inventory, const struct hold_row *hold,
+                     const struct hold_share *share);
+/* Completes a PREPARE or STATE message. False: the share is not a promotion's. */
+bool hold_price_message(const struct inventory *inventory, const struct hold_row *hold,
+                        const struct hold_share *share, struct arena *arena,
+                        struct inventory_hold_message *message);
+
+#endif

@@ -1,0 +1,437 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Frozen prices and promotion limits, through every turn of a hold's life. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "shard/inventory/prices.h"
+#include "shard/replica/command.h"
+#include "tests/lib/test.h"
+#include "tests/unit/inventory/shop.h"
+
+enum {
+    UNITS = 1000,
+    QUOTE_MS = 600000,
+    BUYERS = 4,
+    HOLDS_MAX = 64,
+};
+
+/* Lines of A are discounted by "first", those of B by "second"; C and D are at list price. */
+struct deal {
+    uint64_t buyer;
+    uint64_t total;
+    uint64_t per_customer;
+};
+
+static struct shop *store_open(unsigned shard_count)
+{
+    struct shop *shop = shop_open(shard_count);
+    shop_set(shop, "A@L1", UNITS);
+    shop_set(shop, "B@L1", UNITS);
+    shop_set(shop, "C@L1", UNITS);
+    return shop;
+}
+
+static struct hash128 buyer_of(uint64_t number)
+{
+    return (struct hash128){number, number};
+}
+
+static struct inventory_command priced(struct shop *shop, const char *lines,
+                                       struct deal deal)
+{
+    struct inventory_command command = shop_hold_command(shop, lines);
+    struct buffer prices = {0};
+    prices_begin(&prices, buyer_of(deal.buyer));
+    for (uint32_t i = 0; i < command.hold_create.line_count; i++) {
+        const struct inventory_hold_line *line = &command.hold_create.lines[i];
+        struct price_item item = {.sku_id = line->sku_id,
+                                  .quantity = line->quantity,
+                                  .list = {"EUR", 10, 0},
+                                  .offered = {"EUR", 10, 0}};
+        if (line->sku_id.data[0] <= 'B') {
+            item.promotion = line->sku_id.data[0] == 'A' ? S("first") : S("second");
+            item.offered = (struct inventory_money){"EUR", 7, 500000000};
+            item.limit_total = deal.total;
+            item.limit_per_customer = deal.per_customer;
+        }
+        prices_append(&prices, &item);
+    }
+    command.hold_create.prices = arena_slice(&shop->shards.arena, buffer_slice(&prices));
+    command.hold_create.quote_expire_ms = shop->shards.now_ms + QUOTE_MS;
+    buffer_close(&prices);
+    return command;
+}
+
+static struct inventory_hold_id take(struct shop *shop, const char *lines,
+                                     struct deal deal)
+{
+    EXPECT_OK(shop_ask(shop, priced(shop, lines, deal)));
+    return shop->outcome.hold.hold_id;
+}
+
+static uint64_t key_of(const struct shop *shop, const char *promotion)
+{
+    return promotion_key(S(promotion), shop->shards.worlds[0].options.hash_seed);
+}
+
+static struct world *world_of(struct shop *shop, uint64_t hash)
+{
+    struct world *world = shop->shards.worlds;
+    while (!key_range_contains(world->options.range, hash)) {
+        world++;
+    }
+    return world;
+}
+
+static struct promotion_uses uses(struct shop *shop, const char *promotion,
+                                  uint64_t buyer)
+{
+    uint64_t key = key_of(shop, promotion);
+    return redemption_uses(world_of(shop, key)->inventory, key, buyer_of(buyer), NULL, 0);
+}
+
+static uint32_t listed(struct shop *shop, struct redemption_query query,
+                       struct redemption **found)
+{
+    uint32_t count = 0;
+    query.key = key_of(shop, "first");
+    query.count = query.count != 0 ? query.count : HOLDS_MAX;
+    EXPECT_OK(redemption_list(world_of(shop, query.key)->inventory, &query,
+                              &shop->shards.arena, found, &count));
+    return count;
+}
+
+static int64_t first_quantity(struct slice prices)
+{
+    struct price_reader reader;
+    struct price_item item;
+    prices_open(&reader, prices);
+    EXPECT(prices_next(&reader, &item));
+    return item.quantity;
+}
+
+static void expire(struct shop *shop)
+{
+    shards_later(&shop->shards, WORLD_TTL_MS);
+    for (unsigned i = 0; i < shop->shards.count; i++) {
+        world_tick(&shop->shards.worlds[i]);
+    }
+    shards_carry(&shop->shards);
+}
+
+TEST(redemption, a_hold_keeps_its_prices_and_a_retry_returns_them)
+{
+    struct shop *shop = store_open(2);
+    const struct inventory_command command = priced(shop, "C:2", (struct deal){0});
+    EXPECT_OK(shop_ask(shop, command));
+    const struct inventory_hold_id id = shop->outcome.hold.hold_id;
+    EXPECT_SLICE(shop_get(shop, INVENTORY_QUERY_HOLD, id)->holds[0].prices,
+                 command.hold_create.prices);
+    struct inventory_command again = shop->last;
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
+    shards_later(&shop->shards, QUOTE_MS);
+    EXPECT_SLICE(shards_apply(&shop->shards, &again)->hold.prices,
+                 command.hold_create.prices);
+    EXPECT_STATUS(shop_ask(shop, command), STATUS_QUOTE_EXPIRED);
+    shards_later(&shop->shards, INVENTORY_ENDED_KEEP_MS); /* only the ledger has it now */
+    world_tick(shop_world(shop, 'C'));
+    EXPECT_SLICE(shop_get(shop, INVENTORY_QUERY_ORDER, id)->holds[0].prices,
+                 command.hold_create.prices);
+    shop_close(shop);
+}
+
+TEST(redemption, prices_must_be_those_of_the_lines_and_need_level_2)
+{
+    struct shop *shop = store_open(1);
+    static const char *const others[] = {"A:3 C:1", "A:1 C:1", "A:2", "A:2 C:1 B:1"};
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        struct inventory_command command = priced(shop, others[i], (struct deal){0});
+        command.hold_create.prices =
+            priced(shop, "A:2 C:1", (struct deal){0}).hold_create.prices;
+        EXPECT_STATUS(shop_ask(shop, command), STATUS_INVALID);
+    }
+    struct inventory_command command = priced(shop, "A:1", (struct deal){0});
+    EXPECT_OK(inventory_command_check_at(&command, FEATURE_LEVEL_2, NULL));
+    EXPECT(inventory_command_check_at(&command, FEATURE_LEVEL_1, NULL) != STATUS_OK);
+    command.hold_create.prices.size--;
+    EXPECT_STATUS(shop_ask(shop, command), STATUS_INVALID);
+    EXPECT_STATUS(shop_ask(shop, priced(shop, "A:1", (struct deal){0, 0, 1})),
+                  STATUS_INVALID);
+    shop_close(shop);
+}
+
+TEST(redemption, limits_refuse_the_whole_hold_and_ends_give_the_use_back)
+{
+    for (unsigned count = 1; count <= 3; count += 2) {
+        struct shop *shop = store_open(count);
+        const struct deal anna = {1, 2, 1}, ben = {2, 2, 1}, cleo = {3, 2, 1};
+        struct inventory_hold_id id = take(shop, "A:1", anna);
+        EXPECT_STATUS(shop_ask(shop, priced(shop, "B:1 A:1", anna)),
+                      STATUS_PROMOTION_EXHAUSTED);
+        EXPECT_EQ(shop->outcome.line, 1);
+        EXPECT_EQ(uses(shop, "second", 1).total, 0);
+        EXPECT_SLICE(shop_buckets(shop, "B@L1"), S("1000/0/0"));
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, take(shop, "A:5", ben)));
+        EXPECT_STATUS(shop_ask(shop, priced(shop, "A:1", cleo)),
+                      STATUS_PROMOTION_EXHAUSTED);
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_RELEASE, id));
+        (void)take(shop, "A:1", cleo);
+        expire(shop);
+        id = take(shop, "A:1", anna);
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_CANCEL, id));
+        EXPECT_EQ(uses(shop, "first", 1).total, 1);
+        EXPECT_EQ(uses(shop, "first", 1).by_buyer, 0);
+        struct redemption *found;
+        EXPECT_EQ(listed(shop, (struct redemption_query){.hold_id = id}, &found), 1);
+        EXPECT(found[0].given_back && found[0].state == HOLD_STATE_CANCELLED);
+        shop_close(shop);
+    }
+}
+
+TEST(redemption, a_changed_cart_keeps_the_last_use_and_a_merged_one_loses_it)
+{
+    struct shop *shop = store_open(2);
+    const struct deal deal = {1, 1, 1};
+    const struct inventory_hold_id old = take(shop, "A:1", deal);
+    struct inventory_command command = priced(shop, "A:2 C:1", deal);
+    command.hold_create.replaces = &old;
+    command.hold_create.replace_count = 1;
+    EXPECT_OK(shop_ask(shop, command));
+    const struct inventory_hold_id id = shop->outcome.hold.hold_id;
+    EXPECT_EQ(uses(shop, "first", 1).total, 1);
+    EXPECT_OK(shop_ask(shop, shop_merge_command(shop_hold(shop, "B:1"), id)));
+    EXPECT_EQ(shop->outcome.hold.prices.size, 0);
+    EXPECT_EQ(uses(shop, "first", 1).total, 0);
+    shop_close(shop);
+}
+
+TEST(redemption, a_late_commit_takes_the_use_again_or_fails)
+{
+    struct shop *shop = store_open(2);
+    const struct inventory_hold_id late = take(shop, "A:1", (struct deal){1, 1, 0});
+    struct inventory_command commit = world_change_command(INVENTORY_HOLD_COMMIT, late);
+    commit.hold_change.retake = true;
+    commit.hold_change.prepare_ms = SHARDS_PREPARE_MS;
+    expire(shop);
+    const struct inventory_hold_id other = take(shop, "A:1", (struct deal){2, 1, 0});
+    EXPECT_STATUS(shop_ask(shop, commit), STATUS_PROMOTION_EXHAUSTED);
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_RELEASE, other));
+    EXPECT_OK(shop_ask(shop, commit));
+    EXPECT_EQ(uses(shop, "first", 1).by_buyer, 1);
+    shop_close(shop);
+}
+
+TEST(redemption, an_order_uses_a_promotion_while_it_has_or_shipped_a_discounted_unit)
+{
+    struct shop *shop = store_open(3);
+    const struct inventory_hold_id id = take(shop, "A:3 B:1 C:1", (struct deal){1, 9, 0});
+    struct inventory_command commit = world_change_command(INVENTORY_HOLD_COMMIT, id);
+    struct redemption *found;
+    commit.hold_change.lines = shop_hold_command(shop, "A:2 C:1").hold_create.lines;
+    commit.hold_change.line_count = 2;
+    EXPECT_OK(shop_ask(shop, commit));
+    EXPECT_EQ(uses(shop, "second", 1).total, 0);
+    EXPECT_EQ(listed(shop, (struct redemption_query){0}, &found), 1);
+    EXPECT_EQ(first_quantity(found[0].prices), 2);
+    EXPECT_OK(shop_order(shop, id, "add A:4"));
+    EXPECT_OK(shop_order(shop, id, "ship A:1"));
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_CANCEL, id));
+    EXPECT_OK(shop_order(shop, id, "return A:1"));
+    EXPECT_EQ(uses(shop, "first", 1).total, 1);
+    EXPECT_EQ(listed(shop, (struct redemption_query){0}, &found), 1);
+    EXPECT_EQ(first_quantity(found[0].prices), 1);
+    shop_close(shop);
+}
+
+TEST(redemption, lists_page_newest_first_and_old_unlimited_ones_are_deleted)
+{
+    struct shop *shop = store_open(2);
+    struct inventory_hold_id ids[6];
+    struct redemption *found;
+    for (unsigned i = 0; i < 6; i++) {
+        struct inventory_command command =
+            priced(shop, "A:1", (struct deal){1 + i % 2, i == 0 ? 9 : 0, 0});
+        command.hold_create.reference = i == 3 ? S("order-3") : S("");
+        shards_later(&shop->shards, 1);
+        EXPECT_OK(shop_ask(shop, command));
+        ids[i] = shop->outcome.hold.hold_id;
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, ids[i]));
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, ids[i]));
+    }
+    struct redemption_query query = {.buyer = buyer_of(2), .count = 2};
+    EXPECT_EQ(listed(shop, query, &found), 2);
+    EXPECT_EQ(found[0].id.hold_id.unique, ids[5].unique);
+    EXPECT_EQ(found[1].id.hold_id.unique, ids[3].unique);
+    query.after = found[1].id;
+    EXPECT_EQ(listed(shop, query, &found), 1);
+    EXPECT_EQ(found[0].id.hold_id.unique, ids[1].unique);
+    EXPECT_EQ(listed(shop, (struct redemption_query){.reference = S("order-3")}, &found),
+              1);
+    EXPECT_EQ(found[0].id.hold_id.unique, ids[3].unique);
+    shards_later(&shop->shards, REDEMPTION_KEEP_MS);
+    expire(shop);
+    EXPECT_EQ(listed(shop, (struct redemption_query){0}, &found), 1);
+    EXPECT_EQ(found[0].id.hold_id.unique, ids[0].unique);
+    shop_close(shop);
+}
+
+/* --- Any order of messages ------------------------------------------------------------------ */
+
+struct crowd {
+    struct shop *shop;
+    struct shards_chances chances;
+    struct inventory_hold_id ids[HOLDS_MAX];
+    uint64_t buyers[HOLDS_MAX];
+    unsigned count;
+};
+
+static void crowd_act(struct crowd *crowd)
+{
+    static const char *const carts[] = {"A:1", "A:1 B:1", "C:1 A:2", "B:1 A:1 C:1"};
+    static const enum inventory_command_kind changes[] = {
+        INVENTORY_HOLD_COMMIT, INVENTORY_HOLD_RELEASE, INVENTORY_HOLD_CANCEL,
+        INVENTORY_HOLD_EXTEND, INVENTORY_HOLD_COMMIT};
+    struct rng *rng = &crowd->chances.rng;
+    uint64_t some = rng_below(rng, crowd->count + 1), choice = rng_below(rng, 9);
+    struct inventory_command command;
+    if (some < crowd->count && choice < 5) {
+        command = world_change_command(changes[choice], crowd->ids[some]);
+        command.hold_change.retake = changes[choice] == INVENTORY_HOLD_COMMIT;
+        command.hold_change.prepare_ms = SHARDS_PREPARE_MS;
+        (void)shards_apply(&crowd->shop->shards, &command);
+        return;
+    }
+    uint64_t buyer = 1 + rng_below(rng, BUYERS);
+    command = priced(crowd->shop, carts[rng_below(rng, 4)], (struct deal){buyer, 5, 2});
+    command.hold_create.ttl_ms = 500 + (int64_t)rng_below(rng, 6000);
+    command.hold_create.replaces = &crowd->ids[some];
+    command.hold_create.replace_count = some < crowd->count && choice == 5;
+    const struct inventory_outcome *outcome =
+        shards_apply(&crowd->shop->shards, &command);
+    if (outcome->status == STATUS_OK) {
+        crowd->buyers[crowd->count] = buyer;
+        crowd->ids[crowd->count++] = outcome->hold.hold_id;
+    }
+}
+
+/* Holds that callers can see with the discount: in total at [0], and by buyer. */
+static void crowd_count(struct crowd *crowd, uint64_t live[BUYERS + 1])
+{
+    memset(live, 0, (BUYERS + 1) * sizeof *live);
+    for (unsigned i = 0; i < crowd->count; i++) {
+        const struct inventory_answer *answer =
+            world_read(world_of(crowd->shop, crowd->ids[i].anchor),
+                       (struct inventory_query){.kind = INVENTORY_QUERY_HOLD,
+                                                .hold_id = crowd->ids[i]});
+        if (answer->status == STATUS_OK &&
+            answer->holds[0].state <= HOLD_STATE_FULFILLED) {
+            live[0]++;
+            live[crowd->buyers[i]]++;
+        }
+    }
+    EXPECT(live[0] <= 5);
+    for (unsigned buyer = 1; buyer <= BUYERS; buyer++) {
+        EXPECT(live[buyer] <= 2);
+    }
+}
+
+TEST(redemption, limits_hold_and_nothing_leaks_whatever_is_lost_repeated_or_restarted)
+{
+    const char *wanted = getenv("SOUK_REDEMPTION_SEEDS");
+    uint64_t seeds = wanted != NULL ? strtoull(wanted, NULL, 10) : 12, full = 0;
+    for (uint64_t seed = 1; seed <= seeds; seed++) {
+        struct crowd crowd = {.shop = store_open(1 + (unsigned)(seed % 3)),
+                              .chances = {.lose = 10, .repeat = 25, .die = 1}};
+        struct shards *shards = &crowd.shop->shards;
+        uint64_t live[BUYERS + 1];
+        rng_init(&crowd.chances.rng, seed);
+        for (unsigned step = 0; step < HOLDS_MAX - 1; step++) {
+            crowd_act(&crowd);
+            shards_stumble(shards, &crowd.chances,
+                           (int)rng_below(&crowd.chances.rng, 16));
+            crowd_count(&crowd, live);
+            full += live[0] == 5;
+        }
+        shards_come_clean(shards);
+        crowd_count(&crowd, live);
+        EXPECT_EQ(shards_unsettled(shards), 0);
+        EXPECT_EQ(uses(crowd.shop, "first", 0).total, live[0]);
+        for (unsigned buyer = 1; buyer <= BUYERS; buyer++) {
+            EXPECT_EQ(uses(crowd.shop, "first", buyer).by_buyer, live[buyer]);
+        }
+        for (; live[0] < 5; live[0]++) { /* so no undecided use is left either */
+            (void)take(crowd.shop, "A:1", (struct deal){0, 5, 0});
+        }
+        shop_close(crowd.shop);
+    }
+    EXPECT(full > 0);
+}
+
+TEST(redemption, a_prepare_that_arrives_after_the_abort_takes_no_use)
+{
+    struct shop *shop = store_open(2);
+    struct shards *shards = &shop->shards;
+    struct inventory_command command = priced(shop, "A:1", (struct deal){1, 1, 0});
+    EXPECT(shards_apply(shards, &command)->pending);
+    shards_pull(shards);
+    const struct shards_parcel prepare = shards->parcels[0];
+    shards_drop(shards, 0);
+    expire(shop);
+    shards->parcels[shards->parcel_count++] = prepare;
+    shards_carry(shards);
+    (void)take(shop, "A:1", (struct deal){2, 1, 0});
+    shop_close(shop);
+}
+
+/* --- Golden bytes --------------------------------------------------------------------------- */
+
+static void put_hex(FILE *out, struct slice bytes, char after)
+{
+    for (size_t i = 0; i < bytes.size; i++) {
+        EXPECT(fprintf(out, "%02x", bytes.data[i]) == 2);
+    }
+    EXPECT(fputc(after, out) == after);
+}
+
+static void put_life(FILE *out, struct shop *shop)
+{
+    const struct store_scan scan = {.descending = false};
+    struct inventory_command command = priced(shop, "A:2 C:1", (struct deal){7, 100, 1});
+    struct store_cursor *cursor;
+    struct slice bytes;
+    command.hold_create.reference = S("order-1");
+    EXPECT(shards_apply(&shop->shards, &command)->pending);
+    EXPECT_OK(command_encode_sku(&command, &shop->shards.arena, &bytes));
+    put_hex(out, bytes, '\n');
+    shards_pull(&shop->shards);
+    put_hex(out, shop->shards.parcels[0].bytes, '\n');
+    shards_carry(&shop->shards);
+    world_flush(shop->shards.worlds);
+    EXPECT_OK(store_cursor_open(shop->shards.worlds[0].store, &scan, &cursor));
+    for (; cursor->valid; store_cursor_next(cursor)) {
+        put_hex(out, cursor->key, ' ');
+        put_hex(out, cursor->value, '\n');
+    }
+    store_cursor_close(cursor);
+}
+
+TEST(redemption, prices_are_logged_sent_and_stored_in_their_golden_bytes)
+{
+    static char now[1 << 14], golden[1 << 14];
+    bool writes = getenv("SOUK_GOLDEN_WRITE") != NULL;
+    struct shop *shop = store_open(1);
+    FILE *file = fmemopen(now, sizeof now, "w");
+    put_life(file, shop);
+    EXPECT_EQ(fclose(file), 0);
+    shop_close(shop);
+    file = fopen(test_source("golden/inventory/prices.txt"), writes ? "w+b" : "rb");
+    EXPECT(file != NULL);
+    if (writes) {
+        EXPECT(fputs(now, file) >= 0 && fseek(file, 0, SEEK_SET) == 0);
+    }
+    size_t size = fread(golden, 1, sizeof golden, file);
+    EXPECT_EQ(fclose(file), 0);
+    EXPECT_SLICE(S(now), slice_of(golden, size));
+}
