@@ -51,6 +51,7 @@ struct call {
     unsigned channel;
     bool unavailable;   /* the last attempt's address was, or it was silent */
     bool maybe_applied; /* an attempt went out whose end is not known */
+    bool quorum_lost;   /* as the last response said */
 
     struct rpc_client_call *response_owner;
     struct call_reply_head *reply;
@@ -191,6 +192,14 @@ static bool call_end_unknown(const struct rpc_status *status)
 
 static void call_fail(struct call *call, const struct rpc_status *status)
 {
+    const struct rpc_status quorum_lost = {.status = STATUS_QUORUM_LOST,
+                                           .code = status_code(STATUS_QUORUM_LOST),
+                                           .message = status_text(STATUS_QUORUM_LOST),
+                                           .reason = status_name(STATUS_QUORUM_LOST)};
+    /* A retry in the last moments of the deadline must not hide the known cause. */
+    if (call->quorum_lost && status->code == STATUS_CODE_DEADLINE_EXCEEDED) {
+        status = &quorum_lost;
+    }
     error_from_status(status, &call->error);
     call->error.attempts = call->attempts;
     if (call->method->mutating) {
@@ -233,6 +242,9 @@ static void call_go_on(struct call *call, const struct world_answer *answer)
     }
     call->maybe_applied =
         call->maybe_applied || (!answer->unsent && call_end_unknown(&answer->status));
+    if (attempt.code != STATUS_CODE_DEADLINE_EXCEEDED) {
+        call->quorum_lost = attempt.status == STATUS_QUORUM_LOST;
+    }
     rng_init(&rng, client_seed(call->client));
     attempt.now_us = client_now(call->client).monotonic_us;
     /* One attempt that ran into its own shorter deadline says nothing about the next. */

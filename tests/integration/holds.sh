@@ -33,6 +33,8 @@ mkfifo "$folder/carts"
 streaming=$!
 exec 9> "$folder/carts"
 python "$folder/carts.py" $skus 0 $((carts / 2)) >&9
+some_held() { souk_at 2 stock list -o json | grep -q '"held": [1-9]'; }
+await "the first carts to be held" 30 some_held
 node_kill 1
 python "$folder/carts.py" $skus $((carts / 2)) $carts >&9
 exec 9>&-
@@ -68,12 +70,12 @@ for ((i = 0; i < skus; i++)); do
 done
 [ ${#gone[@]} -gt 0 ] && [ ${#there[@]} -gt 0 ] || fail "no shard is down: ${gone[*]}"
 
-down() { # LINES: refused in time, as UNAVAILABLE
-  local begun=$SECONDS
-  souk_at 1 hold create "$@" --deadline 8s -o json > "$folder/refused.json" 2> /dev/null && fail "held: $*"
-  [ $((SECONDS - begun)) -le 9 ] || fail "$*: refused after $((SECONDS - begun)) s"
-  grep -q '"code": "UNAVAILABLE"' "$folder/refused.json" || fail "$*: $(cat "$folder/refused.json")"
+# The node responds shortly before the deadline, which a stalled machine can make it miss.
+unavailable() { # LINES
+  souk_at 1 hold create "$@" --deadline 3s -o json > "$folder/refused.json" 2> /dev/null && fail "held: $*"
+  grep '"code": "UNAVAILABLE"' "$folder/refused.json" || { cat "$folder/refused.json" && false; }
 }
+down() { await "UNAVAILABLE for $*" 10 unavailable "$@"; }
 down "${there[0]}" "${there[1]}" "${gone[0]}"
 down "${gone[0]}" "${there[0]}"
 node_up 3

@@ -196,6 +196,19 @@ TEST(call, gives_each_attempt_only_what_is_left_of_the_deadline)
     fake_world_free(world);
 }
 
+TEST(call, names_a_lost_quorum_although_its_last_attempt_timed_out)
+{
+    struct fake_world *world = fake_world_new(1);
+    world->script[0] = STATUS_QUORUM_LOST;
+    world->script[1] = STATUS_OUTCOME_UNKNOWN;
+    world->script_count = 2;
+    struct heard heard = adjust(world, 2, NULL, NULL);
+    EXPECT_EQ(heard.code, SOUK_UNAVAILABLE);
+    EXPECT(strcmp(heard.reason, "QUORUM_LOST") == 0);
+    EXPECT(heard.outcome_unknown);
+    fake_world_free(world);
+}
+
 TEST(call, tries_again_when_one_attempts_own_deadline_passes)
 {
     struct fake_world *world = fake_world_new(1);
