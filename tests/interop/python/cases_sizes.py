@@ -6,6 +6,7 @@ from google.protobuf import field_mask_pb2
 from world import catalog_pb2, catalog_pb2_grpc, grpc, refused, same, start_souk, uuid7
 
 SKUS = [f"wide-{number}" for number in range(1000)]
+OPEN_MAX = 6  # so few requests are never shed, however slow the disk is
 
 
 def test_skus_with_long_embeddings_are_listed_exported_and_read_in_parts(world):
@@ -14,6 +15,8 @@ def test_skus_with_long_embeddings_are_listed_exported_and_read_in_parts(world):
         sku = catalog_pb2.Sku(embedding=[0.5] * 1536)
         futures = []
         for sku.sku_id in SKUS:
+            if len(futures) >= OPEN_MAX:
+                futures[-OPEN_MAX].result()
             futures.append(catalog.UpsertSku.future(
                 catalog_pb2.UpsertSkuRequest(request_id=uuid7(), sku=sku), timeout=60))
         same(len([future.result() for future in futures]), len(SKUS))
