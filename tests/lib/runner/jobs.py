@@ -126,7 +126,7 @@ def parse_tap(text, prefix):
     for line in text.splitlines():
         match = TAP_LINE.match(line)
         if not match:
-            if results and results[-1].result == FAIL and line.startswith("  "):
+            if results and results[-1].result == FAIL and line.startswith(("  ", "# ")):
                 results[-1].why += line.strip() + "\n"
             continue
         name, why, seconds, result = match.group(2), "", 0.0, PASS

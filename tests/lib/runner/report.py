@@ -7,6 +7,7 @@ import time
 from . import jobs, places
 
 WHY_LINES = 60
+CLOSING_WHY_LINES = 4
 
 
 class Report:
@@ -78,11 +79,13 @@ class Report:
         budget = sum(places.BUDGET_S.get(name, 0) for name in self.group_seconds)
         print(f"{'all':<16} {time.monotonic() - self.started:7.1f} "
               f"{budget:>7} {sum(self.group_cpu_s.values()):10.1f}")
-        failed = [result.name for result in self.results if result.result == jobs.FAIL]
+        failed = [result for result in self.results if result.result == jobs.FAIL]
         if failed:
             print("\nfailed:")
-            for name in failed:
-                print(f"  {name}")
+            for result in failed:
+                print(f"  {result.name}")
+                for line in result.why.rstrip().splitlines()[-CLOSING_WHY_LINES:]:
+                    print(f"      {line[:300]}")
         if json_path:
             self.write_json(json_path)
         print(f"{self.count(jobs.PASS)} passed, {len(failed)} failed, "
