@@ -10,7 +10,9 @@
 
 enum {
     LANE_VERSION = 1,
+    LANE_VERSION_USED = 2,
     BLOCK_VERSION = 1,
+    FORGET_LANES_MAX = 2, /* per line, so that a lowered limit is reached gradually */
 };
 
 /* Refused lines, ascending. Out of its lane once the last one is taken, and then only in
@@ -29,6 +31,8 @@ struct import_lane {
     struct list dirty;
     struct hash128 import_id;
     uint64_t last;
+    uint64_t used; /* of lanes->uses, when it last took a line; 0 at feature level 1 */
+    struct list order; /* empty once it is forgotten and waits for its row's deletion */
     struct import_block **blocks; /* by base */
     size_t block_count;
     size_t block_capacity;
@@ -46,6 +50,7 @@ void import_lanes_init(struct import_lanes *lanes)
     map_init(&lanes->lanes);
     list_init(&lanes->dirty);
     list_init(&lanes->dirty_blocks);
+    list_init(&lanes->order);
 }
 
 static void block_free(struct import_block *block)
@@ -55,21 +60,27 @@ static void block_free(struct import_block *block)
     free(block);
 }
 
+static void lane_free(struct import_lane *lane)
+{
+    for (size_t i = 0; i < lane->block_count; i++) {
+        block_free(lane->blocks[i]);
+    }
+    list_remove(&lane->dirty);
+    free(lane->blocks);
+    free(lane);
+}
+
 void import_lanes_close(struct import_lanes *lanes)
 {
-    struct map_node *node = map_next(&lanes->lanes, NULL);
-    struct list *gone;
-    while (node != NULL) {
-        struct import_lane *lane = CONTAINER_OF(node, struct import_lane, node);
-        node = map_next(&lanes->lanes, node);
-        for (size_t i = 0; i < lane->block_count; i++) {
-            block_free(lane->blocks[i]);
-        }
-        free(lane->blocks);
-        free(lane);
+    struct list *node;
+    while ((node = list_pop(&lanes->order)) != NULL) {
+        lane_free(LIST_ENTRY(node, struct import_lane, order));
     }
-    while ((gone = list_pop(&lanes->dirty_blocks)) != NULL) {
-        block_free(LIST_ENTRY(gone, struct import_block, dirty));
+    while ((node = list_pop(&lanes->dirty)) != NULL) {
+        lane_free(LIST_ENTRY(node, struct import_lane, dirty));
+    }
+    while ((node = list_pop(&lanes->dirty_blocks)) != NULL) {
+        block_free(LIST_ENTRY(node, struct import_block, dirty));
     }
     map_close(&lanes->lanes);
 }
@@ -92,6 +103,7 @@ static struct import_lane *lane_add(struct import_lanes *lanes, struct hash128 i
     struct import_lane *lane = memory_zalloc(sizeof *lane);
     lane->import_id = id;
     list_init(&lane->dirty);
+    list_append(&lanes->order, &lane->order);
     map_insert(&lanes->lanes, &lane->node, id.low);
     return lane;
 }
@@ -182,6 +194,83 @@ static void lane_refused_remove(struct import_lanes *lanes, struct import_lane *
     }
 }
 
+static bool lanes_refused_full(const struct import_lanes *lanes,
+                               const struct import_line *line)
+{
+    return line->refused_max > 0 && lanes->refused_count >= line->refused_max;
+}
+
+/* --- Forgetting ---------------------------------------------------------------------- */
+
+static int lane_compare(const void *left, const void *right)
+{
+    const struct import_lane *a = *(struct import_lane *const *)left;
+    const struct import_lane *b = *(struct import_lane *const *)right;
+    if (a->used != b->used) {
+        return a->used < b->used ? -1 : 1;
+    }
+    if (a->import_id.high != b->import_id.high) {
+        return a->import_id.high < b->import_id.high ? -1 : 1;
+    }
+    return a->import_id.low < b->import_id.low ? -1 : a->import_id.low > b->import_id.low;
+}
+
+/* After a load, and after lines of feature level 1, the list is in no replicated order. */
+static void lanes_sort(struct import_lanes *lanes)
+{
+    size_t count = lanes->lanes.count;
+    struct import_lane **all = memory_alloc(count * sizeof(void *));
+    for (size_t i = 0; i < count; i++) {
+        all[i] = LIST_ENTRY(list_pop(&lanes->order), struct import_lane, order);
+    }
+    qsort(all, count, sizeof(void *), lane_compare);
+    for (size_t i = 0; i < count; i++) {
+        list_append(&lanes->order, &all[i]->order);
+    }
+    free(all);
+    lanes->sorted = true;
+}
+
+/* The import that was idle longest; never the last one. */
+static bool lanes_forget_oldest(struct import_lanes *lanes)
+{
+    if (lanes->lanes.count < 2) {
+        return false;
+    }
+    if (!lanes->sorted) {
+        lanes_sort(lanes);
+    }
+    struct import_lane *lane =
+        LIST_ENTRY(list_pop(&lanes->order), struct import_lane, order);
+    while (lane->block_count > 0) {
+        struct import_block *block = lane->blocks[--lane->block_count];
+        lanes->refused_count -= block->count;
+        block->count = 0;
+        block_mark(lanes, block);
+    }
+    map_remove(&lanes->lanes, &lane->node);
+    list_remove(&lane->dirty);
+    list_append(&lanes->dirty, &lane->dirty);
+    return true;
+}
+
+/* The line's own lane becomes the newest, and older ones make room for it. */
+static void lanes_make_room(struct import_lanes *lanes, struct import_lane *lane,
+                            const struct import_line *line, bool taken)
+{
+    lane->used = ++lanes->uses;
+    list_remove(&lane->order);
+    list_append(&lanes->order, &lane->order);
+    list_remove(&lane->dirty);
+    list_append(&lanes->dirty, &lane->dirty);
+    for (unsigned i = 0; i < FORGET_LANES_MAX && lanes->lanes.count > line->imports_max;
+         i++) {
+        (void)lanes_forget_oldest(lanes);
+    }
+    while (!taken && lanes_refused_full(lanes, line) && lanes_forget_oldest(lanes)) {
+    }
+}
+
 /* --- Deciding ------------------------------------------------------------------------ */
 
 enum import_verdict import_lanes_judge(const struct import_lanes *lanes,
@@ -197,8 +286,9 @@ enum import_verdict import_lanes_judge(const struct import_lanes *lanes,
     if (line->prev_line > *out_last) {
         return IMPORT_GAP;
     }
-    return lane == NULL && lanes->lanes.count >= line->imports_max ? IMPORT_TOO_MANY
-                                                                   : IMPORT_APPLY;
+    return lane == NULL && !line->forgets && lanes->lanes.count >= line->imports_max
+               ? IMPORT_TOO_MANY
+               : IMPORT_APPLY;
 }
 
 bool import_lanes_settle(struct import_lanes *lanes, const struct import_line *line,
@@ -214,11 +304,16 @@ bool import_lanes_settle(struct import_lanes *lanes, const struct import_line *l
         }
         return true;
     }
-    if (!taken && line->refused_max > 0 && lanes->refused_count >= line->refused_max) {
+    if (line->forgets) {
+        lane = lane != NULL ? lane : lane_add(lanes, line->import_id);
+        lanes_make_room(lanes, lane, line, taken);
+    }
+    if (!taken && lanes_refused_full(lanes, line)) {
         return false;
     }
     if (lane == NULL) {
         lane = lane_add(lanes, line->import_id);
+        lanes->sorted = false;
     }
     lane->last = line->line;
     list_remove(&lane->dirty);
@@ -233,8 +328,11 @@ bool import_lanes_settle(struct import_lanes *lanes, const struct import_line *l
 
 static void lane_encode(struct buffer *value, const struct import_lane *lane)
 {
-    encode_u8(value, LANE_VERSION);
+    encode_u8(value, lane->used != 0 ? LANE_VERSION_USED : LANE_VERSION);
     encode_varint(value, lane->last);
+    if (lane->used != 0) {
+        encode_varint(value, lane->used);
+    }
 }
 
 static void block_encode(struct buffer *value, const struct import_block *block)
@@ -254,9 +352,14 @@ bool import_lanes_collect(struct import_lanes *lanes, struct import_change *out_
     struct list *node = list_pop(&lanes->dirty);
     buffer_clear(value);
     if (node != NULL) {
-        const struct import_lane *lane = LIST_ENTRY(node, struct import_lane, dirty);
-        *out_change = (struct import_change){.import_id = lane->import_id};
-        lane_encode(value, lane);
+        struct import_lane *lane = LIST_ENTRY(node, struct import_lane, dirty);
+        *out_change = (struct import_change){.import_id = lane->import_id,
+                                             .gone = list_empty(&lane->order)};
+        if (out_change->gone) {
+            lane_free(lane);
+        } else {
+            lane_encode(value, lane);
+        }
         return true;
     }
     node = list_pop(&lanes->dirty_blocks);
@@ -289,14 +392,19 @@ enum status import_lanes_load(struct import_lanes *lanes, struct hash128 import_
                               struct slice value)
 {
     struct reader reader;
-    uint64_t last;
-    TRY(value_open(&reader, value));
-    last = read_varint(&reader);
+    enum status status = value_open(&reader, value);
+    bool has_use = status == STATUS_VERSION && value.data[0] == LANE_VERSION_USED;
+    TRY(has_use ? STATUS_OK : status);
+    uint64_t last = read_varint(&reader), used = has_use ? read_varint(&reader) : 0;
     TRY(reader_finish(&reader));
-    if (lane_find(lanes, import_id) != NULL) {
+    if (lane_find(lanes, import_id) != NULL || (has_use && used == 0)) {
         return STATUS_CHECKSUM;
     }
-    lane_add(lanes, import_id)->last = last;
+    struct import_lane *lane = lane_add(lanes, import_id);
+    lane->last = last;
+    lane->used = used;
+    lanes->uses = used > lanes->uses ? used : lanes->uses;
+    lanes->sorted = false;
     return STATUS_OK;
 }
 
@@ -352,7 +460,7 @@ uint64_t import_lanes_digest(const struct import_lanes *lanes)
         const struct import_lane *lane =
             CONTAINER_OF(node, const struct import_lane, node);
         uint64_t id = lane->import_id.high ^ hash_mix(lane->import_id.low);
-        digest += hash_mix(id ^ hash_mix(lane->last));
+        digest += hash_mix(id ^ hash_mix(lane->last)) + lane->used * id;
         for (size_t b = 0; b < lane->block_count; b++) {
             for (uint32_t i = 0; i < lane->blocks[b]->count; i++) {
                 digest += hash_mix(hash_mix(id + 1) ^ lane->blocks[b]->lines[i]);

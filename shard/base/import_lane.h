@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Which lines of each import a shard has taken, remembered without expiry.
+ * Which lines of each import a shard has taken, remembered for the newest imports.
  *
  * Lines of an import come to a shard in growing order, each naming the one before it. A
  * lane keeps the highest line that was decided, and of the lines up to there those that
@@ -17,6 +17,8 @@
  * that a flush writes the newest block and those that lost a line. A refused line that
  * finds the memory of the shard full is not settled: the lane stays where it was, and
  * what follows is a GAP. Nothing is lost, and memory has a limit.
+ *
+ * From feature level 2 on, a full memory first forgets the imports that were idle longest.
  *
  * Pure and deterministic: limits come with the line. Called by the state machines of both
  * tables; one thread at a time.
@@ -43,6 +45,9 @@ struct import_lanes {
     struct list dirty;
     struct list dirty_blocks;
     uint64_t refused_count; /* lines, over all lanes */
+    struct list order;      /* of all lanes; the longest idle first once `sorted` */
+    bool sorted;
+    uint64_t uses;
 };
 
 struct import_line {
@@ -53,6 +58,7 @@ struct import_line {
     /* Refused lines of this shard that may be remembered. 0, in commands of older logs:
      * a refused line is settled and forgotten, as it was then. */
     uint32_t refused_max;
+    bool forgets; /* feature level 2: older imports make room */
 };
 
 enum import_verdict {
@@ -70,7 +76,7 @@ enum import_verdict import_lanes_judge(const struct import_lanes *lanes,
                                        const struct import_line *line,
                                        uint64_t *out_last);
 /* After a verdict of APPLY, with what was decided. False: refused, and no room to remember
- * it; nothing has changed. */
+ * it; the line is not decided. */
 bool import_lanes_settle(struct import_lanes *lanes, const struct import_line *line,
                          bool taken);
 
@@ -80,7 +86,7 @@ struct import_change {
     struct hash128 import_id;
     bool of_block;
     uint64_t base; /* of_block: names it within its lane */
-    bool gone;     /* of_block: the row is to be deleted */
+    bool gone;     /* the row is to be deleted */
 };
 /* The next row to be written, its value in `value` (cleared first); false: no more. */
 bool import_lanes_collect(struct import_lanes *lanes, struct import_change *out_change,

@@ -82,7 +82,7 @@
     N(watch_heartbeat_ms,   5000, 10, 600000, "ms",                 "Idle time after which a watch sends a heartbeat with a fresh resume token") \
     N(watch_slow_max_ms,    10000, 10, 600000, "ms",                "Time a watch may be blocked by a slow client before it ends with WATCH_TOO_SLOW") \
     N(sources_max,          1024, 1, 1000000, "",                   "Maximum number of stream sources (warehouse systems)") \
-    N(imports_max,      1000000, 1, 100000000, "",                  "Maximum number of imports tracked for deduplication") \
+    N(imports_max,      1000000, 1, 100000000, "",                  "Imports that a shard tracks for deduplication; beyond it, the longest idle is forgotten") \
     N(imports_refused_max, 100000000, 1, 1000000000, "rows",         "Maximum rejected import rows that one shard tracks so that a rerun can apply them") \
     N(neighbours_candidates, 1500, 1, 100000, "sessions",           "Session kNN: candidate sessions sampled (m), across all buckets") \
     N(neighbours_kept,      300, 1, 100000, "sessions",             "Session kNN: nearest sessions that vote (k), across all buckets") \

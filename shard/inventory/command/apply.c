@@ -292,7 +292,9 @@ static void apply_import(struct inventory *inventory,
                                      .line = identity->line,
                                      .prev_line = identity->prev_line,
                                      .imports_max = identity->imports_max,
-                                     .refused_max = identity->imports_refused_max};
+                                     .refused_max = identity->imports_refused_max,
+                                     .forgets = inventory->apply.position.feature_level >=
+                                                FEATURE_LEVEL_2};
     uint64_t last;
     if (identity->line <= identity->prev_line) {
         outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_OTHER);

@@ -67,8 +67,10 @@ static void rows_write(struct rows *rows, struct import_lanes *lanes)
     buffer_init(&value);
     while (import_lanes_collect(lanes, &change, &value)) {
         size_t i = 0;
-        while (i < rows->count && (rows->rows[i].key.of_block != change.of_block ||
-                                   rows->rows[i].key.base != change.base)) {
+        while (i < rows->count &&
+               (rows->rows[i].key.of_block != change.of_block ||
+                rows->rows[i].key.base != change.base ||
+                rows->rows[i].key.import_id.low != change.import_id.low)) {
             i++;
         }
         if (i < rows->count) {
@@ -281,5 +283,101 @@ TEST(import_lane, a_damaged_block_is_refused)
     EXPECT_STATUS(import_lanes_load_block(&lanes, id, 7, slice_of(good, 4)),
                   STATUS_CHECKSUM);
     EXPECT_EQ(lanes.refused_count, 2);
+    import_lanes_close(&lanes);
+}
+
+static struct import_line forgetting(uint64_t import, uint64_t line)
+{
+    return (struct import_line){.import_id = {7, import},
+                                .line = line,
+                                .imports_max = 3,
+                                .refused_max = 4,
+                                .forgets = true};
+}
+
+static enum import_verdict judge_of(const struct import_lanes *lanes, uint64_t import,
+                                    uint64_t line)
+{
+    struct import_line given = forgetting(import, line);
+    uint64_t last;
+    return import_lanes_judge(lanes, &given, &last);
+}
+
+static bool settle_of(struct import_lanes *lanes, uint64_t import, uint64_t line,
+                      bool taken)
+{
+    struct import_line given = forgetting(import, line);
+    return import_lanes_settle(lanes, &given, taken);
+}
+
+TEST(import_lane, a_full_memory_forgets_the_import_that_was_idle_longest)
+{
+    struct import_lanes lanes;
+    import_lanes_init(&lanes);
+    for (uint64_t import = 1; import <= 3; import++) {
+        EXPECT(settle_of(&lanes, import, 1, true));
+    }
+    EXPECT(settle_of(&lanes, 1, 2, true));
+    EXPECT_EQ(judge_of(&lanes, 4, 1), IMPORT_APPLY);
+    EXPECT(settle_of(&lanes, 4, 1, true));
+    EXPECT_EQ(judge_of(&lanes, 1, 1), IMPORT_DUPLICATE);
+    EXPECT_EQ(judge_of(&lanes, 2, 1), IMPORT_APPLY);
+    EXPECT_EQ(judge_of(&lanes, 3, 1), IMPORT_DUPLICATE);
+    for (uint64_t line = 2; line <= 5; line++) {
+        EXPECT(settle_of(&lanes, 3, line, false));
+    }
+    for (uint64_t line = 2; line <= 5; line++) {
+        EXPECT(settle_of(&lanes, 4, line, false));
+    }
+    EXPECT_EQ(lanes.lanes.count, 1);
+    EXPECT(!settle_of(&lanes, 4, 6, false)); /* one import alone is too much */
+    import_lanes_close(&lanes);
+}
+
+TEST(import_lane, a_restarted_replica_forgets_the_same_imports)
+{
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct import_lanes both[2];
+        struct rows rows = {0};
+        struct rng rng;
+        rng_init(&rng, seed);
+        import_lanes_init(&both[0]);
+        import_lanes_init(&both[1]);
+        for (uint64_t step = 1; step <= 400; step++) {
+            struct import_line line =
+                forgetting(rng_below(&rng, 6), 1 + rng_below(&rng, step));
+            bool taken = rng_below(&rng, 3) > 0;
+            uint64_t last;
+            line.forgets = step > 20;
+            for (int i = 0; i < 2; i++) {
+                if (import_lanes_judge(&both[i], &line, &last) == IMPORT_APPLY) {
+                    (void)import_lanes_settle(&both[i], &line, taken);
+                }
+            }
+            if (rng_below(&rng, 9) == 0) {
+                rows_write(&rows, &both[1]);
+                import_lanes_close(&both[1]);
+                rows_read(&rows, &both[1]);
+            }
+            EXPECT_EQ(import_lanes_digest(&both[1]), import_lanes_digest(&both[0]));
+            EXPECT(both[0].lanes.count <= 3 && both[0].refused_count <= 4);
+        }
+        import_lanes_close(&both[0]);
+        import_lanes_close(&both[1]);
+        rows_close(&rows);
+    }
+}
+
+TEST(import_lane, the_row_with_its_last_use_is_the_golden_one)
+{
+    static const uint8_t golden[] = {2, 0xac, 2, 1};
+    struct import_lanes lanes;
+    struct import_change change;
+    struct buffer value = {0};
+    import_lanes_init(&lanes);
+    EXPECT(settle_of(&lanes, 1, 300, true));
+    EXPECT(import_lanes_collect(&lanes, &change, &value));
+    EXPECT(slice_equal(buffer_slice(&value), slice_of(golden, sizeof golden)));
+    buffer_close(&value);
     import_lanes_close(&lanes);
 }
