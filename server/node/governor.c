@@ -136,6 +136,7 @@ static void governor_show_caps(struct governor *governor)
 {
     const struct settings *settings = governor->options.settings;
     int64_t imports = 0, refused = 0, sources = 0, unowned = 0, level_1 = 0, waiting = 0;
+    int64_t indexed = 0;
     for (unsigned i = 0; i < governor->shard_count; i++) {
         const struct shard_usage *usage = &governor->shards[i].status.usage;
         percent_raise(&imports, usage->imports, settings->imports_max);
@@ -143,6 +144,7 @@ static void governor_show_caps(struct governor *governor)
         percent_raise(&sources, usage->sources, settings->sources_max);
         percent_raise(&unowned, usage->unowned_holds, settings->unowned_holds_max);
         percent_raise(&level_1, usage->level_1_caps_percent, 100);
+        indexed += (int64_t)governor->shards[i].status.evidence.sessions;
         waiting += (int64_t)governor->shards[i].status.evidence.waiting;
     }
     metric_gauge_set(METRIC_CAP_IMPORTS, imports);
@@ -150,6 +152,7 @@ static void governor_show_caps(struct governor *governor)
     metric_gauge_set(METRIC_CAP_SOURCES, sources);
     metric_gauge_set(METRIC_CAP_UNOWNED, unowned);
     metric_gauge_set(METRIC_CAP_LEVEL_1, level_1);
+    metric_gauge_set(METRIC_SESSIONS_INDEXED, indexed);
     metric_gauge_set(METRIC_SESSIONS_WAITING, waiting);
     if (level_1 >= GOVERNOR_CAP_WARN_PERCENT && governor_may_warn(governor, 1)) {
         log_event(LOG_WARN,
@@ -284,6 +287,13 @@ static void governor_limits_read(struct shard_call *call)
     bool known = call->status == STATUS_OK &&
                  cluster_limits_decode(governor->limits.answer.response,
                                        &governor->share.limits) == STATUS_OK;
+    if (known) {
+        const struct settings *settings = governor->options.settings;
+        governor->share.sessions = (struct customer_limits){
+            .gap_ms = (uint32_t)settings->session_gap_s * 1000,
+            .items_max = (uint32_t)settings->session_items_max,
+            .sessions_max = (uint32_t)settings->bucket_sessions_max};
+    }
     /* Nothing is deleted on the word of a replica that may lag. */
     if (!known) {
         values[CLUSTER_LIMIT_EVENT_RETENTION] = values[CLUSTER_LIMIT_LEDGER_RETENTION] =

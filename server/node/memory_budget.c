@@ -192,6 +192,22 @@ static uint64_t share_part(uint64_t pool, unsigned replicas, uint64_t used_by_ot
     return left > equal ? left : equal;
 }
 
+static struct customer_limits share_sessions(const struct memory_share *share)
+{
+    const int64_t *limits = share->limits.values;
+    struct customer_limits sessions = share->sessions;
+    if (limits[CLUSTER_LIMIT_SESSION_GAP] != 0) {
+        sessions.gap_ms = (uint32_t)limits[CLUSTER_LIMIT_SESSION_GAP] * 1000;
+    }
+    if (limits[CLUSTER_LIMIT_SESSION_ITEMS] != 0) {
+        sessions.items_max = (uint32_t)limits[CLUSTER_LIMIT_SESSION_ITEMS];
+    }
+    if (limits[CLUSTER_LIMIT_BUCKET_SESSIONS] != 0) {
+        sessions.sessions_max = (uint32_t)limits[CLUSTER_LIMIT_BUCKET_SESSIONS];
+    }
+    return sessions;
+}
+
 struct shard_allowance memory_share_of(const struct memory_share *share,
                                        const struct shard_usage *usage)
 {
@@ -222,6 +238,7 @@ struct shard_allowance memory_share_of(const struct memory_share *share,
         .event_retention_ms = limits[CLUSTER_LIMIT_EVENT_RETENTION] * 1000,
         .ledger_retention_ms = limits[CLUSTER_LIMIT_LEDGER_RETENTION] * 1000,
         .full = share->full,
+        .sessions = share_sessions(share),
     };
 }
 

@@ -55,6 +55,7 @@ struct memory_share {
         withheld_bytes; /* from evidence, because the process is larger than accounted */
     uint64_t request_max_bytes; /* the setting */
     struct cluster_limits limits;
+    struct customer_limits sessions; /* the settings; all zero until `limits` are known */
     bool full;
     unsigned peak_percent;    /* of use, since it was last below MEMORY_TIGHT_PERCENT */
     struct shard_usage total; /* the four sizes, summed over its replicas */

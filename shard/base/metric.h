@@ -38,6 +38,7 @@
     X(EVENT_ID_WINDOW,      GAUGE,     "souk_event_id_window_seconds",    "Time for which a repeated event id is a duplicate, on the shard where it is shortest; 604800 unless memory is short") \
     X(REQUEST_WINDOW,       GAUGE,     "souk_request_id_window_seconds",  "Length of the idempotency window on the shard where it is shortest; 86400 unless memory is short") \
     X(EXPIRED_WINDOW,       GAUGE,     "souk_expired_hold_window_seconds", "Time for which an expired hold can be committed late, on the shard where it is shortest; 86400 unless memory is short") \
+    X(SESSIONS_INDEXED,     GAUGE,     "souk_evidence_sessions", "Sessions that this node's replicas use as recommendation evidence") \
     X(SESSIONS_WAITING,     GAUGE,     "souk_evidence_sessions_unindexed", "Sessions in memory that are not evidence because their bucket has bucket_sessions_max newer ones") \
     X(CAP_IMPORTS,          GAUGE,     "souk_limit_imports_percent",      "Use of imports_max on the fullest shard, in percent") \
     X(CAP_REFUSED,          GAUGE,     "souk_limit_import_rejects_percent", "Use of imports_refused_max on the fullest shard, in percent") \

@@ -88,14 +88,16 @@ static enum status event_check(const struct customer_shard *shard,
 
 /* --- Imports -------------------------------------------------------------------------- */
 
-static struct import_line import_line(const struct customer_identity *identity,
+static struct import_line import_line(const struct customer_shard *shard,
+                                      const struct customer_identity *identity,
                                       uint64_t line, uint64_t prev_line)
 {
     return (struct import_line){.import_id = identity->import_id,
                                 .line = line,
                                 .prev_line = prev_line,
                                 .imports_max = identity->imports_max,
-                                .refused_max = identity->imports_refused_max};
+                                .refused_max = identity->imports_refused_max,
+                                .forgets = shard->feature_level >= FEATURE_LEVEL_2};
 }
 
 /* --- Events ----------------------------------------------------------------------------- */
@@ -178,7 +180,7 @@ static void event_apply_import(struct customer_shard *shard,
                                struct customer_event_outcome *out)
 {
     const struct import_line line =
-        import_line(&command->identity, event->line, event->prev_line);
+        import_line(shard, &command->identity, event->line, event->prev_line);
     switch (import_lanes_judge(&shard->lanes, &line, &out->expected_line)) {
     case IMPORT_DUPLICATE:
         out->duplicate = true;
@@ -392,7 +394,7 @@ static void upsert_import(struct customer_shard *shard,
 {
     const struct customer_identity *identity = &command->identity;
     const struct import_line line =
-        import_line(identity, identity->line, identity->prev_line);
+        import_line(shard, identity, identity->line, identity->prev_line);
     switch (import_lanes_judge(&shard->lanes, &line, &out->expected_line)) {
     case IMPORT_DUPLICATE:
         out->duplicate = true;
@@ -547,6 +549,7 @@ void customer_apply(struct customer_shard *shard, const struct customer_command 
     case CUSTOMER_TRIM:
         if (shard->feature_level >= FEATURE_LEVEL_2) {
             customer_trim_apply(shard, &command->trim);
+            out->status = customer_limits_apply(shard, &command->trim);
         } else {
             out->status = STATUS_INVALID;
         }

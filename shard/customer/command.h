@@ -75,6 +75,17 @@ struct customer_erase {
     struct hash128 customer;
 };
 
+enum {
+    CUSTOMER_SESSION_ITEMS_MOST = 10000,
+};
+
+/* The limits of sessions, in place of the node's settings. All zero: none. */
+struct customer_limits {
+    uint32_t gap_ms;
+    uint32_t items_max;
+    uint32_t sessions_max; /* per virtual bucket */
+};
+
 /* Log times; what is older leaves, and 0 changes nothing. customer_trim_plan chooses them. */
 struct customer_trim {
     int64_t
@@ -82,6 +93,8 @@ struct customer_trim {
     int64_t ids_before_ms;  /* event ids */
     int64_t requests_before_ms; /* request ids */
     int64_t purge_before_ms;    /* stored events, once their actor has left memory */
+    struct customer_limits limits;
+    uint64_t sweep_to; /* actors below this rank get the limits now; 0: all (limits.c) */
 };
 
 struct customer_command {

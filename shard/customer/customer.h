@@ -54,6 +54,7 @@ struct customer_options {
      * at level 1 only; at level 2 event_ids_max is where customer_trim_plan forgets ids. */
     int64_t session_gap_ms;     /* setting session_gap_s */
     uint32_t session_items_max; /* distinct items; longer sessions are no evidence */
+    uint32_t sessions_max;      /* the sink's, until the log sets another */
     uint64_t event_ids_max;     /* event ids remembered; 0: CUSTOMER_EVENT_IDS_DEFAULT */
     uint64_t requests_max;      /* requests remembered; 0: CUSTOMER_REQUESTS_DEFAULT */
     uint64_t memory_events_max; /* evidence events held in memory; 0: the default */
@@ -155,6 +156,11 @@ struct customer_allowance {
 bool customer_trim_plan(const struct customer_shard *shard,
                         const struct customer_allowance *allowance, int64_t bounded_ms,
                         struct customer_trim *out_trim);
+/* Adds to a CUSTOMER_TRIM the next bounded step towards these limits; false when they are
+ * reached, and always at level 1. */
+bool customer_limits_plan(const struct customer_shard *shard,
+                          const struct customer_limits *target,
+                          struct customer_trim *trim);
 /* Whether the request is remembered, so that asking again takes no memory. */
 bool customer_request_known(const struct customer_shard *shard,
                             struct hash128 request_id);

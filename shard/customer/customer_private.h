@@ -130,6 +130,7 @@ struct customer_shard {
     struct list erasing; /* collected, and not known to be deleted */
     struct list recent;  /* longest idle first */
     struct row_trimmed trimmed;
+    struct row_limits limits;
     struct {
         struct buffer key; /* where it resumes; empty: no pass is under way */
         int64_t before_ms; /* of the last pass begun */
@@ -224,7 +225,17 @@ void customer_keep_event(struct customer_shard *shard, struct customer_row *row,
                          const struct customer_event *event, uint64_t ordinal);
 /* Compares the customer's sessions with what the sink was told, and tells it. */
 void customer_derive(struct customer_shard *shard, struct customer_row *row);
+
+/* limits.c */
+/* The newest rules, for reads. */
 void customer_rules(const struct customer_shard *shard, struct session_rules *out_rules);
+/* Those by which this actor's sessions are evidence; they lag while a change is under way. */
+struct session_rules customer_rules_of(const struct customer_shard *shard,
+                                       const struct customer_row *row);
+MUST_USE enum status customer_limits_apply(struct customer_shard *shard,
+                                           const struct customer_trim *trim);
+void customer_limits_tell(const struct customer_shard *shard);
+uint64_t customer_limits_digest(const struct customer_shard *shard);
 
 /* erase.c */
 /* Empties the row but for what the sink was told, which leaves at the end of the entry. */

@@ -8,12 +8,6 @@ enum {
     EVENTS_CAPACITY_MIN = 4,
 };
 
-void customer_rules(const struct customer_shard *shard, struct session_rules *out_rules)
-{
-    *out_rules = (struct session_rules){.gap_ms = shard->options.session_gap_ms,
-                                        .items_max = shard->options.session_items_max};
-}
-
 static struct session_event session_event_make(const struct customer_event *event,
                                                uint64_t ordinal)
 {
@@ -133,7 +127,7 @@ static uint64_t session_content(const struct customer_session *session)
 
 /* Tells of one session if it is new or changed; notes it in the scratch. */
 static uint32_t derive_session(struct customer_shard *shard, struct customer_row *row,
-                               uint32_t place, uint32_t told_count)
+                               uint32_t items_max, uint32_t place, uint32_t told_count)
 {
     const struct session_part *part = &shard->cut.sessions[place];
     struct customer_session session = {
@@ -142,7 +136,7 @@ static uint32_t derive_session(struct customer_shard *shard, struct customer_row
                    sizeof *shard->items);
     session.item_count = session_cut_items(&shard->cut, place, row->events, shard->items);
     session.items = shard->items;
-    if (session.item_count > shard->options.session_items_max) {
+    if (session.item_count > items_max) {
         return told_count;
     }
     if (row->places != NULL) {
@@ -213,16 +207,15 @@ static void derive_habits(struct customer_shard *shard, struct customer_row *row
 
 void customer_derive(struct customer_shard *shard, struct customer_row *row)
 {
-    struct session_rules rules;
+    const struct session_rules rules = customer_rules_of(shard, row);
     uint32_t count = 0, seen = 0;
-    customer_rules(shard, &rules);
     session_cut_make(&shard->cut, row->id, row->events, row->event_kept, &rules);
     derive_history(shard, row);
     left_out_tell(shard, row);
     derive_habits(shard, row);
     tally_begin(&shard->tally, &shard->cut);
     for (uint32_t i = 0; i < shard->cut.session_count && !row->evidence_withdrawn; i++) {
-        count = derive_session(shard, row, i, count);
+        count = derive_session(shard, row, rules.items_max, i, count);
     }
     if (count > 0) {
         qsort(shard->told, count, sizeof *shard->told, told_compare);

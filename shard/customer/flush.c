@@ -145,7 +145,8 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch)
         const struct row_shard row = {.log_ms = shard->log_ms,
                                       .event_floor_ms = shard->event_floor_ms,
                                       .request_floor_ms = shard->request_floor_ms,
-                                      .trimmed = shard->trimmed};
+                                      .trimmed = shard->trimmed,
+                                      .limits = shard->limits};
         row_key_shard(&collect.key, shard->options.range.first);
         row_shard_encode(&collect.value, &row);
         collect_put(&collect, buffer_slice(&collect.value));

@@ -317,16 +317,36 @@ enum status row_events_next(struct row_events_reader *events, struct row_event *
 void row_shard_encode(struct buffer *value, const struct row_shard *row)
 {
     const struct row_trimmed *trimmed = &row->trimmed;
-    encode_u8(value, trimmed->ids_before_ms != 0 ? ROW_VERSION_TRIMMED : ROW_VERSION);
+    const struct row_limits *limits = &row->limits;
+    uint8_t version = trimmed->ids_before_ms != 0 ? ROW_VERSION_TRIMMED : ROW_VERSION;
+    version = limits->now.gap_ms != 0 ? ROW_VERSION_LIMITS : version;
+    encode_u8(value, version);
     encode_zigzag(value, row->log_ms);
     encode_zigzag(value, row->event_floor_ms);
     encode_zigzag(value, row->request_floor_ms);
-    if (trimmed->ids_before_ms != 0) {
+    if (version >= ROW_VERSION_TRIMMED) {
         encode_zigzag(value, trimmed->evidence_before_ms);
         encode_zigzag(value, trimmed->ids_before_ms);
         encode_zigzag(value, trimmed->purge_before_ms);
         encode_varint(value, trimmed->ordinal_base);
     }
+    if (version >= ROW_VERSION_LIMITS) {
+        encode_varint(value, limits->now.gap_ms);
+        encode_varint(value, limits->now.items_max);
+        encode_varint(value, limits->now.sessions_max);
+        encode_varint(value, limits->former_gap_ms);
+        encode_varint(value, limits->former_items_max);
+        encode_le64(value, limits->swept);
+    }
+}
+
+static uint32_t read_limit(struct reader *reader, uint32_t most)
+{
+    uint64_t limit = read_varint(reader);
+    if (limit == 0 || limit > most) {
+        reader_fail(reader);
+    }
+    return (uint32_t)limit;
 }
 
 enum status row_shard_decode(struct slice value, struct row_shard *out_row)
@@ -334,19 +354,28 @@ enum status row_shard_decode(struct slice value, struct row_shard *out_row)
     struct reader reader;
     struct row_shard row = {0};
     enum status status = value_open(&reader, value);
-    bool trimmed = status == STATUS_VERSION && value.data[0] == ROW_VERSION_TRIMMED;
-    TRY(trimmed ? STATUS_OK : status);
+    uint8_t version = status == STATUS_VERSION ? value.data[0] : ROW_VERSION;
+    TRY(version == ROW_VERSION_TRIMMED || version == ROW_VERSION_LIMITS ? STATUS_OK
+                                                                        : status);
     row.log_ms = read_zigzag(&reader);
     row.event_floor_ms = read_zigzag(&reader);
     row.request_floor_ms = read_zigzag(&reader);
-    if (trimmed) {
+    if (version >= ROW_VERSION_TRIMMED) {
         row.trimmed.evidence_before_ms = read_zigzag(&reader);
         row.trimmed.ids_before_ms = read_zigzag(&reader);
         row.trimmed.purge_before_ms = read_zigzag(&reader);
         row.trimmed.ordinal_base = read_varint(&reader);
-        if (row.trimmed.ids_before_ms <= 0) {
+        if (row.trimmed.ids_before_ms < (version == ROW_VERSION_TRIMMED)) {
             return STATUS_CHECKSUM;
         }
+    }
+    if (version >= ROW_VERSION_LIMITS) {
+        row.limits.now.gap_ms = read_limit(&reader, UINT32_MAX);
+        row.limits.now.items_max = read_limit(&reader, CUSTOMER_SESSION_ITEMS_MOST);
+        row.limits.now.sessions_max = read_limit(&reader, UINT32_MAX);
+        row.limits.former_gap_ms = read_limit(&reader, UINT32_MAX);
+        row.limits.former_items_max = read_limit(&reader, CUSTOMER_SESSION_ITEMS_MOST);
+        row.limits.swept = read_le64(&reader);
     }
     TRY(reader_finish(&reader));
     *out_row = row;

@@ -21,6 +21,7 @@
 
 #include "shard/base/arena.h"
 #include "shard/base/buffer.h"
+#include "shard/customer/command.h"
 #include "shard/customer/types.h"
 
 enum customer_row_kind {
@@ -38,6 +39,7 @@ enum {
     ROW_VERSION_PLACES = 2,  /* of a block of events that names a location, alone */
     ROW_VERSION_ANSWERS = 3, /* of a block of events with an answer id */
     ROW_VERSION_TRIMMED = 2, /* of the row of a shard that was trimmed */
+    ROW_VERSION_LIMITS = 3,  /* of that of a shard with limits of its own */
 };
 
 /* What CUSTOMER_TRIM has done so far; all zero before the first. */
@@ -49,11 +51,20 @@ struct row_trimmed {
         ordinal_base; /* of an actor's first event; above all that have left memory */
 };
 
+/* The limits that the log has set, and how far they have come; all zero before the first. */
+struct row_limits {
+    struct customer_limits now;
+    uint32_t former_gap_ms; /* of the actors from rank `swept` on */
+    uint32_t former_items_max;
+    uint64_t swept;
+};
+
 struct row_shard {
     int64_t log_ms;
     int64_t event_floor_ms;
     int64_t request_floor_ms;
     struct row_trimmed trimmed;
+    struct row_limits limits;
 };
 
 struct row_request {

@@ -83,6 +83,8 @@ struct customer_sink {
     /* One actor's habits, in the place of those told before; all zero: none. May be NULL. */
     void (*habits_change)(void *context, const struct customer_habits *before,
                           const struct customer_habits *after);
+    /* How many sessions of a virtual bucket are evidence from now on. May be NULL. */
+    void (*sessions_limit)(void *context, uint32_t sessions_max);
 };
 
 /* One event as sessions see it, 40 bytes. */

@@ -175,6 +175,8 @@ static enum status load_shard_row(struct load *load, struct slice value)
     load->shard->event_floor_ms = row.event_floor_ms;
     load->shard->request_floor_ms = row.request_floor_ms;
     load->shard->trimmed = row.trimmed;
+    load->shard->limits = row.limits;
+    customer_limits_tell(load->shard);
     return STATUS_OK;
 }
 
@@ -444,6 +446,7 @@ uint64_t customer_digest(const struct customer_shard *shard)
     if (shard->trimmed.ids_before_ms != 0) {
         digest += hash64(slice_of(&shard->trimmed, sizeof shard->trimmed), 0);
     }
+    digest += customer_limits_digest(shard);
     digest += import_lanes_digest(&shard->lanes);
     for (struct map_node *node = map_next(&shard->requests, NULL); node != NULL;
          node = map_next(&shard->requests, node)) {

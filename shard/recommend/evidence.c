@@ -294,6 +294,36 @@ static bool bucket_settle(struct evidence *evidence, struct evidence_bucket_stat
     return fresh_listed;
 }
 
+void evidence_limit_set(struct evidence *evidence, uint32_t sessions_max)
+{
+    ASSERT(sessions_max > 0);
+    evidence->options.bucket_sessions_max = sessions_max;
+    for (uint32_t b = 0; b < evidence->options.bucket_count; b++) {
+        struct evidence_bucket_state *bucket = &evidence->buckets[b];
+        while (bucket->listed.count > sessions_max) {
+            bucket_evict(evidence, bucket);
+        }
+        (void)bucket_settle(evidence, bucket, SESSION_NONE);
+    }
+    epoch_advance(&evidence->epoch);
+}
+
+uint32_t evidence_limit_step(const struct evidence *evidence, uint32_t target,
+                             uint32_t step)
+{
+    uint64_t limit = target;
+    for (uint32_t b = 0; b < evidence->options.bucket_count; b++) {
+        const struct evidence_bucket_state *bucket = &evidence->buckets[b];
+        uint64_t listed = bucket->listed.count;
+        if (bucket->waiting.count > step && limit > listed + step) {
+            limit = listed + step;
+        } else if (listed > limit + step) {
+            limit = listed - step;
+        }
+    }
+    return (uint32_t)limit;
+}
+
 /* Out of index and heap; true when it was listed: then it is dead, and its degrees are the
  * caller's to take back. */
 static bool session_take(struct evidence *evidence, uint32_t session)

@@ -75,6 +75,11 @@ void evidence_free(struct evidence *evidence);
 void evidence_put(struct evidence *evidence, const struct evidence_session *session);
 /* Harmless for a session that is not there. */
 void evidence_remove(struct evidence *evidence, uint64_t session_hash);
+/* Changes bucket_sessions_max. The work grows with the sessions that this lists or unlists. */
+void evidence_limit_set(struct evidence *evidence, uint32_t sessions_max);
+/* The limit nearest to `target` that moves at most `step` sessions in any bucket. */
+uint32_t evidence_limit_step(const struct evidence *evidence, uint32_t target,
+                             uint32_t step);
 
 /* One reader's view; may be ended by another thread than began it. */
 struct evidence_view {

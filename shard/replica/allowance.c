@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/replica/allowance.h"
 
+#include <string.h>
+
 #include "proto/souk/internal/v1/allowance.pb-c.h"
 #include "shard/replica/message.h"
 
@@ -15,6 +17,9 @@ enum status allowance_pack(uint64_t node_id, const struct shard_allowance *allow
     message.ended_bytes = allowance->ended_bytes;
     message.event_retention_ms = allowance->event_retention_ms;
     message.ledger_retention_ms = allowance->ledger_retention_ms;
+    message.session_gap_ms = allowance->sessions.gap_ms;
+    message.session_items_max = allowance->sessions.items_max;
+    message.bucket_sessions_max = allowance->sessions.sessions_max;
     message.full = allowance->full;
     return message_pack(&message.base, arena, out_request);
 }
@@ -53,7 +58,9 @@ enum status allowances_take(struct allowances *all, struct slice request,
                       .ended_bytes = message->ended_bytes,
                       .event_retention_ms = message->event_retention_ms,
                       .ledger_retention_ms = message->ledger_retention_ms,
-                      .full = message->full}};
+                      .full = message->full,
+                      .sessions = {message->session_gap_ms, message->session_items_max,
+                                   message->bucket_sessions_max}}};
     return STATUS_OK;
 }
 
@@ -92,6 +99,9 @@ struct shard_allowance allowances_least(const struct allowances *all, uint64_t n
         least.ledger_retention_ms =
             allowance_longer(least.ledger_retention_ms, one->ledger_retention_ms);
         least.full = least.full || one->full;
+        if (memcmp(&least.sessions, &one->sessions, sizeof one->sessions) != 0) {
+            least.sessions = (struct customer_limits){0};
+        }
     }
     return least;
 }

@@ -14,6 +14,7 @@
 #include "shard/base/arena.h"
 #include "shard/base/slice.h"
 #include "shard/base/status.h"
+#include "shard/customer/command.h"
 #include "shard/raft/members.h"
 
 enum {
@@ -45,7 +46,8 @@ struct shard_allowance {
     uint64_t ended_bytes;
     int64_t event_retention_ms; /* 0: keep */
     int64_t ledger_retention_ms;
-    bool full; /* refuse what needs more memory */
+    bool full;                       /* refuse what needs more memory */
+    struct customer_limits sessions; /* all zero: not known, so nothing changes */
 };
 
 struct allowances {
@@ -63,8 +65,8 @@ MUST_USE enum status allowance_pack(uint64_t node_id,
 /* Takes that request in place of the node's earlier one. INVALID. */
 MUST_USE enum status allowances_take(struct allowances *all, struct slice request,
                                      struct arena *arena, uint64_t now_us);
-/* The least memory and the longest retention of all current leases. Without any, the only limit
- * is `request_bytes`. */
+/* The least memory and the longest retention of all current leases, and the limits of sessions
+ * if they agree. Without any, the only limit is `request_bytes`. */
 struct shard_allowance allowances_least(const struct allowances *all, uint64_t now_us,
                                         uint64_t request_bytes);
 

@@ -19,7 +19,10 @@
 #define CLUSTER_LIMIT_TABLE(X)                                                                  \
     X(REQUEST_ID_MEMORY, "request_id_memory_max_bytes", 1048576, 68719476736, "Most memory per shard for request ids; 0: the node setting of this name") \
     X(EVENT_RETENTION,   "event_retention_s",  1, 3153600000, "Delete an actor's events once it has been idle this long; 0: keep") \
-    X(LEDGER_RETENTION,  "ledger_retention_s", 1, 3153600000, "Delete stock movements and hold history older than this; 0: keep")
+    X(LEDGER_RETENTION,  "ledger_retention_s", 1, 3153600000, "Delete stock movements and hold history older than this; 0: keep") \
+    X(SESSION_GAP,       "session_gap_s",      1, 86400, "Inactivity that ends a session; 0: the node setting of this name") \
+    X(SESSION_ITEMS,     "session_items_max",  1, 10000, "Longer sessions are not evidence; 0: the node setting of this name") \
+    X(BUCKET_SESSIONS,   "bucket_sessions_max", 1, 100000000, "Newest sessions per bucket that are evidence; 0: the node setting of this name")
 /* clang-format on */
 
 enum cluster_limit {

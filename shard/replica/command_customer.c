@@ -168,6 +168,10 @@ static enum status encode_payload(struct customer_draft *draft,
         draft->trim.ids_before_ms = in->trim.ids_before_ms;
         draft->trim.requests_before_ms = in->trim.requests_before_ms;
         draft->trim.purge_before_ms = in->trim.purge_before_ms;
+        draft->trim.session_gap_ms = in->trim.limits.gap_ms;
+        draft->trim.session_items_max = in->trim.limits.items_max;
+        draft->trim.bucket_sessions_max = in->trim.limits.sessions_max;
+        draft->trim.sweep_to = in->trim.sweep_to;
         draft->command.trim = &draft->trim;
         return STATUS_OK;
     default:
@@ -327,11 +331,14 @@ enum status command_decode_customer(struct slice bytes, struct arena *arena,
         out_command->erase.customer = decode_hash(in->erase->customer);
         return STATUS_OK;
     case CUSTOMER_TRIM:
-        out_command->trim =
-            (struct customer_trim){.evidence_before_ms = in->trim->evidence_before_ms,
-                                   .ids_before_ms = in->trim->ids_before_ms,
-                                   .requests_before_ms = in->trim->requests_before_ms,
-                                   .purge_before_ms = in->trim->purge_before_ms};
+        out_command->trim = (struct customer_trim){
+            .evidence_before_ms = in->trim->evidence_before_ms,
+            .ids_before_ms = in->trim->ids_before_ms,
+            .requests_before_ms = in->trim->requests_before_ms,
+            .purge_before_ms = in->trim->purge_before_ms,
+            .limits = {in->trim->session_gap_ms, in->trim->session_items_max,
+                       in->trim->bucket_sessions_max},
+            .sweep_to = in->trim->sweep_to};
         return STATUS_OK;
     default:
         return STATUS_VERSION;

@@ -47,6 +47,7 @@ enum {
     INDEX_POSTING_BYTES = 16,
     INDEX_HISTORY_BYTES = 256,
     INDEX_HISTORY_POSTING_BYTES = 48,
+    LIMIT_STEP_SESSIONS = 64, /* per bucket, that one entry lists or unlists */
     KINDS_PURCHASES = 1 << CUSTOMER_EVENT_PURCHASE,
     KINDS_INTENTS =
         KINDS_PURCHASES | 1 << CUSTOMER_EVENT_CART_ADD | 1 << CUSTOMER_EVENT_WISHLIST,
@@ -96,6 +97,12 @@ static void evidence_session_remove(void *context, struct hash128 customer,
     if (!MUTANT(erase_incomplete)) {
         evidence_remove(machine->evidence, session_hash);
     }
+}
+
+static void evidence_sessions_limit(void *context, uint32_t sessions_max)
+{
+    const struct machine_customer *machine = context;
+    evidence_limit_set(machine->evidence, sessions_max);
 }
 
 static void histories_history_put(void *context, struct hash128 customer,
@@ -248,6 +255,17 @@ static void customer_machine_allow(struct machine *machine,
     customer_of(machine)->allowance = *allowance;
 }
 
+static bool customer_machine_plan_limits(const struct machine_customer *customer,
+                                         struct customer_trim *trim)
+{
+    if (!customer_limits_plan(customer->shard, &customer->allowance.sessions, trim)) {
+        return false;
+    }
+    trim->limits.sessions_max = evidence_limit_step(
+        customer->evidence, trim->limits.sessions_max, LIMIT_STEP_SESSIONS);
+    return true;
+}
+
 static bool customer_machine_plan(const struct machine_customer *customer,
                                   int64_t bounded_ms, struct customer_trim *out_trim)
 {
@@ -256,7 +274,12 @@ static bool customer_machine_plan(const struct machine_customer *customer,
         .index_bytes = customer_machine_index_bytes(customer),
         .request_bytes = customer->allowance.request_bytes,
         .retention_ms = customer->allowance.event_retention_ms};
-    return customer_trim_plan(customer->shard, &allowance, bounded_ms, out_trim);
+    if (!customer_trim_plan(customer->shard, &allowance, bounded_ms, out_trim)) {
+        *out_trim = (struct customer_trim){0};
+        return customer_machine_plan_limits(customer, out_trim);
+    }
+    (void)customer_machine_plan_limits(customer, out_trim);
+    return true;
 }
 
 static bool customer_machine_over(const struct machine_customer *customer)
@@ -307,8 +330,12 @@ static enum status customer_machine_admit(const struct machine *machine,
 static int64_t customer_machine_next_due(const struct machine *machine)
 {
     const struct machine_customer *customer = customer_of_const(machine);
-    return customer_machine_over(customer) ? customer_log_ms(customer->shard) + 1
-                                           : INT64_MAX;
+    struct customer_trim trim;
+    return customer_machine_over(customer) ||
+                   customer_limits_plan(customer->shard, &customer->allowance.sessions,
+                                        &trim)
+               ? customer_log_ms(customer->shard) + 1
+               : INT64_MAX;
 }
 
 static bool customer_machine_tick_wanted(const struct machine *machine,
@@ -642,6 +669,7 @@ struct machine *machine_customer_new(const struct replica_options *options)
         .store = options->store,
         .session_gap_ms = options->settings->session_gap_s * MILLISECONDS,
         .session_items_max = (uint32_t)options->settings->session_items_max,
+        .sessions_max = (uint32_t)options->settings->bucket_sessions_max,
     };
     struct customer_sink sink = {
         .context = customer,
@@ -649,6 +677,7 @@ struct machine *machine_customer_new(const struct replica_options *options)
         .session_remove = evidence_session_remove,
         .history_put = histories_history_put,
         .history_left_out = histories_history_left_out,
+        .sessions_limit = evidence_sessions_limit,
         .habits_change = histories_habits_change,
     };
     customer->shard = customer_new(&shard, &sink);

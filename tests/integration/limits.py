@@ -73,6 +73,20 @@ def request_ids_grow_online():
     eventually("request id memory is raised without a restart", lambda: reason(adjust) is None)
 
 
+def session_limits_change_online():
+    now = int(time.time())
+    leader.RecordEvents(timeout=60, events=[
+        {"event_id": f"e{step}", "visitor_id": f"slow{number}", "kind": 1, "sku_id": f"S{step}",
+         "occurred_time": {"seconds": now - 600 * step}} for number in range(200) for step in range(4)])
+    eventually("each visitor has one session", lambda: gauge("evidence_sessions") == 200)
+    for name, value, sessions in (("session_gap_s", "5m", 800), ("bucket_sessions_max", "1", 64),
+                                  ("bucket_sessions_max", "0", 800), ("session_gap_s", "0", 200),
+                                  ("session_items_max", "3", 0), ("session_items_max", "4", 200)):
+        assert souk("limit", "set", name, value).returncode == 0
+        eventually(f"{name} {value} leaves {sessions} sessions on a follower",
+                   lambda sessions=sessions: abs(gauge("evidence_sessions") - sessions) <= 8)
+
+
 def evidence_fits_the_smallest_node():
     for _ in range(600):
         record()
@@ -126,6 +140,7 @@ def growth_is_refused_at_the_budget():
 
 
 request_ids_grow_online()
+session_limits_change_online()
 evidence_fits_the_smallest_node()
 retention_deletes()
 growth_is_refused_at_the_budget()

@@ -45,9 +45,9 @@ enum command_exit cli_limit_set(struct cli *cli)
     int64_t value;
     json_t *response;
     if (!limit_value(name, cli_argument(cli, 1), &value)) {
-        return cli_usage(cli,
-                         "VALUE must be a whole number or, for a retention, a duration "
-                         "such as 90d");
+        return cli_usage(
+            cli, "VALUE must be a whole number or, for a limit in seconds, a duration "
+                 "such as 90d");
     }
     json_t *request = json_pack("{s:s, s:I}", "name", name, "value", (json_int_t)value);
     if (request == NULL) {

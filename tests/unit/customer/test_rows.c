@@ -172,7 +172,7 @@ TEST(rows, a_block_of_events_is_the_golden_one_and_returns)
 
 TEST(rows, the_small_rows_are_the_golden_ones_and_return)
 {
-    const struct row_shard shard = {1800000000000, 3, -4, {0}};
+    const struct row_shard shard = {1800000000000, 3, .request_floor_ms = -4};
     struct row_request request = {.fingerprint = 8,
                                   .request_ms = 1799999999999,
                                   .log_ms = 1800000000000,

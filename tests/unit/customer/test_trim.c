@@ -248,7 +248,7 @@ TEST(trim, nothing_is_trimmed_at_level_1)
 TEST(trim, the_row_of_a_trimmed_shard_is_the_golden_one)
 {
     static const uint8_t golden[] = {2, 20, 2, 4, 6, 8, 10, 0xac, 2};
-    const struct row_shard row = {10, 1, 2, {3, 4, 5, 300}};
+    const struct row_shard row = {10, 1, 2, .trimmed = {3, 4, 5, 300}};
     struct row_shard back;
     struct buffer bytes = {0};
     row_shard_encode(&bytes, &row);

@@ -68,6 +68,11 @@ static void sink_habits(void *context, const struct customer_habits *before,
                          habit_share_bin(after->revisits, after->moves));
 }
 
+static void sink_limit(void *context, uint32_t sessions_max)
+{
+    evidence_limit_set(((struct world *)context)->evidence, sessions_max);
+}
+
 static void world_start(struct world *world)
 {
     const struct evidence_options evidence_options = {0};
@@ -79,7 +84,8 @@ static void world_start(struct world *world)
                                        .session_remove = sink_remove,
                                        .history_put = sink_history,
                                        .history_left_out = sink_left_out,
-                                       .habits_change = sink_habits};
+                                       .habits_change = sink_habits,
+                                       .sessions_limit = sink_limit};
     world->shard = customer_new(&world->options, &sink);
     EXPECT_OK(customer_load(world->shard));
 }
@@ -88,11 +94,13 @@ void world_open(struct world *world)
 {
     struct store *store = memory_store_new();
     *world = (struct world){.store = store, .log_ms = WORLD_START_MS};
-    world->options = (struct customer_options){.shard_id = 1,
-                                               .range = {0, UINT64_MAX},
-                                               .store = store,
-                                               .session_gap_ms = 1800 * 1000,
-                                               .session_items_max = 200};
+    world->options =
+        (struct customer_options){.shard_id = 1,
+                                  .range = {0, UINT64_MAX},
+                                  .store = store,
+                                  .session_gap_ms = 1800 * 1000,
+                                  .session_items_max = 200,
+                                  .sessions_max = EVIDENCE_BUCKET_SESSIONS_DEFAULT};
     arena_init(&world->arena, NULL, 0, 0);
     world_start(world);
 }

@@ -85,6 +85,35 @@ TEST(evidence, incremental_equals_a_rebuild_also_past_the_limit_of_sessions)
     }
 }
 
+TEST(evidence, a_changed_limit_is_reached_in_steps_and_equals_a_rebuild)
+{
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        struct standing sessions[SESSIONS] = {0};
+        struct evidence_options options = {.bucket_count = 2, .bucket_sessions_max = 1};
+        struct evidence *evidence = evidence_new(&options);
+        struct rng rng;
+        rng_init(&rng, seed);
+        for (uint64_t i = 0; i < SESSIONS; i++) {
+            change(&rng, &sessions[i], i + 1);
+            if (sessions[i].here) {
+                evidence_put(evidence, &sessions[i].session);
+            }
+        }
+        for (int round = 0; round < 4; round++) {
+            uint32_t target = round % 2 == 0 ? 1000000 : 1 + (uint32_t)rng_below(&rng, 4);
+            for (int steps = 0; options.bucket_sessions_max != target; steps++) {
+                int64_t before = (int64_t)evidence_counters(evidence).sessions;
+                options.bucket_sessions_max = evidence_limit_step(evidence, target, 3);
+                evidence_limit_set(evidence, options.bucket_sessions_max);
+                int64_t moved = (int64_t)evidence_counters(evidence).sessions - before;
+                EXPECT(steps < SESSIONS && moved >= -6 && moved <= 6);
+                expect_rebuild_equal(evidence, &options, sessions, &rng, seed);
+            }
+        }
+        evidence_free(evidence);
+    }
+}
+
 TEST(evidence, published_changes_add_up_to_the_whole)
 {
     for (uint64_t seed = 1; seed <= 60; seed++) {

@@ -18,12 +18,15 @@ static void offer(struct allowances *all, uint64_t node_id, uint64_t now_us,
 TEST(allowance, the_smallest_node_counts_until_it_falls_silent)
 {
     struct allowances all = {0};
-    offer(&all, 1, 0, (struct shard_allowance){10, 500, 30, 0, 2000, true});
-    offer(&all, 2, 1000, (struct shard_allowance){100, 200, 300, 1000, 1000, false});
+    offer(&all, 1, 0, (struct shard_allowance){10, 500, 30, 0, 2000, true, {0}});
+    offer(&all, 2, 1000,
+          (struct shard_allowance){100, 200, 300, 1000, 1000, false, {5, 6, 7}});
     struct shard_allowance least = allowances_least(&all, 1000, 7);
     EXPECT(least.evidence_bytes == 10 && least.request_bytes == 200 && least.full);
     EXPECT(least.event_retention_ms == 0 && least.ledger_retention_ms == 2000);
+    EXPECT_EQ(least.sessions.gap_ms, 0); /* they disagree */
     least = allowances_least(&all, ALLOWANCE_LEASE_US, 7);
+    EXPECT(least.sessions.gap_ms == 5 && least.sessions.sessions_max == 7);
     EXPECT(least.evidence_bytes == 100 && least.event_retention_ms == 1000 &&
            !least.full);
     least = allowances_least(&all, ALLOWANCE_LEASE_US + 1000, 7);

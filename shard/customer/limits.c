@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Changing the limits of sessions through the log. A new gap or item limit means deriving every
+ * actor's sessions again, which is too much for one entry. So a sweep passes over the actors by
+ * their rank in the map, a bounded step per CUSTOMER_TRIM. The stored position says which rules
+ * hold for whom, so a replica that loads in the middle of a sweep equals the others.
+ */
+#include "shard/base/feature_level.h"
+#include "shard/customer/customer_private.h"
+
+enum {
+    SWEEP_EVENTS_MAX = 4096, /* of one step, to keep the loop responsive */
+};
+
+static struct row_limits limits_of(const struct customer_shard *shard)
+{
+    const struct customer_options *options = &shard->options;
+    if (shard->limits.now.gap_ms != 0) {
+        return shard->limits;
+    }
+    return (struct row_limits){.now = {(uint32_t)options->session_gap_ms,
+                                       options->session_items_max, options->sessions_max},
+                               .former_gap_ms = (uint32_t)options->session_gap_ms,
+                               .former_items_max = options->session_items_max};
+}
+
+static bool limits_sweeping(const struct row_limits *limits)
+{
+    return limits->former_gap_ms != limits->now.gap_ms ||
+           limits->former_items_max != limits->now.items_max;
+}
+
+void customer_rules(const struct customer_shard *shard, struct session_rules *out_rules)
+{
+    const struct customer_limits now = limits_of(shard).now;
+    *out_rules = (struct session_rules){.gap_ms = now.gap_ms, .items_max = now.items_max};
+}
+
+struct session_rules customer_rules_of(const struct customer_shard *shard,
+                                       const struct customer_row *row)
+{
+    const struct row_limits limits = limits_of(shard);
+    bool swept = map_rank(row->node.hash) < limits.swept;
+    return (struct session_rules){
+        .gap_ms = swept ? limits.now.gap_ms : limits.former_gap_ms,
+        .items_max = swept ? limits.now.items_max : limits.former_items_max};
+}
+
+void customer_limits_tell(const struct customer_shard *shard)
+{
+    if (shard->limits.now.sessions_max != 0 && shard->sink.sessions_limit != NULL) {
+        shard->sink.sessions_limit(shard->sink.context, shard->limits.now.sessions_max);
+    }
+}
+
+uint64_t customer_limits_digest(const struct customer_shard *shard)
+{
+    const struct row_limits *limits = &shard->limits;
+    const uint64_t fields[] = {limits->now.gap_ms,       limits->now.items_max,
+                               limits->now.sessions_max, limits->former_gap_ms,
+                               limits->former_items_max, limits->swept};
+    return limits->now.gap_ms != 0 ? hash64(slice_of(fields, sizeof fields), 0) : 0;
+}
+
+/* The entry's end derives the actors with ranks in [from, to); a `to` of 0 is the end. */
+static void limits_touch(struct customer_shard *shard, uint64_t from, uint64_t to)
+{
+    uint64_t rank = from;
+    do {
+        for (struct map_node *node = map_chain(&shard->customers, rank, &rank);
+             node != NULL; node = node->next) {
+            struct customer_row *row = CONTAINER_OF(node, struct customer_row, node);
+            uint64_t own = map_rank(node->hash);
+            if (own >= from && own <= to - 1 && row->event_kept > 0) {
+                list_remove(&row->touched);
+                list_append(&shard->touched, &row->touched);
+            }
+        }
+    } while (rank != 0 && rank <= to - 1);
+}
+
+enum status customer_limits_apply(struct customer_shard *shard,
+                                  const struct customer_trim *trim)
+{
+    const struct customer_limits *asked = &trim->limits;
+    struct row_limits limits = limits_of(shard);
+    if (asked->gap_ms == 0) {
+        return STATUS_OK;
+    }
+    bool other_rules =
+        asked->gap_ms != limits.now.gap_ms || asked->items_max != limits.now.items_max;
+    if (asked->items_max == 0 || asked->items_max > CUSTOMER_SESSION_ITEMS_MOST ||
+        asked->sessions_max == 0 || (other_rules && limits_sweeping(&limits))) {
+        return STATUS_INVALID;
+    }
+    limits.now = *asked;
+    if (limits_sweeping(&limits) && trim->sweep_to - 1 >= limits.swept) {
+        limits_touch(shard, limits.swept, trim->sweep_to);
+        limits.swept = trim->sweep_to;
+        if (limits.swept == 0) {
+            limits.former_gap_ms = asked->gap_ms;
+            limits.former_items_max = asked->items_max;
+        }
+    }
+    shard->limits = limits;
+    shard->shard_dirty = true;
+    customer_limits_tell(shard);
+    return STATUS_OK;
+}
+
+bool customer_limits_plan(const struct customer_shard *shard,
+                          const struct customer_limits *target,
+                          struct customer_trim *trim)
+{
+    struct row_limits limits = limits_of(shard);
+    bool resizes = limits.now.sessions_max != target->sessions_max;
+    if (!limits_sweeping(&limits)) { /* one under way ends first */
+        limits.now = *target;
+    }
+    if (shard->feature_level < FEATURE_LEVEL_2 || target->gap_ms == 0 ||
+        !(resizes || limits_sweeping(&limits))) {
+        return false;
+    }
+    /* Ranks are uniform, so an equal share of them has about an equal share of the events. */
+    uint64_t width = UINT64_MAX / (shard->memory_events / SWEEP_EVENTS_MAX + 1);
+    trim->limits = limits.now;
+    trim->limits.sessions_max = target->sessions_max;
+    trim->sweep_to = width < UINT64_MAX - limits.swept ? limits.swept + width : 0;
+    return true;
+}
