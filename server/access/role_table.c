@@ -62,6 +62,8 @@ static const struct role_rule role_table[] = {
     {"HoldService/FulfilHold",               RULE_LOCATED | RULE_URGENT},
     {"HoldService/ReturnHold",               RULE_LOCATED | RULE_URGENT},
     {"ImportService/ImportRows",             OPERATOR},
+    {"MerchandisingService/GetMerchandising",   RULE_ANALYST},
+    {"MerchandisingService/ApplyMerchandising", OPERATOR},
     {"LimitService/ListLimits",              RULE_ANALYST},
     {"LimitService/SetLimit",                OPERATOR},
     {"LocationService/GetLocation",          EVERYONE},

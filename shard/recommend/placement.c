@@ -218,13 +218,33 @@ static enum status parse_popular(struct placement_parser *parser,
     return STATUS_OK;
 }
 
+static enum status parse_sources(struct placement_parser *parser,
+                                 struct placement *placement)
+{
+    uint32_t tier = 0;
+    do {
+        if (parse_skip(parser, '!')) {
+            TRY(parse_switch(parser, placement));
+        } else {
+            TRY(parse_source(parser, tier, placement));
+        }
+        if (parse_is(parser, '/') && placement->source_count > 0) {
+            tier = placement->sources[placement->source_count - 1].tier + 1;
+        }
+    } while (parse_skip(parser, ',') || parse_skip(parser, '/'));
+    if (placement->source_count == 0) {
+        return parse_fail(parser, parser->at, "no source is named for",
+                          slice_from_string(placement->name));
+    }
+    return parse_popular(parser, placement);
+}
+
 static enum status parse_placement(struct placement_parser *parser)
 {
     size_t at = parser->at;
     struct slice word = parse_word(parser);
     size_t place = placement_place(word);
     struct placement placement = {0};
-    uint32_t tier = 0;
     if (place == PLACEMENTS) {
         return parse_fail(parser, at, "there is no placement", word);
     }
@@ -236,20 +256,7 @@ static enum status parse_placement(struct placement_parser *parser)
     }
     placement.name = placements[place].name;
     parser->named[place] = true;
-    do {
-        if (parse_skip(parser, '!')) {
-            TRY(parse_switch(parser, &placement));
-        } else {
-            TRY(parse_source(parser, tier, &placement));
-        }
-        if (parse_is(parser, '/') && placement.source_count > 0) {
-            tier = placement.sources[placement.source_count - 1].tier + 1;
-        }
-    } while (parse_skip(parser, ',') || parse_skip(parser, '/'));
-    if (placement.source_count == 0) {
-        return parse_fail(parser, parser->at, "no source is named for", word);
-    }
-    TRY(parse_popular(parser, &placement));
+    TRY(parse_sources(parser, &placement));
     parser->table->placements[place] = placement;
     return STATUS_OK;
 }
@@ -267,5 +274,20 @@ enum status placement_parse(struct slice text, struct placement_table *table,
         }
     }
     *table = parsed;
+    return STATUS_OK;
+}
+
+enum status placement_parse_sources(struct slice text, struct placement *placement,
+                                    struct problem *problem)
+{
+    struct placement_parser parser = {.text = text, .problem = problem};
+    struct placement parsed = {.name = placement->name,
+                               .exclusions = placement->exclusions};
+    TRY(parse_sources(&parser, &parsed));
+    if (parser.at < text.size) {
+        return parse_fail(&parser, parser.at, "unexpected",
+                          slice_of(text.data + parser.at, text.size - parser.at));
+    }
+    *placement = parsed;
     return STATUS_OK;
 }

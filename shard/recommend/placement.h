@@ -136,5 +136,10 @@ const struct placement *placement_table_find(const struct placement_table *table
  */
 MUST_USE enum status placement_parse(struct slice text, struct placement_table *table,
                                      struct problem *problem);
+/* Replaces one placement's sources by the text that follows an "=" above. It keeps its name and
+ * its exclusion switches. */
+MUST_USE enum status placement_parse_sources(struct slice text,
+                                             struct placement *placement,
+                                             struct problem *problem);
 
 #endif

@@ -102,5 +102,7 @@ struct machine *machine_sku_new(const struct replica_options *options);
 struct machine *machine_customer_new(const struct replica_options *options);
 struct machine *machine_directory_new(const struct replica_options *options);
 const struct directory *machine_directory_state(const struct machine *machine);
+const struct merchandising_row *
+machine_directory_merchandising(const struct machine *machine);
 
 #endif

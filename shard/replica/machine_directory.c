@@ -7,6 +7,7 @@
 #include "shard/placement/directory.h"
 #include "shard/replica/cluster_limits.h"
 #include "shard/replica/machine.h"
+#include "shard/replica/merchandising_row.h"
 
 enum {
     DIRECTORY_ROW_KIND = 1, /* of table 'd', under the hash 0 */
@@ -21,6 +22,7 @@ struct machine_directory {
     bool dirty;
     struct cluster_limits limits;
     bool limits_dirty;
+    struct merchandising_row merchandising;
 };
 
 static struct machine_directory *directory_of(struct machine *machine)
@@ -83,28 +85,39 @@ static void directory_limits_read(const struct machine_directory *directory,
     buffer_close(&bytes);
 }
 
+/* Whether it changes a row beside the directory's. */
+static bool directory_row_command(const struct command_peek *peek)
+{
+    return peek->kind == CLUSTER_LIMITS_COMMAND_KIND ||
+           peek->kind == MERCHANDISING_COMMAND_KIND;
+}
+
 /* False when the command is another one. */
-static bool directory_limits_apply(struct machine_directory *directory,
-                                   struct slice bytes, struct arena *decode,
-                                   struct replica_outcome *out)
+static bool directory_rows_apply(struct machine_directory *directory, struct slice bytes,
+                                 struct arena *decode, struct replica_outcome *out)
 {
     struct command_peek peek;
-    if (command_peek(bytes, &peek) != STATUS_OK ||
-        peek.kind != CLUSTER_LIMITS_COMMAND_KIND) {
+    if (command_peek(bytes, &peek) != STATUS_OK || !directory_row_command(&peek)) {
         return false;
     }
     out->kind = REPLICA_DIRECTORY;
-    out->status = directory->feature_level >= FEATURE_LEVEL_2
-                      ? cluster_limits_apply(&directory->limits, peek.payload, decode)
-                      : STATUS_VERSION;
+    if (directory->feature_level < FEATURE_LEVEL_2) {
+        out->status = STATUS_VERSION;
+    } else if (peek.kind == MERCHANDISING_COMMAND_KIND) {
+        out->status =
+            merchandising_row_apply(&directory->merchandising, peek.payload, decode);
+    } else {
+        out->status = cluster_limits_apply(&directory->limits, peek.payload, decode);
+        directory->limits_dirty = directory->limits_dirty || out->status == STATUS_OK;
+    }
     out->directory = (struct directory_outcome){.status = out->status};
-    directory->limits_dirty = directory->limits_dirty || out->status == STATUS_OK;
     return true;
 }
 
 static void directory_machine_free(struct machine *machine)
 {
     directory_close(&directory_of(machine)->directory);
+    merchandising_row_close(&directory_of(machine)->merchandising);
     free(directory_of(machine));
 }
 
@@ -114,6 +127,7 @@ static enum status directory_machine_load(struct machine *machine, uint64_t inde
     struct buffer key, value;
     (void)index;
     TRY(directory_limits_load(directory));
+    TRY(merchandising_row_load(&directory->merchandising, directory->store));
     buffer_init(&key);
     buffer_init(&value);
     replica_membership_key(&key);
@@ -140,7 +154,7 @@ static enum status directory_machine_apply(struct machine *machine, struct slice
 {
     struct machine_directory *directory = directory_of(machine);
     struct directory_command command;
-    if (directory_limits_apply(directory, bytes, decode, out)) {
+    if (directory_rows_apply(directory, bytes, decode, out)) {
         return STATUS_OK;
     }
     enum status status = command_decode_directory(bytes, decode, &command);
@@ -173,7 +187,7 @@ static enum status directory_machine_admit(const struct machine *machine,
 {
     (void)machine;
     (void)disk_full; /* small, and how a full cluster gets another node */
-    return peek->kind > DIRECTORY_KIND_LAST && peek->kind != CLUSTER_LIMITS_COMMAND_KIND
+    return peek->kind > DIRECTORY_KIND_LAST && !directory_row_command(peek)
                ? STATUS_VERSION
                : STATUS_OK;
 }
@@ -226,6 +240,11 @@ static void directory_machine_read(const struct machine *machine,
         directory_limits_read(directory, read);
         return;
     }
+    if (read->query->kind == REPLICA_QUERY_MESSAGE &&
+        read->query->message.method == REPLICA_METHOD_MERCHANDISING) {
+        merchandising_row_read(&directory->merchandising, read);
+        return;
+    }
     if (read->query->kind != REPLICA_QUERY_DIRECTORY) {
         read->answer->status = STATUS_INVALID;
         return;
@@ -253,6 +272,7 @@ static void directory_machine_collect(struct machine *machine, struct store_batc
     struct machine_directory *directory = directory_of(machine);
     struct buffer key, value;
     directory_limits_collect(directory, batch);
+    merchandising_row_collect(&directory->merchandising, batch);
     if (!directory->dirty) {
         return;
     }
@@ -287,7 +307,7 @@ static uint64_t directory_machine_digest(const struct machine *machine)
     for (uint64_t i = 0; i < CLUSTER_LIMIT_COUNT; i++) {
         digest += (uint64_t)directory->limits.values[i] * hash_mix(i + 1);
     }
-    return digest;
+    return digest + merchandising_row_digest(&directory->merchandising);
 }
 
 static void directory_machine_counters(const struct machine *machine,
@@ -328,4 +348,10 @@ struct machine *machine_directory_new(const struct replica_options *options)
 const struct directory *machine_directory_state(const struct machine *machine)
 {
     return &directory_of_const(machine)->directory;
+}
+
+const struct merchandising_row *
+machine_directory_merchandising(const struct machine *machine)
+{
+    return &directory_of_const(machine)->merchandising;
 }

@@ -96,6 +96,10 @@ def the_cluster_is_looked_after(node):
     assert [each.name for each in node.GetPlacement().nodes] == ["1", "2", "3"]
     assert node.SetLimit(name="event_retention_s", value=86400).limit.value == 86400
     assert [each.value for each in node.ListLimits().limits] == [0, 86400, 0]
+    document = {"placements": [{"name": "home", "extends": "trending"}]}
+    assert node.ApplyMerchandising(spec=document).version == 1
+    assert node.GetMerchandising().spec.placements[0].name == "home"
+    assert refusal(node.ApplyMerchandising, spec={}, expected_version=0) == "ETAG_MISMATCH"
     assert refusal(node.InitCluster) == "ALREADY_EXISTS"
     assert refusal(node.RemoveNode, node_id=9) == "NOT_FOUND"
     assert refusal(node.RemoveReplica, shard_id=1, node_id=9) == "NOT_FOUND"

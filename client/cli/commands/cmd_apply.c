@@ -5,7 +5,8 @@
 
 #include "client/cli/manifest/manifest_kind.h"
 
-static const struct manifest_kind *const kinds[] = {&manifest_kind_cluster};
+static const struct manifest_kind *const kinds[] = {&manifest_kind_cluster,
+                                                    &manifest_kind_merchandising};
 
 enum {
     KIND_COUNT = sizeof kinds / sizeof kinds[0],

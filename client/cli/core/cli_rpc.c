@@ -3,15 +3,15 @@
 
 #include <stdlib.h>
 
-enum command_exit cli_rpc_try(struct cli *cli, const char *method, json_t *request,
-                              json_t **out_response)
+enum command_exit cli_rpc_as(struct cli *cli, const char *method, unsigned format,
+                             json_t *request, json_t **out_response)
 {
     char *text = json_dumps(request, JSON_COMPACT);
     const char *request_id = cli_option(cli, "request-id");
     const struct souk_json_request call = {
         .method = method,
         .json = text,
-        .format = SOUK_JSON_PROTO_NAMES | SOUK_JSON_DEFAULTS | SOUK_JSON_NUMBERS,
+        .format = format,
         .request_id = request_id,
         .request_time_ms = request_id != NULL ? cli->request_time_ms : 0,
     };
@@ -32,6 +32,14 @@ enum command_exit cli_rpc_try(struct cli *cli, const char *method, json_t *reque
     json_decref(request);
     free(text);
     return result;
+}
+
+enum command_exit cli_rpc_try(struct cli *cli, const char *method, json_t *request,
+                              json_t **out_response)
+{
+    return cli_rpc_as(cli, method,
+                      SOUK_JSON_PROTO_NAMES | SOUK_JSON_DEFAULTS | SOUK_JSON_NUMBERS,
+                      request, out_response);
 }
 
 enum command_exit cli_rpc(struct cli *cli, const char *method, json_t *request,

@@ -18,5 +18,8 @@ enum command_exit cli_rpc(struct cli *cli, const char *method, json_t *request,
 /* As cli_rpc, but a call that fails returns COMMAND_FAILED unreported, with cli->error. */
 enum command_exit cli_rpc_try(struct cli *cli, const char *method, json_t *request,
                               json_t **out_response);
+/* As cli_rpc_try, with the response in another format: a sum of SOUK_JSON_ flags. */
+enum command_exit cli_rpc_as(struct cli *cli, const char *method, unsigned format,
+                             json_t *request, json_t **out_response);
 
 #endif

@@ -21,6 +21,7 @@ struct frame {
 struct loader {
     struct manifest_file *file;
     struct manifest current;
+    json_t *source;
     struct frame frames[MANIFEST_DEPTH_MAX];
     size_t depth;
     struct manifest_position at; /* of the event */
@@ -86,6 +87,76 @@ struct manifest_position manifest_locate(const struct manifest *manifest,
     return (struct manifest_position){1, 1};
 }
 
+/* Adds to a field's position that of its text: line, column, and the text. */
+static void loader_mark_text(struct loader *loader, const char *path,
+                             const yaml_event_t *event, json_t *text)
+{
+    char key[MANIFEST_PATH_BYTES];
+    yaml_scalar_style_t style = event->data.scalar.style;
+    bool block = style == YAML_LITERAL_SCALAR_STYLE || style == YAML_FOLDED_SCALAR_STYLE;
+    size_t column = block ? 1 : loader->at.column + (style != YAML_PLAIN_SCALAR_STYLE);
+    path_normalize(path, key);
+    json_t *position = json_object_get(loader->current.positions, key);
+    json_array_append_new(position, json_integer((json_int_t)loader->at.line + block));
+    json_array_append_new(position, json_integer((json_int_t)column));
+    json_array_append(position, text);
+}
+
+static const char *character_next(const char *text)
+{
+    do {
+        text++;
+    } while ((*text & 0xc0) == 0x80);
+    return text;
+}
+
+static const char *position_advance(struct manifest_position *at, const char *source)
+{
+    at->line += *source == '\n';
+    at->column = *source == '\n' ? 1 : at->column + 1;
+    return character_next(source);
+}
+
+/* YAML only drops characters from a scalar (indentation, the first half of an escape) and folds
+ * line breaks, so the text is found as a subsequence of the source. */
+struct manifest_position manifest_locate_within(const struct manifest *manifest,
+                                                const char *path, size_t character)
+{
+    char key[MANIFEST_PATH_BYTES];
+    path_normalize(path, key);
+    const json_t *found = json_object_get(manifest->positions, key);
+    const char *text = json_string_value(json_array_get(found, 4));
+    const char *source = json_string_value(manifest->source);
+    struct manifest_position at = {1, 1};
+    size_t line = (size_t)json_integer_value(json_array_get(found, 2));
+    size_t column = (size_t)json_integer_value(json_array_get(found, 3));
+    if (text == NULL) {
+        return manifest_locate(manifest, path);
+    }
+    while (*source != '\0' && (at.line < line || at.column < column)) {
+        source = position_advance(&at, source);
+    }
+    for (size_t i = 1; *text != '\0'; i++, text = character_next(text)) {
+        if (isspace((unsigned char)*text)) {
+            if (i == character) {
+                break;
+            }
+            continue;
+        }
+        while (*source != '\0' && *source != *text) {
+            source = position_advance(&at, source);
+        }
+        if (*source == '\0') {
+            return manifest_locate(manifest, path);
+        }
+        if (i >= character) {
+            break;
+        }
+        source = position_advance(&at, source);
+    }
+    return at;
+}
+
 /* --- YAML events to JSON --------------------------------------------------------------- */
 
 static void frame_path(const struct frame *frame, char out[static MANIFEST_PATH_BYTES])
@@ -143,7 +214,8 @@ static bool loader_scalar(struct loader *loader, const yaml_event_t *event)
 {
     const char *text = (const char *)event->data.scalar.value;
     char path[MANIFEST_PATH_BYTES];
-    bool typed = event->data.scalar.plain_implicit && !loader_awaits_key(loader);
+    bool is_key = loader_awaits_key(loader);
+    bool typed = event->data.scalar.plain_implicit && !is_key;
     json_t *value = strlen(text) == event->data.scalar.length ? json_string(text) : NULL;
     if (value == NULL) {
         return manifest_fail(loader->file, loader->at,
@@ -157,7 +229,13 @@ static bool loader_scalar(struct loader *loader, const yaml_event_t *event)
         json_decref(value);
         value = json_null();
     }
-    return loader_add(loader, value, path);
+    if (!loader_add(loader, value, path)) {
+        return false;
+    }
+    if (!is_key) {
+        loader_mark_text(loader, path, event, value);
+    }
+    return true;
 }
 
 static bool loader_open(struct loader *loader, bool mapping)
@@ -218,6 +296,7 @@ static void manifest_release(struct manifest *manifest)
 {
     json_decref(manifest->document);
     json_decref(manifest->positions);
+    json_decref(manifest->source);
     *manifest = (struct manifest){.file_name = manifest->file_name};
 }
 
@@ -245,6 +324,7 @@ static bool loader_take(struct loader *loader, const yaml_event_t *event)
     switch (event->type) {
     case YAML_DOCUMENT_START_EVENT:
         loader->current.positions = json_object();
+        loader->current.source = json_incref(loader->source);
         return true;
     case YAML_DOCUMENT_END_EVENT:
         return loader_finish(loader);
@@ -292,6 +372,7 @@ static bool loader_run(struct loader *loader, const unsigned char *text, size_t 
     bool good = true;
     int ready = yaml_parser_initialize(&parser);
     ASSERT(ready);
+    loader->source = json_stringn_nocheck((const char *)text, size);
     yaml_parser_set_input_string(&parser, text, size);
     for (bool more = true; good && more;) {
         yaml_event_t event;
@@ -307,6 +388,7 @@ static bool loader_run(struct loader *loader, const unsigned char *text, size_t 
         json_decref(loader->frames[i].key);
     }
     manifest_release(&loader->current);
+    json_decref(loader->source);
     yaml_parser_delete(&parser);
     return good;
 }

@@ -31,6 +31,7 @@ struct manifest {
     json_t *spec; /* in `document`; scalars are strings, except true, false and null */
     json_t *document;
     json_t *positions;
+    json_t *source; /* the text of the file */
 };
 
 struct manifest_file {
@@ -47,5 +48,9 @@ void manifest_close(struct manifest_file *file);
  * snake_case are the same. */
 struct manifest_position manifest_locate(const struct manifest *manifest,
                                          const char *path);
+/* Where a character of a field's text stands, counted from 1; the text's end is a position too.
+ * As manifest_locate if the field is no text. */
+struct manifest_position manifest_locate_within(const struct manifest *manifest,
+                                                const char *path, size_t character);
 
 #endif

@@ -2,6 +2,7 @@
 #include "client/cli/manifest/manifest_kind.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/core/cli_rpc.h"
@@ -9,9 +10,16 @@
 enum command_exit manifest_refuse(struct cli *cli, const struct manifest *manifest,
                                   const char *path, const char *message)
 {
+    static const char within[] = "column ";
     struct manifest_position at = manifest_locate(manifest, path);
     char shown[MANIFEST_PATH_BYTES]; /* in camelCase, as manifests are written */
     size_t size = 0;
+    if (strncmp(message, within, strlen(within)) == 0) {
+        char *rest;
+        size_t character = strtoul(message + strlen(within), &rest, 10);
+        at = manifest_locate_within(manifest, path, character);
+        message = rest + strspn(rest, ": ");
+    }
     for (const char *c = path; *c != '\0' && size + 1 < sizeof shown; c++) {
         if (c[0] == '_' && islower((unsigned char)c[1])) {
             shown[size++] = (char)toupper((unsigned char)*++c);
@@ -28,9 +36,11 @@ enum command_exit manifest_rpc(struct cli *cli, const struct manifest *manifest,
                                const char *method, json_t *request, json_t **out_response)
 {
     enum command_exit result = cli_rpc_try(cli, method, request, out_response);
-    if (result != COMMAND_FAILED) {
-        return result;
-    }
+    return result == COMMAND_FAILED ? manifest_failed(cli, manifest) : result;
+}
+
+enum command_exit manifest_failed(struct cli *cli, const struct manifest *manifest)
+{
     const struct souk_field_violation *violation =
         cli->error.violation_count > 0 ? &cli->error.violations[0] : NULL;
     if (violation == NULL || strncmp(violation->field, "spec", strlen("spec")) != 0) {

@@ -22,13 +22,17 @@ struct manifest_kind {
 };
 
 extern const struct manifest_kind manifest_kind_cluster;
+extern const struct manifest_kind manifest_kind_merchandising;
 
-/* Reports "FILE:LINE:COLUMN: PATH: message". */
+/* Reports "FILE:LINE:COLUMN: PATH: message". A message that begins with "column N: " is about
+ * that character of the field's text. */
 enum command_exit manifest_refuse(struct cli *cli, const struct manifest *manifest,
                                   const char *path, const char *message);
 /* As cli_rpc. An error about a field of `spec` is reported with its line and column. */
 enum command_exit manifest_rpc(struct cli *cli, const struct manifest *manifest,
                                const char *method, json_t *request,
                                json_t **out_response);
+/* Reports cli->error as manifest_rpc does. */
+enum command_exit manifest_failed(struct cli *cli, const struct manifest *manifest);
 
 #endif

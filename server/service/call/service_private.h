@@ -17,6 +17,7 @@ void customer_service_register(struct service *service, struct rpc_server *serve
 void event_service_register(struct service *service, struct rpc_server *server);
 void insight_service_register(struct service *service, struct rpc_server *server);
 void recommend_service_register(struct service *service, struct rpc_server *server);
+void merchandising_service_register(struct service *service, struct rpc_server *server);
 void limit_service_register(struct service *service, struct rpc_server *server);
 void shard_service_register(struct service *service, struct rpc_server *server);
 void upgrade_service_register(struct service *service, struct rpc_server *server);

@@ -19,16 +19,21 @@ bool time_zone_well_formed(const char *name)
     return *part != '\0';
 }
 
+static FILE *time_zone_open(const char *name)
+{
+    const char *folder = getenv("TZDIR");
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/%s",
+             folder != NULL && folder[0] != '\0' ? folder : "/usr/share/zoneinfo", name);
+    return fopen(path, "re");
+}
+
 /* By its first bytes (RFC 8536): tables and folders lie among the zones. */
 static bool time_zone_stored(const char *name)
 {
-    const char *folder = getenv("TZDIR");
-    char path[PATH_MAX], magic[4];
-    FILE *file;
+    FILE *file = time_zone_open(name);
+    char magic[4];
     bool zone;
-    snprintf(path, sizeof path, "%s/%s",
-             folder != NULL && folder[0] != '\0' ? folder : "/usr/share/zoneinfo", name);
-    file = fopen(path, "re");
     if (file == NULL) {
         return false;
     }
@@ -44,4 +49,14 @@ bool time_zone_known(const char *name)
     bool capital = name[0] >= 'A' && name[0] <= 'Z';
     return time_zone_well_formed(name) &&
            ((capital && time_zone_stored(name)) || !time_zone_stored("UTC"));
+}
+
+void time_zone_read(const char *name, struct buffer *out)
+{
+    uint8_t bytes[16384]; /* four times the largest zone */
+    FILE *file = time_zone_known(name) ? time_zone_open(name) : NULL;
+    if (file != NULL) {
+        buffer_append(out, bytes, fread(bytes, 1, sizeof bytes, file));
+        (void)fclose(file);
+    }
 }

@@ -18,6 +18,7 @@
 #include "server/service/explain/answer_desk.h"
 #include "server/service/explain/answer_memory.h"
 #include "server/service/explain/erasures.h"
+#include "server/service/merchandising/holder.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 
@@ -69,6 +70,8 @@ struct service *service_new(const struct service_options *options)
     service->answers = answer_memory_new(service->runtime, service->settings,
                                          options->node_id, service_nonce());
     service->erasures = erasures_start(service->runtime, service->map, service->answers);
+    service->merchandising =
+        merchandising_holder_start(service->runtime, options->placements);
     service->desk = (struct shard_call_desk){service_desk_serve, service};
     return service;
 }
@@ -92,6 +95,7 @@ void service_stop(struct service *service)
 {
     if (service != NULL) {
         erasures_stop(service_newest(service)->erasures);
+        merchandising_holder_stop(service->merchandising);
     }
 }
 
@@ -105,6 +109,7 @@ void service_free(struct service *service)
             free(newer);
         }
         service_close_own(service);
+        merchandising_holder_free(service->merchandising);
         answer_memory_free(service->answers);
         for (unsigned i = 0; i < service->hedge_count; i++) {
             hedge_close(&service->hedges[i]);
@@ -138,6 +143,7 @@ void service_register(struct service *service, struct rpc_server *server)
     event_service_register(service, server);
     insight_service_register(service, server);
     recommend_service_register(service, server);
+    merchandising_service_register(service, server);
     limit_service_register(service, server);
     upgrade_service_register(service, server);
     shard_service_register(service, server);

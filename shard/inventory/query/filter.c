@@ -23,6 +23,7 @@ struct filter_token {
 
 struct filter_parser {
     struct slice text;
+    const struct filter_vocabulary *vocabulary;
     struct arena *arena;
     struct problem *problem;
     size_t next;
@@ -189,36 +190,94 @@ bool filter_prefixed(struct slice field, const char *prefix, struct slice *out_n
     return true;
 }
 
-static enum status filter_read_field(struct filter_parser *parser, struct filter *test)
+static bool filter_find_sku_field(struct slice word, struct filter *test)
 {
     static const char *const names[] = {
         "sku_id", "product_id", "name", "brand", "category", "price", "price.currency"};
-    struct slice word = parser->token.text;
-    if (parser->token.kind != FILTER_WORD) {
-        return filter_fail(parser, parser->token.at,
-                           "a field such as price or attributes.colour, NOT or (");
-    }
     for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (slice_equal(word, slice_from_string(names[i]))) {
             test->field = (enum filter_field)i;
-            return filter_advance(parser);
+            return true;
         }
     }
     bool option = filter_prefixed(word, "options.", &test->name);
-    if (!option && !filter_prefixed(word, "attributes.", &test->name)) {
-        return filter_fail(parser, parser->token.at,
-                           "one of sku_id, product_id, name, brand, category, price, "
-                           "price.currency, options.NAME and attributes.NAME");
-    }
     test->field = option ? FILTER_OPTION : FILTER_ATTRIBUTE;
+    return option || filter_prefixed(word, "attributes.", &test->name);
+}
+
+static bool filter_find_fact(const struct filter_vocabulary *vocabulary,
+                             struct slice word, struct filter *test)
+{
+    for (uint64_t left = vocabulary->facts; left != 0; left &= left - 1) {
+        uint32_t fact = (uint32_t)__builtin_ctzll(left);
+        const struct filter_fact_name *name = &vocabulary->names[fact];
+        if (name->kind == FILTER_FACT_ATTRIBUTES
+                ? filter_prefixed(word, name->field, &test->name)
+                : slice_equal(word, slice_from_string(name->field))) {
+            test->field = FILTER_FACT;
+            test->fact = fact;
+            test->fact_kind = name->kind;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Lists the allowed fields; of many, those that begin like the word. */
+static enum status filter_fail_field(struct filter_parser *parser)
+{
+    enum {
+        PREFIX_BYTES = 3
+    };
+    const struct filter_vocabulary *vocabulary = parser->vocabulary;
+    struct slice word = parser->token.text;
+    uint64_t similar = 0;
+    char expected[sizeof parser->problem->message];
+    for (uint64_t left = vocabulary->facts; left != 0; left &= left - 1) {
+        const char *field = vocabulary->names[__builtin_ctzll(left)].field;
+        if (word.size >= PREFIX_BYTES && memcmp(word.data, field, PREFIX_BYTES) == 0) {
+            similar |= left & -left;
+        }
+    }
+    bool sku = vocabulary->sku && similar == 0;
+    const char *between = sku ? ", or " : "";
+    (void)snprintf(expected, sizeof expected, "one of %s",
+                   sku ? "sku_id, product_id, name, brand, category, price, "
+                         "price.currency, options.NAME and attributes.NAME"
+                       : "");
+    for (uint64_t left = similar != 0 ? similar : vocabulary->facts; left != 0;
+         left &= left - 1) {
+        const struct filter_fact_name *name = &vocabulary->names[__builtin_ctzll(left)];
+        size_t size = strlen(expected);
+        (void)snprintf(expected + size, sizeof expected - size, "%s%s%s", between,
+                       name->field, name->kind == FILTER_FACT_ATTRIBUTES ? "NAME" : "");
+        between = ", ";
+    }
+    return filter_fail(parser, parser->token.at, expected);
+}
+
+static enum status filter_read_field(struct filter_parser *parser, struct filter *test)
+{
+    struct slice word = parser->token.text;
+    if (parser->token.kind != FILTER_WORD) {
+        return filter_fail(parser, parser->token.at,
+                           parser->vocabulary->sku
+                               ? "a field such as price or attributes.colour, NOT or ("
+                               : "a field, NOT or (");
+    }
+    if (!(parser->vocabulary->sku && filter_find_sku_field(word, test)) &&
+        !filter_find_fact(parser->vocabulary, word, test)) {
+        return filter_fail_field(parser);
+    }
     TRY(filter_advance(parser));
-    if (test->name.size > 0) {
+    if (test->name.data == NULL || test->name.size > 0) {
         return STATUS_OK;
     }
     if (parser->token.kind != FILTER_QUOTED || parser->token.text.size == 0) {
         return filter_fail(parser, parser->token.at,
-                           option ? "the option's name after \"options.\""
-                                  : "the attribute's name after \"attributes.\"");
+                           test->field == FILTER_OPTION
+                               ? "the option's name after \"options.\""
+                               : "the attribute's name after \"attributes.\"");
     }
     test->name = parser->token.text;
     return filter_advance(parser);
@@ -254,7 +313,13 @@ static enum status filter_read_value(struct filter_parser *parser, struct filter
         (parser->token.kind != FILTER_WORD && parser->token.kind != FILTER_QUOTED)) {
         return filter_fail(parser, at, "a value: \"text\", a number, true or false");
     }
-    if (test->field == FILTER_PRICE && !value->is_number) {
+    bool fact = test->field == FILTER_FACT;
+    if (fact && test->fact_kind == FILTER_FACT_FLAG && !value->is_flag) {
+        return filter_fail(parser, at, "true or false");
+    }
+    if ((test->field == FILTER_PRICE ||
+         (fact && test->fact_kind == FILTER_FACT_NUMBER)) &&
+        !value->is_number) {
         return filter_fail(parser, at, "a number with up to 9 decimals, such as 19.90");
     }
     return filter_advance(parser);
@@ -344,7 +409,17 @@ static enum status filter_read_expression(struct filter_parser *parser,
 enum status filter_parse(struct slice text, struct arena *arena,
                          const struct filter **out_filter, struct problem *problem)
 {
-    struct filter_parser parser = {.text = text, .arena = arena, .problem = problem};
+    static const struct filter_vocabulary of_skus = {.sku = true};
+    return filter_parse_facts(text, &of_skus, arena, out_filter, problem);
+}
+
+enum status filter_parse_facts(struct slice text,
+                               const struct filter_vocabulary *vocabulary,
+                               struct arena *arena, const struct filter **out_filter,
+                               struct problem *problem)
+{
+    struct filter_parser parser = {
+        .text = text, .vocabulary = vocabulary, .arena = arena, .problem = problem};
     struct filter *filter;
     if (text.size > FILTER_BYTES_MAX) {
         return problem_set(problem, STATUS_BAD_FILTER, "filter",
@@ -476,20 +551,21 @@ static bool filter_attribute(const struct filter *test,
     return false;
 }
 
-static bool filter_category(const struct filter *test, const struct inventory_sku *sku)
+static bool filter_list(const struct filter *test, const struct slice *texts,
+                        uint32_t count)
 {
     bool any = false;
-    for (uint32_t i = 0; i < sku->category_count; i++) {
-        any = any || slice_equal(sku->categories[i], test->value.text);
+    for (uint32_t i = 0; i < count; i++) {
+        any = any || slice_equal(texts[i], test->value.text);
     }
     switch (test->compare) {
     case FILTER_EQUAL:
     case FILTER_HAS:
         return any;
     case FILTER_NOT_EQUAL:
-        return sku->category_count > 0 && !any;
+        return count > 0 && !any;
     case FILTER_PRESENT:
-        return sku->category_count > 0;
+        return count > 0;
     case FILTER_LESS:
     case FILTER_LESS_EQUAL:
     case FILTER_GREATER:
@@ -499,7 +575,28 @@ static bool filter_category(const struct filter *test, const struct inventory_sk
     UNREACHABLE();
 }
 
-static bool filter_test(const struct filter *test, const struct inventory_sku *sku)
+static bool filter_fact(const struct filter *test, const struct filter_fact *fact)
+{
+    if (!fact->present) {
+        return false;
+    }
+    switch (test->fact_kind) {
+    case FILTER_FACT_TEXT:
+        return filter_field_text(test, fact->text);
+    case FILTER_FACT_NUMBER:
+        return filter_number(test, (struct filter_number){fact->units, fact->nanos});
+    case FILTER_FACT_FLAG:
+        return filter_flag(test, fact->flag);
+    case FILTER_FACT_LIST:
+        return filter_list(test, fact->texts, fact->count);
+    case FILTER_FACT_ATTRIBUTES:
+        return filter_attribute(test, fact->attributes, fact->count);
+    }
+    UNREACHABLE();
+}
+
+static bool filter_test(const struct filter *test, const struct inventory_sku *sku,
+                        const struct filter_fact *facts)
 {
     switch (test->field) {
     case FILTER_SKU_ID:
@@ -511,7 +608,7 @@ static bool filter_test(const struct filter *test, const struct inventory_sku *s
     case FILTER_BRAND:
         return filter_field_text(test, sku->brand);
     case FILTER_CATEGORY:
-        return filter_category(test, sku);
+        return filter_list(test, sku->categories, sku->category_count);
     case FILTER_CURRENCY:
         return filter_field_text(test, slice_from_string(sku->price.currency));
     case FILTER_PRICE:
@@ -524,24 +621,33 @@ static bool filter_test(const struct filter *test, const struct inventory_sku *s
         return filter_attribute(test, sku->attributes, sku->attribute_count);
     case FILTER_OPTION:
         return filter_attribute(test, sku->options, sku->option_count);
+    case FILTER_FACT:
+        ASSERT(facts != NULL);
+        return filter_fact(test, &facts[test->fact]);
     }
     UNREACHABLE();
 }
 
 bool filter_match(const struct filter *filter, const struct inventory_sku *sku)
 {
+    return filter_match_facts(filter, sku, NULL);
+}
+
+bool filter_match_facts(const struct filter *filter, const struct inventory_sku *sku,
+                        const struct filter_fact *facts)
+{
     bool match;
     if (filter == NULL) {
         return true;
     }
     if (filter->kind == FILTER_TEST) {
-        match = filter_test(filter, sku);
+        match = filter_test(filter, sku, facts);
     } else {
         /* AND ends at the first part that fails, OR at the first that holds. */
         match = filter->kind == FILTER_AND;
         for (const struct filter *part = filter->parts;
              part != NULL && match == (filter->kind == FILTER_AND); part = part->next) {
-            match = filter_match(part, sku);
+            match = filter_match_facts(part, sku, facts);
         }
     }
     return match != filter->negated;

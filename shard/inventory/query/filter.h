@@ -53,7 +53,65 @@ MUST_USE enum status filter_parse(struct slice text, struct arena *arena,
 /* NULL matches every SKU. */
 bool filter_match(const struct filter *filter, const struct inventory_sku *sku);
 
+/* --- Facts: fields that are not a SKU's, whose values the caller supplies -------------- */
+
+enum filter_fact_kind {
+    FILTER_FACT_TEXT,
+    FILTER_FACT_NUMBER,
+    FILTER_FACT_FLAG,
+    FILTER_FACT_LIST,       /* of texts; compared like category */
+    FILTER_FACT_ATTRIBUTES, /* the field is a prefix, followed by an attribute's name */
+};
+
+struct filter_fact_name {
+    const char *field;
+    enum filter_fact_kind kind;
+};
+
+struct filter_vocabulary {
+    bool sku;                             /* the fields of a SKU are allowed */
+    const struct filter_fact_name *names; /* at most 64 */
+    uint64_t facts;                       /* bit i: names[i] is allowed */
+};
+
+/* A zeroed fact is missing. The member that counts is that of the fact's kind. */
+struct filter_fact {
+    bool present;
+    uint32_t count; /* of texts or attributes */
+    union {
+        struct slice text;
+        struct {
+            int64_t units;
+            int32_t nanos; /* of the same sign */
+        };
+        bool flag;
+        const struct slice *texts;
+        const struct inventory_attribute *attributes;
+    };
+};
+
+static inline struct filter_fact filter_fact_text(struct slice text)
+{
+    return (struct filter_fact){.present = text.size > 0, .text = text};
+}
+
+static inline struct filter_fact filter_fact_number(int64_t units, int32_t nanos)
+{
+    return (struct filter_fact){.present = true, .units = units, .nanos = nanos};
+}
+
+/* As filter_parse. Such a filter cannot be evaluated on a SKU index. */
+MUST_USE enum status filter_parse_facts(struct slice text,
+                                        const struct filter_vocabulary *vocabulary,
+                                        struct arena *arena,
+                                        const struct filter **out_filter,
+                                        struct problem *problem);
+/* `facts` are indexed as the vocabulary's names. */
+bool filter_match_facts(const struct filter *filter, const struct inventory_sku *sku,
+                        const struct filter_fact *facts);
+
 struct filter_measures {
+    uint64_t facts; /* bit i: it reads fact i */
     uint32_t tests; /* comparisons */
     bool options;   /* one of them is on options.NAME, which needs feature level 2 */
     bool narrows;   /* it requires a value that the SKU index can look up */

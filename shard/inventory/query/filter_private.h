@@ -18,6 +18,7 @@ enum filter_field {
     FILTER_CURRENCY,
     FILTER_ATTRIBUTE,
     FILTER_OPTION,
+    FILTER_FACT,
 };
 
 enum filter_compare {
@@ -59,7 +60,9 @@ struct filter {
     /* TEST */
     enum filter_field field;
     enum filter_compare compare;
-    struct slice name; /* ATTRIBUTE, OPTION */
+    struct slice name; /* ATTRIBUTE, OPTION, and a FACT of attributes */
+    uint32_t fact;
+    enum filter_fact_kind fact_kind;
     struct filter_value value;
 };
 

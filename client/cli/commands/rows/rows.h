@@ -15,6 +15,7 @@
     X(stock) \
     X(hold) \
     X(rec) \
+    X(merchandising) \
     X(catalog) \
     X(customer) \
     X(files) \

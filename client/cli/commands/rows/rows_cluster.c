@@ -61,7 +61,8 @@ static const struct command rows[] = {
      {{"file", "FILE", "the manifest, or - for stdin; also -f"}}, cli_diff},
     {"apply", "", 0, 0, "store a manifest, which the cluster then works towards",
      "A Cluster manifest lists the nodes, their zones and the replication factor. The cluster moves\n"
-     "replicas and leaders while it serves. A node dropped from the list is drained, then removed.\n",
+     "replicas and leaders while it serves. A node dropped from the list is drained, then removed.\n"
+     "A Merchandising manifest steers recommendations and prices, and takes effect at once.\n",
      "  souk apply -f deploy/cluster-6.yaml --wait\n",
      {{"file", "FILE", "the manifest, or - for stdin; also -f"},
       {"wait", NULL, "show progress until the cluster matches the manifest"},

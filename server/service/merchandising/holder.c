@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/merchandising/holder.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+
+#include "server/runtime/runtime.h"
+#include "shard/base/assert.h"
+#include "shard/base/log.h"
+#include "shard/base/memory.h"
+#include "shard/replica/merchandising_row.h"
+
+struct merchandising_holder {
+    struct runtime *runtime;
+    const struct placement_table *built_in;
+    unsigned loop;
+    struct runtime_task start;
+    struct runtime_task stop;
+    struct runtime_watcher watcher;
+    uint64_t version; /* the last one that was seen */
+    _Atomic(bool) stopped;
+    pthread_mutex_t lock; /* held from reading `current` until its reference is counted */
+    _Atomic(const struct merchandising *) current;
+};
+
+static enum status holder_compile(const struct merchandising_holder *holder,
+                                  const struct merchandising_row *row,
+                                  const struct merchandising **out_document,
+                                  struct problem *problem)
+{
+    struct merchandising_stored stored;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    enum status status =
+        merchandising_row_decode(buffer_slice(&row->bytes), &arena, &stored);
+    ASSERT(status == STATUS_OK); /* as when it was applied or loaded */
+    const struct merchandising_source source = {.version = stored.version,
+                                                .spec = stored.spec,
+                                                .zone_file = stored.zone_file,
+                                                .built_in = holder->built_in};
+    status = merchandising_compile(&source, out_document, problem);
+    arena_close(&arena);
+    return status;
+}
+
+static void holder_moved(struct runtime_watcher *watcher, struct moment now)
+{
+    struct merchandising_holder *holder =
+        CONTAINER_OF(watcher, struct merchandising_holder, watcher);
+    const struct replica *replica =
+        host_replica(runtime_host(holder->runtime, holder->loop), DIRECTORY_SHARD_ID);
+    const struct merchandising_row *row =
+        replica != NULL ? merchandising_row_of(replica) : NULL;
+    const struct merchandising *document;
+    struct problem problem;
+    (void)now;
+    if (row == NULL || row->version <= holder->version) {
+        return;
+    }
+    holder->version = row->version;
+    if (holder_compile(holder, row, &document, &problem) != STATUS_OK) {
+        log_event(LOG_ERROR, "this node cannot use the merchandising document",
+                  LOG_U64("version", row->version), LOG_STRING("why", problem.message));
+        return;
+    }
+    pthread_mutex_lock(&holder->lock);
+    document = atomic_exchange(&holder->current, document);
+    pthread_mutex_unlock(&holder->lock);
+    merchandising_unpin(document);
+    log_event(LOG_INFO, "merchandising document in effect",
+              LOG_U64("version", row->version));
+}
+
+static void holder_watch(struct runtime_task *task, struct moment now)
+{
+    struct merchandising_holder *holder =
+        CONTAINER_OF(task, struct merchandising_holder, start);
+    runtime_watch(holder->runtime, holder->loop, &holder->watcher);
+    holder_moved(&holder->watcher, now);
+}
+
+static void holder_unwatch(struct runtime_task *task, struct moment now)
+{
+    (void)now;
+    runtime_unwatch(&CONTAINER_OF(task, struct merchandising_holder, stop)->watcher);
+}
+
+struct merchandising_holder *
+merchandising_holder_start(struct runtime *runtime,
+                           const struct placement_table *built_in)
+{
+    struct merchandising_holder *holder = memory_zalloc(sizeof *holder);
+    bool hosted = runtime_loop_of(runtime, DIRECTORY_SHARD_ID, &holder->loop);
+    ASSERT(hosted);
+    holder->runtime = runtime;
+    holder->built_in = built_in;
+    holder->start.run = holder_watch;
+    holder->stop.run = holder_unwatch;
+    holder->watcher.shard_id = DIRECTORY_SHARD_ID;
+    holder->watcher.moved = holder_moved;
+    pthread_mutex_init(&holder->lock, NULL);
+    runtime_post(runtime, holder->loop, &holder->start);
+    return holder;
+}
+
+void merchandising_holder_stop(struct merchandising_holder *holder)
+{
+    if (!atomic_exchange(&holder->stopped, true)) {
+        runtime_post(holder->runtime, holder->loop, &holder->stop);
+    }
+}
+
+void merchandising_holder_free(struct merchandising_holder *holder)
+{
+    merchandising_unpin(atomic_load(&holder->current));
+    pthread_mutex_destroy(&holder->lock);
+    free(holder);
+}
+
+const struct merchandising *merchandising_pin(struct merchandising_holder *holder)
+{
+    if (atomic_load(&holder->current) == NULL) {
+        return NULL;
+    }
+    pthread_mutex_lock(&holder->lock);
+    const struct merchandising *document =
+        merchandising_ref(atomic_load(&holder->current));
+    pthread_mutex_unlock(&holder->lock);
+    return document;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The node's current merchandising document. It follows the local replica of the metadata group
+ * and compiles each version on that replica's loop. */
+#ifndef SOUK_SERVER_SERVICE_MERCHANDISING_HOLDER_H
+#define SOUK_SERVER_SERVICE_MERCHANDISING_HOLDER_H
+
+#include "shard/merchandising/document.h"
+
+struct runtime;
+
+struct merchandising_holder *
+merchandising_holder_start(struct runtime *runtime,
+                           const struct placement_table *built_in);
+/* Before runtime_stop. */
+void merchandising_holder_stop(struct merchandising_holder *holder);
+void merchandising_holder_free(struct merchandising_holder *holder);
+
+/* Any thread. NULL if there is no document; release it with merchandising_unpin. */
+const struct merchandising *merchandising_pin(struct merchandising_holder *holder);
+
+#endif

@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * souk.v1.MerchandisingService. Both RPCs read the row of the metadata group; a change then
+ * proposes the next version and waits until the nodes have applied it.
+ */
+#include "proto/souk/v1/merchandising.grpc-c.h"
+#include "server/service/call/confirm.h"
+#include "server/service/call/service_private.h"
+#include "server/service/convert/time_zone.h"
+#include "server/service/merchandising/holder.h"
+#include "shard/base/memory.h"
+#include "shard/replica/merchandising_row.h"
+#include "shard/replica/message.h"
+
+enum {
+    /* Of a change without an expected version that meets other changes. */
+    APPLY_ATTEMPTS_MAX = 4,
+};
+
+struct document_call {
+    struct edge edge;
+    const Souk__V1__ApplyMerchandisingRequest *apply; /* NULL: GetMerchandising */
+    struct shard_call call;
+    struct replica_query query;
+    struct replica_answer answer;
+    struct merchandising_stored current;
+    Souk__V1__MerchandisingSpec *current_spec;
+    struct merchandising_stored wanted;
+    struct slice command;
+    struct replica_outcome outcome;
+    struct confirm confirm;
+    unsigned attempts;
+};
+
+static void document_read(struct document_call *call);
+
+static void document_submit(struct document_call *call, shard_call_done *done)
+{
+    call->call.arena = call->edge.arena;
+    call->call.deadline_us = call->edge.deadline_us;
+    call->call.done = done;
+    enum status status = runtime_submit(call->edge.service->runtime, &call->call);
+    if (status != STATUS_OK) {
+        edge_fail_status(&call->edge, status);
+    }
+}
+
+static void apply_reply(struct document_call *call, uint64_t version, bool changed)
+{
+    Souk__V1__ApplyMerchandisingResponse response =
+        SOUK__V1__APPLY_MERCHANDISING_RESPONSE__INIT;
+    response.spec = call->apply->spec;
+    response.previous_spec = call->current_spec;
+    response.version = version;
+    response.changed = changed;
+    souk__v1__merchandising_service__apply_merchandising__reply(call->edge.rpc,
+                                                                &response);
+}
+
+static void apply_confirmed(struct confirm *confirm)
+{
+    struct document_call *call = CONTAINER_OF(confirm, struct document_call, confirm);
+    apply_reply(call, call->wanted.version, true);
+}
+
+static void apply_decided(struct shard_call *done)
+{
+    struct document_call *call = CONTAINER_OF(done, struct document_call, call);
+    enum status status = done->status == STATUS_OK ? call->outcome.status : done->status;
+    if (status == STATUS_ETAG_MISMATCH && ++call->attempts < APPLY_ATTEMPTS_MAX) {
+        document_read(call);
+    } else if (status != STATUS_OK) {
+        edge_fail_status(&call->edge, status);
+    } else {
+        call->confirm = (struct confirm){.edge = &call->edge,
+                                         .shard_id = DIRECTORY_SHARD_ID,
+                                         .index = done->stamp.log_index,
+                                         .done = apply_confirmed};
+        confirm_start(&call->confirm);
+    }
+}
+
+static enum status apply_check(const struct document_call *call, struct problem *problem)
+{
+    const struct merchandising *document;
+    const struct merchandising_source source = {
+        .spec = call->wanted.spec,
+        .zone_file = call->wanted.zone_file,
+        .previous = call->current_spec,
+        .built_in = call->edge.service->options.placements};
+    TRY(merchandising_compile(&source, &document, problem));
+    merchandising_unpin(document);
+    return STATUS_OK;
+}
+
+static void apply_compare(struct document_call *call)
+{
+    const Souk__V1__ApplyMerchandisingRequest *request = call->apply;
+    uint64_t version = call->current.version;
+    bool changed = !slice_equal(call->wanted.spec, call->current.spec) ||
+                   !slice_equal(call->wanted.zone_file, call->current.zone_file);
+    struct problem problem;
+    call->wanted.version = version + 1;
+    if (apply_check(call, &problem) != STATUS_OK) {
+        edge_fail(&call->edge, &problem);
+    } else if (changed && request->_expected_version_case != 0 &&
+               request->expected_version != version) {
+        problem_set(&problem, STATUS_ETAG_MISMATCH, "expected_version",
+                    "the document is at version %llu, not %llu; get it again and repeat "
+                    "your change",
+                    (unsigned long long)version,
+                    (unsigned long long)request->expected_version);
+        edge_fail(&call->edge, &problem);
+    } else if (!changed || request->validate_only) {
+        apply_reply(call, version, changed);
+    } else if (merchandising_row_command(&call->wanted, call->edge.arena,
+                                         &call->command) != STATUS_OK) {
+        edge_fail_memory(&call->edge);
+    } else {
+        shard_call_init_propose(&call->call, DIRECTORY_SHARD_ID, &call->command, 1,
+                                &call->outcome);
+        document_submit(call, apply_decided);
+    }
+}
+
+static enum status document_decode(struct document_call *call)
+{
+    ProtobufCMessage *spec;
+    TRY(call->call.status);
+    TRY(merchandising_row_decode(call->answer.response, call->edge.arena,
+                                 &call->current));
+    TRY(message_unpack(&souk__v1__merchandising_spec__descriptor, call->current.spec,
+                       call->edge.arena, &spec));
+    call->current_spec = (void *)spec;
+    return STATUS_OK;
+}
+
+static void document_was_read(struct shard_call *done)
+{
+    struct document_call *call = CONTAINER_OF(done, struct document_call, call);
+    Souk__V1__GetMerchandisingResponse response =
+        SOUK__V1__GET_MERCHANDISING_RESPONSE__INIT;
+    enum status status = document_decode(call);
+    if (status != STATUS_OK) {
+        edge_fail_status(&call->edge, status);
+    } else if (call->apply != NULL) {
+        apply_compare(call);
+    } else {
+        response.spec = call->current_spec;
+        response.version = call->current.version;
+        souk__v1__merchandising_service__get_merchandising__reply(call->edge.rpc,
+                                                                  &response);
+    }
+}
+
+static void document_read(struct document_call *call)
+{
+    call->query = (struct replica_query){.kind = REPLICA_QUERY_MESSAGE,
+                                         .message.method = REPLICA_METHOD_MERCHANDISING};
+    shard_call_init_read(&call->call, DIRECTORY_SHARD_ID, &call->query, &call->answer);
+    document_submit(call, document_was_read);
+}
+
+/* Encodes the request's document. */
+static enum status apply_encode(struct document_call *call, struct problem *problem)
+{
+    const Souk__V1__MerchandisingSpec *spec = call->apply->spec;
+    struct merchandising_stored *wanted = &call->wanted;
+    struct buffer zone = {0};
+    if (spec == NULL) {
+        return problem_set(problem, STATUS_INVALID, "spec", "spec: is required");
+    }
+    time_zone_read(spec->time_zone, &zone);
+    wanted->zone_file = arena_slice(call->edge.arena, buffer_slice(&zone));
+    buffer_close(&zone);
+    if (message_pack(&spec->base, call->edge.arena, &wanted->spec) != STATUS_OK) {
+        return problem_set(problem, STATUS_TOO_LARGE, "spec", "spec: is too large");
+    }
+    return STATUS_OK;
+}
+
+static void document_serve(struct rpc_call *rpc, struct service *service,
+                           const Souk__V1__ApplyMerchandisingRequest *apply)
+{
+    struct edge edge;
+    struct problem problem;
+    if (!edge_begin(&edge, service, rpc)) {
+        return;
+    }
+    struct document_call *call = arena_zalloc(edge.arena, sizeof *call);
+    if (call == NULL) {
+        edge_fail_memory(&edge);
+        return;
+    }
+    call->edge = edge;
+    call->apply = apply;
+    if (service_require_level(service, FEATURE_LEVEL_2, "merchandising", &problem) !=
+            STATUS_OK ||
+        (apply != NULL && apply_encode(call, &problem) != STATUS_OK)) {
+        edge_fail(&call->edge, &problem);
+        return;
+    }
+    document_read(call);
+}
+
+static void document_get(struct rpc_call *rpc,
+                         const Souk__V1__GetMerchandisingRequest *request, void *context)
+{
+    (void)request;
+    document_serve(rpc, context, NULL);
+}
+
+static void document_apply(struct rpc_call *rpc,
+                           const Souk__V1__ApplyMerchandisingRequest *request,
+                           void *context)
+{
+    document_serve(rpc, context, request);
+}
+
+void merchandising_service_register(struct service *service, struct rpc_server *server)
+{
+    static const struct souk__v1__merchandising_service__handlers handlers = {
+        .get_merchandising = document_get, .apply_merchandising = document_apply};
+    souk__v1__merchandising_service__register(server, &handlers, service);
+}

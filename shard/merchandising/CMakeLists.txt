@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: Apache-2.0
+# Layer 2: the merchandising document, compiled. Pure; never used by apply.
+souk_sources(sources)
+souk_library(souk_merchandising
+  SOURCES ${sources}
+  PUBLIC souk_base souk_inventory souk_recommend
+  PRIVATE souk_proto)

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Conditions: the filter language (shard/inventory/query/filter.h) over an item, the request's
+ * context and the shopper. A `struct visit` holds the values for one request.
+ */
+#ifndef SOUK_SHARD_MERCHANDISING_CONDITION_H
+#define SOUK_SHARD_MERCHANDISING_CONDITION_H
+
+#include "shard/inventory/query/filter.h"
+
+/* What a condition may speak of. */
+enum condition_scope {
+    CONDITION_ITEM = 1, /* also the fields of a SKU */
+    CONDITION_CONTEXT = 2,
+    CONDITION_SHOPPER = 4,
+};
+
+/* X(NAME, "field", scope, kind). The field of an ATTRIBUTES fact is a prefix with its dot. */
+/* clang-format off */
+#define FACT_TABLE(X)                                                                    \
+    X(STOCK_AVAILABLE,  "stock.available",  ITEM,    NUMBER)                             \
+    X(CONTEXT_DEVICE,   "context.device",   CONTEXT, TEXT)                               \
+    X(CONTEXT_CHANNEL,  "context.channel",  CONTEXT, TEXT)                               \
+    X(CONTEXT_LOCATION, "context.location", CONTEXT, TEXT)                               \
+    X(CONTEXT_HOUR,     "context.hour",     CONTEXT, NUMBER)                             \
+    X(CONTEXT_DAY,      "context.day",      CONTEXT, TEXT)
+/* clang-format on */
+
+enum fact {
+#define FACT_ENUM(name, ...) FACT_##name,
+    FACT_TABLE(FACT_ENUM)
+#undef FACT_ENUM
+    FACT_COUNT,
+};
+
+enum {
+    SEGMENTS_MAX = 256,
+    VISIT_OFFSET_MINUTES_MAX = 14 * 60,
+    VISIT_DAYS = 7,
+};
+
+/* Bit i stands for the document's segment i. */
+struct segment_set {
+    uint64_t words[SEGMENTS_MAX / 64];
+};
+
+static inline void segment_set_add(struct segment_set *set, uint32_t segment)
+{
+    set->words[segment / 64] |= UINT64_C(1) << segment % 64;
+}
+
+static inline bool segment_set_has(const struct segment_set *set, uint32_t segment)
+{
+    return (set->words[segment / 64] >> segment % 64 & 1) != 0;
+}
+
+static inline bool segment_set_meets(const struct segment_set *a,
+                                     const struct segment_set *b)
+{
+    uint64_t common = 0;
+    for (unsigned i = 0; i < SEGMENTS_MAX / 64; i++) {
+        common |= a->words[i] & b->words[i];
+    }
+    return common != 0;
+}
+
+/* souk.v1.RequestContext. */
+struct visit_context {
+    struct slice device;
+    struct slice channel;
+    struct slice location;
+    bool has_offset;
+    int32_t offset_minutes;
+};
+
+/* One request. It borrows the text of its facts. */
+struct visit {
+    int64_t now_ms;
+    uint32_t day;    /* local; 0 is Monday */
+    uint32_t minute; /* of the local day */
+    struct filter_fact facts[FACT_COUNT];
+    /* The shopper's facts and segments are filled in. False without consent to
+     * personalization: then no entry that asks about the shopper applies. */
+    bool shopper_known;
+    struct segment_set segments;
+};
+
+struct merchandising;
+
+extern const char *const visit_day_names[VISIT_DAYS];
+
+/* Sets the time and the context facts. The shopper and the stock are unknown. */
+void visit_init(struct visit *visit, const struct merchandising *document,
+                const struct visit_context *context, int64_t now_ms);
+
+/* Call before matching an item. */
+static inline void visit_set_stock(struct visit *visit, int64_t available)
+{
+    visit->facts[FACT_STOCK_AVAILABLE] = filter_fact_number(available, 0);
+}
+
+/* As filter_parse. `scopes` is a sum of enum condition_scope. */
+MUST_USE enum status condition_parse(struct slice text, unsigned scopes,
+                                     struct arena *arena,
+                                     const struct filter **out_condition,
+                                     struct problem *problem);
+/* The facts of these scopes: bit i stands for enum fact i. */
+uint64_t condition_facts_of(unsigned scopes);
+
+/* A NULL condition holds. `sku` may be NULL unless it was parsed with CONDITION_ITEM. */
+static inline bool condition_match(const struct filter *condition,
+                                   const struct visit *visit,
+                                   const struct inventory_sku *sku)
+{
+    return filter_match_facts(condition, sku, visit->facts);
+}
+
+#endif

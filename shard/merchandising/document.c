@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/merchandising/document.h"
+
+#include <stdlib.h>
+
+#include "proto/souk/v1/merchandising.pb-c.h"
+#include "shard/base/memory.h"
+#include "shard/merchandising/compiler.h"
+#include "shard/merchandising/placements.h"
+#include "shard/merchandising/zone.h"
+
+/* A section may refer to those before it. */
+static enum status (*const sections[])(struct compiler *compiler) = {
+    placements_compile,
+};
+
+static void *document_alloc(void *arena, size_t size)
+{
+    return arena_alloc(arena, size);
+}
+
+static void document_free(void *arena, void *block)
+{
+    (void)arena;
+    (void)block;
+}
+
+static enum status document_compile(struct merchandising *document,
+                                    const struct merchandising_source *source,
+                                    struct problem *problem)
+{
+    struct slice spec = source->spec;
+    ProtobufCAllocator allocator = {document_alloc, document_free, &document->arena};
+    struct compiler compiler = {.document = document,
+                                .arena = &document->arena,
+                                .problem = problem,
+                                .previous = source->previous,
+                                .entry = "spec"};
+    if (spec.size > MERCHANDISING_BYTES_MAX) {
+        return compiler_fail(&compiler, "", "is %zu bytes when encoded; the limit is %d",
+                             spec.size, MERCHANDISING_BYTES_MAX);
+    }
+    compiler.spec =
+        souk__v1__merchandising_spec__unpack(&allocator, spec.size, spec.data);
+    if (compiler.spec == NULL) {
+        return compiler_fail(&compiler, "", "is not a MerchandisingSpec");
+    }
+    document->spec = compiler.spec;
+    if (compiler.spec->time_zone[0] != '\0' &&
+        !zone_read(source->zone_file, &document->arena, &document->zone)) {
+        return compiler_fail(
+            &compiler, "time_zone",
+            "expected a name of the server's tz database, such as Europe/Berlin");
+    }
+    for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {
+        TRY(sections[i](&compiler));
+    }
+    return STATUS_OK;
+}
+
+enum status merchandising_compile(const struct merchandising_source *source,
+                                  const struct merchandising **out_document,
+                                  struct problem *problem)
+{
+    struct merchandising *document = memory_zalloc(sizeof *document);
+    document->version = source->version;
+    document->built_in = source->built_in;
+    atomic_init(&document->references, 1);
+    arena_init(&document->arena, NULL, 0, 0);
+    enum status status = document_compile(document, source, problem);
+    if (status == STATUS_OK) {
+        *out_document = document;
+    } else {
+        merchandising_unpin(document);
+    }
+    return status;
+}
+
+/* Only the count of references changes in a compiled document. */
+static struct merchandising *document_mutable(const struct merchandising *document)
+{
+    union {
+        const struct merchandising *shared;
+        struct merchandising *own;
+    } cast = {document};
+    return cast.own;
+}
+
+const struct merchandising *merchandising_ref(const struct merchandising *document)
+{
+    if (document != NULL) {
+        atomic_fetch_add(&document_mutable(document)->references, 1);
+    }
+    return document;
+}
+
+void merchandising_unpin(const struct merchandising *document)
+{
+    struct merchandising *own = document_mutable(document);
+    if (own != NULL && atomic_fetch_sub(&own->references, 1) == 1) {
+        arena_close(&own->arena);
+        free(own);
+    }
+}
+
+int32_t merchandising_offset_minutes(const struct merchandising *document, int64_t now_ms)
+{
+    return document != NULL && document->zone != NULL
+               ? zone_offset_s(document->zone, now_ms / 1000) / 60
+               : 0;
+}

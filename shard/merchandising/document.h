@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One version of the merchandising document, compiled. Immutable, so any thread may read it. */
+#ifndef SOUK_SHARD_MERCHANDISING_DOCUMENT_H
+#define SOUK_SHARD_MERCHANDISING_DOCUMENT_H
+
+#include <stdatomic.h>
+
+#include "shard/merchandising/condition.h"
+
+struct Souk__V1__MerchandisingSpec;
+struct placement_table;
+
+enum {
+    MERCHANDISING_BYTES_MAX = 512 << 10, /* of the encoded spec */
+};
+
+struct merchandising {
+    uint64_t version;
+    const struct Souk__V1__MerchandisingSpec *spec;
+
+    /* The sections; each belongs to the file that compiles it. */
+    const struct placements *placements;
+    const struct zone *zone; /* NULL: UTC */
+
+    const char *const *segment_names;
+    uint32_t segment_count;
+
+    /* What the document reads, so that a request gathers no more. */
+    uint64_t facts_used;              /* bit i: enum fact i, in any condition */
+    struct segment_set segments_used; /* by any targeting */
+    bool personal;                    /* some targeting asks about the shopper */
+
+    const struct placement_table *built_in;
+    struct arena arena;
+    _Atomic(uint32_t) references;
+};
+
+struct merchandising_source {
+    uint64_t version;
+    struct slice spec;                      /* an encoded souk.v1.MerchandisingSpec */
+    struct slice zone_file;                 /* of the spec's time zone, if it names one */
+    const struct placement_table *built_in; /* must outlive the document */
+    const struct Souk__V1__MerchandisingSpec *previous; /* see compiler.h */
+};
+
+/* The caller gets one reference. INVALID names the first bad field. */
+MUST_USE enum status merchandising_compile(const struct merchandising_source *source,
+                                           const struct merchandising **out_document,
+                                           struct problem *problem);
+/* Another reference. Both accept NULL; the last unpin frees the document. */
+const struct merchandising *merchandising_ref(const struct merchandising *document);
+void merchandising_unpin(const struct merchandising *document);
+
+/* Local time minus UTC in the document's time zone. `document` may be NULL. */
+int32_t merchandising_offset_minutes(const struct merchandising *document,
+                                     int64_t now_ms);
+
+#endif

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/replica/merchandising_row.h"
+
+#include "proto/souk/internal/v1/merchandising.pb-c.h"
+#include "shard/replica/command_private.h"
+#include "shard/replica/message.h"
+#include "shard/replica/replica_private.h"
+
+enum {
+    MERCHANDISING_ROW_KIND = 80, /* of table 'd', under the hash 0 */
+};
+
+static void merchandising_row_key(struct buffer *key)
+{
+    key_append_state(key, &(struct key_state){.table = KEY_TABLE_DIRECTORY,
+                                              .kind = MERCHANDISING_ROW_KIND});
+}
+
+enum status merchandising_row_command(const struct merchandising_stored *stored,
+                                      struct arena *arena, struct slice *out_command)
+{
+    PB(DirectoryCommand) command = SOUK__INTERNAL__V1__DIRECTORY_COMMAND__INIT;
+    PB(MerchandisingRow) row = SOUK__INTERNAL__V1__MERCHANDISING_ROW__INIT;
+    struct slice payload;
+    row.version = stored->version;
+    row.spec = command_bytes(stored->spec);
+    row.zone_file = command_bytes(stored->zone_file);
+    TRY(message_pack(&row.base, arena, &payload));
+    command.command_case =
+        SOUK__INTERNAL__V1__DIRECTORY_COMMAND__COMMAND_SET_MERCHANDISING;
+    command.set_merchandising = command_bytes(payload);
+    return command_pack(&command.base, arena, out_command);
+}
+
+enum status merchandising_row_decode(struct slice bytes, struct arena *arena,
+                                     struct merchandising_stored *out_stored)
+{
+    ProtobufCMessage *message;
+    TRY(message_unpack(&souk__internal__v1__merchandising_row__descriptor, bytes, arena,
+                       &message));
+    const PB(MerchandisingRow) *row = (const void *)message;
+    *out_stored = (struct merchandising_stored){row->version, command_slice(row->spec),
+                                                command_slice(row->zone_file)};
+    return STATUS_OK;
+}
+
+enum status merchandising_row_apply(struct merchandising_row *row, struct slice payload,
+                                    struct arena *arena)
+{
+    struct merchandising_stored stored;
+    if (merchandising_row_decode(payload, arena, &stored) != STATUS_OK) {
+        return STATUS_INVALID;
+    }
+    if (stored.version != row->version + 1) {
+        return slice_equal(payload, buffer_slice(&row->bytes)) ? STATUS_OK
+                                                               : STATUS_ETAG_MISMATCH;
+    }
+    row->version = stored.version;
+    row->dirty = true;
+    buffer_clear(&row->bytes);
+    buffer_append(&row->bytes, payload.data, payload.size);
+    return STATUS_OK;
+}
+
+enum status merchandising_row_load(struct merchandising_row *row, struct store *store)
+{
+    struct merchandising_stored stored = {0};
+    struct buffer key = {0};
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    merchandising_row_key(&key);
+    buffer_clear(&row->bytes);
+    enum status status = store_get(store, NULL, buffer_slice(&key), &row->bytes);
+    if (status == STATUS_OK) {
+        status = merchandising_row_decode(buffer_slice(&row->bytes), &arena, &stored);
+    }
+    row->version = stored.version;
+    arena_close(&arena);
+    buffer_close(&key);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+void merchandising_row_collect(struct merchandising_row *row, struct store_batch *batch)
+{
+    struct buffer key = {0};
+    if (row->dirty) {
+        row->dirty = false;
+        merchandising_row_key(&key);
+        store_batch_put(batch, buffer_slice(&key), buffer_slice(&row->bytes));
+        buffer_close(&key);
+    }
+}
+
+void merchandising_row_read(const struct merchandising_row *row,
+                            const struct replica_read *read)
+{
+    read->answer->response = arena_slice(read->arena, buffer_slice(&row->bytes));
+    read->answer->status =
+        read->answer->response.size == row->bytes.size ? STATUS_OK : STATUS_TOO_LARGE;
+}
+
+uint64_t merchandising_row_digest(const struct merchandising_row *row)
+{
+    return row->version == 0 ? 0 : hash64(buffer_slice(&row->bytes), 0);
+}
+
+void merchandising_row_close(struct merchandising_row *row)
+{
+    buffer_close(&row->bytes);
+}
+
+const struct merchandising_row *merchandising_row_of(const struct replica *replica)
+{
+    return replica->machine != NULL ? machine_directory_merchandising(replica->machine)
+                                    : NULL;
+}
