@@ -14,6 +14,7 @@ import tempfile
 import time
 
 import tour_cluster
+import tour_files
 import tour_scale
 from tour_node import POLL_S, Node, StepFailed, check, moment, stop_all
 
@@ -472,7 +473,7 @@ class Tour:
         ("forecast", step_forecast), ("recommendation", step_recommendation),
         ("clicks", step_clicks), ("why this", step_why), ("sold out", step_sold_out),
         ("purchase", step_purchase), ("erased", step_erase), ("trending", step_place),
-        ("kill -9", step_kill),
+        *tour_files.steps(), ("kill -9", step_kill),
     )
 
     def walk(self):

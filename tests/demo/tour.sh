@@ -31,7 +31,10 @@ code=0
 "$top/deploy/demo" --bin "$build/bin" --once --dir "$work/node" > "$work/out" 2> "$work/err" ||
     code=$?
 [ "$code" = 0 ] || { cat "$work/out" "$work/err" && fail "the tour ended with $code"; }
-grep -q 'All 21 steps passed' "$work/out" || fail "the tour did not say that all went well"
+steps=$(grep -Ec '^[0-9]+\. ' "$work/out")
+[ "$steps" -eq $((21 + $(find "$top/deploy/tour_steps" -name '*.py' | wc -l))) ] ||
+    fail "the tour ran $steps steps"
+grep -q "All $steps steps passed" "$work/out" || fail "the tour did not say that all went well"
 ! grep -q 'SOUK_ADDRESS' "$work/out" || fail "the tour tells the address of a node that is gone"
 [ -z "$(left_over "$work/node")" ] || fail "soukd still runs"
 
