@@ -37,6 +37,7 @@ static const struct role_rule role_table[] = {
     {"ClusterService/TransferLeader",        OPERATOR},
     {"ClusterService/VerifyShard",           OPERATOR},
     {"ClusterService/ApplyClusterSpec",      OPERATOR},
+    {"ConsoleService/OpenConsole",           OPERATOR},
     {"CustomerService/GetCustomer",          RULE_STOREFRONT},
     {"CustomerService/UpsertCustomer",       RULE_STOREFRONT},
     {"CustomerService/ListCustomers",        OPERATOR},

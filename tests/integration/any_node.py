@@ -89,6 +89,7 @@ def customers_come_and_go(node):
 
 def the_cluster_is_looked_after(node):
     assert node.GetNodeActivity().node_id == 3
+    node.OpenConsole()
     assert node.VerifyShard(shard_id=1).agree
     assert node.AddReplica(shard_id=1, node_id=2).replica_id
     spec = {"nodes": [{"name": str(number)} for number in (1, 2, 3)]}

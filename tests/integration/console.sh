@@ -3,7 +3,7 @@
 # targets: soukd souk
 # timeout: 90
 # parallel: yes
-# Who gets data from the console: a browser on the node's machine, or the holder of a certificate
+# Who gets data from the console: a browser on the node's machine, or an operator
 # through `souk console`. A request from 127.0.0.6 stands for one from another machine.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"
@@ -54,6 +54,7 @@ certs=$folder/certs
   "$bin/souk" cert node "$certs" node --host 127.0.0.1
   "$bin/souk" cert client "$certs" operator --role operator
   "$bin/souk" cert client "$certs" shop --role storefront
+  "$bin/souk" cert client "$certs" analyst --role analyst
 } > "$folder/certs.log" 2>&1 || fail "souk cert"
 operator=(--tls-authority "$certs/authority.pem" --tls-certificate "$certs/operator.pem"
   --tls-key "$certs/operator.key")
@@ -64,11 +65,13 @@ await "the node to serve with TLS" 30 serves
 expect "loopback is no way around client certificates" 503 "souk console" \
   "http://127.0.0.1:$(port 1 admin)/api/ListSkus"
 
-if timeout 20 "$bin/souk" console --address "$(address 1)" "${operator[@]/operator./shop.}" \
-  > "$folder/reply" 2>&1 || ! grep -q storefront "$folder/reply"; then
-  fail "a storefront certificate: $(cat "$folder/reply")"
-fi
-echo "ok - a storefront certificate opens no console"
+for name in shop analyst; do
+  if timeout 20 "$bin/souk" console --address "$(address 1)" "${operator[@]/operator./$name.}" \
+    > "$folder/reply" 2>&1 || ! grep -q "may not call OpenConsole" "$folder/reply"; then
+    fail "the certificate $name: $(cat "$folder/reply")"
+  fi
+  echo "ok - the certificate $name opens no console"
+done
 
 "$bin/souk" console --address "$(address 1)" "${operator[@]}" -o json > "$folder/url" 2> "$folder/console.log" &
 console=$!

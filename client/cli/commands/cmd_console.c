@@ -23,9 +23,9 @@ enum command_exit cli_console(struct cli *cli)
     if (!cli_option_number(cli, "port", 0, UINT16_MAX, &port)) {
         return COMMAND_USAGE;
     }
-    /* A wrong address or certificate is reported here, not in the browser. */
+    /* The cluster admits operators only. A wrong address is reported here too. */
     enum command_exit result =
-        cli_rpc(cli, "ClusterService/GetNodeActivity", json_object(), &response);
+        cli_rpc(cli, "ConsoleService/OpenConsole", json_object(), &response);
     if (result != COMMAND_OK) {
         return result;
     }

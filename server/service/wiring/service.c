@@ -144,6 +144,7 @@ void service_register(struct service *service, struct rpc_server *server)
     insight_service_register(service, server);
     recommend_service_register(service, server);
     merchandising_service_register(service, server);
+    console_service_register(service, server);
     limit_service_register(service, server);
     upgrade_service_register(service, server);
     shard_service_register(service, server);
