@@ -5,7 +5,8 @@ set(packaging ${CMAKE_CURRENT_LIST_DIR})
 # These files belong to the packages alone; a plain `cmake --install` leaves them out.
 install(FILES ${packaging}/souk.service DESTINATION lib/systemd/system
         COMPONENT server EXCLUDE_FROM_ALL)
-install(FILES ${packaging}/soukd.yaml DESTINATION /etc/souk COMPONENT server EXCLUDE_FROM_ALL)
+install(FILES ${packaging}/soukd.yaml ${packaging}/admin.env DESTINATION /etc/souk
+        COMPONENT server EXCLUDE_FROM_ALL)
 install(FILES deploy/monitoring/alerts.yaml deploy/monitoring/dashboard.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/souk/monitoring COMPONENT server EXCLUDE_FROM_ALL)
 
@@ -25,8 +26,7 @@ souk_package(library ${library} libs "The C client library.")
 souk_package(development libsouk-dev libdevel "Headers and static build of the C client library.")
 set(CPACK_COMPONENTS_ALL server cli library development)
 
-set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "passwd, tzdata")
-set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS souk-cli)
+set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "passwd, souk-cli, tzdata")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA ${packaging}/server/conffiles
     ${packaging}/server/postinst ${packaging}/server/prerm ${packaging}/server/postrm)
 set(CPACK_DEBIAN_CLI_PACKAGE_DEPENDS tzdata)

@@ -23,10 +23,20 @@ read -r -a start <<< "$(sed -n 's/^ExecStart=//p' "$unit")"
 "${as_service[@]}" "${start[@]}" &
 node=$!
 curl -fsS --retry 30 --retry-delay 1 --retry-all-errors 127.0.0.1:7402/health/ready 2> /dev/null
-souk location put berlin > /dev/null
+if souk location list --deadline 1s > /dev/null 2>&1; then false; fi
+souk cert client /etc/souk/tls shop --role storefront > /dev/null
+(
+    set -a
+    # shellcheck source=/dev/null
+    . /etc/souk/admin.env
+    souk location put berlin > /dev/null
+    souk location put bonn --tls-certificate /etc/souk/tls/shop.pem --tls-key /etc/souk/tls/shop.key \
+        -o json | grep PERMISSION_DENIED > /dev/null
+)
+if "${as_service[@]}" cat /etc/souk/tls/authority.key 2> /dev/null; then false; fi
 kill "$node"
 wait "$node"
-echo "ok - the unit's command serves as the service user, and stops cleanly"
+echo "ok - the unit's command serves as the service user, requires roles, and stops cleanly"
 
 sed 's/^#\([a-z]\)/\1/' /etc/souk/soukd.yaml > cluster.yaml
 soukd --config cluster.yaml --print-config | grep -q 'shop3.example:7401'
@@ -48,5 +58,6 @@ grep -q 'log_level: warn' /etc/souk/soukd.yaml
 dpkg --purge souk-server souk-cli libsouk-dev libsouk0 > /dev/null
 [ ! -e /usr/bin/soukd ]
 [ ! -e /etc/souk/soukd.yaml ]
+[ ! -e /etc/souk/tls ]
 [ -s /var/lib/souk/identity ]
 echo "ok - an upgrade keeps the configuration, and a purge keeps the data"
