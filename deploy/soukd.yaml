@@ -198,7 +198,7 @@ watch_slow_max_ms: 10000
 # Maximum number of stream sources (warehouse systems) (1..1000000)
 sources_max: 1024
 
-# Maximum number of imports tracked for deduplication (1..100000000)
+# Imports that a shard tracks for deduplication; beyond it, the longest idle is forgotten (1..100000000)
 imports_max: 1000000
 
 # Maximum rejected import rows that one shard tracks so that a rerun can apply them (1..1000000000 rows)
