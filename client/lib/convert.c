@@ -365,6 +365,7 @@ void convert_customer_back(struct arena *arena, const Souk__V1__Customer *custom
         out_customer->personalization_withdrawn =
             customer->consent->personalization_withdrawn != 0;
         out_customer->evidence_withdrawn = customer->consent->evidence_withdrawn != 0;
+        out_customer->marketing_granted = customer->consent->marketing_granted != 0;
     }
     out_customer->etag = customer->etag;
     out_customer->create_time_ms = convert_time_back(customer->create_time);

@@ -182,6 +182,25 @@ static Souk__V1__Identifier *import_identifier(struct arena *arena,
 _Static_assert(sizeof(struct souk_import_attributed_event) <= sizeof(struct souk_sku),
                "souk_import_row keeps its size");
 
+static Souk__V1__Customer *import_customer(struct arena *arena,
+                                           const struct souk_import_row *row)
+{
+    Souk__V1__Customer *out = convert_customer(arena, &row->record.customer);
+    for (size_t i = 0; i < row->update_mask_count; i++) {
+        if (strcmp(convert_text(row->update_mask[i]), "consent.marketing_granted") != 0) {
+            continue;
+        }
+        if (out->consent == NULL) {
+            out->consent = arena_alloc(arena, sizeof *out->consent);
+            souk__v1__consent__init(out->consent);
+        }
+        out->consent->_marketing_granted_case =
+            SOUK__V1__CONSENT___MARKETING_GRANTED_MARKETING_GRANTED;
+        out->consent->marketing_granted = row->record.customer.marketing_granted;
+    }
+    return out;
+}
+
 static void import_row(struct arena *arena, const struct souk_import_row *row,
                        Souk__V1__ImportRow *out)
 {
@@ -211,7 +230,7 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
         out->identifier = import_identifier(arena, &row->record.identifier);
         break;
     case SOUK_IMPORT_CUSTOMER:
-        out->customer = convert_customer(arena, &row->record.customer);
+        out->customer = import_customer(arena, row);
         out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
         break;
     case SOUK_IMPORT_ATTRIBUTED_EVENT:

@@ -57,7 +57,8 @@ void wire_customer_profile(struct wire *wire, struct customer_profile *profile)
     }
     profile->attributes = items;
     wire_bool(wire, &profile->personalization_withdrawn);
-    wire_bool(wire, &profile->evidence_withdrawn);
+    profile->marketing_granted = wire_bool_extended(wire, &profile->evidence_withdrawn,
+                                                    profile->marketing_granted);
     wire_fixed(wire, &profile->etag);
     wire_i64(wire, &profile->create_ms);
     wire_i64(wire, &profile->update_ms);

@@ -352,6 +352,9 @@ static void profile_write(struct customer_shard *shard,
     if (upsert->consent_kept || upsert->evidence_kept) {
         profile.evidence_withdrawn = before.evidence_withdrawn;
     }
+    if (!upsert->marketing_written || shard->feature_level < FEATURE_LEVEL_2) {
+        profile.marketing_granted = before.marketing_granted;
+    }
     profile.create_ms = exists ? before.create_ms : shard->log_ms;
     profile.update_ms = shard->log_ms;
     profile.etag = etag_mint(shard);

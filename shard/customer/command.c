@@ -170,7 +170,8 @@ uint64_t customer_upsert_fingerprint(const struct customer_upsert *upsert)
               (uint8_t)(profile->personalization_withdrawn |
                         profile->evidence_withdrawn << 1 | upsert->consent_kept << 2 |
                         upsert->personalization_kept << 3 | upsert->evidence_kept << 4 |
-                        upsert->merges << 5));
+                        upsert->merges << 5 | upsert->marketing_written << 6 |
+                        profile->marketing_granted << 7));
     if (upsert->merges) {
         encode_le64(&bytes, upsert->merged_count);
         for (uint32_t i = 0; i < upsert->merged_count; i++) {

@@ -68,6 +68,7 @@ struct customer_upsert {
     uint32_t merged_count;
     bool personalization_kept; /* level 2: consent_kept for one purpose */
     bool evidence_kept;
+    bool marketing_written; /* level 2: otherwise marketing consent stays as it is */
 };
 
 /* The pseudonym alone: an erasure never brings the clear id into the log. */

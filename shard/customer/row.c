@@ -10,6 +10,7 @@
 enum {
     PROFILE_PERSONALIZATION_WITHDRAWN = 1,
     PROFILE_EVIDENCE_WITHDRAWN = 2,
+    PROFILE_MARKETING_GRANTED = 4,
 
     EVENT_HAS_ID = 1,
     EVENT_HAS_SKU = 2,
@@ -99,7 +100,8 @@ void row_profile_encode(struct buffer *value, const struct customer_profile *pro
         value,
         (uint8_t)((profile->personalization_withdrawn ? PROFILE_PERSONALIZATION_WITHDRAWN
                                                       : 0) |
-                  (profile->evidence_withdrawn ? PROFILE_EVIDENCE_WITHDRAWN : 0)));
+                  (profile->evidence_withdrawn ? PROFILE_EVIDENCE_WITHDRAWN : 0) |
+                  (profile->marketing_granted ? PROFILE_MARKETING_GRANTED : 0)));
     encode_le64(value, profile->etag);
     encode_zigzag(value, profile->create_ms);
     encode_zigzag(value, profile->update_ms);
@@ -142,6 +144,7 @@ enum status row_profile_decode(struct slice value, struct arena *arena,
     uint8_t flags = read_u8(&reader);
     profile.personalization_withdrawn = (flags & PROFILE_PERSONALIZATION_WITHDRAWN) != 0;
     profile.evidence_withdrawn = (flags & PROFILE_EVIDENCE_WITHDRAWN) != 0;
+    profile.marketing_granted = (flags & PROFILE_MARKETING_GRANTED) != 0;
     profile.etag = read_le64(&reader);
     profile.create_ms = read_zigzag(&reader);
     profile.update_ms = read_zigzag(&reader);

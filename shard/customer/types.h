@@ -112,6 +112,7 @@ struct customer_profile {
     uint32_t attribute_count;
     bool personalization_withdrawn; /* the own history must not shape recommendations */
     bool evidence_withdrawn;        /* the history must not count for others */
+    bool marketing_granted;         /* level 2: triggers may name the customer */
     uint64_t etag;                  /* not 0 once written; changes with every write */
     int64_t create_ms;
     int64_t update_ms;

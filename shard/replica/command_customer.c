@@ -130,6 +130,8 @@ static enum status encode_upsert(struct customer_draft *draft,
     out->customer_id = command_bytes(in->profile.customer_id);
     out->personalization_withdrawn = in->profile.personalization_withdrawn;
     out->evidence_withdrawn = in->profile.evidence_withdrawn;
+    out->marketing_granted = in->profile.marketing_granted;
+    out->marketing_written = in->marketing_written;
     out->consent_kept = in->consent_kept;
     out->personalization_kept = in->personalization_kept;
     out->evidence_kept = in->evidence_kept;
@@ -294,6 +296,8 @@ static enum status decode_upsert(const PB(CustomerUpsert) * in, struct arena *ar
     out->profile.attribute_count = (uint32_t)in->n_attributes;
     out->profile.personalization_withdrawn = in->personalization_withdrawn;
     out->profile.evidence_withdrawn = in->evidence_withdrawn;
+    out->profile.marketing_granted = in->marketing_granted;
+    out->marketing_written = in->marketing_written;
     out->consent_kept = in->consent_kept;
     out->personalization_kept = in->personalization_kept;
     out->evidence_kept = in->evidence_kept;

@@ -418,23 +418,32 @@ enum command_exit cli_sku_delete(struct cli *cli)
 
 enum command_exit cli_customer_consent(struct cli *cli)
 {
-    const char *purpose = cli_argument(cli, 1), *answer = cli_argument(cli, 2);
-    bool evidence = strcmp(purpose, "evidence") == 0,
-         withdrawn = strcmp(answer, "withdrawn") == 0;
+    static const struct {
+        const char *name, *field, *path;
+        bool opt_in;
+    } purposes[] = {
+        {"personalization", "personalization_withdrawn",
+         "consent.personalizationWithdrawn", false},
+        {"evidence", "evidence_withdrawn", "consent.evidenceWithdrawn", false},
+        {"marketing", "marketing_granted", "consent.marketingGranted", true},
+    };
+    const char *answer = cli_argument(cli, 2);
+    bool granted = strcmp(answer, "granted") == 0;
+    size_t i = 0, count = sizeof purposes / sizeof purposes[0];
     json_t *response;
-    if ((!evidence && strcmp(purpose, "personalization") != 0) ||
-        (!withdrawn && strcmp(answer, "granted") != 0)) {
-        return cli_usage(cli,
-                         "say personalization or evidence, then granted or withdrawn");
+    while (i < count && strcmp(cli_argument(cli, 1), purposes[i].name) != 0) {
+        i++;
     }
-    enum command_exit result = cli_rpc(
-        cli, "CustomerService/UpsertCustomer",
-        json_pack(
-            "{s:{s:s,s:{s:b}},s:s}", "customer", "customer_id", cli_argument(cli, 0),
-            "consent", evidence ? "evidence_withdrawn" : "personalization_withdrawn",
-            withdrawn, "update_mask",
-            evidence ? "consent.evidenceWithdrawn" : "consent.personalizationWithdrawn"),
-        &response);
+    if (i == count || (!granted && strcmp(answer, "withdrawn") != 0)) {
+        return cli_usage(
+            cli, "say personalization, evidence or marketing, then granted or withdrawn");
+    }
+    enum command_exit result =
+        cli_rpc(cli, "CustomerService/UpsertCustomer",
+                json_pack("{s:{s:s,s:{s:b}},s:s}", "customer", "customer_id",
+                          cli_argument(cli, 0), "consent", purposes[i].field,
+                          granted == purposes[i].opt_in, "update_mask", purposes[i].path),
+                &response);
     if (result != COMMAND_OK) {
         return result;
     }

@@ -278,6 +278,9 @@ json_t *output_customer(const struct souk_customer *customer)
     json_object_set_new(consent, "personalization",
                         json_boolean(!customer->personalization_withdrawn));
     json_object_set_new(consent, "evidence", json_boolean(!customer->evidence_withdrawn));
+    if (customer->marketing_granted) {
+        json_object_set_new(consent, "marketing", json_true());
+    }
     json_object_set_new(object, "consent", consent);
     output_time(object, "create_time", customer->create_time_ms);
     output_time(object, "update_time", customer->update_time_ms);

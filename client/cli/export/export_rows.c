@@ -133,6 +133,8 @@ json_t *export_customer(const struct souk_customer *customer)
                         json_boolean(!customer->personalization_withdrawn));
     json_object_set_new(row, "evidence_consent",
                         json_boolean(!customer->evidence_withdrawn));
+    json_object_set_new(row, "marketing_consent",
+                        json_boolean(customer->marketing_granted));
     if (attributes != NULL) {
         json_object_set(row, "attributes", attributes);
     }

@@ -49,7 +49,7 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         MUST("allotted", NULL), MAY("taken"), MAY("sold")}},
     {.kind = "customers", .attributes = true, .fields = {
         MUST("customer_id", "user_id|id|email"), MAY("personalization_consent"), MAY("evidence_consent"),
-        MAY("attributes")}},
+        MAY("marketing_consent"), MAY("attributes")}},
     {.kind = "events", .fields = {
         MUST("kind", "event_type|event|event_name|action|type"), MUST("sku_id", SCHEMA_SKU "|product_id"),
         {"customer_id", SCHEMA_EITHER, "user_id|customer|email"}, {"visitor_id", SCHEMA_EITHER, "anonymous_id|visitor"},
@@ -80,9 +80,9 @@ const struct schema *import_schema(enum import_kind kind)
 static bool import_writes(struct row *row, const char *field)
 {
     static const char *const kept[] = {"name", "state", "type"};
-    static const char *const never[] = {"currency", "cost_currency",
-                                        "personalization_consent", "evidence_consent",
-                                        "deleted"};
+    static const char *const never[] = {
+        "currency",         "cost_currency",     "personalization_consent",
+        "evidence_consent", "marketing_consent", "deleted"};
     for (size_t i = 0; i < sizeof never / sizeof never[0]; i++) {
         if (strcmp(field, never[i]) == 0) {
             return false;
@@ -379,6 +379,23 @@ static bool import_allotment_row(struct import_rules *rules, struct row *row,
 
 /* --- Customers -------------------------------------------------------------------------- */
 
+/* A mask that names one purpose of consent writes no other unless it names that too. */
+static void import_mask_marketing(struct row *row, struct souk_import_row *out)
+{
+    const char **mask =
+        arena_alloc(row->arena, (out->update_mask_count + 2) * sizeof *mask);
+    size_t count = 0;
+    for (; count < out->update_mask_count; count++) {
+        mask[count] = out->update_mask[count];
+    }
+    mask[count++] = "consent.marketing_granted";
+    if (out->record.customer.consent_given) {
+        mask[count++] = "consent";
+    }
+    out->update_mask = mask;
+    out->update_mask_count = count;
+}
+
 static bool import_customer_row(struct import_rules *rules, struct row *row,
                                 struct souk_import_row *out)
 {
@@ -394,6 +411,7 @@ static bool import_customer_row(struct import_rules *rules, struct row *row,
     if (!row_id(row, "customer_id", true, &customer->customer_id) ||
         !row_flag(row, "personalization_consent", &personalization) ||
         !row_flag(row, "evidence_consent", &evidence) ||
+        !row_flag(row, "marketing_consent", &customer->marketing_granted) ||
         !import_attributes(row, &customer->attributes, &customer->attribute_count)) {
         return false;
     }
@@ -401,6 +419,12 @@ static bool import_customer_row(struct import_rules *rules, struct row *row,
     customer->evidence_withdrawn = !evidence;
     if (rules->feature_level >= FEATURE_LEVEL_2) {
         import_mask(rules, row, out);
+        if (row_value(row, "marketing_consent") != NULL) {
+            import_mask_marketing(row, out);
+        }
+    } else if (customer->marketing_granted) {
+        return row_bad(row, "marketing_consent",
+                       "cannot be granted until souk cluster finalize ends the upgrade");
     } else {
         row_warn(row, "all attributes are replaced by those of the row, until souk "
                       "cluster finalize ends the upgrade");

@@ -18,6 +18,9 @@ struct souk_customer {
     bool consent_given;
     bool personalization_withdrawn;
     bool evidence_withdrawn;
+    /* Written only by an import row whose update_mask has "consent.marketing_granted". It
+     * takes the place of padding, which older programs leave undefined. */
+    bool marketing_granted;
     const char *etag;
     int64_t create_time_ms;
     int64_t update_time_ms;

@@ -73,6 +73,21 @@ static enum status intake_customer_attributes(const Souk__V1__Customer *customer
     return STATUS_OK;
 }
 
+/* Below level 2 nobody has granted it, so a withdrawal has nothing to write. */
+static enum status intake_marketing(const struct service *service,
+                                    const Souk__V1__Consent *consent,
+                                    struct customer_upsert *out, struct problem *problem)
+{
+    out->marketing_written = consent->_marketing_granted_case != 0;
+    out->profile.marketing_granted = out->marketing_written && consent->marketing_granted;
+    if (out->profile.marketing_granted) {
+        return service_require_level(service, FEATURE_LEVEL_2, "marketing consent",
+                                     problem);
+    }
+    out->marketing_written &= service_cluster_level(service) >= FEATURE_LEVEL_2;
+    return STATUS_OK;
+}
+
 enum status intake_customer(const struct service *service,
                             const Souk__V1__Customer *customer, struct arena *arena,
                             struct customer_upsert *out, struct problem *problem)
@@ -93,6 +108,7 @@ enum status intake_customer(const struct service *service,
         out->profile.personalization_withdrawn =
             customer->consent->personalization_withdrawn;
         out->profile.evidence_withdrawn = customer->consent->evidence_withdrawn;
+        TRY(intake_marketing(service, customer->consent, out, problem));
     }
     if (inventory_etag_parse(slice_from_string(customer->etag), &out->etag) !=
         STATUS_OK) {
@@ -108,7 +124,10 @@ enum {
     CUSTOMER_PATH_ATTRIBUTES = 1,
     CUSTOMER_PATH_PERSONALIZATION = 2,
     CUSTOMER_PATH_EVIDENCE = 4,
-    CUSTOMER_PATH_CONSENT = CUSTOMER_PATH_PERSONALIZATION | CUSTOMER_PATH_EVIDENCE,
+    CUSTOMER_PATH_MARKETING = 16,
+    CUSTOMER_PATH_MARKETING_IF_SET = 32,
+    CUSTOMER_PATH_CONSENT = CUSTOMER_PATH_PERSONALIZATION | CUSTOMER_PATH_EVIDENCE |
+                            CUSTOMER_PATH_MARKETING_IF_SET,
     CUSTOMER_PATH_ALL = 8,
 };
 
@@ -125,6 +144,7 @@ static enum status intake_customer_path(const char *path, unsigned *fields,
         {"consent", CUSTOMER_PATH_CONSENT},
         {"consent.personalization_withdrawn", CUSTOMER_PATH_PERSONALIZATION},
         {"consent.evidence_withdrawn", CUSTOMER_PATH_EVIDENCE},
+        {"consent.marketing_granted", CUSTOMER_PATH_MARKETING},
     };
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
         if (strcmp(path, known[i].path) == 0) {
@@ -152,13 +172,17 @@ enum status intake_customer_mask(const struct service *service,
         return STATUS_OK;
     }
     /* Elsewhere a missing value clears its field, which here would grant consent by omission. */
-    if ((fields & CUSTOMER_PATH_CONSENT) != 0 && upsert->consent_kept) {
+    if ((fields & (CUSTOMER_PATH_CONSENT | CUSTOMER_PATH_MARKETING)) != 0 &&
+        upsert->consent_kept) {
         return problem_set(problem, STATUS_INVALID, "customer.consent",
                            "customer.consent: required when update_mask names it");
     }
     upsert->merges = (fields & CUSTOMER_PATH_ATTRIBUTES) == 0;
     upsert->personalization_kept = (fields & CUSTOMER_PATH_PERSONALIZATION) == 0;
     upsert->evidence_kept = (fields & CUSTOMER_PATH_EVIDENCE) == 0;
+    upsert->marketing_written =
+        (fields & CUSTOMER_PATH_MARKETING) != 0 ||
+        ((fields & CUSTOMER_PATH_MARKETING_IF_SET) != 0 && upsert->marketing_written);
     TRY(intake_merged_names(mask, arena, &upsert->merged_names, &upsert->merged_count,
                             problem));
     return service_require_level(service, FEATURE_LEVEL_2, "update_mask", problem);

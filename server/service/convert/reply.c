@@ -466,6 +466,11 @@ Souk__V1__Customer *reply_customer(struct reply *reply,
     souk__v1__consent__init(consent);
     consent->personalization_withdrawn = profile->personalization_withdrawn;
     consent->evidence_withdrawn = profile->evidence_withdrawn;
+    if (profile->marketing_granted) {
+        consent->_marketing_granted_case =
+            SOUK__V1__CONSENT___MARKETING_GRANTED_MARKETING_GRANTED;
+        consent->marketing_granted = true;
+    }
     message->customer_id = reply_text(reply, profile->customer_id);
     reply_customer_attributes(reply, message, profile);
     message->consent = consent;

@@ -98,6 +98,12 @@ static enum status import_take_customer_mask(const struct import_message *messag
 {
     TRY(service_require_level(message->service, FEATURE_LEVEL_2,
                               "update_mask of a customer", problem));
+    for (size_t i = 0; i < mask->n_paths; i++) {
+        if (strncmp(mask->paths[i], "consent", strlen("consent")) == 0) {
+            return intake_customer_mask(message->service, mask, message->arena, out,
+                                        problem);
+        }
+    }
     out->merges = true;
     for (size_t i = 0; i < mask->n_paths; i++) {
         const char *path = mask->paths[i];

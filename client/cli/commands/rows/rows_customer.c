@@ -8,13 +8,14 @@ static const struct command rows[] = {
     {"customer get", "CUSTOMER", 1, 1, "show one customer", NULL, "  souk customer get C-00017\n", {{NULL, NULL, NULL}}, cli_customer_get},
     {"customer put", "CUSTOMER [NAME=VALUE...]", 1, 65, "create or replace a customer profile",
      "Attributes are replaced as a set. Consent is unchanged unless an option sets it. --consent\n"
-     "grants both purposes, except one that another option withdraws.\n",
+     "grants personalization and evidence, except one that another option withdraws.\n",
      "  souk customer put C-00017 country=DE club=gold\n  souk customer put C-00017 --no-evidence\n",
      {{"no-personalization", NULL, "withdraw consent to personalized recommendations"}, {"no-evidence", NULL, "withdraw consent to use the history as evidence for others"},
       {"consent", NULL, "grant consent to both"},
       OPTION_REQUEST_ID}, cli_customer_put},
-    {"customer consent", "CUSTOMER personalization|evidence granted|withdrawn", 3, 3, "change one purpose of a customer's consent",
-     "The attributes and the other purpose stay as they are.\n",
+    {"customer consent", "CUSTOMER personalization|evidence|marketing granted|withdrawn", 3, 3, "change one purpose of a customer's consent",
+     "The attributes and the other purposes stay as they are. Marketing is opt-in: triggers name only\n"
+     "customers who have granted it.\n",
      "  souk customer consent C-00017 evidence withdrawn\n", {OPTION_REQUEST_ID}, cli_customer_consent},
     {"customer insights", "ID...", 1, 200, "show spend, favourites, churn risk and lifetime value",
      "Computed from the customer's events on every call. Churn risk is the probability of no purchase\n"

@@ -80,7 +80,7 @@ static const struct command rows[] = {
       {"repeated", "RULE", "for a level that is in the file twice: reject (default), sum, last"},
       IMPORT_OPTIONS}, cli_import},
     {"import customers", "FILE", 1, 1, "import customer profiles",
-     "Columns: customer_id,personalization_consent,evidence_consent,attributes\n"
+     "Columns: customer_id,personalization_consent,evidence_consent,marketing_consent,attributes\n"
      "Any other column sets the text attribute of its name. Consent is yes or no, and is unchanged where\n"
      "the row gives none.\n", "  souk import customers customers.csv\n", {IMPORT_OPTIONS}, cli_import},
     {"import events", "FILE", 1, 1,
