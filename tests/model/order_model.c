@@ -2,6 +2,10 @@
 /* A change is tried on a copy of the model, which replaces it only if all of the change fits. */
 #include "tests/model/order_model.h"
 
+enum {
+    PLENTY = 1000000, /* of an untracked SKU */
+};
+
 static int64_t least(int64_t a, int64_t b)
 {
     return a < b ? a : b;
@@ -41,11 +45,19 @@ int64_t order_model_reserved(const struct order_model *model, int sku, int locat
                      state, false);
 }
 
+bool order_model_untracked(const struct order_model *model, int sku)
+{
+    return (model->untracked >> sku & 1) != 0;
+}
+
 /* Sound units at the line's level that no order counts on. */
 static int64_t model_unsold(const struct order_model *model,
                             const struct order_model_line *at, bool in_stock)
 {
     const struct order_model_level *level = &model->levels[at->sku][at->location];
+    if (order_model_untracked(model, at->sku)) {
+        return PLENTY;
+    }
     return level->on_hand - level->damaged -
            model_sum(model, at, HOLD_STATE_COMMITTED, in_stock);
 }
@@ -82,7 +94,8 @@ bool order_model_adjust(struct order_model *model, int sku, int location, int64_
 {
     struct order_model tried = *model;
     tried.levels[sku][location].on_hand += delta;
-    return tried.levels[sku][location].on_hand >= 0 && model_keep(model, &tried);
+    return !order_model_untracked(model, sku) &&
+           tried.levels[sku][location].on_hand >= 0 && model_keep(model, &tried);
 }
 
 static bool model_add(struct order_model *model, struct order_model_hold *hold,
@@ -99,14 +112,88 @@ static bool model_add(struct order_model *model, struct order_model_hold *hold,
            available + (hold->allow_backorder ? ORDER_MODEL_BACKORDER_LIMIT : 0);
 }
 
-bool order_model_create(struct order_model *model, int place, bool allow_backorder,
+/* What a location can give a new line: from stock, or with its backorder limit too. */
+static int64_t model_room(const struct order_model *model, int sku, int location,
+                          bool backorder)
+{
+    const struct order_model_line at = {.sku = sku, .location = location};
+    return between(model_free(model, &at, false) +
+                       (backorder ? ORDER_MODEL_BACKORDER_LIMIT : 0),
+                   INT64_MAX);
+}
+
+/* The location with most stock among those that can fill the line; -1: none can. */
+static int model_source(const struct order_model *model,
+                        const struct order_model_item *item, bool backorder)
+{
+    int best = -1;
+    int64_t best_stock = -1, best_room = -1;
+    for (int i = 0; i < ORDER_MODEL_LOCATIONS; i++) {
+        int64_t stock = model_room(model, item->sku, i, false);
+        int64_t room = model_room(model, item->sku, i, backorder);
+        if (room >= item->quantity &&
+            (stock > best_stock || (stock == best_stock && room > best_room))) {
+            best = i;
+            best_stock = stock;
+            best_room = room;
+        }
+    }
+    return best;
+}
+
+/* The location with most gives all it has, until the line is full; stock before backorders. */
+static bool model_split(struct order_model *model, struct order_model_hold *hold,
+                        const struct order_model_item *item)
+{
+    int64_t units[ORDER_MODEL_LOCATIONS] = {0}, left = item->quantity;
+    int order[ORDER_MODEL_LOCATIONS], count = 0;
+    for (int turn = 0; turn < ORDER_MODEL_LOCATIONS * (1 + hold->allow_backorder);
+         turn++) {
+        int best = 0;
+        int64_t most = 0;
+        for (int i = 0; i < ORDER_MODEL_LOCATIONS; i++) {
+            int64_t room =
+                model_room(model, item->sku, i, turn >= ORDER_MODEL_LOCATIONS) - units[i];
+            best = room > most ? i : best;
+            most = room > most ? room : most;
+        }
+        if (units[best] == 0 && least(most, left) > 0) {
+            order[count++] = best;
+        }
+        units[best] += least(most, left);
+        left -= least(most, left);
+    }
+    for (int i = 0; i < count; i++) {
+        (void)model_add(
+            model, hold,
+            &(struct order_model_item){ORDER_ADD, item->sku, order[i], units[order[i]]});
+    }
+    return left == 0;
+}
+
+static bool model_place(struct order_model *model, struct order_model_hold *hold,
+                        bool allow_split, struct order_model_item item)
+{
+    if (item.location < 0 && allow_split && model_source(model, &item, false) < 0) {
+        return model_split(model, hold, &item);
+    }
+    if (item.location < 0) {
+        item.location = model_source(model, &item, hold->allow_backorder);
+    }
+    return item.location >= 0 && model_add(model, hold, &item);
+}
+
+bool order_model_create(struct order_model *model, int place,
+                        const struct order_model_terms *terms,
                         const struct order_model_item *items, int count)
 {
     struct order_model tried = *model;
-    tried.holds[place] = (struct order_model_hold){.state = HOLD_STATE_HELD,
-                                                   .allow_backorder = allow_backorder};
+    tried.holds[place] =
+        (struct order_model_hold){.state = HOLD_STATE_HELD,
+                                  .allow_backorder = terms->allow_backorder,
+                                  .expire_ms = terms->expire_ms};
     for (int i = 0; i < count; i++) {
-        if (!model_add(&tried, &tried.holds[place], &items[i])) {
+        if (!model_place(&tried, &tried.holds[place], terms->allow_split, items[i])) {
             return false;
         }
     }
@@ -170,7 +257,8 @@ static bool model_item(struct order_model *model, struct order_model_hold *hold,
         while (left > 0 && model_unit(model, line, item->action, backordered)) {
             left--;
         }
-        if (model->levels[line->sku][line->location].on_hand < 0) {
+        if (model->levels[line->sku][line->location].on_hand < 0 &&
+            !order_model_untracked(model, line->sku)) {
             return false;
         }
     }
@@ -233,6 +321,19 @@ bool order_model_end(struct order_model *model, int place, enum hold_state state
     }
     hold->state = state;
     return model_keep(model, &tried);
+}
+
+void order_model_expire(struct order_model *model, int64_t now_ms)
+{
+    struct order_model tried = *model;
+    for (int place = 0; place < ORDER_MODEL_HOLDS; place++) {
+        struct order_model_hold *hold = &tried.holds[place];
+        if (hold->state == HOLD_STATE_HELD && hold->expire_ms <= now_ms) {
+            model_release(hold);
+            hold->state = HOLD_STATE_EXPIRED;
+        }
+    }
+    (void)model_keep(model, &tried);
 }
 
 bool order_model_merge(struct order_model *model, int place, int donor)

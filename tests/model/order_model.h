@@ -24,6 +24,7 @@ struct order_model_hold {
     bool allow_backorder;
     struct order_model_line lines[ORDER_MODEL_LINES];
     int line_count;
+    int64_t expire_ms;
 };
 
 struct order_model_level {
@@ -34,12 +35,13 @@ struct order_model {
     struct order_model_level levels[ORDER_MODEL_SKUS][ORDER_MODEL_LOCATIONS];
     struct order_model_hold holds[ORDER_MODEL_HOLDS];
     uint64_t queued;
+    unsigned untracked; /* a bit per SKU */
 };
 
 struct order_model_item {
     enum order_action action;
     int sku;
-    int location; /* -1: any; not for ORDER_ADD */
+    int location; /* -1: any; in ORDER_ADD, only when a hold is created */
     int64_t quantity;
 };
 
@@ -49,8 +51,13 @@ int64_t order_model_reserved(const struct order_model *model, int sku, int locat
 
 /* Each returns whether it is allowed, and changes nothing otherwise. */
 bool order_model_adjust(struct order_model *model, int sku, int location, int64_t delta);
-/* The items are all ORDER_ADD. */
-bool order_model_create(struct order_model *model, int place, bool allow_backorder,
+struct order_model_terms {
+    bool allow_backorder, allow_split;
+    int64_t expire_ms;
+};
+/* The items are all ORDER_ADD; one without a location is the only one of its SKU. */
+bool order_model_create(struct order_model *model, int place,
+                        const struct order_model_terms *terms,
                         const struct order_model_item *items, int count);
 bool order_model_commit(struct order_model *model, int place, bool require_stock);
 /* Releases, fulfils or cancels a whole hold. */
@@ -58,5 +65,9 @@ bool order_model_end(struct order_model *model, int place, enum hold_state state
 bool order_model_change(struct order_model *model, int place,
                         const struct order_model_item *items, int count);
 bool order_model_merge(struct order_model *model, int place, int donor);
+
+/* Ends the holds whose time has come. */
+void order_model_expire(struct order_model *model, int64_t now_ms);
+bool order_model_untracked(const struct order_model *model, int sku);
 
 #endif
