@@ -17,7 +17,8 @@ void hedge_init(struct hedge *hedge, const struct shard_map *map, uint32_t perce
     for (enum shard_map_table table = SHARD_MAP_SKU; table <= SHARD_MAP_CUSTOMER;
          table++) {
         /* With room for splits. They shift positions, which costs one wrong guess each. */
-        size_t count = (size_t)shard_map_count(map, table) + SHARD_MAP_VIRTUAL_BUCKETS;
+        size_t count =
+            table == SHARD_MAP_SKU ? SHARD_MAP_RANGES_MAX : map->virtual_buckets;
         hedge->nodes_of[table] = memory_zalloc(count * sizeof *hedge->nodes_of[table]);
     }
 }

@@ -176,14 +176,9 @@ static void driver_end_round(struct split_driver *driver, uint64_t now_us,
 static uint64_t driver_wanted(const struct split_driver *driver,
                               const struct directory *directory)
 {
-    const struct layout *layout =
-        directory->layout.revision > 0 ? &directory->layout : &driver->seed;
-    if (directory->generation == 0 || directory->spec.paused ||
-        directory->spec.customer_shards <= layout_count(layout, LAYOUT_CUSTOMER)) {
-        return 0;
-    }
-    const struct layout_shard *widest = layout_widest(layout);
-    return layout_cut(widest, driver->buckets) != 0 ? widest->shard_id : 0;
+    return split_wanted(
+        directory, directory->layout.revision > 0 ? &directory->layout : &driver->seed,
+        driver->buckets);
 }
 
 static void driver_begin_round(struct split_driver *driver, uint64_t now_us,

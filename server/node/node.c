@@ -205,8 +205,9 @@ static enum status node_find_shards(struct node *node, struct directory *out_kno
     directory_copy(out_known, cluster_first_directory(node->cluster));
     enum status status = replica_layout_read(node->store, &out_known->layout);
     if (status == STATUS_OK) {
-        status =
-            replica_split_catch_up(node->store, node->log, out_known, identity->node_id);
+        status = replica_split_catch_up(
+            node->store, node->log, out_known,
+            (struct replica_split_node){identity->node_id, identity->hash_seed});
     }
     if (status != STATUS_OK) {
         return problem_set(problem, status, "dir", "a shard split cannot be finished: %s",
@@ -248,7 +249,9 @@ static void node_split(struct runtime_split_listener *listener,
 {
     struct node *node = CONTAINER_OF(listener, struct node, splits);
     service_use_map(node->service, node->server,
-                    shard_map_split(&node->map, SHARD_MAP_CUSTOMER,
+                    shard_map_split(&node->map,
+                                    children[0].kind == REPLICA_SKU ? SHARD_MAP_SKU
+                                                                    : SHARD_MAP_CUSTOMER,
                                     children[1].range.start, children[0].shard_id,
                                     children[1].shard_id));
 }

@@ -325,22 +325,20 @@ static bool recover_is_complete(const struct survivor *survivor, uint64_t shard_
 
 static enum status recover_shard(struct recovery *recovery, struct backup_shard *shard)
 {
-    const struct replica_options options = staging_replica(&recovery->staging, shard);
-    struct buffer bounds[REPLICA_ROW_RANGES_MAX][2] = {0};
-    enum status status = STATUS_OK;
+    struct replica_options options = staging_replica(&recovery->staging, shard);
+    struct replica_row_ranges ranges;
     unsigned copies;
     const struct survivor_copy copy = recover_choose(recovery, shard->shard_id, &copies);
     if (copy.survivor == NULL) {
         return STATUS_OK;
     }
-    size_t count = replica_row_ranges(&options, bounds);
-    for (size_t i = 0; i < count; i++) {
-        status = status == STATUS_OK
-                     ? recover_copy_range(recovery, &copy, shard->shard_id, bounds[i])
-                     : status;
-        buffer_close(&bounds[i][0]);
-        buffer_close(&bounds[i][1]);
+    options.store = copy.survivor->store;
+    enum status status = recover_unreadable(recovery, &copy, shard->shard_id,
+                                            replica_row_ranges(&options, NULL, &ranges));
+    for (size_t i = 0; status == STATUS_OK && i < ranges.count; i++) {
+        status = recover_copy_range(recovery, &copy, shard->shard_id, ranges.bounds[i]);
     }
+    replica_row_ranges_close(&ranges);
     TRY(status);
     shard->index = copy.applied.index;
     shard->term = copy.applied.term;

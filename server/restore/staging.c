@@ -229,11 +229,9 @@ static void staging_put_layout(const struct staging *staging,
                                           .start = shard->range_start,
                                           .end = shard->range_end});
         directory.layout.revision |= usual == NULL || usual->start != shard->range_start;
-        if (!sku) {
-            replica_freeze_key(shard->shard_id, &key);
-            store_batch_delete(batch, buffer_slice(&key));
-            buffer_clear(&key);
-        }
+        replica_freeze_key(shard->shard_id, &key);
+        store_batch_delete(batch, buffer_slice(&key));
+        buffer_clear(&key);
     }
     replica_membership_key(&key);
     store_batch_delete(batch, buffer_slice(&key));

@@ -106,6 +106,13 @@ static void apply_writer_look(struct apply_writer *writer, uint64_t now_us)
     }
     apply_writer_report_persisted(writer);
     apply_writer_look_at_disk(writer);
+    if (now_us >= writer->next_sweep_us) {
+        writer->next_sweep_us = now_us + (uint64_t)APPLY_WRITER_SWEEP_MS * MILLISECOND_US;
+        enum status status = replica_sweep_ancestors(writer->options.store);
+        if (status != STATUS_OK && status != STATUS_OVERLOADED) {
+            runtime_fail("state", "a retired shard's ledger was not deleted", status);
+        }
+    }
 }
 
 /* Until there is nothing left: a stalled write eats the wakes of what comes meanwhile. */

@@ -8,7 +8,7 @@
  * The same thread looks, every APPLY_WRITER_LOOK_MS, at what else is slow to ask for: how
  * far the store would survive a crash (then the log may be cut), whether the log has
  * grown so long, or what was written is so old, that the store is to be flushed for it, and
- * how full the disk is.
+ * how full the disk is. Less often it deletes what nobody needs of retired shards' ledgers.
  *
  * A job belongs to the writer from apply_writer_post until `written` is called.
  */
@@ -27,6 +27,7 @@
 
 enum {
     APPLY_WRITER_LOOK_MS = 500,
+    APPLY_WRITER_SWEEP_MS = 10000,
     APPLY_WRITER_RETRY_MS = 2, /* after OVERLOADED */
     /* Live segments of the log above which the store is flushed so that it can be cut. */
     APPLY_WRITER_LOG_SEGMENTS_MAX = 8,
@@ -64,8 +65,9 @@ struct apply_writer {
     struct mailbox jobs; /* any thread posts */
     sem_t wake;
     _Atomic(bool) stopping;
-    bool full;                  /* the writer's, as those below */
-    uint64_t next_look_us;      /* 0: never looked */
+    bool full;             /* the writer's, as those below */
+    uint64_t next_look_us; /* 0: never looked */
+    uint64_t next_sweep_us;
     uint64_t unflushed_from_us; /* the oldest write that no flush has covered; 0: none */
     pthread_t thread;
 };

@@ -80,9 +80,10 @@ static void split_convert(struct runtime_split *split, struct replica_split *row
 {
     struct runtime *runtime = split->runtime;
     enum split_write write = SPLIT_WRITE_NOTHING;
-    enum status status =
-        replica_split_prepare(runtime->options.store, &split->directory,
-                              runtime->options.node_id, split->parent->shard_id, rows);
+    enum status status = replica_split_prepare(
+        runtime->options.store, &split->directory,
+        (struct replica_split_node){runtime->options.node_id, runtime->options.hash_seed},
+        split->parent->shard_id, rows);
     if (status != STATUS_OK) {
         runtime_fail("split", "the rows of a retired shard cannot be read", status);
     }

@@ -27,6 +27,7 @@
 #include "shard/inventory/sku_index.h"
 #include "shard/inventory/source_lane.h"
 #include "shard/inventory/table.h"
+#include "shard/storage/ancestry.h"
 #include "shard/storage/store.h"
 
 /* Kinds of rows under KEY_TABLE_SKU; the hash they lie under stands behind each. Rows of
@@ -59,6 +60,9 @@ enum {
     ROW_VERSION_HOME = 2,     /* of a hold: with what its home knows of other shards */
     LEDGER_SUB_MOVEMENTS = 0, /* key_order.sub of the block of movements */
     LEDGER_SUB_HOLDS = 1,     /* of what became of holds, in the same entry */
+    LEDGER_FIRST_INDEX = 1,   /* log-order rows below it are not of the ledger */
+    REQUEST_MATCHES_ANY =
+        0, /* as a fingerprint: the outcome is replayed to any command */
     REQUEST_CHUNK_RECORDS_MAX = 16384,
     REQUEST_CHUNK_SPAN_MS = 10 * 60 * 1000,
     REQUEST_SLAB_BYTES = 1008, /* fits the gaps that eviction leaves in the heap */
@@ -265,6 +269,7 @@ struct inventory {
     uint64_t hold_sequence;
     uint64_t end_sequence;
     uint64_t indexed_from; /* the ledger's index covers entries from here; 0: none */
+    struct ancestry ancestry;
     /* counters */
     uint64_t level_count;
     uint64_t holds_open;
@@ -422,6 +427,21 @@ MUST_USE enum status ledger_reader_init(struct ledger_reader *reader,
 MUST_USE enum status ledger_reader_next(struct ledger_reader *reader,
                                         struct inventory_movement *out_movement);
 
+/* The ledger is the ancestors' rows, oldest first, and then the shard's own. */
+struct ledger_segment {
+    uint64_t shard_id;
+    uint64_t from; /* log indexes in [from, to) */
+    uint64_t to;
+};
+/* Segment 0 to ancestry.count, cut to [from, to); empty if `from` is not below `to`. */
+struct ledger_segment ledger_segment(const struct inventory *inventory, uint32_t number,
+                                     uint64_t from, uint64_t to);
+/* The shard under whose id the entry is stored. */
+uint64_t ledger_shard_at(const struct inventory *inventory, uint64_t index);
+/* An ancestor's rows also have the movements of the other half. */
+bool ledger_owns(const struct inventory *inventory,
+                 const struct inventory_movement *movement);
+
 /* --- requests.c ----------------------------------------------------------------------- */
 struct request_record *requests_find(const struct inventory *inventory,
                                      struct hash128 id);
@@ -439,6 +459,17 @@ void requests_drop(struct inventory *inventory, int64_t floor_ms);
 bool requests_droppable(const struct inventory *inventory, int64_t log_ms,
                         int64_t *out_floor_ms);
 void requests_free(struct inventory *inventory);
+/* A record in a row. */
+struct stored_request {
+    struct hash128 id;
+    uint64_t anchor;
+    uint64_t fingerprint;
+    int64_t request_ms;
+    uint32_t attempt;
+    struct slice result; /* borrowed */
+};
+void requests_encode_stored(struct buffer *out, const struct stored_request *record);
+MUST_USE enum status requests_decode(struct reader *reader, struct stored_request *out);
 void requests_encode(struct buffer *out, const struct request_record *record);
 MUST_USE enum status requests_part_load(struct inventory *inventory, uint64_t chunk,
                                         uint32_t part, struct slice value);
@@ -449,6 +480,7 @@ bool requests_part_take(struct request_chunk *chunk, struct buffer *out);
 /* Numbers of statuses in stored rows; one without a number is told as INTERNAL. */
 uint8_t result_code(enum status status);
 bool result_status(uint8_t code, enum status *out_status);
+bool result_has_count(struct slice result);
 void result_encode(struct buffer *out, const struct inventory_command *command,
                    const struct inventory_outcome *outcome);
 MUST_USE enum status result_decode(const struct inventory *inventory, struct slice result,

@@ -66,6 +66,7 @@ void retention_apply(struct inventory *inventory, const struct inventory_tick *t
 /* After the ledger's blocks in the batch. */
 void retention_collect(struct inventory *inventory, struct store_batch *batch);
 /* ROW_LEDGER_FLOOR. CHECKSUM, VERSION. */
+MUST_USE enum status retention_decode(struct slice value, uint64_t *out_floor);
 MUST_USE enum status retention_load(struct inventory *inventory, struct slice value);
 
 #endif

@@ -565,7 +565,11 @@ static enum status directory_set_spec(struct directory *directory,
     }
     directory->spec = *command->spec;
     /* A split may have ended since the spec was checked. */
+    uint32_t sku_shards = layout_count(&directory->layout, LAYOUT_SKU);
     uint32_t customer_shards = layout_count(&directory->layout, LAYOUT_CUSTOMER);
+    if (directory->spec.sku_shards < sku_shards) {
+        directory->spec.sku_shards = sku_shards;
+    }
     if (directory->spec.customer_shards < customer_shards) {
         directory->spec.customer_shards = customer_shards;
     }

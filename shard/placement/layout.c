@@ -88,12 +88,13 @@ static uint64_t layout_span(const struct layout_shard *shard)
     return shard->end - shard->start - 1;
 }
 
-const struct layout_shard *layout_widest(const struct layout *layout)
+const struct layout_shard *layout_widest(const struct layout *layout,
+                                         enum layout_table table)
 {
     const struct layout_shard *widest = NULL;
     for (size_t i = 0; i < layout->shard_count; i++) {
         const struct layout_shard *shard = &layout->shards[i];
-        if (shard->table == LAYOUT_CUSTOMER && shard->retired_by == 0 &&
+        if (shard->table == table && shard->retired_by == 0 &&
             (widest == NULL || layout_span(shard) > layout_span(widest))) {
             widest = shard;
         }
@@ -103,6 +104,7 @@ const struct layout_shard *layout_widest(const struct layout *layout)
 
 uint64_t layout_cut(const struct layout_shard *shard, uint32_t buckets)
 {
+    buckets = shard->table == LAYOUT_SKU ? LAYOUT_PIECES : buckets;
     if (buckets < 2) {
         return 0;
     }

@@ -16,8 +16,9 @@
 
 enum {
     LAYOUT_BUCKETS_MAX = 64, /* and so customer shards */
-    LAYOUT_CHILDREN_MAX = 2 * (LAYOUT_BUCKETS_MAX - 1),
-    LAYOUT_SHARDS_MAX = 1024 + LAYOUT_BUCKETS_MAX + LAYOUT_CHILDREN_MAX,
+    LAYOUT_PIECES = 1024,    /* of the hash space, between which SKU shards are cut */
+    LAYOUT_CHILDREN_MAX = 2 * (LAYOUT_PIECES - 1) + 2 * (LAYOUT_BUCKETS_MAX - 1),
+    LAYOUT_SHARDS_MAX = 2 + LAYOUT_CHILDREN_MAX,
 };
 
 /* Stored; numbered as souk.v1.ShardTable. */
@@ -63,9 +64,11 @@ const struct layout_shard *layout_children(const struct layout *layout,
 uint32_t layout_depth(const struct layout *layout, const struct layout_shard *shard);
 /* Of serving shards. */
 uint32_t layout_count(const struct layout *layout, enum layout_table table);
-/* The serving customer shard with the widest range; among equals, the oldest. */
-const struct layout_shard *layout_widest(const struct layout *layout);
-/* The bucket boundary in the middle of a customer shard; 0 when it has only one bucket. */
+/* The serving shard with the widest range; among equals, the oldest. */
+const struct layout_shard *layout_widest(const struct layout *layout,
+                                         enum layout_table table);
+/* The boundary in the middle of a shard, between virtual buckets for customers and between
+ * pieces for SKUs; 0 when it has only one of those. */
 uint64_t layout_cut(const struct layout_shard *shard, uint32_t buckets);
 
 /*

@@ -61,7 +61,14 @@ const char *plan_reason_name(enum plan_reason reason)
 
 unsigned plan_table(const struct directory *directory, uint64_t shard_id)
 {
-    return shard_id > directory->spec.sku_shards;
+    const struct spec *spec = &directory->spec;
+    const struct layout_shard *shard = layout_find(&directory->layout, shard_id);
+    if (shard != NULL) {
+        return shard->table == LAYOUT_CUSTOMER;
+    }
+    /* Until the first split, the SKU shards have the lowest ids. */
+    return shard_id >
+           (spec->sku_shards_before > 0 ? spec->sku_shards_before : spec->sku_shards);
 }
 
 /* --- Observing ------------------------------------------------------------------------- */

@@ -68,6 +68,9 @@ void spec_encode(const struct spec *spec, struct buffer *out)
     encode_varint(&payload, spec->customer_shards);
     encode_varint(&payload, spec->dead_after_ms);
     encode_u8(&payload, spec->paused);
+    if (spec->sku_shards_before > 0) {
+        encode_varint(&payload, spec->sku_shards_before);
+    }
     record_flush(out, SPEC_RECORD_CLUSTER, &payload);
     for (uint32_t i = 0; i < spec->node_count; i++) {
         encode_bytes(&payload, slice_from_string(spec->nodes[i].name));
@@ -102,6 +105,10 @@ static bool spec_read_record(uint64_t tag, struct reader *reader, void *context)
         spec->customer_shards = (uint32_t)record_read_bounded(reader, UINT32_MAX);
         spec->dead_after_ms = read_varint(reader);
         spec->paused = record_read_bounded(reader, 1) != 0;
+        if (reader_left(reader) > 0) {
+            spec->sku_shards_before =
+                (uint32_t)record_read_bounded(reader, spec->sku_shards);
+        }
         return true;
     case SPEC_RECORD_NODE:
         spec_read_node(reader, spec);

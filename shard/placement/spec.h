@@ -31,6 +31,8 @@ struct spec {
     uint32_t replication_factor;
     uint32_t sku_shards;
     uint32_t customer_shards;
+    /* If `sku_shards` asks for more than there are: how many there were. Else 0. */
+    uint32_t sku_shards_before;
     uint64_t dead_after_ms; /* silence after which a node's replicas are replaced */
     bool paused;            /* the planner does nothing */
     uint32_t node_count;

@@ -8,10 +8,7 @@
 static enum status split_check_parent(const struct layout *layout, uint64_t shard_id)
 {
     const struct layout_shard *parent = layout_find(layout, shard_id);
-    if (parent == NULL || parent->retired_by != 0) {
-        return STATUS_NOT_FOUND;
-    }
-    return parent->table == LAYOUT_CUSTOMER ? STATUS_OK : STATUS_INVALID;
+    return parent == NULL || parent->retired_by != 0 ? STATUS_NOT_FOUND : STATUS_OK;
 }
 
 static enum status split_begin(struct layout *layout, const struct split_command *command)
@@ -106,9 +103,11 @@ static enum status split_commit(struct directory *directory,
     if (directory->version > 0) {
         split_replace_places(directory, lower.parent_id, lower.shard_id);
     }
-    uint32_t count = layout_count(layout, LAYOUT_CUSTOMER);
-    if (directory->generation > 0 && directory->spec.customer_shards < count) {
-        directory->spec.customer_shards = count;
+    uint32_t count = layout_count(layout, lower.table);
+    uint32_t *wanted = lower.table == LAYOUT_SKU ? &directory->spec.sku_shards
+                                                 : &directory->spec.customer_shards;
+    if (directory->generation > 0 && *wanted < count) {
+        *wanted = count;
         directory->generation++;
     }
     return STATUS_OK;
@@ -140,6 +139,22 @@ enum status split_apply(struct directory *directory, const struct split_command 
 }
 
 /* --- The leader's decisions ------------------------------------------------------------ */
+
+uint64_t split_wanted(const struct directory *directory, const struct layout *layout,
+                      uint32_t buckets)
+{
+    const struct spec *spec = &directory->spec;
+    for (enum layout_table table = LAYOUT_CUSTOMER;
+         directory->generation > 0 && !spec->paused && table >= LAYOUT_SKU; table--) {
+        const struct layout_shard *widest = layout_widest(layout, table);
+        if (layout_count(layout, table) <
+                (table == LAYOUT_SKU ? spec->sku_shards : spec->customer_shards) &&
+            layout_cut(widest, buckets) != 0) {
+            return widest->shard_id;
+        }
+    }
+    return 0;
+}
 
 void split_survey_begin(const struct directory *directory, uint64_t shard_id,
                         uint64_t node_id, struct split_survey *out_survey)

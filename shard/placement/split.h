@@ -42,11 +42,16 @@ struct split_command {
 
 /*
  * ETAG_MISMATCH: not the operation or the phase that is due. NOT_FOUND: no such serving shard.
- * INVALID: a SKU shard, or a cut outside the range. SHARD_MOVING: the replicas that confirmed
+ * INVALID: a cut outside the range. SHARD_MOVING: the replicas that confirmed
  * are not the parent's. QUANTITY_LIMIT: no room for the children.
  */
 MUST_USE enum status split_apply(struct directory *directory,
                                  const struct split_command *command);
+
+/* The shard to split next for the spec; 0: none. `layout` is the directory's, or the store's first
+ * one if it has none yet. */
+uint64_t split_wanted(const struct directory *directory, const struct layout *layout,
+                      uint32_t buckets);
 
 /* What one replica of the parent said. */
 struct split_report {

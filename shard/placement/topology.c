@@ -102,21 +102,13 @@ node_set topology_voters(const struct directory *directory, unsigned most)
 /* --- Checking a spec ------------------------------------------------------------------- */
 
 static enum status check_shards(const char *field, uint32_t wanted, uint32_t present,
-                                bool splittable, struct problem *problem)
+                                struct problem *problem)
 {
     if (wanted < present) {
         return problem_set(problem, STATUS_INVALID, field,
                            "the cluster has %u such shards, not %u, and shards cannot be "
                            "merged; keep %u, and drop nodes to shrink the cluster",
                            present, wanted, present);
-    }
-    if (wanted > present && !splittable) {
-        return problem_set(
-            problem, STATUS_INVALID, field,
-            "the cluster has %u SKU shards, not %u, and only customer "
-            "shards can be split; the number of SKU shards is set when the "
-            "first node creates its data directory",
-            present, wanted);
     }
     return STATUS_OK;
 }
@@ -198,8 +190,8 @@ enum status topology_check_spec(const struct directory *directory,
             "a node's death",
             SPEC_DEAD_AFTER_MS_MIN / 1000);
     }
-    TRY(check_shards("spec.shards.sku", spec->sku_shards, sku_shards, false, problem));
-    TRY(check_shards("spec.shards.customer", spec->customer_shards, customer_shards, true,
+    TRY(check_shards("spec.shards.sku", spec->sku_shards, sku_shards, problem));
+    TRY(check_shards("spec.shards.customer", spec->customer_shards, customer_shards,
                      problem));
     return check_nodes(directory, spec, problem);
 }

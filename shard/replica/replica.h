@@ -46,6 +46,7 @@
 #include "shard/raft/members.h"
 #include "shard/recommend/degrees.h"
 #include "shard/replica/work.h"
+#include "shard/storage/ancestry.h"
 #include "shard/storage/key.h"
 #include "shard/storage/log_batch.h"
 #include "shard/storage/log_store.h"
@@ -128,13 +129,20 @@ struct replica_options {
 MUST_USE enum status replica_open(const struct replica_options *options,
                                   struct moment now, struct problem *problem,
                                   struct replica **out_replica);
-enum {
-    REPLICA_ROW_RANGES_MAX = 2
+/* The key ranges that hold a shard's rows, ascending, as start and end. */
+struct replica_row_ranges {
+    size_t count;
+    struct buffer bounds[ANCESTRY_MAX + SHARD_BOUNDS_OWN][2];
 };
-/* The key ranges that hold the shard's rows, ascending, as start and end in initialised
- * buffers; returns how many. Uses the options' kind, shard_id and range. */
-size_t replica_row_ranges(const struct replica_options *options,
-                          struct buffer out_bounds[REPLICA_ROW_RANGES_MAX][2]);
+/* Uses the options' store, kind, shard_id and range; `snapshot` may be NULL. Close `out`
+ * whatever the status. */
+MUST_USE enum status replica_row_ranges(const struct replica_options *options,
+                                        const struct store_snapshot *snapshot,
+                                        struct replica_row_ranges *out);
+void replica_row_ranges_close(struct replica_row_ranges *ranges);
+/* Deletes the ledger of retired shards that no replica in the store needs any more, because its
+ * retention has passed or the replicas have left. Nobody else may be writing. */
+MUST_USE enum status replica_sweep_ancestors(struct store *store);
 /* Appends the key of the directory's row of nodes and replicas, which a restore drops. */
 void replica_membership_key(struct buffer *key);
 /* Whose state of a shard lies in the store; 0: nobody's. CHECKSUM when that cannot be read. */

@@ -113,16 +113,14 @@ static enum status backup_scan(const struct replica *replica,
 static enum status backup_read_page(struct replica *replica, struct slice from,
                                     struct buffer *page, struct buffer *next)
 {
-    struct buffer bounds[REPLICA_ROW_RANGES_MAX][2] = {0};
+    struct replica_row_ranges ranges;
     struct buffer rows = {0};
-    enum status status = STATUS_OK;
-    size_t count = replica_row_ranges(&replica->options, bounds);
-    for (size_t i = 0; i < count; i++) {
-        status = status == STATUS_OK ? backup_scan(replica, bounds[i], from, &rows, next)
-                                     : status;
-        buffer_close(&bounds[i][0]);
-        buffer_close(&bounds[i][1]);
+    enum status status =
+        replica_row_ranges(&replica->options, replica->backup.snapshot, &ranges);
+    for (size_t i = 0; status == STATUS_OK && i < ranges.count; i++) {
+        status = backup_scan(replica, ranges.bounds[i], from, &rows, next);
     }
+    replica_row_ranges_close(&ranges);
     backup_page_encode(replica->options.shard_id, buffer_slice(&rows), page);
     buffer_close(&rows);
     return status;

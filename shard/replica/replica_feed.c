@@ -227,7 +227,7 @@ void replica_serve_read(struct replica *replica, struct moment now,
 static bool replica_read_waits(const struct replica *replica,
                                const struct replica_read *read)
 {
-    return replica->machine->ops->query_waits != NULL &&
+    return replica->machine->ops->query_waits != NULL && !replica->freeze.row.frozen &&
            replica->machine->ops->query_waits(replica->machine, read->query);
 }
 
@@ -262,7 +262,8 @@ bool replica_read_due(struct replica *replica, struct moment now,
         replica->machine, read->query, replica_bounded_ms(replica, now), false,
         &replica->scratch);
     arena_reset(&replica->scratch);
-    return due != MACHINE_DUE_NOTHING && !MUTANT(read_without_tick);
+    return due != MACHINE_DUE_NOTHING && !replica->freeze.row.frozen &&
+           !MUTANT(read_without_tick);
 }
 
 /* What anybody may answer who is asked: a look at this replica, not at the shard. */
@@ -484,7 +485,8 @@ void replica_tick(struct replica *replica, struct moment now)
 static bool replica_tells(const struct replica *replica)
 {
     return replica->machine->ops->take_parcel != NULL && replica_leads(replica) &&
-           replica->failed == STATUS_OK && !replica_install_only(replica);
+           replica->failed == STATUS_OK && !replica_install_only(replica) &&
+           !replica->freeze.row.frozen;
 }
 
 bool replica_take_parcel(struct replica *replica, struct moment now,
@@ -551,7 +553,7 @@ uint64_t replica_next_tick_us(const struct replica *replica, struct moment now)
     next_us = parcel_us < next_us ? parcel_us : next_us;
     int64_t due_ms = replica->machine->ops->next_due(replica->machine);
     if (replica->role != RAFT_LEADER || due_ms == INT64_MAX ||
-        replica_tick_on_its_way(replica)) {
+        replica_freeze_blocks(replica) || replica_tick_on_its_way(replica)) {
         return next_us;
     }
     uint64_t due_us =

@@ -52,7 +52,7 @@ enum status freeze_row_read(struct store *store, uint64_t shard_id,
 enum status replica_freeze_load(struct replica *replica)
 {
     replica->freeze = (struct replica_freeze){0};
-    return replica->options.kind == REPLICA_CUSTOMER
+    return replica->options.kind != REPLICA_DIRECTORY
                ? freeze_row_read(replica->options.store, replica->options.shard_id,
                                  &replica->freeze.row)
                : STATUS_OK;
@@ -165,7 +165,7 @@ static enum status freeze_take(struct replica *replica, const struct replica_rea
 {
     struct replica_freeze *freeze = &replica->freeze;
     ProtobufCMessage *message;
-    if (replica->options.kind != REPLICA_CUSTOMER ||
+    if (replica->options.kind == REPLICA_DIRECTORY ||
         replica->feature_level < FEATURE_LEVEL_2 ||
         message_unpack(&souk__internal__v1__freeze_request__descriptor,
                        read->query->message.request, read->arena,
@@ -180,6 +180,17 @@ static enum status freeze_take(struct replica *replica, const struct replica_rea
         freeze->wanted_frozen = !request->thaw;
     }
     return STATUS_OK;
+}
+
+/* A conversion rewrites idempotency keys and holds in one batch, which has a limit. Their rows
+ * take less than half of their memory. */
+static bool freeze_fits(const struct replica *replica)
+{
+    struct replica_status status = {0};
+    if (replica->options.kind == REPLICA_SKU) {
+        replica->machine->ops->counters(replica->machine, &status);
+    }
+    return status.usage.request_bytes + status.usage.ended_bytes < STORE_BATCH_BYTES_MAX;
 }
 
 enum status replica_freeze_serve(struct replica *replica, const struct replica_read *read)
@@ -199,7 +210,8 @@ enum status replica_freeze_serve(struct replica *replica, const struct replica_r
     response.durable =
         sound && freeze->row.frozen && freeze->durable == freeze->row.operation;
     response.ready = sound && replica_standing(replica) == REPLICA_IN_TOUCH &&
-                     core.last_index <= replica->applied_index + FREEZE_LAG_MAX;
+                     core.last_index <= replica->applied_index + FREEZE_LAG_MAX &&
+                     freeze_fits(replica);
     return message_pack(&response.base, read->arena, &read->answer->response);
 }
 

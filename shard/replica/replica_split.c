@@ -2,6 +2,7 @@
 #include "shard/replica/replica_split.h"
 
 #include "shard/customer/row.h"
+#include "shard/inventory/split.h"
 #include "shard/placement/placement_step.h"
 #include "shard/replica/replica_private.h"
 
@@ -16,9 +17,11 @@ struct conversion {
     struct store *store;
     const struct directory *directory;
     uint64_t node_id;
+    uint64_t hash_seed;
     const struct layout_shard *parent;
     struct meta_descriptor descriptor; /* the parent's; replica 0: it is not here */
     struct freeze_row freeze;
+    struct ancestry ancestry; /* of the children of a SKU shard */
     struct replica_split *split;
 };
 
@@ -130,6 +133,9 @@ static void split_put_child(const struct conversion *conversion,
     raft_members_encode(members, &value);
     split_put(&split->state, child->shard_id, META_MEMBERS, &value);
     buffer_close(&value);
+    if (conversion->ancestry.count > 0) {
+        ancestry_put(&split->state, child->shard_id, &conversion->ancestry);
+    }
     log_batch_add_state(&split->log, replica_id, freeze->term, 0, freeze->index);
     log_batch_add_reset(&split->log, replica_id, freeze->index, freeze->term);
 }
@@ -164,31 +170,69 @@ static enum status split_copy_kind(const struct conversion *conversion, uint8_t 
     return status;
 }
 
-static enum status split_child(const struct conversion *conversion, unsigned side)
+static enum status split_customer_rows(const struct conversion *conversion, uint64_t cut)
 {
     static const uint8_t own_kinds[] = {ROW_LANE, ROW_SHARD, ROW_REFUSED};
+    for (size_t i = 0; i < sizeof own_kinds; i++) {
+        TRY(split_copy_kind(conversion, own_kinds[i], cut));
+    }
+    return STATUS_OK;
+}
+
+static enum status split_sku_rows(struct conversion *conversion, uint64_t cut)
+{
     const struct layout_shard *parent = conversion->parent;
-    const struct layout_shard *child =
-        layout_children(&conversion->directory->layout, parent->shard_id) + side;
-    struct replica_split_child *own = &conversion->split->children[side];
-    struct raft_members members = {0};
+    struct ancestry *ancestry = &conversion->ancestry;
+    TRY(ancestry_read(conversion->store, NULL, parent->shard_id, ancestry));
+    if (ancestry->count == ANCESTRY_MAX) {
+        return STATUS_CHECKSUM; /* a shard so narrow has no cut */
+    }
+    ancestry->ancestors[ancestry->count++] =
+        (struct ancestor){parent->shard_id, conversion->freeze.index + 1};
+    return inventory_split(&(struct inventory_split){.store = conversion->store,
+                                                     .hash_seed = conversion->hash_seed,
+                                                     .range = split_range(parent),
+                                                     .cut = cut},
+                           &conversion->split->state);
+}
+
+static void split_drop_child(const struct conversion *conversion,
+                             const struct layout_shard *child)
+{
+    struct buffer start = {0}, end = {0};
+    key_bounds_range(child->table == LAYOUT_SKU ? KEY_TABLE_SKU : KEY_TABLE_CUSTOMER,
+                     split_range(child), &start, &end);
+    store_batch_delete_range(&conversion->split->state, buffer_slice(&start),
+                             buffer_slice(&end));
+    buffer_close(&start);
+    buffer_close(&end);
+}
+
+static enum status split_children(struct conversion *conversion)
+{
+    const struct layout_shard *parent = conversion->parent;
+    const struct layout_shard *children =
+        layout_children(&conversion->directory->layout, parent->shard_id);
+    struct replica_split_child *own = conversion->split->children;
+    struct raft_members members[2] = {0};
     if (conversion->descriptor.replica_id != 0 && conversion->freeze.frozen &&
         conversion->freeze.operation == parent->retired_by) {
-        *own = split_members(conversion, child, &members);
+        own[0] = split_members(conversion, &children[0], &members[0]);
+        own[1] = split_members(conversion, &children[1], &members[1]);
     }
-    if (own->replica_id == 0) {
-        struct buffer start = {0}, end = {0};
-        key_bounds_range(KEY_TABLE_CUSTOMER, split_range(child), &start, &end);
-        store_batch_delete_range(&conversion->split->state, buffer_slice(&start),
-                                 buffer_slice(&end));
-        buffer_close(&start);
-        buffer_close(&end);
-        return STATUS_OK;
+    if (own[0].replica_id != 0 || own[1].replica_id != 0) {
+        TRY(parent->table == LAYOUT_SKU
+                ? split_sku_rows(conversion, children[1].start)
+                : split_customer_rows(conversion, children[1].start));
     }
-    for (size_t i = 0; child->start != parent->start && i < sizeof own_kinds; i++) {
-        TRY(split_copy_kind(conversion, own_kinds[i], child->start));
+    for (unsigned side = 0; side < 2; side++) {
+        if (own[side].replica_id != 0) {
+            split_put_child(conversion, &children[side], own[side].replica_id,
+                            &members[side]);
+        } else {
+            split_drop_child(conversion, &children[side]);
+        }
     }
-    split_put_child(conversion, child, own->replica_id, &members);
     return STATUS_OK;
 }
 
@@ -213,9 +257,12 @@ static void split_retire(const struct conversion *conversion)
 {
     struct store_batch *state = &conversion->split->state;
     uint64_t parent_id = conversion->parent->shard_id;
-    struct buffer bytes = {0};
-    replica_freeze_key(parent_id, &bytes);
-    store_batch_delete(state, buffer_slice(&bytes));
+    struct buffer bytes = {0}, end = {0};
+    if (conversion->ancestry.count == 0) { /* no child here reads its log-order rows */
+        key_bounds_order(parent_id, 0, 0, &bytes, &end);
+        store_batch_delete_range(state, buffer_slice(&bytes), buffer_slice(&end));
+        buffer_close(&end);
+    }
     for (int kind = META_DESCRIPTOR; kind <= META_INSTALL; kind++) {
         buffer_clear(&bytes);
         key_append_meta(&bytes, &(struct key_meta){parent_id, (uint8_t)kind});
@@ -230,12 +277,13 @@ static void split_retire(const struct conversion *conversion)
 }
 
 enum status replica_split_prepare(struct store *store, const struct directory *directory,
-                                  uint64_t node_id, uint64_t parent_id,
+                                  struct replica_split_node node, uint64_t parent_id,
                                   struct replica_split *out_split)
 {
     struct conversion conversion = {.store = store,
                                     .directory = directory,
-                                    .node_id = node_id,
+                                    .node_id = node.node_id,
+                                    .hash_seed = node.hash_seed,
                                     .parent = layout_find(&directory->layout, parent_id),
                                     .split = out_split};
     struct buffer value = {0};
@@ -245,8 +293,7 @@ enum status replica_split_prepare(struct store *store, const struct directory *d
     enum status status = split_read_parent(&conversion, &value);
     buffer_close(&value);
     TRY(status);
-    TRY(split_child(&conversion, 0));
-    TRY(split_child(&conversion, 1));
+    TRY(split_children(&conversion));
     split_retire(&conversion);
     out_split->parent_replica_id = conversion.descriptor.replica_id;
     return STATUS_OK;
@@ -259,7 +306,8 @@ void replica_split_close(struct replica_split *split)
 }
 
 enum status replica_split_catch_up(struct store *store, struct log_store *log,
-                                   const struct directory *directory, uint64_t node_id)
+                                   const struct directory *directory,
+                                   struct replica_split_node node)
 {
     for (size_t i = 0; i < directory->layout.shard_count; i++) {
         const struct layout_shard *shard = &directory->layout.shards[i];
@@ -268,7 +316,7 @@ enum status replica_split_catch_up(struct store *store, struct log_store *log,
             continue;
         }
         enum status status =
-            replica_split_prepare(store, directory, node_id, shard->shard_id, &split);
+            replica_split_prepare(store, directory, node, shard->shard_id, &split);
         if (status == STATUS_OK && !log_batch_empty(&split.log)) {
             status = log_store_append(log, &split.log);
         }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A node's part in a split (shard/placement/split.h): turning the rows of a retired parent into
- * its children's. Rows are keyed by hash, so only the parent's own few rows are copied. Both
+ * its children's. Rows are keyed by hash, so few are copied (shard/inventory/split.h). Both
  * children start at the index of the freeze, with an empty log.
  *
  * The caller closes the parent, then writes `log` and then `state`. `state` is atomic and marks
@@ -24,19 +24,25 @@ struct replica_split {
     } children[2];
 };
 
+struct replica_split_node {
+    uint64_t node_id;
+    uint64_t hash_seed; /* of the cluster */
+};
+
 /*
  * Only reads the store. `directory` names the children's replicas, and its layout has retired
  * the parent. ALREADY_EXISTS: it was done before. Close `out_split` whatever the status.
  */
 MUST_USE enum status replica_split_prepare(struct store *store,
                                            const struct directory *directory,
-                                           uint64_t node_id, uint64_t parent_id,
+                                           struct replica_split_node node,
+                                           uint64_t parent_id,
                                            struct replica_split *out_split);
 void replica_split_close(struct replica_split *split);
 /* Finishes every split of the layout. Before any replica is open; blocks on store and log. */
 MUST_USE enum status replica_split_catch_up(struct store *store, struct log_store *log,
                                             const struct directory *directory,
-                                            uint64_t node_id);
+                                            struct replica_split_node node);
 
 /* Replaces `layout` by the one that this store last converted to, if that is newer. */
 MUST_USE enum status replica_layout_read(struct store *store, struct layout *layout);
@@ -61,7 +67,7 @@ MUST_USE enum status replica_freeze_request(uint64_t operation, bool thaw,
                                             struct replica_query *out_query);
 MUST_USE enum status replica_freeze_response(struct slice response, struct arena *arena,
                                              struct freeze_state *out_state);
-/* Appends the key of a customer shard's freeze, which a restore drops. */
+/* Appends the key of a shard's freeze, which a restore drops. */
 void replica_freeze_key(uint64_t shard_id, struct buffer *key);
 
 #endif

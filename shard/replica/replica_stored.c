@@ -92,6 +92,9 @@ enum status replica_discard(const struct replica_options *options)
         status = replica_store_write(options->store, &discard.batch);
     }
     store_batch_close(&discard.batch);
+    if (status == STATUS_OK && options->kind == REPLICA_SKU) {
+        status = replica_sweep_ancestors(options->store);
+    }
     if (status == STATUS_OK &&
         log_store_bounds(options->log, options->replica_id, &bounds) == STATUS_OK) {
         log_store_release(options->log, options->replica_id, bounds.last_index);
@@ -99,14 +102,26 @@ enum status replica_discard(const struct replica_options *options)
     return status;
 }
 
-size_t replica_row_ranges(const struct replica_options *options,
-                          struct buffer out_bounds[REPLICA_ROW_RANGES_MAX][2])
+enum status replica_row_ranges(const struct replica_options *options,
+                               const struct store_snapshot *snapshot,
+                               struct replica_row_ranges *out)
 {
-    enum key_table table = replica_table(options->kind);
-    size_t order = table > KEY_TABLE_ORDER ? 0 : 1;
-    key_bounds_order(options->shard_id, 0, 0, &out_bounds[order][0],
-                     &out_bounds[order][1]);
-    key_bounds_range(table, options->range, &out_bounds[1 - order][0],
-                     &out_bounds[1 - order][1]);
-    return 2;
+    struct ancestry ancestry;
+    const struct shard_rows rows = {options->shard_id, replica_table(options->kind),
+                                    options->range, &ancestry};
+    *out = (struct replica_row_ranges){0};
+    TRY(ancestry_read(options->store, snapshot, options->shard_id, &ancestry));
+    out->count = ancestry.count + SHARD_BOUNDS_OWN;
+    for (unsigned i = 0; i < out->count; i++) {
+        shard_bounds(&rows, i, &out->bounds[i][0], &out->bounds[i][1]);
+    }
+    return STATUS_OK;
+}
+
+void replica_row_ranges_close(struct replica_row_ranges *ranges)
+{
+    for (size_t i = 0; i < ranges->count; i++) {
+        buffer_close(&ranges->bounds[i][0]);
+        buffer_close(&ranges->bounds[i][1]);
+    }
 }

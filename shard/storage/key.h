@@ -7,7 +7,8 @@
  *     'c' be64(hash) kind id...             customer table
  *     'd' be64(hash) kind id...             directory of the cluster
  *     'o' be64(shard) be64(index) be32(sub) log order: ledger and feed blocks; from index 2^63
- *                                           on, their index (inventory/ledger_index.h)
+ *                                           on, their index (inventory/ledger_index.h); at
+ *                                           index 0 a freeze and the ancestry (ancestry.h)
  *     'm' be64(shard) kind                  what this node knows of a shard (meta_row.h)
  *     'm' be64(0) kind                      what it knows of itself
  *

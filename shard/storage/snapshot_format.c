@@ -91,6 +91,9 @@ void snapshot_manifest_encode(struct buffer *out,
         encode_checksum(out, manifest->chunks[i].checksum);
         encode_bytes(out, manifest->chunks[i].start);
     }
+    if (manifest->ancestry.count > 0) {
+        ancestry_encode(out, &manifest->ancestry);
+    }
 }
 
 static enum status snapshot_manifest_read(struct reader *reader,
@@ -133,11 +136,18 @@ static enum status snapshot_manifest_read_chunks(struct reader *reader,
         chunk->start = read_bytes(reader);
         if (reader->failed || bytes == 0 || bytes > SNAPSHOT_CHUNK_BYTES_MAX ||
             chunk->start.size > STORE_KEY_BYTES_MAX ||
-            !snapshot_key_inside(manifest, chunk->start) ||
             (i > 0 && slice_compare(before, chunk->start) >= 0)) {
             return STATUS_CHECKSUM;
         }
         before = chunk->start;
+    }
+    if (reader_left(reader) > 0) {
+        ancestry_decode(reader, manifest->shard_id, &manifest->ancestry);
+    }
+    for (uint32_t i = 0; i < manifest->chunk_count; i++) {
+        if (!snapshot_key_inside(manifest, manifest->chunks[i].start)) {
+            return STATUS_CHECKSUM;
+        }
     }
     return reader_finish(reader);
 }
@@ -176,7 +186,9 @@ bool snapshot_key_inside(const struct snapshot_manifest *manifest, struct slice 
         return state.table == manifest->table &&
                key_range_contains(manifest->range, state.hash);
     }
-    return key_parse_order(key, &order) && order.shard_id == manifest->shard_id;
+    return key_parse_order(key, &order) &&
+           (order.shard_id == manifest->shard_id ||
+            ancestry_find(&manifest->ancestry, order.shard_id) != NULL);
 }
 
 enum status snapshot_chunk_check(const struct snapshot_manifest *manifest, uint32_t chunk,

@@ -6,10 +6,12 @@
  *     head       version, index, term, size and checksum of the manifest: what a Raft
  *                message carries
  *     manifest   version, shard, table, range, epoch, index, term, log time, feature level,
- *                members, rules; then per chunk: size, checksum, first key
+ *                members, rules; then per chunk: size, checksum, first key; last the
+ *                ancestry, if a split made the shard
  *
- * Chunks hold the rows of the shard's range and its log-order rows: all that apply decides
- * from and all that it has written down. Their bounds follow from keys and sizes, so that
+ * Chunks hold the rows of the shard's range and its and its ancestors' log-order rows: all
+ * that apply decides from and all that it has written down.
+ * Their bounds follow from keys and sizes, so that
  * two snapshots of nearly the same state share most chunks; a chunk's checksum is its name.
  *
  * Pure. Checksums (XXH3-128) tell damage, not malice: peers are trusted.
@@ -24,6 +26,7 @@
 #include "shard/base/hash.h"
 #include "shard/base/slice.h"
 #include "shard/base/status.h"
+#include "shard/storage/ancestry.h"
 #include "shard/storage/key.h"
 
 enum {
@@ -60,6 +63,7 @@ struct snapshot_manifest {
     uint64_t term;
     int64_t log_time_ms;
     struct slice members; /* shard/replica's; opaque here */
+    struct ancestry ancestry;
     struct snapshot_chunk *chunks;
     uint32_t chunk_count;
 };

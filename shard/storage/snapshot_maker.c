@@ -22,15 +22,11 @@ struct snapshot_maker {
     struct buffer members;
     struct buffer bytes; /* the manifest, encoded */
     size_t chunk_bytes;
-    unsigned section; /* log-order rows, then the table's: in the order of keys */
+    unsigned section; /* of shard_bounds */
     struct store_cursor *cursor;
     struct buffer rows; /* of the chunk being cut, or of the one asked for last */
     uint32_t rows_chunk;
     bool done;
-};
-
-enum {
-    SNAPSHOT_SECTIONS = 2,
 };
 
 struct snapshot_maker *snapshot_maker_new(struct store_snapshot **snapshot,
@@ -72,11 +68,28 @@ void snapshot_maker_free(struct snapshot_maker *maker)
 
 /* --- Reading ---------------------------------------------------------------------------- */
 
-/* 'c' < 'd' < 'o' < 's': the tables of customers and of the directory come before the
- * log-order rows, SKUs behind. */
-static bool maker_reads_table(const struct snapshot_maker *maker, unsigned section)
+static void maker_bounds(const struct snapshot_maker *maker, unsigned section,
+                         struct buffer *start, struct buffer *end)
 {
-    return (maker->manifest.table != KEY_TABLE_SKU) == (section == 0);
+    const struct snapshot_manifest *manifest = &maker->manifest;
+    const struct shard_rows rows = {manifest->shard_id, manifest->table, manifest->range,
+                                    &manifest->ancestry};
+    shard_bounds(&rows, section, start, end);
+}
+
+static unsigned maker_section_of(const struct snapshot_maker *maker, struct slice key)
+{
+    struct buffer start = {0}, end = {0};
+    unsigned section = 0;
+    for (; section + 1 < maker->manifest.ancestry.count + SHARD_BOUNDS_OWN; section++) {
+        maker_bounds(maker, section, &start, &end);
+        if (slice_compare(key, buffer_slice(&end)) < 0) {
+            break;
+        }
+    }
+    buffer_close(&start);
+    buffer_close(&end);
+    return section;
 }
 
 static enum status maker_open_cursor(struct snapshot_maker *maker, unsigned section,
@@ -85,11 +98,7 @@ static enum status maker_open_cursor(struct snapshot_maker *maker, unsigned sect
     struct buffer start, end;
     buffer_init(&start);
     buffer_init(&end);
-    if (maker_reads_table(maker, section)) {
-        key_bounds_range(maker->manifest.table, maker->manifest.range, &start, &end);
-    } else {
-        key_bounds_order(maker->manifest.shard_id, 0, 0, &start, &end);
-    }
+    maker_bounds(maker, section, &start, &end);
     const struct store_scan scan = {
         .start = from.size > 0 ? from : buffer_slice(&start),
         .end = buffer_slice(&end),
@@ -182,6 +191,10 @@ enum status snapshot_maker_step(struct snapshot_maker *maker, size_t bytes,
                                 bool *out_done)
 {
     while (!maker->done && bytes > 0) {
+        if (maker->cursor == NULL && maker->section == 0) {
+            TRY(ancestry_read(maker->snapshot->store, maker->snapshot,
+                              maker->manifest.shard_id, &maker->manifest.ancestry));
+        }
         if (maker->cursor == NULL) {
             TRY(maker_open_cursor(maker, maker->section, slice_of(NULL, 0),
                                   &maker->cursor));
@@ -196,7 +209,7 @@ enum status snapshot_maker_step(struct snapshot_maker *maker, size_t bytes,
         TRY(maker_end_chunk(maker)); /* no chunk spans two sections */
         store_cursor_close(maker->cursor);
         maker->cursor = NULL;
-        if (++maker->section == SNAPSHOT_SECTIONS) {
+        if (++maker->section == maker->manifest.ancestry.count + SHARD_BOUNDS_OWN) {
             TRY(maker_finish(maker));
         }
     }
@@ -234,11 +247,8 @@ static enum status maker_read_chunk(struct snapshot_maker *maker, uint32_t chunk
 {
     const struct snapshot_manifest *manifest = &maker->manifest;
     struct slice start = manifest->chunks[chunk].start;
-    struct key_state state;
-    bool table = key_parse_state(start, &state);
-    unsigned section = maker_reads_table(maker, 0) == table ? 0 : 1;
     struct store_cursor *cursor;
-    TRY(maker_open_cursor(maker, section, start, &cursor));
+    TRY(maker_open_cursor(maker, maker_section_of(maker, start), start, &cursor));
     buffer_clear(&maker->rows);
     for (; cursor->valid && maker->rows.size < manifest->chunks[chunk].bytes;
          store_cursor_next(cursor)) {

@@ -30,7 +30,7 @@ refused() { # SED-SCRIPT TEXT
 refused 's/Factor: 3/Factor: 4/' '8:3: spec.replicationFactor: the replication factor must be'
 refused 's/Factor: 3/Factor: many/' '8:3: spec.replicationFactor:'
 refused 's/Factor: 3/Factor: 5/' '9:3: spec.nodes: 5 replicas need'
-refused 's/replicationFactor: 3/shards: {sku: 12}/' '8:12: spec.shards.sku: the cluster has 4'
+refused 's/replicationFactor: 3/shards: {sku: 2}/' '8:12: spec.shards.sku: the cluster has 4'
 refused 's/replicationFactor: 3/deadAfter: soon/' '8:3: spec.deadAfter: expected a duration'
 refused 's/zone: b/zoen: b/' '11:18: spec.nodes[1].zoen: unknown field'
 refused 's/zone: b/zone: a/' '9:3: spec.nodes: one zone would hold 2'

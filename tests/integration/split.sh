@@ -38,7 +38,6 @@ apply() { souk_at 1 apply -f "$folder/cluster.yaml" "$@"; }
 node_up 9
 node_up 1
 step standalone 1
-refused "only customer shards" souk_at 1 shard split 1
 refused "no data shard 77" souk_at 1 shard split 77
 node_kill 1
 node_up 1
@@ -54,11 +53,11 @@ step grow 1 2 3 4 5
 refused "spec.shards.customer" souk_at 1 shard split 8
 manifest 4 3
 refused "cannot be merged" apply
-manifest 8 4
-refused "only customer shards" apply
+manifest 1025 4
+refused "at most 1024 SKU shards" apply
 manifest 4 65
 refused "virtual bucket" apply
-echo "ok - fewer shards, more SKU shards and more shards than buckets are refused"
+echo "ok - fewer shards and too many are refused"
 
 manifest 4 4 true
 apply > /dev/null 2>&1 || fail "pausing"

@@ -80,6 +80,13 @@ static enum status spec_take(const struct shard_map *map, const Souk__V1__Cluste
         .dead_after_ms = (uint64_t)dead_after_ms,
         .paused = in->paused,
         .node_count = (uint32_t)in->n_nodes};
+    if (out->sku_shards > LAYOUT_PIECES) {
+        return problem_set(problem, STATUS_INVALID, "spec.shards.sku",
+                           "a cluster has at most %d SKU shards", LAYOUT_PIECES);
+    }
+    if (out->sku_shards > shard_map_count(map, SHARD_MAP_SKU)) {
+        out->sku_shards_before = shard_map_count(map, SHARD_MAP_SKU);
+    }
     if (out->customer_shards > map->virtual_buckets) {
         return problem_set(problem, STATUS_INVALID, "spec.shards.customer",
                            "a customer shard holds at least one virtual bucket, and the "

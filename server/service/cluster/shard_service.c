@@ -90,12 +90,11 @@ static enum status split_check(const struct split_call *split,
                            "there is no data shard %llu; souk status lists the shards",
                            id);
     }
-    if (shard->table != LAYOUT_CUSTOMER) {
+    if (shard->table == LAYOUT_SKU && layout_cut(shard, buckets) == 0) {
         return problem_set(
             problem, STATUS_INVALID, "shard_id",
-            "shard %llu is a SKU shard, and only customer shards can be "
-            "split; the number of SKU shards is set when a store is created",
-            id);
+            "shard %llu holds 1/%d of the SKUs, the least that a shard can", id,
+            LAYOUT_PIECES);
     }
     if (layout_cut(shard, buckets) == 0) {
         return problem_set(problem, STATUS_INVALID, "shard_id",
@@ -105,8 +104,9 @@ static enum status split_check(const struct split_call *split,
     }
     if (directory->generation > 0 && !directory->spec.paused) {
         return problem_set(problem, STATUS_PLACEMENT_MANAGED, "",
-                           "the cluster has a manifest; raise spec.shards.customer there "
-                           "and apply it, or apply it with paused: true first");
+                           "the cluster has a manifest; raise spec.shards.%s there "
+                           "and apply it, or apply it with paused: true first",
+                           shard->table == LAYOUT_SKU ? "sku" : "customer");
     }
     if (split->operation != 0) {
         return problem_set(

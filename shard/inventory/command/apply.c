@@ -190,7 +190,7 @@ static bool apply_replaceable(const struct inventory *inventory,
 }
 
 /* What a sealed request has for a fingerprint: that of no command. */
-static const uint64_t APPLY_SEALED = 0;
+static const uint64_t APPLY_SEALED = REQUEST_MATCHES_ANY;
 
 /* No attempt is higher: the outcome stands. A pending one is sealed once it is decided. */
 static void apply_seal(struct inventory *inventory, const struct request_record *record)

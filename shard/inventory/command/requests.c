@@ -246,15 +246,40 @@ struct hash128 requests_tombstone_id(struct inventory_hold_id id, uint64_t sku_h
 
 /* --- Rows ------------------------------------------------------------------------------------ */
 
-void requests_encode(struct buffer *out, const struct request_record *record)
+void requests_encode_stored(struct buffer *out, const struct stored_request *record)
 {
-    encode_be64(out, record->id_high);
-    encode_be64(out, record->node.hash);
+    encode_be64(out, record->id.high);
+    encode_be64(out, record->id.low);
     encode_be64(out, record->anchor);
     encode_be64(out, record->fingerprint);
     encode_zigzag(out, record->request_ms);
     encode_varint(out, record->attempt);
-    encode_bytes(out, slice_of(record->result, record->result_size));
+    encode_bytes(out, record->result);
+}
+
+enum status requests_decode(struct reader *reader, struct stored_request *out)
+{
+    out->id.high = read_be64(reader);
+    out->id.low = read_be64(reader);
+    out->anchor = read_be64(reader);
+    out->fingerprint = read_be64(reader);
+    out->request_ms = read_zigzag(reader);
+    uint64_t attempt = read_varint(reader);
+    out->attempt = (uint32_t)attempt;
+    out->result = read_bytes(reader);
+    return reader->failed || attempt > UINT32_MAX ? STATUS_CHECKSUM : STATUS_OK;
+}
+
+void requests_encode(struct buffer *out, const struct request_record *record)
+{
+    requests_encode_stored(out,
+                           &(struct stored_request){
+                               .id = {.high = record->id_high, .low = record->node.hash},
+                               .anchor = record->anchor,
+                               .fingerprint = record->fingerprint,
+                               .request_ms = record->request_ms,
+                               .attempt = record->attempt,
+                               .result = slice_of(record->result, record->result_size)});
 }
 
 bool requests_part_take(struct request_chunk *chunk, struct buffer *out)
@@ -299,20 +324,18 @@ enum status requests_part_load(struct inventory *inventory, uint64_t sequence,
     }
     chunk->part_next++;
     while (!reader.failed && reader_left(&reader) > 0) {
-        struct request_record values = {.id_high = read_be64(&reader)};
-        uint64_t id_low = read_be64(&reader);
-        uint64_t attempt;
-        struct slice result;
-        values.anchor = read_be64(&reader);
-        values.fingerprint = read_be64(&reader);
-        values.request_ms = read_zigzag(&reader);
-        attempt = read_varint(&reader);
-        result = read_bytes(&reader);
-        if (reader.failed || attempt > UINT32_MAX) {
-            return STATUS_CHECKSUM;
+        struct stored_request stored;
+        TRY(requests_decode(&reader, &stored));
+        const struct request_record values = {.id_high = stored.id.high,
+                                              .anchor = stored.anchor,
+                                              .fingerprint = stored.fingerprint,
+                                              .request_ms = stored.request_ms,
+                                              .attempt = stored.attempt};
+        /* The lower half of a split keeps its parent's rows. */
+        if (inventory->ancestry.count == 0 || state_owns(inventory, stored.anchor)) {
+            (void)requests_chunk_append(inventory, chunk, &values, stored.id.low,
+                                        stored.result);
         }
-        values.attempt = (uint32_t)attempt;
-        (void)requests_chunk_append(inventory, chunk, &values, id_low, result);
     }
     return reader_finish(&reader);
 }

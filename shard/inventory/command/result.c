@@ -86,6 +86,12 @@ bool result_status(uint8_t code, enum status *out_status)
     }
 }
 
+bool result_has_count(struct slice result)
+{
+    return result.size > 2 && (result.data[1] & RESULT_MORE) != 0 &&
+           (result.data[2] & RESULT_COUNT) != 0;
+}
+
 static void result_put_level(struct buffer *out, const struct inventory_level *level)
 {
     for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {

@@ -302,6 +302,7 @@ static bool hold_wanted(const struct inventory_query *query, struct inventory_ho
 }
 
 struct hold_feed {
+    const struct inventory *inventory;
     const struct inventory_query *query;
     struct arena *arena;
     struct arena scratch; /* lines of one event */
@@ -355,7 +356,8 @@ static enum status hold_feed_events(struct hold_feed *feed, struct hold_events *
             feed->next = event.position;
             return STATUS_CANCELLED;
         }
-        if (hold_wanted(feed->query, event.hold.hold_id, event.hold.owner)) {
+        if (state_owns(feed->inventory, event.hold.hold_id.anchor) &&
+            hold_wanted(feed->query, event.hold.hold_id, event.hold.owner)) {
             hold_event_copy(&event, feed->arena, &feed->events[feed->count++]);
         }
     }
@@ -389,7 +391,8 @@ enum status read_hold_feed(const struct inventory *inventory,
                            const struct inventory_query *query, struct arena *arena,
                            struct inventory_answer *out)
 {
-    struct hold_feed feed = {.query = query,
+    struct hold_feed feed = {.inventory = inventory,
+                             .query = query,
                              .arena = arena,
                              .cutoff_ms = INT64_MIN,
                              .size = read_page_size(query),

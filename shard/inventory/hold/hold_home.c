@@ -575,7 +575,10 @@ static void home_ack(struct inventory *inventory, struct hold_row *hold,
     }
     share->acked = message->version;
     /* A share that ends reports nothing; what left before a Cancel has to stay known. */
-    if (hold->state != HOLD_STATE_CANCELLED || share->report != HOLD_REPORT_FULFILLED) {
+    /* Nor has a share a part that could report, if its units left before a split. */
+    if (share->report != HOLD_REPORT_FULFILLED ||
+        (hold->state != HOLD_STATE_CANCELLED &&
+         (hold->state != HOLD_STATE_COMMITTED || inventory->ancestry.count == 0))) {
         share->report = (uint8_t)message->report;
     }
     hold_dirty(inventory, hold);

@@ -78,7 +78,8 @@ static enum status feed_visit(void *context, struct ledger_page *page)
             return STATUS_CANCELLED; /* the page is full */
         }
         feed->scanned++;
-        if (feed_of_location(feed, movement) && feed_of_sku(feed, movement->sku_id)) {
+        if (feed_of_location(feed, movement) && feed_of_sku(feed, movement->sku_id) &&
+            ledger_owns(feed->inventory, movement)) {
             ledger_copy(movement, feed->arena, &feed->movements[feed->count++]);
         }
     }

@@ -52,9 +52,9 @@ static bool ledger_block_equal(const struct map_node *node, const void *key)
 }
 
 static enum status ledger_page_load(struct ledger_page *page,
-                                    const struct inventory *inventory, uint64_t shard_id,
-                                    uint64_t index)
+                                    const struct inventory *inventory, uint64_t index)
 {
+    uint64_t shard_id = ledger_shard_at(inventory, index);
     const struct key_order parts = {
         .shard_id = shard_id, .index = index, .sub = LEDGER_SUB_MOVEMENTS};
     const struct map_node *node = NULL;
@@ -171,7 +171,7 @@ static enum status ledger_follow(const struct inventory *inventory,
             *at = (struct ledger_position){0, 0, 0};
             break;
         }
-        status = ledger_page_load(&page, inventory, at->shard_id, at->index);
+        status = ledger_page_load(&page, inventory, at->index);
         if (status == STATUS_NOT_FOUND ||
             (status == STATUS_OK && at->sub >= page.count)) {
             /* The first position may be the caller's own, the others are the ledger's. */
@@ -237,8 +237,7 @@ static enum status ledger_follow_term(const struct inventory *inventory,
         movements != NULL ? ledger_index_find(inventory, search) : STATUS_TOO_LARGE;
     buffer_init(&page.bytes);
     for (uint32_t i = 0; status == STATUS_OK && room && i < search->count; i++) {
-        status = ledger_page_load(&page, inventory, inventory->options.shard_id,
-                                  search->found[i]);
+        status = ledger_page_load(&page, inventory, search->found[i]);
         room = status != STATUS_OK ||
                ledger_take_down(&page, query, arena, at, movements, &out->movement_count);
         status =
@@ -313,20 +312,20 @@ enum status read_movements(const struct inventory *inventory,
 
 /* --- All, oldest first ----------------------------------------------------------------------- */
 
-static enum status ledger_scan_store(const struct inventory *inventory, uint64_t from,
-                                     uint64_t to, ledger_visit_row *visit, void *context)
+static enum status ledger_scan_store(const struct inventory *inventory,
+                                     struct ledger_segment segment,
+                                     ledger_visit_row *visit, void *context)
 {
     struct store_cursor *cursor = NULL;
     struct store_scan scan = {.uncached = true};
     struct buffer start, end;
     enum status status;
-    to = to != 0 ? to : LEDGER_INDEX_BASE;
-    if (from >= to) {
+    if (segment.from >= segment.to) {
         return STATUS_OK;
     }
     buffer_init(&start);
     buffer_init(&end);
-    key_bounds_order(inventory->options.shard_id, from, to, &start, &end);
+    key_bounds_order(segment.shard_id, segment.from, segment.to, &start, &end);
     scan.start = buffer_slice(&start);
     scan.end = buffer_slice(&end);
     status = store_cursor_open(inventory->options.store, &scan, &cursor);
@@ -364,14 +363,16 @@ enum status ledger_scan(const struct inventory *inventory, uint64_t from,
 {
     const struct list *blocks = &inventory->blocks, *node = blocks->previous;
     enum status status = STATUS_OK;
-    uint64_t in_memory = 0; /* 0: nothing is */
+    uint64_t in_memory = LEDGER_INDEX_BASE;
     from = from > inventory->retention.ledger_floor ? from
                                                     : inventory->retention.ledger_floor;
     if (!list_empty(blocks)) {
         in_memory = LIST_ENTRY(blocks->next, const struct ledger_block, blocks)->index;
     }
-    if (inventory->options.store != NULL && (in_memory == 0 || from < in_memory)) {
-        TRY(ledger_scan_store(inventory, from, in_memory, visit, context));
+    for (uint32_t i = 0;
+         inventory->options.store != NULL && i <= inventory->ancestry.count; i++) {
+        TRY(ledger_scan_store(inventory, ledger_segment(inventory, i, from, in_memory),
+                              visit, context));
     }
     /* From the end, since that is where nearly all who ask have come to. */
     while (node != blocks &&
@@ -417,6 +418,7 @@ enum status ledger_walk(const struct inventory *inventory, uint64_t from,
 }
 
 struct ledger_list {
+    const struct inventory *inventory;
     const struct inventory_query *query;
     struct arena *arena;
     struct ledger_position from;
@@ -451,7 +453,8 @@ static enum status ledger_list_visit(void *context, struct ledger_page *page)
             return STATUS_CANCELLED; /* the page is full */
         }
         list->seen += !list->indexed;
-        if (ledger_wanted(list->query, movement)) {
+        if (ledger_wanted(list->query, movement) &&
+            ledger_owns(list->inventory, movement)) {
             ledger_copy(movement, list->arena, &list->movements[list->count++]);
         }
     }
@@ -467,8 +470,7 @@ static enum status ledger_list_term(const struct inventory *inventory,
     enum status status = ledger_index_find(inventory, search);
     buffer_init(&page.bytes);
     for (uint32_t i = 0; status == STATUS_OK && i < search->count; i++) {
-        status = ledger_page_load(&page, inventory, inventory->options.shard_id,
-                                  search->found[i]);
+        status = ledger_page_load(&page, inventory, search->found[i]);
         status = status == STATUS_OK ? ledger_list_visit(list, &page) : status;
         status =
             status == STATUS_NOT_FOUND ? STATUS_OK : status; /* a collision of hashes */
@@ -496,9 +498,9 @@ static enum status ledger_list_fill(const struct inventory *inventory,
     return list->indexed ? ledger_list_term(inventory, list, &search) : status;
 }
 
-/* The first stored block at or behind `index`, or the last one. NOT_FOUND: none. */
-static enum status ledger_block_at(const struct inventory *inventory, uint64_t index,
-                                   bool last, uint64_t *out_index, int64_t *out_ms)
+static enum status ledger_block_in(const struct inventory *inventory,
+                                   struct ledger_segment segment, bool last,
+                                   uint64_t *out_index, int64_t *out_ms)
 {
     struct store_cursor *cursor = NULL;
     struct store_scan scan = {.uncached = true, .descending = last};
@@ -508,7 +510,7 @@ static enum status ledger_block_at(const struct inventory *inventory, uint64_t i
     enum status status;
     buffer_init(&start);
     buffer_init(&end);
-    key_bounds_order(inventory->options.shard_id, index, LEDGER_INDEX_BASE, &start, &end);
+    key_bounds_order(segment.shard_id, segment.from, segment.to, &start, &end);
     scan.start = buffer_slice(&start);
     scan.end = buffer_slice(&end);
     status = store_cursor_open(inventory->options.store, &scan, &cursor);
@@ -530,6 +532,22 @@ static enum status ledger_block_at(const struct inventory *inventory, uint64_t i
     store_cursor_close(cursor);
     buffer_close(&start);
     buffer_close(&end);
+    return status;
+}
+
+/* The first stored block at or behind `index`, or the last one. NOT_FOUND: none. */
+static enum status ledger_block_at(const struct inventory *inventory, uint64_t index,
+                                   bool last, uint64_t *out_index, int64_t *out_ms)
+{
+    enum status status = STATUS_NOT_FOUND;
+    uint32_t own = inventory->ancestry.count;
+    for (uint32_t i = 0; status == STATUS_NOT_FOUND && i <= own; i++) {
+        const struct ledger_segment segment =
+            ledger_segment(inventory, last ? own - i : i, index, LEDGER_INDEX_BASE);
+        if (segment.from < segment.to) {
+            status = ledger_block_in(inventory, segment, last, out_index, out_ms);
+        }
+    }
     return status;
 }
 
@@ -562,7 +580,8 @@ enum status read_ledger(const struct inventory *inventory,
                         const struct inventory_query *query, struct arena *arena,
                         struct inventory_answer *out)
 {
-    struct ledger_list list = {.query = query,
+    struct ledger_list list = {.inventory = inventory,
+                               .query = query,
                                .arena = arena,
                                .from = query->from,
                                .size = read_page_size(query)};
@@ -611,6 +630,7 @@ struct audit_row {
 };
 
 struct audit {
+    const struct inventory *inventory;
     struct arena arena;
     struct map rows;
     struct inventory_audit_report report;
@@ -668,6 +688,9 @@ static enum status audit_visit(void *context, struct ledger_page *page)
     struct audit *audit = context;
     for (size_t i = 0; i < page->count; i++) {
         const struct inventory_movement *movement = &page->movements[i];
+        if (!ledger_owns(audit->inventory, movement)) {
+            continue;
+        }
         struct audit_row *level =
             audit_row_get(audit, movement->sku_id, movement->location_id);
         struct audit_row *chain =
@@ -726,7 +749,8 @@ static void audit_levels(struct audit *audit, const struct inventory *inventory)
 enum status inventory_audit(const struct inventory *inventory, struct arena *arena,
                             struct inventory_audit_report *out_report)
 {
-    struct audit audit = {.floor = inventory->retention.ledger_floor};
+    struct audit audit = {.inventory = inventory,
+                          .floor = inventory->retention.ledger_floor};
     enum status status;
     arena_init(&audit.arena, NULL, 0, 0);
     map_init(&audit.rows);

@@ -413,6 +413,16 @@ static enum status load_hold_link(struct load *load, const struct key_state *key
     return load_hold_enter(inventory, hold, &stored);
 }
 
+enum status load_hold(struct inventory *inventory, const struct key_state *key,
+                      struct slice value)
+{
+    struct load load = {.inventory = inventory};
+    arena_init(&load.arena, NULL, 0, 0);
+    enum status status = load_hold_link(&load, key, value);
+    arena_close(&load.arena);
+    return status;
+}
+
 /* --- Orders: owners' lists by creation, the ended by ending ------------------------------- */
 
 static int load_by_creation(const void *a, const void *b)
@@ -578,6 +588,8 @@ enum status inventory_load(struct inventory *inventory)
     struct load load = {.inventory = inventory};
     enum status status;
     ASSERT(inventory->options.store != NULL && inventory->skus.count == 0);
+    TRY(ancestry_read(inventory->options.store, NULL, inventory->options.shard_id,
+                      &inventory->ancestry));
     arena_init(&load.arena, NULL, 0, 0);
     status = load_walk(&load, LOAD_SHARD);
     if (status == STATUS_OK) {

@@ -205,7 +205,10 @@ void retention_collect(struct inventory *inventory, struct store_batch *batch)
     if (retention->floor_collected == retention->ledger_floor) {
         return;
     }
-    key_bounds_order(inventory->options.shard_id, retention->floor_collected,
+    /* Rows of ancestors are shared, and go with replica_sweep_ancestors. */
+    key_bounds_order(inventory->options.shard_id,
+                     retention->floor_collected > 0 ? retention->floor_collected
+                                                    : LEDGER_FIRST_INDEX,
                      retention->ledger_floor, &first, &second);
     store_batch_delete_range(batch, buffer_slice(&first), buffer_slice(&second));
     buffer_clear(&first);
@@ -221,14 +224,20 @@ void retention_collect(struct inventory *inventory, struct store_batch *batch)
     buffer_close(&second);
 }
 
-enum status retention_load(struct inventory *inventory, struct slice value)
+enum status retention_decode(struct slice value, uint64_t *out_floor)
 {
     struct reader reader;
     reader_init(&reader, value);
     if (read_u8(&reader) > ROW_VERSION) {
         return STATUS_VERSION;
     }
-    inventory->retention.ledger_floor = read_varint(&reader);
-    inventory->retention.floor_collected = inventory->retention.ledger_floor;
+    *out_floor = read_varint(&reader);
     return reader_finish(&reader);
+}
+
+enum status retention_load(struct inventory *inventory, struct slice value)
+{
+    TRY(retention_decode(value, &inventory->retention.ledger_floor));
+    inventory->retention.floor_collected = inventory->retention.ledger_floor;
+    return STATUS_OK;
 }

@@ -97,6 +97,11 @@ void rows_shard_encode(struct buffer *out, const struct stored_shard *shard);
 MUST_USE enum status rows_shard_decode(struct slice value,
                                        struct stored_shard *out_shard);
 
+/* --- load.c ------------------------------------------------------------------------------- */
+/* One ROW_HOLD, after the rows that its lines name. */
+MUST_USE enum status load_hold(struct inventory *inventory, const struct key_state *key,
+                               struct slice value);
+
 /* --- flush.c ------------------------------------------------------------------------------ */
 /* Encodes the levels and holds that an entry has changed, at its end: they are still in the
  * processor's cache, and a collect, during which nobody is answered, only has to copy them. */

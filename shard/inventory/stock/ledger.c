@@ -282,3 +282,35 @@ enum status ledger_reader_next(struct ledger_reader *reader,
     *out_movement = movement;
     return STATUS_OK;
 }
+
+/* --- Ancestors --------------------------------------------------------------------------- */
+
+struct ledger_segment ledger_segment(const struct inventory *inventory, uint32_t number,
+                                     uint64_t from, uint64_t to)
+{
+    const struct ancestor *ancestors = inventory->ancestry.ancestors;
+    bool own = number == inventory->ancestry.count;
+    uint64_t first = number > 0 ? ancestors[number - 1].end_index : LEDGER_FIRST_INDEX;
+    uint64_t end = own ? LEDGER_INDEX_BASE : ancestors[number].end_index;
+    return (struct ledger_segment){.shard_id = own ? inventory->options.shard_id
+                                                   : ancestors[number].shard_id,
+                                   .from = from > first ? from : first,
+                                   .to = to < end ? to : end};
+}
+
+uint64_t ledger_shard_at(const struct inventory *inventory, uint64_t index)
+{
+    for (uint32_t i = 0; i < inventory->ancestry.count; i++) {
+        if (index < inventory->ancestry.ancestors[i].end_index) {
+            return inventory->ancestry.ancestors[i].shard_id;
+        }
+    }
+    return inventory->options.shard_id;
+}
+
+bool ledger_owns(const struct inventory *inventory,
+                 const struct inventory_movement *movement)
+{
+    return movement->position.shard_id == inventory->options.shard_id ||
+           state_owns(inventory, state_hash(inventory, movement->sku_id));
+}

@@ -114,18 +114,16 @@ void ledger_index_sweep(struct inventory *inventory, struct store_batch *batch)
     buffer_close(&end);
 }
 
-/* Log indexes in [low, high). */
-static enum status index_find_stored(const struct inventory *inventory,
-                                     struct ledger_search *search, uint64_t low,
-                                     uint64_t high)
+static enum status index_find_segment(const struct inventory *inventory,
+                                      struct ledger_search *search,
+                                      struct ledger_segment segment)
 {
-    low =
-        low > inventory->retention.ledger_floor ? low : inventory->retention.ledger_floor;
-    if (inventory->options.store == NULL || low >= high) {
+    if (segment.from >= segment.to || search->count == search->capacity) {
         return STATUS_OK;
     }
-    const struct key_order first = ledger_index_key(inventory, search->term, low);
-    const struct key_order last = ledger_index_key(inventory, search->term, high);
+    struct key_order first = ledger_index_key(inventory, search->term, segment.from);
+    struct key_order last = ledger_index_key(inventory, search->term, segment.to);
+    first.shard_id = last.shard_id = segment.shard_id;
     struct store_cursor *cursor = NULL;
     struct buffer start, end;
     buffer_init(&start);
@@ -150,6 +148,22 @@ static enum status index_find_stored(const struct inventory *inventory,
     buffer_close(&start);
     buffer_close(&end);
     return status;
+}
+
+/* Log indexes in [low, high). */
+static enum status index_find_stored(const struct inventory *inventory,
+                                     struct ledger_search *search, uint64_t low,
+                                     uint64_t high)
+{
+    uint32_t own = inventory->ancestry.count;
+    low =
+        low > inventory->retention.ledger_floor ? low : inventory->retention.ledger_floor;
+    for (uint32_t i = 0; inventory->options.store != NULL && i <= own; i++) {
+        TRY(index_find_segment(
+            inventory, search,
+            ledger_segment(inventory, search->descending ? own - i : i, low, high)));
+    }
+    return STATUS_OK;
 }
 
 enum status ledger_index_find(const struct inventory *inventory,

@@ -3,10 +3,12 @@
 
 #include <stdio.h>
 
+#include "shard/inventory/split.h"
 #include "shard/replica/command.h"
+#include "shard/storage/ancestry.h"
 #include "tests/lib/test.h"
 
-static unsigned shards_owner(const struct shards *shards, uint64_t hash)
+unsigned shards_owner(const struct shards *shards, uint64_t hash)
 {
     unsigned at = 0;
     while (!key_range_contains(shards->worlds[at].options.range, hash)) {
@@ -123,7 +125,7 @@ void shards_pull(struct shards *shards)
             struct shards_parcel *parcel = &shards->parcels[shards->parcel_count++];
             EXPECT(shards->parcel_count < SHARDS_PARCELS_MAX);
             parcel->kind = command.kind;
-            parcel->to = shards_owner(shards, command.identity.anchor);
+            parcel->to_hash = command.identity.anchor;
             EXPECT_OK(command_encode_sku(&command, &shards->arena, &parcel->bytes));
         }
     }
@@ -132,7 +134,7 @@ void shards_pull(struct shards *shards)
 void shards_deliver(struct shards *shards, unsigned parcel)
 {
     const struct shards_parcel *taken = &shards->parcels[parcel];
-    struct world *world = &shards->worlds[taken->to];
+    struct world *world = &shards->worlds[shards_owner(shards, taken->to_hash)];
     const struct apply_position position = world_next_position(world);
     struct inventory_command command;
     EXPECT_OK(command_decode_sku(taken->bytes, &shards->arena, &command));
@@ -162,6 +164,64 @@ void shards_die(struct shards *shards, unsigned shard)
 {
     world_reload(&shards->worlds[shard]);
     inventory_set_leads(shards->worlds[shard].inventory, true);
+}
+
+static void shards_copy_rows(struct store *from, struct store_batch *batch)
+{
+    struct store_cursor *cursor;
+    EXPECT_OK(store_cursor_open(from, &(struct store_scan){0}, &cursor));
+    for (; cursor->valid; store_cursor_next(cursor)) {
+        store_batch_put(batch, cursor->key, cursor->value);
+    }
+    store_cursor_close(cursor);
+}
+
+static void shards_become(struct shards *shards, struct world *world,
+                          struct key_range range, const struct ancestry *ancestry,
+                          struct store_batch *batch)
+{
+    world->options.shard_id = SHARDS_FIRST_CHILD_ID + shards->splits++;
+    world->options.range = range;
+    ancestry_put(batch, world->options.shard_id, ancestry);
+    EXPECT_OK(store_write(world->store, batch));
+    inventory_free(world->inventory);
+    world->inventory = inventory_new(&world->options);
+    EXPECT_OK(inventory_load(world->inventory));
+    inventory_set_leads(world->inventory, true);
+}
+
+bool shards_split(struct shards *shards, const char *sku_id)
+{
+    struct world *lower = &shards->worlds[shards_of(shards, sku_id)];
+    const struct inventory_split split = {
+        .store = lower->store,
+        .hash_seed = lower->options.hash_seed,
+        .range = lower->options.range,
+        .cut = key_hash(S(sku_id), lower->options.hash_seed)};
+    struct store_batch batch = {0};
+    struct ancestry ancestry;
+    if (split.cut == split.range.start || shards->count == SHARDS_MAX) {
+        return false;
+    }
+    world_tick(lower); /* the freeze */
+    world_flush(lower);
+    EXPECT_OK(ancestry_read(lower->store, NULL, lower->options.shard_id, &ancestry));
+    ancestry.ancestors[ancestry.count++] =
+        (struct ancestor){lower->options.shard_id, lower->index + 1};
+    shards_copy_rows(lower->store, &batch);
+    EXPECT_OK(inventory_split(&split, &batch));
+    struct world *upper = &shards->worlds[shards->count++];
+    world_open(upper);
+    upper->now_ms = lower->now_ms;
+    upper->feature_level = lower->feature_level;
+    upper->index = lower->index;
+    upper->requests = lower->requests;
+    shards_become(shards, lower, (struct key_range){split.range.start, split.cut},
+                  &ancestry, &batch);
+    shards_become(shards, upper, (struct key_range){split.cut, split.range.end},
+                  &ancestry, &batch);
+    store_batch_close(&batch);
+    return true;
 }
 
 const struct inventory_outcome *shards_apply(struct shards *shards,
@@ -250,6 +310,9 @@ void shards_come_clean(struct shards *shards)
 void shards_stumble(struct shards *shards, struct shards_chances *chances, int steps)
 {
     while (steps-- > 0) {
+        if (chances->meanwhile != NULL) {
+            chances->meanwhile(chances);
+        }
         shards_pull(shards);
         if (rng_below(&chances->rng, 100) < chances->die) {
             shards_die(shards, (unsigned)rng_below(&chances->rng, shards->count));

@@ -10,16 +10,17 @@
 #include "tests/unit/inventory/world.h"
 
 enum {
-    SHARDS_MAX = 4,
+    SHARDS_MAX = 6,
     SHARDS_PARCELS_MAX = 4096,
     SHARDS_PREPARE_MS = 2000,
+    SHARDS_FIRST_CHILD_ID = 100,
     SHARDS_NAME_BYTES = 16,
     SHARDS_REQUESTS = 1 << 20, /* above those that the worlds make by themselves */
 };
 
 struct shards_parcel {
     enum inventory_command_kind kind;
-    unsigned to;
+    uint64_t to_hash;
     struct slice bytes; /* encoded, in the arena */
 };
 
@@ -32,6 +33,7 @@ struct shards {
     unsigned parcel_count;
     char names[SHARDS_MAX][SHARDS_NAME_BYTES]; /* a SKU on each shard */
     uint64_t nonce;
+    unsigned splits;
     uint64_t requests; /* ids are unique over the shards */
 };
 
@@ -44,7 +46,8 @@ struct geo_point shards_point(const char *location_id);
 void shards_location(struct shards *shards, const char *location_id);
 /* One SKU and location "L1" on each shard, with so many units. */
 void shards_stock(struct shards *shards, int64_t units);
-/* Which shard owns the SKU. */
+/* Which shard owns the key, or the SKU. */
+unsigned shards_owner(const struct shards *shards, uint64_t hash);
 unsigned shards_of(const struct shards *shards, const char *sku_id);
 /* The SKU of a shard. */
 const char *shards_sku(const struct shards *shards, unsigned shard);
@@ -59,6 +62,10 @@ void shards_drop(struct shards *shards, unsigned parcel);
 void shards_carry(struct shards *shards);
 /* The process dies with everything on its way from and to it, and leads again. */
 void shards_die(struct shards *shards, unsigned shard);
+
+/* Splits the SKU's shard at the SKU's hash; the upper half becomes the last world. False: a shard
+ * begins there, or there is no room for another. */
+bool shards_split(struct shards *shards, const char *sku_id);
 
 /* The owner of the command's anchor decides it, at the present time. */
 const struct inventory_outcome *shards_apply(struct shards *shards,
@@ -81,7 +88,8 @@ void shards_come_clean(struct shards *shards);
 
 struct shards_chances {
     struct rng rng;
-    unsigned lose, repeat, die; /* percent */
+    unsigned lose, repeat, die;                        /* percent */
+    void (*meanwhile)(struct shards_chances *chances); /* before each step; may be NULL */
 };
 /* Parcels arrive in any order, some twice, some never; shards die in between. */
 void shards_stumble(struct shards *shards, struct shards_chances *chances, int steps);

@@ -53,7 +53,7 @@ struct slice shop_sku(const struct shop *shop, char letter)
 
 struct world *shop_world(struct shop *shop, char letter)
 {
-    return &shop->shards.worlds[(unsigned)(letter - 'A') % shop->shards.count];
+    return &shop->shards.worlds[shards_of(&shop->shards, shop->skus[letter - 'A'])];
 }
 
 /* --- Commands ------------------------------------------------------------------------------ */
@@ -248,9 +248,7 @@ struct slice shop_buckets(struct shop *shop, const char *level)
 const struct inventory_answer *shop_get(struct shop *shop, enum inventory_query_kind kind,
                                         struct inventory_hold_id id)
 {
-    unsigned count = shop->shards.count;
-    struct world *world =
-        &shop->shards.worlds[count > 1 ? id.anchor / (UINT64_MAX / count + 1) : 0];
+    struct world *world = &shop->shards.worlds[shards_owner(&shop->shards, id.anchor)];
     return world_read(world, (struct inventory_query){.kind = kind, .hold_id = id});
 }
 

@@ -13,5 +13,5 @@ souk_test(test_replica
   SOURCES test_allowance.c test_change_feed.c test_entry.c test_erase.c test_log_time.c test_reads.c test_replica.c test_restart.c
           test_sources.c
   LINKS souk_test_shards)
-souk_test(test_split SOURCES test_split.c test_split_cluster.c test_split_directory.c
+souk_test(test_split SOURCES test_split.c test_split_cluster.c test_split_directory.c test_split_sku.c
   LINKS souk_test_shards)

@@ -9,6 +9,7 @@
 #include "tests/unit/replica/split_golden.h"
 
 #define HALF (UINT64_C(1) << 63)
+#define NODE ((struct replica_split_node){.node_id = 1})
 
 enum {
     PARENT = WORLD_CUSTOMER_SHARD,
@@ -222,7 +223,7 @@ TEST(split, children_keep_rows_imports_and_floors_wherever_the_node_crashes)
         write_state(&world);
         commit(&directory);
         close_parent(&world);
-        EXPECT_OK(replica_split_prepare(world.store, &directory, 1, PARENT, &split));
+        EXPECT_OK(replica_split_prepare(world.store, &directory, NODE, PARENT, &split));
         if (trial % 3 > 0) {
             EXPECT_OK(log_store_append(world.log, &split.log));
         }
@@ -239,8 +240,8 @@ TEST(split, children_keep_rows_imports_and_floors_wherever_the_node_crashes)
                                           .folder = "/log",
                                           .segment_bytes = world.segment_bytes},
             NULL, &world.log));
-        EXPECT_OK(replica_split_catch_up(world.store, world.log, &directory, 1));
-        EXPECT_OK(replica_split_catch_up(world.store, world.log, &directory, 1));
+        EXPECT_OK(replica_split_catch_up(world.store, world.log, &directory, NODE));
+        EXPECT_OK(replica_split_catch_up(world.store, world.log, &directory, NODE));
         EXPECT_OK(replica_layout_read(world.store, &stored));
         EXPECT_EQ(layout_count(&stored, LAYOUT_CUSTOMER), 2);
         for (uint64_t child = LOWER; child <= UPPER; child++) {
@@ -269,7 +270,7 @@ TEST(split, a_replica_that_missed_the_freeze_is_deleted)
     EXPECT(world_write_state(&world));
     commit(&directory);
     close_parent(&world);
-    EXPECT_OK(replica_split_catch_up(world.store, world.log, &directory, 1));
+    EXPECT_OK(replica_split_catch_up(world.store, world.log, &directory, NODE));
     for (uint64_t shard_id = PARENT; shard_id <= UPPER; shard_id++) {
         EXPECT_OK(replica_stored_id(world.store, shard_id, &stored));
         EXPECT_EQ(stored, 0);

@@ -93,7 +93,12 @@ TEST(split_directory, an_attempt_commits_or_aborts_and_late_commands_change_noth
     struct directory read;
     fixture_open(&f);
     form(&f);
-    EXPECT_STATUS(phase(&f, SPLIT_BEGIN, 1, 1), STATUS_INVALID);
+    struct directory formed;
+    directory_init(&formed);
+    directory_copy(&formed, &f.directory);
+    EXPECT_OK(phase(&f, SPLIT_BEGIN, 1, 1)); /* a SKU shard would do as well */
+    directory_close(&f.directory);
+    f.directory = formed;
     EXPECT_STATUS(phase(&f, SPLIT_BEGIN, 1, 9), STATUS_NOT_FOUND);
     EXPECT_EQ(f.directory.layout.revision, 0);
     EXPECT_OK(phase(&f, SPLIT_BEGIN, 1, 2));
@@ -154,14 +159,15 @@ TEST(split_directory, a_standalone_node_splits_down_to_buckets_and_then_forms_a_
     const struct layout *layout = &f.directory.layout;
     fixture_open(&f);
     for (uint64_t operation = 1; operation < LAYOUT_BUCKETS_MAX; operation++) {
-        uint64_t shard_id = operation == 1 ? 2 : layout_widest(layout)->shard_id;
+        uint64_t shard_id =
+            operation == 1 ? 2 : layout_widest(layout, LAYOUT_CUSTOMER)->shard_id;
         EXPECT_OK(phase(&f, SPLIT_BEGIN, operation, shard_id));
         EXPECT_OK(phase(&f, SPLIT_COMMIT, operation, shard_id));
     }
     EXPECT_EQ(f.directory.version, 0);
     EXPECT_EQ(layout_count(layout, LAYOUT_CUSTOMER), LAYOUT_BUCKETS_MAX);
-    EXPECT_EQ(layout_cut(layout_widest(layout), LAYOUT_BUCKETS_MAX), 0);
-    EXPECT_EQ(layout_depth(layout, layout_widest(layout)), 6);
+    EXPECT_EQ(layout_cut(layout_widest(layout, LAYOUT_CUSTOMER), LAYOUT_BUCKETS_MAX), 0);
+    EXPECT_EQ(layout_depth(layout, layout_widest(layout, LAYOUT_CUSTOMER)), 6);
     form(&f);
     EXPECT_EQ(places_of(&f, 2), 0);
     EXPECT_EQ(f.directory.place_count, 2 * (LAYOUT_BUCKETS_MAX + 2));

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Turns the stored rows of a SKU shard into those of its two halves. Most rows are keyed by hash
+ * and stay as they are. The rest:
+ *
+ *     rows of the whole shard   are copied to the upper half: cursors of imports and streams,
+ *                               open counts, floors, sequences
+ *     locations                 get a copy in the half that is not their home
+ *     idempotency keys          go to the half of their routing key
+ *     holds across the cut      become cross-shard holds, whatever state they are in
+ *     the ledger                stays under the parent's id (shard/storage/ancestry.h)
+ *
+ * No stock moves. Replicas with the same state get the same halves.
+ */
+#ifndef SOUK_SHARD_INVENTORY_SPLIT_H
+#define SOUK_SHARD_INVENTORY_SPLIT_H
+
+#include "shard/storage/key.h"
+#include "shard/storage/store.h"
+
+struct inventory_split {
+    struct store *store; /* has all of the parent's state, which no longer changes */
+    uint64_t hash_seed;
+    struct key_range range; /* the parent's */
+    uint64_t cut;           /* the first hash of the upper half */
+};
+
+/* Only reads the store. CHECKSUM, VERSION, IO. */
+MUST_USE enum status inventory_split(const struct inventory_split *split,
+                                     struct store_batch *batch);
+
+/* The log index below which the stored shard with this range needs no ledger. */
+MUST_USE enum status inventory_stored_floor(struct store *store, struct key_range range,
+                                            uint64_t *out_index);
+
+#endif

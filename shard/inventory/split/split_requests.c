@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The idempotency window. Both halves keep every row's number, so no chunk has a gap. The lower
+ * half usually keeps the rows as they are: loading skips the records of other ranges.
+ */
+#include "shard/inventory/split/split_private.h"
+#include "shard/inventory/state/rows.h"
+
+/*
+ * A request about a count goes to several shards, with another payload for each. After a split
+ * its retry has other payloads and routing keys, so both halves replay it without comparing
+ * them. The handler sums the totals, so only one half reports those.
+ */
+static enum status split_count_record(struct division *division,
+                                      const struct stored_request *record,
+                                      struct buffer rows[SPLIT_SIDES])
+{
+    const struct inventory_command command = {.kind = INVENTORY_COUNT_CLOSE};
+    struct inventory_outcome outcome = {.status = STATUS_OK};
+    TRY(result_decode(division->scratch, record->result, &command, &division->arena,
+                      &outcome));
+    outcome.count = (struct inventory_count_totals){
+        .location_id = outcome.count.location_id, .start_ms = outcome.count.start_ms};
+    buffer_clear(&division->value);
+    result_encode(&division->value, &command, &outcome);
+    arena_reset(&division->arena);
+    for (unsigned side = 0; side < SPLIT_SIDES; side++) {
+        struct stored_request copy = *record;
+        copy.fingerprint = REQUEST_MATCHES_ANY;
+        if (!key_range_contains(division->halves[side], record->anchor)) {
+            copy.anchor = division->halves[side].start;
+            copy.result = buffer_slice(&division->value);
+        }
+        requests_encode_stored(&rows[side], &copy);
+    }
+    return STATUS_OK;
+}
+
+static enum status split_records(struct division *division, struct reader *reader,
+                                 struct buffer rows[SPLIT_SIDES], bool *out_counts)
+{
+    struct stored_request record;
+    while (reader_left(reader) > 0) {
+        TRY(requests_decode(reader, &record));
+        if (!key_range_contains(division->split->range, record.anchor)) {
+            continue;
+        }
+        if (result_has_count(record.result)) {
+            *out_counts = true;
+            TRY(split_count_record(division, &record, rows));
+        } else {
+            requests_encode_stored(&rows[record.anchor >= division->split->cut], &record);
+        }
+    }
+    return reader_finish(reader);
+}
+
+enum status split_requests(struct division *division, const struct key_state *key,
+                           struct slice value)
+{
+    struct buffer rows[SPLIT_SIDES] = {0};
+    struct reader reader;
+    bool counts = false;
+    reader_init(&reader, value);
+    if (read_u8(&reader) > ROW_VERSION) {
+        return STATUS_VERSION;
+    }
+    (void)read_zigzag(&reader); /* the chunk's start time */
+    for (unsigned side = 0; side < SPLIT_SIDES; side++) {
+        buffer_append(&rows[side], value.data, value.size - reader_left(&reader));
+    }
+    enum status status = split_records(division, &reader, rows, &counts);
+    split_put(division, SPLIT_UPPER, *key, buffer_slice(&rows[SPLIT_UPPER]));
+    if (counts) {
+        split_put(division, SPLIT_LOWER, *key, buffer_slice(&rows[SPLIT_LOWER]));
+    }
+    buffer_close(&rows[SPLIT_LOWER]);
+    buffer_close(&rows[SPLIT_UPPER]);
+    return status;
+}
