@@ -136,7 +136,7 @@ enum status shards_model_create(struct shards_model *model,
     struct shards_model_hold *hold = &model->holds[model->hold_count];
     *hold = (struct shards_model_hold){.state = SHARDS_MODEL_HELD,
                                        .line_count = line_count,
-                                       .home = model->shard_of[lines[0].sku],
+                                       .home = lines[0].sku,
                                        .create_ms = model->now_ms,
                                        .expire_ms = model->now_ms + model->ttl_ms};
     memcpy(hold->lines, lines, (size_t)line_count * sizeof *lines);
@@ -213,7 +213,7 @@ enum status shards_model_replace(struct shards_model *model,
 static bool model_ours(const struct shards_model *model,
                        const struct shards_model_hold *hold, int line, int sku)
 {
-    return sku < 0 ? model->shard_of[hold->lines[line].sku] == hold->home
+    return sku < 0 ? model->shard_of[hold->lines[line].sku] == model->shard_of[hold->home]
                    : hold->lines[line].sku == sku;
 }
 

@@ -47,7 +47,7 @@ struct shards_model_hold {
     enum shards_model_state state;
     struct shards_model_line lines[SHARDS_MODEL_LINES];
     int line_count;
-    int home; /* the shard that decides: of the first line, or of the hold it replaced */
+    int home; /* the SKU whose shard decides: of the first line, or of the hold it replaced */
     int64_t create_ms, expire_ms;
     bool partly; /* COMMITTED: less than it had */
 };

@@ -19,6 +19,11 @@ enum {
     OPERATIONS = 1500,
     SEEDS = 4,
     SEEDS_LONG = 200,
+    SPLIT_FIRST_SEED = 1000000, /* in these, shards split */
+    SPLIT_SEEDS_FACTOR = 10,
+    SPLIT_OPERATIONS = 120,
+    SPLIT_PERCENT = 4,
+    REPORT_AGAIN_MS = 17000, /* by then a lost report of backorders is repeated */
     ITEMS_MAX = 3,
     TEXT_BYTES = 96,
 };
@@ -62,6 +67,8 @@ static void run_ask(struct run *run, struct inventory_command command, bool allo
         EXPECT(shop->last.identity.attempt++ < 20);
         status = shop_ask(shop, shop->last);
     }
+    shards_later(&shop->shards, REPORT_AGAIN_MS);
+    shards_carry(&shop->shards);
     shrink_tell(run->shrink, "%d: kind %d %s: %s\n", run->operation, command.kind, text,
                 status_name(status));
     if ((status == STATUS_OK) != allowed) {
@@ -364,6 +371,14 @@ static void run_compare(struct run *run, int64_t began_ms)
     }
 }
 
+static void run_maybe_split(struct shards_chances *chances)
+{
+    struct run *run = CONTAINER_OF(chances, struct run, chances);
+    if (run->operation > SPLIT_OPERATIONS / 4 && pick(run, 100) < SPLIT_PERCENT) {
+        (void)shards_split(&run->shop->shards, run->shop->skus[pick(run, SHOP_SKUS)]);
+    }
+}
+
 static void run_operation(struct run *run)
 {
     int place = pick(run, ORDER_MODEL_HOLDS), kind = pick(run, 100);
@@ -394,9 +409,13 @@ static void run_operation(struct run *run)
 
 static void run_seed(const struct shrink *shrink)
 {
+    bool splits = shrink->seed >= SPLIT_FIRST_SEED;
     struct run run = {.shrink = shrink,
-                      .shop = shop_open(SHARDS),
-                      .chances = {.lose = 15, .repeat = 25, .die = 2}};
+                      .shop = shop_open(splits ? 1 + shrink->seed % 2 : SHARDS),
+                      .chances = {.lose = 15,
+                                  .repeat = 25,
+                                  .die = 2,
+                                  .meanwhile = splits ? run_maybe_split : NULL}};
     run.shop->reloads = false;
     run.model.untracked = 1U << shrink->seed % (ORDER_MODEL_SKUS + 1); /* or none */
     for (int sku = 0; sku < ORDER_MODEL_SKUS; sku++) {
@@ -417,10 +436,13 @@ static void run_seed(const struct shrink *shrink)
             shrink_at(run.operation);
             shrink_rng(shrink, run.operation, &run.chances.rng);
             run_operation(&run);
+            if (splits && shrink->seed % 4 != 1) { /* else only between messages */
+                run_maybe_split(&run.chances);
+            }
         }
     }
-    for (int action = ORDER_SHIP; shrink->kept == NULL && action <= ORDER_ADOPT;
-         action++) {
+    for (int action = ORDER_SHIP;
+         !splits && shrink->kept == NULL && action <= ORDER_ADOPT; action++) {
         EXPECT(run.done[action] > 0 ||
                action == ORDER_CONFIRM); /* the mix reaches them all */
     }
@@ -430,13 +452,36 @@ static void run_seed(const struct shrink *shrink)
     shop_close(run.shop);
 }
 
+static void run_one(uint64_t seed)
+{
+    struct shrink shrink = {.seed = seed,
+                            .run = run_seed,
+                            .last =
+                                seed >= SPLIT_FIRST_SEED ? SPLIT_OPERATIONS : OPERATIONS};
+    shrink_run(&shrink);
+}
+
+static unsigned run_seeds(void)
+{
+    const char *wish = getenv("SOUK_TEST_LONG");
+    return wish != NULL && wish[0] != '\0' ? SEEDS_LONG : test_rounds(SEEDS);
+}
+
 TEST(order_model, orders_over_three_shards_end_as_the_reference_says)
 {
-    const char *seed = getenv("SOUK_SEED"), *wish = getenv("SOUK_TEST_LONG");
-    uint64_t first = seed != NULL ? strtoull(seed, NULL, 10) : 1;
-    unsigned count = wish != NULL && wish[0] != '\0' ? SEEDS_LONG : test_rounds(SEEDS);
-    for (unsigned i = 0; i < (seed != NULL ? 1 : count); i++) {
-        struct shrink shrink = {.seed = first + i, .run = run_seed, .last = OPERATIONS};
-        shrink_run(&shrink);
+    const char *seed = getenv("SOUK_SEED");
+    if (seed != NULL) {
+        run_one(strtoull(seed, NULL, 10));
+        return;
+    }
+    for (unsigned i = 1; i <= run_seeds(); i++) {
+        run_one(i);
+    }
+}
+
+TEST(order_model, shards_split_at_any_point_and_orders_end_the_same)
+{
+    for (unsigned i = 0; i < run_seeds() * SPLIT_SEEDS_FACTOR; i++) {
+        run_one(SPLIT_FIRST_SEED + i);
     }
 }

@@ -26,6 +26,10 @@ enum {
     UNITS_MOST = 24,
     NAME_BYTES = 3,
     DEATHS_PERCENT = 15,
+    SPLIT_OPERATIONS = 120, /* of a seed in which shards split */
+    SPLIT_SEEDS = 40,
+    SPLIT_FIRST_SEED = 1000000,
+    SPLIT_PERCENT = 4,
 };
 
 struct run {
@@ -60,10 +64,26 @@ static int pick(struct run *run, int bound)
 static void run_later(struct run *run, int64_t ms)
 {
     shards_later(&run->shards, ms);
-    for (unsigned i = 0; i < SHARDS; i++) {
+    for (unsigned i = 0; i < run->shards.count; i++) {
         world_tick(&run->shards.worlds[i]);
     }
     shards_model_time(&run->model, run->shards.now_ms);
+}
+
+static bool run_splits(const struct shrink *shrink)
+{
+    return shrink->seed >= SPLIT_FIRST_SEED;
+}
+
+static void run_maybe_split(struct run *run)
+{
+    if (!run_splits(run->shrink) || pick(run, 100) >= SPLIT_PERCENT ||
+        !shards_split(&run->shards, run->skus[pick(run, SHARDS_MODEL_SKUS)])) {
+        return;
+    }
+    for (int sku = 0; sku < SHARDS_MODEL_SKUS; sku++) {
+        run->model.shard_of[sku] = (int)shards_of(&run->shards, run->skus[sku]);
+    }
 }
 
 /* In any order, some twice; perhaps a shard dies, and what it had in mind is told again. */
@@ -71,6 +91,7 @@ static void run_carry(struct run *run)
 {
     struct shards *shards = &run->shards;
     shards_pull(shards);
+    run_maybe_split(run);
     for (int steps = pick(run, 8); steps > 0 && shards->parcel_count > 0; steps--) {
         unsigned at = (unsigned)pick(run, (int)shards->parcel_count);
         shards_deliver(shards, at);
@@ -78,9 +99,10 @@ static void run_carry(struct run *run)
             shards_drop(shards, at);
         }
         shards_pull(shards);
+        run_maybe_split(run);
     }
     if (pick(run, 100) < DEATHS_PERCENT) {
-        shards_die(shards, (unsigned)pick(run, SHARDS));
+        shards_die(shards, (unsigned)pick(run, (int)shards->count));
         shards_carry(shards);
         run_later(run, 300);
     }
@@ -385,7 +407,7 @@ static void run_again(struct run *run)
 static void run_open(struct run *run, const struct shrink *shrink)
 {
     run->shrink = shrink;
-    shards_open(&run->shards, SHARDS);
+    shards_open(&run->shards, run_splits(shrink) ? 1 + shrink->seed % 2 : SHARDS);
     run->model.holds = memory_zalloc(SHARDS_MODEL_HOLDS * sizeof *run->model.holds);
     run->model.ttl_ms = WORLD_TTL_MS;
     run->model.life_ms = WORLD_LIFE_MS;
@@ -428,7 +450,7 @@ static void run_forget(struct run *run)
 {
     run->last.identity.kind = INVENTORY_IDENTITY_NONE; /* borrows the arena */
     arena_reset(&run->shards.arena);
-    for (unsigned i = 0; i < SHARDS; i++) {
+    for (unsigned i = 0; i < run->shards.count; i++) {
         arena_reset(&run->shards.worlds[i].arena);
     }
 }
@@ -463,7 +485,7 @@ static void run_seed(const struct shrink *shrink)
             run_forget(run);
         }
     }
-    if (shrink->kept == NULL) {
+    if (shrink->kept == NULL && !run_splits(shrink)) {
         run_reached(run);
     }
     free(run->model.holds);
@@ -473,7 +495,8 @@ static void run_seed(const struct shrink *shrink)
 
 static void run_one(uint64_t seed)
 {
-    struct shrink shrink = {.seed = seed, .run = run_seed, .last = OPERATIONS};
+    struct shrink shrink = {.seed = seed, .run = run_seed};
+    shrink.last = run_splits(&shrink) ? SPLIT_OPERATIONS : OPERATIONS;
     shrink_run(&shrink);
 }
 
@@ -498,5 +521,12 @@ TEST(shards_model, holds_over_three_shards_end_as_the_reference_says)
     }
     for (uint64_t i = 1; i <= run_seeds(); i++) {
         run_one(i);
+    }
+}
+
+TEST(shards_model, shards_split_at_any_point_and_holds_end_the_same)
+{
+    for (uint64_t i = 0; i < (uint64_t)run_seeds() * SPLIT_SEEDS / SEEDS; i++) {
+        run_one(SPLIT_FIRST_SEED + i);
     }
 }
