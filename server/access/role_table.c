@@ -47,6 +47,8 @@ static const struct role_rule role_table[] = {
     {"EventService/RecordEvents",            RULE_STOREFRONT},
     {"EventService/StreamEvents",            RULE_STOREFRONT},
     {"EventService/ListEvents",              OPERATOR},
+    {"ExperimentService/GetAssignments",     RULE_STOREFRONT | RULE_ANALYST},
+    {"ExperimentService/GetReport",          RULE_ANALYST | RULE_SHEDDABLE},
     {"ForecastService/ForecastStock",        RULE_WAREHOUSE | RULE_ANALYST},
     {"HoldService/CreateHold",               RULE_STOREFRONT | RULE_URGENT},
     {"HoldService/BatchCreateHolds",         RULE_STOREFRONT | RULE_URGENT},

@@ -5,7 +5,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "proto/souk/v1/targeting.pb-c.h"
 #include "shard/base/assert.h"
+
+static const int64_t TIMESTAMP_SECONDS_MAX = 253402300799; /* the end of 9999 */
 
 void compiler_at(struct compiler *compiler, const char *section, size_t index)
 {
@@ -74,6 +77,20 @@ enum status compiler_section(struct compiler *compiler, const char *section,
             }
         }
     }
+    return STATUS_OK;
+}
+
+enum status compiler_time(struct compiler *compiler, const char *field,
+                          const Google__Protobuf__Timestamp *time, int64_t *out_ms)
+{
+    if (time == NULL) {
+        return STATUS_OK;
+    }
+    if (time->seconds < 0 || time->seconds > TIMESTAMP_SECONDS_MAX || time->nanos < 0 ||
+        time->nanos > 999999999) {
+        return compiler_fail(compiler, field, "must be in the years 1970 to 9999");
+    }
+    *out_ms = time->seconds * 1000 + time->nanos / 1000000;
     return STATUS_OK;
 }
 

@@ -9,6 +9,7 @@
 #include "shard/merchandising/document.h"
 #include "shard/merchandising/targeting.h"
 
+struct Google__Protobuf__Timestamp;
 struct Souk__V1__Schedule;
 
 enum {
@@ -40,6 +41,11 @@ const char *compiler_element(struct compiler *compiler, const char *field, size_
 /* `field` is a path within the entry; "" is the entry itself. */
 enum status compiler_fail(struct compiler *compiler, const char *field,
                           const char *format, ...) __attribute__((format(printf, 3, 4)));
+
+/* Unix milliseconds. An absent time leaves `*out_ms` as it is. */
+MUST_USE enum status compiler_time(struct compiler *compiler, const char *field,
+                                   const struct Google__Protobuf__Timestamp *time,
+                                   int64_t *out_ms);
 
 /* `scopes` is a sum of enum condition_scope. An empty text gives NULL, which always holds. */
 MUST_USE enum status compiler_condition(struct compiler *compiler, const char *field,

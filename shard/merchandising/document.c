@@ -6,12 +6,14 @@
 #include "proto/souk/v1/merchandising.pb-c.h"
 #include "shard/base/memory.h"
 #include "shard/merchandising/compiler.h"
+#include "shard/merchandising/experiments.h"
 #include "shard/merchandising/placements.h"
 #include "shard/merchandising/zone.h"
 
 /* A section may refer to those before it. */
 static enum status (*const sections[])(struct compiler *compiler) = {
     placements_compile,
+    experiments_compile,
 };
 
 static void *document_alloc(void *arena, size_t size)

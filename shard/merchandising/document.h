@@ -20,6 +20,7 @@ struct merchandising {
 
     /* The sections; each belongs to the file that compiles it. */
     const struct placements *placements;
+    const struct experiments *experiments;
     const struct zone *zone; /* NULL: UTC */
 
     const char *const *segment_names;

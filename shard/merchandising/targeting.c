@@ -4,8 +4,6 @@
 #include "proto/souk/v1/targeting.pb-c.h"
 #include "shard/merchandising/compiler.h"
 
-static const int64_t TIMESTAMP_SECONDS_MAX = 253402300799; /* the end of 9999 */
-
 bool schedule_matches(const struct schedule *schedule, const struct visit *visit)
 {
     uint32_t day = visit->day;
@@ -27,20 +25,6 @@ bool targeting_matches(const struct targeting *targeting, const struct visit *vi
             segment_set_meets(&targeting->segments, &visit->segments)) &&
            schedule_matches(&targeting->schedule, visit) &&
            condition_match(targeting->when, visit, NULL);
-}
-
-static enum status schedule_time(struct compiler *compiler, const char *field,
-                                 const Google__Protobuf__Timestamp *time, int64_t *out_ms)
-{
-    if (time == NULL) {
-        return STATUS_OK;
-    }
-    if (time->seconds < 0 || time->seconds > TIMESTAMP_SECONDS_MAX || time->nanos < 0 ||
-        time->nanos > 999999999) {
-        return compiler_fail(compiler, field, "must be in the years 1970 to 9999");
-    }
-    *out_ms = time->seconds * 1000 + time->nanos / 1000000;
-    return STATUS_OK;
 }
 
 static enum status schedule_minute(struct compiler *compiler, const char *field,
@@ -88,8 +72,8 @@ static enum status schedule_compile(struct compiler *compiler,
     if (spec == NULL) {
         return STATUS_OK;
     }
-    TRY(schedule_time(compiler, "schedule.start_time", spec->start_time, &out->start_ms));
-    TRY(schedule_time(compiler, "schedule.end_time", spec->end_time, &out->end_ms));
+    TRY(compiler_time(compiler, "schedule.start_time", spec->start_time, &out->start_ms));
+    TRY(compiler_time(compiler, "schedule.end_time", spec->end_time, &out->end_ms));
     if (out->end_ms <= out->start_ms) {
         return compiler_fail(compiler, "schedule.end_time", "must be after the start");
     }

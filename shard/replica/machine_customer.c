@@ -14,6 +14,7 @@
 #include "shard/replica/facts_message.h"
 #include "shard/replica/machine.h"
 #include "shard/replica/profile_page.h"
+#include "shard/replica/report_page.h"
 
 struct machine_customer {
     struct machine machine;
@@ -464,6 +465,8 @@ static enum status customer_machine_message(const struct machine_customer *custo
     switch (query->method) {
     case REPLICA_METHOD_PROFILES:
         return profile_page_serve(customer->shard, query->request, arena, out);
+    case REPLICA_METHOD_REPORT:
+        return report_page_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_FACTS:
         return facts_serve(customer->shard, customer->facts, query->request, arena, out);
     default:

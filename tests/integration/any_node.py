@@ -96,7 +96,7 @@ def the_cluster_is_looked_after(node):
     assert node.ApplyClusterSpec(spec=spec, validate_only=True).changed
     assert [each.name for each in node.GetPlacement().nodes] == ["1", "2", "3"]
     assert node.SetLimit(name="event_retention_s", value=86400).limit.value == 86400
-    assert [each.value for each in node.ListLimits().limits] == [0, 86400, 0]
+    assert {each.name: each.value for each in node.ListLimits().limits}["event_retention_s"] == 86400
     document = {"placements": [{"name": "home", "extends": "trending"}]}
     assert node.ApplyMerchandising(spec=document).version == 1
     assert node.GetMerchandising().spec.placements[0].name == "home"
@@ -269,6 +269,26 @@ def insights_follow_events_and_consent(node):
     assert ask().HasField("insights") and not ask().insights.HasField("purchases")
 
 
+def an_experiment_is_reported(node):
+    start = int(time.time()) - 400 * 86400
+    experiment = dict(name="x", start_time={"seconds": start}, variants=[{"name": "a"}, {"name": "b"}])
+    node.ApplyMerchandising(spec={"experiments": [experiment]})
+    answer = node.Recommend(placement="trending").answer_id
+    common = dict(visitor_id="vic", sku_id="I1", occurred_time={"seconds": start})
+    node.RecordEvents(events=[
+        dict(event_id="1", kind="EVENT_KIND_CLICK", answer_id=answer, **common),
+        dict(event_id="2", kind="EVENT_KIND_PURCHASE", price={"currency": "EUR", "units": 3}, **common)])
+    report = node.GetReport(experiment="x", end_time={"seconds": start + 1}, by_placement=True,
+                            exposure="EXPOSURE_GROUPING_BRAND")
+    variant = node.GetAssignments(visitor_id="vic").assignments[0].variant
+    assert [(row.variant, row.clicks, row.revenue.units) for row in report.rows] == [(variant, 1, 3)]
+    assert [(row.name, row.purchases) for row in report.exposure] == [("of I1", 1)], report
+    experiment["variants"][1]["weight"] = 2
+    assert refusal(node.ApplyMerchandising, spec={"experiments": [experiment]}) == "INVALID_ARGUMENT"
+    node.ApplyMerchandising(spec={})
+    assert refusal(node.GetReport, experiment="x") == "NOT_FOUND"
+
+
 def no_method_was_left_out():
     assert called == set(METHODS), set(METHODS) - called
 
@@ -284,6 +304,7 @@ def main():
     run(a_token_shows_its_write_on_another_node, first, third)
     run(demand_is_forecast, third)
     run(insights_follow_events_and_consent, third)
+    run(an_experiment_is_reported, third)
     run(streams_and_watches_outlive_their_leaders, third, first.pid)
     run(no_method_was_left_out)
 

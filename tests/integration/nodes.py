@@ -12,8 +12,8 @@ import uuid
 
 import grpc
 
-FILES = ("catalog cluster customer event forecast hold import insight limit location outcome "
-         "recommend stock").split()
+FILES = ("catalog cluster console customer event forecast hold import insight limit location "
+         "merchandising outcome recommend report stock").split()
 METHODS = {
     method.name: (module, method)
     for module in (importlib.import_module(f"souk.v1.{name}_pb2") for name in FILES)

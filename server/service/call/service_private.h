@@ -10,6 +10,7 @@
 void catalog_service_register(struct service *service, struct rpc_server *server);
 void location_service_register(struct service *service, struct rpc_server *server);
 void stock_service_register(struct service *service, struct rpc_server *server);
+void experiment_service_register(struct service *service, struct rpc_server *server);
 void forecast_service_register(struct service *service, struct rpc_server *server);
 void hold_service_register(struct service *service, struct rpc_server *server);
 void outcome_service_register(struct service *service, struct rpc_server *server);

@@ -136,6 +136,7 @@ void service_register(struct service *service, struct rpc_server *server)
     catalog_service_register(service, server);
     location_service_register(service, server);
     stock_service_register(service, server);
+    experiment_service_register(service, server);
     forecast_service_register(service, server);
     hold_service_register(service, server);
     outcome_service_register(service, server);

@@ -16,6 +16,7 @@
     X(hold) \
     X(rec) \
     X(merchandising) \
+    X(experiment) \
     X(catalog) \
     X(customer) \
     X(files) \

@@ -1,0 +1,363 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/commands/cmd_report.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/core/cli_rpc.h"
+#include "client/cli/reader/notation.h"
+
+enum {
+    REPORT_DEADLINE_MS = 60000,
+    REPORT_COLUMNS_MAX = 10,
+};
+
+static const struct metric {
+    const char *key;
+    const char *name;
+    double scale;
+    const char *unit;
+} metrics[] = {
+    {"click_through", "click-through", 100, "%"},
+    {"conversion", "conversion", 100, "%"},
+    {"order_value", "order value", 1, ""},
+    {"revenue_per_customer", "revenue per customer", 1, ""},
+};
+
+static double number_at(const json_t *object, const char *key)
+{
+    return json_number_value(json_object_get(object, key));
+}
+
+static const char *text_at(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text != NULL ? text : "";
+}
+
+/* --- The table view -------------------------------------------------------------------- */
+
+/* Prints those columns in which some row has a value. Takes `rows`. */
+static void print_table(struct cli *cli, const struct output_column *columns,
+                        json_t *rows)
+{
+    struct output_column shown[REPORT_COLUMNS_MAX + 1] = {0};
+    for (size_t count = 0; columns->key != NULL; columns++) {
+        bool used = false;
+        for (size_t i = 0; !used && i < json_array_size(rows); i++) {
+            const json_t *cell = json_object_get(json_array_get(rows, i), columns->key);
+            used = json_is_number(cell) || json_string_length(cell) > 0;
+        }
+        if (used) {
+            shown[count++] = *columns;
+        }
+    }
+    if (json_array_size(rows) == 0) {
+        json_decref(rows);
+        return;
+    }
+    (void)fputc('\n', cli->output.data);
+    output_rows(&cli->output, "rows", shown, rows, NULL);
+}
+
+#define KEY_COLUMNS                                                                      \
+    {"PLACEMENT", "placement", false}, {"SEGMENT", "segment", false},                    \
+    {                                                                                    \
+        "VARIANT", "variant", false                                                      \
+    }
+
+static void print_counts(struct cli *cli, const json_t *rows)
+{
+    static const struct output_column columns[] = {KEY_COLUMNS,
+                                                   {"CUSTOMERS", "customers", true},
+                                                   {"IMPRESSIONS", "impressions", true},
+                                                   {"CLICKS", "clicks", true},
+                                                   {"BUYERS", "buyers", true},
+                                                   {"ORDERS", "orders", true},
+                                                   {"REVENUE", "revenue", true},
+                                                   {NULL, NULL, false}};
+    json_t *lines = json_deep_copy(rows);
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        json_t *line = json_array_get(lines, i);
+        const json_t *revenue = json_object_get(line, "revenue");
+        struct souk_money money = {
+            .units = json_integer_value(json_object_get(revenue, "units")),
+            .nanos = (int32_t)number_at(revenue, "nanos")};
+        (void)snprintf(money.currency, sizeof money.currency, "%s",
+                       text_at(revenue, "currency"));
+        output_money(line, "revenue", &money);
+    }
+    print_table(cli, columns, lines);
+}
+
+static void add_comparison(json_t *line, const json_t *versus,
+                           const struct metric *metric)
+{
+    const json_t *lift_interval = json_object_get(versus, "lift_interval");
+    if (json_is_number(json_object_get(versus, "lift"))) {
+        json_object_set_new(line, "lift",
+                            json_sprintf("%+.1f%%", 100 * number_at(versus, "lift")));
+    } else if (json_is_object(versus)) {
+        json_object_set_new(
+            line, "lift",
+            json_sprintf("%+.2f", metric->scale * number_at(versus, "difference")));
+    }
+    if (json_is_object(lift_interval)) {
+        json_object_set_new(line, "lift_interval",
+                            json_sprintf("%+.1f%% to %+.1f%%",
+                                         100 * number_at(lift_interval, "lower"),
+                                         100 * number_at(lift_interval, "upper")));
+    }
+    if (json_is_number(json_object_get(versus, "p_value"))) {
+        double p_value = number_at(versus, "p_value");
+        json_object_set_new(
+            line, "p",
+            json_sprintf(
+                "%s%.3f%s", p_value < 0.001 ? "<" : "", p_value < 0.001 ? 0.001 : p_value,
+                json_is_true(json_object_get(versus, "significant")) ? " significant"
+                                                                     : ""));
+    }
+}
+
+static json_t *estimate_line(const json_t *row, const struct metric *metric)
+{
+    const json_t *estimate = json_object_get(row, metric->key);
+    const json_t *interval = json_object_get(estimate, "interval");
+    json_t *line =
+        json_pack("{s:s,s:s,s:s,s:s,s:o}", "metric", metric->name, "placement",
+                  text_at(row, "placement"), "segment", text_at(row, "segment"),
+                  "variant", text_at(row, "variant"), "value",
+                  json_sprintf("%.2f%s", metric->scale * number_at(estimate, "value"),
+                               metric->unit));
+    json_object_set_new(
+        line, "interval",
+        json_is_object(interval)
+            ? json_sprintf("%.2f%s to %.2f%s",
+                           metric->scale * number_at(interval, "lower"), metric->unit,
+                           metric->scale * number_at(interval, "upper"), metric->unit)
+            : json_string("too little data"));
+    add_comparison(line, json_object_get(estimate, "versus_control"), metric);
+    return line;
+}
+
+static void print_estimates(struct cli *cli, const json_t *rows)
+{
+    static const struct output_column columns[] = {
+        {"METRIC", "metric", false},
+        KEY_COLUMNS,
+        {"VALUE", "value", true},
+        {"95% INTERVAL", "interval", false},
+        {"VS CONTROL", "lift", true},
+        {"95% INTERVAL", "lift_interval", false},
+        {"P", "p", false},
+        {NULL, NULL, false}};
+    json_t *lines = json_array();
+    for (size_t m = 0; m < sizeof metrics / sizeof metrics[0]; m++) {
+        for (size_t i = 0; i < json_array_size(rows); i++) {
+            const json_t *row = json_array_get(rows, i);
+            if (json_is_object(json_object_get(row, metrics[m].key))) {
+                json_array_append_new(lines, estimate_line(row, &metrics[m]));
+            }
+        }
+    }
+    print_table(cli, columns, lines);
+}
+
+static void print_exposure(struct cli *cli, const json_t *rows, bool brands)
+{
+    static const char *const shares[] = {"impression_share", "purchase_share"};
+    const struct output_column columns[] = {
+        {"VARIANT", "variant", false},
+        {brands ? "BRAND" : "CATEGORY", "name", false},
+        {"IMPRESSIONS", "impressions", true},
+        {"SHARE", shares[0], true},
+        {"CLICKS", "clicks", true},
+        {"PURCHASES", "purchases", true},
+        {"SHARE", shares[1], true},
+        {NULL, NULL, false}};
+    json_t *lines = json_deep_copy(rows);
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        json_t *line = json_array_get(lines, i);
+        for (size_t s = 0; s < sizeof shares / sizeof shares[0]; s++) {
+            json_object_set_new(line, shares[s],
+                                json_sprintf("%.1f%%", 100 * number_at(line, shares[s])));
+        }
+        if (text_at(line, "name")[0] == '\0') {
+            json_object_set_new(line, "name", json_string("(none)"));
+        }
+    }
+    print_table(cli, columns, lines);
+}
+
+static void print_report(struct cli *cli, const json_t *report, bool brands)
+{
+    const json_t *rows = json_object_get(report, "rows");
+    const json_t *ratio = json_object_get(report, "sample_ratio");
+    const char *start = text_at(report, "start_time"), *end = text_at(report, "end_time");
+    json_t *head =
+        json_pack("{s:o}", "period",
+                  json_sprintf("%s to %s", start[0] != '\0' ? start : "the beginning",
+                               end[0] != '\0' ? end : "now"));
+    output_text(head, "currency", text_at(report, "currency"));
+    if (json_is_object(ratio)) {
+        json_object_set_new(head, "sample_ratio",
+                            json_sprintf("%s (p = %.3f)",
+                                         json_is_true(json_object_get(ratio, "mismatch"))
+                                             ? "MISMATCH"
+                                             : "as configured",
+                                         number_at(ratio, "p_value")));
+    }
+    output_object(&cli->output, head);
+    print_counts(cli, rows);
+    print_estimates(cli, rows);
+    print_exposure(cli, json_object_get(report, "exposure"), brands);
+    if (json_array_size(rows) == 0) {
+        (void)fflush(cli->output.data);
+        (void)fputs("souk: no events to report; --since chooses the period, and --by "
+                    "placement needs events with an answer_id\n",
+                    stderr);
+    }
+}
+
+/* --- The commands ---------------------------------------------------------------------- */
+
+static void report_warn(const json_t *report)
+{
+    if (json_is_true(
+            json_object_get(json_object_get(report, "sample_ratio"), "mismatch"))) {
+        (void)fputs("souk: warning: the variants do not have their shares of the "
+                    "customers, so the comparison is biased; "
+                    "check that every variant records page views\n",
+                    stderr);
+    }
+    if (number_at(report, "coverage") < 1) {
+        (void)fprintf(stderr,
+                      "souk: warning: this is a random sample of %.3g%% of the "
+                      "customers; raise --deadline and the "
+                      "setting deadline_max_ms to read more\n",
+                      100 * number_at(report, "coverage"));
+    }
+    if (number_at(report, "truncated_customers") > 0) {
+        (void)fprintf(
+            stderr,
+            "souk: warning: of %.0f customers, only the newest 20,000 events count\n",
+            number_at(report, "truncated_customers"));
+    }
+}
+
+static bool report_option_time(struct cli *cli, const char *option, json_t *request,
+                               const char *field)
+{
+    const char *text = cli_option(cli, option);
+    int64_t time_ms = 0;
+    if (text != NULL &&
+        (notation_time(&(struct notation){.stated = 0}, text, &time_ms) != NOTATION_OK ||
+         time_ms <= 0)) {
+        cli_usage(cli, "--%s is UTC after 1970, like 2026-03-01T08:00:00Z, not '%s'",
+                  option, text);
+        return false;
+    }
+    output_time(request, field, time_ms);
+    return true;
+}
+
+static bool report_option_by(struct cli *cli, json_t *request)
+{
+    struct cli_list by;
+    bool valid = cli_option_list(cli, "by", 0, 2, &by);
+    for (size_t i = 0; valid && i < by.count; i++) {
+        bool segment = strcmp(by.items[i], "segment") == 0;
+        valid = segment || strcmp(by.items[i], "placement") == 0;
+        json_object_set_new(request, segment ? "by_segment" : "by_placement",
+                            json_true());
+        if (!valid) {
+            cli_usage(cli,
+                      "--by is placement or segment, not '%s'; name an experiment to get "
+                      "its variants",
+                      by.items[i]);
+        }
+    }
+    free(by.copy);
+    return valid;
+}
+
+enum command_exit cli_report(struct cli *cli)
+{
+    const char *exposure = cli_option(cli, "exposure");
+    bool brands = exposure != NULL && strcmp(exposure, "brand") == 0;
+    int64_t days = 0;
+    json_t *report;
+    if (exposure != NULL && !brands && strcmp(exposure, "category") != 0) {
+        return cli_usage(cli, "--exposure is brand or category, not '%s'", exposure);
+    }
+    if (!cli_option_number(cli, "attribution-days", 1, 90, &days)) {
+        return COMMAND_USAGE;
+    }
+    json_t *request =
+        json_pack("{s:s*,s:s*,s:i,s:s*}", "experiment", cli_argument(cli, 0), "currency",
+                  cli_option(cli, "currency"), "attribution_days", (int)days, "exposure",
+                  exposure == NULL ? NULL
+                  : brands         ? "EXPOSURE_GROUPING_BRAND"
+                                   : "EXPOSURE_GROUPING_CATEGORY");
+    if (request == NULL) {
+        return cli_usage(cli, "EXPERIMENT and CODE must be valid UTF-8");
+    }
+    if (!report_option_by(cli, request) ||
+        !report_option_time(cli, "since", request, "start_time") ||
+        !report_option_time(cli, "until", request, "end_time")) {
+        json_decref(request);
+        return COMMAND_USAGE;
+    }
+    if (cli_option(cli, "deadline") == NULL) {
+        cli->deadline_ms = REPORT_DEADLINE_MS;
+    }
+    enum command_exit result =
+        cli_rpc(cli, "ExperimentService/GetReport", request, &report);
+    if (result != COMMAND_OK) {
+        return result;
+    }
+    if (cli->output.format == OUTPUT_TABLE) {
+        print_report(cli, report, brands);
+    } else {
+        output_rows(&cli->output, "rows", NULL,
+                    json_incref(json_object_get(report, "rows")), json_incref(report));
+    }
+    (void)fflush(cli->output.data);
+    report_warn(report);
+    json_decref(report);
+    return COMMAND_OK;
+}
+
+enum command_exit cli_experiment_variant(struct cli *cli)
+{
+    const char *field = cli_switch(cli, "visitor") ? "visitor_id" : "customer_id";
+    const struct output_column columns[] = {{"ID", field, false},
+                                            {"EXPERIMENT", "experiment", false},
+                                            {"VARIANT", "variant", false},
+                                            {NULL, NULL, false}};
+    json_t *rows = json_array(), *response;
+    for (size_t i = 0; cli_argument(cli, i) != NULL; i++) {
+        json_t *request = json_pack("{s:s}", field, cli_argument(cli, i));
+        enum command_exit result =
+            request == NULL
+                ? cli_usage(cli, "ID must be valid UTF-8")
+                : cli_rpc(cli, "ExperimentService/GetAssignments", request, &response);
+        if (result != COMMAND_OK) {
+            json_decref(rows);
+            return result;
+        }
+        json_t *assignments = json_object_get(response, "assignments");
+        for (size_t n = 0; n < json_array_size(assignments); n++) {
+            output_text(json_array_get(assignments, n), field, cli_argument(cli, i));
+        }
+        if (json_is_true(json_object_get(response, "personalization_withdrawn"))) {
+            (void)fprintf(stderr,
+                          "souk: %s has withdrawn consent, and is in no experiment\n",
+                          cli_argument(cli, i));
+        }
+        json_array_extend(rows, assignments);
+        json_decref(response);
+    }
+    output_rows(&cli->output, "assignments", columns, rows, NULL);
+    return COMMAND_OK;
+}

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* souk.v1.ExperimentService: GetAssignments, and who serves GetReport. */
+#include "proto/souk/v1/report.grpc-c.h"
+#include "server/service/call/service_private.h"
+#include "server/service/convert/intake.h"
+#include "server/service/experiment/report_call.h"
+#include "server/service/merchandising/holder.h"
+
+static void assignments_reply(struct edge_one *one)
+{
+    const struct merchandising *document =
+        merchandising_pin(one->edge.service->merchandising);
+    Souk__V1__GetAssignmentsResponse response = SOUK__V1__GET_ASSIGNMENTS_RESPONSE__INIT;
+    Souk__V1__ExperimentAssignment each[EXPERIMENTS_MAX], *all[EXPERIMENTS_MAX];
+    struct reply reply = {.arena = one->edge.arena};
+    int64_t now_ms = service_now().wall_ms;
+    response.personalization_withdrawn = one->answer.context.personalization_withdrawn;
+    response.assignments = all;
+    for (uint32_t i = 0; document != NULL && i < document->experiments->count; i++) {
+        const struct experiment *experiment = &document->experiments->entries[i];
+        const struct experiment_arm *arm =
+            experiment_arm(experiment, customer_hash(one->query.customer.customer));
+        if (experiment_runs(experiment, now_ms) && !response.personalization_withdrawn) {
+            souk__v1__experiment_assignment__init(&each[i]);
+            each[i].experiment = reply_text(&reply, slice_from_string(experiment->name));
+            each[i].variant = reply_text(&reply, slice_from_string(arm->name));
+            all[response.n_assignments++] = &each[i];
+        }
+    }
+    merchandising_unpin(document);
+    if (reply.failed) {
+        edge_fail_memory(&one->edge);
+        return;
+    }
+    souk__v1__experiment_service__get_assignments__reply(one->edge.rpc, &response);
+}
+
+static void assignments_get(struct rpc_call *rpc,
+                            const Souk__V1__GetAssignmentsRequest *request, void *context)
+{
+    bool customer =
+        request->actor_case == SOUK__V1__GET_ASSIGNMENTS_REQUEST__ACTOR_CUSTOMER_ID;
+    bool visitor =
+        request->actor_case == SOUK__V1__GET_ASSIGNMENTS_REQUEST__ACTOR_VISITOR_ID;
+    struct edge_one *one = edge_one_new(context, rpc, request);
+    struct problem problem;
+    if (one == NULL) {
+        return;
+    }
+    one->query.kind = REPLICA_QUERY_CONTEXT;
+    if (service_require_level(context, FEATURE_LEVEL_2, "GetAssignments", &problem) !=
+            STATUS_OK ||
+        intake_person(context, customer ? request->customer_id : NULL,
+                      visitor ? request->visitor_id : NULL, &one->query.customer.customer,
+                      &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+        return;
+    }
+    edge_ask(one, SHARD_MAP_CUSTOMER, customer_hash(one->query.customer.customer),
+             assignments_reply);
+}
+
+void experiment_service_register(struct service *service, struct rpc_server *server)
+{
+    static const struct souk__v1__experiment_service__handlers handlers = {
+        .get_assignments = assignments_get, .get_report = report_get};
+    souk__v1__experiment_service__register(server, &handlers, service);
+}

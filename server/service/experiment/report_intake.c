@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a GetReportRequest asks of the customer shards. */
+#include <string.h>
+
+#include "server/service/experiment/report_call.h"
+#include "server/service/service_state.h"
+
+#define DAY_MS INT64_C(86400000)
+
+enum {
+    PERIOD_DAYS = 30,
+    ATTRIBUTION_DAYS = 7,
+    ATTRIBUTION_DAYS_MAX = 90,
+};
+
+_Static_assert(PLACEMENTS + NAMED_PLACEMENTS_MAX < ATTRIBUTION_PLACEMENTS_MAX,
+               "every placement has a tag");
+
+static enum status intake_period(struct report_call *call, struct problem *problem)
+{
+    const Souk__V1__GetReportRequest *request = call->request;
+    const struct experiment *experiment = call->experiment;
+    struct report_query *query = &call->query;
+    int64_t now_ms = service_now().wall_ms;
+    query->end_ms = INT64_MAX;
+    if (request->end_time != NULL) {
+        TRY(check_time("end_time", request->end_time, &query->end_ms, problem));
+    }
+    int64_t last_ms = query->end_ms < now_ms ? query->end_ms : now_ms;
+    query->start_ms =
+        experiment != NULL ? experiment->start_ms : last_ms - PERIOD_DAYS * DAY_MS;
+    if (request->start_time != NULL) {
+        TRY(check_time("start_time", request->start_time, &query->start_ms, problem));
+    }
+    if (experiment != NULL) {
+        query->start_ms = query->start_ms > experiment->start_ms ? query->start_ms
+                                                                 : experiment->start_ms;
+        query->end_ms =
+            query->end_ms < experiment->end_ms ? query->end_ms : experiment->end_ms;
+    }
+    if (query->end_ms <= query->start_ms) {
+        return problem_set(
+            problem, STATUS_INVALID, "start_time",
+            "start_time: must be before end_time%s",
+            experiment != NULL ? ", and the period must overlap the experiment's" : "");
+    }
+    /* A segment that a variant can move customers into would bias the comparison. */
+    query->facts_ms = experiment != NULL ? experiment->start_ms - 1 : last_ms;
+    return STATUS_OK;
+}
+
+static void intake_placements(struct report_call *call)
+{
+    const struct placements *named =
+        call->document != NULL ? call->document->placements : NULL;
+    uint32_t count = named != NULL ? named->count : PLACEMENTS;
+    for (uint32_t i = 0; i < count; i++) {
+        call->placements[i] =
+            named != NULL ? named->entries[i].placement.name : placement_at(i)->name;
+        call->tags[i] = assignment_tag(call->placements[i]);
+    }
+    call->placements[count] = "(other)";
+    call->query.by_placement = true;
+    call->query.tags = call->tags;
+    call->query.tag_count = count;
+}
+
+enum status report_intake(struct report_call *call, struct problem *problem)
+{
+    const Souk__V1__GetReportRequest *request = call->request;
+    struct report_query *query = &call->query;
+    TRY(service_require_level(call->edge.service, FEATURE_LEVEL_2, "GetReport", problem));
+    call->experiment = experiments_find(call->document, request->experiment);
+    if (request->experiment[0] != '\0' && call->experiment == NULL) {
+        return problem_set(problem, STATUS_NOT_FOUND, "experiment",
+                           "the merchandising document has no experiment '%.64s'",
+                           request->experiment);
+    }
+    if (request->attribution_days < 0 ||
+        request->attribution_days > ATTRIBUTION_DAYS_MAX) {
+        return problem_set(problem, STATUS_INVALID, "attribution_days",
+                           "attribution_days: must be 0 to %d", ATTRIBUTION_DAYS_MAX);
+    }
+    query->window_ms =
+        (request->attribution_days > 0 ? request->attribution_days : ATTRIBUTION_DAYS) *
+        DAY_MS;
+    query->currency = slice_from_string(request->currency);
+    if (query->currency.size > 0 &&
+        (query->currency.size != sizeof call->currency - 1 ||
+         strspn(request->currency, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") !=
+             query->currency.size)) {
+        return problem_set(
+            problem, STATUS_INVALID, "currency",
+            "currency: must be three capital letters (ISO 4217), such as EUR");
+    }
+    memcpy(call->currency, request->currency, query->currency.size);
+    query->items =
+        request->exposure != SOUK__V1__EXPOSURE_GROUPING__EXPOSURE_GROUPING_UNSPECIFIED;
+    if (request->by_placement) {
+        intake_placements(call);
+    }
+    if (request->by_segment &&
+        (call->document == NULL || call->document->segment_count == 0)) {
+        return problem_set(problem, STATUS_INVALID, "by_segment",
+                           "by_segment: the merchandising document has no segments");
+    }
+    query->facts_wants = request->by_segment ? FACTS_PROFILE : 0;
+    return intake_period(call, problem);
+}

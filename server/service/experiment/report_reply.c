@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A finished report as a GetReportResponse. It is built in an arena without a limit. */
+#include <string.h>
+
+#include "proto/souk/v1/report.grpc-c.h"
+#include "server/service/experiment/report_call.h"
+
+enum {
+    EXPOSURE_ROWS_MAX = 100, /* of one variant */
+};
+
+static char *report_text(struct reply *reply, const char *text)
+{
+    return reply_text(reply, slice_from_string(text));
+}
+
+static char *report_arm_name(const struct report_call *call, struct reply *reply,
+                             uint32_t arm)
+{
+    return report_text(reply,
+                       call->experiment != NULL ? call->experiment->arms[arm].name : "");
+}
+
+static Souk__V1__ConfidenceInterval *report_interval(struct reply *reply,
+                                                     struct interval interval)
+{
+    if (!interval.known) {
+        return NULL;
+    }
+    Souk__V1__ConfidenceInterval *out = reply_alloc(reply, sizeof *out);
+    souk__v1__confidence_interval__init(out);
+    out->lower = interval.lower;
+    out->upper = interval.upper;
+    return out;
+}
+
+static Souk__V1__Comparison *report_comparison(struct reply *reply, struct comparison in)
+{
+    Souk__V1__Comparison *out = reply_alloc(reply, sizeof *out);
+    souk__v1__comparison__init(out);
+    out->difference = in.difference;
+    out->interval = report_interval(reply, in.interval);
+    out->lift_interval = report_interval(reply, in.lift_interval);
+    if (in.has_lift) {
+        out->_lift_case = SOUK__V1__COMPARISON___LIFT_LIFT;
+        out->lift = in.lift;
+    }
+    if (in.interval.known) {
+        out->_p_value_case = SOUK__V1__COMPARISON___P_VALUE_P_VALUE;
+        out->p_value = in.p_value;
+        out->significant = in.p_value < STATISTICS_ALPHA;
+    }
+    return out;
+}
+
+static Souk__V1__Estimate *report_metric(const struct report_call *call,
+                                         struct reply *reply,
+                                         const struct report_row *row,
+                                         enum report_metric metric)
+{
+    const struct report_row *control_row = report_control(&call->report, row);
+    struct estimate estimate = report_estimate(row, metric);
+    struct estimate control =
+        control_row != NULL ? report_estimate(control_row, metric) : (struct estimate){0};
+    if (!estimate.known) {
+        return NULL;
+    }
+    Souk__V1__Estimate *out = reply_alloc(reply, sizeof *out);
+    souk__v1__estimate__init(out);
+    out->value = estimate.value;
+    out->interval = report_interval(reply, estimate.interval);
+    if (control.known) {
+        out->versus_control =
+            report_comparison(reply, statistics_compare(&estimate, &control));
+    }
+    return out;
+}
+
+static void report_fill_row(const struct report_call *call, struct reply *reply,
+                            const struct report_row *row, Souk__V1__ReportRow *out)
+{
+    struct customer_money sum = attribution_money(row->sums.revenue);
+    struct inventory_money revenue = {.units = sum.units, .nanos = sum.nanos};
+    souk__v1__report_row__init(out);
+    if (call->request->by_placement) {
+        out->placement = report_text(reply, call->placements[row->key.placement]);
+    }
+    if (call->request->by_segment) {
+        out->segment =
+            report_text(reply, row->key.segment < call->document->segment_count
+                                   ? call->document->segment_names[row->key.segment]
+                                   : "(none)");
+    }
+    out->variant = report_arm_name(call, reply, row->key.arm);
+    out->customers = row->customers;
+    out->impressions = row->sums.impressions;
+    out->clicks = row->sums.clicks;
+    out->buyers = row->buyers;
+    out->orders = row->sums.orders;
+    out->click_through = report_metric(call, reply, row, REPORT_CLICK_THROUGH);
+    out->conversion = report_metric(call, reply, row, REPORT_CONVERSION);
+    if (call->currency[0] != '\0') {
+        memcpy(revenue.currency, call->currency, sizeof revenue.currency);
+        out->revenue = reply_money(reply, &revenue);
+        out->order_value = report_metric(call, reply, row, REPORT_ORDER_VALUE);
+        out->revenue_per_customer =
+            report_metric(call, reply, row, REPORT_REVENUE_PER_CUSTOMER);
+    }
+}
+
+static Souk__V1__SampleRatio *report_sample_ratio(const struct report_call *call,
+                                                  struct reply *reply)
+{
+    Souk__V1__SampleRatio *out = reply_alloc(reply, sizeof *out);
+    uint32_t count = call->report.size.arm;
+    double shares[ASSIGNMENT_ARMS_MAX] = {0};
+    souk__v1__sample_ratio__init(out);
+    out->variants = (void *)reply_array(reply, count, sizeof **out->variants);
+    out->n_variants = count;
+    for (uint32_t arm = 0; arm < count; arm++) {
+        Souk__V1__VariantShare *share = out->variants[arm];
+        souk__v1__variant_share__init(share);
+        share->variant = report_arm_name(call, reply, arm);
+        share->customers = call->arm_customers[arm];
+        share->expected_share = shares[arm] =
+            assignment_share(&call->experiment->assignment, arm);
+    }
+    out->p_value = statistics_split_p_value(call->arm_customers, shares, count);
+    out->mismatch = out->p_value < STATISTICS_SPLIT_ALPHA;
+    return out;
+}
+
+static double report_share(const struct exposure_row *row,
+                           const struct exposure_row *total, enum exposure_count what)
+{
+    return total->counts[what] > 0
+               ? (double)row->counts[what] / (double)total->counts[what]
+               : 0;
+}
+
+static void report_fill_exposure(const struct report_call *call, struct reply *reply,
+                                 Souk__V1__GetReportResponse *response)
+{
+    struct exposure_row rows[EXPOSURE_ROWS_MAX], total;
+    response->exposure =
+        (void *)reply_array(reply, (size_t)call->report.size.arm * EXPOSURE_ROWS_MAX,
+                            sizeof **response->exposure);
+    for (uint32_t arm = 0; arm < call->report.size.arm; arm++) {
+        size_t count =
+            exposure_top(&call->exposure, arm, rows, EXPOSURE_ROWS_MAX, &total);
+        for (size_t i = 0; i < count; i++) {
+            Souk__V1__ExposureRow *out = response->exposure[response->n_exposure++];
+            souk__v1__exposure_row__init(out);
+            out->name = reply_text(reply, rows[i].name);
+            out->variant = report_arm_name(call, reply, arm);
+            out->impressions = rows[i].counts[EXPOSURE_IMPRESSIONS];
+            out->clicks = rows[i].counts[EXPOSURE_CLICKS];
+            out->purchases = rows[i].counts[EXPOSURE_PURCHASES];
+            out->impression_share = report_share(&rows[i], &total, EXPOSURE_IMPRESSIONS);
+            out->purchase_share = report_share(&rows[i], &total, EXPOSURE_PURCHASES);
+        }
+    }
+}
+
+void report_reply(struct report_call *call)
+{
+    Souk__V1__GetReportResponse response = SOUK__V1__GET_REPORT_RESPONSE__INIT;
+    struct reply reply = {.arena = &call->arena};
+    response.rows =
+        (void *)reply_array(&reply, call->report.row_count, sizeof **response.rows);
+    for (size_t i = 0; i < call->report.slot_count; i++) {
+        if (call->report.slots[i] != NULL) {
+            report_fill_row(call, &reply, call->report.slots[i],
+                            response.rows[response.n_rows++]);
+        }
+    }
+    if (call->experiment != NULL) {
+        response.sample_ratio = report_sample_ratio(call, &reply);
+    }
+    report_fill_exposure(call, &reply, &response);
+    response.start_time = reply_time(&reply, call->query.start_ms);
+    response.end_time =
+        reply_time(&reply, call->query.end_ms < INT64_MAX ? call->query.end_ms : 0);
+    response.currency = call->currency;
+    response.coverage = call->coverage;
+    response.truncated_customers = call->truncated;
+    souk__v1__experiment_service__get_report__reply(call->edge.rpc, &response);
+}

@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The walk of report_call.h. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "server/service/experiment/report_call.h"
+#include "server/service/merchandising/holder.h"
+#include "server/service/service_state.h"
+#include "shard/base/memory.h"
+#include "shard/replica/facts_message.h"
+
+enum {
+    REPORTS_MAX = 4,
+    SCAN_PERCENT = 80, /* of the time until the deadline */
+    SKUS_MAX = 250000,
+    GROUPS_MAX = 20000,
+};
+
+static _Atomic unsigned reports_running;
+
+static void report_free(struct report_call *call)
+{
+    merchandising_unpin(call->document);
+    arena_close(&call->arena);
+    sku_cache_close(&call->skus);
+    report_close(&call->report);
+    exposure_close(&call->exposure);
+    free(call);
+    atomic_fetch_sub(&reports_running, 1);
+}
+
+static void report_fail(struct report_call *call, const struct problem *problem)
+{
+    edge_fail(&call->edge, problem);
+    report_free(call);
+}
+
+static void report_fail_status(struct report_call *call, enum status status)
+{
+    edge_fail_status(&call->edge, status);
+    report_free(call);
+}
+
+/* --- Adding a page --------------------------------------------------------------------- */
+
+static bool report_add_rows(struct report_call *call,
+                            const struct report_customer *customer, struct report_key key)
+{
+    bool fits =
+        call->query.by_placement || report_add(&call->report, key, &customer->total);
+    for (size_t i = 0; fits && i < customer->placement_count; i++) {
+        key.placement = customer->placements[i].placement;
+        fits = report_add(&call->report, key, &customer->placements[i].sums);
+    }
+    return fits;
+}
+
+static bool report_add_segments(struct report_call *call, size_t index,
+                                struct report_key key)
+{
+    const struct report_customer *customer = &call->page.customers[index];
+    struct visit visit;
+    bool fits = true, any = false;
+    visit_init(&visit, call->document, &(const struct visit_context){0},
+               call->query.facts_ms);
+    for (key.segment = 0; fits && key.segment < call->document->segment_count;
+         key.segment++) {
+        if (segment_set_has(&visit.segments, key.segment)) {
+            any = true;
+            fits = report_add_rows(call, customer, key);
+        }
+    }
+    return fits && (any || report_add_rows(call, customer, key));
+}
+
+static enum status report_add_page(struct report_call *call, struct problem *problem)
+{
+    bool by_brand =
+        call->request->exposure == SOUK__V1__EXPOSURE_GROUPING__EXPOSURE_GROUPING_BRAND;
+    for (size_t i = 0; i < call->page.currency_count; i++) {
+        struct slice currency = call->page.currencies[i];
+        if (call->currency[0] == '\0') {
+            (void)snprintf(call->currency, sizeof call->currency, "%.*s",
+                           (int)currency.size, currency.data);
+        } else if (!slice_equal(currency, slice_from_string(call->currency))) {
+            return problem_set(problem, STATUS_INVALID, "currency",
+                               "currency: is required, because the period has purchases "
+                               "in %s and in %.*s",
+                               call->currency, (int)currency.size, currency.data);
+        }
+    }
+    for (size_t i = 0; i < call->page.count; i++) {
+        const struct report_customer *customer = &call->page.customers[i];
+        const struct report_key key = {
+            .arm = call->experiment != NULL
+                       ? assignment_arm(&call->experiment->assignment, customer->hash)
+                       : 0};
+        call->arm_customers[key.arm]++;
+        if (!(call->request->by_segment ? report_add_segments(call, i, key)
+                                        : report_add_rows(call, customer, key))) {
+            return problem_set(
+                problem, STATUS_INVALID, "by_segment",
+                "the report has more than %d rows; leave out by_segment or by_placement",
+                REPORT_ROWS_MAX);
+        }
+        for (size_t n = 0; n < customer->item_count; n++) {
+            const struct cached_sku *sku =
+                sku_cache_get(&call->skus, customer->items[n].sku_id);
+            exposure_add(&call->exposure, by_brand ? sku->brand : sku->category, key.arm,
+                         customer->items[n].what);
+        }
+    }
+    call->truncated += call->page.truncated;
+    call->coverage = ((double)call->page.last + 1) / 0x1p64;
+    return STATUS_OK;
+}
+
+/* Also notes the SKUs that the page names. */
+static enum status report_take_page(struct report_call *call)
+{
+    TRY(report_page_read(&call->query, call->answer.response, &call->arena, &call->page));
+    call->facts =
+        arena_zalloc(&call->arena, (call->page.count + 1) * sizeof *call->facts);
+    for (size_t i = 0; i < call->page.count; i++) {
+        const struct report_customer *customer = &call->page.customers[i];
+        if (call->request->by_segment) {
+            TRY(facts_response_unpack(customer->facts, &call->arena, &call->facts[i]));
+        }
+        for (uint32_t n = 0; n < call->facts[i].sku_count; n++) {
+            (void)sku_cache_get(&call->skus, call->facts[i].skus[n].name);
+        }
+        for (size_t n = 0; n < customer->item_count; n++) {
+            (void)sku_cache_get(&call->skus, customer->items[n].sku_id);
+        }
+    }
+    return STATUS_OK;
+}
+
+/* --- Asking ---------------------------------------------------------------------------- */
+
+static void report_answered(struct shard_call *done);
+
+/* For the pending SKUs, or else for the next page. */
+static void report_ask(struct report_call *call)
+{
+    const struct shard_map *map = shard_map_newest(call->edge.service->map);
+    enum status status = STATUS_OK;
+    uint64_t shard_id;
+    if (call->skus.pending_count > 0) {
+        shard_id = sku_cache_ask(&call->skus, map, &call->arena, &call->question);
+    } else {
+        arena_reset(&call->arena);
+        shard_id =
+            shard_map_range(map, SHARD_MAP_CUSTOMER,
+                            shard_map_find(map, SHARD_MAP_CUSTOMER, call->query.first))
+                ->shard_id;
+        status = report_page_request(&call->query, &call->arena, &call->question);
+    }
+    call->answer = (struct replica_answer){0};
+    shard_call_init_read(&call->call, shard_id, &call->question, &call->answer);
+    call->call.deadline_us = call->edge.deadline_us;
+    call->call.arena = &call->arena;
+    call->call.done = report_answered;
+    status = status == STATUS_OK
+                 ? runtime_submit(call->edge.service->runtime, &call->call)
+                 : status;
+    if (status != STATUS_OK) {
+        report_fail_status(call, status);
+    }
+}
+
+static bool report_is_over(const struct report_call *call)
+{
+    return call->page.last == UINT64_MAX || service_now().monotonic_us >= call->stop_us ||
+           call->skus.skus.count >= SKUS_MAX ||
+           call->exposure.groups.count >= GROUPS_MAX ||
+           rpc_call_cancelled(call->edge.rpc);
+}
+
+static void report_answered(struct shard_call *done)
+{
+    struct report_call *call = CONTAINER_OF(done, struct report_call, call);
+    enum status status = done->status;
+    struct problem problem;
+    if (status == STATUS_EPOCH_CHANGED &&
+        !shard_map_names(shard_map_newest(call->edge.service->map), done->shard_id)) {
+        report_ask(call); /* the shard was split; one of its children goes on */
+        return;
+    }
+    if (status == STATUS_OK && call->question.kind == REPLICA_QUERY_INVENTORY) {
+        sku_cache_take(&call->skus, &call->answer.inventory);
+    } else if (status == STATUS_OK) {
+        status = report_take_page(call);
+    }
+    if (status != STATUS_OK) {
+        report_fail_status(call, status);
+    } else if (call->skus.pending_count > 0) {
+        report_ask(call);
+    } else if (report_add_page(call, &problem) != STATUS_OK) {
+        report_fail(call, &problem);
+    } else if (report_is_over(call)) {
+        report_reply(call);
+        report_free(call);
+    } else {
+        call->query.first = call->page.last + 1;
+        report_ask(call);
+    }
+}
+
+void report_get(struct rpc_call *rpc, const Souk__V1__GetReportRequest *request,
+                void *context)
+{
+    struct service *service = context;
+    struct problem problem;
+    struct edge edge;
+    if (!edge_begin(&edge, service, rpc)) {
+        return;
+    }
+    uint64_t now_us = service_now().monotonic_us;
+    uint64_t left_us = edge.deadline_us > now_us ? edge.deadline_us - now_us : 0;
+    struct report_call *call = memory_zalloc(sizeof *call);
+    call->edge = edge;
+    call->request = request;
+    call->document = merchandising_pin(service->merchandising);
+    call->stop_us = now_us + left_us / 100 * SCAN_PERCENT;
+    arena_init(&call->arena, NULL, 0, 0);
+    sku_cache_init(&call->skus, service->map->hash_seed);
+    exposure_init(&call->exposure, service->map->hash_seed);
+    if (atomic_fetch_add(&reports_running, 1) >= REPORTS_MAX) {
+        problem_set(&problem, STATUS_OVERLOADED, "",
+                    "this node is running %d reports; retry later", REPORTS_MAX);
+        report_fail(call, &problem);
+    } else if (report_intake(call, &problem) != STATUS_OK) {
+        report_fail(call, &problem);
+    } else {
+        report_init(
+            &call->report,
+            (struct report_key){
+                .placement = call->query.tag_count + 1,
+                .segment = request->by_segment ? call->document->segment_count + 1 : 1,
+                .arm = call->experiment != NULL
+                           ? assignment_arm_count(&call->experiment->assignment)
+                           : 1});
+        report_ask(call);
+    }
+}

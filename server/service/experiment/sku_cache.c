@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/experiment/sku_cache.h"
+
+#include <stdlib.h>
+
+#include "shard/base/buffer.h"
+#include "shard/base/memory.h"
+
+enum {
+    ASK_SKUS_MAX = 32, /* whole SKUs come back, and they can be large */
+};
+
+void sku_cache_init(struct sku_cache *cache, uint64_t seed)
+{
+    *cache = (struct sku_cache){.seed = seed};
+    arena_init(&cache->arena, NULL, 0, 0);
+    map_init(&cache->skus);
+}
+
+void sku_cache_close(struct sku_cache *cache)
+{
+    map_close(&cache->skus);
+    arena_close(&cache->arena);
+    free(cache->pending);
+}
+
+static bool cached_sku_is(const struct map_node *node, const void *sku_id)
+{
+    return slice_equal(((const struct cached_sku *)node)->sku_id,
+                       *(const struct slice *)sku_id);
+}
+
+static struct cached_sku *sku_cache_find(const struct sku_cache *cache,
+                                         struct slice sku_id)
+{
+    return (void *)map_find(&cache->skus, hash64(sku_id, cache->seed), cached_sku_is,
+                            &sku_id);
+}
+
+const struct cached_sku *sku_cache_get(struct sku_cache *cache, struct slice sku_id)
+{
+    struct cached_sku *sku = sku_cache_find(cache, sku_id);
+    if (sku == NULL) {
+        sku = arena_zalloc(&cache->arena, sizeof *sku);
+        sku->sku_id = arena_slice(&cache->arena, sku_id);
+        map_insert(&cache->skus, &sku->node, hash64(sku_id, cache->seed));
+        memory_reserve((void **)&cache->pending, &cache->pending_capacity,
+                       cache->pending_count + 1, sizeof(struct cached_sku *));
+        cache->pending[cache->pending_count++] = sku;
+    }
+    return sku;
+}
+
+uint64_t sku_cache_ask(struct sku_cache *cache, const struct shard_map *map,
+                       struct arena *arena, struct replica_query *out_query)
+{
+    struct cached_sku **pending = cache->pending;
+    size_t last = cache->pending_count - 1;
+    unsigned shard = shard_map_find(map, SHARD_MAP_SKU, pending[last]->node.hash);
+    struct slice *ids = arena_alloc(arena, ASK_SKUS_MAX * sizeof *ids);
+    cache->asked = 0;
+    for (size_t i = last + 1; i-- > 0 && cache->asked < ASK_SKUS_MAX;) {
+        struct cached_sku *sku = pending[i];
+        if (shard_map_find(map, SHARD_MAP_SKU, sku->node.hash) == shard) {
+            pending[i] = pending[last - cache->asked];
+            pending[last - cache->asked] = sku;
+            ids[cache->asked++] = sku->sku_id;
+        }
+    }
+    *out_query =
+        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
+                               .inventory = {.kind = INVENTORY_QUERY_SKU_BATCH,
+                                             .sku_ids = ids,
+                                             .sku_count = (uint32_t)cache->asked}};
+    return shard_map_range(map, SHARD_MAP_SKU, shard)->shard_id;
+}
+
+void sku_cache_take(struct sku_cache *cache, const struct inventory_answer *answer)
+{
+    struct buffer path = {0};
+    for (uint32_t i = 0; i < answer->sku_count; i++) {
+        const struct inventory_sku *found = &answer->skus[i];
+        struct cached_sku *sku = sku_cache_find(cache, found->sku_id);
+        buffer_clear(&path);
+        for (uint32_t level = 0; level < found->category_count; level++) {
+            buffer_append_slice(&path, slice_from_string(level > 0 ? " > " : ""));
+            buffer_append_slice(&path, found->categories[level]);
+        }
+        if (sku != NULL) {
+            sku->brand = arena_slice(&cache->arena, found->brand);
+            sku->category = arena_slice(&cache->arena, buffer_slice(&path));
+        }
+    }
+    buffer_close(&path);
+    cache->pending_count -= cache->asked;
+}

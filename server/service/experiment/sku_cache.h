@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The brands and categories of the SKUs that one report meets, each looked up once. */
+#ifndef SOUK_SERVER_SERVICE_EXPERIMENT_SKU_CACHE_H
+#define SOUK_SERVER_SERVICE_EXPERIMENT_SKU_CACHE_H
+
+#include "server/coordinator/shard_map.h"
+#include "shard/base/map.h"
+#include "shard/replica/work.h"
+
+/* Both are empty for an unknown SKU. */
+struct cached_sku {
+    struct map_node node;
+    struct slice sku_id;
+    struct slice brand;
+    struct slice category; /* the path, joined by " > " */
+};
+
+struct sku_cache {
+    struct arena arena;
+    struct map skus;
+    uint64_t seed;
+    struct cached_sku **pending; /* not looked up yet; the last `asked` are being */
+    size_t pending_count;
+    size_t pending_capacity;
+    size_t asked;
+};
+
+/* `seed` is the cluster's hash seed. */
+void sku_cache_init(struct sku_cache *cache, uint64_t seed);
+void sku_cache_close(struct sku_cache *cache);
+/* A SKU that is new to the cache becomes pending. */
+const struct cached_sku *sku_cache_get(struct sku_cache *cache, struct slice sku_id);
+/* A query for some of the pending SKUs, and the id of its shard. The arena has no limit. */
+uint64_t sku_cache_ask(struct sku_cache *cache, const struct shard_map *map,
+                       struct arena *arena, struct replica_query *out_query);
+void sku_cache_take(struct sku_cache *cache, const struct inventory_answer *answer);
+
+#endif

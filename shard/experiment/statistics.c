@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/experiment/statistics.h"
+
+#include <math.h>
+
+#define Z_95     1.959963984540054
+#define ROUNDING 1e-12 /* relative error of the sums of squares */
+
+static struct interval interval_around(double value, double variance)
+{
+    double half = Z_95 * sqrt(variance);
+    return (struct interval){variance > 0, value - half, value + half};
+}
+
+struct estimate statistics_ratio(const struct ratio_sums *sums)
+{
+    struct estimate out = {.known = sums->count > 0,
+                           .enough = sums->count >= STATISTICS_CUSTOMERS_MIN};
+    out.value = out.known ? sums->y / sums->x : 0;
+    if (!out.enough) {
+        return out;
+    }
+    double count = (double)sums->count;
+    double residuals =
+        sums->yy - 2 * out.value * sums->xy + out.value * out.value * sums->xx;
+    if (residuals > ROUNDING * sums->yy) {
+        out.variance = residuals * count / (count - 1) / (sums->x * sums->x);
+    }
+    out.interval = interval_around(out.value, out.variance);
+    if (out.value >= 0) {
+        out.interval.lower = fmax(out.interval.lower, 0);
+    }
+    return out;
+}
+
+struct estimate statistics_proportion(const struct ratio_sums *sums)
+{
+    struct estimate out = statistics_ratio(sums);
+    if (out.enough) {
+        double count = sums->x, prior = Z_95 * Z_95;
+        double centre = (sums->y + prior / 2) / (count + prior);
+        double half =
+            Z_95 * sqrt(sums->y * (1 - out.value) + prior / 4) / (count + prior);
+        out.interval = (struct interval){true, sums->y > 0 ? centre - half : 0,
+                                         sums->y < count ? centre + half : 1};
+    }
+    return out;
+}
+
+struct comparison statistics_compare(const struct estimate *variant,
+                                     const struct estimate *control)
+{
+    struct comparison out = {.difference = variant->value - control->value,
+                             .has_lift = control->value > 0};
+    double variance = variant->variance + control->variance;
+    out.lift = out.has_lift ? out.difference / control->value : 0;
+    if (!variant->enough || !control->enough || variance <= 0) {
+        return out;
+    }
+    out.interval = interval_around(out.difference, variance);
+    out.p_value = erfc(fabs(out.difference) / sqrt(2 * variance));
+    if (out.has_lift) {
+        double ratio = 1 + out.lift;
+        out.lift_interval = interval_around(
+            out.lift, (variant->variance + ratio * ratio * control->variance) /
+                          (control->value * control->value));
+    }
+    return out;
+}
+
+/* The upper tail, by the recurrence Q(a + 1, x) = Q(a, x) + x^a e^-x / Gamma(a + 1). */
+static double chi_squared_tail(double statistic, uint32_t degrees)
+{
+    double x = statistic / 2;
+    double tail = degrees % 2 == 1 ? erfc(sqrt(x)) : exp(-x);
+    for (uint32_t done = 2 - degrees % 2; done < degrees; done += 2) {
+        tail += pow(x, done / 2.0) * exp(-x) / tgamma(done / 2.0 + 1);
+    }
+    return fmin(tail, 1);
+}
+
+double statistics_split_p_value(const uint64_t *counts, const double *shares,
+                                uint32_t arm_count)
+{
+    double total = 0, statistic = 0;
+    for (uint32_t i = 0; i < arm_count; i++) {
+        total += (double)counts[i];
+    }
+    if (total <= 0 || arm_count < 2) {
+        return 1;
+    }
+    for (uint32_t i = 0; i < arm_count; i++) {
+        double excess = (double)counts[i] - total * shares[i];
+        statistic += excess * excess / (total * shares[i]);
+    }
+    return chi_squared_tail(statistic, arm_count - 1);
+}

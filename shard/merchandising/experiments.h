@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The document's experiments: which variant serves an actor, and with what. */
+#ifndef SOUK_SHARD_MERCHANDISING_EXPERIMENTS_H
+#define SOUK_SHARD_MERCHANDISING_EXPERIMENTS_H
+
+#include "shard/experiment/assignment.h"
+#include "shard/merchandising/placements.h"
+
+enum {
+    EXPERIMENTS_MAX = 50,
+};
+
+struct experiment_arm {
+    const char *name;
+    const struct named_placement
+        *placement;      /* NULL: the holdout, or no placement takes part */
+    uint64_t promotions; /* bit i: the spec's promotion i */
+};
+
+struct experiment {
+    const char *name;
+    int64_t start_ms;
+    int64_t end_ms;                          /* exclusive; INT64_MAX: never */
+    const struct named_placement *placement; /* NULL: none takes part */
+    uint64_t promotions;                     /* of all arms */
+    struct assignment assignment;
+    struct experiment_arm arms[ASSIGNMENT_ARMS_MAX];
+};
+
+struct experiments {
+    const struct experiment *entries;
+    uint32_t count;
+};
+
+MUST_USE enum status experiments_compile(struct compiler *compiler);
+
+static inline bool experiment_runs(const struct experiment *experiment, int64_t now_ms)
+{
+    return experiment->start_ms <= now_ms && now_ms < experiment->end_ms;
+}
+
+/* `actor` is customer_hash of the pseudonym. */
+static inline const struct experiment_arm *
+experiment_arm(const struct experiment *experiment, uint64_t actor)
+{
+    return &experiment->arms[assignment_arm(&experiment->assignment, actor)];
+}
+
+/* These two return NULL if there is none. `document` may be NULL. */
+const struct experiment *experiments_find(const struct merchandising *document,
+                                          const char *name);
+const struct experiment *experiments_on(const struct merchandising *document,
+                                        const char *placement, int64_t now_ms);
+
+#endif

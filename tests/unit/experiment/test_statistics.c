@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <math.h>
+
+#include "shard/base/rng.h"
+#include "shard/experiment/statistics.h"
+#include "tests/lib/test.h"
+
+#define EXPECT_NEAR(actual, wanted) EXPECT(fabs((actual) - (wanted)) < 1e-4)
+
+static struct estimate proportion(unsigned hits, unsigned count)
+{
+    struct ratio_sums sums = {0};
+    for (unsigned i = 0; i < count; i++) {
+        ratio_add(&sums, i < hits, 1);
+    }
+    return statistics_proportion(&sums);
+}
+
+TEST(statistics, proportions_have_wilsons_interval)
+{
+    EXPECT_NEAR(proportion(10, 100).interval.lower, 0.0552);
+    EXPECT_NEAR(proportion(10, 100).interval.upper, 0.1744);
+    EXPECT_NEAR(proportion(0, 100).interval.upper, 0.0370);
+    EXPECT(proportion(10, 29).known && !proportion(10, 29).interval.known);
+    EXPECT(!proportion(0, 0).known);
+}
+
+TEST(statistics, a_comparison_is_a_z_test)
+{
+    struct estimate control = proportion(100, 1000), variant = proportion(130, 1000);
+    struct estimate none = proportion(0, 1000), few = proportion(20, 20);
+    struct comparison found = statistics_compare(&variant, &control);
+    EXPECT_NEAR(found.interval.lower, 0.0021);
+    EXPECT_NEAR(found.p_value, 0.0354);
+    EXPECT_NEAR(found.lift, 0.3);
+    EXPECT_NEAR(found.lift_interval.upper, 0.6193);
+    found = statistics_compare(&variant, &none);
+    EXPECT(!found.has_lift && found.p_value < 0.001 && found.interval.known);
+    EXPECT(!statistics_compare(&none, &none).interval.known);
+    EXPECT(!statistics_compare(&few, &control).interval.known);
+}
+
+TEST(statistics, equal_customers_give_no_interval)
+{
+    struct ratio_sums sums = {0};
+    for (unsigned orders = 1; orders < 100; orders++) {
+        ratio_add(&sums, 9.9 * orders, orders);
+    }
+    EXPECT(!statistics_ratio(&sums).interval.known);
+}
+
+/* A fifth of the customers make all the clicks. An interval by impression would be far too narrow. */
+TEST(statistics, a_ratio_by_customer_covers_the_truth_95_times_in_100)
+{
+    struct rng rng;
+    unsigned covered = 0;
+    rng_init(&rng, 1);
+    for (unsigned trial = 0; trial < 1000; trial++) {
+        struct ratio_sums sums = {0};
+        for (unsigned customer = 0; customer < 500; customer++) {
+            double impressions = (double)rng_below(&rng, 100);
+            ratio_add(&sums, rng_below(&rng, 5) == 0 ? impressions / 2 : 0, impressions);
+        }
+        struct interval interval = statistics_ratio(&sums).interval;
+        covered += interval.lower < 0.1 && interval.upper > 0.1;
+    }
+    EXPECT(covered >= 930 && covered <= 970);
+}
+
+TEST(statistics, the_sample_ratio_test_matches_the_chi_squared_tables)
+{
+    const double halves[] = {0.5, 0.5}, thirds[] = {0.5, 0.25, 0.25};
+    const double fourths[] = {0.25, 0.25, 0.25, 0.25},
+                 fifths[] = {0.2, 0.2, 0.2, 0.2, 0.2};
+    const uint64_t counts[] = {120, 80, 100, 100, 100}, uneven[] = {100, 60, 40};
+    EXPECT_NEAR(statistics_split_p_value(counts, halves, 2), 0.0047);  /* 8.0 */
+    EXPECT_NEAR(statistics_split_p_value(uneven, thirds, 3), 0.1353);  /* 4.0 */
+    EXPECT_NEAR(statistics_split_p_value(counts, fourths, 4), 0.0460); /* 8.0 */
+    EXPECT_NEAR(statistics_split_p_value(counts, fifths, 5), 0.0916);  /* 8.0 */
+}
