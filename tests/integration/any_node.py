@@ -100,7 +100,7 @@ def the_cluster_is_looked_after(node):
     document = {"placements": [{"name": "home", "extends": "trending"}]}
     assert node.ApplyMerchandising(spec=document).version == 1
     assert node.GetMerchandising().spec.placements[0].name == "home"
-    assert refusal(node.ApplyMerchandising, spec={}, expected_version=0) == "ETAG_MISMATCH"
+    assert refusal(node.ApplyMerchandising, spec={}, expected_version=0) == "ABORTED"
     assert refusal(node.InitCluster) == "ALREADY_EXISTS"
     assert refusal(node.RemoveNode, node_id=9) == "NOT_FOUND"
     assert refusal(node.RemoveReplica, shard_id=1, node_id=9) == "NOT_FOUND"
