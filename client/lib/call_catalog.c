@@ -54,14 +54,23 @@ static void sku_get_decode(struct call *call, const ProtobufCMessage *response,
 CALL_DEFINE(sku_get, souk__v1__catalog_service__service, "GetSku", false,
             souk_sku_get_request, souk_sku_get_reply);
 
+/* The SKUs are followed by one flag each, for which their struct has no room. */
 static const struct souk_sku *sku_list_back(struct arena *arena,
                                             Souk__V1__Sku *const *skus, size_t count)
 {
-    struct souk_sku *out = arena_zalloc(arena, count * sizeof *out);
+    struct souk_sku *out = arena_zalloc(arena, count * (sizeof *out + sizeof(bool)));
     for (size_t i = 0; i < count; i++) {
         convert_sku_back(arena, skus[i], &out[i]);
+        ((bool *)(out + count))[i] =
+            skus[i]->tracking == SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED;
     }
     return out;
+}
+
+bool souk_sku_list_untracked(const struct souk_sku_list_reply *reply, size_t index)
+{
+    return index < reply->sku_count &&
+           ((const bool *)(reply->skus + reply->sku_count))[index];
 }
 
 static ProtobufCMessage *sku_batch_get_encode(struct call *call, const void *request)

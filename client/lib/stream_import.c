@@ -216,6 +216,15 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
         out->sku = convert_sku(arena, &row->record.sku);
         out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
         break;
+    case SOUK_IMPORT_TRACKED_SKU:
+    case SOUK_IMPORT_UNTRACKED_SKU:
+        out->record_case = SOUK__V1__IMPORT_ROW__RECORD_SKU;
+        out->sku = convert_sku(arena, &row->record.sku);
+        out->sku->tracking = row->kind == SOUK_IMPORT_TRACKED_SKU
+                                 ? SOUK__V1__SKU_TRACKING__SKU_TRACKING_TRACKED
+                                 : SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED;
+        out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
+        break;
     case SOUK_IMPORT_STOCK:
         out->stock = import_stock(arena, &row->record.stock);
         break;

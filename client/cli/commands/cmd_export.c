@@ -109,7 +109,11 @@ static bool export_catalog(struct export_job *job)
         return false;
     }
     for (size_t i = 0; i < reply->sku_count; i++) {
-        export_put(job, export_sku(&reply->skus[i]));
+        json_t *row = export_sku(&reply->skus[i]);
+        if (souk_sku_list_untracked(reply, i)) {
+            output_text(row, "stock_tracking", "untracked");
+        }
+        export_put(job, row);
     }
     return export_paged(job, reply->sku_count, reply->stamps, reply->stamp_count,
                         reply->next_page_token, reply);
@@ -252,7 +256,7 @@ static const struct export_kind export_kinds[] = {
     {"catalog",
      {"sku_id", "name", "state", "product_id", "brand", "category", "price", "currency",
       "cost", "cost_currency", "unit", "unit_exponent", "gtins", "aliases", "attributes",
-      "options", "embedding"},
+      "options", "embedding", "stock_tracking"},
      export_catalog,
      export_total_skus},
     {"stock",

@@ -62,6 +62,8 @@ static uint64_t identity_key(const struct souk_import_row *row)
     case SOUK_IMPORT_PRODUCT:
         return identity_text(0, row->record.product.product_id);
     case SOUK_IMPORT_SKU:
+    case SOUK_IMPORT_TRACKED_SKU:
+    case SOUK_IMPORT_UNTRACKED_SKU:
         return identity_text(0, row->record.sku.sku_id);
     case SOUK_IMPORT_CUSTOMER:
         return identity_text(0, row->record.customer.customer_id);
@@ -92,7 +94,9 @@ static bool identity_is_event(const struct souk_import_row *record)
 
 static bool identity_has_gtin(const struct souk_import_row *record)
 {
-    return record->kind == SOUK_IMPORT_SKU && record->record.sku.gtin_count == 1;
+    return (record->kind == SOUK_IMPORT_SKU || record->kind == SOUK_IMPORT_TRACKED_SKU ||
+            record->kind == SOUK_IMPORT_UNTRACKED_SKU) &&
+           record->record.sku.gtin_count == 1;
 }
 
 bool import_identity_note(struct import_identity *identity,

@@ -37,7 +37,7 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         MUST("sku_id", SCHEMA_SKU "|id"), ALSO("name", "title|product_name|item_name"), MAY("state"), MAY("brand"),
         MAY("category"), MAY("price"), MAY("currency"), MAY("product_id"), MAY("cost"), MAY("cost_currency"),
         MAY("unit"), MAY("unit_exponent"), MAY("gtins"), MAY("aliases"), MAY("attributes"), MAY("options"),
-        MAY("embedding")}},
+        MAY("embedding"), MAY("stock_tracking")}},
     {.kind = "identifiers", .fields = {MUST("identifier", "alias|gtin|barcode"), MUST("sku_id", SCHEMA_SKU)}},
     {.kind = "stock", .fields = {
         MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
@@ -79,7 +79,7 @@ const struct schema *import_schema(enum import_kind kind)
  * except one that cannot be empty. */
 static bool import_writes(struct row *row, const char *field)
 {
-    static const char *const kept[] = {"name", "state", "type"};
+    static const char *const kept[] = {"name", "state", "type", "stock_tracking"};
     static const char *const never[] = {
         "currency",         "cost_currency",     "personalization_consent",
         "evidence_consent", "marketing_consent", "deleted"};
@@ -99,6 +99,7 @@ static bool import_writes(struct row *row, const char *field)
 static const char *import_mask_path(const char *field)
 {
     static const char *const paths[][2] = {{"category", "category_path"},
+                                           {"stock_tracking", "tracking"},
                                            {"latitude", "latitude_e7"},
                                            {"longitude", "longitude_e7"}};
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
@@ -218,9 +219,12 @@ static bool import_catalog_row(struct import_rules *rules, struct row *row,
     static const enum souk_sku_state values[] = {SOUK_SKU_ACTIVE, SOUK_SKU_DRAFT,
                                                  SOUK_SKU_RETIRED};
     struct souk_sku *sku = &out->record.sku;
-    unsigned state = 0;
-    out->kind = SOUK_IMPORT_SKU;
+    static const char *const trackings[] = {"tracked", "untracked", NULL};
+    static const enum souk_import_kind kinds[] = {
+        SOUK_IMPORT_TRACKED_SKU, SOUK_IMPORT_UNTRACKED_SKU, SOUK_IMPORT_SKU};
+    unsigned state = 0, tracking = 2;
     if (!row_id(row, "sku_id", true, &sku->sku_id) ||
+        !row_choice(row, "stock_tracking", trackings, &tracking) ||
         !row_choice(row, "state", states, &state) || !row_text(row, "name", &sku->name) ||
         !row_text(row, "brand", &sku->brand) ||
         !import_category(row, &sku->category_path, &sku->category_count) ||
@@ -230,6 +234,7 @@ static bool import_catalog_row(struct import_rules *rules, struct row *row,
         return false;
     }
     sku->state = values[state];
+    out->kind = kinds[tracking];
     import_mask(rules, row, out);
     /* A row without a name updates a SKU, as in a price list. One that creates a nameless SKU
      * says its state, as an export does. */

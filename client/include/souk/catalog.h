@@ -261,6 +261,9 @@ SOUK_CALL(sku_upsert, souk_sku_upsert_request, souk_sku_upsert_reply);
 SOUK_CALL(sku_get, souk_sku_get_request, souk_sku_get_reply);
 SOUK_CALL(sku_batch_get, souk_sku_batch_get_request, souk_sku_batch_get_reply);
 SOUK_CALL(sku_list, souk_sku_list_request, souk_sku_list_reply);
+/* Whether reply->skus[index] has no stock levels and is always available. */
+SOUK_API bool souk_sku_list_untracked(const struct souk_sku_list_reply *reply,
+                                      size_t index);
 SOUK_CALL(sku_delete, souk_sku_delete_request, souk_sku_delete_reply);
 SOUK_CALL(identifier_resolve, souk_identifier_resolve_request,
           souk_identifier_resolve_reply);

@@ -28,6 +28,8 @@ enum souk_import_kind {
     SOUK_IMPORT_PRODUCT = 8,
     SOUK_IMPORT_ALLOTMENT = 9,
     SOUK_IMPORT_IDENTIFIER = 10,
+    SOUK_IMPORT_TRACKED_SKU = 103, /* record.sku, and its Sku.tracking; feature level 2 */
+    SOUK_IMPORT_UNTRACKED_SKU = 104,
     SOUK_IMPORT_ATTRIBUTED_EVENT = 106, /* sent as ImportRow.event */
 };
 

@@ -44,6 +44,7 @@ def fill(server):
                attributes=[dict(name="note", **text), dict(name="rank", **number),
                            dict(name="new", **flag)],
                options=[{"name": "size", "text": "M"}], embedding=[0.1, -3e-7, 1e20])
+    server.sku("DOWNLOAD", tracking=catalog_pb2.SKU_TRACKING_UNTRACKED)
     server.sku("DRAFT", name="", state=catalog_pb2.SKU_STATE_DRAFT)
     server.sku("GONE", state=catalog_pb2.SKU_STATE_RETIRED, category_path=["A", "B"])
     for i, sku in enumerate(("PLAIN", "WHOLE", "DRAFT", "GONE")):
@@ -144,7 +145,7 @@ def test_a_store_exported_and_imported_into_an_empty_node_is_the_same(world):
                 path = str(folder / f"{kind}.{ending}")
                 told, _ = souk(server, "export", kind, path)
                 same((told["kind"], told["rows"], told["file"]),
-                     (kind, {"locations": 3, "products": 2, "catalog": 4, "identifiers": 7, "stock": 8,
+                     (kind, {"locations": 3, "products": 2, "catalog": 5, "identifiers": 7, "stock": 8,
                               "allotments": 2, "events": 4}[kind], path))
                 taken, _ = souk(copy, "import", kind, path)
                 same((kind, taken["applied"], taken["rejected"]), (kind, told["rows"], 0))
