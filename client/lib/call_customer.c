@@ -199,20 +199,26 @@ static void event_list_decode(struct call *call, const ProtobufCMessage *respons
 {
     const Souk__V1__ListEventsResponse *in = (const void *)response;
     struct souk_event_list_reply *out = out_reply;
+    /* The answer ids follow the events, whose struct cannot grow. */
     struct souk_event *events =
-        arena_zalloc(call_arena(call), in->n_events * sizeof *events);
-    const char **answer_ids =
-        arena_alloc(call_arena(call), in->n_events * sizeof *answer_ids);
+        arena_zalloc(call_arena(call), in->n_events * (sizeof *events + sizeof(char *)));
+    const char **answer_ids = (void *)(events + in->n_events);
     for (size_t i = 0; i < in->n_events; i++) {
         convert_event_back(in->events[i], &events[i]);
         answer_ids[i] = in->events[i]->answer_id;
     }
-    out->answer_ids = answer_ids;
     out->events = events;
     out->event_count = in->n_events;
     out->next_page_token = in->next_page_token;
     out->stamps = convert_stamps_back(call_arena(call), in->stamps, in->n_stamps);
     out->stamp_count = in->n_stamps;
+}
+
+const char *souk_event_list_answer_id(const struct souk_event_list_reply *reply,
+                                      size_t index)
+{
+    const char *const *answer_ids = (const void *)(reply->events + reply->event_count);
+    return index < reply->event_count ? answer_ids[index] : "";
 }
 
 CALL_DEFINE(event_list, souk__v1__event_service__service, "ListEvents", false,

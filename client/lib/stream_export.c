@@ -22,6 +22,13 @@ struct export
     sem_t ended;
 };
 
+const char *souk_customer_export_answer_id(const struct souk_customer_export_part *part,
+                                           size_t index)
+{
+    const char *const *answer_ids = (const void *)(part->events + part->events_here);
+    return index < part->events_here ? answer_ids[index] : "";
+}
+
 static void export_message(struct rpc_stream *stream,
                            const Souk__V1__ExportCustomerResponse *message, void *user)
 {
@@ -31,9 +38,10 @@ static void export_message(struct rpc_stream *stream,
         return;
     }
     arena_init(&arena, NULL, 0, 0);
+    /* The answer ids follow the events, whose struct cannot grow. */
     struct souk_exported_event *events =
-        arena_zalloc(&arena, message->n_events * sizeof *events);
-    const char **answer_ids = arena_alloc(&arena, message->n_events * sizeof *answer_ids);
+        arena_zalloc(&arena, message->n_events * (sizeof *events + sizeof(char *)));
+    const char **answer_ids = (void *)(events + message->n_events);
     for (size_t i = 0; i < message->n_events; i++) {
         const Souk__V1__Event *event = message->events[i]->event;
         convert_event_back(event, &events[i].event);
@@ -45,7 +53,6 @@ static void export_message(struct rpc_stream *stream,
     struct souk_customer_export_part part = {.first = !export->begun,
                                              .event_count = message->event_count,
                                              .events = events,
-                                             .answer_ids = answer_ids,
                                              .events_here = message->n_events};
     if (message->customer != NULL) {
         convert_customer_back(&arena, message->customer, &customer);

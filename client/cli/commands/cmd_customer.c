@@ -74,9 +74,7 @@ static bool customer_part(void *context, const struct souk_customer_export_part 
     }
     for (size_t i = 0; i < part->events_here && !copy->broken; i++) {
         json_t *row = customer_event(&part->events[i]);
-        if (part->answer_ids[i][0] != '\0') {
-            output_text(row, "answer_id", part->answer_ids[i]);
-        }
+        output_text(row, "answer_id", souk_customer_export_answer_id(part, i));
         if (copy->rows == NULL) {
             customer_line(copy, row);
         } else {

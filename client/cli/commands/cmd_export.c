@@ -184,9 +184,7 @@ static bool export_events(struct export_job *job)
         const char *visitor_id = reply->events[i].visitor_id;
         job->anonymous += visitor_id != NULL && visitor_id[0] != '\0';
         json_t *row = export_event(&reply->events[i]);
-        if (reply->answer_ids[i][0] != '\0') {
-            output_text(row, "answer_id", reply->answer_ids[i]);
-        }
+        output_text(row, "answer_id", souk_event_list_answer_id(reply, i));
         export_put(job, row);
     }
     return export_paged(job, reply->event_count, reply->stamps, reply->stamp_count,

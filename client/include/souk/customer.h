@@ -118,8 +118,12 @@ struct souk_customer_export_part {
     const struct souk_exported_event *events;
     size_t events_here;
     struct souk_stamp stamp;
-    const char *const *answer_ids; /* of each event; empty: none */
 };
+
+/* The answer_id of part->events[index], or "". It is borrowed like the part. */
+SOUK_API const char *
+souk_customer_export_answer_id(const struct souk_customer_export_part *part,
+                               size_t index);
 
 typedef bool souk_customer_on_part(void *context,
                                    const struct souk_customer_export_part *part);

@@ -78,10 +78,12 @@ struct souk_event_list_reply {
     const char *next_page_token; /* empty on the last page */
     const struct souk_stamp *stamps;
     size_t stamp_count;
-    const char *const *answer_ids; /* of each event; empty: none */
 };
 
 SOUK_CALL(event_list, souk_event_list_request, souk_event_list_reply);
+/* The answer_id of reply->events[index], or "". It lives as long as the reply. */
+SOUK_API const char *souk_event_list_answer_id(const struct souk_event_list_reply *reply,
+                                               size_t index);
 SOUK_CALL(event_record, souk_event_record_request, souk_event_record_reply);
 SOUK_CALL(event_record_attributed, souk_event_record_attributed_request,
           souk_event_record_reply);
