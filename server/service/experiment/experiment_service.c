@@ -47,7 +47,7 @@ static void assignments_get(struct rpc_call *rpc,
     if (one == NULL) {
         return;
     }
-    one->query.kind = REPLICA_QUERY_CONTEXT;
+    one->query = (struct replica_query){.kind = REPLICA_QUERY_CONTEXT};
     if (service_require_level(context, FEATURE_LEVEL_2, "GetAssignments", &problem) !=
             STATUS_OK ||
         intake_person(context, customer ? request->customer_id : NULL,

@@ -16,7 +16,7 @@ static const struct command rows[] = {
       {"currency", "CODE", "leave out purchases in other currencies"},
       {"attribution-days", "N", "days from a click to a purchase that it is credited with (7)"}}, cli_report},
     {"experiment", "", 0, 0, "look at A/B experiments; souk apply defines them", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
-    {"experiment variant", "ID...", 1, 1000, "show which variant of each running experiment a customer is in",
+    {"experiment variant", "ID...", 1, 200, "show which variant of each running experiment a customer is in",
      "A customer who has withdrawn consent to personalization is in none.\n",
      "  souk experiment variant C-00017 C-00018\n  souk experiment variant cookie-88 --visitor\n",
      {{"visitor", NULL, "the ids are those of visitors"}}, cli_experiment_variant},
