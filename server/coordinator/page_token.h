@@ -31,6 +31,7 @@ enum page_list {
     PAGE_LIST_EVENTS = 71,
     PAGE_LIST_IDENTIFIERS = 72,
     PAGE_LIST_CUSTOMERS = 80,
+    PAGE_LIST_SEGMENT_MEMBERS = 90,
 };
 
 struct page_query {

@@ -20,6 +20,7 @@ void customer_entry_begin(struct customer_shard *shard, uint64_t index, int64_t 
         shard->shard_dirty = true;
     }
     customer_forget(shard);
+    outbox_expire(shard->outbox, shard->log_ms);
 }
 
 void customer_set_feature_level(struct customer_shard *shard, uint32_t feature_level)
@@ -355,6 +356,9 @@ static void profile_write(struct customer_shard *shard,
     if (!upsert->marketing_written || shard->feature_level < FEATURE_LEVEL_2) {
         profile.marketing_granted = before.marketing_granted;
     }
+    if (trigger_consented(&before) && !trigger_consented(&profile)) {
+        outbox_withdraw(shard->outbox, upsert->customer);
+    }
     profile.create_ms = exists ? before.create_ms : shard->log_ms;
     profile.update_ms = shard->log_ms;
     profile.etag = etag_mint(shard);
@@ -547,6 +551,9 @@ void customer_apply(struct customer_shard *shard, const struct customer_command 
     case CUSTOMER_REQUEST_SEAL:
     case CUSTOMER_ERASE:
         break;
+    case CUSTOMER_TRIGGERS:
+        out->status = outbox_apply(shard, &command->triggers, arena);
+        return;
     case CUSTOMER_TICK:
         return;
     case CUSTOMER_TRIM:

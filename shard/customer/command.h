@@ -9,6 +9,7 @@
 #ifndef SOUK_SHARD_CUSTOMER_COMMAND_H
 #define SOUK_SHARD_CUSTOMER_COMMAND_H
 
+#include "shard/customer/trigger.h"
 #include "shard/customer/types.h"
 
 enum customer_command_kind {
@@ -17,7 +18,8 @@ enum customer_command_kind {
     CUSTOMER_REQUEST_SEAL = 3, /* GetOutcome: an unknown request becomes CANCELLED */
     CUSTOMER_TICK = 4,         /* by the leader: only lets log time pass */
     CUSTOMER_ERASE = 5,        /* all that is known of one customer or visitor goes */
-    CUSTOMER_TRIM = 6, /* level 2, by the leader: the oldest state leaves memory */
+    CUSTOMER_TRIM = 6,     /* level 2, by the leader: the oldest state leaves memory */
+    CUSTOMER_TRIGGERS = 9, /* level 2: what the scanner decided for one customer */
 };
 
 /* What makes a command exactly-once. Events are so by event_id, or by import line. */
@@ -98,6 +100,16 @@ struct customer_trim {
     uint64_t sweep_to; /* actors below this rank get the limits now; 0: all (limits.c) */
 };
 
+/* It applies only to the state that it was decided on, so it needs no request id. */
+struct customer_triggers {
+    struct hash128 customer;
+    uint64_t etag;        /* of the profile */
+    uint64_t history_end; /* as in peek.h */
+    struct trigger_cap cap;
+    /* A trigger_state: the revision that was read, all notes, and the new triggers. */
+    struct slice change;
+};
+
 struct customer_command {
     enum customer_command_kind kind;
     struct customer_identity identity;
@@ -106,6 +118,7 @@ struct customer_command {
         struct customer_upsert upsert;
         struct customer_erase erase;
         struct customer_trim trim;
+        struct customer_triggers triggers;
     };
 };
 

@@ -20,6 +20,7 @@
 #include "shard/base/memory.h"
 #include "shard/customer/customer.h"
 #include "shard/customer/event_ids.h"
+#include "shard/customer/outbox.h"
 #include "shard/customer/row.h"
 #include "shard/customer/tally.h"
 
@@ -138,6 +139,7 @@ struct customer_shard {
     struct list dirty_requests;
     struct list flying; /* blocks collected and not known to be stored, in that order */
     struct event_ids ids;
+    struct outbox *outbox;
     struct session_cut cut; /* scratch */
     struct tally tally;     /* scratch */
     uint64_t *items;        /* scratch of derive: the items of one session */

@@ -45,6 +45,7 @@ void customer_erase_row(struct customer_shard *shard, struct customer_row *row)
     if (row->stored || customer_has_cold(shard)) {
         customer_erase_stored(shard, row->id);
     }
+    outbox_erase(shard->outbox, row->id);
     event_ids_erase(&shard->ids, &row->ids_head);
     shard->profiles -= row->profile != NULL;
     shard->profile_bytes -= row->profile_size;

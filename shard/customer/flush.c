@@ -139,6 +139,7 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch)
     while ((node = list_pop(&shard->dirty)) != NULL) {
         collect_customer(&collect, LIST_ENTRY(node, struct customer_row, dirty));
     }
+    outbox_collect(shard->outbox, batch);
     collect_lanes(&collect);
     collect_requests(&collect);
     if (shard->shard_dirty) {
@@ -181,5 +182,5 @@ void customer_flushed(struct customer_shard *shard, uint64_t index)
 
 uint64_t customer_dirty_bytes(const struct customer_shard *shard)
 {
-    return shard->dirty_bytes;
+    return outbox_dirty_bytes(shard->outbox) + shard->dirty_bytes;
 }

@@ -35,6 +35,7 @@ struct customer_shard *customer_new(const struct customer_options *options,
     list_init(&shard->dirty_requests);
     list_init(&shard->flying);
     event_ids_init(&shard->ids);
+    shard->outbox = outbox_new();
     session_cut_init(&shard->cut);
     return shard;
 }
@@ -43,6 +44,7 @@ void customer_free(struct customer_shard *shard)
 {
     if (shard != NULL) {
         customer_memory_close(shard);
+        outbox_free(shard->outbox);
         free(shard);
     }
 }
@@ -220,6 +222,9 @@ static enum status load_row(struct load *load, struct slice key, struct slice va
         return parts.id.size == 16
                    ? load_events(load, customer, load_be64(parts.id.data + 8), value)
                    : STATUS_CHECKSUM;
+    case ROW_TRIGGERS:
+        return parts.id.size == 8 ? outbox_load(load->shard->outbox, customer, value)
+                                  : STATUS_CHECKSUM;
     case ROW_REQUEST:
         return parts.id.size == 16 ? load_request(load, parts.hash, parts.id, value)
                                    : STATUS_CHECKSUM;
@@ -334,6 +339,7 @@ enum status customer_load(struct customer_shard *shard)
     if (status == STATUS_OK) {
         load_end_run(&load);
         load_order_runs(shard);
+        outbox_loaded(shard->outbox);
         load_remember(&load);
         /* The order of this walk does not matter: the sink's content is a set. */
         for (struct map_node *node = map_next(&shard->customers, NULL); node != NULL;
@@ -366,7 +372,8 @@ struct customer_counters customer_counters(const struct customer_shard *shard)
                         shard->ids.capacity *
                             (sizeof *shard->ids.ring + 2 * sizeof *shard->ids.index) +
                         shard->requests.count * sizeof(struct request_row) +
-                        shard->name_bytes + shard->dirty_bytes,
+                        outbox_bytes(shard->outbox) + shard->name_bytes +
+                        shard->dirty_bytes,
     };
 }
 
@@ -448,6 +455,7 @@ uint64_t customer_digest(const struct customer_shard *shard)
     }
     digest += customer_limits_digest(shard);
     digest += import_lanes_digest(&shard->lanes);
+    digest += outbox_digest(shard->outbox);
     for (struct map_node *node = map_next(&shard->requests, NULL); node != NULL;
          node = map_next(&shard->requests, node)) {
         digest += digest_request(CONTAINER_OF(node, struct request_row, node));

@@ -15,7 +15,10 @@ const char *const visit_day_names[VISIT_DAYS] = {"mon", "tue", "wed", "thu",
                                                  "fri", "sat", "sun"};
 
 static const struct filter_fact_name fact_names[] = {
-#define FACT_NAME(name, field, scope, kind) {field, FILTER_FACT_##kind},
+#define FACT_NAME(name, field, scope, kind)                                              \
+    {field, FILTER_FACT_##kind,                                                          \
+     FACT_##name == FACT_CUSTOMER_FUNNEL_STAGE ? "INACTIVE, BROWSING, CART, PURCHASED"   \
+                                               : NULL},
     FACT_TABLE(FACT_NAME)
 #undef FACT_NAME
 };

@@ -15,10 +15,24 @@ enum condition_scope {
     CONDITION_SHOPPER = 4,
 };
 
-/* X(NAME, "field", scope, kind). The field of an ATTRIBUTES fact is a prefix with its dot. */
+/* X(NAME, "field", scope, kind). The field of ATTRIBUTES or MONEY is a prefix with its dot. */
 /* clang-format off */
 #define FACT_TABLE(X)                                                                    \
     X(STOCK_AVAILABLE,  "stock.available",  ITEM,    NUMBER)                             \
+    X(CUSTOMER_ID,             "customer.id",                     SHOPPER, TEXT)         \
+    X(CUSTOMER_ATTRIBUTES,     "customer.attributes.",            SHOPPER, ATTRIBUTES)   \
+    X(CUSTOMER_MARKETING,      "customer.marketing_consent",      SHOPPER, FLAG)         \
+    X(CUSTOMER_FUNNEL_STAGE,   "customer.funnel_stage",           SHOPPER, TEXT)         \
+    X(CUSTOMER_PURCHASE_DAYS,  "customer.purchase_days",          SHOPPER, NUMBER)       \
+    X(CUSTOMER_RECENCY_DAYS,   "customer.recency_days",           SHOPPER, NUMBER)       \
+    X(CUSTOMER_SPEND,          "customer.spend.",                 SHOPPER, MONEY)        \
+    X(CUSTOMER_CHURN_RISK,     "customer.churn_risk",             SHOPPER, NUMBER)       \
+    X(CUSTOMER_TENURE_DAYS,    "customer.tenure_days",            SHOPPER, NUMBER)       \
+    X(CUSTOMER_OVERDUE_DAYS,   "customer.overdue_days",           SHOPPER, NUMBER)       \
+    X(CUSTOMER_EXPECTED_DAYS,  "customer.expected_purchase_days", SHOPPER, NUMBER)       \
+    X(CUSTOMER_EXPECTED_SPEND, "customer.expected_spend.",        SHOPPER, MONEY)        \
+    X(CUSTOMER_LIFETIME_VALUE, "customer.lifetime_value.",        SHOPPER, MONEY)        \
+    X(CUSTOMER_PURCHASED,      "customer.purchased",              SHOPPER, LIST)         \
     X(CONTEXT_DEVICE,   "context.device",   CONTEXT, TEXT)                               \
     X(CONTEXT_CHANNEL,  "context.channel",  CONTEXT, TEXT)                               \
     X(CONTEXT_LOCATION, "context.location", CONTEXT, TEXT)                               \

@@ -23,7 +23,10 @@ struct merchandising {
     const struct experiments *experiments;
     const struct zone *zone; /* NULL: UTC */
 
+    const struct trigger_rules *triggers; /* NULL: none are made */
+
     const char *const *segment_names;
+    const struct filter *const *segment_conditions;
     uint32_t segment_count;
 
     /* What the document reads, so that a request gathers no more. */

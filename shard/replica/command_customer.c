@@ -24,6 +24,7 @@ struct customer_draft {
     PB(RequestSeal) request_seal;
     PB(Tick) tick;
     PB(CustomerTrim) trim;
+    PB(CustomerTriggers) triggers;
 };
 
 static PB(Hash128) * encode_hash(PB(Hash128) * out, struct hash128 in)
@@ -143,6 +144,20 @@ static enum status encode_upsert(struct customer_draft *draft,
     return out->merged_names != NULL ? STATUS_OK : STATUS_TOO_LARGE;
 }
 
+static void encode_triggers(struct customer_draft *draft,
+                            const struct customer_triggers *in)
+{
+    PB(CustomerTriggers) *out = &draft->triggers;
+    souk__internal__v1__customer_triggers__init(out);
+    draft->command.triggers = out;
+    out->customer = encode_hash(&draft->customer, in->customer);
+    out->etag = in->etag;
+    out->history_end = in->history_end;
+    out->cap_count = in->cap.count;
+    out->cap_window_ms = in->cap.window_ms;
+    out->change = command_bytes(in->change);
+}
+
 static enum status encode_payload(struct customer_draft *draft,
                                   const struct customer_command *in, struct arena *arena)
 {
@@ -154,6 +169,9 @@ static enum status encode_payload(struct customer_draft *draft,
     case CUSTOMER_REQUEST_SEAL:
         souk__internal__v1__request_seal__init(&draft->request_seal);
         draft->command.request_seal = &draft->request_seal;
+        return STATUS_OK;
+    case CUSTOMER_TRIGGERS:
+        encode_triggers(draft, &in->triggers);
         return STATUS_OK;
     case CUSTOMER_TICK:
         souk__internal__v1__tick__init(&draft->tick);
@@ -328,6 +346,14 @@ enum status command_decode_customer(struct slice bytes, struct arena *arena,
         return decode_record(in->record, arena, &out_command->record);
     case CUSTOMER_UPSERT:
         return decode_upsert(in->upsert, arena, &out_command->upsert);
+    case CUSTOMER_TRIGGERS:
+        out_command->triggers = (struct customer_triggers){
+            .customer = decode_hash(in->triggers->customer),
+            .etag = in->triggers->etag,
+            .history_end = in->triggers->history_end,
+            .cap = {in->triggers->cap_count, in->triggers->cap_window_ms},
+            .change = command_slice(in->triggers->change)};
+        return STATUS_OK;
     case CUSTOMER_REQUEST_SEAL:
     case CUSTOMER_TICK:
         return STATUS_OK;

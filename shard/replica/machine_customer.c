@@ -15,6 +15,7 @@
 #include "shard/replica/machine.h"
 #include "shard/replica/profile_page.h"
 #include "shard/replica/report_page.h"
+#include "shard/replica/trigger_message.h"
 
 struct machine_customer {
     struct machine machine;
@@ -316,7 +317,10 @@ static enum status customer_machine_room(const struct machine_customer *customer
 static enum status customer_machine_admit(const struct machine *machine,
                                           const struct command_peek *peek, bool disk_full)
 {
-    if (peek->kind > CUSTOMER_ERASE) {
+    if (peek->kind == CUSTOMER_TRIGGERS && customer_of_const(machine)->allowance.full) {
+        return STATUS_MEMORY_FULL;
+    }
+    if (peek->kind > CUSTOMER_ERASE && peek->kind != CUSTOMER_TRIGGERS) {
         return STATUS_VERSION;
     }
     if (disk_full && peek->kind != CUSTOMER_TICK && peek->kind != CUSTOMER_ERASE) {
@@ -467,6 +471,10 @@ static enum status customer_machine_message(const struct machine_customer *custo
         return profile_page_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_REPORT:
         return report_page_serve(customer->shard, query->request, arena, out);
+    case REPLICA_METHOD_TRIGGER_SCAN:
+        return trigger_scan_serve(customer->shard, query->request, arena, out);
+    case REPLICA_METHOD_TRIGGER_FEED:
+        return trigger_feed_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_FACTS:
         return facts_serve(customer->shard, customer->facts, query->request, arena, out);
     default:

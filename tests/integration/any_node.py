@@ -289,6 +289,21 @@ def an_experiment_is_reported(node):
     assert refusal(node.GetReport, experiment="x") == "NOT_FOUND"
 
 
+def segments_and_triggers_follow_a_cart(node):
+    when = "customer.id = tia AND customer.funnel_stage = CART"
+    node.ApplyMerchandising(spec={
+        "segments": [{"name": "cart", "when": when}],
+        "triggers": {"abandoned_cart_duration": {"nanos": 1000000}, "scan_duration": {"nanos": 100000000}}})
+    node.UpsertCustomer(customer=dict(customer_id="tia", consent={"marketing_granted": True}))
+    node.RecordEvents(events=[dict(purchases("tia", ["S5"])[0], kind="EVENT_KIND_CART_ADD")])
+    assert node.GetSegments(customer_id="tia").segments == ["cart"]
+    assert refusal(node.ListSegmentMembers, segment="none") == "NOT_FOUND"
+    assert refusal(node.ListSegmentMembers, when="brand = x") == "INVALID_ARGUMENT"
+    trigger = next(each for each in node.WatchTriggers() if each.triggers).triggers[0]
+    assert (trigger.customer_id, trigger.sku_ids) == ("tia", ["S5"]), trigger
+    node.ApplyMerchandising(spec={})
+
+
 def no_method_was_left_out():
     assert called == set(METHODS), set(METHODS) - called
 
@@ -304,6 +319,7 @@ def main():
     run(a_token_shows_its_write_on_another_node, first, third)
     run(demand_is_forecast, third)
     run(insights_follow_events_and_consent, third)
+    run(segments_and_triggers_follow_a_cart, third)
     run(an_experiment_is_reported, third)
     run(streams_and_watches_outlive_their_leaders, third, first.pid)
     run(no_method_was_left_out)

@@ -18,6 +18,8 @@ void customer_service_register(struct service *service, struct rpc_server *serve
 void event_service_register(struct service *service, struct rpc_server *server);
 void insight_service_register(struct service *service, struct rpc_server *server);
 void recommend_service_register(struct service *service, struct rpc_server *server);
+void segment_service_register(struct service *service, struct rpc_server *server);
+void trigger_service_register(struct service *service, struct rpc_server *server);
 void merchandising_service_register(struct service *service, struct rpc_server *server);
 void console_service_register(struct service *service, struct rpc_server *server);
 void limit_service_register(struct service *service, struct rpc_server *server);

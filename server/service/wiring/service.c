@@ -19,6 +19,7 @@
 #include "server/service/explain/answer_memory.h"
 #include "server/service/explain/erasures.h"
 #include "server/service/merchandising/holder.h"
+#include "server/service/trigger/trigger_scanner.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 
@@ -73,6 +74,7 @@ struct service *service_new(const struct service_options *options)
     service->merchandising =
         merchandising_holder_start(service->runtime, options->placements);
     service->desk = (struct shard_call_desk){service_desk_serve, service};
+    service->trigger_scanners = trigger_scanners_start(service);
     return service;
 }
 
@@ -110,6 +112,7 @@ void service_free(struct service *service)
         }
         service_close_own(service);
         merchandising_holder_free(service->merchandising);
+        trigger_scanners_free(service->trigger_scanners);
         answer_memory_free(service->answers);
         for (unsigned i = 0; i < service->hedge_count; i++) {
             hedge_close(&service->hedges[i]);
@@ -143,6 +146,8 @@ void service_register(struct service *service, struct rpc_server *server)
     customer_service_register(service, server);
     event_service_register(service, server);
     insight_service_register(service, server);
+    segment_service_register(service, server);
+    trigger_service_register(service, server);
     recommend_service_register(service, server);
     merchandising_service_register(service, server);
     console_service_register(service, server);

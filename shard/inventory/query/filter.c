@@ -211,7 +211,7 @@ static bool filter_find_fact(const struct filter_vocabulary *vocabulary,
     for (uint64_t left = vocabulary->facts; left != 0; left &= left - 1) {
         uint32_t fact = (uint32_t)__builtin_ctzll(left);
         const struct filter_fact_name *name = &vocabulary->names[fact];
-        if (name->kind == FILTER_FACT_ATTRIBUTES
+        if (name->kind == FILTER_FACT_ATTRIBUTES || name->kind == FILTER_FACT_MONEY
                 ? filter_prefixed(word, name->field, &test->name)
                 : slice_equal(word, slice_from_string(name->field))) {
             test->field = FILTER_FACT;
@@ -223,21 +223,37 @@ static bool filter_find_fact(const struct filter_vocabulary *vocabulary,
     return false;
 }
 
+/* The facts among `facts` whose field begins with `size` bytes of the word. */
+static uint64_t filter_facts_like(const struct filter_vocabulary *vocabulary,
+                                  uint64_t facts, struct slice word, size_t size)
+{
+    uint64_t similar = 0;
+    for (uint64_t left = facts; left != 0 && word.size >= size; left &= left - 1) {
+        const char *field = vocabulary->names[__builtin_ctzll(left)].field;
+        if (strncmp((const char *)word.data, field, size) == 0) {
+            similar |= left & -left;
+        }
+    }
+    return similar;
+}
+
 /* Lists the allowed fields; of many, those that begin like the word. */
 static enum status filter_fail_field(struct filter_parser *parser)
 {
     enum {
-        PREFIX_BYTES = 3
+        PREFIX_BYTES = 3,
+        LISTED_MAX = 6,
     };
     const struct filter_vocabulary *vocabulary = parser->vocabulary;
     struct slice word = parser->token.text;
-    uint64_t similar = 0;
+    uint64_t similar =
+        filter_facts_like(vocabulary, vocabulary->facts, word, PREFIX_BYTES);
     char expected[sizeof parser->problem->message];
-    for (uint64_t left = vocabulary->facts; left != 0; left &= left - 1) {
-        const char *field = vocabulary->names[__builtin_ctzll(left)].field;
-        if (word.size >= PREFIX_BYTES && memcmp(word.data, field, PREFIX_BYTES) == 0) {
-            similar |= left & -left;
-        }
+    for (size_t size = PREFIX_BYTES;
+         __builtin_popcountll(similar) > LISTED_MAX &&
+         filter_facts_like(vocabulary, similar, word, size) != 0;
+         size++) {
+        similar = filter_facts_like(vocabulary, similar, word, size);
     }
     bool sku = vocabulary->sku && similar == 0;
     const char *between = sku ? ", or " : "";
@@ -250,10 +266,35 @@ static enum status filter_fail_field(struct filter_parser *parser)
         const struct filter_fact_name *name = &vocabulary->names[__builtin_ctzll(left)];
         size_t size = strlen(expected);
         (void)snprintf(expected + size, sizeof expected - size, "%s%s%s", between,
-                       name->field, name->kind == FILTER_FACT_ATTRIBUTES ? "NAME" : "");
+                       name->field,
+                       name->kind == FILTER_FACT_ATTRIBUTES ? "NAME"
+                       : name->kind == FILTER_FACT_MONEY    ? "CURRENCY"
+                                                            : "");
         between = ", ";
     }
     return filter_fail(parser, parser->token.at, expected);
+}
+
+static bool filter_is_currency(struct slice name)
+{
+    size_t capitals = 0;
+    while (capitals < name.size && name.data[capitals] >= 'A' &&
+           name.data[capitals] <= 'Z') {
+        capitals++;
+    }
+    return name.size == 3 && capitals == 3;
+}
+
+static bool filter_is_choice(const char *choices, struct slice text)
+{
+    while (*choices != '\0') {
+        size_t size = strcspn(choices, ",");
+        if (slice_equal(text, slice_of(choices, size))) {
+            return true;
+        }
+        choices += size + strspn(choices + size, ", ");
+    }
+    return false;
 }
 
 static enum status filter_read_field(struct filter_parser *parser, struct filter *test)
@@ -268,6 +309,11 @@ static enum status filter_read_field(struct filter_parser *parser, struct filter
     if (!(parser->vocabulary->sku && filter_find_sku_field(word, test)) &&
         !filter_find_fact(parser->vocabulary, word, test)) {
         return filter_fail_field(parser);
+    }
+    if (test->field == FILTER_FACT && test->fact_kind == FILTER_FACT_MONEY &&
+        !filter_is_currency(test->name)) {
+        return filter_fail(parser, parser->token.at,
+                           "a currency such as EUR after the field");
     }
     TRY(filter_advance(parser));
     if (test->name.data == NULL || test->name.size > 0) {
@@ -314,11 +360,16 @@ static enum status filter_read_value(struct filter_parser *parser, struct filter
         return filter_fail(parser, at, "a value: \"text\", a number, true or false");
     }
     bool fact = test->field == FILTER_FACT;
+    const char *choices = fact ? parser->vocabulary->names[test->fact].choices : NULL;
+    if (choices != NULL && !filter_is_choice(choices, value->text)) {
+        return filter_fail(parser, at, choices);
+    }
     if (fact && test->fact_kind == FILTER_FACT_FLAG && !value->is_flag) {
         return filter_fail(parser, at, "true or false");
     }
     if ((test->field == FILTER_PRICE ||
-         (fact && test->fact_kind == FILTER_FACT_NUMBER)) &&
+         (fact && (test->fact_kind == FILTER_FACT_NUMBER ||
+                   test->fact_kind == FILTER_FACT_MONEY))) &&
         !value->is_number) {
         return filter_fail(parser, at, "a number with up to 9 decimals, such as 19.90");
     }
@@ -575,6 +626,19 @@ static bool filter_list(const struct filter *test, const struct slice *texts,
     UNREACHABLE();
 }
 
+static bool filter_money(const struct filter *test, const struct filter_fact *fact)
+{
+    for (uint32_t i = 0; i < fact->count; i++) {
+        const struct inventory_money *amount = &fact->amounts[i];
+        if (slice_equal(slice_from_string(amount->currency), test->name)) {
+            return filter_number(test,
+                                 (struct filter_number){amount->units, amount->nanos});
+        }
+    }
+    return test->compare != FILTER_PRESENT &&
+           filter_number(test, (struct filter_number){0});
+}
+
 static bool filter_fact(const struct filter *test, const struct filter_fact *fact)
 {
     if (!fact->present) {
@@ -591,6 +655,8 @@ static bool filter_fact(const struct filter *test, const struct filter_fact *fac
         return filter_list(test, fact->texts, fact->count);
     case FILTER_FACT_ATTRIBUTES:
         return filter_attribute(test, fact->attributes, fact->count);
+    case FILTER_FACT_MONEY:
+        return filter_money(test, fact);
     }
     UNREACHABLE();
 }

@@ -61,11 +61,13 @@ enum filter_fact_kind {
     FILTER_FACT_FLAG,
     FILTER_FACT_LIST,       /* of texts; compared like category */
     FILTER_FACT_ATTRIBUTES, /* the field is a prefix, followed by an attribute's name */
+    FILTER_FACT_MONEY, /* a prefix too, followed by a currency; one that it lacks is 0 */
 };
 
 struct filter_fact_name {
     const char *field;
     enum filter_fact_kind kind;
+    const char *choices; /* of a TEXT that has only these values: "A, B"; or NULL */
 };
 
 struct filter_vocabulary {
@@ -77,7 +79,7 @@ struct filter_vocabulary {
 /* A zeroed fact is missing. The member that counts is that of the fact's kind. */
 struct filter_fact {
     bool present;
-    uint32_t count; /* of texts or attributes */
+    uint32_t count; /* of texts, attributes or amounts */
     union {
         struct slice text;
         struct {
@@ -87,6 +89,7 @@ struct filter_fact {
         bool flag;
         const struct slice *texts;
         const struct inventory_attribute *attributes;
+        const struct inventory_money *amounts;
     };
 };
 

@@ -19,6 +19,7 @@
     X(experiment) \
     X(catalog) \
     X(customer) \
+    X(segment) \
     X(files) \
     X(tools)
 /* clang-format on */

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The commands of segments and triggers. */
+#ifndef SOUK_CLIENT_CLI_CMD_SEGMENT_H
+#define SOUK_CLIENT_CLI_CMD_SEGMENT_H
+
+#include "client/cli/core/cli.h"
+
+enum command_exit cli_segment_of(struct cli *cli);
+enum command_exit cli_segment_members(struct cli *cli);
+enum command_exit cli_trigger_watch(struct cli *cli);
+
+#endif

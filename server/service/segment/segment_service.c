@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* souk.v1.SegmentService. Customer shards return facts, and the conditions are evaluated here. */
+#include "proto/souk/v1/merchandising.pb-c.h"
+#include "proto/souk/v1/segment.grpc-c.h"
+#include "server/service/call/service_private.h"
+#include "server/service/convert/intake.h"
+#include "server/service/convert/reply.h"
+#include "server/service/merchandising/holder.h"
+#include "shard/base/encode.h"
+#include "shard/merchandising/segment.h"
+#include "shard/replica/facts_message.h"
+
+/* --- GetSegments ----------------------------------------------------------------------- */
+
+static enum status segments_fill(struct edge_one *one,
+                                 const struct merchandising *document,
+                                 Souk__V1__GetSegmentsResponse *response)
+{
+    struct reply reply = {.arena = one->edge.arena};
+    struct visit visit = {0};
+    struct facts facts;
+    TRY(facts_response_unpack(one->answer.response, reply.arena, &facts));
+    TRY(segments_visit(document, &facts, reply.arena, &visit));
+    response->funnel_stage = (Souk__V1__FunnelStage)facts.activity.stage;
+    response->personalization_withdrawn = facts.withdrawn;
+    if (document == NULL) {
+        return STATUS_OK;
+    }
+    response->merchandising_version = document->version;
+    response->segments = (char **)reply_alloc(&reply, SEGMENTS_MAX * sizeof(char *));
+    for (uint32_t i = 0; i < document->segment_count && !reply.failed; i++) {
+        if (segment_set_has(&visit.segments, i)) {
+            response->segments[response->n_segments++] =
+                reply_text(&reply, slice_from_string(document->segment_names[i]));
+        }
+    }
+    return reply.failed ? STATUS_TOO_LARGE : STATUS_OK;
+}
+
+static void segments_got(struct edge_one *one)
+{
+    Souk__V1__GetSegmentsResponse response = SOUK__V1__GET_SEGMENTS_RESPONSE__INIT;
+    const struct merchandising *document =
+        merchandising_pin(one->edge.service->merchandising);
+    enum status status = segments_fill(one, document, &response);
+    merchandising_unpin(document);
+    if (status != STATUS_OK) {
+        edge_fail_status(&one->edge, status);
+        return;
+    }
+    edge_trailers(&one->edge, &one->call.stamp, 1, false);
+    souk__v1__segment_service__get_segments__reply(one->edge.rpc, &response);
+}
+
+/* It reads all facts, so that they suit whichever document is current when they arrive. */
+static void segments_get(struct rpc_call *rpc,
+                         const Souk__V1__GetSegmentsRequest *request, void *context)
+{
+    struct edge_one *one = edge_one_new(context, rpc, request);
+    bool customer =
+        request->actor_case == SOUK__V1__GET_SEGMENTS_REQUEST__ACTOR_CUSTOMER_ID;
+    bool visitor =
+        request->actor_case == SOUK__V1__GET_SEGMENTS_REQUEST__ACTOR_VISITOR_ID;
+    struct facts_query query = {.now_ms = service_now().wall_ms,
+                                .wants = segments_wants_of(UINT64_MAX)};
+    struct problem problem;
+    if (one == NULL) {
+        return;
+    }
+    if (service_require_level(context, FEATURE_LEVEL_2, "GetSegments", &problem) !=
+            STATUS_OK ||
+        intake_person(context, customer ? request->customer_id : NULL,
+                      visitor ? request->visitor_id : NULL, &query.customer,
+                      &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+    } else if (facts_request_pack(&query, one->edge.arena, &one->query) != STATUS_OK) {
+        edge_fail_memory(&one->edge);
+    } else {
+        edge_ask(one, SHARD_MAP_CUSTOMER, customer_hash(query.customer), segments_got);
+    }
+}
+
+/* --- ListSegmentMembers ---------------------------------------------------------------- */
+
+struct members {
+    const struct filter *condition;
+    struct list_walk walk;
+};
+
+static enum status members_fill(struct edge_one *one,
+                                Souk__V1__ListSegmentMembersResponse *response)
+{
+    struct members *members = one->user;
+    struct reply reply = {.arena = one->edge.arena};
+    struct facts_page page;
+    uint8_t next[sizeof page.last];
+    struct visit visit = {0};
+    TRY(facts_page_unpack(one->answer.response, reply.arena, &page));
+    response->customer_ids =
+        (char **)reply_alloc(&reply, (page.count + 1) * sizeof(char *));
+    for (uint32_t i = 0; i < page.count && !reply.failed; i++) {
+        TRY(segments_visit(NULL, &page.facts[i], reply.arena, &visit));
+        if (visit.shopper_known && condition_match(members->condition, &visit, NULL)) {
+            response->customer_ids[response->n_customer_ids++] =
+                reply_text(&reply, page.facts[i].profile.customer_id);
+        }
+    }
+    store_be64(next, page.last.high);
+    store_be64(next + sizeof page.last.high, page.last.low);
+    list_walk_answered(&members->walk, page.count,
+                       slice_of(next, page.complete ? 0 : sizeof next));
+    const char *token = list_walk_token(&members->walk);
+    if (token != NULL) {
+        response->next_page_token = reply_text(&reply, slice_from_string(token));
+    }
+    return token == NULL || reply.failed ? STATUS_TOO_LARGE : STATUS_OK;
+}
+
+static void members_got(struct edge_one *one)
+{
+    Souk__V1__ListSegmentMembersResponse response =
+        SOUK__V1__LIST_SEGMENT_MEMBERS_RESPONSE__INIT;
+    enum status status = members_fill(one, &response);
+    if (status != STATUS_OK) {
+        edge_fail_status(&one->edge, status);
+        return;
+    }
+    edge_trailers(&one->edge, &one->call.stamp, 1, false);
+    souk__v1__segment_service__list_segment_members__reply(one->edge.rpc, &response);
+}
+
+/* A segment's condition is copied, so that the call need not pin the document. */
+static enum status members_condition(struct edge *edge,
+                                     const Souk__V1__ListSegmentMembersRequest *request,
+                                     struct slice *out_text, struct problem *problem)
+{
+    if (request->of_case != SOUK__V1__LIST_SEGMENT_MEMBERS_REQUEST__OF_SEGMENT) {
+        *out_text = slice_from_string(request->of_case != 0 ? request->when : "");
+        return STATUS_OK;
+    }
+    const struct merchandising *document =
+        merchandising_pin(edge->service->merchandising);
+    uint32_t segment = segments_find(document, request->segment);
+    if (segment < SEGMENTS_MAX) {
+        *out_text = arena_slice(
+            edge->arena, slice_from_string(document->spec->segments[segment]->when));
+    }
+    merchandising_unpin(document);
+    return segment < SEGMENTS_MAX
+               ? STATUS_OK
+               : problem_set(problem, STATUS_NOT_FOUND, "segment",
+                             "the merchandising document has no segment of this name");
+}
+
+static enum status members_begin(struct edge_one *one, struct members *members,
+                                 struct problem *problem)
+{
+    const Souk__V1__ListSegmentMembersRequest *request = one->request;
+    const struct service *service = one->edge.service;
+    struct list_question question = {
+        .query = {.list = PAGE_LIST_SEGMENT_MEMBERS, .secret = service->map->hash_seed},
+        .table = SHARD_MAP_CUSTOMER,
+        .page_token = request->page_token};
+    struct slice text = {0};
+    TRY(service_require_level(service, FEATURE_LEVEL_2, "ListSegmentMembers", problem));
+    TRY(members_condition(&one->edge, request, &text, problem));
+    TRY(condition_parse(text, CONDITION_SHOPPER, one->edge.arena, &members->condition,
+                        problem));
+    if (members->condition == NULL) {
+        return problem_set(problem, STATUS_INVALID, "segment",
+                           "segment or when is required");
+    }
+    question.query.fingerprint = hash64(text, 0);
+    TRY(check_page_size(request->page_size, &question.page_size, problem));
+    return list_walk_begin(&members->walk, service->map, &question, one->edge.arena,
+                           problem);
+}
+
+static enum status members_ask(struct edge_one *one, const struct members *members)
+{
+    struct facts_query query = {
+        .now_ms = service_now().wall_ms,
+        .wants =
+            FACTS_PROFILE | segments_wants_of(filter_measure(members->condition).facts)};
+    struct list_ask ask;
+    if (!list_walk_next(&members->walk, &ask)) {
+        return STATUS_BAD_TOKEN;
+    }
+    if (ask.page_token.size == sizeof query.customer) {
+        query.customer.high = load_be64(ask.page_token.data);
+        query.customer.low = load_be64(ask.page_token.data + sizeof query.customer.high);
+    }
+    TRY(facts_page_request_pack(&query, ask.page_size, one->edge.arena, &one->query));
+    edge_ask(one, SHARD_MAP_CUSTOMER, ask.range->start, members_got);
+    return STATUS_OK;
+}
+
+static void members_list(struct rpc_call *rpc,
+                         const Souk__V1__ListSegmentMembersRequest *request,
+                         void *context)
+{
+    struct edge_one *one = edge_one_new(context, rpc, request);
+    struct problem problem;
+    if (one == NULL) {
+        return;
+    }
+    one->user = arena_zalloc(one->edge.arena, sizeof(struct members));
+    if (one->user != NULL && members_begin(one, one->user, &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+        return;
+    }
+    enum status status =
+        one->user != NULL ? members_ask(one, one->user) : STATUS_TOO_LARGE;
+    if (status != STATUS_OK) {
+        edge_fail_status(&one->edge, status);
+    }
+}
+
+void segment_service_register(struct service *service, struct rpc_server *server)
+{
+    static const struct souk__v1__segment_service__handlers handlers = {
+        .get_segments = segments_get, .list_segment_members = members_list};
+    souk__v1__segment_service__register(server, &handlers, service);
+}

@@ -1,0 +1,355 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * One scanner per loop. Its timer starts at most one page per tick, which bounds its share of the
+ * loop. A page is a chain of calls, each started by the end of the one before, on any loop:
+ *
+ *     candidates (the customer shard) -> stock (each SKU shard) -> proposal (the customer shard)
+ *
+ * Whatever fails is met again by the next scan.
+ */
+#include "server/service/trigger/trigger_scanner.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "server/service/call/service_private.h"
+#include "server/service/merchandising/holder.h"
+#include "shard/base/assert.h"
+#include "shard/base/log.h"
+#include "shard/base/memory.h"
+#include "shard/replica/command.h"
+#include "shard/replica/trigger_message.h"
+
+enum {
+    TICK_SCANNING_US = 20 * 1000,
+    TICK_WAITING_US = 100 * 1000,
+    TICK_OFF_US = 250 * 1000,
+    CALL_DEADLINE_US = 2 * 1000 * 1000,
+    BUCKET_SHIFT = 58, /* customer shards begin at one of 64 hashes */
+};
+
+_Static_assert((int)TRIGGER_SCAN_SKUS_MAX <= INVENTORY_QUERY_IDS_MAX,
+               "one read per shard");
+
+/* Where the scan of one shard stands. */
+struct scan_place {
+    uint64_t shard_id;
+    struct hash128 after;
+    bool under_way;
+    uint64_t start_us;
+};
+
+struct scanner {
+    const struct service *service;
+    unsigned loop;
+    struct runtime_task start;
+    struct runtime_timer timer;
+    unsigned turn; /* among the customer shards */
+    struct log_limit log;
+    /* While set, all that follows belongs to the chain of calls; otherwise to the timer. */
+    _Atomic(bool) busy;
+    struct scan_place places[SHARD_MAP_VIRTUAL_BUCKETS];
+    struct scan_place *place;
+    const struct shard_map *map;
+    struct trigger_rules rules;
+    struct arena arena;
+    struct shard_call call;
+    struct replica_query query;
+    struct replica_answer answer;
+    struct trigger_scan_page page;
+    uint64_t *hashes; /* of each SKU of each candidate */
+    struct trigger_stock *stock;
+    uint32_t sku_count;
+    uint32_t *asked; /* the SKUs of the read at hand */
+    unsigned sku_shard;
+};
+
+struct trigger_scanners {
+    unsigned count;
+    struct scanner scanners[];
+};
+
+/* --- One page -------------------------------------------------------------------------- */
+
+static void scanner_note(struct scanner *scanner, enum status status)
+{
+    uint64_t left_out;
+    if (status != STATUS_OK && status != STATUS_DRAINING &&
+        status != STATUS_EPOCH_CHANGED &&
+        log_limit_admit(&scanner->log, service_now().monotonic_us, &left_out)) {
+        log_event(LOG_WARN, "triggers wait for the next scan",
+                  LOG_U64("shard", scanner->call.shard_id), LOG_STATUS(status),
+                  LOG_U64("left_out", left_out));
+    }
+}
+
+static void scanner_end(struct scanner *scanner, enum status status)
+{
+    scanner_note(scanner, status);
+    arena_reset(&scanner->arena);
+    atomic_store(&scanner->busy, false);
+}
+
+static void scanner_submit(struct scanner *scanner, shard_call_done *done)
+{
+    scanner->call.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
+    scanner->call.arena = &scanner->arena;
+    scanner->call.done = done;
+    enum status status = runtime_submit(scanner->service->runtime, &scanner->call);
+    if (status != STATUS_OK) {
+        scanner_end(scanner, status);
+    }
+}
+
+static void scanner_proposed(struct shard_call *call)
+{
+    scanner_end(CONTAINER_OF(call, struct scanner, call), call->status);
+}
+
+static struct slice scanner_command(struct scanner *scanner,
+                                    const struct trigger_subject *subject,
+                                    const struct trigger_state *change)
+{
+    struct buffer bytes = {0};
+    struct slice encoded;
+    trigger_state_encode(&bytes, change);
+    const struct customer_command command = {
+        .kind = CUSTOMER_TRIGGERS,
+        .identity.anchor = customer_hash(subject->customer),
+        .triggers = {.customer = subject->customer,
+                     .etag = subject->etag,
+                     .history_end = subject->history_end,
+                     .cap = scanner->rules.cap,
+                     .change = buffer_slice(&bytes)}};
+    enum status status = command_encode_customer(&command, &scanner->arena, &encoded);
+    ASSERT(status == STATUS_OK); /* the arena has no limit */
+    buffer_close(&bytes);
+    return encoded;
+}
+
+static void scanner_propose(struct scanner *scanner)
+{
+    struct arena *arena = &scanner->arena;
+    struct slice *commands =
+        arena_alloc(arena, (scanner->page.count + 1) * sizeof *commands);
+    const struct trigger_stock *stock = scanner->stock;
+    int64_t now_ms = service_now().wall_ms;
+    size_t count = 0;
+    for (uint32_t i = 0; i < scanner->page.count; i++) {
+        const struct trigger_subject *subject = &scanner->page.subjects[i];
+        struct trigger_state change;
+        if (decision_make(subject, stock, &scanner->rules, now_ms, arena, &change)) {
+            commands[count++] = scanner_command(scanner, subject, &change);
+        }
+        for (uint32_t n = 0; n < subject->candidates.trigger_count; n++) {
+            stock += subject->candidates.triggers[n].sku_count;
+        }
+    }
+    if (count == 0) {
+        scanner_end(scanner, STATUS_OK);
+        return;
+    }
+    shard_call_init_propose(&scanner->call, scanner->place->shard_id, commands, count,
+                            arena_zalloc(arena, count * sizeof(struct replica_outcome)));
+    scanner_submit(scanner, scanner_proposed);
+}
+
+static void scanner_read_stock(struct scanner *scanner);
+
+static void scanner_got_stock(struct shard_call *call)
+{
+    struct scanner *scanner = CONTAINER_OF(call, struct scanner, call);
+    const struct inventory_answer *answer = &scanner->answer.inventory;
+    uint32_t count = scanner->query.inventory.sku_hash_count;
+    bool known = call->status == STATUS_OK && answer->availability_count == count;
+    scanner_note(scanner, call->status);
+    for (uint32_t i = 0; known && i < count; i++) {
+        const struct inventory_availability *one = &answer->availabilities[i];
+        struct trigger_stock *stock = &scanner->stock[scanner->asked[i]];
+        *stock = (struct trigger_stock){.known = true, .in_stock = one->sellable};
+        if (one->sku != NULL) {
+            memcpy(stock->price.currency, one->sku->price.currency,
+                   sizeof stock->price.currency);
+            stock->price.units = one->sku->price.units;
+            stock->price.nanos = one->sku->price.nanos;
+        }
+    }
+    scanner_read_stock(scanner);
+}
+
+/* Asks the next SKU shard that owns a candidate or, after the last, proposes. */
+static void scanner_read_stock(struct scanner *scanner)
+{
+    const struct shard_map *map = scanner->map;
+    uint64_t *hashes =
+        arena_alloc(&scanner->arena, (scanner->sku_count + 1) * sizeof *hashes);
+    while (scanner->sku_shard < shard_map_count(map, SHARD_MAP_SKU)) {
+        const struct shard_range *range =
+            shard_map_range(map, SHARD_MAP_SKU, scanner->sku_shard++);
+        uint32_t count = 0;
+        for (uint32_t i = 0; i < scanner->sku_count; i++) {
+            if (scanner->hashes[i] >= range->start &&
+                scanner->hashes[i] <= range->end - 1) {
+                scanner->asked[count] = i;
+                hashes[count++] = scanner->hashes[i];
+            }
+        }
+        if (count > 0) {
+            scanner->query =
+                (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
+                                       .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
+                                                     .sku_hashes = hashes,
+                                                     .sku_hash_count = count}};
+            shard_call_init_read(&scanner->call, range->shard_id, &scanner->query,
+                                 &scanner->answer);
+            scanner_submit(scanner, scanner_got_stock);
+            return;
+        }
+    }
+    scanner_propose(scanner);
+}
+
+static enum status scanner_list_skus(struct scanner *scanner)
+{
+    struct arena *arena = &scanner->arena;
+    scanner->hashes = arena_alloc(arena, TRIGGER_SCAN_SKUS_MAX * sizeof *scanner->hashes);
+    scanner->sku_count = scanner->sku_shard = 0;
+    for (uint32_t i = 0; i < scanner->page.count; i++) {
+        const struct trigger_state *candidates = &scanner->page.subjects[i].candidates;
+        for (uint32_t c = 0; c < candidates->trigger_count; c++) {
+            const struct trigger *candidate = &candidates->triggers[c];
+            if (scanner->sku_count + candidate->sku_count > TRIGGER_SCAN_SKUS_MAX) {
+                return STATUS_TOO_LARGE;
+            }
+            for (uint32_t n = 0; n < candidate->sku_count; n++) {
+                scanner->hashes[scanner->sku_count++] =
+                    key_hash(candidate->sku_ids[n], scanner->map->hash_seed);
+            }
+        }
+    }
+    scanner->stock =
+        arena_zalloc(arena, (scanner->sku_count + 1) * sizeof *scanner->stock);
+    scanner->asked =
+        arena_alloc(arena, (scanner->sku_count + 1) * sizeof *scanner->asked);
+    return STATUS_OK;
+}
+
+static void scanner_got_candidates(struct shard_call *call)
+{
+    struct scanner *scanner = CONTAINER_OF(call, struct scanner, call);
+    enum status status = call->status;
+    if (status == STATUS_OK) {
+        status = trigger_scan_unpack(scanner->answer.response, &scanner->arena,
+                                     &scanner->page);
+    }
+    status = status == STATUS_OK ? scanner_list_skus(scanner) : status;
+    if (status != STATUS_OK) {
+        scanner->place->under_way = false; /* it goes on from here after the pause */
+        scanner_end(scanner, status);
+        return;
+    }
+    scanner->place->after =
+        scanner->page.complete ? (struct hash128){0} : scanner->page.last;
+    scanner->place->under_way = !scanner->page.complete;
+    scanner_read_stock(scanner);
+}
+
+/* --- The timer ------------------------------------------------------------------------- */
+
+static bool scanner_leads(const struct scanner *scanner, uint64_t shard_id)
+{
+    const struct replica *replica =
+        host_replica(runtime_host(scanner->service->runtime, scanner->loop), shard_id);
+    return replica != NULL && replica_leader(replica) == replica_id(replica);
+}
+
+/* Starts a page of the next shard that is due; false if none is. */
+static bool scanner_start_page(struct scanner *scanner, struct moment now)
+{
+    scanner->map = shard_map_newest(scanner->service->map);
+    unsigned count = shard_map_count(scanner->map, SHARD_MAP_CUSTOMER);
+    for (unsigned i = 0; i < count; i++) {
+        const struct shard_range *range =
+            shard_map_range(scanner->map, SHARD_MAP_CUSTOMER, scanner->turn++ % count);
+        struct scan_place *place = &scanner->places[range->start >> BUCKET_SHIFT];
+        if (place->shard_id != range->shard_id) {
+            *place = (struct scan_place){.shard_id = range->shard_id};
+        }
+        bool due =
+            place->under_way || place->start_us == 0 ||
+            now.monotonic_us - place->start_us >= (uint64_t)scanner->rules.scan_ms * 1000;
+        if (!due || !scanner_leads(scanner, range->shard_id)) {
+            continue;
+        }
+        place->start_us = place->under_way ? place->start_us : now.monotonic_us;
+        scanner->place = place;
+        enum status status = trigger_scan_pack(place->after, &scanner->rules, now.wall_ms,
+                                               &scanner->arena, &scanner->query);
+        ASSERT(status == STATUS_OK); /* the arena has no limit */
+        shard_call_init_read(&scanner->call, range->shard_id, &scanner->query,
+                             &scanner->answer);
+        atomic_store(&scanner->busy, true);
+        scanner_submit(scanner, scanner_got_candidates);
+        return true;
+    }
+    return false;
+}
+
+/* Returns the pause until the next tick. */
+static uint64_t scanner_tick(struct scanner *scanner, struct moment now)
+{
+    if (atomic_load(&scanner->busy)) {
+        return TICK_SCANNING_US;
+    }
+    const struct merchandising *document =
+        merchandising_pin(scanner->service->merchandising);
+    bool wanted = document != NULL && document->triggers != NULL;
+    if (wanted) {
+        scanner->rules = *document->triggers;
+    }
+    merchandising_unpin(document);
+    if (!wanted) {
+        return TICK_OFF_US;
+    }
+    return scanner_start_page(scanner, now) ? TICK_SCANNING_US : TICK_WAITING_US;
+}
+
+static void scanner_fire(struct runtime_timer *timer, struct moment now)
+{
+    struct scanner *scanner = CONTAINER_OF(timer, struct scanner, timer);
+    runtime_timer_set(scanner->service->runtime, scanner->loop, timer,
+                      now.monotonic_us + scanner_tick(scanner, now));
+}
+
+static void scanner_start(struct runtime_task *task, struct moment now)
+{
+    scanner_fire(&CONTAINER_OF(task, struct scanner, start)->timer, now);
+}
+
+struct trigger_scanners *trigger_scanners_start(const struct service *service)
+{
+    unsigned count = runtime_loop_count(service->runtime);
+    struct trigger_scanners *all =
+        memory_zalloc(sizeof *all + count * sizeof(struct scanner));
+    all->count = count;
+    for (unsigned i = 0; i < count; i++) {
+        struct scanner *scanner = &all->scanners[i];
+        scanner->service = service;
+        scanner->loop = i;
+        scanner->start.run = scanner_start;
+        scanner->timer.fire = scanner_fire;
+        log_limit_init(&scanner->log);
+        arena_init(&scanner->arena, NULL, 0, 0);
+        runtime_post(service->runtime, i, &scanner->start);
+    }
+    return all;
+}
+
+void trigger_scanners_free(struct trigger_scanners *scanners)
+{
+    for (unsigned i = 0; i < scanners->count; i++) {
+        log_limit_close(&scanners->scanners[i].log);
+        arena_close(&scanners->scanners[i].arena);
+    }
+    free(scanners);
+}

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/merchandising/segment.h"
+
+#include <string.h>
+
+#include "proto/souk/v1/merchandising.pb-c.h"
+#include "shard/merchandising/compiler.h"
+
+#define FACT_BIT(name) (UINT64_C(1) << FACT_CUSTOMER_##name)
+
+enum {
+    NANOS_PER_UNIT = 1000000000,
+};
+
+_Static_assert((int)CUSTOMER_ATTRIBUTE_TEXT == INVENTORY_ATTRIBUTE_TEXT &&
+                   (int)CUSTOMER_ATTRIBUTE_NUMBER == INVENTORY_ATTRIBUTE_NUMBER &&
+                   (int)CUSTOMER_ATTRIBUTE_FLAG == INVENTORY_ATTRIBUTE_FLAG,
+               "attributes of both have the same kinds");
+
+enum status segments_compile(struct compiler *compiler)
+{
+    const Souk__V1__MerchandisingSpec *spec = compiler->spec;
+    size_t count = spec->n_segments;
+    TRY(compiler_section(compiler, "segments", (const void *)spec->segments, count,
+                         SEGMENTS_MAX));
+    const char **names =
+        (const char **)arena_alloc(compiler->arena, (count + 1) * sizeof(char *));
+    const struct filter **conditions = (const struct filter **)arena_alloc(
+        compiler->arena, (count + 1) * sizeof(void *));
+    for (size_t i = 0; i < count; i++) {
+        names[i] = spec->segments[i]->name;
+        compiler_at(compiler, "segments", i);
+        TRY(compiler_condition(compiler, "when", spec->segments[i]->when,
+                               CONDITION_SHOPPER, &conditions[i]));
+        if (conditions[i] == NULL) {
+            return compiler_fail(
+                compiler, "when",
+                "expected a condition such as customer.purchase_days >= 3");
+        }
+    }
+    compiler->document->segment_names = names;
+    compiler->document->segment_conditions = conditions;
+    compiler->document->segment_count = (uint32_t)count;
+    return STATUS_OK;
+}
+
+uint32_t segments_find(const struct merchandising *document, const char *name)
+{
+    for (uint32_t i = 0; document != NULL && i < document->segment_count; i++) {
+        if (strcmp(document->segment_names[i], name) == 0) {
+            return i;
+        }
+    }
+    return SEGMENTS_MAX;
+}
+
+uint32_t segments_wants_of(uint64_t facts_used)
+{
+    const uint64_t profile = FACT_BIT(ID) | FACT_BIT(ATTRIBUTES) | FACT_BIT(MARKETING);
+    const uint64_t expected =
+        FACT_BIT(EXPECTED_DAYS) | FACT_BIT(EXPECTED_SPEND) | FACT_BIT(LIFETIME_VALUE);
+    const uint64_t skus = FACT_BIT(PURCHASED);
+    facts_used &= condition_facts_of(CONDITION_SHOPPER);
+    return (facts_used & profile ? FACTS_PROFILE : 0U) |
+           (facts_used & ~profile ? FACTS_ACTIVITY : 0U) |
+           (facts_used & expected ? FACTS_EXPECTED : 0U) |
+           (facts_used & skus ? FACTS_SKUS : 0U);
+}
+
+uint32_t segments_wants(const struct merchandising *document)
+{
+    return document != NULL ? segments_wants_of(document->facts_used) : 0;
+}
+
+/* --- From a shard's facts to those of a condition --------------------------------------- */
+
+/* Of a number that is not negative. */
+static struct filter_fact fact_of_double(double number)
+{
+    int64_t nanos =
+        number > 0 && number < 1e9 ? (int64_t)(number * NANOS_PER_UNIT + 0.5) : 0;
+    return filter_fact_number(nanos / NANOS_PER_UNIT, (int32_t)(nanos % NANOS_PER_UNIT));
+}
+
+static enum status visit_profile(const struct customer_profile *profile,
+                                 struct arena *arena, struct filter_fact *out)
+{
+    struct inventory_attribute *attributes =
+        arena_alloc(arena, (profile->attribute_count + 1) * sizeof *attributes);
+    if (attributes == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (uint32_t i = 0; i < profile->attribute_count; i++) {
+        const struct customer_attribute *one = &profile->attributes[i];
+        attributes[i] = (struct inventory_attribute){
+            one->name, (enum inventory_attribute_kind)one->kind, one->text, one->number};
+    }
+    out[FACT_CUSTOMER_ID] = filter_fact_text(profile->customer_id);
+    out[FACT_CUSTOMER_MARKETING] =
+        (struct filter_fact){.present = true, .flag = profile->marketing_granted};
+    out[FACT_CUSTOMER_ATTRIBUTES] = (struct filter_fact){
+        .present = true, .count = profile->attribute_count, .attributes = attributes};
+    return STATUS_OK;
+}
+
+static void visit_activity(const struct facts *facts, struct filter_fact *out)
+{
+    static const char *const stages[] = {"", "INACTIVE", "BROWSING", "CART", "PURCHASED"};
+    const struct activity *activity = &facts->activity;
+    int64_t today = facts->now_ms / ACTIVITY_DAY_MS;
+    out[FACT_CUSTOMER_FUNNEL_STAGE] =
+        filter_fact_text(slice_from_string(stages[activity->stage]));
+    out[FACT_CUSTOMER_PURCHASE_DAYS] = filter_fact_number(activity->purchase_days, 0);
+    if (activity->purchase_days > 0) {
+        out[FACT_CUSTOMER_RECENCY_DAYS] = filter_fact_number(activity->recency_days, 0);
+        out[FACT_CUSTOMER_TENURE_DAYS] =
+            filter_fact_number(today - activity->first_ms / ACTIVITY_DAY_MS, 0);
+        out[FACT_CUSTOMER_CHURN_RISK] = fact_of_double(facts->churn_risk);
+        out[FACT_CUSTOMER_EXPECTED_DAYS] = fact_of_double(facts->expected_purchase_days);
+    }
+    if (activity->next_ms != 0) {
+        out[FACT_CUSTOMER_OVERDUE_DAYS] =
+            filter_fact_number(today - activity->next_ms / ACTIVITY_DAY_MS, 0);
+    }
+}
+
+/* The spend, or with `days` what so many purchase days are expected to bring. */
+static enum status visit_money(const struct facts *facts, const double *days,
+                               struct arena *arena, struct filter_fact *out)
+{
+    struct inventory_money *amounts =
+        arena_alloc(arena, (facts->spend_count + 1) * sizeof *amounts);
+    if (amounts == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (uint32_t i = 0; i < facts->spend_count; i++) {
+        const struct customer_money money =
+            days != NULL && facts->activity.purchase_days > 0
+                ? activity_scale(&facts->spend[i], *days / facts->activity.purchase_days)
+                : facts->spend[i];
+        amounts[i] = (struct inventory_money){.units = money.units, .nanos = money.nanos};
+        memcpy(amounts[i].currency, money.currency, sizeof money.currency);
+    }
+    *out = (struct filter_fact){
+        .present = true, .count = facts->spend_count, .amounts = amounts};
+    return STATUS_OK;
+}
+
+static enum status visit_names(const struct favourite *items, uint32_t count,
+                               struct arena *arena, struct filter_fact *out)
+{
+    struct slice *names = arena_alloc(arena, (count + 1) * sizeof *names);
+    if (names == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        names[i] = items[i].name;
+    }
+    *out = (struct filter_fact){.present = count > 0, .count = count, .texts = names};
+    return STATUS_OK;
+}
+
+enum status segments_visit(const struct merchandising *document,
+                           const struct facts *facts, struct arena *arena,
+                           struct visit *visit)
+{
+    struct filter_fact *out = visit->facts;
+    for (uint64_t left = condition_facts_of(CONDITION_SHOPPER); left != 0;
+         left &= left - 1) {
+        out[__builtin_ctzll(left)] = (struct filter_fact){0};
+    }
+    visit->shopper_known = false;
+    visit->segments = (struct segment_set){0};
+    if (facts->withdrawn) {
+        return STATUS_OK;
+    }
+    TRY(visit_profile(&facts->profile, arena, out));
+    visit_activity(facts, out);
+    TRY(visit_money(facts, NULL, arena, &out[FACT_CUSTOMER_SPEND]));
+    TRY(visit_money(facts, &facts->expected_purchase_days, arena,
+                    &out[FACT_CUSTOMER_EXPECTED_SPEND]));
+    TRY(visit_money(facts, &facts->lifetime_purchase_days, arena,
+                    &out[FACT_CUSTOMER_LIFETIME_VALUE]));
+    TRY(visit_names(facts->skus, facts->sku_count, arena, &out[FACT_CUSTOMER_PURCHASED]));
+    visit->shopper_known = true;
+    for (uint32_t i = 0; document != NULL && i < document->segment_count; i++) {
+        if (condition_match(document->segment_conditions[i], visit, NULL)) {
+            segment_set_add(&visit->segments, i);
+        }
+    }
+    return STATUS_OK;
+}

@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/replica/trigger_message.h"
+
+#include "proto/souk/internal/v1/triggers.pb-c.h"
+#include "shard/customer/outbox.h"
+#include "shard/customer/peek.h"
+#include "shard/customer/row.h"
+#include "shard/insight/facts.h"
+#include "shard/replica/command_private.h"
+#include "shard/replica/message.h"
+#include "shard/replica/work.h"
+
+/* A page ends at the first of these, to keep the shard's loop responsive. */
+enum {
+    SCAN_PROFILES_MAX = 256,
+    SCAN_SUBJECTS_MAX = 64,
+    SCAN_EVENTS_MAX = 4096,
+    SUBJECT_SKUS_MAX = CANDIDATES_MAX + 2 * TRIGGER_SKUS_MAX,
+    FEED_PAGE_MAX = 128,
+};
+
+_Static_assert((int)FEED_PAGE_MAX >= TRIGGERS_KEPT_MAX, "one customer is one page");
+
+static enum status trigger_query(enum replica_method method,
+                                 const ProtobufCMessage *request, struct arena *arena,
+                                 struct replica_query *out_query)
+{
+    *out_query =
+        (struct replica_query){.kind = REPLICA_QUERY_MESSAGE, .message.method = method};
+    return message_pack(request, arena, &out_query->message.request);
+}
+
+static ProtobufCBinaryData trigger_state_bytes(const struct trigger_state *state,
+                                               struct arena *scratch)
+{
+    struct buffer value = {0};
+    trigger_state_encode(&value, state);
+    struct slice bytes = arena_slice(scratch, buffer_slice(&value));
+    buffer_close(&value);
+    return command_bytes(bytes);
+}
+
+/* --- The scan -------------------------------------------------------------------------- */
+
+enum status trigger_scan_pack(struct hash128 after, const struct trigger_rules *rules,
+                              int64_t now_ms, struct arena *arena,
+                              struct replica_query *out_query)
+{
+    PB(TriggerScanRequest) request = SOUK__INTERNAL__V1__TRIGGER_SCAN_REQUEST__INIT;
+    request.after_high = after.high;
+    request.after_low = after.low;
+    request.now_ms = now_ms;
+    request.cart_ms = rules->cart_ms;
+    request.back_in_stock = rules->back_in_stock;
+    request.price_drop_percent = rules->price_drop_percent;
+    request.replenishment_purchases = rules->replenishment_purchases;
+    request.replenishment_lead_ms = rules->replenishment_lead_ms;
+    request.lapsing_ms = rules->lapsing_ms;
+    return trigger_query(REPLICA_METHOD_TRIGGER_SCAN, &request.base, arena, out_query);
+}
+
+struct scan {
+    const struct customer_shard *shard;
+    struct trigger_rules rules;
+    struct facts_query query;
+    struct arena page; /* the subjects */
+    struct arena one;  /* the work on one customer */
+    size_t events;
+    uint32_t skus;
+    PB(TriggerScanResponse) response;
+};
+
+static enum status scan_customer(struct scan *scan, struct slice profile_row)
+{
+    struct hash128 customer = scan->query.customer;
+    struct slice row = outbox_row(scan->shard, customer);
+    struct customer_profile profile;
+    struct trigger_state state;
+    struct activity_event *events;
+    size_t count;
+    TRY(row_profile_decode(profile_row, &scan->one, &profile));
+    if (!trigger_consented(&profile)) {
+        return STATUS_OK;
+    }
+    TRY(trigger_state_decode(row, &scan->one, &state));
+    TRY(facts_events(scan->shard, &scan->query, &scan->one, &events, &count));
+    scan->events += count;
+    const struct trigger_state found = candidate_find(events, count, &state, &scan->rules,
+                                                      scan->query.now_ms, &scan->one);
+    if (found.trigger_count == 0) {
+        return STATUS_OK;
+    }
+    for (uint32_t i = 0; i < found.trigger_count; i++) {
+        scan->skus += found.triggers[i].sku_count;
+    }
+    PB(TriggerSubject) *subject = arena_alloc(&scan->page, sizeof *subject);
+    souk__internal__v1__trigger_subject__init(subject);
+    subject->customer_high = customer.high;
+    subject->customer_low = customer.low;
+    subject->etag = profile.etag;
+    subject->history_end = customer_peek(scan->shard, customer).mark.end;
+    subject->state = command_bytes(row);
+    subject->candidates = trigger_state_bytes(&found, &scan->page);
+    scan->response.subjects[scan->response.n_subjects++] = subject;
+    return STATUS_OK;
+}
+
+static enum status scan_page(struct scan *scan)
+{
+    PB(TriggerScanResponse) *response = &scan->response;
+    for (unsigned seen = 0; seen < SCAN_PROFILES_MAX && scan->events < SCAN_EVENTS_MAX &&
+                            response->n_subjects < SCAN_SUBJECTS_MAX &&
+                            scan->skus + SUBJECT_SKUS_MAX <= TRIGGER_SCAN_SKUS_MAX;
+         seen++) {
+        struct customer_profiles next;
+        arena_reset(&scan->one);
+        TRY(customer_profiles(scan->shard, scan->query.customer, 1, &scan->one, &next));
+        scan->query.customer = next.last;
+        response->complete = next.complete;
+        if (next.count == 0) {
+            break;
+        }
+        TRY(scan_customer(scan, next.profiles[0].row));
+    }
+    response->last_high = scan->query.customer.high;
+    response->last_low = scan->query.customer.low;
+    return STATUS_OK;
+}
+
+enum status trigger_scan_serve(const struct customer_shard *shard, struct slice request,
+                               struct arena *arena, struct slice *out_response)
+{
+    PB(TriggerSubject) * room[SCAN_SUBJECTS_MAX];
+    ProtobufCMessage *message;
+    TRY(message_unpack(&souk__internal__v1__trigger_scan_request__descriptor, request,
+                       arena, &message));
+    const PB(TriggerScanRequest) *in = (const void *)message;
+    struct scan scan = {
+        .shard = shard,
+        .rules = {.cart_ms = in->cart_ms,
+                  .back_in_stock = in->back_in_stock,
+                  .price_drop_percent = in->price_drop_percent,
+                  .replenishment_purchases = in->replenishment_purchases,
+                  .replenishment_lead_ms = in->replenishment_lead_ms,
+                  .lapsing_ms = in->lapsing_ms},
+        .query = {.customer = {in->after_high, in->after_low}, .now_ms = in->now_ms},
+        .response = SOUK__INTERNAL__V1__TRIGGER_SCAN_RESPONSE__INIT};
+    scan.response.subjects = room;
+    arena_init(&scan.page, NULL, 0, 0);
+    arena_init(&scan.one, NULL, 0, 0);
+    enum status status = scan_page(&scan);
+    if (status == STATUS_OK) {
+        status = message_pack(&scan.response.base, arena, out_response);
+    }
+    arena_close(&scan.page);
+    arena_close(&scan.one);
+    return status;
+}
+
+enum status trigger_scan_unpack(struct slice response, struct arena *arena,
+                                struct trigger_scan_page *out_page)
+{
+    ProtobufCMessage *message;
+    TRY(message_unpack(&souk__internal__v1__trigger_scan_response__descriptor, response,
+                       arena, &message));
+    const PB(TriggerScanResponse) *in = (const void *)message;
+    struct trigger_subject *subjects =
+        command_array(arena, in->n_subjects, sizeof *subjects);
+    if (subjects == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (size_t i = 0; i < in->n_subjects; i++) {
+        const PB(TriggerSubject) *one = in->subjects[i];
+        struct trigger_subject *out = &subjects[i];
+        *out =
+            (struct trigger_subject){.customer = {one->customer_high, one->customer_low},
+                                     .etag = one->etag,
+                                     .history_end = one->history_end};
+        TRY(trigger_state_decode(command_slice(one->state), arena, &out->state));
+        TRY(trigger_state_decode(command_slice(one->candidates), arena,
+                                 &out->candidates));
+        for (uint32_t n = 0; n < out->candidates.trigger_count; n++) {
+            TRY(out->candidates.triggers[n].sku_count > 0 ? STATUS_OK : STATUS_CHECKSUM);
+        }
+    }
+    *out_page = (struct trigger_scan_page){.subjects = subjects,
+                                           .count = (uint32_t)in->n_subjects,
+                                           .last = {in->last_high, in->last_low},
+                                           .complete = in->complete};
+    return STATUS_OK;
+}
+
+/* --- The feed -------------------------------------------------------------------------- */
+
+enum status trigger_feed_pack(uint64_t from, struct arena *arena,
+                              struct replica_query *out_query)
+{
+    PB(TriggerFeedRequest) request = SOUK__INTERNAL__V1__TRIGGER_FEED_REQUEST__INIT;
+    request.from = from;
+    return trigger_query(REPLICA_METHOD_TRIGGER_FEED, &request.base, arena, out_query);
+}
+
+enum status trigger_feed_pack_customer(struct hash128 customer, struct arena *arena,
+                                       struct replica_query *out_query)
+{
+    PB(TriggerFeedRequest) request = SOUK__INTERNAL__V1__TRIGGER_FEED_REQUEST__INIT;
+    request.customer_high = customer.high;
+    request.customer_low = customer.low;
+    return trigger_query(REPLICA_METHOD_TRIGGER_FEED, &request.base, arena, out_query);
+}
+
+/* Adds the customer's trigger at `position` unless it was withdrawn or, for 0, all of them. */
+static enum status feed_add(const struct customer_shard *shard, struct hash128 customer,
+                            uint64_t position, struct arena *scratch,
+                            PB(TriggerFeedResponse) * response)
+{
+    struct customer_profile profile = {0};
+    struct trigger_state state;
+    TRY(trigger_state_decode(outbox_row(shard, customer), scratch, &state));
+    TRY(state.trigger_count > 0 ? customer_get(shard, customer, scratch, &profile)
+                                : STATUS_OK);
+    for (uint32_t i = 0; i < state.trigger_count; i++) {
+        struct trigger *trigger = &state.triggers[i];
+        if (trigger->position == position) {
+            response->next_ms = trigger->created_ms;
+        }
+        if (position == 0 || (trigger->position == position && trigger->sku_count > 0)) {
+            PB(TriggerFeedItem) *item = arena_alloc(scratch, sizeof *item);
+            souk__internal__v1__trigger_feed_item__init(item);
+            item->customer_id = command_bytes(profile.customer_id);
+            item->state = trigger_state_bytes(
+                &(const struct trigger_state){.triggers = trigger, .trigger_count = 1},
+                scratch);
+            response->items[response->n_items++] = item;
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status feed_page(const struct customer_shard *shard, uint64_t position,
+                             struct arena *scratch, PB(TriggerFeedResponse) * response)
+{
+    struct hash128 customer;
+    for (unsigned seen = 0; seen < FEED_PAGE_MAX; seen++, position++) {
+        if (!outbox_next(shard, &position, &customer)) {
+            return STATUS_OK;
+        }
+        TRY(feed_add(shard, customer, position, scratch, response));
+    }
+    response->next = position;
+    return STATUS_OK;
+}
+
+enum status trigger_feed_serve(const struct customer_shard *shard, struct slice request,
+                               struct arena *arena, struct slice *out_response)
+{
+    PB(TriggerFeedResponse) response = SOUK__INTERNAL__V1__TRIGGER_FEED_RESPONSE__INIT;
+    PB(TriggerFeedItem) * room[FEED_PAGE_MAX];
+    ProtobufCMessage *message;
+    struct arena scratch;
+    TRY(message_unpack(&souk__internal__v1__trigger_feed_request__descriptor, request,
+                       arena, &message));
+    const PB(TriggerFeedRequest) *in = (const void *)message;
+    const struct hash128 customer = {in->customer_high, in->customer_low};
+    response.items = room;
+    arena_init(&scratch, NULL, 0, 0);
+    enum status status = customer.high != 0 || customer.low != 0
+                             ? feed_add(shard, customer, 0, &scratch, &response)
+                             : feed_page(shard, in->from, &scratch, &response);
+    if (status == STATUS_OK) {
+        status = message_pack(&response.base, arena, out_response);
+    }
+    arena_close(&scratch);
+    return status;
+}
+
+enum status trigger_feed_unpack(struct slice response, struct arena *arena,
+                                struct trigger_feed_page *out_page)
+{
+    ProtobufCMessage *message;
+    TRY(message_unpack(&souk__internal__v1__trigger_feed_response__descriptor, response,
+                       arena, &message));
+    const PB(TriggerFeedResponse) *in = (const void *)message;
+    struct trigger_feed_page page = {
+        .triggers = command_array(arena, in->n_items, sizeof *page.triggers),
+        .customer_ids = command_array(arena, in->n_items, sizeof *page.customer_ids),
+        .next = in->next,
+        .next_ms = in->next_ms};
+    if (page.triggers == NULL || page.customer_ids == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (; page.count < in->n_items; page.count++) {
+        struct trigger_state state;
+        TRY(trigger_state_decode(command_slice(in->items[page.count]->state), arena,
+                                 &state));
+        TRY(state.trigger_count == 1 ? STATUS_OK : STATUS_CHECKSUM);
+        page.triggers[page.count] = state.triggers[0];
+        page.customer_ids[page.count] = command_slice(in->items[page.count]->customer_id);
+    }
+    *out_page = page;
+    return STATUS_OK;
+}

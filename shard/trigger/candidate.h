@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What one customer's history calls for, before stock and the cap are known. */
+#ifndef SOUK_SHARD_TRIGGER_CANDIDATE_H
+#define SOUK_SHARD_TRIGGER_CANDIDATE_H
+
+#include "shard/customer/trigger.h"
+#include "shard/insight/activity.h"
+
+enum {
+    CANDIDATE_WISHES_MAX = 50,
+    CANDIDATE_REPLENISHMENTS_MAX = 20,
+    CANDIDATES_MAX = CANDIDATE_WISHES_MAX + CANDIDATE_REPLENISHMENTS_MAX + 2,
+};
+
+/* souk.v1.TriggerSpec. A zero turns its kind off. */
+struct trigger_rules {
+    int64_t cart_ms;
+    bool back_in_stock;
+    uint32_t price_drop_percent;
+    uint32_t replenishment_purchases;
+    int64_t replenishment_lead_ms;
+    int64_t lapsing_ms;
+    struct trigger_cap cap;
+    int64_t scan_ms;
+};
+
+/*
+ * `events` are settled. Returns the candidates as the triggers of a state, most urgent kind
+ * first, without those that `state` notes as done. Each has its kind, cause and SKUs; a wishlist
+ * item also has the event's price as previous_price. The arena has no limit.
+ */
+struct trigger_state candidate_find(const struct activity_event *events, size_t count,
+                                    const struct trigger_state *state,
+                                    const struct trigger_rules *rules, int64_t now_ms,
+                                    struct arena *arena);
+
+/* The candidate's note before anything is known of its stock. */
+struct trigger_note candidate_note(const struct trigger *candidate);
+/* The note of this kind and item, whatever its cause; or NULL. */
+const struct trigger_note *candidate_note_find(const struct trigger_state *state,
+                                               const struct trigger_note *like);
+
+#endif

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/trigger/decision.h"
+
+#include <string.h>
+
+#include "shard/base/encode.h"
+
+__extension__ typedef __int128 wide_nanos;
+
+struct decision {
+    const struct trigger_subject *subject;
+    const struct trigger_rules *rules;
+    int64_t now_ms;
+    uint32_t room;
+    struct arena *arena;
+    struct trigger_state change;
+    bool changed;
+};
+
+static struct hash128 decision_id(struct hash128 customer, enum trigger_kind kind,
+                                  const struct trigger_note *note)
+{
+    const uint64_t words[] = {customer.high,
+                              customer.low,
+                              kind,
+                              note->item,
+                              (uint64_t)note->cause_ms,
+                              (uint64_t)note->changed_ms};
+    uint8_t bytes[sizeof words];
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        store_le64(bytes + 8 * i, words[i]);
+    }
+    return hash128(slice_of(bytes, sizeof bytes), 0);
+}
+
+/* False if the cap holds it back. One from before a withdrawal of consent counts as done. */
+static bool decision_fire(struct decision *decision, struct trigger trigger,
+                          const struct trigger_note *note)
+{
+    trigger.id = decision_id(decision->subject->customer, trigger.kind, note);
+    if (trigger_state_has(&decision->subject->state, trigger.id)) {
+        return true;
+    }
+    if (decision->change.trigger_count == decision->room) {
+        return false;
+    }
+    decision->change.triggers[decision->change.trigger_count++] = trigger;
+    return true;
+}
+
+static void decision_once(struct decision *decision, struct trigger trigger,
+                          const struct trigger_stock *stock)
+{
+    const struct trigger_note note = candidate_note(&trigger);
+    struct slice *ids = arena_alloc(decision->arena, trigger.sku_count * sizeof *ids);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < trigger.sku_count; i++) {
+        if (!stock[i].known) {
+            return;
+        }
+        if (stock[i].in_stock) {
+            ids[count++] = trigger.sku_ids[i];
+        }
+    }
+    trigger.sku_ids = ids;
+    trigger.sku_count = count;
+    if (trigger.kind == TRIGGER_REPLENISHMENT) {
+        trigger.price = stock->price;
+    }
+    if (count > 0 && decision_fire(decision, trigger, &note)) {
+        decision->change.notes[decision->change.note_count++] = note;
+        decision->changed = true;
+    }
+}
+
+static wide_nanos decision_nanos(const struct customer_money *money)
+{
+    return (wide_nanos)money->units * 1000000000 + money->nanos;
+}
+
+static bool decision_cheaper(const struct customer_money *now,
+                             const struct customer_money *before, uint32_t percent)
+{
+    wide_nanos drop = decision_nanos(before) - decision_nanos(now);
+    return percent > 0 && now->currency[0] != '\0' && drop > 0 &&
+           drop * 100 >= decision_nanos(before) * percent;
+}
+
+/* Brings the note up to date; returns whether that changed it. */
+static bool decision_observe(struct decision *decision, struct trigger trigger,
+                             const struct trigger_stock *stock, struct trigger_note *note)
+{
+    const struct trigger_rules *rules = decision->rules;
+    bool repriced = stock->price.currency[0] != '\0' &&
+                    strcmp(stock->price.currency, note->price.currency) != 0;
+    note->price = repriced ? stock->price : note->price;
+    bool cheaper =
+        decision_cheaper(&stock->price, &note->price, rules->price_drop_percent);
+    bool turned = note->out_of_stock == stock->in_stock;
+    bool back = turned && stock->in_stock && rules->back_in_stock;
+    trigger.kind = back ? TRIGGER_BACK_IN_STOCK : TRIGGER_PRICE_DROP;
+    trigger.price = stock->price;
+    trigger.previous_price = cheaper ? note->price : (struct customer_money){0};
+    if (back || (cheaper && stock->in_stock)) {
+        if (!decision_fire(decision, trigger, note)) {
+            return repriced;
+        }
+        note->price = cheaper ? stock->price : note->price;
+    } else if (!turned) {
+        return repriced;
+    }
+    note->out_of_stock = !stock->in_stock;
+    /* It tells the ids of one item's triggers apart, whatever the clock does. */
+    note->changed_ms =
+        decision->now_ms > note->changed_ms ? decision->now_ms : note->changed_ms + 1;
+    return true;
+}
+
+static void decision_wish(struct decision *decision, const struct trigger *candidate,
+                          const struct trigger_stock *stock)
+{
+    struct trigger_note note = candidate_note(candidate);
+    const struct trigger_note *old =
+        candidate_note_find(&decision->subject->state, &note);
+    if (old != NULL && old->cause_ms == note.cause_ms) {
+        note = *old;
+    }
+    if (stock->known && decision_observe(decision, *candidate, stock, &note)) {
+        decision->changed = true;
+    }
+    decision->change.notes[decision->change.note_count++] = note;
+}
+
+bool decision_make(const struct trigger_subject *subject,
+                   const struct trigger_stock *stock, const struct trigger_rules *rules,
+                   int64_t now_ms, struct arena *arena, struct trigger_state *out_change)
+{
+    const struct trigger_state *state = &subject->state;
+    uint32_t count = subject->candidates.trigger_count;
+    struct decision decision = {
+        .subject = subject,
+        .rules = rules,
+        .now_ms = now_ms,
+        .room = trigger_room(state, rules->cap, now_ms),
+        .arena = arena,
+        .change = {.revision = state->revision,
+                   .notes = arena_alloc(arena, (count + state->note_count + 1) *
+                                                   sizeof(struct trigger_note)),
+                   .triggers = arena_alloc(arena, (count + 1) * sizeof(struct trigger))}};
+    struct trigger_state *change = &decision.change;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct trigger *candidate = &subject->candidates.triggers[i];
+        if (candidate->kind == TRIGGER_BACK_IN_STOCK) {
+            decision_wish(&decision, candidate, stock);
+        } else {
+            decision_once(&decision, *candidate, stock);
+        }
+        stock += candidate->sku_count;
+    }
+    for (uint32_t i = 0; i < state->note_count && change->note_count < TRIGGER_NOTES_MAX;
+         i++) {
+        if (candidate_note_find(change, &state->notes[i]) == NULL) {
+            change->notes[change->note_count++] = state->notes[i];
+        }
+    }
+    *out_change = *change;
+    return decision.changed;
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which candidates become triggers, and what is noted for the next scan. */
+#ifndef SOUK_SHARD_TRIGGER_DECISION_H
+#define SOUK_SHARD_TRIGGER_DECISION_H
+
+#include "shard/trigger/candidate.h"
+
+/* A customer with candidates, as their shard read them. */
+struct trigger_subject {
+    struct hash128 customer;
+    uint64_t etag; /* as in struct customer_triggers */
+    uint64_t history_end;
+    struct trigger_state state;
+    struct trigger_state candidates;
+};
+
+struct trigger_stock {
+    bool known; /* false: its shard did not respond, and what depends on it waits */
+    bool in_stock;
+    struct customer_money price;
+};
+
+/*
+ * `stock` has one element for each SKU of each candidate, in their order. Returns whether there
+ * is a change to propose: all notes, and the new triggers. What the cap holds back is not noted,
+ * so a later scan meets it again. The arena has no limit.
+ */
+bool decision_make(const struct trigger_subject *subject,
+                   const struct trigger_stock *stock, const struct trigger_rules *rules,
+                   int64_t now_ms, struct arena *arena, struct trigger_state *out_change);
+
+#endif
