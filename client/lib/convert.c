@@ -350,6 +350,28 @@ Souk__V1__Customer *convert_customer(struct arena *arena,
     return message;
 }
 
+/* Marketing consent follows the attributes, because struct souk_customer cannot grow. */
+static const struct souk_attribute *
+convert_customer_attributes_back(struct arena *arena, const Souk__V1__Customer *customer)
+{
+    size_t size = customer->n_attributes * sizeof(struct souk_attribute);
+    uint8_t *block = arena_alloc(arena, size + 1);
+    if (size > 0) {
+        memcpy(
+            block,
+            convert_attributes_back(arena, customer->attributes, customer->n_attributes),
+            size);
+    }
+    block[size] = customer->consent != NULL && customer->consent->marketing_granted;
+    return (const void *)block;
+}
+
+bool souk_customer_marketing_granted(const struct souk_customer *customer)
+{
+    return customer->attributes != NULL &&
+           *(const uint8_t *)(customer->attributes + customer->attribute_count) != 0;
+}
+
 void convert_customer_back(struct arena *arena, const Souk__V1__Customer *customer,
                            struct souk_customer *out_customer)
 {
@@ -357,15 +379,13 @@ void convert_customer_back(struct arena *arena, const Souk__V1__Customer *custom
     souk__v1__customer__init(&empty);
     customer = customer ? customer : &empty;
     out_customer->customer_id = customer->customer_id;
-    out_customer->attributes =
-        convert_attributes_back(arena, customer->attributes, customer->n_attributes);
+    out_customer->attributes = convert_customer_attributes_back(arena, customer);
     out_customer->attribute_count = customer->n_attributes;
     if (customer->consent != NULL) {
         out_customer->consent_given = true;
         out_customer->personalization_withdrawn =
             customer->consent->personalization_withdrawn != 0;
         out_customer->evidence_withdrawn = customer->consent->evidence_withdrawn != 0;
-        out_customer->marketing_granted = customer->consent->marketing_granted != 0;
     }
     out_customer->etag = customer->etag;
     out_customer->create_time_ms = convert_time_back(customer->create_time);

@@ -196,7 +196,7 @@ static Souk__V1__Customer *import_customer(struct arena *arena,
         }
         out->consent->_marketing_granted_case =
             SOUK__V1__CONSENT___MARKETING_GRANTED_MARKETING_GRANTED;
-        out->consent->marketing_granted = row->record.customer.marketing_granted;
+        out->consent->marketing_granted = row->record.marketing.marketing_granted;
     }
     return out;
 }

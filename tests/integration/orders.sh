@@ -81,3 +81,12 @@ says gold customer consent anna evidence granted
 says '"personalization":false,"evidence":true' customer get anna
 refuses 'customer.consent: required' call UpsertCustomer '{"customer": {"customerId": "anna"}, "updateMask": "consent"}'
 echo "ok - a customer is updated field by field"
+
+says '"marketing":true' customer consent anna marketing granted
+says '"marketing":true' customer put anna --no-personalization
+printf 'customer_id,marketing_consent\nanna,no\nbea,yes\n' > "$folder/marketing.csv"
+says '"applied":2' import customers "$folder/marketing.csv"
+says '"consent":{"personalization":false,"evidence":true}' customer get anna
+says '' export customers "$folder/customers.csv"
+grep -q '^bea,true,true,true' "$folder/customers.csv" || fail "exported: $(cat "$folder/customers.csv")"
+echo "ok - marketing consent is opt-in, and only a write that names it changes it"

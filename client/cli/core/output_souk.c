@@ -278,7 +278,7 @@ json_t *output_customer(const struct souk_customer *customer)
     json_object_set_new(consent, "personalization",
                         json_boolean(!customer->personalization_withdrawn));
     json_object_set_new(consent, "evidence", json_boolean(!customer->evidence_withdrawn));
-    if (customer->marketing_granted) {
+    if (souk_customer_marketing_granted(customer)) {
         json_object_set_new(consent, "marketing", json_true());
     }
     json_object_set_new(object, "consent", consent);

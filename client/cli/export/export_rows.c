@@ -134,7 +134,7 @@ json_t *export_customer(const struct souk_customer *customer)
     json_object_set_new(row, "evidence_consent",
                         json_boolean(!customer->evidence_withdrawn));
     json_object_set_new(row, "marketing_consent",
-                        json_boolean(customer->marketing_granted));
+                        json_boolean(souk_customer_marketing_granted(customer)));
     if (attributes != NULL) {
         json_object_set(row, "attributes", attributes);
     }

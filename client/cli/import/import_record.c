@@ -407,6 +407,7 @@ static bool import_customer_row(struct import_rules *rules, struct row *row,
     struct souk_customer *customer = &out->record.customer;
     bool personalization = true, evidence = true;
     out->kind = SOUK_IMPORT_CUSTOMER;
+    out->record.marketing.marketing_granted = false;
     customer->consent_given = row_value(row, "personalization_consent") != NULL;
     if (customer->consent_given != (row_value(row, "evidence_consent") != NULL)) {
         return row_bad(
@@ -416,7 +417,7 @@ static bool import_customer_row(struct import_rules *rules, struct row *row,
     if (!row_id(row, "customer_id", true, &customer->customer_id) ||
         !row_flag(row, "personalization_consent", &personalization) ||
         !row_flag(row, "evidence_consent", &evidence) ||
-        !row_flag(row, "marketing_consent", &customer->marketing_granted) ||
+        !row_flag(row, "marketing_consent", &out->record.marketing.marketing_granted) ||
         !import_attributes(row, &customer->attributes, &customer->attribute_count)) {
         return false;
     }
@@ -427,7 +428,7 @@ static bool import_customer_row(struct import_rules *rules, struct row *row,
         if (row_value(row, "marketing_consent") != NULL) {
             import_mask_marketing(row, out);
         }
-    } else if (customer->marketing_granted) {
+    } else if (out->record.marketing.marketing_granted) {
         return row_bad(row, "marketing_consent",
                        "cannot be granted until souk cluster finalize ends the upgrade");
     } else {

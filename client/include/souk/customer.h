@@ -18,14 +18,15 @@ struct souk_customer {
     bool consent_given;
     bool personalization_withdrawn;
     bool evidence_withdrawn;
-    /* Written only by an import row whose update_mask has "consent.marketing_granted". It
-     * takes the place of padding, which older programs leave undefined. */
-    bool marketing_granted;
     const char *etag;
     int64_t create_time_ms;
     int64_t update_time_ms;
     uint64_t event_count;
 };
+
+/* Whether the customer has granted marketing consent. `customer` must come from a reply or an
+ * export part. To write it, see souk_import_customer, or use <souk/json.h>. */
+SOUK_API bool souk_customer_marketing_granted(const struct souk_customer *customer);
 
 struct souk_customer_upsert_request {
     const char *request_id;

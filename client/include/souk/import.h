@@ -64,6 +64,12 @@ struct souk_import_attributed_event {
     const char *answer_id;
 };
 
+/* The record of a SOUK_IMPORT_CUSTOMER row whose update_mask has "consent.marketing_granted". */
+struct souk_import_customer {
+    struct souk_customer customer;
+    bool marketing_granted;
+};
+
 struct souk_import_row {
     uint64_t line; /* greater than the row before it */
     enum souk_import_kind kind;
@@ -77,6 +83,7 @@ struct souk_import_row {
         struct souk_product product;
         struct souk_import_allotment allotment;
         struct souk_identifier identifier;
+        struct souk_import_customer marketing;
     } record;
     const char *const
         *update_mask; /* SKU, product, location, customer; empty: all fields */
