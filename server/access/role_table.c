@@ -77,6 +77,8 @@ static const struct role_rule role_table[] = {
     {"LocationService/UpsertLocation",       RULE_LOCATED},
     {"OutcomeService/GetOutcome",            RULE_STOREFRONT | RULE_WAREHOUSE},
     {"PurgeService/PurgeErased",             OPERATOR},
+    {"PriceService/QuotePrices",             RULE_STOREFRONT},
+    {"PriceService/ListRedemptions",         OPERATOR},
     {"RecommendService/Recommend",           RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},
     {"RecommendService/BatchRecommend",      RULE_STOREFRONT | RULE_ANALYST},
     {"RecommendService/RankItems",           RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},

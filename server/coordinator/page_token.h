@@ -32,6 +32,7 @@ enum page_list {
     PAGE_LIST_IDENTIFIERS = 72,
     PAGE_LIST_CUSTOMERS = 80,
     PAGE_LIST_SEGMENT_MEMBERS = 90,
+    PAGE_LIST_REDEMPTIONS = 100,
 };
 
 struct page_query {

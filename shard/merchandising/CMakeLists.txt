@@ -3,5 +3,5 @@
 souk_sources(sources)
 souk_library(souk_merchandising
   SOURCES ${sources}
-  PUBLIC souk_base souk_experiment souk_inventory souk_recommend souk_insight
+  PUBLIC souk_base souk_experiment souk_inventory souk_price souk_recommend souk_insight
   PRIVATE souk_proto)

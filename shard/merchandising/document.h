@@ -21,7 +21,8 @@ struct merchandising {
     /* The sections; each belongs to the file that compiles it. */
     const struct placements *placements;
     const struct experiments *experiments;
-    const struct zone *zone; /* NULL: UTC */
+    const struct promotions *promotions; /* NULL: none */
+    const struct zone *zone;             /* NULL: UTC */
 
     const struct trigger_rules *triggers; /* NULL: none are made */
 

@@ -14,6 +14,7 @@
 #include "shard/replica/facts_message.h"
 #include "shard/replica/machine.h"
 #include "shard/replica/profile_page.h"
+#include "shard/replica/redemption_message.h"
 #include "shard/replica/report_page.h"
 #include "shard/replica/trigger_message.h"
 
@@ -467,6 +468,8 @@ static enum status customer_machine_message(const struct machine_customer *custo
                                             struct arena *arena, struct slice *out)
 {
     switch (query->method) {
+    case REPLICA_METHOD_BUYERS:
+        return buyers_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_PROFILES:
         return profile_page_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_REPORT:

@@ -12,6 +12,7 @@
 #include "shard/inventory/retention.h"
 #include "shard/replica/eligibility_message.h"
 #include "shard/replica/machine.h"
+#include "shard/replica/redemption_message.h"
 
 enum {
     /* A SKU's attributes and options, its path of categories, product and brand. */
@@ -189,6 +190,10 @@ static enum status sku_read_message(const struct machine_sku *sku,
         return eligible_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_IDENTIFY:
         return identify_serve(sku->inventory, request, read->arena, response);
+    case REPLICA_METHOD_PROMOTION_USES:
+        return uses_serve(sku->inventory, request, read->arena, response);
+    case REPLICA_METHOD_REDEMPTIONS:
+        return redemptions_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_SIMILAR:
         return similar_serve(sku->content,
                              sku_tokens_known(sku, read->tokens) ? read->tokens : NULL,

@@ -5,7 +5,7 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from nodes import METHODS, SKUS, called, given, lead_all, lines, once, purchases, refusal, run
+from nodes import METHODS, SKUS, called, given, lead_all, lines, once, purchases, refusal, run, until
 
 
 def the_catalogue_is_kept(node):
@@ -304,6 +304,19 @@ def segments_and_triggers_follow_a_cart(node):
     node.ApplyMerchandising(spec={})
 
 
+def a_promotion_is_used_once(node):
+    node.UpsertSku(sku={"sku_id": "S0", "price": {"currency": "EUR", "units": 10}})
+    promotions = [{"name": "once", "percent": "20", "limit_per_customer": 1}]
+    node.ApplyMerchandising(spec={"promotions": promotions})
+    ask = dict(customer_id="pia", lines=[{"sku_id": "S0"}], for_hold=True)
+    until(lambda: node.QuotePrices(**ask).prices[0].promotion)
+    hold = dict(lines=lines(["S0"]), quote_token=node.QuotePrices(**ask).quote_token)
+    assert node.CreateHold(**hold).hold.prices[0].offered_price.units == 8
+    assert refusal(node.CreateHold, **hold) == "FAILED_PRECONDITION"
+    assert node.ListRedemptions(promotion="once").redemptions[0].customer_id == "pia"
+    node.ApplyMerchandising(spec={})
+
+
 def no_method_was_left_out():
     assert called == set(METHODS), set(METHODS) - called
 
@@ -318,6 +331,7 @@ def main():
     run(the_cluster_is_looked_after, third)
     run(a_token_shows_its_write_on_another_node, first, third)
     run(demand_is_forecast, third)
+    run(a_promotion_is_used_once, third)
     run(insights_follow_events_and_consent, third)
     run(segments_and_triggers_follow_a_cart, third)
     run(an_experiment_is_reported, third)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/commands/cmd_price.h"
 #include "client/cli/commands/stock_json.h"
 #include "client/cli/core/text.h"
 #include "shard/base/memory.h"
@@ -44,6 +45,9 @@ static void order_show(struct cli *cli, json_t *response)
         json_array_append_new(shown_lines, order_line_shown(json_array_get(lines, i)));
     }
     json_object_set_new(shown, "lines", shown_lines);
+    if (json_array_size(json_object_get(hold, "prices")) > 0) {
+        json_object_set_new(shown, "prices", prices_shown(hold));
+    }
     output_time(shown, "create_time", field_time_ms(hold, "create_time"));
     output_time(shown, "expire_time", field_time_ms(hold, "expire_time"));
     output_time(shown, "end_time", field_time_ms(hold, "end_time"));
@@ -174,6 +178,13 @@ static bool order_create_options(struct cli *cli, json_t *request)
                                                : "HOLD_MODE_ALL_OR_NOTHING");
     order_switch(cli, "backorder", request, "allow_backorder", json_true());
     order_switch(cli, "split", request, "allow_split", json_true());
+    if (cli_switch(cli, "quote") &&
+        (cli_option(cli, "quote")[0] == '\0' ||
+         json_object_set_new(request, "quote_token",
+                             json_string(cli_option(cli, "quote"))) != 0)) {
+        cli_usage(cli, "--quote is the token that souk price quote --for-hold prints");
+        return false;
+    }
     return true;
 }
 

@@ -114,6 +114,9 @@ static const char *next_by_reason(const char *reason)
         const char *step;
     } steps[] = {
         {"INSUFFICIENT_STOCK", "souk stock list --sku %S   shows where units are"},
+        {"PROMOTION_EXHAUSTED",
+         "souk price quote ... --for-hold   gives the present price"},
+        {"QUOTE_EXPIRED", "souk price quote ... --for-hold   gives the present price"},
         {"HOLD_EXPIRED", "souk hold create ...   reserves the units again"},
         {"HOLD_ALREADY_COMMITTED", "souk hold cancel %H   returns its units to stock"},
         {"HOLD_ALREADY_RELEASED", "souk hold create ...   reserves the units again"},

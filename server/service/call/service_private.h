@@ -13,6 +13,7 @@ void stock_service_register(struct service *service, struct rpc_server *server);
 void experiment_service_register(struct service *service, struct rpc_server *server);
 void forecast_service_register(struct service *service, struct rpc_server *server);
 void hold_service_register(struct service *service, struct rpc_server *server);
+void price_service_register(struct service *service, struct rpc_server *server);
 void outcome_service_register(struct service *service, struct rpc_server *server);
 void customer_service_register(struct service *service, struct rpc_server *server);
 void event_service_register(struct service *service, struct rpc_server *server);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/convert/reply.h"
 
+#include "server/service/convert/reply_price.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -355,6 +357,7 @@ Souk__V1__Hold *reply_hold(struct reply *reply, const struct inventory_hold *hol
     message->end_time = reply_time(reply, hold->end_ms);
     message->allow_backorder = hold->allow_backorder;
     message->channel = reply_text(reply, hold->channel);
+    message->prices = reply_prices(reply, hold->prices, &message->n_prices);
     return message;
 }
 

@@ -6,6 +6,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/hold/hold_run.h"
+#include "server/service/price/quote_token.h"
 
 /* --- What all that make holds share -------------------------------------------------- */
 
@@ -17,8 +18,9 @@ enum status hold_intake(struct edge *edge, const Souk__V1__CreateHoldRequest *re
     TRY(rpc_message_fault(&request->base, problem));
     TRY(edge_identity(edge, request->request_id, request->request_time, &out->identity,
                       problem));
-    return intake_hold(request, service->settings, edge->arena, &out->hold_create,
-                       problem);
+    TRY(intake_hold(request, service->settings, edge->arena, &out->hold_create, problem));
+    return quote_token_read(service, request->quote_token, edge->arena, &out->hold_create,
+                            problem);
 }
 
 void hold_result(struct reply *reply, const Souk__V1__CreateHoldRequest *request,

@@ -142,6 +142,7 @@ void service_register(struct service *service, struct rpc_server *server)
     experiment_service_register(service, server);
     forecast_service_register(service, server);
     hold_service_register(service, server);
+    price_service_register(service, server);
     outcome_service_register(service, server);
     customer_service_register(service, server);
     event_service_register(service, server);

@@ -14,6 +14,7 @@
     X(cluster) \
     X(stock) \
     X(hold) \
+    X(price) \
     X(rec) \
     X(merchandising) \
     X(experiment) \

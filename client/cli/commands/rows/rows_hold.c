@@ -21,6 +21,7 @@ static const struct command rows[] = {
       {"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location"},
       {"split", NULL, "let a line draw on several locations if no single one has enough"},
       {"substitutes", "N", "if stock is short, suggest N similar SKUs that are in stock"},
+      {"quote", "TOKEN", "freeze the prices of souk price quote --for-hold"},
       {"replaces", "HOLD,...", "atomically replace these holds of the same owner"},
       OPTION_REFERENCE, OPTION_REQUEST_ID}, cli_hold_create},
     {"hold get", "HOLD", 1, 1, "show one hold", NULL, "  souk hold get HOLD\n", {{NULL, NULL, NULL}}, cli_hold_get},

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/price/price_run.h"
+
+#include "server/service/convert/reply_price.h"
+#include "server/service/service_state.h"
+#include "shard/price/buyer.h"
+#include "shard/replica/redemption_message.h"
+
+static uint64_t promotion_bit(const struct price_run *run,
+                              const struct promotion *promotion)
+{
+    return promotion != NULL ? UINT64_C(1) << (promotion - run->promotions->all) : 0;
+}
+
+static void line_choose(struct price_run *run, struct price_line *line, uint64_t among)
+{
+    visit_set_stock(run->visit, line->available);
+    line->offer = promotions_best(run->promotions, among, run->visit, line->sku);
+}
+
+bool price_run_choose(struct price_run *run)
+{
+    if (run->promotions == NULL) {
+        return true;
+    }
+    run->open =
+        promotions_open(run->promotions, run->visit, run->is_customer) & run->allowed;
+    for (uint32_t i = 0; i < run->line_count && run->open != 0; i++) {
+        struct price_line *line = &run->lines[i];
+        if (line->sku != NULL) {
+            line_choose(run, line, run->open);
+        }
+        if (promotion_bit(run, line->offer.promotion) & run->promotions->limited) {
+            run->unchecked |= line->offer.matching & run->promotions->limited;
+        }
+    }
+    return run->unchecked == 0;
+}
+
+/* --- The buyer ----------------------------------------------------------------------------- */
+
+struct scatter_call *price_buyer_ask(struct scatter *scatter, struct hash128 customer)
+{
+    struct scatter_call *call =
+        scatter_add(scatter, SHARD_MAP_CUSTOMER, customer_hash(customer));
+    call->query = (struct replica_query){.kind = REPLICA_QUERY_PROFILE,
+                                         .customer = {.customer = customer}};
+    return call;
+}
+
+enum status price_buyer_take(const struct scatter_call *call, struct hash128 *out_buyer)
+{
+    enum status status = scatter_status(call);
+    *out_buyer = status == STATUS_OK ? buyer_key(call->query.customer.customer,
+                                                 call->answer.profile.create_ms)
+                                     : (struct hash128){0};
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- Limits -------------------------------------------------------------------------------- */
+
+static void run_fail(struct price_run *run, enum status status)
+{
+    run->status = run->status != STATUS_OK ? run->status : status;
+}
+
+/* The members of a set, in order. */
+static uint32_t set_members(uint64_t set, uint32_t members[PROMOTIONS_MAX])
+{
+    uint32_t count = 0;
+    for (; set != 0; set &= set - 1) {
+        members[count++] = (uint32_t)__builtin_ctzll(set);
+    }
+    return count;
+}
+
+static bool promotion_left(const struct promotion *promotion, struct promotion_uses uses)
+{
+    return (promotion->limit_total == 0 || uses.total < promotion->limit_total) &&
+           (promotion->limit_per_customer == 0 ||
+            uses.by_buyer < promotion->limit_per_customer);
+}
+
+static void run_got_uses(struct scatter *scatter)
+{
+    struct price_run *run = CONTAINER_OF(scatter, struct price_run, scatter);
+    uint32_t members[PROMOTIONS_MAX];
+    (void)set_members(run->unchecked, members);
+    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
+        struct promotion_uses uses[PROMOTIONS_MAX];
+        enum status status = scatter_status(call);
+        if (status == STATUS_OK) {
+            status = uses_response_unpack(call->answer.response, &call->arena,
+                                          call->item_count, uses);
+        }
+        run_fail(run, status);
+        for (uint32_t i = 0; i < call->item_count; i++) {
+            const struct promotion *promotion =
+                &run->promotions->all[members[call->items[i]]];
+            if (status != STATUS_OK || !promotion_left(promotion, uses[i])) {
+                run->open &= ~promotion_bit(run, promotion);
+            }
+        }
+    }
+    for (uint32_t i = 0; i < run->line_count; i++) {
+        struct price_line *line = &run->lines[i];
+        if (promotion_bit(run, line->offer.promotion) & ~run->open) {
+            line_choose(run, line, line->offer.matching & run->open);
+        }
+    }
+    run->finish(run);
+}
+
+static void run_ask_uses(struct price_run *run)
+{
+    struct scatter *scatter = &run->scatter;
+    uint32_t members[PROMOTIONS_MAX];
+    uint64_t all[PROMOTIONS_MAX], keys[PROMOTIONS_MAX];
+    uint32_t count = set_members(run->unchecked, members);
+    for (uint32_t i = 0; i < count; i++) {
+        all[i] = promotion_key(slice_from_string(run->promotions->all[members[i]].name),
+                               scatter->service->map->hash_seed);
+    }
+    scatter_group(scatter, SHARD_MAP_SKU, all, count);
+    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
+        const struct uses_query query = {keys, call->item_count, run->buyer,
+                                         run->replaced, run->replaced_count};
+        for (uint32_t i = 0; i < call->item_count; i++) {
+            keys[i] = all[call->items[i]];
+        }
+        run_fail(run, uses_request_pack(&query, &scatter->arena, &call->query));
+    }
+    scatter_run(scatter, run_got_uses);
+}
+
+static void run_got_buyer(struct scatter *scatter)
+{
+    struct price_run *run = CONTAINER_OF(scatter, struct price_run, scatter);
+    enum status status = price_buyer_take(scatter->round, &run->buyer);
+    run->buyer_read = status == STATUS_OK;
+    if (!run->buyer_read) {
+        run_fail(run, status);
+        run->open &= ~run->promotions->per_customer;
+        run->unchecked &= run->open;
+    }
+    run_ask_uses(run);
+}
+
+void price_run_check(struct price_run *run)
+{
+    if (run->buyer_read || (run->unchecked & run->promotions->per_customer) == 0) {
+        run_ask_uses(run);
+        return;
+    }
+    (void)price_buyer_ask(&run->scatter, run->actor);
+    scatter_run(&run->scatter, run_got_buyer);
+}
+
+/* --- Results ------------------------------------------------------------------------------- */
+
+struct price_item price_line_item(const struct price_line *line, int64_t quantity)
+{
+    const struct promotion *promotion = line->offer.promotion;
+    struct price_item item = {.sku_id = line->sku->sku_id,
+                              .quantity = quantity,
+                              .list = line->sku->price,
+                              .offered = line->sku->price};
+    if (promotion != NULL) {
+        item.offered = line->offer.discounted.price;
+        item.promotion = slice_from_string(promotion->name);
+        item.personalized = promotion->targeting.personal;
+        item.limit_total = promotion->limit_total;
+        item.limit_per_customer = promotion->limit_per_customer;
+    }
+    return item;
+}
+
+Souk__V1__ItemPrice *price_line_reply(struct reply *reply, const struct price_line *line,
+                                      int64_t quantity)
+{
+    const struct promotion *promotion = line->offer.promotion;
+    const struct price_item item = price_line_item(line, quantity);
+    Souk__V1__ItemPrice *message = reply_price(reply, &item);
+    if (message != NULL && promotion != NULL) {
+        message->description =
+            reply_text(reply, slice_from_string(promotion->description));
+        message->why = reply_text(reply, slice_from_string(promotion->why));
+        message->floored = line->offer.discounted.floored;
+    }
+    return message;
+}

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Prices the items of a quote or a recommendation. Shards are asked only if a limited promotion
+ * would set a price: first for the customer's buyer key, then for the uses. A promotion whose
+ * uses could not be read is not offered.
+ */
+#ifndef SOUK_SERVER_SERVICE_PRICE_PRICE_RUN_H
+#define SOUK_SERVER_SERVICE_PRICE_PRICE_RUN_H
+
+#include "server/service/convert/reply.h"
+#include "server/service/price/scatter.h"
+#include "shard/inventory/prices.h"
+#include "shard/merchandising/document.h"
+#include "shard/merchandising/promotions.h"
+
+struct price_line {
+    const struct inventory_sku *sku; /* NULL: it is not priced */
+    int64_t available;
+    struct offer offer;
+};
+
+struct price_run {
+    /* In. */
+    struct scatter scatter;
+    const struct promotions *promotions; /* NULL: none */
+    struct visit *visit;
+    uint64_t allowed; /* the promotions that this actor may get */
+    bool is_customer;
+    struct hash128 actor;
+    const struct inventory_hold_id *replaced;
+    uint32_t replaced_count;
+    struct price_line *lines;
+    uint32_t line_count;
+    void (*finish)(struct price_run *run);
+    /* In, if it is known; else out, if it was needed. {0, 0} without a profile. */
+    bool buyer_read;
+    struct hash128 buyer;
+    /* Out: of the first read that failed. */
+    enum status status;
+
+    uint64_t open;
+    uint64_t unchecked; /* limited promotions that would lower a price */
+};
+
+/* Sets each line's offer. True: they are final. False: call price_run_check. */
+bool price_run_choose(struct price_run *run);
+/* Checks the limits and corrects the offers. `finish` runs once, on any thread. */
+void price_run_check(struct price_run *run);
+
+/* Adds a read of the customer's profile to the round, and takes the key from its answer. */
+struct scatter_call *price_buyer_ask(struct scatter *scatter, struct hash128 customer);
+MUST_USE enum status price_buyer_take(const struct scatter_call *call,
+                                      struct hash128 *out_buyer);
+
+/* The line as a hold stores it. It borrows from the SKU and the document. */
+struct price_item price_line_item(const struct price_line *line, int64_t quantity);
+Souk__V1__ItemPrice *price_line_reply(struct reply *reply, const struct price_line *line,
+                                      int64_t quantity);
+
+#endif

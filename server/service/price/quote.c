@@ -1,0 +1,401 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* QuotePrices: reads the SKUs and the shopper, prices the lines, and signs the result. */
+#include "server/service/convert/intake.h"
+#include "server/service/merchandising/holder.h"
+#include "server/service/merchandising/request_context.h"
+#include "server/service/price/price_run.h"
+#include "server/service/price/price_service.h"
+#include "server/service/price/quote_token.h"
+#include "shard/base/feature_level.h"
+#include "shard/merchandising/segment.h"
+#include "shard/price/buyer.h"
+#include "shard/replica/command.h"
+#include "shard/replica/facts_message.h"
+
+enum {
+    QUOTE_VALID_MS = 10 * 60 * 1000,
+};
+
+struct quote {
+    struct price_run run;
+    struct edge edge;
+    const Souk__V1__QuotePricesRequest *request;
+    const struct merchandising *document; /* pinned; NULL: none */
+    struct visit visit;
+    bool has_actor;
+    /* Of each line of the run. */
+    struct slice *sku_ids;
+    uint64_t *hashes;
+    int64_t *quantities;
+    struct slice *location_ids;
+    struct slice channel;
+    struct inventory_hold_id replaced[INVENTORY_REPLACES_MAX];
+    struct scatter_call *facts; /* NULL: not asked */
+    struct scatter_call *buyer;
+};
+
+static struct quote *quote_of(struct scatter *scatter)
+{
+    return CONTAINER_OF(scatter, struct quote, run.scatter);
+}
+
+static void quote_close(struct quote *quote)
+{
+    scatter_close(&quote->run.scatter);
+    merchandising_unpin(quote->document);
+}
+
+static void quote_fail(struct quote *quote, const struct problem *problem)
+{
+    quote_close(quote);
+    edge_fail(&quote->edge, problem);
+}
+
+static void quote_fail_status(struct quote *quote, enum status status)
+{
+    quote_close(quote);
+    edge_fail_status(&quote->edge, status);
+}
+
+/* --- The response -------------------------------------------------------------------------- */
+
+static bool quote_promoted(const struct quote *quote)
+{
+    for (uint32_t i = 0; i < quote->run.line_count; i++) {
+        if (quote->run.lines[i].offer.promotion != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static char *quote_sign(const struct quote *quote, int64_t expire_ms)
+{
+    struct buffer prices = {0};
+    prices_begin(&prices, quote_promoted(quote) ? quote->run.buyer : (struct hash128){0});
+    for (uint32_t i = 0; i < quote->run.line_count; i++) {
+        const struct price_item item =
+            price_line_item(&quote->run.lines[i], quote->quantities[i]);
+        prices_append(&prices, &item);
+    }
+    char *token = quote_token_make(quote->edge.service, buffer_slice(&prices), expire_ms,
+                                   quote->edge.arena);
+    buffer_close(&prices);
+    return token;
+}
+
+static void quote_reply(struct quote *quote)
+{
+    Souk__V1__QuotePricesResponse response = SOUK__V1__QUOTE_PRICES_RESPONSE__INIT;
+    struct reply reply = {.arena = quote->edge.arena};
+    response.prices = reply_alloc(&reply, quote->run.line_count * sizeof(void *));
+    for (uint32_t i = 0; i < quote->run.line_count && !reply.failed; i++) {
+        response.prices[response.n_prices++] =
+            price_line_reply(&reply, &quote->run.lines[i], quote->quantities[i]);
+    }
+    if (quote->request->for_hold) {
+        int64_t expire_ms = service_now().wall_ms + QUOTE_VALID_MS;
+        response.quote_token = quote_sign(quote, expire_ms);
+        response.expire_time = reply_time(&reply, expire_ms);
+    }
+    response.merchandising_version =
+        quote->document != NULL ? quote->document->version : 0;
+    quote_close(quote);
+    if (reply.failed || response.quote_token == NULL) {
+        edge_fail_memory(&quote->edge);
+        return;
+    }
+    edge_trailers(&quote->edge, NULL, 0, false);
+    souk__v1__price_service__quote_prices__reply(quote->edge.rpc, &response);
+}
+
+/* --- A profile to trace the redemption through --------------------------------------------- */
+
+static void quote_got_profile(struct scatter *scatter)
+{
+    struct quote *quote = quote_of(scatter);
+    enum status status = scatter_status(scatter->round);
+    if (status != STATUS_OK) {
+        quote_fail_status(quote, status);
+        return;
+    }
+    quote->run.buyer =
+        buyer_key(quote->run.actor, scatter->round->outcome->customer.profile.create_ms);
+    quote_reply(quote);
+}
+
+/* An upsert that names no field: it changes nothing of a profile written meanwhile. */
+static void quote_make_profile(struct quote *quote)
+{
+    struct scatter *scatter = &quote->run.scatter;
+    uint64_t hash = customer_hash(quote->run.actor);
+    struct customer_command command = {
+        .kind = CUSTOMER_UPSERT,
+        .identity = {.kind = CUSTOMER_IDENTITY_REQUEST,
+                     .anchor = hash,
+                     .request_id = {service_nonce(), service_nonce()},
+                     .request_ms = service_now().wall_ms},
+        .upsert = {.customer = quote->run.actor,
+                   .profile.customer_id = slice_from_string(quote->request->customer_id),
+                   .consent_kept = true,
+                   .merges = true,
+                   .attributes_max = CUSTOMER_ATTRIBUTES_MAX}};
+    command.identity.fingerprint = customer_upsert_fingerprint(&command.upsert);
+    struct scatter_call *call = scatter_add(scatter, SHARD_MAP_CUSTOMER, hash);
+    enum status status =
+        command_encode_customer(&command, &scatter->arena, &call->command);
+    if (status != STATUS_OK) {
+        quote_fail_status(quote, status);
+        return;
+    }
+    scatter_run(scatter, quote_got_profile);
+}
+
+static void quote_priced(struct price_run *run)
+{
+    struct quote *quote = quote_of(&run->scatter);
+    if (run->status != STATUS_OK) {
+        quote_fail_status(quote, run->status);
+    } else if (quote->request->for_hold && run->is_customer && !buyer_known(run->buyer) &&
+               quote_promoted(quote)) {
+        quote_make_profile(quote);
+    } else {
+        quote_reply(quote);
+    }
+}
+
+/* --- The SKUs and the shopper -------------------------------------------------------------- */
+
+static enum status quote_take_skus(struct quote *quote, const struct scatter_call *call,
+                                   struct problem *problem)
+{
+    const struct inventory_answer *answer = &call->answer.inventory;
+    if (answer->missing_count > 0) {
+        return refusal_missing(problem, "location_ids", "location", answer->missing[0],
+                               "UpsertLocation");
+    }
+    for (uint32_t i = 0; i < call->item_count; i++) {
+        struct price_line *line = &quote->run.lines[call->items[i]];
+        if (i >= answer->availability_count || answer->availabilities[i].sku == NULL) {
+            return refusal_missing(problem, "lines", "SKU",
+                                   quote->sku_ids[call->items[i]], "UpsertSku");
+        }
+        line->sku = answer->availabilities[i].sku;
+        line->available = answer->availabilities[i].available;
+    }
+    return STATUS_OK;
+}
+
+static enum status quote_take_facts(struct quote *quote)
+{
+    struct arena *arena = &quote->run.scatter.arena;
+    struct facts *facts = arena_zalloc(arena, sizeof *facts);
+    TRY(scatter_status(quote->facts));
+    TRY(facts_response_unpack(quote->facts->answer.response, arena, facts));
+    return segments_visit(quote->document, facts, arena, &quote->visit);
+}
+
+static enum status quote_take(struct quote *quote, const struct scatter_call *call,
+                              struct problem *problem)
+{
+    enum status status = scatter_status(call);
+    if (call == quote->buyer) {
+        status = price_buyer_take(call, &quote->run.buyer);
+        quote->run.buyer_read = true;
+    } else if (call == quote->facts) {
+        status = quote_take_facts(quote);
+    } else if (status == STATUS_OK || status == STATUS_NOT_FOUND) {
+        return quote_take_skus(quote, call, problem);
+    }
+    return status == STATUS_OK
+               ? STATUS_OK
+               : problem_set(problem, status, "", "%s", status_text(status));
+}
+
+static void quote_got_inputs(struct scatter *scatter)
+{
+    struct quote *quote = quote_of(scatter);
+    struct problem problem;
+    for (const struct scatter_call *call = scatter->round; call != NULL;
+         call = call->next) {
+        if (quote_take(quote, call, &problem) != STATUS_OK) {
+            quote_fail(quote, &problem);
+            return;
+        }
+    }
+    if (price_run_choose(&quote->run)) {
+        quote_priced(&quote->run);
+    } else {
+        price_run_check(&quote->run);
+    }
+}
+
+static enum status quote_ask_shopper(struct quote *quote)
+{
+    struct price_run *run = &quote->run;
+    if (run->promotions == NULL || !quote->has_actor) {
+        return STATUS_OK;
+    }
+    if (run->is_customer &&
+        (quote->request->for_hold || run->promotions->per_customer != 0)) {
+        quote->buyer = price_buyer_ask(&run->scatter, run->actor);
+    }
+    const struct facts_query query = {.customer = run->actor,
+                                      .now_ms = quote->visit.now_ms,
+                                      .wants = segments_wants(quote->document)};
+    if (query.wants == 0) {
+        return STATUS_OK;
+    }
+    quote->facts =
+        scatter_add(&run->scatter, SHARD_MAP_CUSTOMER, customer_hash(run->actor));
+    return facts_request_pack(&query, &run->scatter.arena, &quote->facts->query);
+}
+
+static void quote_ask(struct quote *quote)
+{
+    struct scatter *scatter = &quote->run.scatter;
+    scatter_group(scatter, SHARD_MAP_SKU, quote->hashes, quote->run.line_count);
+    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
+        struct slice *ids = arena_alloc(&scatter->arena, call->item_count * sizeof *ids);
+        for (uint32_t i = 0; i < call->item_count; i++) {
+            ids[i] = quote->sku_ids[call->items[i]];
+        }
+        call->query = (struct replica_query){
+            .kind = REPLICA_QUERY_INVENTORY,
+            .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
+                          .sku_ids = ids,
+                          .sku_count = call->item_count,
+                          .location_ids = quote->location_ids,
+                          .location_count = (uint32_t)quote->request->n_location_ids,
+                          .demand.channel = quote->channel}};
+    }
+    enum status status = quote_ask_shopper(quote);
+    if (status != STATUS_OK) {
+        quote_fail_status(quote, status);
+        return;
+    }
+    scatter_run(scatter, quote_got_inputs);
+}
+
+/* --- The request --------------------------------------------------------------------------- */
+
+static enum status quote_check_lines(struct quote *quote, struct problem *problem)
+{
+    const Souk__V1__QuotePricesRequest *request = quote->request;
+    struct price_run *run = &quote->run;
+    struct arena *arena = &run->scatter.arena;
+    size_t count = request->n_lines;
+    TRY(check_count("lines", count, 1, PRICE_ITEMS_MAX, problem));
+    run->lines = arena_zalloc(arena, count * sizeof *run->lines);
+    quote->sku_ids = arena_alloc(arena, count * sizeof *quote->sku_ids);
+    quote->hashes = arena_alloc(arena, count * sizeof *quote->hashes);
+    quote->quantities = arena_zalloc(arena, count * sizeof *quote->quantities);
+    for (size_t i = 0; i < count; i++) {
+        int64_t quantity = request->lines[i]->quantity;
+        struct slice id;
+        uint32_t at = 0;
+        TRY(check_id_at((struct check_place){"lines", i, ".sku_id"},
+                        request->lines[i]->sku_id, &id, problem));
+        while (at < run->line_count && !slice_equal(quote->sku_ids[at], id)) {
+            at++;
+        }
+        run->line_count += at == run->line_count;
+        quote->sku_ids[at] = id;
+        quote->hashes[at] = key_hash(id, quote->edge.service->map->hash_seed);
+        if (quantity < 0 ||
+            __builtin_add_overflow(quote->quantities[at], quantity > 0 ? quantity : 1,
+                                   &quote->quantities[at])) {
+            return problem_set(problem, STATUS_INVALID, "lines",
+                               "lines[%zu].quantity: negative, or too large", i);
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status quote_check_stock(struct quote *quote, struct problem *problem)
+{
+    const Souk__V1__QuotePricesRequest *request = quote->request;
+    size_t count = request->n_location_ids;
+    TRY(check_count("location_ids", count, 0, INVENTORY_QUERY_IDS_MAX, problem));
+    quote->location_ids =
+        arena_zalloc(&quote->run.scatter.arena, (count + 1) * sizeof(struct slice));
+    for (size_t i = 0; i < count; i++) {
+        TRY(check_id_at((struct check_place){"location_ids", i, ""},
+                        request->location_ids[i], &quote->location_ids[i], problem));
+    }
+    if (request->channel[0] != '\0') {
+        TRY(check_plain_id("channel", request->channel, &quote->channel, problem));
+    }
+    struct visit_context context = {.channel = quote->channel};
+    if (count == 1) {
+        context.location = quote->location_ids[0];
+    }
+    TRY(request_context_read(request->context, &context, problem));
+    visit_init(&quote->visit, quote->document, &context, service_now().wall_ms);
+    return STATUS_OK;
+}
+
+static enum status quote_check(struct quote *quote, struct problem *problem)
+{
+    const Souk__V1__QuotePricesRequest *request = quote->request;
+    const struct service *service = quote->edge.service;
+    struct price_run *run = &quote->run;
+    TRY(service_require_level(service, FEATURE_LEVEL_2, "QuotePrices", problem));
+    TRY(quote_check_lines(quote, problem));
+    TRY(quote_check_stock(quote, problem));
+    TRY(check_count("replaces", request->n_replaces, 0, INVENTORY_REPLACES_MAX, problem));
+    for (size_t i = 0; i < request->n_replaces; i++) {
+        if (inventory_hold_id_parse(slice_from_string(request->replaces[i]),
+                                    &quote->replaced[i]) != STATUS_OK) {
+            return problem_set(problem, STATUS_INVALID, "replaces",
+                               "replaces[%zu]: not a hold id", i);
+        }
+    }
+    run->replaced = quote->replaced;
+    run->replaced_count = (uint32_t)request->n_replaces;
+    run->is_customer =
+        request->actor_case == SOUK__V1__QUOTE_PRICES_REQUEST__ACTOR_CUSTOMER_ID;
+    quote->has_actor =
+        request->actor_case != SOUK__V1__QUOTE_PRICES_REQUEST__ACTOR__NOT_SET;
+    return quote->has_actor
+               ? intake_person(service, run->is_customer ? request->customer_id : NULL,
+                               run->is_customer ? NULL : request->visitor_id, &run->actor,
+                               problem)
+               : STATUS_OK;
+}
+
+void price_quote(struct rpc_call *rpc, const Souk__V1__QuotePricesRequest *request,
+                 void *context)
+{
+    struct service *service = context;
+    struct problem problem;
+    struct edge edge;
+    if (!edge_begin(&edge, service, rpc)) {
+        return;
+    }
+    struct quote *quote = arena_zalloc(edge.arena, sizeof *quote);
+    if (quote == NULL) {
+        edge_fail_memory(&edge);
+        return;
+    }
+    quote->edge = edge;
+    quote->request = request;
+    quote->document = merchandising_pin(service->merchandising);
+    scatter_init(&quote->run.scatter, service, edge.deadline_us);
+    quote->run.promotions = quote->document != NULL ? quote->document->promotions : NULL;
+    quote->run.visit = &quote->visit;
+    quote->run.allowed = UINT64_MAX;
+    quote->run.finish = quote_priced;
+    if (quote_check(quote, &problem) != STATUS_OK) {
+        quote_fail(quote, &problem);
+        return;
+    }
+    quote_ask(quote);
+}
+
+void price_service_register(struct service *service, struct rpc_server *server)
+{
+    static const struct souk__v1__price_service__handlers handlers = {
+        .quote_prices = price_quote, .list_redemptions = price_list_redemptions};
+    souk__v1__price_service__register(server, &handlers, service);
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/price/buyer.h"
+
+#include "shard/base/encode.h"
+#include "shard/customer/read_like.h"
+
+enum {
+    BUYER_CANDIDATES_MAX = 32, /* with a billion customers, 0.2 are expected by chance */
+};
+
+static const struct hash128 KEPT = {.high = 0xff00000000000000U, .low = 0xffffffU};
+
+struct hash128 buyer_key(struct hash128 pseudonym, int64_t profile_create_ms)
+{
+    uint8_t bytes[3 * sizeof(uint64_t)];
+    store_be64(bytes, pseudonym.high);
+    store_be64(bytes + 8, pseudonym.low);
+    store_be64(bytes + 16, (uint64_t)profile_create_ms);
+    struct hash128 mixed = hash128(slice_of(bytes, sizeof bytes), 0);
+    return (struct hash128){.high =
+                                (pseudonym.high & KEPT.high) | (mixed.high & ~KEPT.high),
+                            .low = (pseudonym.low & KEPT.low) | (mixed.low & ~KEPT.low)};
+}
+
+enum status buyer_resolve(const struct customer_shard *shard, struct hash128 buyer,
+                          struct arena *arena, struct slice *out_customer_id)
+{
+    struct hash128 found[BUYER_CANDIDATES_MAX];
+    uint32_t count =
+        customer_profiles_like(shard, buyer, KEPT, found, BUYER_CANDIDATES_MAX);
+    *out_customer_id = slice_of(NULL, 0);
+    for (uint32_t i = 0; i < count; i++) {
+        struct customer_profile profile;
+        TRY(customer_get(shard, found[i], arena, &profile));
+        struct hash128 key = buyer_key(found[i], profile.create_ms);
+        if (key.high == buyer.high && key.low == buyer.low) {
+            *out_customer_id = profile.customer_id;
+        }
+    }
+    return STATUS_OK;
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * SKU shards are never purged, so a redemption stores neither a customer's id nor their
+ * pseudonym. It stores a buyer key, derived from the pseudonym and the creation time of the
+ * profile. Only the profile leads from one to the other: after an erasure the key names nobody,
+ * and a new profile under the same id has another key.
+ *
+ * A key keeps 32 bits of the pseudonym, which select the shard and a few of its rows.
+ */
+#ifndef SOUK_SHARD_PRICE_BUYER_H
+#define SOUK_SHARD_PRICE_BUYER_H
+
+#include "shard/customer/customer.h"
+
+struct hash128 buyer_key(struct hash128 pseudonym, int64_t profile_create_ms);
+
+/* On the shard of customer_hash(buyer). The id is in the arena, and empty if no profile has this
+ * key. TOO_LARGE. */
+MUST_USE enum status buyer_resolve(const struct customer_shard *shard,
+                                   struct hash128 buyer, struct arena *arena,
+                                   struct slice *out_customer_id);
+
+#endif
