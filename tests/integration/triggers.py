@@ -9,6 +9,7 @@ import time
 
 import grpc
 from nodes import SKUS, given, lead_all, once, purchases, refusal, run
+from souk.v1 import shard_pb2, shard_pb2_grpc
 
 NODES = given()
 STATE = pathlib.Path(os.environ["SOUK_FOLDER"]) / "triggers.json"
@@ -79,7 +80,8 @@ def one_each(triggers, newest):
 
 def split(node):
     shard = next(each for each in node.GetCluster().shards if each.table == CUSTOMER_TABLE)
-    retried(node.SplitShard, shard_id=shard.shard_id)
+    retried(shard_pb2_grpc.ShardServiceStub(node.channel).SplitShard, timeout=90,
+            request=shard_pb2.SplitShardRequest(shard_id=shard.shard_id))
 
 
 def only_consenting_customers_get_triggers(node):
