@@ -63,15 +63,13 @@ static enum status limit_verdict(struct tally tally, uint64_t limit)
 }
 
 static enum status redemption_verdict(const struct inventory *inventory,
-                                      const struct inventory_hold_message *message)
+                                      const struct inventory_hold_message *message,
+                                      struct hash128 buyer, const struct price_item *item)
 {
     struct inventory_hold_id replaced[INVENTORY_REPLACES_MAX];
     uint64_t key = message->sku_hash;
     uint32_t count = message->replace_count;
-    struct price_reader reader;
-    struct price_item item;
-    prices_open(&reader, message->prices);
-    if (!prices_next(&reader, &item) || count > INVENTORY_REPLACES_MAX) {
+    if (count > INVENTORY_REPLACES_MAX) {
         return STATUS_INVALID;
     }
     if (message->request_ms <= inventory->floor_ms) {
@@ -84,10 +82,10 @@ static enum status redemption_verdict(const struct inventory *inventory,
     enum status total =
         limit_verdict(group_tally(inventory, REDEMPTIONS_OF_PROMOTION, key,
                                   (struct hash128){0}, replaced, count),
-                      item.limit_total);
+                      item->limit_total);
     enum status own = limit_verdict(
-        group_tally(inventory, REDEMPTIONS_OF_BUYER, key, reader.buyer, replaced, count),
-        item.limit_per_customer);
+        group_tally(inventory, REDEMPTIONS_OF_BUYER, key, buyer, replaced, count),
+        item->limit_per_customer);
     return total == STATUS_OK || own == STATUS_PROMOTION_EXHAUSTED ? own : total;
 }
 
@@ -128,8 +126,14 @@ static void redemption_prepare(struct inventory *inventory,
     if (row == NULL && message->version <= buried_version(inventory, message)) {
         return;
     }
-    enum status status = row != NULL ? STATUS_OK : redemption_verdict(inventory, message);
-    if (row == NULL && status == STATUS_OK) {
+    struct price_reader reader;
+    struct price_item item;
+    prices_open(&reader, message->prices);
+    /* A best-effort hold may have been granted none of the discounted units. */
+    bool takes = row == NULL && prices_next(&reader, &item);
+    enum status status =
+        takes ? redemption_verdict(inventory, message, reader.buyer, &item) : STATUS_OK;
+    if (takes && status == STATUS_OK) {
         const struct redemption view = {
             .id = {inventory->log_ms, message->hold_id, message->sku_hash},
             .state = HOLD_STATE_TENTATIVE,

@@ -245,6 +245,26 @@ TEST(redemption, an_order_uses_a_promotion_while_it_has_or_shipped_a_discounted_
     shop_close(shop);
 }
 
+TEST(redemption, best_effort_and_split_lines_use_a_promotion_for_what_was_granted)
+{
+    for (unsigned count = 1; count <= 2; count++) {
+        struct shop *shop = store_open(count);
+        struct redemption *found;
+        shop_set(shop, "A@L1", 2);
+        shop_set(shop, "A@L2", 1);
+        shop_set(shop, "B@L1", 0);
+        struct inventory_command command =
+            priced(shop, "B:1 A:5", (struct deal){1, 1, 0});
+        command.hold_create.mode = HOLD_MODE_BEST_EFFORT;
+        command.hold_create.allow_split = true;
+        EXPECT_OK(shop_ask(shop, command));
+        EXPECT_EQ(uses(shop, "second", 1).total, 0);
+        EXPECT_EQ(listed(shop, (struct redemption_query){0}, &found), 1);
+        EXPECT_EQ(first_quantity(found[0].prices), 3);
+        shop_close(shop);
+    }
+}
+
 TEST(redemption, lists_page_newest_first_and_old_unlimited_ones_are_deleted)
 {
     struct shop *shop = store_open(2);
@@ -337,10 +357,11 @@ static void crowd_count(struct crowd *crowd, uint64_t live[BUYERS + 1])
     }
 }
 
-TEST(redemption, limits_hold_and_nothing_leaks_whatever_is_lost_repeated_or_restarted)
+TEST(redemption, limits_hold_and_nothing_leaks_despite_lost_messages_restarts_and_splits)
 {
     const char *wanted = getenv("SOUK_REDEMPTION_SEEDS");
-    uint64_t seeds = wanted != NULL ? strtoull(wanted, NULL, 10) : 12, full = 0;
+    uint64_t seeds = wanted != NULL ? strtoull(wanted, NULL, 10) : 12, full = 0,
+             splits = 0;
     for (uint64_t seed = 1; seed <= seeds; seed++) {
         struct crowd crowd = {.shop = store_open(1 + (unsigned)(seed % 3)),
                               .chances = {.lose = 10, .repeat = 25, .die = 1}};
@@ -349,11 +370,15 @@ TEST(redemption, limits_hold_and_nothing_leaks_whatever_is_lost_repeated_or_rest
         rng_init(&crowd.chances.rng, seed);
         for (unsigned step = 0; step < HOLDS_MAX - 1; step++) {
             crowd_act(&crowd);
+            if (rng_below(&crowd.chances.rng, 24) == 0) {
+                (void)shards_split(shards, crowd.shop->skus[step % SHOP_SKUS]);
+            }
             shards_stumble(shards, &crowd.chances,
                            (int)rng_below(&crowd.chances.rng, 16));
             crowd_count(&crowd, live);
             full += live[0] == 5;
         }
+        splits += shards->splits;
         shards_come_clean(shards);
         crowd_count(&crowd, live);
         EXPECT_EQ(shards_unsettled(shards), 0);
@@ -366,7 +391,7 @@ TEST(redemption, limits_hold_and_nothing_leaks_whatever_is_lost_repeated_or_rest
         }
         shop_close(crowd.shop);
     }
-    EXPECT(full > 0);
+    EXPECT(full > 0 && splits > 0);
 }
 
 TEST(redemption, a_prepare_that_arrives_after_the_abort_takes_no_use)
