@@ -169,6 +169,9 @@ static ProtobufCMessage *event_record_attributed_encode(struct call *call,
     for (size_t i = 0; in->answer_ids != NULL && i < out->n_events; i++) {
         out->events[i]->answer_id = convert_text(in->answer_ids[i]);
     }
+    for (size_t i = 0; in->profile_ids != NULL && i < out->n_events; i++) {
+        out->events[i]->profile_id = convert_text(in->profile_ids[i]);
+    }
     return &out->base;
 }
 

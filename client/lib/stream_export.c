@@ -6,6 +6,7 @@
 #include "client/lib/client.h"
 #include "client/lib/convert.h"
 #include "client/lib/error.h"
+#include "proto/json/message_json.h"
 #include "proto/rpc/rpc_channel.h"
 #include "proto/rpc/rpc_stream.h"
 #include "proto/souk/v1/customer.grpc-c.h"
@@ -22,11 +23,48 @@ struct export
     sem_t ended;
 };
 
+/* It follows a part's events in memory, because the public structs cannot grow. */
+struct export_extra {
+    const Souk__V1__ExportCustomerResponse *message;
+    const char *persona_json;
+};
+
+static const struct export_extra *
+export_extra(const struct souk_customer_export_part *part)
+{
+    return (const void *)(part->events + part->events_here);
+}
+
+static const Souk__V1__Event *export_event(const struct souk_customer_export_part *part,
+                                           size_t index)
+{
+    return index < part->events_here ? export_extra(part)->message->events[index]->event
+                                     : NULL;
+}
+
 const char *souk_customer_export_answer_id(const struct souk_customer_export_part *part,
                                            size_t index)
 {
-    const char *const *answer_ids = (const void *)(part->events + part->events_here);
-    return index < part->events_here ? answer_ids[index] : "";
+    const Souk__V1__Event *event = export_event(part, index);
+    return event != NULL ? event->answer_id : "";
+}
+
+const char *souk_customer_export_profile_id(const struct souk_customer_export_part *part,
+                                            size_t index)
+{
+    const Souk__V1__Event *event = export_event(part, index);
+    return event != NULL ? event->profile_id : "";
+}
+
+const char *
+souk_customer_export_persona_json(const struct souk_customer_export_part *part)
+{
+    return export_extra(part)->persona_json;
+}
+
+bool souk_customer_export_linked(const struct souk_customer_export_part *part)
+{
+    return export_extra(part)->message->linked;
 }
 
 static void export_message(struct rpc_stream *stream,
@@ -38,14 +76,20 @@ static void export_message(struct rpc_stream *stream,
         return;
     }
     arena_init(&arena, NULL, 0, 0);
-    /* The answer ids follow the events, whose struct cannot grow. */
-    struct souk_exported_event *events =
-        arena_zalloc(&arena, message->n_events * (sizeof *events + sizeof(char *)));
-    const char **answer_ids = (void *)(events + message->n_events);
+    struct souk_exported_event *events = arena_zalloc(
+        &arena, message->n_events * sizeof *events + sizeof(struct export_extra));
+    struct export_extra *extra = (void *)(events + message->n_events);
+    extra->message = message;
+    if (message->persona != NULL) {
+        struct buffer text = {0};
+        message_json_write(&message->persona->base,
+                           MESSAGE_JSON_PROTO_NAMES | MESSAGE_JSON_DEFAULTS, &text);
+        buffer_append(&text, "", 1);
+        extra->persona_json = arena_copy(&arena, text.data, text.size);
+        buffer_close(&text);
+    }
     for (size_t i = 0; i < message->n_events; i++) {
-        const Souk__V1__Event *event = message->events[i]->event;
-        convert_event_back(event, &events[i].event);
-        answer_ids[i] = event != NULL ? event->answer_id : "";
+        convert_event_back(message->events[i]->event, &events[i].event);
         events[i].record_time_ms = convert_time_back(message->events[i]->record_time);
         events[i].import_line = message->events[i]->import_line;
     }

@@ -14,12 +14,16 @@ static struct slice *call_message(struct replica_query *query, enum replica_meth
 static void call_context(const struct recommend_plan *plan,
                          const struct recommend_ask *ask, struct replica_query *query)
 {
-    bool actions = ask->actions != RECOMMEND_ACTIONS_NONE;
+    bool profile = plan->profile_id.size > 0;
+    /* Of a sub-profile's customer only the consent is used. */
+    bool actions =
+        ask->actions != RECOMMEND_ACTIONS_NONE && (!profile || ask->member != NULL);
     uint32_t older =
         ask->actions == RECOMMEND_ACTIONS_AND_OLDER ? CUSTOMER_LEFT_OUT_MAX : 0;
     query->kind = REPLICA_QUERY_CONTEXT;
     query->customer = (struct replica_customer_query){
-        .customer = plan->actor,
+        .customer = ask->member != NULL ? *ask->member : plan->actor,
+        .count = ask->member != NULL && !profile,
         .clicks_max = RECOMMEND_FLOW_CLICKS_MAX,
         .actions_max = actions ? HISTORIES_ACTIONS_MAX + older : 0,
         .actions_without_clicks = ask->actions == RECOMMEND_ACTIONS_WITHOUT_CLICKS};

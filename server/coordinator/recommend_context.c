@@ -230,7 +230,7 @@ static void query_make(struct recommend_flow *flow)
         .exclude_session = flow->own_session,
         /* Who may not be known by a session is left out with all of them. */
         .exclude_customer = plan->has_actor && !flow->context_heard,
-        .customer = plan->actor,
+        .customer = recommend_persona_actor(plan),
         .positional = plan->neighbours.positional,
     };
 }

@@ -13,8 +13,8 @@
 
 /* The picture of the header as a table: from where to where. */
 static const uint32_t recommend_moves[RECOMMEND_STATES] = {
-    [RECOMMEND_CONTEXT] =
-        MOVE(ELIGIBLE) | MOVE(TOKENS) | MOVE(SEARCH) | MOVE(MERGE) | MOVE(DONE),
+    [RECOMMEND_CONTEXT] = MOVE(CONTEXT) | MOVE(ELIGIBLE) | MOVE(TOKENS) | MOVE(SEARCH) |
+                          MOVE(MERGE) | MOVE(DONE),
     [RECOMMEND_TOKENS] = MOVE(SEARCH) | MOVE(MERGE) | MOVE(DONE),
     [RECOMMEND_SEARCH] = MOVE(MERGE) | MOVE(DONE),
     [RECOMMEND_MERGE] = MOVES_NEXT,
@@ -223,6 +223,7 @@ static void recommend_done(struct recommend_flow *flow, bool late)
     }
     recommend_note_lacking(flow);
     recommend_note_unheard_actor(flow);
+    recommend_persona_note_unheard(flow);
     flow->status = coverage_fraction(&flow->coverage) < flow->plan.min_coverage
                        ? STATUS_COVERAGE_BELOW_MINIMUM
                        : STATUS_OK;
@@ -389,8 +390,11 @@ static void recommend_step(struct recommend_flow *flow)
 {
     switch (flow->state) {
     case RECOMMEND_CONTEXT:
+        if (recommend_persona_enter(flow)) {
+            return;
+        }
         recommend_lookup_close(flow);
-        if (!recommend_context_close(flow)) {
+        if (!recommend_persona_close(flow) || !recommend_context_close(flow)) {
             recommend_fail(flow, STATUS_TOO_LARGE);
         } else if (recommend_pushes_down(flow) && flow->plan.filter_narrows) {
             recommend_eligible_enter(flow, false);
@@ -558,7 +562,7 @@ static bool recommend_take(struct recommend_flow *flow, const struct recommend_a
 {
     switch (ask->kind) {
     case RECOMMEND_CONTEXT:
-        if (reply->context != NULL && !recommend_context_take(flow, reply)) {
+        if (reply->context != NULL && !recommend_persona_take(flow, ask, reply)) {
             recommend_fail(flow, STATUS_TOO_LARGE);
         }
         return true;

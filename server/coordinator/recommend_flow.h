@@ -10,7 +10,8 @@
  *
  *   CONTEXT    the owner of the actor: consent, what was dismissed, the session that was
  *              recorded and, where a source or the seeds need them, the customer's standing
- *              actions. Beside it, the SKU shards resolve aliases and GTINs
+ *              actions. Beside it, the SKU shards resolve aliases and GTINs. A second round
+ *              reads a sub-profile or linked visitors (recommend_persona.h)
  *   TOKENS     owners of the seeds: their attributes; only before CONTENT is searched
  *   SEARCH     one frame per customer shard (NEIGHBOURS, WALK, WALK_THEN) and one per SKU
  *              shard (CONTENT, ARRIVALS), of those sources of the tier that have what
@@ -52,6 +53,7 @@
 
 #include "server/coordinator/recommend_coverage.h"
 #include "server/coordinator/recommend_eligible.h"
+#include "server/coordinator/recommend_persona.h"
 #include "server/coordinator/recommend_plan.h"
 #include "shard/base/arena.h"
 #include "shard/base/clock.h"
@@ -125,6 +127,8 @@ struct recommend_ask {
     uint64_t deadline_us;       /* monotonic: the stage's end; later nobody listens */
     uint64_t asked_us;
     enum recommend_actions actions; /* CONTEXT */
+    const struct hash128
+        *member; /* CONTEXT: a sub-profile or linked visitor; NULL: the actor */
     /* SEARCH of SHARD_MAP_CUSTOMER: buckets are those of the range. */
     const struct recommend_customer_search *customer_search;
     /* SEARCH of SHARD_MAP_SKU: shared by all shards. Ranges of SKUs do not end between
@@ -328,6 +332,7 @@ struct recommend_flow {
     uint32_t asks_open;
 
     /* What may be used of who asks, after consent. */
+    struct recommend_persona persona;
     bool context_heard;
     uint64_t own_session;
     const uint64_t *clicks; /* oldest first */

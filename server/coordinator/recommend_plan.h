@@ -93,7 +93,9 @@ struct recommend_plan {
     uint32_t feature_level;
 
     bool has_actor;
-    struct hash128 actor;          /* pseudonym */
+    struct hash128 actor; /* pseudonym */
+    struct slice
+        profile_id; /* the actor's sub-profile, whose history is used; or empty */
     bool no_personalization;       /* then nothing of the actor or the session is used */
     const uint64_t *session_items; /* oldest first; personal */
     uint32_t session_item_count;

@@ -203,7 +203,7 @@ static struct walk_query walk_query_make(const struct recommend_flow *flow,
                                .bucket_count = plan->bucket_count,
                                .buckets = UINT64_MAX,
                                .exclude_customer = plan->has_actor,
-                               .customer = plan->actor};
+                               .customer = recommend_persona_actor(plan)};
 }
 
 /*

@@ -7,9 +7,9 @@
 WIRE_KNOWS(customer_attribute, 48);
 WIRE_KNOWS(customer_profile, 64);
 WIRE_KNOWS(customer_erasure, 40);
-WIRE_KNOWS(customer_event, 184);
+WIRE_KNOWS(customer_event, 200);
 WIRE_KNOWS(customer_action, 24);
-WIRE_KNOWS(customer_context, 56);
+WIRE_KNOWS(customer_context, 72);
 WIRE_KNOWS(customer_actions, 16);
 WIRE_KNOWS(customer_history, 40);
 WIRE_KNOWS(customer_events, 56);
@@ -67,7 +67,9 @@ void wire_customer_profile(struct wire *wire, struct customer_profile *profile)
 
 void wire_customer_context(struct wire *wire, struct customer_context *context)
 {
-    wire_bool(wire, &context->known);
+    if (wire_bool_extended(wire, &context->known, context->persona.size > 0)) {
+        wire_slice(wire, &context->persona);
+    }
     wire_bool(wire, &context->personalization_withdrawn);
     wire_fixed(wire, &context->session_hash);
     context->clicks = wire_hashes(wire, context->clicks, &context->click_count);
@@ -174,7 +176,7 @@ void wire_customer_outcome(struct wire *wire, struct customer_outcome *outcome)
     wire_status(wire, &outcome->status);
     wire_bool(wire, &outcome->replayed);
     wire_bool(wire, &outcome->duplicate);
-    wire_bool(wire, &outcome->created);
+    outcome->unsettled = wire_bool_extended(wire, &outcome->created, outcome->unsettled);
     wire_u64(wire, &outcome->expected_line);
     wire_customer_profile(wire, &outcome->profile);
     wire_u64(wire, &outcome->erased.log_index);

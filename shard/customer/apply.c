@@ -80,6 +80,10 @@ static enum status event_check(const struct customer_shard *shard,
                                const struct customer_event *event)
 {
     TRY(customer_event_check(event, NULL));
+    if (event->profile_id.size > 0) {
+        TRY(shard->feature_level >= FEATURE_LEVEL_2 ? persona_event_check(shard, event)
+                                                    : STATUS_INVALID);
+    }
     return id_allowed(shard, event->sku_id) && id_allowed(shard, event->location_id) &&
                    (shard->feature_level >= FEATURE_LEVEL_2 ||
                     uuid_is_nil(event->answer_id))
@@ -124,6 +128,11 @@ static enum status event_id_judge(const struct customer_shard *shard,
 
 static void event_store(struct customer_shard *shard, const struct customer_event *event)
 {
+    if (event->profile_id.size > 0) {
+        persona_profile_add(shard,
+                            persona_profile_actor(event->customer, event->profile_id),
+                            event->profile_id);
+    }
     struct customer_row *row = customer_find_or_add(shard, event->customer);
     struct row_event stored = {.event = *event, .log_ms = shard->log_ms};
     stored.event.occurred_ms =
@@ -255,7 +264,11 @@ static void record_apply(struct customer_shard *shard,
     ASSERT(out->events != NULL); /* the arena of apply has no limit */
     out->event_count = record->event_count;
     for (uint32_t i = 0; i < record->event_count; i++) {
-        event_apply(shard, command, &record->events[i], &out->events[i]);
+        struct customer_event event = record->events[i];
+        if (event.profile_id.size > 0) {
+            event.customer = persona_profile_actor(event.customer, event.profile_id);
+        }
+        event_apply(shard, command, &event, &out->events[i]);
         out->duplicates += out->events[i].duplicate;
         out->stored += out->events[i].status == STATUS_OK && !out->events[i].duplicate;
     }
@@ -376,6 +389,7 @@ static void profile_write(struct customer_shard *shard,
         row->evidence_withdrawn = profile.evidence_withdrawn;
         touch(shard, row);
     }
+    persona_consent_pass(shard, row->id);
     shard->profiles += !exists;
     shard->dirty_bytes += row->profile_size;
     customer_mark_dirty(shard, row);
@@ -423,24 +437,22 @@ static void upsert_import(struct customer_shard *shard,
 
 /* --- Erasure ------------------------------------------------------------------------------- */
 
-static void erase_decide(struct customer_shard *shard, const struct customer_erase *erase,
+static void erase_decide(struct customer_shard *shard,
+                         const struct customer_command *command,
                          struct customer_outcome *out)
 {
-    struct customer_row *row = customer_find(shard, erase->customer);
     out->erased =
         (struct customer_erasure){.log_index = shard->index, .log_ms = shard->log_ms};
-    if (row != NULL) {
-        out->erased.events = row->event_count;
-        out->erased.sessions = row->told_count;
-        out->erased.profile = row->profile != NULL;
-        customer_erase_row(shard, row);
-        touch(shard, row);
-    } else if (customer_has_cold(shard)) {
-        customer_erase_stored(shard, erase->customer);
-    }
+    persona_erase(shard, command->erase.customer, command->identity.request_id,
+                  &out->erased);
 }
 
 /* --- Requests -------------------------------------------------------------------------------- */
+
+static bool command_is_persona(const struct customer_command *command)
+{
+    return command->kind == CUSTOMER_PERSONA_ADD || command->kind == CUSTOMER_PERSONA;
+}
 
 static void request_remember(struct customer_shard *shard,
                              const struct customer_identity *identity, uint64_t anchor,
@@ -506,7 +518,9 @@ static void request_apply(struct customer_shard *shard,
     if (command->kind == CUSTOMER_UPSERT) {
         upsert_decide(shard, &command->upsert, arena, out);
     } else if (command->kind == CUSTOMER_ERASE) {
-        erase_decide(shard, &command->erase, out);
+        erase_decide(shard, command, out);
+    } else if (command_is_persona(command)) {
+        persona_apply(shard, &command->persona, out);
     } else {
         out->status = STATUS_CANCELLED;
     }
@@ -522,6 +536,10 @@ static bool command_anchor(const struct customer_command *command, uint64_t *out
     }
     if (command->kind == CUSTOMER_ERASE) {
         *out_anchor = customer_hash(command->erase.customer);
+        return true;
+    }
+    if (command_is_persona(command)) {
+        *out_anchor = customer_hash(command->persona.actor);
         return true;
     }
     *out_anchor = command->identity.anchor;
@@ -554,6 +572,17 @@ void customer_apply(struct customer_shard *shard, const struct customer_command 
     case CUSTOMER_TRIGGERS:
         out->status = outbox_apply(shard, &command->triggers, arena);
         return;
+    case CUSTOMER_PERSONA_ADD:
+    case CUSTOMER_PERSONA:
+        if (shard->feature_level < FEATURE_LEVEL_2) {
+            out->status = STATUS_INVALID;
+            return;
+        }
+        if (command->persona.op >= PERSONA_CLAIM) {
+            persona_apply(shard, &command->persona, out);
+            return;
+        }
+        break;
     case CUSTOMER_TICK:
         return;
     case CUSTOMER_TRIM:
@@ -573,6 +602,10 @@ void customer_apply(struct customer_shard *shard, const struct customer_command 
         return;
     }
     request_apply(shard, command, anchor, arena, out);
+    out->unsettled = (command->kind == CUSTOMER_UPSERT &&
+                      persona_unsettled(shard, command->upsert.customer)) ||
+                     (command->kind == CUSTOMER_ERASE &&
+                      persona_unsettled(shard, command->erase.customer));
 }
 
 enum status customer_room(const struct customer_shard *shard, uint32_t event_count)

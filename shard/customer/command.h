@@ -9,6 +9,7 @@
 #ifndef SOUK_SHARD_CUSTOMER_COMMAND_H
 #define SOUK_SHARD_CUSTOMER_COMMAND_H
 
+#include "shard/customer/persona.h"
 #include "shard/customer/trigger.h"
 #include "shard/customer/types.h"
 
@@ -18,7 +19,10 @@ enum customer_command_kind {
     CUSTOMER_REQUEST_SEAL = 3, /* GetOutcome: an unknown request becomes CANCELLED */
     CUSTOMER_TICK = 4,         /* by the leader: only lets log time pass */
     CUSTOMER_ERASE = 5,        /* all that is known of one customer or visitor goes */
-    CUSTOMER_TRIM = 6,     /* level 2, by the leader: the oldest state leaves memory */
+    CUSTOMER_TRIM = 6, /* level 2, by the leader: the oldest state leaves memory */
+    /* Level 2: struct persona_command. Only the first is refused when space is short. */
+    CUSTOMER_PERSONA_ADD = 7,
+    CUSTOMER_PERSONA = 8,
     CUSTOMER_TRIGGERS = 9, /* level 2: what the scanner decided for one customer */
 };
 
@@ -118,9 +122,15 @@ struct customer_command {
         struct customer_upsert upsert;
         struct customer_erase erase;
         struct customer_trim trim;
+        struct persona_command persona;
         struct customer_triggers triggers;
     };
 };
+
+static inline enum customer_command_kind customer_persona_kind(enum persona_op op)
+{
+    return op <= PERSONA_PREFERENCE_SET ? CUSTOMER_PERSONA_ADD : CUSTOMER_PERSONA;
+}
 
 /* 64 bits over what the caller asked for in canonical form, without the identity. */
 uint64_t customer_upsert_fingerprint(const struct customer_upsert *upsert);

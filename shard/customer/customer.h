@@ -102,6 +102,7 @@ struct customer_outcome {
     bool replayed;
     bool duplicate; /* an import line applied before */
     bool created;   /* UPSERT: the profile is new */
+    bool unsettled; /* UPSERT, ERASE: persona_unsettled */
     uint64_t expected_line;
     /* UPSERT and ETAG_MISMATCH; in the arena. Empty in a replay of one who was erased. */
     struct customer_profile profile;
@@ -185,6 +186,7 @@ struct customer_context {
      * either), or returned with no unit kept. */
     const uint64_t *dismissed;
     uint32_t dismissed_count;
+    struct slice persona; /* level 2, and empty for most: persona_context.h */
 };
 struct customer_context_query {
     struct hash128 customer;

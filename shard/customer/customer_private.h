@@ -21,6 +21,7 @@
 #include "shard/customer/customer.h"
 #include "shard/customer/event_ids.h"
 #include "shard/customer/outbox.h"
+#include "shard/customer/persona_private.h"
 #include "shard/customer/row.h"
 #include "shard/customer/tally.h"
 
@@ -123,6 +124,7 @@ struct customer_shard {
     struct import_lanes lanes;
     struct map requests;
     struct map sku_names;
+    struct personas personas;
     struct list request_order;
     struct list request_gone; /* forgotten, their rows still in the store */
     struct list touched;
@@ -239,7 +241,23 @@ MUST_USE enum status customer_limits_apply(struct customer_shard *shard,
 void customer_limits_tell(const struct customer_shard *shard);
 uint64_t customer_limits_digest(const struct customer_shard *shard);
 
+/* read.c: customer_read_context and customer_actions* for a row, consent aside. */
+void customer_row_context(const struct customer_row *row,
+                          const struct session_rules *rules,
+                          const struct customer_context_query *query, struct arena *arena,
+                          struct customer_context *out_context);
+MUST_USE enum status customer_row_actions(const struct customer_row *row,
+                                          const struct session_rules *rules,
+                                          struct arena *arena,
+                                          struct customer_actions *out_actions);
+MUST_USE enum status customer_row_actions_add_older(const struct customer_row *row,
+                                                    struct arena *arena,
+                                                    struct customer_actions *actions);
+
 /* erase.c */
+/* Erases one actor's profile and events, and adds them to `erased`. */
+void customer_erase_actor(struct customer_shard *shard, struct hash128 actor,
+                          struct customer_erasure *erased);
 /* Empties the row but for what the sink was told, which leaves at the end of the entry. */
 void customer_erase_row(struct customer_shard *shard, struct customer_row *row);
 

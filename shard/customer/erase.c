@@ -69,3 +69,19 @@ void customer_erase_row(struct customer_shard *shard, struct customer_row *row)
     row->told = told;
     row->left_out = left_out;
 }
+
+void customer_erase_actor(struct customer_shard *shard, struct hash128 actor,
+                          struct customer_erasure *erased)
+{
+    struct customer_row *row = customer_find(shard, actor);
+    if (row != NULL) {
+        erased->events += row->event_count;
+        erased->sessions += row->told_count;
+        erased->profile |= row->profile != NULL;
+        customer_erase_row(shard, row);
+        list_remove(&row->touched);
+        list_append(&shard->touched, &row->touched);
+    } else if (customer_has_cold(shard)) {
+        customer_erase_stored(shard, actor);
+    }
+}

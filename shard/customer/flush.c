@@ -140,6 +140,7 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch)
         collect_customer(&collect, LIST_ENTRY(node, struct customer_row, dirty));
     }
     outbox_collect(shard->outbox, batch);
+    personas_collect(&shard->personas, batch);
     collect_lanes(&collect);
     collect_requests(&collect);
     if (shard->shard_dirty) {

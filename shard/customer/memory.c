@@ -37,6 +37,7 @@ struct customer_row *customer_find_or_add(struct customer_shard *shard,
         list_init(&row->blocks);
         list_init(&row->recent);
         map_insert(&shard->customers, &row->node, customer.low);
+        persona_inherit(shard, row);
     }
     return row;
 }
@@ -324,6 +325,7 @@ void customer_memory_close(struct customer_shard *shard)
         node = next;
     }
     map_close(&shard->customers);
+    personas_close(&shard->personas);
     struct list *gone;
     list_splice(&shard->erased, &shard->erasing);
     buffer_close(&shard->purge.key);

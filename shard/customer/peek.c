@@ -7,9 +7,10 @@ struct customer_peek customer_peek(const struct customer_shard *shard,
                                    struct hash128 customer)
 {
     const struct customer_row *row = customer_find(shard, customer);
-    struct customer_peek peek = {.has_events = customer_has_cold(shard),
-                                 .personalization_withdrawn =
-                                     row != NULL && row->personalization_withdrawn};
+    struct customer_peek peek = {
+        .has_events = customer_has_cold(shard),
+        .personalization_withdrawn =
+            (persona_withdrawn(shard, customer) & PERSONA_NO_PERSONALIZATION) != 0};
     if (row != NULL && row->event_count > 0) {
         peek.has_events = true;
         peek.mark = (struct customer_history_mark){row->first_ordinal,

@@ -101,30 +101,24 @@ static void context_clicks(const struct customer_row *row, const struct session_
     context->click_count = most - from;
 }
 
-void customer_read_context(const struct customer_shard *shard,
-                           const struct customer_context_query *query,
-                           struct arena *arena, struct customer_context *out_context)
+void customer_row_context(const struct customer_row *row,
+                          const struct session_rules *rules,
+                          const struct customer_context_query *query, struct arena *arena,
+                          struct customer_context *out_context)
 {
     struct customer_context context = {0};
-    struct session_rules rules;
     struct session_cut cut;
-    const struct customer_row *row = customer_find(shard, query->customer);
-    *out_context = context;
-    if (row == NULL || customer_row_empty(row)) {
-        return;
-    }
     context.known = true;
     context.personalization_withdrawn = row->personalization_withdrawn;
-    customer_rules(shard, &rules);
     session_cut_init(&cut);
-    session_cut_make(&cut, row->id, row->events, row->event_kept, &rules);
+    session_cut_make(&cut, row->id, row->events, row->event_kept, rules);
     if (!context.personalization_withdrawn) {
         context_dismissed(row, arena, &context);
     }
     uint32_t session = session_current(&cut, row->id, query->session_id);
     if (session != UINT32_MAX && !context.personalization_withdrawn &&
         (query->session_id.size > 0 ||
-         query->now_ms - cut.sessions[session].end_ms <= rules.gap_ms)) {
+         query->now_ms - cut.sessions[session].end_ms <= rules->gap_ms)) {
         context_clicks(row, &cut, session, query->clicks_max, arena, &context);
     }
     if (!context.personalization_withdrawn) {
@@ -132,6 +126,19 @@ void customer_read_context(const struct customer_shard *shard,
     }
     session_cut_close(&cut);
     *out_context = context;
+}
+
+void customer_read_context(const struct customer_shard *shard,
+                           const struct customer_context_query *query,
+                           struct arena *arena, struct customer_context *out_context)
+{
+    struct session_rules rules;
+    const struct customer_row *row = customer_find(shard, query->customer);
+    *out_context = (struct customer_context){0};
+    if (row != NULL && !customer_row_empty(row)) {
+        customer_rules(shard, &rules);
+        customer_row_context(row, &rules, query, arena, out_context);
+    }
 }
 
 /* Leaves out those with items that were dismissed; how many stay. */
@@ -154,20 +161,27 @@ enum status customer_actions(const struct customer_shard *shard, struct hash128 
                              struct arena *arena, struct customer_actions *out_actions)
 {
     struct session_rules rules;
-    struct session_cut cut;
     const struct customer_row *row = customer_find(shard, customer);
     *out_actions = (struct customer_actions){0};
     if (row == NULL || row->personalization_withdrawn) {
         return STATUS_OK;
     }
+    customer_rules(shard, &rules);
+    return customer_row_actions(row, &rules, arena, out_actions);
+}
+
+enum status customer_row_actions(const struct customer_row *row,
+                                 const struct session_rules *rules, struct arena *arena,
+                                 struct customer_actions *out_actions)
+{
+    struct session_cut cut;
     struct customer_action *actions =
         arena_alloc(arena, row->event_kept * sizeof *actions);
     if (actions == NULL) {
         return STATUS_TOO_LARGE;
     }
-    customer_rules(shard, &rules);
     session_cut_init(&cut);
-    session_cut_make(&cut, row->id, row->events, row->event_kept, &rules);
+    session_cut_make(&cut, row->id, row->events, row->event_kept, rules);
     out_actions->action_count =
         session_cut_actions(&cut, row->events, row->event_kept, actions);
     out_actions->action_count =
@@ -186,6 +200,13 @@ enum status customer_actions_add_older(const struct customer_shard *shard,
     if (row == NULL || row->personalization_withdrawn || row->left_out == NULL) {
         return STATUS_OK;
     }
+    return customer_row_actions_add_older(row, arena, actions);
+}
+
+enum status customer_row_actions_add_older(const struct customer_row *row,
+                                           struct arena *arena,
+                                           struct customer_actions *actions)
+{
     const struct left_out *older = row->left_out;
     uint32_t count = 0;
     struct customer_action *all =

@@ -7,6 +7,7 @@
  *     ROW_EVENTS   customer's hash, id = be64(low) be64(ordinal)  a block of events; the
  *                  ordinal counts the customer's events, and is that of its first. It
  *                  jumps where the actor left memory and came back (trim.c)
+ *     ROW_PERSONA  actor's hash, id = be64(low)                   persona.h
  *     ROW_TRIGGERS customer's hash, id = be64(low)                trigger.h
  *     ROW_REQUEST  anchor, id = be64(high) be64(low)              a remembered outcome
  *     ROW_LANE     first hash of the range, id = import id        an import's last line
@@ -32,6 +33,7 @@ enum customer_row_kind {
     ROW_LANE = 4,
     ROW_SHARD = 5,
     ROW_REFUSED = 6,
+    ROW_PERSONA = 7,
     ROW_TRIGGERS = 12,
 };
 

@@ -34,6 +34,7 @@ struct customer_shard *customer_new(const struct customer_options *options,
     import_lanes_init(&shard->lanes);
     list_init(&shard->dirty_requests);
     list_init(&shard->flying);
+    personas_init(&shard->personas);
     event_ids_init(&shard->ids);
     shard->outbox = outbox_new();
     session_cut_init(&shard->cut);
@@ -222,6 +223,9 @@ static enum status load_row(struct load *load, struct slice key, struct slice va
         return parts.id.size == 16
                    ? load_events(load, customer, load_be64(parts.id.data + 8), value)
                    : STATUS_CHECKSUM;
+    case ROW_PERSONA:
+        return parts.id.size == 8 ? personas_load(load->shard, customer, value)
+                                  : STATUS_CHECKSUM;
     case ROW_TRIGGERS:
         return parts.id.size == 8 ? outbox_load(load->shard->outbox, customer, value)
                                   : STATUS_CHECKSUM;
@@ -373,7 +377,7 @@ struct customer_counters customer_counters(const struct customer_shard *shard)
                             (sizeof *shard->ids.ring + 2 * sizeof *shard->ids.index) +
                         shard->requests.count * sizeof(struct request_row) +
                         outbox_bytes(shard->outbox) + shard->name_bytes +
-                        shard->dirty_bytes,
+                        shard->personas.bytes + shard->dirty_bytes,
     };
 }
 
@@ -454,6 +458,7 @@ uint64_t customer_digest(const struct customer_shard *shard)
         digest += hash64(slice_of(&shard->trimmed, sizeof shard->trimmed), 0);
     }
     digest += customer_limits_digest(shard);
+    digest += personas_digest(&shard->personas);
     digest += import_lanes_digest(&shard->lanes);
     digest += outbox_digest(shard->outbox);
     for (struct map_node *node = map_next(&shard->requests, NULL); node != NULL;

@@ -78,6 +78,7 @@ struct customer_event {
      * shard of customers stores must not depend on what a shard of SKUs knows by then. */
     struct slice location_id;
     struct hash128 answer_id; /* level 2: the recommendation that it follows; nil: none */
+    struct slice profile_id;  /* level 2, in commands only: a sub-profile of `customer` */
     /* Import only: line > prev_line >= 0 are the place of this row, and of the import's
      * row before it that went to the same key range (0: none). line 0: not an import. */
     uint64_t line;

@@ -25,6 +25,7 @@ struct customer_draft {
     PB(Tick) tick;
     PB(CustomerTrim) trim;
     PB(CustomerTriggers) triggers;
+    PB(PersonaCommand) persona;
 };
 
 static PB(Hash128) * encode_hash(PB(Hash128) * out, struct hash128 in)
@@ -81,6 +82,7 @@ static void encode_event(struct event_draft *draft, const struct customer_event 
     if (!uuid_is_nil(in->answer_id)) {
         out->answer_id = encode_hash(&draft->answer_id, in->answer_id);
     }
+    out->profile_id = command_bytes(in->profile_id);
     out->line = in->line;
     out->prev_line = in->prev_line;
 }
@@ -182,6 +184,11 @@ static enum status encode_payload(struct customer_draft *draft,
         draft->erase.customer = encode_hash(&draft->customer, in->erase.customer);
         draft->command.erase = &draft->erase;
         return STATUS_OK;
+    case CUSTOMER_PERSONA_ADD:
+    case CUSTOMER_PERSONA:
+        encode_persona(&in->persona, &draft->persona);
+        draft->command.persona = &draft->persona; /* one union for both */
+        return STATUS_OK;
     case CUSTOMER_TRIM:
         souk__internal__v1__customer_trim__init(&draft->trim);
         draft->trim.evidence_before_ms = in->trim.evidence_before_ms;
@@ -255,6 +262,7 @@ static enum status decode_event(const PB(CommandEvent) * in, struct customer_eve
         .detail = command_slice(in->detail),
         .location_id = command_slice(in->location_id),
         .answer_id = decode_hash(in->answer_id),
+        .profile_id = command_slice(in->profile_id),
         .line = in->line,
         .prev_line = in->prev_line,
     };
@@ -360,6 +368,9 @@ enum status command_decode_customer(struct slice bytes, struct arena *arena,
     case CUSTOMER_ERASE:
         out_command->erase.customer = decode_hash(in->erase->customer);
         return STATUS_OK;
+    case CUSTOMER_PERSONA_ADD:
+    case CUSTOMER_PERSONA:
+        return decode_persona(in->persona, &out_command->persona);
     case CUSTOMER_TRIM:
         out_command->trim = (struct customer_trim){
             .evidence_before_ms = in->trim->evidence_before_ms,

@@ -87,6 +87,10 @@ enum status encode_source_through(struct sku_draft *draft,
 enum status decode_source_through(const PB(SourceThrough) * in, struct arena *arena,
                                   struct inventory_source_through *out);
 
+/* persona_message.c */
+void encode_persona(const struct persona_command *in, PB(PersonaCommand) * out);
+enum status decode_persona(const PB(PersonaCommand) * in, struct persona_command *out);
+
 /* Version byte and message; TOO_LARGE past the arena's limit. */
 enum status command_pack(const ProtobufCMessage *message, struct arena *arena,
                          struct slice *out_bytes);

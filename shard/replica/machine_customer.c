@@ -9,10 +9,12 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/base/mutant.h"
+#include "shard/customer/persona_context.h"
 #include "shard/recommend/evidence.h"
 #include "shard/recommend/histories.h"
 #include "shard/replica/facts_message.h"
 #include "shard/replica/machine.h"
+#include "shard/replica/persona_message.h"
 #include "shard/replica/profile_page.h"
 #include "shard/replica/redemption_message.h"
 #include "shard/replica/report_page.h"
@@ -223,9 +225,11 @@ static enum status customer_machine_apply(struct machine *machine, struct slice 
         out->customer.status = STATUS_INVALID;
     }
     out->status = out->customer.status;
-    if (out->status == STATUS_OK && command.kind == CUSTOMER_ERASE &&
+    if (out->status == STATUS_OK && out->customer.erased.log_index != 0 &&
         !out->customer.replayed) {
-        customer_machine_note_erased(customer_of(machine), command.erase.customer);
+        customer_machine_note_erased(customer_of(machine), command.kind == CUSTOMER_ERASE
+                                                               ? command.erase.customer
+                                                               : command.persona.actor);
     }
     return STATUS_OK;
 }
@@ -297,7 +301,8 @@ static enum status customer_machine_room(const struct machine_customer *customer
 {
     const struct shard_allowance *allowance = &customer->allowance;
     if (allowance->full &&
-        (peek->kind == CUSTOMER_RECORD || peek->kind == CUSTOMER_UPSERT)) {
+        (peek->kind == CUSTOMER_RECORD || peek->kind == CUSTOMER_UPSERT ||
+         peek->kind == CUSTOMER_PERSONA_ADD)) {
         return STATUS_MEMORY_FULL;
     }
     if (peek->kind == CUSTOMER_RECORD && customer_machine_over(customer)) {
@@ -321,10 +326,11 @@ static enum status customer_machine_admit(const struct machine *machine,
     if (peek->kind == CUSTOMER_TRIGGERS && customer_of_const(machine)->allowance.full) {
         return STATUS_MEMORY_FULL;
     }
-    if (peek->kind > CUSTOMER_ERASE && peek->kind != CUSTOMER_TRIGGERS) {
+    if (peek->kind > CUSTOMER_TRIGGERS || peek->kind == CUSTOMER_TRIM) {
         return STATUS_VERSION;
     }
-    if (disk_full && peek->kind != CUSTOMER_TICK && peek->kind != CUSTOMER_ERASE) {
+    if (disk_full && peek->kind != CUSTOMER_TICK && peek->kind != CUSTOMER_ERASE &&
+        peek->kind != CUSTOMER_PERSONA) {
         return STATUS_DISK_FULL;
     }
     uint32_t events =
@@ -425,13 +431,13 @@ static enum status customer_machine_context(const struct machine_customer *custo
                                             int64_t bounded_ms, struct arena *arena,
                                             struct replica_answer *out)
 {
-    customer_read_context(
-        customer->shard,
-        &(const struct customer_context_query){.customer = about->customer,
-                                               .session_id = about->session_id,
-                                               .now_ms = bounded_ms,
-                                               .clicks_max = about->clicks_max},
-        arena, &out->context);
+    const struct customer_context_query query = {.customer = about->customer,
+                                                 .session_id = about->session_id,
+                                                 .now_ms = bounded_ms,
+                                                 .clicks_max = about->clicks_max};
+    customer_read_context(customer->shard, &query, arena, &out->context);
+    TRY(persona_context_attach(customer->shard, &query, about->count > 0, arena,
+                               &out->context));
     if (about->actions_max == 0 ||
         (about->actions_without_clicks && out->context.click_count > 0)) {
         return STATUS_OK;
@@ -478,6 +484,8 @@ static enum status customer_machine_message(const struct machine_customer *custo
         return trigger_scan_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_TRIGGER_FEED:
         return trigger_feed_serve(customer->shard, query->request, arena, out);
+    case REPLICA_METHOD_PERSONA:
+        return persona_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_FACTS:
         return facts_serve(customer->shard, customer->facts, query->request, arena, out);
     default:
@@ -619,6 +627,33 @@ static void customer_machine_counters(const struct machine *machine,
                              .level_1_caps_percent = usage.caps_percent};
 }
 
+static void customer_machine_set_leads(struct machine *machine, bool leads)
+{
+    persona_set_leads(customer_of(machine)->shard, leads);
+}
+
+static bool customer_machine_take_parcel(struct machine *machine, struct moment now,
+                                         int64_t bounded_ms, struct arena *scratch,
+                                         struct replica_parcel *out_parcel)
+{
+    (void)bounded_ms;
+    return persona_take_parcel(customer_of(machine)->shard, now.monotonic_us, scratch,
+                               out_parcel);
+}
+
+static uint64_t customer_machine_parcel_due_us(const struct machine *machine,
+                                               struct moment now, int64_t bounded_ms)
+{
+    (void)bounded_ms;
+    return persona_message_due_us(customer_of_const(machine)->shard, now.monotonic_us);
+}
+
+static bool customer_machine_query_waits(const struct machine *machine,
+                                         const struct replica_query *query)
+{
+    return persona_query_waits(customer_of_const(machine)->shard, query);
+}
+
 static const struct machine_ops customer_ops = {
     .free = customer_machine_free,
     .load = customer_machine_load,
@@ -632,6 +667,10 @@ static const struct machine_ops customer_ops = {
     .tick_wanted = customer_machine_tick_wanted,
     .query_due = customer_machine_query_due,
     .tick_make = customer_machine_tick_make,
+    .set_leads = customer_machine_set_leads,
+    .take_parcel = customer_machine_take_parcel,
+    .parcel_due_us = customer_machine_parcel_due_us,
+    .query_waits = customer_machine_query_waits,
     .read = customer_machine_read,
     .evidence = customer_machine_evidence,
     .take_degrees = customer_machine_take_degrees,

@@ -94,6 +94,7 @@ enum replica_method {
     REPLICA_METHOD_LIMITS = 61,       /* the metadata group; cluster_limits.h */
     REPLICA_METHOD_MERCHANDISING = 80, /* the metadata group; merchandising_row.h */
     REPLICA_METHOD_REPORT = 110,       /* customer shards; report_page.h */
+    REPLICA_METHOD_PERSONA = 70,       /* customer shards; persona_message.h */
     REPLICA_METHOD_FACTS = 90,         /* customer shards; facts_message.h */
     REPLICA_METHOD_TRIGGER_SCAN = 91,  /* customer shards; trigger_message.h */
     REPLICA_METHOD_TRIGGER_FEED = 92,  /* likewise */
@@ -153,7 +154,7 @@ struct replica_customer_query {
     uint32_t actions_max;
     bool actions_without_clicks; /* CONTEXT: only if there are none */
     uint64_t before;             /* HISTORY, EVENTS */
-    uint32_t count;              /* HISTORY, EVENTS */
+    uint32_t count; /* HISTORY, EVENTS. CONTEXT: 1 for a linked visitor's events */
 };
 
 enum {

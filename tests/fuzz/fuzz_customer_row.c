@@ -6,6 +6,17 @@
 #include "shard/base/assert.h"
 #include "shard/customer/row.h"
 
+static void fuzz_persona(struct slice value)
+{
+    static struct persona persona;
+    struct buffer bytes = {0};
+    if (persona_decode(value, &persona) == STATUS_OK) {
+        persona_encode(&bytes, &persona);
+        ASSERT(persona_decode(buffer_slice(&bytes), &persona) == STATUS_OK);
+    }
+    buffer_close(&bytes);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void fuzz_profile(struct slice value, struct arena *arena)
@@ -88,6 +99,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         fuzz_request(value);
         break;
     default:
+        fuzz_persona(value);
         (void)!row_shard_decode(value, &shard);
     }
     arena_close(&arena);

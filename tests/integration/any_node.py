@@ -317,6 +317,51 @@ def a_promotion_is_used_once(node):
     node.ApplyMerchandising(spec={})
 
 
+def linked_visitors_and_sub_profiles_follow_their_customer(node):
+    def again(**fields):
+        items = node.Recommend(placement="buy-again", **fields).items
+        return {item.sku_id for item in items if not item.reasons[0].fallback}
+
+    def buy(sku, **actor):
+        event = {**purchases("", [sku])[0], **actor}
+        if "visitor_id" in actor:
+            del event["customer_id"]
+        assert node.RecordEvents(events=[event]).stored == 1
+
+    lia = {"customer_id": "lia"}
+    visitors = {f"cookie-{sku}": sku for sku in SKUS[:6]}  # some on every shard
+    for visitor, sku in visitors.items():
+        buy(sku, visitor_id=visitor)
+        persona = node.LinkIdentity(visitor_id=visitor, **lia).persona
+    assert persona == node.GetPersona(**lia).persona and len(persona.links) == 6
+    assert refusal(node.LinkIdentity, customer_id="max", visitor_id="cookie-S0") == "ALREADY_EXISTS"
+    buy("S6", visitor_id="cookie-S0")
+    buy("S7", profile_id="mia", **lia)
+    buy("S8", profile_id="tom", **lia)
+    assert again(**lia) == set(SKUS[:7]) and again(profile_id="mia", **lia) == {"S7"}
+    assert again(visitor_id="cookie-S0") == {"S0", "S6"}
+    node.SetPreference(preference={"name": "no", "effect": 3, "filter": "sku_id = S6"}, **lia)
+    assert again(**lia) == set(SKUS[:6])
+    node.DeletePreference(name="no", **lia)
+    node.DeleteSubProfile(profile_id="tom", **lia)
+    node.UnlinkIdentity(visitor_id="cookie-S5", **lia)
+    node.EraseCustomer(visitor_id="cookie-S4")
+    parts = list(node.ExportCustomer(**lia))
+    events = {(each.event.sku_id, each.event.visitor_id or each.event.profile_id)
+              for part in parts for each in part.events}
+    assert events == {("S6", "cookie-S0"), ("S7", "mia"), *((sku, f"cookie-{sku}") for sku in SKUS[:4])}
+    assert parts[0].event_count == 6 and len(parts[0].persona.links) == 4
+    assert node.GetInsights(**lia).insights.purchase_days > 0
+    node.UpsertCustomer(customer={"consent": {"personalization_withdrawn": True}, **lia})
+    assert not again(visitor_id="cookie-S0") and not again(profile_id="mia", **lia)
+    assert node.GetInsights(visitor_id="cookie-S1").personalization_withdrawn
+    request = once()
+    proof = node.EraseCustomer(**request, **lia).proof
+    assert proof.events_removed == node.EraseCustomer(**request, **lia).proof.events_removed == 6
+    known = [visitor for visitor in visitors if not refusal(node.GetInsights, visitor_id=visitor)]
+    assert known == ["cookie-S5"] and refusal(node.GetInsights, **lia) == "NOT_FOUND"
+
+
 def no_method_was_left_out():
     assert called == set(METHODS), set(METHODS) - called
 
@@ -335,6 +380,7 @@ def main():
     run(insights_follow_events_and_consent, third)
     run(segments_and_triggers_follow_a_cart, third)
     run(an_experiment_is_reported, third)
+    run(linked_visitors_and_sub_profiles_follow_their_customer, third)
     run(streams_and_watches_outlive_their_leaders, third, first.pid)
     run(no_method_was_left_out)
 

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/cli/commands/persona.h"
 #include "client/cli/core/cli.h"
 #include "client/cli/core/text.h"
 
@@ -13,6 +14,20 @@ static const struct output_column customer_columns[] = {
     {"SKU", "sku_id", false},    {"QUANTITY", "quantity", true},
     {"PRICE", "price", true},    {"SESSION", "session_id", false},
     {"DETAIL", "detail", false}, {"LOCATION", "location_id", false},
+    {NULL, NULL, false},
+};
+
+static const struct output_column persona_columns[] = {
+    {"TIME", "time", false},
+    {"KIND", "kind", false},
+    {"SKU", "sku_id", false},
+    {"QUANTITY", "quantity", true},
+    {"PRICE", "price", true},
+    {"SESSION", "session_id", false},
+    {"DETAIL", "detail", false},
+    {"LOCATION", "location_id", false},
+    {"PROFILE", "profile_id", false},
+    {"VISITOR", "visitor_id", false},
     {NULL, NULL, false},
 };
 
@@ -39,6 +54,13 @@ static json_t *customer_head(const struct souk_customer_export_part *part)
     json_t *head = json_object();
     if (part->customer != NULL) {
         json_object_set_new(head, "customer", output_customer(part->customer));
+    }
+    const char *persona = souk_customer_export_persona_json(part);
+    if (persona != NULL) {
+        json_object_set_new(head, "persona", json_loads(persona, 0, NULL));
+    }
+    if (souk_customer_export_linked(part)) {
+        json_object_set_new(head, "linked", json_true());
     }
     output_number(head, "event_count", (int64_t)part->event_count);
     return head;
@@ -75,6 +97,10 @@ static bool customer_part(void *context, const struct souk_customer_export_part 
     for (size_t i = 0; i < part->events_here && !copy->broken; i++) {
         json_t *row = customer_event(&part->events[i]);
         output_text(row, "answer_id", souk_customer_export_answer_id(part, i));
+        output_text(row, "profile_id", souk_customer_export_profile_id(part, i));
+        if (!cli_switch(copy->cli, "visitor")) {
+            output_text(row, "visitor_id", part->events[i].event.visitor_id);
+        }
         if (copy->rows == NULL) {
             customer_line(copy, row);
         } else {
@@ -87,11 +113,17 @@ static bool customer_part(void *context, const struct souk_customer_export_part 
 static void customer_show(struct cli *cli, struct customer_copy *copy)
 {
     json_t *profile = json_object_get(copy->profile, "customer");
+    const json_t *persona = json_object_get(copy->profile, "persona");
     if (cli->output.format == OUTPUT_TABLE && profile != NULL) {
         output_object(&cli->output, json_incref(profile));
     }
+    if (cli->output.format == OUTPUT_TABLE && persona != NULL) {
+        persona_print(cli, persona);
+    }
     if (cli->output.format != OUTPUT_TABLE || json_array_size(copy->rows) > 0) {
-        output_rows(&cli->output, "events", customer_columns, copy->rows, copy->profile);
+        output_rows(&cli->output, "events",
+                    persona != NULL ? persona_columns : customer_columns, copy->rows,
+                    copy->profile);
     } else {
         json_decref(copy->rows);
         json_decref(copy->profile);

@@ -63,8 +63,9 @@ enum command_exit cli_events_record(struct cli *cli)
     struct souk_event events[EVENTS_MAX];
     struct souk_event event = {.event_id = cli_option(cli, "event-id")};
     const char *answer_ids[EVENTS_MAX];
-    struct souk_event_record_attributed_request request = {{.events = events},
-                                                           answer_ids};
+    const char *profile_ids[EVENTS_MAX];
+    struct souk_event_record_attributed_request request = {
+        {.events = events}, answer_ids, profile_ids};
     struct souk_event_record_reply *reply = NULL;
     if (!events_options(cli, &event)) {
         return COMMAND_USAGE;
@@ -78,6 +79,7 @@ enum command_exit cli_events_record(struct cli *cli)
         events[i] = event;
         events[i].sku_id = cli_argument(cli, i + 1);
         answer_ids[i] = cli_option(cli, "answer");
+        profile_ids[i] = cli_option(cli, "profile");
     }
     if (cli_client(cli) == NULL) {
         return COMMAND_USAGE;

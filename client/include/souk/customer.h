@@ -126,6 +126,16 @@ SOUK_API const char *
 souk_customer_export_answer_id(const struct souk_customer_export_part *part,
                                size_t index);
 
+/* Likewise the profile_id of a sub-profile's event. */
+SOUK_API const char *
+souk_customer_export_profile_id(const struct souk_customer_export_part *part,
+                                size_t index);
+/* Of the first part: a souk.v1.Persona with snake_case keys, borrowed likewise; or NULL. */
+SOUK_API const char *
+souk_customer_export_persona_json(const struct souk_customer_export_part *part);
+/* Of the first part: whether the exported visitor is linked to a customer. */
+SOUK_API bool souk_customer_export_linked(const struct souk_customer_export_part *part);
+
 typedef bool souk_customer_on_part(void *context,
                                    const struct souk_customer_export_part *part);
 SOUK_API enum souk_code souk_customer_export(

@@ -44,10 +44,11 @@ struct souk_event_record_request {
     size_t event_count;
 };
 
-/* Events that follow recommendations, for reports; feature level 2. */
+/* Events that follow recommendations or belong to sub-profiles; feature level 2. */
 struct souk_event_record_attributed_request {
     struct souk_event_record_request record;
-    const char *const *answer_ids; /* one for each event; an entry may be NULL */
+    const char *const *answer_ids;  /* one for each event; an entry may be NULL */
+    const char *const *profile_ids; /* likewise; either array may be NULL */
 };
 
 struct souk_event_failure {

@@ -16,6 +16,7 @@ void hold_service_register(struct service *service, struct rpc_server *server);
 void price_service_register(struct service *service, struct rpc_server *server);
 void outcome_service_register(struct service *service, struct rpc_server *server);
 void customer_service_register(struct service *service, struct rpc_server *server);
+void persona_service_register(struct service *service, struct rpc_server *server);
 void event_service_register(struct service *service, struct rpc_server *server);
 void insight_service_register(struct service *service, struct rpc_server *server);
 void recommend_service_register(struct service *service, struct rpc_server *server);

@@ -83,6 +83,10 @@ MUST_USE enum status intake_customer_mask(const struct service *service,
 MUST_USE enum status intake_person(const struct service *service, const char *customer_id,
                                    const char *visitor_id, struct hash128 *out,
                                    struct problem *problem);
+/* An empty id, or that of a sub-profile in a request that names a customer. */
+MUST_USE enum status intake_profile_id(const struct service *service,
+                                       const char *profile_id, bool of_customer,
+                                       struct slice *out, struct problem *problem);
 /* `line` of an import, or 0: then an event_id is required. */
 MUST_USE enum status intake_event(const struct service *service,
                                   const Souk__V1__Event *event, uint64_t line,

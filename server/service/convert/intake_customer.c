@@ -207,6 +207,20 @@ enum status intake_person(const struct service *service, const char *customer_id
                        "customer_id or visitor_id is required");
 }
 
+enum status intake_profile_id(const struct service *service, const char *profile_id,
+                              bool of_customer, struct slice *out,
+                              struct problem *problem)
+{
+    TRY(check_id_or_empty("profile_id", profile_id, out, problem));
+    if (out->size > 0 && !of_customer) {
+        return problem_set(problem, STATUS_INVALID, "profile_id",
+                           "profile_id: needs a customer_id");
+    }
+    return out->size > 0
+               ? service_require_level(service, FEATURE_LEVEL_2, "profile_id", problem)
+               : STATUS_OK;
+}
+
 static enum status intake_actor(const struct service *service,
                                 const Souk__V1__Event *event, struct customer_event *out,
                                 struct problem *problem)
@@ -284,6 +298,9 @@ enum status intake_event(const struct service *service, const Souk__V1__Event *e
                                    .occurred_ms = now_ms};
     TRY(intake_event_id(event, line, out, problem));
     TRY(intake_actor(service, event, out, problem));
+    TRY(intake_profile_id(service, event->profile_id,
+                          event->actor_case == SOUK__V1__EVENT__ACTOR_CUSTOMER_ID,
+                          &out->profile_id, problem));
     if (out->kind < CUSTOMER_EVENT_VIEW || out->kind >= CUSTOMER_EVENT_KINDS) {
         return problem_set(problem, STATUS_INVALID, "kind", "kind: missing or unknown");
     }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- *     open -> ASKING --profile--> ASKING --page--> SENDING --queued--> ASKING ...
- *                                                   |   ^
- *                                       queue full  v   | writable
- *                                                  (waits)
+ *     open -> ASKING --persona, profile--> ASKING --page--> SENDING --queued--> ASKING ...
+ *                                                            |   ^
+ *                                                queue full  v   | writable
+ *                                                           (waits)
  *
+ * The actor's pages are followed by those of each sub-profile and linked visitor.
  * A page is made on the shard's loop and sent from there, or from the rpc worker that says
  * that there is room again; the lock stands between the two, and is not held while a shard
  * is asked.
@@ -18,6 +19,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
+#include "server/service/persona/persona_read.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 
@@ -48,6 +50,10 @@ struct customer_export {
     struct arena profile_memory;
     struct customer_profile profile; /* without a customer_id: there is none */
     struct replica_stamp stamp;      /* of the state that the export began with */
+    struct persona_read persona;
+    const struct persona_member *member; /* whose events are read; NULL: the actor's */
+    uint32_t member_next;
+    uint64_t skipping; /* of the member's newest events */
 };
 
 static void export_ask(struct customer_export *export);
@@ -107,7 +113,12 @@ static enum status export_send_first(struct customer_export *export)
             message.customer->event_count = export->below;
         }
     }
-    message.event_count = export->below;
+    const struct persona *persona = &export->persona.view.persona;
+    if (export->persona.member_count + persona->preference_count > 0) {
+        message.persona = persona_reply_message(&reply, &export->persona.view);
+    }
+    message.linked = persona->owned && !persona->leaving;
+    message.event_count = export->below + export->persona.member_events;
     message.stamp = reply_stamp(&reply, &export->stamp);
     return reply.failed ? STATUS_TOO_LARGE
                         : souk__v1__customer_service__export_customer__send(
@@ -119,10 +130,17 @@ static Souk__V1__ExportedEvent *export_event(struct customer_export *export,
 {
     const struct customer_history *history = &export->answer.history;
     const struct customer_event *event = &history->events[place];
+    const struct persona_member *member = export->member;
     Souk__V1__ExportedEvent *message = reply_alloc(reply, sizeof *message);
     if (message != NULL) {
         souk__v1__exported_event__init(message);
-        message->event = reply_event(reply, event, export->actor_id, export->visitor);
+        message->event =
+            member != NULL && member->visitor
+                ? reply_event(reply, event, reply_text(reply, member->id), true)
+                : reply_event(reply, event, export->actor_id, export->visitor);
+        if (message->event != NULL && member != NULL && !member->visitor) {
+            message->event->profile_id = reply_text(reply, member->id);
+        }
         message->record_time = reply_time(reply, history->recorded_ms[place]);
         message->import_line = event->line;
     }
@@ -144,6 +162,19 @@ static enum status export_send_page(struct customer_export *export)
     return reply.failed ? STATUS_TOO_LARGE
                         : souk__v1__customer_service__export_customer__send(
                               export->stream, &message);
+}
+
+/* Goes on with the next member that has events; false if there is none. */
+static bool export_next_member(struct customer_export *export)
+{
+    while (export->member_next < export->persona.member_count) {
+        export->member = &export->persona.members[export->member_next++];
+        if (export->member->event_count > 0) {
+            export->query.customer.customer = export->member->actor;
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Queues what stands; true when the next page is to be asked for. Under the lock. */
@@ -169,7 +200,7 @@ static bool export_flush(struct customer_export *export)
     }
     export->sending = false;
     export->below = export->answer.history.next_before;
-    if (export->below == 0) {
+    if (export->below == 0 && !export_next_member(export)) {
         export_finish(export, NULL);
         return false;
     }
@@ -189,15 +220,42 @@ static void export_take_profile(struct customer_export *export)
     }
 }
 
+/* Drops the events that came after the member was counted. False if some were erased since. */
+static bool export_take_member_page(struct customer_export *export,
+                                    struct customer_history *history)
+{
+    if (export->below == 0) {
+        if (history->before < export->member->event_count) {
+            return false;
+        }
+        export->skipping = history->before - export->member->event_count;
+        export->stamp = export->call.stamp;
+    } else if (history->before != export->below ||
+               (history->event_count > 0 &&
+                history->recorded_ms[0] > export->stamp.log_time_ms)) {
+        return false;
+    }
+    uint32_t skipped = export->skipping < history->event_count
+                           ? (uint32_t) export->skipping
+                           : history->event_count;
+    export->skipping -= skipped;
+    history->events += skipped;
+    history->recorded_ms += skipped;
+    history->event_count -= skipped;
+    return true;
+}
+
 /* False when the export has ended. */
 static bool export_take_page(struct customer_export *export)
 {
-    const struct customer_history *history = &export->answer.history;
+    struct customer_history *history = &export->answer.history;
     struct problem problem;
     /* What was there at the beginning is no newer than that; else somebody new it is. */
     bool newer =
         history->event_count > 0 && history->recorded_ms[0] > export->stamp.log_time_ms;
-    if (export->begun && (history->before != export->below || newer)) {
+    if (export->member != NULL
+            ? !export_take_member_page(export, history)
+            : export->begun && (history->before != export->below || newer)) {
         export_fail(export, STATUS_NOT_FOUND, "the customer was erased meanwhile");
         return false;
     }
@@ -221,6 +279,11 @@ static void export_answered(struct shard_call *call)
     if (export->finished) {
         export_leave(export);
         return;
+    }
+    if (call->status == STATUS_NOT_FOUND && export->profiled && !export->begun &&
+        export->persona.view.rows[0].size > 0) {
+        call->status = STATUS_OK; /* a persona without events of its own */
+        export->answer.history = (struct customer_history){0};
     }
     if (!export->profiled &&
         (call->status == STATUS_OK || call->status == STATUS_NOT_FOUND)) {
@@ -293,6 +356,18 @@ static enum status export_begin(struct customer_export *export,
     return edge_read_options(&export->edge, request->read, problem);
 }
 
+static void export_persona_read(struct persona_read *read)
+{
+    struct customer_export *export = CONTAINER_OF(read, struct customer_export, persona);
+    if (read->status == STATUS_OK) {
+        export_ask(export);
+        return;
+    }
+    pthread_mutex_lock(&export->lock);
+    export_fail(export, read->status, NULL);
+    export_leave(export);
+}
+
 void customer_export_open(struct rpc_stream *stream,
                           const Souk__V1__ExportCustomerRequest *request, void *context)
 {
@@ -315,7 +390,13 @@ void customer_export_open(struct rpc_stream *stream,
         export_leave(export);
         return;
     }
-    export_ask(export);
+    export->persona = (struct persona_read){
+        .service = context,
+        .arena = &export->profile_memory,
+        .deadline_us = export->deadline_us,
+        .query = {.actor = export->query.customer.customer, .counts = true},
+        .done = export_persona_read};
+    persona_read_start(&export->persona);
 }
 
 void customer_export_writable(struct rpc_stream *stream, void *user)

@@ -9,6 +9,7 @@
 #include "server/service/customer/customer_export.h"
 #include "server/service/customer/customer_list.h"
 #include "server/service/explain/answer_memory.h"
+#include "server/service/persona/persona_settle.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/replica/command.h"
@@ -48,18 +49,9 @@ static enum status customer_log(struct edge_one *one, struct customer_command *c
     return STATUS_OK;
 }
 
-static void customer_submit(struct edge_one *one, uint64_t hash,
-                            void (*done)(struct edge_one *one))
-{
-    const struct shard_map *map = one->edge.service->map;
-    unsigned shard = shard_map_find(map, SHARD_MAP_CUSTOMER, hash);
-    edge_submit_command(one, shard_map_range(map, SHARD_MAP_CUSTOMER, shard)->shard_id,
-                        done);
-}
-
 static enum status customer_encode(struct edge_one *one,
                                    const Souk__V1__UpsertCustomerRequest *request,
-                                   uint64_t *out_hash, struct problem *problem)
+                                   struct hash128 *out_actor, struct problem *problem)
 {
     struct customer_command command = {.kind = CUSTOMER_UPSERT};
     struct inventory_identity identity;
@@ -70,8 +62,8 @@ static enum status customer_encode(struct edge_one *one,
     TRY(intake_customer_mask(one->edge.service, request->update_mask, one->edge.arena,
                              &command.upsert, problem));
     TRY(customer_upsert_check(&command.upsert, problem));
-    *out_hash = customer_hash(command.upsert.customer);
-    return customer_log(one, &command, &identity, *out_hash,
+    *out_actor = command.upsert.customer;
+    return customer_log(one, &command, &identity, customer_hash(*out_actor),
                         customer_upsert_fingerprint(&command.upsert), problem);
 }
 
@@ -81,15 +73,15 @@ static void customer_upsert(struct rpc_call *rpc,
     struct service *service = context;
     struct edge_one *one = edge_one_new(service, rpc, request);
     struct problem problem;
-    uint64_t hash;
+    struct hash128 actor;
     if (one == NULL) {
         return;
     }
-    if (customer_encode(one, request, &hash, &problem) != STATUS_OK) {
+    if (customer_encode(one, request, &actor, &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem);
         return;
     }
-    customer_submit(one, hash, customer_upserted);
+    persona_submit_upsert(one, actor, customer_upserted);
 }
 
 static void customer_got(struct edge_one *one)
@@ -246,15 +238,16 @@ static void customer_erased(struct edge_one *one)
 
 static enum status customer_erase_encode(struct edge_one *one,
                                          const Souk__V1__EraseCustomerRequest *request,
-                                         uint64_t *out_hash, struct problem *problem)
+                                         struct hash128 *out_actor,
+                                         struct problem *problem)
 {
     struct customer_command command = {.kind = CUSTOMER_ERASE};
     struct inventory_identity identity;
     TRY(edge_identity(&one->edge, request->request_id, request->request_time, &identity,
                       problem));
     TRY(customer_erased_actor(one, request, &command.erase.customer, problem));
-    *out_hash = customer_hash(command.erase.customer);
-    return customer_log(one, &command, &identity, *out_hash,
+    *out_actor = command.erase.customer;
+    return customer_log(one, &command, &identity, customer_hash(*out_actor),
                         customer_erase_fingerprint(&command.erase), problem);
 }
 
@@ -264,15 +257,15 @@ static void customer_erase(struct rpc_call *rpc,
     struct service *service = context;
     struct edge_one *one = edge_one_new(service, rpc, request);
     struct problem problem;
-    uint64_t hash;
+    struct hash128 actor;
     if (one == NULL) {
         return;
     }
-    if (customer_erase_encode(one, request, &hash, &problem) != STATUS_OK) {
+    if (customer_erase_encode(one, request, &actor, &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem);
         return;
     }
-    customer_submit(one, hash, customer_erased);
+    persona_submit_erase(one, actor, customer_erased);
 }
 
 void customer_service_register(struct service *service, struct rpc_server *server)

@@ -251,7 +251,10 @@ static void event_part_totals(const struct event_batch *batch,
             status = outcome->events[i % EVENT_COMMAND_EVENTS].status;
         }
         if (status != STATUS_OK) {
-            problem_set(&problem, status, "", "%s", status_text(status));
+            problem_set(&problem, status, "", "%s",
+                        status == STATUS_QUANTITY_LIMIT
+                            ? "a customer can have 16 sub-profiles; delete one first"
+                            : status_text(status));
             event_fail(reply, out, batch->places[part->group.items[i]], &problem);
         }
     }

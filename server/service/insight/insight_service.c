@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* souk.v1.InsightService: reads the consent, then the events a page at a time, then the SKUs
- * that were purchased most. */
+/* souk.v1.InsightService: reads the persona and the consent, then the events of the actor and
+ * of each member a page at a time, then the SKUs that were purchased most. */
 #include <string.h>
 
 #include "proto/souk/v1/insight.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
+#include "server/service/persona/persona_read.h"
 #include "shard/base/buffer.h"
 #include "shard/insight/activity.h"
 #include "shard/insight/favourite.h"
@@ -39,6 +40,9 @@ struct insight_call {
     size_t events_left; /* that may still be read */
     struct favourite *skus;
     size_t sku_count;
+    struct persona_read persona;
+    uint32_t member_next;
+    int64_t begun_ms; /* log time of the first page of the actor or member at hand */
 };
 
 /* --- The response ------------------------------------------------------------------ */
@@ -244,20 +248,38 @@ static enum status insight_take_event(struct insight_call *run,
     return taken->sku_id.size == event->sku_id.size ? STATUS_OK : STATUS_TOO_LARGE;
 }
 
+/* Goes on with the next sub-profile or linked visitor that has events, if there is one. */
+static bool insight_next_member(struct insight_call *run)
+{
+    while (run->member_next < run->persona.member_count) {
+        const struct persona_member *member = &run->persona.members[run->member_next++];
+        if (member->event_count > 0) {
+            run->query.customer.customer = member->actor;
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum status insight_take_page(struct insight_call *run, bool *out_more)
 {
     const struct customer_history *page = &run->answer.history;
     uint32_t i = 0;
     if (run->events == NULL) {
         run->stamp = run->call.stamp;
-        run->events_left = page->before < EVENTS_MAX ? page->before : EVENTS_MAX;
+        uint64_t all = page->before + run->persona.member_events;
+        run->truncated = all > EVENTS_MAX;
+        run->events_left = run->truncated ? EVENTS_MAX : all;
         run->events =
             arena_alloc(run->edge->arena, (run->events_left + 1) * sizeof *run->events);
         if (run->events == NULL) {
             return STATUS_TOO_LARGE;
         }
+    }
+    if (run->query.customer.before == 0) {
+        run->begun_ms = run->call.stamp.log_time_ms;
     } else if (page->before != run->query.customer.before ||
-               (page->event_count > 0 && page->recorded_ms[0] > run->stamp.log_time_ms)) {
+               (page->event_count > 0 && page->recorded_ms[0] > run->begun_ms)) {
         return STATUS_NOT_FOUND; /* erased since the first page, and the id used again */
     }
     for (; i < page->event_count && run->events_left > 0; i++, run->events_left--) {
@@ -266,8 +288,8 @@ static enum status insight_take_page(struct insight_call *run, bool *out_more)
         }
     }
     run->query.customer.before = page->next_before;
-    run->truncated = i < page->event_count || page->next_before > 0;
-    *out_more = page->next_before > 0 && run->events_left > 0;
+    *out_more =
+        run->events_left > 0 && (page->next_before > 0 || insight_next_member(run));
     return STATUS_OK;
 }
 
@@ -281,12 +303,20 @@ static enum status insight_take(struct insight_call *run, bool *out_more)
         return STATUS_OK;
     }
     if (run->query.kind == REPLICA_QUERY_HISTORY) {
+        /* A persona needs no events of its own, and a member may be erased meanwhile. */
+        if (status == STATUS_NOT_FOUND && run->query.customer.before == 0 &&
+            run->persona.view.rows[0].size > 0) {
+            run->answer.history = (struct customer_history){0};
+            status = STATUS_OK;
+        }
         return status == STATUS_OK ? insight_take_page(run, out_more) : status;
     }
     if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
         return status;
     }
-    run->withdrawn = status == STATUS_OK && run->answer.profile.personalization_withdrawn;
+    run->withdrawn =
+        (status == STATUS_OK && run->answer.profile.personalization_withdrawn) ||
+        (run->persona.view.withdrawn & PERSONA_NO_PERSONALIZATION) != 0;
     run->stamp = run->call.stamp;
     run->query.kind = REPLICA_QUERY_HISTORY;
     *out_more = !run->withdrawn;
@@ -364,9 +394,19 @@ static enum status insight_check(struct insight_call *run,
     run->horizon_days =
         request->horizon_days > 0 ? request->horizon_days : HORIZON_DAYS_DEFAULT;
     run->actor_field = visitor ? "visitor_id" : "customer_id";
-    run->query.kind = visitor ? REPLICA_QUERY_HISTORY : REPLICA_QUERY_PROFILE;
+    run->query.kind = REPLICA_QUERY_PROFILE;
     run->query.customer.count = CUSTOMER_HISTORY_MAX;
     return edge_read_options(run->edge, request->read, problem);
+}
+
+static void insight_persona_read(struct persona_read *read)
+{
+    struct insight_call *run = CONTAINER_OF(read, struct insight_call, persona);
+    if (read->status == STATUS_OK) {
+        insight_read(run);
+    } else {
+        edge_fail_status(run->edge, read->status);
+    }
 }
 
 static void insight_get(struct rpc_call *rpc, const Souk__V1__GetInsightsRequest *request,
@@ -389,7 +429,13 @@ static void insight_get(struct rpc_call *rpc, const Souk__V1__GetInsightsRequest
         edge_fail(run->edge, &problem);
         return;
     }
-    insight_read(run);
+    run->persona = (struct persona_read){
+        .service = context,
+        .arena = run->edge->arena,
+        .deadline_us = run->edge->deadline_us,
+        .query = {.actor = run->query.customer.customer, .counts = true},
+        .done = insight_persona_read};
+    persona_read_start(&run->persona);
 }
 
 void insight_service_register(struct service *service, struct rpc_server *server)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "server/service/call/service_private.h"
+#include "server/service/convert/intake.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
 #include "shard/inventory/query/filter.h"
@@ -410,6 +411,10 @@ enum status recommend_intake(struct recommend_run *run,
         TRY(recommend_actor(run, "visitor_id", request->visitor_id, SERVICE_ACTOR_VISITOR,
                             problem));
     }
+    TRY(intake_profile_id(service, request->profile_id,
+                          request->actor_case ==
+                              SOUK__V1__RECOMMEND_REQUEST__ACTOR_CUSTOMER_ID,
+                          &plan->profile_id, problem));
     if (request->count < 0 || request->count > RECOMMEND_FLOW_COUNT_MAX) {
         return problem_set(problem, STATUS_INVALID, "count",
                            "count: 1 to %d, or 0 for %d", RECOMMEND_FLOW_COUNT_MAX,
@@ -506,6 +511,10 @@ enum status recommend_intake_rank(struct recommend_run *run,
         TRY(recommend_actor(run, "visitor_id", request->visitor_id, SERVICE_ACTOR_VISITOR,
                             problem));
     }
+    TRY(intake_profile_id(service, request->profile_id,
+                          request->actor_case ==
+                              SOUK__V1__RANK_ITEMS_REQUEST__ACTOR_CUSTOMER_ID,
+                          &run->plan.profile_id, problem));
     run->plan.no_personalization = request->no_personalization;
     TRY(recommend_given(run, request, problem));
     return recommend_common(run, &common, problem);

@@ -145,6 +145,7 @@ void service_register(struct service *service, struct rpc_server *server)
     price_service_register(service, server);
     outcome_service_register(service, server);
     customer_service_register(service, server);
+    persona_service_register(service, server);
     event_service_register(service, server);
     insight_service_register(service, server);
     segment_service_register(service, server);

@@ -438,6 +438,34 @@ TEST(command, carries_the_attributes_to_merge)
     arena_close(&arena);
 }
 
+TEST(command, carries_every_field_of_a_persona)
+{
+    const struct customer_command command = {
+        .kind = CUSTOMER_PERSONA_ADD,
+        .persona = {.op = PERSONA_PREFERENCE_SET,
+                    .actor = {1, 2},
+                    .other = {3, 4},
+                    .name = slice_from_string("vegan"),
+                    .profile_id = slice_from_string("mia"),
+                    .effect = PERSONA_ONLY,
+                    .filter = slice_from_string("brand:*"),
+                    .version = 5,
+                    .withdrawn = 3,
+                    .owned = true,
+                    .events = 6,
+                    .sessions = 7}};
+    struct customer_command back;
+    struct arena arena;
+    struct slice bytes, again;
+    arena_init(&arena, NULL, 0, 0);
+    EXPECT_OK(command_encode_customer(&command, &arena, &bytes));
+    golden_expect("golden/replica/customer_persona.bin", bytes);
+    EXPECT_OK(command_decode_customer(bytes, &arena, &back));
+    EXPECT_OK(command_encode_customer(&back, &arena, &again));
+    EXPECT_SLICE(again, bytes);
+    arena_close(&arena);
+}
+
 TEST(command, carries_the_mask_of_a_location)
 {
     struct inventory_command place = sample_sku(INVENTORY_LOCATION_UPSERT), back;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The customer and event commands. */
+#include "client/cli/commands/persona.h"
 #include "client/cli/commands/rows/rows.h"
 
 /* clang-format off */
@@ -17,6 +18,26 @@ static const struct command rows[] = {
      "The attributes and the other purposes stay as they are. Marketing is opt-in: triggers name only\n"
      "customers who have granted it.\n",
      "  souk customer consent C-00017 evidence withdrawn\n", {OPTION_REQUEST_ID}, cli_customer_consent},
+    {"customer link", "CUSTOMER VISITOR", 2, 2, "make a visitor's events count for a customer",
+     "Covers the visitor's earlier and later events, in recommendations, insights, export and erasure.\n"
+     "A visitor belongs to one customer, who can have 100. Repeating a link is harmless.\n",
+     "  souk customer link C-00017 cookie-88\n", {OPTION_REQUEST_ID}, cli_persona_link},
+    {"customer unlink", "CUSTOMER VISITOR", 2, 2, "undo a link", "The visitor keeps its events and is anonymous again.\n",
+     "  souk customer unlink C-00017 cookie-88\n", {OPTION_REQUEST_ID}, cli_persona_unlink},
+    {"customer persona", "CUSTOMER", 1, 1, "show a customer's links, sub-profiles and preferences", NULL,
+     "  souk customer persona C-00017\n", {{NULL, NULL, NULL}}, cli_persona_get},
+    {"customer prefer", "CUSTOMER NAME FILTER", 3, 3, "set a preference for a customer's recommendations",
+     "Items that match FILTER score double, unless --only or --never is given. FILTER is as in souk rec.\n"
+     "NAME replaces a preference of the same name, and appears in the reasons.\n",
+     "  souk customer prefer C-00017 local 'attributes.origin = DE'\n"
+     "  souk customer prefer C-00017 no-leather 'attributes.material = leather' --never\n"
+     "  souk customer prefer C-00017 size 'options.size = S OR NOT options.size:*' --only --profile mia\n",
+     {{"only", NULL, "recommend only items that match"}, {"never", NULL, "never recommend items that match"},
+      {"profile", "PROFILE", "set it for this sub-profile"}, OPTION_REQUEST_ID}, cli_persona_prefer},
+    {"customer unprefer", "CUSTOMER NAME", 2, 2, "delete a preference", NULL, "  souk customer unprefer C-00017 local\n",
+     {{"profile", "PROFILE", "delete it from this sub-profile"}, OPTION_REQUEST_ID}, cli_persona_unprefer},
+    {"customer delete-profile", "CUSTOMER PROFILE", 2, 2, "erase a sub-profile with its events and preferences", NULL,
+     "  souk customer delete-profile C-00017 mia --yes\n", {{"yes", NULL, "confirm the deletion"}, OPTION_REQUEST_ID}, cli_persona_delete_profile},
     {"customer insights", "ID...", 1, 200, "show spend, favourites, churn risk and lifetime value",
      "Computed from the customer's events on every call. Churn risk is the probability of no purchase\n"
      "within the horizon, and EXPECTED is the spend within it. LIFETIME VALUE covers 365 days.\n",
@@ -25,8 +46,9 @@ static const struct command rows[] = {
       {"as-of", "TIME", "ignore later events, and predict from this RFC 3339 time (default now)"}},
      cli_customer_insights},
     {"customer export", "ID", 1, 1, "export everything stored for a customer or visitor",
-     "Prints the profile, then every event, most recently recorded first. -o jsonl streams any amount\n"
-     "of data: {customer, event_count}, then one event per line. The other formats buffer it all.\n",
+     "Prints the profile, then every event, most recently recorded first, then those of sub-profiles\n"
+     "and linked visitors. -o jsonl streams any amount of data: {customer, persona, event_count}, then\n"
+     "one event per line. The other formats buffer it all.\n",
      "  souk customer export C-00017\n  souk customer export C-00017 -o jsonl > C-00017.jsonl\n"
      "  souk customer export cookie-88 --visitor -o json\n",
      {{"visitor", NULL, "ID is a visitor id"}}, cli_customer_export},
@@ -34,7 +56,8 @@ static const struct command rows[] = {
      "Deletes the profile, consent and events, and removes their effect on all recommendations. Prints\n"
      "a proof: shard, log index and time, what was removed, and which nodes confirmed. Erasing an\n"
      "unknown id succeeds and removes nothing. Export first if you need a copy, and stop sending\n"
-     "events for the id: later ones create a new customer. Asks for confirmation; scripts pass --yes.\n",
+     "events for the id: later ones create a new customer. Asks for confirmation; scripts pass --yes.\n"
+     "A customer's sub-profiles, preferences and linked visitors are erased too.\n",
      "  souk customer erase C-00017\n  souk customer erase C-00017 --yes -o json > proof.json\n"
      "  souk customer erase cookie-88 --visitor --yes\n",
      {{"visitor", NULL, "ID is a visitor id"}, {"yes", NULL, "skip the confirmation"}, OPTION_REQUEST_ID}, cli_customer_erase},
@@ -57,6 +80,7 @@ static const struct command rows[] = {
      {{"customer", "CUSTOMER", "customer id"}, {"visitor", "VISITOR", "anonymous visitor id, such as a cookie"}, {"session", "SESSION", "session id"},
       {"quantity", "N", "quantity of each SKU (1)"}, {"time", "TIME", "time of the event (now)"}, {"detail", "TEXT", "free text, such as a search query or rating"},
       {"location", "LOCATION", "location of the event"}, {"price", "AMOUNT", "unit price, such as '9.90 EUR'"},
+      {"profile", "PROFILE", "the customer's sub-profile, such as somebody they shop for"},
       {"answer", "ANSWER_ID", "the recommendation that showed the SKUs"},
       {"event-id", "ID", "idempotency key of a single event"}}, cli_events_record},
 };

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads an actor's persona for a call or a stream, and lists the actors that make up a customer. */
+#ifndef SOUK_SERVER_SERVICE_PERSONA_PERSONA_READ_H
+#define SOUK_SERVER_SERVICE_PERSONA_PERSONA_READ_H
+
+#include "proto/souk/v1/persona.pb-c.h"
+#include "server/service/call/edge.h"
+#include "shard/replica/persona_message.h"
+
+/* A sub-profile or a linked visitor. */
+struct persona_member {
+    struct hash128 actor;
+    struct slice id;
+    bool visitor;
+    uint64_t event_count;
+};
+
+struct persona_read {
+    /* In. */
+    struct service *service;
+    struct arena *arena; /* nobody else may use it until `done` */
+    uint64_t deadline_us;
+    struct persona_query query;
+    void (*done)(struct persona_read *read);
+    /* Out. OUTCOME_UNKNOWN if the wait ran out. */
+    enum status status;
+    struct replica_stamp stamp;
+    struct persona_view view;
+    struct persona_member *members; /* with query.counts */
+    uint32_t member_count;
+    uint64_t member_events;
+
+    struct shard_call call;
+    struct replica_query message;
+    struct replica_answer answer;
+    struct persona_view *visitor_view; /* NULL until the actor was read */
+    uint32_t member_next;
+};
+
+/* `done` runs once, perhaps before this returns. At feature level 1 every persona is empty. */
+void persona_read_start(struct persona_read *read);
+
+/* NULL if the reply has failed. */
+Souk__V1__Persona *persona_reply_message(struct reply *reply,
+                                         const struct persona_view *view);
+
+#endif

@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The attachment is the persona's row and then, if there is anything to merge, the shard's clock
+ * and session gap, the actor's kept events and the items of its older purchases.
+ */
+#include "shard/customer/persona_context.h"
+
+#include <stdlib.h>
+
+#include "shard/base/encode.h"
+#include "shard/customer/customer_private.h"
+
+static bool older_purchase(const struct customer_left_out *item)
+{
+    return item->sku_hash != CUSTOMER_LEFT_OUT_ANY &&
+           (item->kinds >> CUSTOMER_EVENT_PURCHASE & 1) != 0;
+}
+
+static void attach_events(struct buffer *bytes, const struct customer_row *row)
+{
+    const struct left_out *older = row != NULL ? row->left_out : NULL;
+    uint32_t count = row != NULL ? row->event_kept : 0;
+    encode_varint(bytes, count);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct session_event *event = &row->events[i];
+        encode_zigzag(bytes, event->occurred_ms);
+        encode_le64(bytes, event->sku_hash);
+        encode_varint(bytes, event->explicit_hash);
+        encode_varint(bytes, event->quantity);
+        encode_u8(bytes, event->kind);
+    }
+    for (uint32_t i = 0; older != NULL && i < older->count; i++) {
+        if (older_purchase(&older->items[i])) {
+            encode_le64(bytes, older->items[i].sku_hash);
+        }
+    }
+}
+
+enum status persona_context_attach(const struct customer_shard *shard,
+                                   const struct customer_context_query *query,
+                                   bool merged, struct arena *arena,
+                                   struct customer_context *context)
+{
+    const struct persona_node *node = persona_find(shard, query->customer);
+    struct buffer bytes = {0};
+    if (node == NULL) {
+        return STATUS_OK;
+    }
+    context->personalization_withdrawn =
+        (node->withdrawn & PERSONA_NO_PERSONALIZATION) != 0;
+    if (context->personalization_withdrawn ||
+        !(merged || node->has_links || node->has_preferences)) {
+        return STATUS_OK;
+    }
+    encode_bytes(&bytes, slice_of(node->bytes, node->size));
+    if (merged || node->has_links) {
+        encode_zigzag(&bytes, query->now_ms);
+        struct session_rules rules;
+        customer_rules(shard, &rules);
+        encode_zigzag(&bytes, rules.gap_ms);
+        attach_events(&bytes, customer_find(shard, query->customer));
+    }
+    context->persona = arena_slice(arena, buffer_slice(&bytes));
+    bool whole = context->persona.size == bytes.size;
+    buffer_close(&bytes);
+    return whole ? STATUS_OK : STATUS_TOO_LARGE;
+}
+
+enum status persona_context_read(const struct customer_context *context,
+                                 struct persona *out_persona)
+{
+    struct reader reader;
+    if (context->persona.size == 0) {
+        return persona_decode(context->persona, out_persona);
+    }
+    reader_init(&reader, context->persona);
+    struct slice row = read_bytes(&reader);
+    return reader.failed ? STATUS_CHECKSUM : persona_decode(row, out_persona);
+}
+
+/* --- Merging ----------------------------------------------------------------------------- */
+
+/* The row that one actor with all the events would have. */
+struct merged {
+    struct session_event *events;
+    size_t event_capacity;
+    uint32_t event_count;
+    struct left_out older;
+    struct session_rules rules;
+    int64_t now_ms;
+};
+
+static void merged_add_older(struct merged *merged, uint64_t sku_hash)
+{
+    struct left_out *older = &merged->older;
+    memory_reserve((void **)&older->items, &older->capacity, (size_t)older->count + 1,
+                   sizeof *older->items);
+    older->items[older->count++] =
+        (struct customer_left_out){sku_hash, 1u << CUSTOMER_EVENT_PURCHASE};
+}
+
+static enum status merged_add(struct merged *merged, struct slice attachment)
+{
+    struct reader reader;
+    reader_init(&reader, attachment);
+    (void)read_bytes(&reader);
+    merged->now_ms = read_zigzag(&reader);
+    merged->rules.gap_ms = read_zigzag(&reader);
+    uint64_t count = read_varint(&reader);
+    if (count > CUSTOMER_EVIDENCE_EVENTS_MAX) {
+        return STATUS_CHECKSUM;
+    }
+    memory_reserve((void **)&merged->events, &merged->event_capacity,
+                   merged->event_count + count + 1, sizeof *merged->events);
+    for (; count > 0; count--) {
+        struct session_event *event = &merged->events[merged->event_count];
+        event->ordinal = merged->event_count++;
+        event->occurred_ms = read_zigzag(&reader);
+        event->sku_hash = read_le64(&reader);
+        event->explicit_hash = read_varint(&reader);
+        event->quantity = (uint32_t)read_varint(&reader);
+        event->kind = read_u8(&reader);
+    }
+    while (!reader.failed && reader_left(&reader) > 0) {
+        merged_add_older(merged, read_le64(&reader));
+    }
+    return reader_finish(&reader);
+}
+
+static int event_compare(const void *left, const void *right)
+{
+    return session_event_compare(left, right);
+}
+
+static enum status merged_read(struct merged *merged, const struct persona_merge *merge,
+                               struct arena *arena, struct customer_context *out_context,
+                               struct customer_actions *out_actions)
+{
+    /* At equal times the customer's own events count as the later ones. */
+    for (uint32_t i = merge->context_count; i-- > 0;) {
+        TRY(merged_add(merged, merge->contexts[i]->persona));
+    }
+    qsort(merged->events, merged->event_count, sizeof *merged->events, event_compare);
+    uint32_t first = 0;
+    for (; merged->event_count - first > CUSTOMER_EVIDENCE_EVENTS_MAX; first++) {
+        if (merged->events[first].kind == CUSTOMER_EVENT_PURCHASE) {
+            merged_add_older(merged, merged->events[first].sku_hash);
+        }
+    }
+    const struct customer_row row = {.events = merged->events + first,
+                                     .event_kept = merged->event_count - first,
+                                     .left_out = &merged->older};
+    const struct customer_context_query query = {.now_ms = merged->now_ms,
+                                                 .clicks_max = merge->clicks_max};
+    customer_row_context(&row, &merged->rules, &query, arena, out_context);
+    TRY(customer_row_actions(&row, &merged->rules, arena, out_actions));
+    return merge->older ? customer_row_actions_add_older(&row, arena, out_actions)
+                        : STATUS_OK;
+}
+
+enum status persona_context_merge(const struct persona_merge *merge, struct arena *arena,
+                                  struct customer_context *out_context,
+                                  struct customer_actions *out_actions)
+{
+    struct merged merged = {.rules.items_max = UINT32_MAX};
+    ASSERT(merge->context_count > 0);
+    enum status status = merged_read(&merged, merge, arena, out_context, out_actions);
+    free(merged.events);
+    free(merged.older.items);
+    /* The evidence knows each actor's sessions apart. A search can leave out one: the longest. */
+    const struct customer_context *longest = merge->contexts[0];
+    for (uint32_t i = 1; i < merge->context_count; i++) {
+        if (merge->contexts[i]->click_count > longest->click_count) {
+            longest = merge->contexts[i];
+        }
+    }
+    out_context->session_hash = longest->session_hash;
+    return status;
+}

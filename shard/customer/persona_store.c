@@ -1,0 +1,298 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The personas of a shard in memory and in the store, and the messages that they cause. */
+#include <stdlib.h>
+
+#include "shard/customer/customer_private.h"
+#include "shard/storage/store.h"
+
+enum {
+    NODE_BYTES =
+        sizeof(struct persona_node) + 48, /* with the map's and the allocator's */
+    REPLIES_MAX = 4096,
+};
+
+static bool node_equal(const struct map_node *node, const void *key)
+{
+    return persona_same(((const struct persona_node *)(const void *)node)->actor,
+                        *(const struct hash128 *)key);
+}
+
+static struct persona_node *node_find(const struct personas *personas,
+                                      struct hash128 actor)
+{
+    return (void *)map_find(&personas->nodes, actor.low, node_equal, &actor);
+}
+
+const struct persona_node *persona_find(const struct customer_shard *shard,
+                                        struct hash128 actor)
+{
+    const struct persona_node *node = node_find(&shard->personas, actor);
+    return node != NULL && node->size > 0 ? node : NULL;
+}
+
+struct slice persona_row(const struct customer_shard *shard, struct hash128 actor)
+{
+    const struct persona_node *node = persona_find(shard, actor);
+    return node != NULL ? slice_of(node->bytes, node->size) : slice_of(NULL, 0);
+}
+
+void persona_get(const struct customer_shard *shard, struct hash128 actor,
+                 struct persona *out_persona)
+{
+    enum status status = persona_decode(persona_row(shard, actor), out_persona);
+    ASSERT(status == STATUS_OK); /* it was checked when it was loaded */
+}
+
+uint8_t persona_withdrawn(const struct customer_shard *shard, struct hash128 actor)
+{
+    const struct customer_row *row = customer_find(shard, actor);
+    if (row != NULL) {
+        return (
+            uint8_t)((row->personalization_withdrawn ? PERSONA_NO_PERSONALIZATION : 0) |
+                     (row->evidence_withdrawn ? PERSONA_NO_EVIDENCE : 0));
+    }
+    const struct persona_node *node = persona_find(shard, actor);
+    return node != NULL && node->owned ? node->withdrawn : 0;
+}
+
+bool persona_unsettled(const struct customer_shard *shard, struct hash128 actor)
+{
+    const struct persona_node *node = persona_find(shard, actor);
+    return node != NULL && !list_empty(&node->unsettled);
+}
+
+static void row_set_consent(struct customer_row *row, uint8_t withdrawn)
+{
+    row->personalization_withdrawn = (withdrawn & PERSONA_NO_PERSONALIZATION) != 0;
+    row->evidence_withdrawn = (withdrawn & PERSONA_NO_EVIDENCE) != 0;
+}
+
+void persona_inherit(const struct customer_shard *shard, struct customer_row *row)
+{
+    const struct persona_node *node = persona_find(shard, row->id);
+    if (node != NULL && node->owned) {
+        row_set_consent(row, node->withdrawn);
+    }
+}
+
+/* A change that needs messages sends them at once; an unchanged wait keeps its turn. */
+static void node_schedule(struct personas *personas, struct persona_node *node,
+                          const struct persona *persona)
+{
+    bool unsettled = persona->leaving;
+    for (uint32_t i = 0; i < persona->link_count; i++) {
+        unsettled |= persona->links[i].state != PERSONA_LINK_ACTIVE;
+    }
+    if (!unsettled) {
+        list_remove(&node->unsettled);
+    } else if (list_empty(&node->unsettled) || node->version != persona->version) {
+        list_remove(&node->unsettled);
+        list_append(personas->unsettled.next, &node->unsettled); /* in front */
+        node->due_us = 0;
+        node->next_link = 0;
+    }
+    node->version = persona->version;
+}
+
+/* Takes over `bytes`, the encoding of `persona`. */
+static struct persona_node *node_set(struct customer_shard *shard, struct hash128 actor,
+                                     const struct persona *persona, struct buffer *bytes)
+{
+    struct personas *personas = &shard->personas;
+    struct persona_node *node = node_find(personas, actor);
+    struct customer_row *row = customer_find(shard, actor);
+    if (node == NULL) {
+        node = memory_zalloc(sizeof *node);
+        node->actor = actor;
+        list_init(&node->dirty);
+        list_init(&node->unsettled);
+        map_insert(&personas->nodes, &node->node, actor.low);
+        personas->bytes += NODE_BYTES;
+    }
+    if (row != NULL && (node->owned || persona->owned)) {
+        bool evidence_withdrawn = row->evidence_withdrawn;
+        row_set_consent(row, persona->owned ? persona->withdrawn : 0);
+        if (shard->open && evidence_withdrawn != row->evidence_withdrawn) {
+            list_remove(&row->touched);
+            list_append(&shard->touched, &row->touched);
+        }
+    }
+    node->owned = persona->owned;
+    node->withdrawn = persona->withdrawn;
+    node->has_links = persona->link_count > 0;
+    node->has_preferences = persona->preference_count > 0;
+    node_schedule(personas, node, persona);
+    personas->bytes += bytes->size - node->size;
+    free(node->bytes);
+    node->size = bytes->size;
+    node->bytes = bytes->size > 0 ? memory_copy(bytes->data, bytes->size) : NULL;
+    buffer_close(bytes);
+    return node;
+}
+
+void persona_put(struct customer_shard *shard, struct hash128 actor,
+                 const struct persona *persona)
+{
+    struct buffer bytes = {0};
+    persona_encode(&bytes, persona);
+    if (slice_equal(buffer_slice(&bytes), persona_row(shard, actor))) {
+        buffer_close(&bytes);
+        return;
+    }
+    struct persona_node *node = node_set(shard, actor, persona, &bytes);
+    list_remove(&node->dirty);
+    list_append(&shard->personas.dirty, &node->dirty);
+    shard->dirty_bytes += node->size + NODE_BYTES;
+}
+
+/* --- The store --------------------------------------------------------------------------- */
+
+void personas_init(struct personas *personas)
+{
+    list_init(&personas->dirty);
+    list_init(&personas->unsettled);
+}
+
+void personas_close(struct personas *personas)
+{
+    struct map_node *node = map_next(&personas->nodes, NULL);
+    while (node != NULL) {
+        struct map_node *next = map_next(&personas->nodes, node);
+        free(CONTAINER_OF(node, struct persona_node, node)->bytes);
+        free(node);
+        node = next;
+    }
+    map_close(&personas->nodes);
+    free(personas->replies);
+}
+
+enum status personas_load(struct customer_shard *shard, struct hash128 actor,
+                          struct slice value)
+{
+    struct persona persona;
+    struct buffer bytes = {0};
+    TRY(value.size > 0 ? persona_decode(value, &persona) : STATUS_CHECKSUM);
+    buffer_append_slice(&bytes, value);
+    (void)node_set(shard, actor, &persona, &bytes);
+    return STATUS_OK;
+}
+
+void personas_collect(struct personas *personas, struct store_batch *batch)
+{
+    struct buffer key = {0};
+    struct list *link;
+    while ((link = list_pop(&personas->dirty)) != NULL) {
+        struct persona_node *node = LIST_ENTRY(link, struct persona_node, dirty);
+        buffer_clear(&key);
+        row_key_customer(&key, ROW_PERSONA, node->actor);
+        if (node->size > 0) {
+            store_batch_put(batch, buffer_slice(&key), slice_of(node->bytes, node->size));
+        } else {
+            store_batch_delete(batch, buffer_slice(&key));
+            map_remove(&personas->nodes, &node->node);
+            personas->bytes -= NODE_BYTES;
+            free(node);
+        }
+    }
+    buffer_close(&key);
+}
+
+uint64_t personas_digest(const struct personas *personas)
+{
+    uint64_t digest = 0;
+    for (struct map_node *each = map_next(&personas->nodes, NULL); each != NULL;
+         each = map_next(&personas->nodes, each)) {
+        const struct persona_node *node = CONTAINER_OF(each, struct persona_node, node);
+        if (node->size > 0) {
+            digest += hash64(slice_of(node->bytes, node->size),
+                             node->actor.high ^ hash_mix(node->actor.low));
+        }
+    }
+    return digest;
+}
+
+/* --- Messages ---------------------------------------------------------------------------- */
+
+void persona_set_leads(struct customer_shard *shard, bool leads)
+{
+    shard->personas.leads = leads;
+    if (!leads) {
+        shard->personas.reply_count = 0;
+    }
+}
+
+void persona_reply(struct personas *personas, const struct persona_command *reply)
+{
+    if (personas->leads && personas->reply_count < REPLIES_MAX) {
+        memory_reserve((void **)&personas->replies, &personas->reply_capacity,
+                       personas->reply_count + 1, sizeof *reply);
+        personas->replies[personas->reply_count++] = *reply;
+    }
+}
+
+uint64_t persona_message_due_us(const struct customer_shard *shard, uint64_t now_us)
+{
+    const struct personas *personas = &shard->personas;
+    if (personas->reply_count > 0) {
+        return now_us;
+    }
+    if (list_empty(&personas->unsettled)) {
+        return UINT64_MAX;
+    }
+    uint64_t due_us =
+        LIST_ENTRY(personas->unsettled.next, struct persona_node, unsettled)->due_us;
+    return due_us > now_us ? due_us : now_us;
+}
+
+/* False when the node has sent all of this round. */
+static bool node_next_message(const struct customer_shard *shard,
+                              struct persona_node *node, struct persona_command *out)
+{
+    static const enum persona_op ops[] = {[PERSONA_LINK_UPDATING] = PERSONA_CLAIM,
+                                          [PERSONA_LINK_CLAIMING] = PERSONA_CLAIM,
+                                          [PERSONA_LINK_RELEASING] = PERSONA_RELEASE,
+                                          [PERSONA_LINK_ERASING] = PERSONA_ERASE};
+    struct persona persona;
+    persona_get(shard, node->actor, &persona);
+    if (persona.leaving) {
+        *out = (struct persona_command){.op = PERSONA_GONE,
+                                        .actor = persona.owner,
+                                        .other = node->actor,
+                                        .version = persona.version};
+        return node->next_link++ == 0;
+    }
+    while (node->next_link < persona.link_count) {
+        const struct persona_link *link = &persona.links[node->next_link++];
+        if (link->state != PERSONA_LINK_ACTIVE) {
+            *out = (struct persona_command){.op = ops[link->state],
+                                            .actor = link->visitor,
+                                            .other = node->actor,
+                                            .version = link->version,
+                                            .withdrawn = persona.withdrawn};
+            return true;
+        }
+    }
+    return false;
+}
+
+bool persona_take_message(struct customer_shard *shard, uint64_t now_us,
+                          struct persona_command *out_command)
+{
+    struct personas *personas = &shard->personas;
+    if (personas->reply_count > 0) {
+        *out_command = personas->replies[--personas->reply_count];
+        return true;
+    }
+    while (persona_message_due_us(shard, now_us) <= now_us) {
+        struct persona_node *node =
+            LIST_ENTRY(personas->unsettled.next, struct persona_node, unsettled);
+        if (node_next_message(shard, node, out_command)) {
+            return true;
+        }
+        node->due_us = now_us + PERSONA_RESEND_US;
+        node->next_link = 0;
+        list_remove(&node->unsettled);
+        list_append(&personas->unsettled, &node->unsettled);
+    }
+    return false;
+}

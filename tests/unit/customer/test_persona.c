@@ -1,0 +1,435 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Links between two shards over a network that loses, repeats and reorders messages. */
+#include "shard/base/feature_level.h"
+#include "shard/base/rng.h"
+#include "shard/customer/persona_context.h"
+#include "tests/unit/customer/golden.h"
+#include "tests/unit/customer/world.h"
+
+enum {
+    CUSTOMERS = 3,
+    VISITORS = 4,
+    FLYING_MAX = 4096,
+};
+
+struct net {
+    struct world worlds[2];
+    struct persona_command flying[FLYING_MAX];
+    unsigned flying_count;
+    uint64_t now_us;
+    uint64_t requests;
+};
+
+static struct net net;
+
+/* Even and odd numbers are on different shards. */
+static struct hash128 actor_of(unsigned number)
+{
+    return (struct hash128){hash_mix(number + 1) << 1 | (number & 1), number + 1};
+}
+
+static struct hash128 visitor_of(unsigned number)
+{
+    return actor_of(1000 + number);
+}
+
+static struct world *world_of(struct hash128 actor)
+{
+    return &net.worlds[actor.high & 1];
+}
+
+static void net_lead(struct world *world)
+{
+    customer_set_feature_level(world->shard, FEATURE_LEVEL_2);
+    persona_set_leads(world->shard, true);
+}
+
+static void net_open(void)
+{
+    net.flying_count = 0;
+    for (unsigned i = 0; i < 2; i++) {
+        world_open(&net.worlds[i]);
+        net_lead(&net.worlds[i]);
+    }
+}
+
+static void net_close(void)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        world_reload(&net.worlds[i]); /* compares the digests */
+        world_close(&net.worlds[i]);
+    }
+}
+
+static void net_collect(void)
+{
+    struct persona_command message;
+    for (unsigned i = 0; i < 2; i++) {
+        while (persona_take_message(net.worlds[i].shard, net.now_us, &message)) {
+            EXPECT(net.flying_count < FLYING_MAX);
+            net.flying[net.flying_count++] = message;
+        }
+    }
+}
+
+static void net_deliver(const struct persona_command *message)
+{
+    const struct customer_command command = {.kind = CUSTOMER_PERSONA,
+                                             .persona = *message};
+    EXPECT_OK(world_apply(world_of(message->actor), &command).status);
+}
+
+static void net_settle(void)
+{
+    for (unsigned round = 0; round < 8; round++) {
+        net.now_us += PERSONA_RESEND_US;
+        net_collect();
+        while (net.flying_count > 0) {
+            net_deliver(&net.flying[--net.flying_count]);
+        }
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        EXPECT(persona_message_due_us(net.worlds[i].shard, net.now_us) == UINT64_MAX);
+    }
+}
+
+/* `id` 0 is a new request. */
+static struct customer_outcome request(struct hash128 actor,
+                                       struct customer_command command, uint64_t id)
+{
+    command.identity =
+        (struct customer_identity){.kind = CUSTOMER_IDENTITY_REQUEST,
+                                   .request_id = {1, id ? id : ++net.requests},
+                                   .request_ms = WORLD_START_MS};
+    return world_apply(world_of(actor), &command);
+}
+
+static enum status change(struct persona_command persona)
+{
+    return request(persona.actor,
+                   (struct customer_command){.kind = customer_persona_kind(persona.op),
+                                             .persona = persona},
+                   0)
+        .status;
+}
+
+static enum status link_op(enum persona_op op, struct hash128 customer,
+                           struct hash128 visitor)
+{
+    return change((struct persona_command){.op = op,
+                                           .actor = customer,
+                                           .other = visitor,
+                                           .name = slice_from_string("cookie")});
+}
+
+static struct customer_outcome erase(struct hash128 actor, uint64_t id)
+{
+    return request(
+        actor, (struct customer_command){.kind = CUSTOMER_ERASE, .erase = {actor}}, id);
+}
+
+static void consent(struct hash128 customer, uint8_t withdrawn)
+{
+    struct customer_command command = {.kind = CUSTOMER_UPSERT};
+    command.upsert.customer = customer;
+    command.upsert.profile = (struct customer_profile){
+        .customer_id = slice_from_string("ann"),
+        .personalization_withdrawn = (withdrawn & PERSONA_NO_PERSONALIZATION) != 0,
+        .evidence_withdrawn = (withdrawn & PERSONA_NO_EVIDENCE) != 0};
+    EXPECT_OK(request(customer, command, 0).status);
+}
+
+static enum status record(struct hash128 actor, const char *profile_id,
+                          enum customer_event_kind kind, unsigned item, int64_t ago_ms)
+{
+    struct world *world = world_of(actor);
+    struct customer_event event =
+        event_make(&world->arena, 0, kind, item, WORLD_START_MS - ago_ms);
+    event.customer = actor;
+    event.profile_id = slice_from_string(profile_id);
+    return world_event(world, &event).status;
+}
+
+static const struct persona *persona_of(struct hash128 actor)
+{
+    static struct persona persona;
+    EXPECT_OK(persona_decode(persona_row(world_of(actor)->shard, actor), &persona));
+    return &persona;
+}
+
+static bool linked(struct hash128 customer, struct hash128 visitor)
+{
+    const struct persona *persona = persona_of(customer);
+    uint32_t index = persona_link_find(persona, visitor);
+    return index < persona->link_count && persona_link_active(&persona->links[index]);
+}
+
+static bool owned_by(struct hash128 visitor, struct hash128 customer)
+{
+    return persona_of(visitor)->owned &&
+           persona_same(persona_of(visitor)->owner, customer);
+}
+
+static struct customer_counters totals(void)
+{
+    struct customer_counters a = customer_counters(net.worlds[0].shard);
+    struct customer_counters b = customer_counters(net.worlds[1].shard);
+    return (struct customer_counters){.events = a.events + b.events,
+                                      .sessions = a.sessions + b.sessions};
+}
+
+TEST(persona, consent_and_erasure_reach_visitors_and_sub_profiles)
+{
+    struct hash128 ann = actor_of(0), phone = visitor_of(1), laptop = visitor_of(2);
+    net_open();
+    EXPECT_OK(record(phone, "", CUSTOMER_EVENT_VIEW, 1, 0));
+    EXPECT_OK(record(ann, "mia", CUSTOMER_EVENT_VIEW, 2, 0));
+    EXPECT_OK(link_op(PERSONA_LINK, ann, phone));
+    EXPECT_OK(link_op(PERSONA_LINK, ann, laptop));
+    net_settle();
+    EXPECT_EQ(totals().sessions, 2);
+    consent(ann, PERSONA_NO_EVIDENCE);
+    net_settle();
+    EXPECT_OK(record(laptop, "", CUSTOMER_EVENT_VIEW, 3, 0));
+    EXPECT_OK(record(ann, "ben", CUSTOMER_EVENT_VIEW, 4, 0));
+    EXPECT_EQ(totals().sessions, 0);
+    for (unsigned i = 0; i < 2; i++) {
+        world_reload(&net.worlds[i]);
+        net_lead(&net.worlds[i]);
+    }
+    consent(ann, 0);
+    net_settle();
+    EXPECT_EQ(totals().sessions, 4);
+
+    EXPECT(erase(ann, 9999).unsettled);
+    net_collect();
+    while (net.flying_count > 0) {
+        net_deliver(&net.flying[--net.flying_count]);
+    }
+    net_collect();
+    net.flying_count = 0; /* the reports are lost */
+    net_settle();
+    struct customer_outcome proof = erase(ann, 9999);
+    EXPECT(proof.replayed && !proof.unsettled);
+    EXPECT_EQ(proof.erased.events, 4);
+    EXPECT_EQ(proof.erased.sessions, 4);
+    EXPECT_EQ(totals().events + totals().sessions, 0);
+    EXPECT_EQ(persona_row(world_of(ann)->shard, ann).size, 0);
+    EXPECT(!persona_of(phone)->owned);
+    net_close();
+}
+
+TEST(persona, a_visitor_belongs_to_one_customer_until_unlinked_or_erased)
+{
+    struct hash128 ann = actor_of(0), ben = actor_of(1), tablet = visitor_of(1);
+    net_open();
+    EXPECT_OK(record(tablet, "", CUSTOMER_EVENT_VIEW, 1, 0));
+    EXPECT_OK(link_op(PERSONA_LINK, ann, tablet));
+    net_settle();
+    EXPECT_OK(link_op(PERSONA_LINK, ben, tablet));
+    net_settle();
+    EXPECT(linked(ann, tablet) && persona_of(ben)->link_count == 0);
+    EXPECT_STATUS(link_op(PERSONA_UNLINK, ben, tablet), STATUS_NOT_FOUND);
+    EXPECT_OK(link_op(PERSONA_UNLINK, ann, tablet));
+    EXPECT_EQ(erase(ann, 0).erased.events, 0);
+    net_settle();
+    EXPECT_EQ(totals().events, 1);
+    EXPECT_OK(link_op(PERSONA_LINK, ben, tablet));
+    net_settle();
+    EXPECT(linked(ben, tablet));
+    EXPECT(erase(tablet, 0).unsettled);
+    net_settle();
+    EXPECT(persona_of(ben)->link_count == 0 && !persona_of(tablet)->owned);
+    net_close();
+}
+
+static void random_request(struct rng *rng)
+{
+    struct hash128 customer = actor_of((unsigned)rng_below(rng, CUSTOMERS));
+    struct hash128 visitor = visitor_of((unsigned)rng_below(rng, VISITORS));
+    uint64_t choice = rng_below(rng, 12);
+    if (choice < 7) {
+        (void)link_op(choice < 5 ? PERSONA_LINK : PERSONA_UNLINK, customer, visitor);
+    } else if (choice < 9) {
+        consent(customer, (uint8_t)rng_below(rng, 4));
+    } else if (choice < 10) {
+        EXPECT_OK(record(visitor, "", CUSTOMER_EVENT_VIEW, 1, 0));
+    } else {
+        EXPECT_OK(erase(choice == 10 ? customer : visitor, 0).status);
+    }
+}
+
+static void random_step(struct rng *rng)
+{
+    uint64_t choice = rng_below(rng, 40);
+    net.now_us += PERSONA_RESEND_US / 20;
+    if (choice < 8) {
+        random_request(rng);
+    } else if (choice == 8) {
+        struct world *world = &net.worlds[rng_below(rng, 2)];
+        world_reload(world);
+        net_lead(world);
+    } else if (net.flying_count > 0) {
+        struct persona_command *message = &net.flying[rng_below(rng, net.flying_count)];
+        if (choice >= 12) {
+            net_deliver(message);
+        }
+        if (choice < 34) {
+            *message = net.flying[--net.flying_count];
+        }
+    }
+    net_collect();
+}
+
+/* Returns the number of links. */
+static unsigned expect_links_agree(bool settled)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < CUSTOMERS * VISITORS; i++) {
+        struct hash128 customer = actor_of(i / VISITORS),
+                       visitor = visitor_of(i % VISITORS);
+        bool link = linked(customer, visitor);
+        EXPECT(!link || owned_by(visitor, customer));
+        if (settled && link) {
+            EXPECT_EQ(persona_withdrawn(world_of(visitor)->shard, visitor),
+                      persona_withdrawn(world_of(customer)->shard, customer));
+        }
+        count += link;
+    }
+    return count;
+}
+
+TEST(persona, both_ends_of_a_link_agree_whatever_the_network_does)
+{
+    unsigned links = 0;
+    for (uint64_t seed = 1; seed <= 60; seed++) {
+        struct rng rng;
+        rng_init(&rng, seed);
+        net_open();
+        for (unsigned step = 0; step < 400; step++) {
+            random_step(&rng);
+            (void)expect_links_agree(false);
+        }
+        net_settle();
+        links += expect_links_agree(true);
+        net_close();
+    }
+    EXPECT(links > 30);
+}
+
+TEST(persona, limits_refuse_and_level_1_knows_none_of_it)
+{
+    struct hash128 ann = actor_of(0);
+    char name[16];
+    net_open();
+    for (unsigned i = 0; i <= PERSONA_LINKS_MAX; i++) {
+        snprintf(name, sizeof name, "n%u", i);
+        const struct persona_command prefer = {.op = PERSONA_PREFERENCE_SET,
+                                               .actor = ann,
+                                               .name = slice_from_string(name),
+                                               .effect = PERSONA_NEVER,
+                                               .filter = slice_from_string("brand = a")};
+        EXPECT_STATUS(link_op(PERSONA_LINK, ann, visitor_of(i)),
+                      i < PERSONA_LINKS_MAX ? STATUS_OK : STATUS_QUANTITY_LIMIT);
+        EXPECT_STATUS(record(ann, name, CUSTOMER_EVENT_VIEW, 1, 0),
+                      i < PERSONA_PROFILES_MAX ? STATUS_OK : STATUS_QUANTITY_LIMIT);
+        EXPECT_STATUS(change(prefer),
+                      i < PERSONA_PREFERENCES_MAX ? STATUS_OK : STATUS_QUANTITY_LIMIT);
+    }
+    EXPECT_OK(link_op(PERSONA_LINK, ann, visitor_of(0)));
+    EXPECT_OK(change((struct persona_command){.op = PERSONA_PROFILE_DELETE,
+                                              .actor = ann,
+                                              .profile_id = slice_from_string("n0")}));
+    EXPECT_EQ(totals().events, PERSONA_PROFILES_MAX - 1);
+    EXPECT_OK(record(ann, "another", CUSTOMER_EVENT_VIEW, 1, 0));
+    customer_set_feature_level(world_of(ann)->shard, FEATURE_LEVEL_1);
+    EXPECT_STATUS(link_op(PERSONA_LINK, ann, visitor_of(0)), STATUS_INVALID);
+    EXPECT_STATUS(record(ann, "another", CUSTOMER_EVENT_VIEW, 1, 0), STATUS_INVALID);
+    net_close();
+}
+
+static struct customer_context context_of(struct hash128 actor, bool merged)
+{
+    struct world *world = world_of(actor);
+    const struct customer_context_query query = {
+        .customer = actor, .now_ms = WORLD_START_MS, .clicks_max = 50};
+    struct customer_context context;
+    customer_read_context(world->shard, &query, &world->arena, &context);
+    EXPECT_OK(
+        persona_context_attach(world->shard, &query, merged, &world->arena, &context));
+    return context;
+}
+
+TEST(persona, merged_histories_equal_that_of_one_actor)
+{
+    struct hash128 actors[] = {actor_of(0), visitor_of(1), visitor_of(2)},
+                   twin = actor_of(2);
+    struct customer_context merged, own[3];
+    struct customer_actions actions, wanted_actions;
+    struct rng rng;
+    rng_init(&rng, 7);
+    net_open();
+    EXPECT_OK(link_op(PERSONA_LINK, actors[0], actors[1]));
+    EXPECT_OK(link_op(PERSONA_LINK, actors[0], actors[2]));
+    net_settle();
+    for (int64_t ago = 200; ago > 0; ago--) {
+        enum customer_event_kind kind =
+            (enum customer_event_kind)(1 + rng_below(&rng, 11));
+        unsigned item = (unsigned)rng_below(&rng, 25);
+        int64_t ago_ms = ago * 60 * 1000 + ago / 40 * 3600 * 1000;
+        EXPECT_OK(record(actors[rng_below(&rng, 3)], "", kind, item, ago_ms));
+        EXPECT_OK(record(twin, "", kind, item, ago_ms));
+    }
+    for (unsigned i = 0; i < 3; i++) {
+        own[i] = context_of(actors[i], i > 0);
+    }
+    const struct customer_context *const all[] = {&own[0], &own[1], &own[2]};
+    struct arena *arena = &net.worlds[0].arena;
+    EXPECT_OK(persona_context_merge(&(const struct persona_merge){all, 3, 50, false},
+                                    arena, &merged, &actions));
+    struct customer_context wanted = context_of(twin, false);
+    EXPECT_OK(customer_actions(world_of(twin)->shard, twin, arena, &wanted_actions));
+    EXPECT(wanted.click_count > 5 && wanted.dismissed_count > 0 &&
+           wanted.persona.size == 0);
+    EXPECT_SLICE(slice_of(merged.clicks, merged.click_count * sizeof(uint64_t)),
+                 slice_of(wanted.clicks, wanted.click_count * sizeof(uint64_t)));
+    EXPECT_SLICE(slice_of(merged.dismissed, merged.dismissed_count * sizeof(uint64_t)),
+                 slice_of(wanted.dismissed, wanted.dismissed_count * sizeof(uint64_t)));
+    EXPECT_EQ(actions.action_count, wanted_actions.action_count);
+    for (uint32_t i = 0; i < actions.action_count; i++) {
+        EXPECT_EQ(actions.actions[i].at_ms, wanted_actions.actions[i].at_ms);
+    }
+    net_close();
+}
+
+TEST(persona, the_row_is_the_golden_one_and_any_prefix_is_refused)
+{
+    static struct persona persona = {
+        .owned = true,
+        .leaving = true,
+        .owner = {1, 2},
+        .withdrawn = PERSONA_NO_EVIDENCE,
+        .version = 900,
+        .link_count = 2,
+        .profile_count = 1,
+        .preference_count = 1,
+        .links = {{{3, 4}, {0}, PERSONA_LINK_ACTIVE, WORLD_START_MS, 700, 800, {0, 0}},
+                  {{5, 6}, {0}, PERSONA_LINK_ERASING, WORLD_START_MS, 850, 900, {7, 8}}}};
+    static struct persona back;
+    struct buffer value = {0}, again = {0};
+    persona.links[0].visitor_id = slice_from_string("cookie");
+    persona.profiles[0] = slice_from_string("mia");
+    persona.preferences[0] =
+        (struct persona_preference){slice_from_string("vegan"), PERSONA_ONLY,
+                                    slice_from_string("attributes.vegan:*")};
+    persona_encode(&value, &persona);
+    golden_expect("golden/customer/persona.bin", buffer_slice(&value));
+    EXPECT_OK(persona_decode(buffer_slice(&value), &back));
+    persona_encode(&again, &back);
+    EXPECT_SLICE(buffer_slice(&again), buffer_slice(&value));
+    for (size_t size = 1; size < value.size; size++) {
+        EXPECT_STATUS(persona_decode(slice_of(value.data, size), &back), STATUS_CHECKSUM);
+    }
+    buffer_close(&value);
+    buffer_close(&again);
+}
