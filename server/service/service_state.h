@@ -41,6 +41,7 @@ struct service {
     char address[SERVICE_ADDRESS_BYTES];
     struct answer_memory *answers;
     struct erasures *erasures;
+    struct label_loader *labels;
     struct trigger_scanners *trigger_scanners;
     struct merchandising_holder *merchandising;
     struct shard_call_desk desk;

@@ -33,6 +33,8 @@ enum condition_scope {
     X(CUSTOMER_EXPECTED_SPEND, "customer.expected_spend.",        SHOPPER, MONEY)        \
     X(CUSTOMER_LIFETIME_VALUE, "customer.lifetime_value.",        SHOPPER, MONEY)        \
     X(CUSTOMER_PURCHASED,      "customer.purchased",              SHOPPER, LIST)         \
+    X(CUSTOMER_BRAND,          "customer.favourite_brand",        SHOPPER, TEXT)         \
+    X(CUSTOMER_CATEGORY,       "customer.favourite_category",     SHOPPER, LIST)         \
     X(CONTEXT_DEVICE,   "context.device",   CONTEXT, TEXT)                               \
     X(CONTEXT_CHANNEL,  "context.channel",  CONTEXT, TEXT)                               \
     X(CONTEXT_LOCATION, "context.location", CONTEXT, TEXT)                               \

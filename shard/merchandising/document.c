@@ -70,6 +70,7 @@ enum status merchandising_compile(const struct merchandising_source *source,
     struct merchandising *document = memory_zalloc(sizeof *document);
     document->version = source->version;
     document->built_in = source->built_in;
+    document->labels = source->labels;
     atomic_init(&document->references, 1);
     arena_init(&document->arena, NULL, 0, 0);
     enum status status = document_compile(document, source, problem);

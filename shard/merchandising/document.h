@@ -36,6 +36,7 @@ struct merchandising {
     bool personal;                    /* some targeting asks about the shopper */
 
     const struct placement_table *built_in;
+    struct label_source *labels; /* NULL: nobody has favourites */
     struct arena arena;
     _Atomic(uint32_t) references;
 };
@@ -45,6 +46,7 @@ struct merchandising_source {
     struct slice spec;                      /* an encoded souk.v1.MerchandisingSpec */
     struct slice zone_file;                 /* of the spec's time zone, if it names one */
     const struct placement_table *built_in; /* must outlive the document */
+    struct label_source *labels;            /* likewise; may be NULL */
     const struct Souk__V1__MerchandisingSpec *previous; /* see compiler.h */
 };
 

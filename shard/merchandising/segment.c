@@ -5,6 +5,7 @@
 
 #include "proto/souk/v1/merchandising.pb-c.h"
 #include "shard/merchandising/compiler.h"
+#include "shard/merchandising/labels.h"
 
 #define FACT_BIT(name) (UINT64_C(1) << FACT_CUSTOMER_##name)
 
@@ -54,12 +55,17 @@ uint32_t segments_find(const struct merchandising *document, const char *name)
     return SEGMENTS_MAX;
 }
 
+bool segments_need_labels(uint64_t facts_used)
+{
+    return (facts_used & (FACT_BIT(BRAND) | FACT_BIT(CATEGORY))) != 0;
+}
+
 uint32_t segments_wants_of(uint64_t facts_used)
 {
     const uint64_t profile = FACT_BIT(ID) | FACT_BIT(ATTRIBUTES) | FACT_BIT(MARKETING);
     const uint64_t expected =
         FACT_BIT(EXPECTED_DAYS) | FACT_BIT(EXPECTED_SPEND) | FACT_BIT(LIFETIME_VALUE);
-    const uint64_t skus = FACT_BIT(PURCHASED);
+    const uint64_t skus = FACT_BIT(PURCHASED) | FACT_BIT(BRAND) | FACT_BIT(CATEGORY);
     facts_used &= condition_facts_of(CONDITION_SHOPPER);
     return (facts_used & profile ? FACTS_PROFILE : 0U) |
            (facts_used & ~profile ? FACTS_ACTIVITY : 0U) |
@@ -160,6 +166,20 @@ static enum status visit_names(const struct favourite *items, uint32_t count,
     return STATUS_OK;
 }
 
+static enum status visit_favourites(struct label_source *labels,
+                                    const struct facts *facts, struct arena *arena,
+                                    struct filter_fact *out)
+{
+    struct favourites found;
+    TRY(labels->favourites(labels, facts, arena, &found));
+    out[FACT_CUSTOMER_BRAND] = filter_fact_text(found.brand);
+    out[FACT_CUSTOMER_CATEGORY] =
+        (struct filter_fact){.present = found.category_count > 0,
+                             .count = found.category_count,
+                             .texts = found.category};
+    return STATUS_OK;
+}
+
 enum status segments_visit(const struct merchandising *document,
                            const struct facts *facts, struct arena *arena,
                            struct visit *visit)
@@ -182,6 +202,10 @@ enum status segments_visit(const struct merchandising *document,
     TRY(visit_money(facts, &facts->lifetime_purchase_days, arena,
                     &out[FACT_CUSTOMER_LIFETIME_VALUE]));
     TRY(visit_names(facts->skus, facts->sku_count, arena, &out[FACT_CUSTOMER_PURCHASED]));
+    if (document != NULL && document->labels != NULL &&
+        segments_need_labels(document->facts_used)) {
+        TRY(visit_favourites(document->labels, facts, arena, out));
+    }
     visit->shopper_known = true;
     for (uint32_t i = 0; document != NULL && i < document->segment_count; i++) {
         if (condition_match(document->segment_conditions[i], visit, NULL)) {

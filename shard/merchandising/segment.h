@@ -12,6 +12,8 @@ MUST_USE enum status segments_compile(struct compiler *compiler);
 /* SEGMENTS_MAX if there is none of this name. `document` may be NULL. */
 uint32_t segments_find(const struct merchandising *document, const char *name);
 
+/* Whether conditions with these facts need the labels of SKUs (labels.h). */
+bool segments_need_labels(uint64_t facts_used);
 /* The facts_query.wants that conditions with these facts (bit i: enum fact i) need. */
 uint32_t segments_wants_of(uint64_t facts_used);
 /* The same for all conditions of the document, which may be NULL. 0: none is about the shopper. */

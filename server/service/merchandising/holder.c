@@ -5,14 +5,17 @@
 #include <stdlib.h>
 
 #include "server/runtime/runtime.h"
+#include "server/service/merchandising/label_loader.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "shard/merchandising/segment.h"
 #include "shard/replica/merchandising_row.h"
 
 struct merchandising_holder {
     struct runtime *runtime;
     const struct placement_table *built_in;
+    struct label_loader *labels;
     unsigned loop;
     struct runtime_task start;
     struct runtime_task stop;
@@ -37,7 +40,9 @@ static enum status holder_compile(const struct merchandising_holder *holder,
     const struct merchandising_source source = {.version = stored.version,
                                                 .spec = stored.spec,
                                                 .zone_file = stored.zone_file,
-                                                .built_in = holder->built_in};
+                                                .built_in = holder->built_in,
+                                                .labels =
+                                                    label_loader_source(holder->labels)};
     status = merchandising_compile(&source, out_document, problem);
     arena_close(&arena);
     return status;
@@ -63,6 +68,7 @@ static void holder_moved(struct runtime_watcher *watcher, struct moment now)
                   LOG_U64("version", row->version), LOG_STRING("why", problem.message));
         return;
     }
+    label_loader_keep(holder->labels, segments_need_labels(document->facts_used));
     pthread_mutex_lock(&holder->lock);
     document = atomic_exchange(&holder->current, document);
     pthread_mutex_unlock(&holder->lock);
@@ -87,13 +93,15 @@ static void holder_unwatch(struct runtime_task *task, struct moment now)
 
 struct merchandising_holder *
 merchandising_holder_start(struct runtime *runtime,
-                           const struct placement_table *built_in)
+                           const struct placement_table *built_in,
+                           struct label_loader *labels)
 {
     struct merchandising_holder *holder = memory_zalloc(sizeof *holder);
     bool hosted = runtime_loop_of(runtime, DIRECTORY_SHARD_ID, &holder->loop);
     ASSERT(hosted);
     holder->runtime = runtime;
     holder->built_in = built_in;
+    holder->labels = labels;
     holder->start.run = holder_watch;
     holder->stop.run = holder_unwatch;
     holder->watcher.shard_id = DIRECTORY_SHARD_ID;

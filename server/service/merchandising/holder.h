@@ -6,11 +6,13 @@
 
 #include "shard/merchandising/document.h"
 
+struct label_loader;
 struct runtime;
 
 struct merchandising_holder *
 merchandising_holder_start(struct runtime *runtime,
-                           const struct placement_table *built_in);
+                           const struct placement_table *built_in,
+                           struct label_loader *labels);
 /* Before runtime_stop. */
 void merchandising_holder_stop(struct merchandising_holder *holder);
 void merchandising_holder_free(struct merchandising_holder *holder);

@@ -6,9 +6,20 @@
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
 #include "server/service/merchandising/holder.h"
+#include "server/service/merchandising/label_loader.h"
 #include "shard/base/encode.h"
 #include "shard/merchandising/segment.h"
 #include "shard/replica/facts_message.h"
+
+static enum status segments_check_labels(const struct service *service,
+                                         uint64_t facts_used, struct problem *problem)
+{
+    return !segments_need_labels(facts_used) || label_loader_want(service->labels)
+               ? STATUS_OK
+               : problem_set(problem, STATUS_OVERLOADED, "",
+                             "this node is reading the brands and categories of the "
+                             "catalogue; retry shortly");
+}
 
 /* --- GetSegments ----------------------------------------------------------------------- */
 
@@ -67,7 +78,12 @@ static void segments_get(struct rpc_call *rpc,
     if (one == NULL) {
         return;
     }
-    if (service_require_level(context, FEATURE_LEVEL_2, "GetSegments", &problem) !=
+    const struct merchandising *document =
+        merchandising_pin(one->edge.service->merchandising);
+    uint64_t facts_used = document != NULL ? document->facts_used : 0;
+    merchandising_unpin(document);
+    if (segments_check_labels(context, facts_used, &problem) != STATUS_OK ||
+        service_require_level(context, FEATURE_LEVEL_2, "GetSegments", &problem) !=
             STATUS_OK ||
         intake_person(context, customer ? request->customer_id : NULL,
                       visitor ? request->visitor_id : NULL, &query.customer,
@@ -95,11 +111,14 @@ static enum status members_fill(struct edge_one *one,
     struct facts_page page;
     uint8_t next[sizeof page.last];
     struct visit visit = {0};
+    const struct merchandising no_segments = {
+        .facts_used = filter_measure(members->condition).facts,
+        .labels = label_loader_source(one->edge.service->labels)};
     TRY(facts_page_unpack(one->answer.response, reply.arena, &page));
     response->customer_ids =
         (char **)reply_alloc(&reply, (page.count + 1) * sizeof(char *));
     for (uint32_t i = 0; i < page.count && !reply.failed; i++) {
-        TRY(segments_visit(NULL, &page.facts[i], reply.arena, &visit));
+        TRY(segments_visit(&no_segments, &page.facts[i], reply.arena, &visit));
         if (visit.shopper_known && condition_match(members->condition, &visit, NULL)) {
             response->customer_ids[response->n_customer_ids++] =
                 reply_text(&reply, page.facts[i].profile.customer_id);
@@ -170,6 +189,8 @@ static enum status members_begin(struct edge_one *one, struct members *members,
         return problem_set(problem, STATUS_INVALID, "segment",
                            "segment or when is required");
     }
+    TRY(segments_check_labels(service, filter_measure(members->condition).facts,
+                              problem));
     question.query.fingerprint = hash64(text, 0);
     TRY(check_page_size(request->page_size, &question.page_size, problem));
     return list_walk_begin(&members->walk, service->map, &question, one->edge.arena,

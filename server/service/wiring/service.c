@@ -19,6 +19,7 @@
 #include "server/service/explain/answer_memory.h"
 #include "server/service/explain/erasures.h"
 #include "server/service/merchandising/holder.h"
+#include "server/service/merchandising/label_loader.h"
 #include "server/service/trigger/trigger_scanner.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
@@ -71,8 +72,9 @@ struct service *service_new(const struct service_options *options)
     service->answers = answer_memory_new(service->runtime, service->settings,
                                          options->node_id, service_nonce());
     service->erasures = erasures_start(service->runtime, service->map, service->answers);
-    service->merchandising =
-        merchandising_holder_start(service->runtime, options->placements);
+    service->labels = label_loader_start(service->runtime, service->map);
+    service->merchandising = merchandising_holder_start(
+        service->runtime, options->placements, service->labels);
     service->desk = (struct shard_call_desk){service_desk_serve, service};
     service->trigger_scanners = trigger_scanners_start(service);
     return service;
@@ -112,6 +114,7 @@ void service_free(struct service *service)
         }
         service_close_own(service);
         merchandising_holder_free(service->merchandising);
+        label_loader_free(service->labels);
         trigger_scanners_free(service->trigger_scanners);
         answer_memory_free(service->answers);
         for (unsigned i = 0; i < service->hedge_count; i++) {

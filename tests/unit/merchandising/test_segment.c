@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/merchandising/labels.h"
 #include "shard/merchandising/segment.h"
 #include "shard/trigger/candidate.h"
 #include "tests/lib/test.h"
@@ -88,6 +89,39 @@ TEST(segment, conditions_read_attributes_and_insights)
         EXPECT(!visit.facts[FACT_CUSTOMER_FUNNEL_STAGE].present);
         merchandising_unpin(document);
     }
+    arena_close(&arena);
+}
+
+TEST(segment, favourites_add_up_the_purchases_of_their_skus)
+{
+    static const char *const skus[][3] = {{"MUG", "Kiln", "Mugs"},
+                                          {"TEA", "Leaf", "Tea"},
+                                          {"CHAI", "Leaf", "Chai"},
+                                          {"GONE", "", ""}};
+    static const uint32_t purchases[] = {3, 2, 2, 9};
+    struct labels *labels = labels_new();
+    struct favourite bought[4];
+    struct favourites found;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    for (size_t i = 0; i < 4; i++) {
+        const struct slice path[] = {slice_from_string("Home"),
+                                     slice_from_string(skus[i][2])};
+        bought[i] = (struct favourite){slice_from_string(skus[i][0]), purchases[i]};
+        labels_add(labels, &(struct inventory_sku){.sku_id = bought[i].name,
+                                                   .brand = slice_from_string(skus[i][1]),
+                                                   .categories = path,
+                                                   .category_count = i < 3 ? 2 : 0});
+    }
+    EXPECT_OK(labels_favourites(
+        labels, &(struct facts){.skus = bought + 3, .sku_count = 1}, &arena, &found));
+    EXPECT(found.brand.size == 0 && found.category_count == 0);
+    EXPECT_OK(labels_favourites(labels, &(struct facts){.skus = bought, .sku_count = 4},
+                                &arena, &found));
+    labels_free(labels);
+    EXPECT(slice_equal(found.brand, slice_from_string("Leaf")));
+    EXPECT(found.category_count == 2 &&
+           slice_equal(found.category[1], slice_from_string("Mugs")));
     arena_close(&arena);
 }
 
