@@ -4,8 +4,9 @@
  *
  * The ranges tile the hash space and each shard lists its own keys in hash order, so
  * asking one shard after the other, in the order of their ranges, is the merged order. A
- * page asks as many shards as it takes to fill it. The page token holds the start of the
- * range to go on with and that shard's own token.
+ * page asks as many shards as it takes to fill it. The page token holds the range to go on
+ * with and that shard's own token. If the shard was split since, each of its descendants
+ * continues from that token, because a shard's order does not depend on its range.
  *
  *     list_walk_begin; while (list_walk_next(&walk, &ask)) { read; list_walk_answered; }
  *     list_walk_token
@@ -30,7 +31,9 @@ struct list_walk {
     unsigned shard_end; /* behind the last one */
     uint32_t wanted;    /* items still missing on the page */
     struct slice inner; /* that shard's token; empty at its beginning */
-    bool done;          /* every shard has been listed to its end */
+    struct slice
+        inherited; /* the tokens of split shards that later ranges continue from */
+    bool done;     /* every shard has been listed to its end */
 };
 
 /* What to ask of which shard. */

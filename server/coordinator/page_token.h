@@ -16,8 +16,8 @@
 #include "shard/base/status.h"
 
 enum {
-    PAGE_TOKEN_KEY_BYTES_MAX = 512,
-    PAGE_TOKEN_TEXT_BYTES_MAX = 768,
+    PAGE_TOKEN_KEY_BYTES_MAX = 2048,
+    PAGE_TOKEN_TEXT_BYTES_MAX = 2816,
 };
 
 /* What a token was issued for; a landed number never changes. */

@@ -193,6 +193,12 @@ static enum status events_by_key(const struct customer_shard *shard, uint32_t ro
                               .last = true,
                               .wanted = READ_ALL_CUSTOMERS_MAX};
     size_t next = 0;
+    /* A place of the shard's parent may be in the other half. */
+    if (place->customer.high > shard->options.range.last) {
+        out->complete = true;
+        return STATUS_OK;
+    }
+    place->before = place->customer.high < shard->options.range.first ? 0 : place->before;
     if (place->before > 0) {
         TRY(events_of(shard, place->customer, room, arena, place, out));
     }

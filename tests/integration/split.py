@@ -12,7 +12,7 @@ import time
 import uuid
 
 import grpc
-from nodes import frozen, given, once, refusal, run, until
+from nodes import frozen, given, once, run, until
 from sample_shop import PLACEMENTS, SKUS, fill, shown
 
 LONE, *NODES = given()
@@ -100,8 +100,8 @@ def imported(node):
     return stream.ask("ack", batch={"rows": rows})
 
 
-def listed(call, field):
-    token, found = "", []
+def listed(call, field, token=""):
+    found = []
     while True:
         page = call(page_size=200, page_token=token)
         found += getattr(page, field)
@@ -138,13 +138,15 @@ def a_standalone_node_splits_under_load():
     request = dict(once(), customer={"customer_id": "ada"})
     etag = node.UpsertCustomer(**request).customer.etag
     STATE.write_text(json.dumps({"customers": ["ada"], "events": [], "shop": 800}))
-    page_token = node.ListEvents(page_size=5).next_page_token
+    before = listed(node.ListEvents, "events")
+    page = node.ListEvents(page_size=500)
     with load():
         first = succeeds(souk(node, "shard", "split", 5, "-o", "json"))
     assert json.loads(first) == {"shard_id": 5, "lower_shard_id": 6, "upper_shard_id": 7}, first
     assert succeeds(souk(node, "shard", "split", 5, "-o", "json")) == first
     assert node.UpsertCustomer(**request).customer.etag == etag
-    assert refusal(node.ListEvents, page_size=5, page_token=page_token)
+    rest = listed(node.ListEvents, "events", page.next_page_token)
+    assert [event for event in [*page.events, *rest] if event in before] == before
     nothing_is_lost_doubled_or_ranked_otherwise()
 
 

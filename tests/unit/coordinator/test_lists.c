@@ -5,7 +5,9 @@
 #include "server/coordinator/list_walk.h"
 
 #include "shard/base/encode.h"
+#include "shard/base/hash.h"
 #include "shard/base/rng.h"
+#include "shard/storage/key.h"
 #include "tests/lib/test.h"
 
 TEST(fan_out, items_keep_their_order_within_a_shard)
@@ -162,6 +164,67 @@ TEST(list_walk, pages_of_any_size_show_every_item_once_in_order)
             EXPECT(pairs[i] > pairs[i - 1]);
         }
         shard_map_close(&fake.map);
+        arena_close(&arena);
+    }
+}
+
+enum {
+    SPLIT_ITEMS = 200,
+};
+
+/* As in a ledger, the items of a shard are in an order that has nothing to do with their hashes.
+ * The token is the next item. */
+static void list_split_page(struct list_walk *walk, unsigned seen[SPLIT_ITEMS])
+{
+    struct list_ask ask;
+    while (list_walk_next(walk, &ask)) {
+        const struct key_range range = {ask.range->start, ask.range->end};
+        uint8_t item = ask.page_token.size > 0 ? ask.page_token.data[0] : 0;
+        uint32_t count = 0;
+        for (; item < SPLIT_ITEMS && count < ask.page_size; item++) {
+            bool own = key_range_contains(range, hash_mix(item));
+            seen[item] += own;
+            count += own;
+        }
+        list_walk_answered(walk, count,
+                           arena_slice(walk->arena, slice_of(&item, item < SPLIT_ITEMS)));
+    }
+}
+
+TEST(list_walk, a_listing_shows_every_item_once_while_shards_split_between_its_pages)
+{
+    for (uint64_t seed = 0; seed < 50; seed++) {
+        const struct shard_range whole = {.shard_id = 1};
+        struct list_question question = {.query.list = PAGE_LIST_MOVEMENTS,
+                                         .page_size = 7};
+        unsigned seen[SPLIT_ITEMS] = {0};
+        struct shard_map first;
+        struct problem problem;
+        struct list_walk walk;
+        struct arena arena;
+        struct rng rng;
+        rng_init(&rng, seed);
+        arena_init(&arena, NULL, 0, 0);
+        shard_map_init(&first, 1, 0);
+        EXPECT_OK(shard_map_set(&first, SHARD_MAP_SKU, &whole, 1, &problem));
+        const struct shard_map *map = &first;
+        for (uint64_t id = 2; question.page_token == NULL || question.page_token[0] != 0;
+             id += 2) {
+            EXPECT_OK(list_walk_begin(&walk, map, &question, &arena, &problem));
+            list_split_page(&walk, seen);
+            question.page_token = list_walk_token(&walk);
+            const struct shard_range *range = shard_map_range(
+                map, SHARD_MAP_SKU, shard_map_find(map, SHARD_MAP_SKU, rng_next(&rng)));
+            if (range->depth < 6) {
+                map = shard_map_split(
+                    &first, SHARD_MAP_SKU,
+                    range->start + (range->end - range->start - 1) / 2 + 1, id, id + 1);
+            }
+        }
+        for (unsigned i = 0; i < SPLIT_ITEMS; i++) {
+            EXPECT_EQ(seen[i], 1);
+        }
+        shard_map_close(&first);
         arena_close(&arena);
     }
 }
