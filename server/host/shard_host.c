@@ -206,6 +206,16 @@ void host_retire(struct shard_host *host, uint64_t shard_id)
     list_append(&host->retired, &shard->retired);
 }
 
+void host_retire_into(struct shard_host *host, uint64_t shard_id,
+                      struct replica **out_replica)
+{
+    struct host_shard *shard = host_find(host, shard_id);
+    if (shard != NULL) {
+        shard->heir = out_replica;
+        host_retire(host, shard_id);
+    }
+}
+
 bool host_retiring(const struct shard_host *host, uint64_t shard_id)
 {
     for (const struct list *link = host->retired.next; link != &host->retired;
@@ -226,6 +236,10 @@ static void host_close_retired(struct shard_host *host)
         if (shard->batches == 0 && list_empty(&shard->flushing) &&
             !replica_is_searched(shard->replica)) {
             list_remove(&shard->retired);
+            if (shard->heir != NULL) {
+                *shard->heir = shard->replica;
+                shard->replica = NULL;
+            }
             host_close_shard(shard);
         }
     }

@@ -60,6 +60,10 @@ MUST_USE enum status host_add(struct shard_host *host, struct replica **replica)
  * way and no search holds on to it; host_retiring tells until then.
  */
 void host_retire(struct shard_host *host, uint64_t shard_id);
+/* The same, but when it is no longer retiring, the caller has it to close. Freeing a large shard
+ * takes long, and another thread can do that. */
+void host_retire_into(struct shard_host *host, uint64_t shard_id,
+                      struct replica **out_replica);
 bool host_retiring(const struct shard_host *host, uint64_t shard_id);
 size_t host_replica_count(const struct shard_host *host);
 /* Borrowed; NULL when it is not here. */

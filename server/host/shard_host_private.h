@@ -25,9 +25,10 @@ struct host_shard {
     struct list retired;   /* in host->retired once it takes part in nothing */
     struct replica *replica;
     uint64_t next_tick_us;
-    uint64_t state_index; /* of the batch on its way */
-    bool degrees_held;    /* host_hold_degrees */
-    unsigned batches;     /* log batches on their way that hold something of it */
+    uint64_t state_index;  /* of the batch on its way */
+    bool degrees_held;     /* host_hold_degrees */
+    unsigned batches;      /* log batches on their way that hold something of it */
+    struct replica **heir; /* of host_retire_into; else NULL */
 };
 
 /* What one log batch holds of one replica. */

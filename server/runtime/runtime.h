@@ -179,6 +179,8 @@ struct runtime_split_listener {
 /* No shard is replaced before this. The listener outlives the runtime. */
 void runtime_listen_to_splits(struct runtime *runtime,
                               struct runtime_split_listener *listener);
+/* May a shard be paused by a split, here or on a node that is slower? Any thread. */
+bool runtime_near_split(struct runtime *runtime);
 /* On a loop, at each tick: begins to replace one of its shards that `directory` has retired.
  * While it returns true, no replica may be opened or discarded on that loop. */
 bool runtime_follow_layout(struct runtime *runtime, unsigned loop,

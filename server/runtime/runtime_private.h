@@ -39,6 +39,7 @@ struct runtime {
     struct map by_shard; /* of the first places; read by any thread once started */
     _Atomic(struct runtime_split_listener *) split_listener;
     _Atomic(bool) splitting;
+    _Atomic(uint64_t) split_us;  /* when the last split ended here; 0: none has */
     struct runtime_split *split; /* of the loop that set `splitting` */
     struct log_writer log_writer;
     struct apply_writer apply_writer;

@@ -2,8 +2,9 @@
 /*
  * Replaces a retired shard by its children while the node runs, one shard at a time:
  *
- *     the parent's loop    closes the parent; its calls are retried meanwhile
- *     a thread             converts the rows through the two writers, and loads the children
+ *     the parent's loop    stops the parent; its calls are retried meanwhile
+ *     two threads          free it and convert its rows through the two writers, then load a child
+ *                         each
  *     the parent's loop    adds the children, publishes the map, then ends the parent's calls
  *
  * The children stay on the parent's loop until the next start.
@@ -22,6 +23,7 @@
 
 enum {
     SPLIT_CLOSE_POLL_US = 2 * 1000,
+    SPLIT_ELSEWHERE_US = 30 * 1000 * 1000, /* what other nodes may still need to load */
 };
 
 struct runtime_split {
@@ -29,7 +31,9 @@ struct runtime_split {
     struct runtime_place *parent;
     struct directory directory;
     struct runtime_shard shards[2];
+    struct replica *retired; /* the parent's, once its loop has let go of it */
     struct replica *replicas[2];
+    struct replica_split rows;
     uint64_t started_us;
     struct runtime_timer timer;
     struct runtime_task task;
@@ -96,33 +100,52 @@ static void split_convert(struct runtime_split *split, struct replica_split *row
     }
 }
 
+static void *split_free_parent(void *context)
+{
+    struct runtime_split *split = context;
+    replica_close(split->retired);
+    split->retired = NULL;
+    return NULL;
+}
+
+static void split_open_child(struct runtime_split *split, unsigned side)
+{
+    const struct layout_shard *child =
+        layout_children(&split->directory.layout, split->parent->shard_id) + side;
+    struct problem problem;
+    split->shards[side] =
+        (struct runtime_shard){.shard_id = child->shard_id,
+                               .kind = split->parent->kind,
+                               .replica_id = split->rows.children[side].replica_id,
+                               .range = {.start = child->start, .end = child->end},
+                               .range_epoch = 1};
+    struct replica_options options =
+        runtime_replica_options(split->runtime, &split->shards[side]);
+    options.campaigns = split->rows.children[side].campaigns;
+    /* A child has no log to replay, so opening it writes nothing. */
+    if (options.replica_id != 0 && replica_open(&options, system_clock_now(), &problem,
+                                                &split->replicas[side]) != STATUS_OK) {
+        runtime_fail("split", problem.message, problem.status);
+    }
+}
+
+static void *split_open_upper(void *context)
+{
+    split_open_child(context, 1);
+    return NULL;
+}
+
 static void *split_run(void *context)
 {
     struct runtime_split *split = context;
-    struct runtime *runtime = split->runtime;
-    const struct layout_shard *children =
-        layout_children(&split->directory.layout, split->parent->shard_id);
-    struct replica_split rows;
-    struct problem problem;
-    split_convert(split, &rows);
-    for (unsigned i = 0; i < 2; i++) {
-        split->shards[i] = (struct runtime_shard){
-            .shard_id = children[i].shard_id,
-            .kind = split->parent->kind,
-            .replica_id = rows.children[i].replica_id,
-            .range = {.start = children[i].start, .end = children[i].end},
-            .range_epoch = 1};
-        struct replica_options options =
-            runtime_replica_options(runtime, &split->shards[i]);
-        options.campaigns = rows.children[i].campaigns;
-        /* A child has no log to replay, so opening it writes nothing. */
-        if (options.replica_id != 0 &&
-            replica_open(&options, system_clock_now(), &problem, &split->replicas[i]) !=
-                STATUS_OK) {
-            runtime_fail("split", problem.message, problem.status);
-        }
-    }
-    replica_split_close(&rows);
+    pthread_t helper;
+    thread_start(&helper, "souk-split", split_free_parent, split);
+    split_convert(split, &split->rows);
+    pthread_join(helper, NULL);
+    thread_start(&helper, "souk-split", split_open_upper, split);
+    split_open_child(split, 0);
+    pthread_join(helper, NULL);
+    replica_split_close(&split->rows);
     loop_post_task(split->parent->loop, &split->task);
     return NULL;
 }
@@ -169,6 +192,7 @@ static void split_finish(struct runtime_task *task, struct moment now)
               LOG_U64("took_ms", (now.monotonic_us - split->started_us) / 1000));
     atomic_fetch_sub(&runtime->tasks_pending, 1);
     runtime_split_free(runtime);
+    atomic_store(&runtime->split_us, now.monotonic_us);
     atomic_store(&runtime->splitting, false);
 }
 
@@ -201,7 +225,7 @@ static void split_begin(struct runtime *runtime, struct runtime_place *parent,
     ASSERT(failed == 0);
     parent->closed = true;
     subscription_stop(parent);
-    host_retire(parent->loop->host, parent->shard_id);
+    host_retire_into(parent->loop->host, parent->shard_id, &split->retired);
     loop_timer_set(parent->loop, &split->timer, 0);
 }
 
@@ -209,6 +233,7 @@ void runtime_split_free(struct runtime *runtime)
 {
     struct runtime_split *split = runtime->split;
     if (split != NULL) {
+        replica_close(split->retired);
         directory_close(&split->directory);
         log_batch_close(&split->log_job.batch);
         sem_destroy(&split->written);
@@ -228,6 +253,15 @@ static bool split_serves_here(void *context, uint64_t shard_id)
     const struct loop *loop = context;
     const struct runtime_place *place = runtime_find(loop->runtime, shard_id);
     return place != NULL && place->loop == loop && !atomic_load(&place->retired);
+}
+
+bool runtime_near_split(struct runtime *runtime)
+{
+    if (atomic_load(&runtime->splitting)) {
+        return true;
+    }
+    uint64_t ended_us = atomic_load(&runtime->split_us);
+    return ended_us != 0 && system_clock_monotonic_us() < ended_us + SPLIT_ELSEWHERE_US;
 }
 
 bool runtime_follow_layout(struct runtime *runtime, unsigned loop,
