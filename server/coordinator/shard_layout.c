@@ -34,6 +34,9 @@ enum status shard_layout_to_map(const struct layout *layout, struct shard_map *m
             if (shard->table != (enum layout_table)table) {
                 continue;
             }
+            if (shard->parent_id != 0) {
+                shard_map_set_parent(map, shard->shard_id, shard->parent_id);
+            }
             map->version += shard->retired_by != 0;
             if (shard->retired_by == 0) {
                 ranges[count++] =

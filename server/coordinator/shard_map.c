@@ -28,12 +28,16 @@ void shard_map_close(struct shard_map *map)
         map->ranges[table] = NULL;
         map->counts[table] = 0;
     }
+    free(map->parents);
+    map->parents = NULL;
+    map->parent_count = 0;
     for (struct shard_map *newer = atomic_exchange(&map->newer, NULL), *next;
          newer != NULL; newer = next) {
         next = atomic_load(&newer->newer);
         for (unsigned table = 0; table < SHARD_MAP_TABLES; table++) {
             free(newer->ranges[table]);
         }
+        free(newer->parents);
         free(newer);
     }
 }
@@ -103,6 +107,14 @@ const struct shard_map *shard_map_split(struct shard_map *first,
     }
     shard_map_init(map, last->version + 1, last->hash_seed);
     map->virtual_buckets = last->virtual_buckets;
+    uint64_t parent_id = last->ranges[table][shard_map_find(last, table, cut)].shard_id;
+    shard_map_set_parent(map, upper_id, parent_id);
+    shard_map_set_parent(map, lower_id, parent_id);
+    for (size_t id = 0; id < last->parent_count; id++) {
+        if (last->parents[id] != 0) {
+            shard_map_set_parent(map, id, last->parents[id]);
+        }
+    }
     for (enum shard_map_table t = SHARD_MAP_SKU; t <= SHARD_MAP_CUSTOMER; t++) {
         map->ranges[t] = memory_alloc((last->counts[t] + 1) * sizeof *map->ranges[t]);
         for (unsigned i = 0; i < last->counts[t]; i++) {
@@ -128,6 +140,21 @@ const struct shard_map *shard_map_newest(const struct shard_map *map)
         map = newer;
     }
     return map;
+}
+
+void shard_map_set_parent(struct shard_map *map, uint64_t shard_id, uint64_t parent_id)
+{
+    size_t capacity = map->parent_count;
+    memory_reserve((void **)&map->parents, &capacity, shard_id + 1, sizeof parent_id);
+    for (; map->parent_count <= shard_id; map->parent_count++) {
+        map->parents[map->parent_count] = 0;
+    }
+    map->parents[shard_id] = parent_id;
+}
+
+uint64_t shard_map_parent(const struct shard_map *map, uint64_t shard_id)
+{
+    return shard_id < map->parent_count ? map->parents[shard_id] : 0;
 }
 
 uint64_t shard_map_even_start(enum shard_map_table table, unsigned index, unsigned count)

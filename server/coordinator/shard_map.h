@@ -44,6 +44,8 @@ struct shard_map {
     uint32_t virtual_buckets;
     struct shard_range *ranges[SHARD_MAP_TABLES];
     unsigned counts[SHARD_MAP_TABLES];
+    uint64_t *parents; /* by shard id; 0: no split made it */
+    size_t parent_count;
     _Atomic(struct shard_map *) newer;
 };
 
@@ -62,6 +64,9 @@ const struct shard_map *shard_map_split(struct shard_map *first,
                                         enum shard_map_table table, uint64_t cut,
                                         uint64_t lower_id, uint64_t upper_id);
 const struct shard_map *shard_map_newest(const struct shard_map *map);
+void shard_map_set_parent(struct shard_map *map, uint64_t shard_id, uint64_t parent_id);
+/* The shard whose split made this one, which may be retired itself; 0: none. */
+uint64_t shard_map_parent(const struct shard_map *map, uint64_t shard_id);
 
 /* Where range `index` of `count` equal ranges of a table begins: a whole number of
  * virtual buckets for customers, of 2^54 hashes (1,024 pieces) for SKUs. */

@@ -103,6 +103,12 @@ static void flow_break(struct source_flow *flow, enum status status, const char 
     flow->over_at_once = true;
 }
 
+void source_flow_split(struct source_flow *flow)
+{
+    flow_break(flow, STATUS_EPOCH_CHANGED,
+               "a shard was split; open a new stream and resume after its last_sequence");
+}
+
 static void flow_part_over(struct source_part *part)
 {
     list_remove(&part->link);
@@ -178,6 +184,9 @@ void source_flow_answered(struct source_flow *flow, struct source_part *part,
     } else if (status == STATUS_SOURCE_SUPERSEDED) {
         part->state = SOURCE_PART_WAITS;
         flow_break(flow, status, status_text(status));
+    } else if (status == STATUS_EPOCH_CHANGED) {
+        part->state = SOURCE_PART_WAITS;
+        source_flow_split(flow);
     } else if (status == STATUS_SEQUENCE_GAP && part->behind) {
         flow_again(flow, part, now_us);
     } else if (status == STATUS_QUANTITY_LIMIT && !answer->limit_stays) {
@@ -209,6 +218,8 @@ void source_flow_logged(struct source_flow *flow, uint64_t value, enum status st
         flow->log_wanted = false;
     } else if (status == STATUS_SOURCE_SUPERSEDED) {
         flow_break(flow, status, status_text(status));
+    } else if (status == STATUS_EPOCH_CHANGED) {
+        source_flow_split(flow);
     } else {
         flow->log_failures++;
         flow->log_again_us = now_us + SOURCE_PAUSE_LEAST_US * UINT64_C(20);

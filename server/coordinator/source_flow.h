@@ -15,7 +15,7 @@
  *
  *     OPEN --half closed, draining, failed--> ENDING --all answered, through logged--> OVER
  *       |                                        |
- *       +------- a newer stream, a defect -------+--> OVER at once
+ *       +--- a newer stream, a split, a defect --+--> OVER at once
  *
  * `through` is the highest sequence up to which every update is decided and acknowledged.
  * The source's home logs it now and then, at a barrier and at the end.
@@ -171,6 +171,8 @@ void source_flow_logged(struct source_flow *flow, uint64_t value, enum status st
                         uint64_t now_us);
 void source_flow_half_close(struct source_flow *flow);
 void source_flow_drain(struct source_flow *flow);
+/* One of its shards is retired. Parts are cut by shard, so the stream ends with EPOCH_CHANGED. */
+void source_flow_split(struct source_flow *flow);
 /* Ends behind the answers to what came before. The first problem counts. */
 void source_flow_fail(struct source_flow *flow, const struct problem *problem);
 

@@ -197,28 +197,34 @@ void ledger_audit_level(struct ledger_audit *audit, const struct souk_stock_leve
     }
 }
 
-/* Where the shard stood when the page was read; 0 when it was not asked for it. */
+/* Where the shard stood when the page was read. A shard that the page does not name was made by
+ * a later split, and has a higher id than all that it names; or it was retired before. */
 static uint64_t audit_page_index(const struct ledger_audit *audit, size_t page,
                                  uint64_t shard_id)
 {
+    bool retired = false;
     for (size_t i = page < audit->page_count ? audit->pages[page] : audit->stamp_count;
          i < audit->stamp_count && audit->stamps[i].page == page; i++) {
         if (audit->stamps[i].shard_id == shard_id) {
             return audit->stamps[i].index;
         }
+        retired = retired || shard_id < audit->stamps[i].shard_id;
     }
-    return 0;
+    return retired ? UINT64_MAX : 0;
 }
 
+/* Likewise over all pages. */
 static struct audit_span audit_span_of(const struct ledger_audit *audit,
                                        uint64_t shard_id)
 {
+    uint64_t index = 0;
     for (size_t i = 0; i < audit->span_count; i++) {
         if (audit->spans[i].shard_id == shard_id) {
             return audit->spans[i];
         }
+        index = shard_id < audit->spans[i].shard_id ? UINT64_MAX : index;
     }
-    return (struct audit_span){.shard_id = shard_id};
+    return (struct audit_span){shard_id, index, index};
 }
 
 /* --- Movements ------------------------------------------------------------------------- */

@@ -23,6 +23,11 @@ struct batch {
     unsigned *shards;
     uint32_t *places; /* which item they are */
     struct batch_item *items;
+    /* While it is at the shards. */
+    void (*finish)(struct edge_many *many);
+    void *many_user;
+    struct service *routed_by;
+    struct edge_part *merged; /* room for the parts after a split */
 };
 
 /* INVALID: not 1 to batch_max_items. `count` items, none taken yet. */

@@ -144,7 +144,7 @@ static void report_waiting(const struct placement_report *report,
     } else if (directory->layout.splitting_id != 0 ||
                (!paused && report->shard_count < (size_t)directory->spec.sku_shards +
                                                      directory->spec.customer_shards)) {
-        (void)snprintf(out, PLACEMENT_WAITING_BYTES, "the split of a customer shard");
+        (void)snprintf(out, PLACEMENT_WAITING_BYTES, "the split of a shard");
     } else if (response->steps_remaining > 0) {
         (void)snprintf(out, PLACEMENT_WAITING_BYTES, "the next step");
     } else if (!paused && response->n_under_replicated_shard_ids > 0) {

@@ -33,9 +33,31 @@ static void hold_run_end(struct hold_run *run, enum status status)
 
 /* --- Answers ---------------------------------------------------------------------------- */
 
+/* If the shard was split, repeats the step at the half that has the request's key. */
+static bool hold_run_follows_split(struct hold_run *run)
+{
+    if (run->call.status != STATUS_EPOCH_CHANGED) {
+        return false;
+    }
+    run->service = service_newest(run->service);
+    const struct shard_map *map = run->service->map;
+    unsigned place = shard_map_find(map, SHARD_MAP_SKU, run->command.identity.anchor);
+    uint64_t shard_id = shard_map_range(map, SHARD_MAP_SKU, place)->shard_id;
+    if (shard_id == run->shard_id) {
+        return false;
+    }
+    run->shard_id = shard_id;
+    run->wait_us = 0;
+    hold_run_step(run);
+    return true;
+}
+
 static void hold_run_decided(struct shard_call *call)
 {
     struct hold_run *run = CONTAINER_OF(call, struct hold_run, call);
+    if (hold_run_follows_split(run)) {
+        return;
+    }
     if (call->status != STATUS_OK) {
         hold_run_end(run, call->status);
         return;
@@ -98,6 +120,7 @@ static bool hold_run_asks_again(const struct hold_run *run)
 {
     const struct inventory_answer *answer = &run->answer.inventory;
     bool late = run->call.status == STATUS_QUORUM_LOST ||
+                run->call.status == STATUS_SHARD_MOVING ||
                 run->call.status == STATUS_OUTCOME_UNKNOWN;
     bool open = run->call.status == STATUS_OK && answer->status == STATUS_OK &&
                 (answer->outcome->pending || answer->pending_count > 0);
@@ -110,6 +133,15 @@ static void hold_run_told(struct shard_call *call)
     struct hold_run *run = CONTAINER_OF(call, struct hold_run, call);
     const struct inventory_answer *answer = &run->answer.inventory;
     bool replayed = run->outcome.inventory.replayed;
+    if (hold_run_follows_split(run)) {
+        return;
+    }
+    if (call->status == STATUS_SHARD_MOVING ||
+        runtime_near_split(run->service->runtime)) {
+        /* The pause does not count against the wait; the deadline still does. */
+        run->wait_us =
+            hold_flow_wait_until_us(service_now().monotonic_us, run->deadline_us);
+    }
     if (hold_run_asks_again(run)) {
         hold_run_step(run);
         return;
@@ -237,6 +269,21 @@ static void hold_run_pause_task(struct runtime_task *task, struct moment now)
     hold_run_step(CONTAINER_OF(task, struct hold_run, task));
 }
 
+/* A participant that a split pauses looks like one without a quorum, but is back soon. */
+static void hold_run_finish(struct hold_run *run)
+{
+    const struct inventory_outcome *outcome = &run->outcome.inventory;
+    if (outcome->status == STATUS_QUORUM_LOST && outcome->next_attempt != 0 &&
+        run->deadline_us != 0 && hold_run_prepare_ms(&run->command) != NULL &&
+        runtime_near_split(run->service->runtime)) {
+        run->flow.step = HOLD_STEP_PROPOSE;
+        run->flow.attempt = outcome->next_attempt;
+        hold_run_attempt(run);
+    } else {
+        hold_run_end(run, STATUS_OK);
+    }
+}
+
 static void hold_run_step(struct hold_run *run)
 {
     struct inventory_command seal;
@@ -265,7 +312,7 @@ static void hold_run_step(struct hold_run *run)
         }
         break;
     case HOLD_STEP_DONE:
-        hold_run_end(run, STATUS_OK);
+        hold_run_finish(run);
         break;
     }
 }

@@ -232,7 +232,8 @@ static void hold_item_ended(struct hold_run *run)
 static void hold_item_begin(struct hold_item *item, uint64_t deadline_us)
 {
     const struct hold_stream *stream = item->message->stream;
-    struct edge edge = {.service = stream->service, .arena = &item->arena};
+    struct edge edge = {.service = service_newest(stream->service),
+                        .arena = &item->arena};
     struct inventory_command command;
     struct problem problem;
     unsigned shard;
@@ -243,8 +244,8 @@ static void hold_item_begin(struct hold_item *item, uint64_t deadline_us)
         hold_item_answered(item);
         return;
     }
-    hold_run_init(&item->run, stream->service, &item->arena, deadline_us,
-                  shard_map_range(stream->service->map, SHARD_MAP_SKU, shard)->shard_id,
+    hold_run_init(&item->run, edge.service, &item->arena, deadline_us,
+                  shard_map_range(edge.service->map, SHARD_MAP_SKU, shard)->shard_id,
                   &command);
     item->run.finish = hold_item_ended;
     item->run.user = item;

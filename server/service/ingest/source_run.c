@@ -105,6 +105,9 @@ static void source_reserved(struct source_piece *piece, enum status status,
     struct source_run *run = message->run;
     run->calls--;
     message->names_open--;
+    if (status == STATUS_EPOCH_CHANGED) {
+        source_flow_split(&run->flow);
+    }
     if (status != STATUS_OK) {
         message->names_failed = true;
         run->names_again_us = now.monotonic_us + SOURCE_NAMES_PAUSE_US;

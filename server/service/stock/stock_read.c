@@ -154,6 +154,35 @@ static uint32_t stock_count_levels(const struct inventory_answer *answer)
     return answer->level_count;
 }
 
+/* A level includes the movements of its shard's ancestors, which keep their shard_id. Stamps for
+ * those let a client compare any movement with the page. */
+static void stock_stamp_ancestors(const struct edge_list *list, struct reply *reply,
+                                  Souk__V1__ListStockLevelsResponse *response)
+{
+    const struct shard_map *map = list->edge.service->map;
+    size_t own = response->n_stamps;
+    Souk__V1__ReadStamp **stamps =
+        reply_alloc(reply, (own + map->parent_count + 1) * sizeof *stamps);
+    if (reply->failed) {
+        return;
+    }
+    memcpy(stamps, response->stamps, own * sizeof *stamps);
+    response->stamps = stamps;
+    for (const struct edge_page *page = list->first; page != NULL; page = page->next) {
+        struct replica_stamp stamp = page->stamp;
+        while ((stamp.shard_id = shard_map_parent(map, stamp.shard_id)) != 0 &&
+               !reply->failed) {
+            size_t at = own;
+            while (at < response->n_stamps && stamps[at]->shard_id != stamp.shard_id) {
+                at++;
+            }
+            if (at == response->n_stamps) {
+                stamps[response->n_stamps++] = reply_stamp(reply, &stamp);
+            }
+        }
+    }
+}
+
 static void stock_listed_levels(struct edge_list *list)
 {
     struct reply reply = {.arena = list->edge.arena};
@@ -162,6 +191,7 @@ static void stock_listed_levels(struct edge_list *list)
     response.levels =
         reply_alloc(&reply, (list->item_count + 1) * sizeof *response.levels);
     response.stamps = edge_list_stamps(list, &reply, &response.n_stamps);
+    stock_stamp_ancestors(list, &reply, &response);
     response.next_page_token = edge_list_token(list, &reply);
     for (const struct edge_page *page = list->first; page != NULL && !reply.failed;
          page = page->next) {

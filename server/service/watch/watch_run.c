@@ -453,6 +453,35 @@ struct watch_part *watch_part_add(struct watch *watch, unsigned shard)
     return part;
 }
 
+/* A child continues its parent's log and reads its own keys from it, so a place in any ancestor
+ * is a place in the child. */
+static const struct ledger_position *
+watch_find_place(const struct shard_map *map, uint64_t shard_id,
+                 const struct ledger_position *places, unsigned count)
+{
+    for (; shard_id != 0; shard_id = shard_map_parent(map, shard_id)) {
+        for (unsigned i = 0; i < count; i++) {
+            if (places[i].shard_id == shard_id) {
+                return &places[i];
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Children get the next ids, so the newest shard of a map has its highest. */
+static bool watch_token_is_newer(const struct shard_map *map,
+                                 const struct ledger_position *places, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        if (!shard_map_names(map, places[i].shard_id) &&
+            places[i].shard_id >= map->parent_count) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum status watch_take_token(struct watch *watch, const char *token,
                              struct problem *problem)
 {
@@ -470,17 +499,21 @@ enum status watch_take_token(struct watch *watch, const char *token,
                          problem));
     for (unsigned p = 0; p < watch->part_count; p++) {
         struct watch_part *part = &watch->parts[p];
-        unsigned at = 0;
-        while (at < count && places[at].shard_id != part->shard_id) {
-            at++;
+        const struct ledger_position *place =
+            watch_find_place(watch->service->map, part->shard_id, places, count);
+        if (place == NULL && watch_token_is_newer(watch->service->map, places, count)) {
+            return problem_set(
+                problem, STATUS_SHARD_MOVING, "resume_token",
+                "this node is still splitting a shard of the token; try again");
         }
-        if (at == count) {
+        if (place == NULL) {
             return problem_set(problem, STATUS_BAD_TOKEN, "resume_token",
                                "the token does not cover this filter; resume with the "
                                "original filter or a narrower one");
         }
         part->phase = WATCH_CHANGES;
-        part->next = watch->places[p] = places[at];
+        part->next = watch->places[p] =
+            (struct ledger_position){part->shard_id, place->index, place->sub};
     }
     watch->parts_unready = 0;
     return STATUS_OK;

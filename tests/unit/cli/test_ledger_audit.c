@@ -66,6 +66,22 @@ TEST(ledger_audit, levels_that_are_the_sum_of_their_movements_do_not_drift)
     ledger_audit_free(audit);
 }
 
+TEST(ledger_audit, movements_of_an_ancestor_count_and_those_of_a_later_child_do_not)
+{
+    for (uint64_t shard_id = 6; shard_id <= 8; shard_id += 2) {
+        struct ledger_audit *audit = ledger_audit_new();
+        struct drifts drifts;
+        page(audit, shard_id, 30);
+        level(audit, "A", 5);
+        movement(audit, "A", shard_id < 7 ? 40 : 10, shard_id < 7 ? 5 : 0,
+                 shard_id < 7 ? 6 : 5);
+        EXPECT_EQ(finish(audit, &drifts).broken, 0);
+        EXPECT_EQ(drifts.count,
+                  shard_id < 7); /* nothing before the page explains the 5 */
+        ledger_audit_free(audit);
+    }
+}
+
 TEST(ledger_audit, names_the_bucket_that_drifted_and_both_values)
 {
     struct ledger_audit *audit = ledger_audit_new();

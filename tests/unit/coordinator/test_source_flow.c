@@ -288,6 +288,21 @@ TEST(source_flow, a_newer_stream_of_the_source_ends_this_one_at_once)
     source_flow_close(&stream.flow);
 }
 
+TEST(source_flow, a_split_ends_the_stream_after_what_was_decided)
+{
+    struct stream stream;
+    stream_open(&stream, 8, 0);
+    for (unsigned i = 0; i < 2; i++) {
+        stream_batch(&stream, i * 10 + 1, i * 10 + 10, 1);
+        expect_ask(&stream, i, 0);
+    }
+    answer(&stream, 0, 0, STATUS_OK);
+    answer(&stream, 1, 0, STATUS_EPOCH_CHANGED);
+    expect_ack(&stream, 10);
+    expect_finish(&stream, STATUS_EPOCH_CHANGED);
+    source_flow_close(&stream.flow);
+}
+
 TEST(source_flow, an_idle_stream_hears_of_a_newer_one)
 {
     struct stream stream;

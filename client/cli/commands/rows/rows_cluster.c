@@ -155,9 +155,9 @@ static const struct command rows[] = {
      "forwards requests. A node without a replica of a customer shard lacks that shard's popularity\n"
      "counts, so its recommendations are incomplete.\n",
      "  souk shard remove-replica 1 3\n", {{"yes", NULL, "skip the confirmation, even if one replica or no majority would remain"}}, cli_shard_remove_replica},
-    {"shard split", "SHARD", 1, 1, "split a customer shard in two, while it is online",
+    {"shard split", "SHARD", 1, 1, "split a shard in two, while it is online",
      "Two new shards on the same nodes take over its keys; requests for them wait meanwhile. Every\n"
-     "replica must be up. It cannot be undone. With a manifest, raise shards.customer instead.\n",
+     "replica must be up. It cannot be undone. With a manifest, raise its shard counts instead.\n",
      "  souk shard split 5\n", {{NULL, NULL, NULL}}, cli_shard_split},
     {"shard verify", "SHARD", 1, 1, "check that a shard's replicas are identical, while it is online",
      "Exits with 0 if all replicas respond with the same digest, otherwise with 3. Each replica scans\n"
