@@ -6,8 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/include/souk/json.h"
 #include "client/lib/error.h"
 #include "client/lib/retry.h"
+#include "proto/json/message_json.h"
 #include "proto/rpc/rpc_client_call.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
@@ -53,6 +55,7 @@ struct call {
     bool maybe_applied; /* an attempt went out whose end is not known */
     bool quorum_lost;   /* as the last response said */
 
+    const ProtobufCMessage *response;
     struct rpc_client_call *response_owner;
     struct call_reply_head *reply;
     struct souk_error error;
@@ -145,6 +148,18 @@ void souk_reply_free(void *reply)
     }
 }
 
+const char *souk_reply_json(const void *reply, unsigned format)
+{
+    const struct call_reply_head *head = (const struct call_reply_head *)reply - 1;
+    struct buffer text = {0};
+    ASSERT(head->magic == CALL_MAGIC);
+    message_json_write(head->call->response, format, &text);
+    buffer_append(&text, "", 1);
+    const char *json = arena_copy(&head->call->arena, text.data, text.size);
+    buffer_close(&text);
+    return json;
+}
+
 /* The end. The client is left last: closing it waits for that. */
 static void call_deliver(struct call *call)
 {
@@ -169,6 +184,7 @@ static void call_succeed(struct call *call, const struct world_answer *answer)
                                sizeof(struct call_reply_head) + call->method->reply_size);
     call->reply->magic = CALL_MAGIC;
     call->reply->call = call;
+    call->response = answer->response;
     head = (struct souk_answer *)(void *)(call->reply + 1);
     call->method->decode(call, answer->response, call->reply + 1);
     head->replayed = answer->replayed;

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docs/merchandising.md"""
+"""Merchandising rules: docs/merchandising.md."""
 from typing import Any
 
 from tour_files import merchandising
@@ -7,7 +7,19 @@ from tour_node import check
 
 
 def step(tour: Any) -> None:
-    """A merchant names a placement, without a restart"""
-    with merchandising(tour, {"placements": [{"name": "home", "extends": "trending"}]}):
-        spec = tour.souk.ask("merchandising", "get")["spec"]
-        check(spec["placements"][0]["name"] == "home", f"the document is {spec}")
+    """A merchant pins one item and hides another on phones, without a restart"""
+    before = [item["sku_id"] for item in tour.recommended("--placement", "trending", "--count", 20)]
+    spec = {"placements": [{"name": "home", "extends": "trending"}],
+            "rules": [{"name": "campaign", "items": f'sku_id = "{before[-1]}"', "pin": 1},
+                      {"name": "not-on-phones", "when": "context.device = mobile",
+                       "items": f'sku_id = "{before[0]}"', "exclude": True}]}
+    with merchandising(tour, spec):
+        tour.show("rec --placement home --device mobile --count 3")
+        answer = tour.souk.ask("rec", "--placement", "home", "--device", "mobile", "--count", 3)
+    shown = [item["sku_id"] for item in answer["items"]]
+    check(shown[0] == before[-1] and before[0] not in shown, f"{shown} after {before}")
+    acted = [rule["rule"] for rule in answer["rules"]]
+    check(acted == ["campaign", "not-on-phones"], f"the rules that acted are {acted}")
+    for item in answer["items"]:
+        tour.say(f"     {item['rank']}. {item.get('name', item['sku_id'])} - {item['because']}")
+    tour.say(f"   {tour.name(before[0])} was first; the response names the rule that hid it.")

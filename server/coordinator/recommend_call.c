@@ -3,6 +3,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/replica/eligibility_message.h"
+#include "shard/replica/impressions_message.h"
 
 static struct slice *call_message(struct replica_query *query, enum replica_method method)
 {
@@ -98,6 +99,11 @@ enum status recommend_call_query(const struct recommend_plan *plan,
         return eligible_request_pack(ask->eligibility, arena,
                                      call_message(out_query, REPLICA_METHOD_ELIGIBLE));
     }
+    if (ask->impressions_after_ms != 0) {
+        return impressions_request_pack(
+            plan->actor, ask->impressions_after_ms, arena,
+            call_message(out_query, REPLICA_METHOD_IMPRESSIONS));
+    }
     if (ask->kind == RECOMMEND_LOOKUP) {
         return identify_request_pack(ask->sku_hashes, ask->sku_hash_count, arena,
                                      call_message(out_query, REPLICA_METHOD_IDENTIFY));
@@ -124,6 +130,10 @@ enum status recommend_call_reply(const struct recommend_ask *ask,
 {
     if (ask->eligibility != NULL) {
         return eligible_response_unpack(answer->response, arena, &reply->eligible);
+    }
+    if (ask->impressions_after_ms != 0) {
+        return impressions_response_unpack(answer->response, arena, &reply->impressions,
+                                           &reply->impression_count);
     }
     if (ask->kind == RECOMMEND_LOOKUP) {
         return identify_response_unpack(answer->response, ask->sku_hash_count, arena,

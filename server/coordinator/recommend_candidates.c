@@ -37,7 +37,7 @@ static struct recommend_candidate *candidate_push(struct recommend_flow *flow,
 
 /* --- Names ------------------------------------------------------------------------- */
 
-static bool name_add(struct recommend_flow *flow, uint64_t sku_hash)
+bool recommend_name_add(struct recommend_flow *flow, uint64_t sku_hash)
 {
     for (uint32_t i = 0; i < flow->name_count; i++) {
         if (flow->candidates[i].sku_hash == sku_hash) {
@@ -55,17 +55,18 @@ bool recommend_names_add(struct recommend_flow *flow)
 {
     ASSERT(flow->candidate_count == flow->name_count);
     for (uint32_t i = flow->query.click_count; i-- > 0;) {
-        if (!name_add(flow, flow->query.clicks[i])) {
+        if (!recommend_name_add(flow, flow->query.clicks[i])) {
             return false;
         }
     }
     for (uint32_t i = 0; i < flow->seed_count; i++) {
-        if (!name_add(flow, flow->seed_hashes[i])) {
+        if (!recommend_name_add(flow, flow->seed_hashes[i])) {
             return false;
         }
     }
+    bool named = recommend_pins_name(flow);
     flow->candidate_judge = flow->name_count;
-    return true;
+    return named;
 }
 
 /* What the catalog does not know is called as it was asked with. */
@@ -333,9 +334,9 @@ static bool candidate_sellable(const struct recommend_flow *flow,
     return stock->sellable;
 }
 
-/* What keeps its owner's answer from letting it be shown: counted there. NULL: nothing. */
-static uint32_t *candidate_cause(struct recommend_flow *flow,
-                                 const struct recommend_candidate *candidate)
+/* What makes the SKU itself ineligible: counted there. NULL: nothing. */
+static uint32_t *candidate_flaw(struct recommend_flow *flow,
+                                const struct recommend_candidate *candidate)
 {
     const struct inventory_availability *stock = candidate->stock;
     if (stock == NULL) {
@@ -350,6 +351,27 @@ static uint32_t *candidate_cause(struct recommend_flow *flow,
     if (flow->plan.filter != NULL &&
         !flow->plan.filter(flow->plan.filter_context, stock->sku)) {
         return &flow->dropped.filtered;
+    }
+    return flow->rules.no_upgrade || !filter_match(flow->rules.upgrade, stock->sku)
+               ? &flow->dropped.filtered
+               : NULL;
+}
+
+bool recommend_candidate_eligible(struct recommend_flow *flow,
+                                  const struct recommend_candidate *candidate)
+{
+    return candidate_flaw(flow, candidate) == NULL;
+}
+
+/* What keeps it from being shown: counted there. NULL: nothing. */
+static uint32_t *candidate_cause(struct recommend_flow *flow,
+                                 const struct recommend_candidate *candidate)
+{
+    const struct inventory_availability *stock = candidate->stock;
+    uint32_t *flaw = candidate->verdict.excluded ? &flow->dropped.filtered
+                                                 : candidate_flaw(flow, candidate);
+    if (flaw != NULL) {
+        return flaw;
     }
     if (recommend_product_excluded(flow, recommend_product_of(flow, stock->sku))) {
         return &flow->dropped.excluded;
@@ -416,6 +438,8 @@ static void candidate_show(struct recommend_flow *flow,
     flow->variants.changes++;
     flow->shown[flow->shown_count++] = (struct recommend_shown){
         .item = candidate->item,
+        .score = candidate->item->score,
+        .verdict = candidate->verdict,
         .fallback = candidate->fallback,
         .sellable = candidate_listed_sellable(flow, candidate),
         .left_out = reasons_left_out(flow, candidate->item),
@@ -432,8 +456,10 @@ static void given_judge(struct recommend_flow *flow)
     uint32_t first = flow->candidate_judge;
     for (unsigned behind = 0; behind < 2; behind++) {
         for (uint32_t i = first; i < flow->candidate_next; i++) {
-            if (candidate_listed_sellable(flow, &flow->candidates[i]) != (behind > 0)) {
-                candidate_show(flow, &flow->candidates[i]);
+            const struct recommend_candidate *candidate = &flow->candidates[i];
+            if (candidate_listed_sellable(flow, candidate) != (behind > 0) &&
+                !recommend_is_pinned(flow, candidate->sku_hash)) {
+                candidate_show(flow, candidate);
             }
         }
     }
@@ -443,6 +469,12 @@ static void given_judge(struct recommend_flow *flow)
 static void candidate_judge(struct recommend_flow *flow,
                             struct recommend_candidate *candidate)
 {
+    if (flow->rules.pinned_count > 0 && recommend_is_pinned(flow, candidate->sku_hash)) {
+        return;
+    }
+    if (candidate->verdict.excluded) {
+        recommend_rules_note_dropped(flow, &candidate->verdict);
+    }
     uint32_t *cause = candidate_cause(flow, candidate);
     candidate->product_excluded = cause == &flow->dropped.excluded;
     if (cause != NULL) {
@@ -455,6 +487,19 @@ static void candidate_judge(struct recommend_flow *flow,
     } else {
         candidate_show(flow, candidate);
     }
+}
+
+bool recommend_candidate_pin(struct recommend_flow *flow,
+                             const struct recommend_candidate *candidate)
+{
+    bool room = flow->plan.given_count > 0 ||
+                (candidate_cause(flow, candidate) == NULL &&
+                 !recommend_product_shown(
+                     flow, recommend_product_of(flow, candidate->stock->sku)));
+    if (room) {
+        candidate_show(flow, candidate);
+    }
+    return room;
 }
 
 void recommend_candidates_judge(struct recommend_flow *flow)
@@ -495,6 +540,7 @@ bool recommend_candidates_close(struct recommend_flow *flow)
         double before = flow->shown[i - 1].item->score;
         item->score = item->score < before ? item->score : before;
         flow->shown[i].item = item;
+        flow->shown[i].score = item->score;
     }
-    return true;
+    return recommend_rules_close(flow);
 }

@@ -365,5 +365,6 @@ bool recommend_context_close(struct recommend_flow *flow)
     }
     recommend_seeds_make(flow, context_needs(flow, RECOMMEND_NEEDS_HISTORY));
     query_make(flow);
+    recommend_rules_begin(flow);
     return excluded_make(flow);
 }

@@ -47,7 +47,7 @@ struct eligibility_query *recommend_slice_ask(struct recommend_flow *flow, unsig
         recommend_fail(flow, STATUS_TOO_LARGE);
         return NULL;
     }
-    *query = (struct eligibility_query){.filter = plan->filter_text,
+    *query = (struct eligibility_query){.filter = recommend_shard_filter(flow),
                                         .in_stock = plan->stock != RECOMMEND_STOCK_NONE,
                                         .location_ids = plan->location_ids,
                                         .location_count = plan->location_count,

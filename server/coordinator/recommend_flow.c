@@ -236,6 +236,9 @@ static uint32_t recommend_wanted(const struct recommend_flow *flow)
 {
     uint32_t missing = flow->plan.count - flow->shown_count;
     uint32_t least = missing + missing / 4 + 4;
+    if (flow->rules.reorders && flow->rounds_ranked == 0) {
+        least = RECOMMEND_RULES_WINDOW + 2 * missing;
+    }
     if (!recommend_pushes_down(flow) && flow->catalogue.used) {
         return RECOMMEND_FLOW_CATALOGUE_PAGE;
     }
@@ -264,6 +267,10 @@ static void recommend_next_given(struct recommend_flow *flow)
         return;
     }
     flow->candidate_next = flow->candidate_count;
+    if (!recommend_rules_apply(flow)) {
+        recommend_fail(flow, STATUS_TOO_LARGE);
+        return;
+    }
     recommend_candidates_judge(flow);
     /* If nothing can be had, a probe tells whether the channel is the cause. */
     if (!late && recommend_pushes_down(flow) && flow->plan.demand.channel.size > 0 &&
@@ -334,10 +341,14 @@ static void recommend_next(struct recommend_flow *flow)
     if (!late && flow->state == RECOMMEND_RANK && recommend_products_enter(flow)) {
         return;
     }
+    if (!recommend_rules_apply(flow)) {
+        recommend_fail(flow, STATUS_TOO_LARGE);
+        return;
+    }
     recommend_candidates_judge(flow);
     uint32_t missing = flow->plan.count - flow->shown_count;
     late = late || flow->rounds_ranked >= RECOMMEND_FLOW_ROUNDS_MAX;
-    if (missing == 0 || late) {
+    if (missing == 0 || late || flow->rules.no_upgrade) {
         recommend_done(flow, late);
         return;
     }
@@ -481,13 +492,18 @@ static void recommend_context_enter(struct recommend_flow *flow)
     if (flow->lookup.count > 0) {
         recommend_lookup_ask(flow);
     } else {
-        (void)recommend_asks_reserve(flow, 1);
+        (void)recommend_asks_reserve(flow, RECOMMEND_ACTOR_ASKS_MAX);
     }
     if (actor && flow->state == RECOMMEND_CONTEXT) {
-        recommend_ask_add(
-            flow, SHARD_MAP_CUSTOMER,
-            shard_map_find(plan->map, SHARD_MAP_CUSTOMER, customer_hash(plan->actor)))
-            ->actions = recommend_actions_wanted(flow);
+        unsigned shard =
+            shard_map_find(plan->map, SHARD_MAP_CUSTOMER, customer_hash(plan->actor));
+        int64_t window_ms = recommend_caps_window_ms(flow);
+        recommend_ask_add(flow, SHARD_MAP_CUSTOMER, shard)->actions =
+            recommend_actions_wanted(flow);
+        if (window_ms > 0) {
+            recommend_ask_add(flow, SHARD_MAP_CUSTOMER, shard)->impressions_after_ms =
+                flow->wall_ms - window_ms;
+        }
     }
 }
 
@@ -507,6 +523,9 @@ void recommend_flow_start(struct recommend_flow *flow, const struct recommend_pl
     if (!recommend_prepare(flow) || !recommend_aliases_collect(flow)) {
         recommend_fail(flow, STATUS_TOO_LARGE);
         return;
+    }
+    if (plan->merchandising != NULL) {
+        visit_init(&flow->visit, plan->merchandising, &plan->context, now.wall_ms);
     }
     recommend_context_enter(flow);
     recommend_run(flow);
@@ -562,6 +581,10 @@ static bool recommend_take(struct recommend_flow *flow, const struct recommend_a
 {
     switch (ask->kind) {
     case RECOMMEND_CONTEXT:
+        if (reply->impression_count > 0) {
+            flow->rules.impressions = reply->impressions;
+            flow->rules.impression_count = reply->impression_count;
+        }
         if (reply->context != NULL && !recommend_persona_take(flow, ask, reply)) {
             recommend_fail(flow, STATUS_TOO_LARGE);
         }

@@ -33,7 +33,8 @@
  *
  * Candidates of a tier stand behind those of the tiers before it. A tier's lists are cut
  * short at first (RECOMMEND_FLOW_LIST_*); what the long ones add comes behind, when it is
- * needed. Stock, filter and diversity only drop candidates. Further variants of a product
+ * needed. Stock, filter and diversity only drop candidates; merchandising rules also reorder them
+ * (recommend_rules.h). Further variants of a product
  * are put aside, and fill the answer when nothing else does.
  *
  * One deadline is split over the stages: a shard that is late for its stage costs
@@ -55,6 +56,7 @@
 #include "server/coordinator/recommend_eligible.h"
 #include "server/coordinator/recommend_persona.h"
 #include "server/coordinator/recommend_plan.h"
+#include "server/coordinator/recommend_rules.h"
 #include "shard/base/arena.h"
 #include "shard/base/clock.h"
 #include "shard/customer/customer.h"
@@ -127,6 +129,7 @@ struct recommend_ask {
     uint64_t deadline_us;       /* monotonic: the stage's end; later nobody listens */
     uint64_t asked_us;
     enum recommend_actions actions; /* CONTEXT */
+    int64_t impressions_after_ms; /* CONTEXT: if not 0, it asks for impressions instead */
     const struct hash128
         *member; /* CONTEXT: a sub-profile or linked visitor; NULL: the actor */
     /* SEARCH of SHARD_MAP_CUSTOMER: buckets are those of the range. */
@@ -152,8 +155,10 @@ struct recommend_reply {
     uint64_t applied_index;
     int64_t log_time_ms;
     bool by_follower;
-    const struct customer_context *context;              /* CONTEXT */
-    const struct customer_actions *actions;              /* CONTEXT; NULL: none */
+    const struct customer_context *context;        /* CONTEXT */
+    const struct customer_actions *actions;        /* CONTEXT; NULL: none */
+    const struct customer_impression *impressions; /* CONTEXT */
+    uint32_t impression_count;
     const struct recommend_tokens *tokens;               /* TOKENS, as asked */
     uint32_t tokens_count;                               /* must be as many as asked */
     const struct recommend_customer_found *customer;     /* SEARCH, customer shard */
@@ -175,6 +180,8 @@ struct recommend_reply {
 struct recommend_shown {
     const struct recommend_ranked_item *item; /* score 0 and no reason: nothing speaks
                                                * for it (given items, the catalogue) */
+    double score; /* the item's, unless rules have reordered the answer */
+    struct recommend_verdict verdict;
     bool fallback; /* of every reason: from a later tier, or the catalogue */
     bool sellable; /* as the stock filter asks; always, but for given items */
     /* Bit i: reason i counts people, some of whose older actions are not kept. */
@@ -249,6 +256,7 @@ struct recommend_candidate {
     bool fallback;
     bool deferred; /* a further variant of a product that is shown */
     bool product_excluded;
+    struct recommend_verdict verdict;
     const struct inventory_availability *stock;
     const struct recommend_reply *reply;
     unsigned shard;
@@ -376,6 +384,8 @@ struct recommend_flow {
     struct recommend_hash_set known; /* candidates, but for names */
     struct recommend_hash_set given;
     bool withheld_used; /* what the placement alone leaves out is among the candidates */
+    struct visit visit; /* set only if there is a document */
+    struct recommend_rules rules;
     struct recommend_lookup lookup;
     struct recommend_variants variants;
     struct recommend_eligible eligible;

@@ -16,6 +16,10 @@
     (RECOMMEND_SOURCE_BIT(RECOMMEND_SOURCE_CONTENT) |                                    \
      RECOMMEND_SOURCE_BIT(RECOMMEND_SOURCE_ARRIVALS))
 
+enum {
+    RECOMMEND_ACTOR_ASKS_MAX = 2, /* of CONTEXT, to the actor's shard */
+};
+
 /* One frame that came back; sources that do not fit the question are left out. */
 struct recommend_heard {
     const struct recommend_customer_found *customer; /* or */
@@ -90,7 +94,7 @@ void recommend_seeds_weights(const struct recommend_flow *flow, uint32_t decay_p
 bool recommend_shard_lost(const struct recommend_flow *flow, enum shard_map_table table,
                           unsigned shard);
 /* Asks the owners of `count` SKUs, `hashes[i]` standing for the place first + i. Leaves room
- * for one more ask. */
+ * for RECOMMEND_ACTOR_ASKS_MAX more asks. */
 void recommend_owners_ask(struct recommend_flow *flow, const uint64_t *hashes,
                           uint32_t first, uint32_t count);
 /* Whether nothing of tier `tier` has to be asked of a shard. */
@@ -179,6 +183,36 @@ void recommend_products_release(struct recommend_flow *flow, const uint64_t *sku
 /* Brings flow->variants.closed up to date. False past the arena's limit. */
 bool recommend_closed_terms_update(struct recommend_flow *flow);
 
+/* --- recommend_rules.c: merchandising rules ------------------------------------------ */
+/* Functions that return bool return false past the arena's limit, unless they are questions. */
+
+/* Boosts the items of this request alone; at most RECOMMEND_BOOSTS_MAX times. */
+bool recommend_boost_add(struct recommend_flow *flow, const struct filter *items,
+                         double factor);
+/* Selects the rules. The visit, the placement and the request's filter must be final. */
+void recommend_rules_begin(struct recommend_flow *flow);
+/* Has the SKUs that pins name read with the names. */
+bool recommend_pins_name(struct recommend_flow *flow);
+/* Applies the rules to the candidates that were read since the last call. */
+bool recommend_rules_apply(struct recommend_flow *flow);
+bool recommend_is_pinned(const struct recommend_flow *flow, uint64_t sku_hash);
+/* Counts an excluded candidate for its rule. */
+void recommend_rules_note_dropped(struct recommend_flow *flow,
+                                  const struct recommend_verdict *verdict);
+/* Moves the pins to their positions, and sorts the scores. */
+bool recommend_rules_close(struct recommend_flow *flow);
+
+/* --- recommend_caps.c, recommend_narrow.c -------------------------------------------- */
+
+/* How far back CONTEXT reads impressions; 0: not at all. */
+int64_t recommend_caps_window_ms(const struct recommend_flow *flow);
+uint32_t recommend_impressions(const struct recommend_flow *flow, uint64_t sku_hash,
+                               int64_t after_ms);
+/* For an upsell, once the seed has been read. False past the arena's limit. */
+bool recommend_upgrade_make(struct recommend_flow *flow);
+/* The request's filter, narrowed by what else the SKU shards can evaluate. */
+struct slice recommend_shard_filter(struct recommend_flow *flow);
+
 /* --- recommend_catalogue.c: the last fallback ---------------------------------------- */
 
 /* Begins CATALOGUE; false when every SKU shard has been listed, or as much as may be. */
@@ -208,6 +242,13 @@ MUST_USE enum status recommend_sources_rank(struct recommend_flow *flow, bool wh
 
 /* Asks for the names of what reasons may relate to, once. False past the arena's limit. */
 bool recommend_names_add(struct recommend_flow *flow);
+bool recommend_name_add(struct recommend_flow *flow, uint64_t sku_hash);
+/* Whether it is in stock and passes the filters, whatever the rules say. */
+bool recommend_candidate_eligible(struct recommend_flow *flow,
+                                  const struct recommend_candidate *candidate);
+/* Shows it now, unless its product or its group forbids that. */
+bool recommend_candidate_pin(struct recommend_flow *flow,
+                             const struct recommend_candidate *candidate);
 /* Adds the tiers' candidates: the short lists, or what the long ones add to them. */
 MUST_USE enum status recommend_candidates_add(struct recommend_flow *flow, bool whole);
 /* Whether the SKU is neither a candidate nor excluded. */
@@ -230,6 +271,8 @@ bool recommend_hashes_find(const struct recommend_hash_set *set, uint64_t hash,
 /* The hash must be absent. False past the arena's limit. */
 bool recommend_hashes_add(struct recommend_hash_set *set, uint64_t hash, uint32_t value,
                           struct arena *arena);
+/* The hash must be present. */
+void recommend_hashes_set(struct recommend_hash_set *set, uint64_t hash, uint32_t value);
 /* Ascending. */
 void recommend_hashes_sort(uint64_t *hashes, uint32_t count);
 bool recommend_hashes_has(const uint64_t *sorted, uint32_t count, uint64_t hash);

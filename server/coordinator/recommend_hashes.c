@@ -67,6 +67,11 @@ bool recommend_hashes_add(struct recommend_hash_set *set, uint64_t hash, uint32_
     return true;
 }
 
+void recommend_hashes_set(struct recommend_hash_set *set, uint64_t hash, uint32_t value)
+{
+    hashes_slot(set, hash)->value = value;
+}
+
 static int hash_compare(const void *left, const void *right)
 {
     uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;

@@ -13,6 +13,7 @@
 #include "server/coordinator/shard_map.h"
 #include "shard/base/hash.h"
 #include "shard/inventory/query.h"
+#include "shard/merchandising/condition.h"
 #include "shard/recommend/sources.h"
 #include "shard/recommend/trending.h"
 
@@ -87,6 +88,10 @@ enum recommend_diversity {
 struct recommend_plan {
     const struct shard_map *map;
     const struct placement *placement;
+    const char *placement_name;                /* as requested */
+    const struct merchandising *merchandising; /* NULL: there is no document */
+    struct visit_context context;
+    bool only_exclusions;  /* other merchandising rules do not apply */
     uint32_t bucket_count; /* V of evidence and histories */
     /* Of the cluster. Below 2, nothing is pushed down to the SKU shards, aliases are not
      * resolved and variants are not grouped. */

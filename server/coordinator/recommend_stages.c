@@ -94,7 +94,7 @@ void recommend_owners_ask(struct recommend_flow *flow, const uint64_t *hashes,
         recommend_fail(flow, STATUS_TOO_LARGE);
         return;
     }
-    if (!recommend_asks_reserve(flow, groups.count + 1)) {
+    if (!recommend_asks_reserve(flow, groups.count + RECOMMEND_ACTOR_ASKS_MAX)) {
         return;
     }
     coverage_ask(&flow->coverage, SHARD_MAP_SKU);

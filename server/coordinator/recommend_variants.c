@@ -77,7 +77,9 @@ static bool products_needed(const struct recommend_flow *flow)
     if (flow->variants.products != NULL || flow->excluded_count == 0) {
         return false;
     }
-    for (uint32_t i = flow->candidate_judge; i < flow->candidate_next; i++) {
+    /* What pins name is among the names. */
+    for (uint32_t i = flow->rules.has_pins ? 0 : flow->candidate_judge;
+         i < flow->candidate_next; i++) {
         const struct inventory_availability *stock = flow->candidates[i].stock;
         if (stock != NULL && stock->sku != NULL &&
             recommend_product_of(flow, stock->sku) != 0) {

@@ -6,6 +6,7 @@
 #include "shard/base/identifier.h"
 #include "shard/base/uuid.h"
 #include "shard/customer/customer_private.h"
+#include "shard/customer/impressions.h"
 
 #define CLOCK_BEHIND_MS ((int64_t)CUSTOMER_CLOCK_BEHIND_DAYS * 24 * 60 * 60 * 1000)
 
@@ -144,6 +145,7 @@ static void event_store(struct customer_shard *shard, const struct customer_even
     shard->events++;
     if (event->sku_hash != 0) {
         customer_name_sku(shard, event->sku_hash, event->sku_id);
+        impressions_add(shard, row, &stored.event);
         if (session_event_counts((uint8_t)event->kind)) {
             customer_keep_event(shard, row, &stored.event,
                                 row->first_ordinal + row->event_count - 1);

@@ -91,6 +91,7 @@ struct customer_row {
     struct told_session *told; /* by session_hash */
     uint64_t told_history;     /* hash of the actions told; 0: none */
     struct customer_habits told_habits;
+    struct impressions *impressions; /* NULL: none */
     struct left_out *left_out; /* NULL: all events are kept, as of nearly everybody */
 };
 
@@ -166,6 +167,7 @@ struct customer_shard {
     uint64_t memory_events;
     uint64_t actors;      /* with a run */
     uint64_t event_slots; /* capacity of the rows' `events` */
+    uint64_t impression_slots;
     uint64_t profile_bytes;
     uint64_t imported_ids; /* over all customers */
     uint64_t left_out;     /* items in rows' left_out, room for more included */

@@ -4,6 +4,7 @@
 
 #include "shard/base/encode.h"
 #include "shard/customer/customer_private.h"
+#include "shard/customer/impressions.h"
 
 enum {
     IMPORTED_CAPACITY_MIN = 8,
@@ -61,6 +62,7 @@ void customer_row_clear(struct customer_row *row)
     free(row->events);
     free(row->places);
     free(row->told);
+    free(row->impressions);
     left_out_free(row->left_out);
     free(row->imported.hashes);
 }
@@ -93,6 +95,7 @@ void customer_run_clear(struct customer_shard *shard, struct customer_row *row)
     shard->actors -= row->event_count > 0;
     shard->memory_events -= row->event_kept;
     shard->event_slots -= row->event_capacity;
+    impressions_clear(shard, row);
     shard->imported_ids -= row->imported.count;
     shard->places -= row->places != NULL ? row->event_capacity : 0;
     free(row->events);

@@ -4,6 +4,7 @@
 
 #include "shard/base/encode.h"
 #include "shard/customer/customer_private.h"
+#include "shard/customer/impressions.h"
 #include "shard/storage/key.h"
 #include "shard/storage/store.h"
 
@@ -140,6 +141,7 @@ static enum status load_events(struct load *load, struct hash128 customer,
         shard->events++;
         if (event.event.sku_hash != 0) {
             customer_name_sku(shard, event.event.sku_hash, event.event.sku_id);
+            impressions_add(shard, row, &event.event);
             if (session_event_counts((uint8_t)event.event.kind)) {
                 customer_keep_event(shard, row, &event.event, place);
             }
@@ -371,6 +373,7 @@ struct customer_counters customer_counters(const struct customer_shard *shard)
                         shard->memory_events * sizeof(struct session_event) +
                         shard->places * sizeof(uint64_t) +
                         shard->left_out * sizeof(struct customer_left_out) +
+                        shard->impression_slots * sizeof(struct customer_impression) +
                         shard->imported_ids * 2 * sizeof(uint64_t) +
                         shard->sessions * sizeof(struct told_session) +
                         shard->ids.capacity *

@@ -10,6 +10,7 @@
  */
 #include "shard/base/feature_level.h"
 #include "shard/customer/customer_private.h"
+#include "shard/customer/impressions.h"
 
 enum {
     /* Work of one step, to keep the loop responsive. */
@@ -100,6 +101,7 @@ struct customer_usage customer_usage(const struct customer_shard *shard)
         .evidence_bytes =
             shard->actors * (row_bytes + 2 * (uint64_t)TRIM_ALLOCATION_BYTES) +
             shard->event_slots * sizeof(struct session_event) +
+            shard->impression_slots * sizeof(struct customer_impression) +
             shard->places * sizeof(uint64_t) +
             shard->left_out * sizeof(struct customer_left_out) +
             shard->imported_ids * 2 * sizeof(uint64_t) +

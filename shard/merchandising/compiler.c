@@ -50,7 +50,7 @@ static bool name_valid(const char *name)
 {
     size_t size = strspn(name, "abcdefghijklmnopqrstuvwxyz"
                                "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
-    return size > 0 && size <= COMPILER_NAME_BYTES_MAX && name[size] == '\0';
+    return size > 0 && size <= MERCHANDISING_NAME_BYTES_MAX && name[size] == '\0';
 }
 
 enum status compiler_section(struct compiler *compiler, const char *section,
@@ -69,7 +69,7 @@ enum status compiler_section(struct compiler *compiler, const char *section,
         if (!name_valid(names[i])) {
             return compiler_fail(compiler, "name",
                                  "expected 1 to %d letters, digits, '.', '_' or '-'",
-                                 COMPILER_NAME_BYTES_MAX);
+                                 MERCHANDISING_NAME_BYTES_MAX);
         }
         for (size_t earlier = 0; earlier < i; earlier++) {
             if (strcmp(names[earlier], names[i]) == 0) {

@@ -13,7 +13,6 @@ struct Google__Protobuf__Timestamp;
 struct Souk__V1__Schedule;
 
 enum {
-    COMPILER_NAME_BYTES_MAX = 64,
     COMPILER_PATH_BYTES = 64,
 };
 

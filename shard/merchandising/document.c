@@ -9,14 +9,15 @@
 #include "shard/merchandising/experiments.h"
 #include "shard/merchandising/placements.h"
 #include "shard/merchandising/promotions.h"
+#include "shard/merchandising/rules.h"
 #include "shard/merchandising/segment.h"
 #include "shard/merchandising/triggers.h"
 #include "shard/merchandising/zone.h"
 
 /* A section may refer to those before it. */
 static enum status (*const sections[])(struct compiler *compiler) = {
-    placements_compile, segments_compile,    triggers_compile,
-    promotions_compile, experiments_compile,
+    placements_compile, segments_compile,   triggers_compile,
+    rules_compile,      promotions_compile, experiments_compile,
 };
 
 static void *document_alloc(void *arena, size_t size)

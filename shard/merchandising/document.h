@@ -12,6 +12,7 @@ struct placement_table;
 
 enum {
     MERCHANDISING_BYTES_MAX = 512 << 10, /* of the encoded spec */
+    MERCHANDISING_NAME_BYTES_MAX = 64,
 };
 
 struct merchandising {
@@ -20,6 +21,7 @@ struct merchandising {
 
     /* The sections; each belongs to the file that compiles it. */
     const struct placements *placements;
+    const struct rules *rules; /* NULL: none */
     const struct experiments *experiments;
     const struct promotions *promotions; /* NULL: none */
     const struct zone *zone;             /* NULL: UTC */

@@ -40,9 +40,7 @@ enum status placements_compile(struct compiler *compiler)
         arena_alloc(compiler->arena, (PLACEMENTS + count) * sizeof *entries);
     for (uint32_t i = 0; i < PLACEMENTS; i++) {
         entries[i] = (struct named_placement){
-            .placement = compiler->document->built_in->placements[i],
-            .base = (enum placement_name)i,
-            .index = i};
+            .placement = compiler->document->built_in->placements[i], .index = i};
     }
     *placements = (struct placements){.entries = entries, .count = PLACEMENTS};
     compiler->document->placements = placements;

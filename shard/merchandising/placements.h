@@ -14,8 +14,7 @@ enum {
 
 struct named_placement {
     struct placement placement; /* under its own name */
-    enum placement_name base;
-    uint32_t index; /* in `struct placements` */
+    uint32_t index;             /* in `struct placements` */
 };
 
 struct placements {

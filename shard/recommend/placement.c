@@ -12,6 +12,7 @@
 static const struct placement placements[] = {
 #define PLACEMENT_ROW(id, text, switches, ...)                                           \
     [PLACEMENT_##id] = {.name = text,                                                    \
+                        .base = PLACEMENT_##id,                                          \
                         .exclusions = (switches) & ~PLACEMENT_ADAPTIVE,                  \
                         .adaptive = ((switches)&PLACEMENT_ADAPTIVE) != 0,                \
                         .sources = {__VA_ARGS__},                                        \
@@ -255,6 +256,7 @@ static enum status parse_placement(struct placement_parser *parser)
         return parse_fail(parser, parser->at, "'=' is missing behind", word);
     }
     placement.name = placements[place].name;
+    placement.base = placements[place].base;
     parser->named[place] = true;
     TRY(parse_sources(parser, &placement));
     parser->table->placements[place] = placement;
@@ -282,6 +284,7 @@ enum status placement_parse_sources(struct slice text, struct placement *placeme
 {
     struct placement_parser parser = {.text = text, .problem = problem};
     struct placement parsed = {.name = placement->name,
+                               .base = placement->base,
                                .exclusions = placement->exclusions};
     TRY(parse_sources(&parser, &parsed));
     if (parser.at < text.size) {

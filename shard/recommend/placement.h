@@ -79,7 +79,10 @@ enum {
       {RECOMMEND_SOURCE_POPULAR, 1, 2})                                                  \
     X(NEW,             "new",             0,                                             \
       {RECOMMEND_SOURCE_ARRIVALS, 1, 0}, {RECOMMEND_SOURCE_TRENDING, 1, 1},              \
-      {RECOMMEND_SOURCE_POPULAR, 1, 2})
+      {RECOMMEND_SOURCE_POPULAR, 1, 2})                                                  \
+    X(UPSELL,          "upsell",          PLACEMENT_EXCLUDE_SEEN,                        \
+      {RECOMMEND_SOURCE_CONTENT, 2, 0}, {RECOMMEND_SOURCE_NEIGHBOURS, 1, 0},             \
+      {RECOMMEND_SOURCE_POPULAR, 1, 1})
 /* clang-format on */
 
 enum placement_name {
@@ -102,6 +105,7 @@ struct placement_source {
 
 struct placement {
     const char *name;
+    enum placement_name base; /* the built-in one that it is, or extends */
     uint32_t exclusions;
     bool adaptive; /* weights are scaled by the shop's habits and the request: adapt.h */
     struct placement_source sources[PLACEMENT_SOURCES_MAX]; /* tiers ascending */

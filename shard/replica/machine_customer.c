@@ -13,6 +13,7 @@
 #include "shard/recommend/evidence.h"
 #include "shard/recommend/histories.h"
 #include "shard/replica/facts_message.h"
+#include "shard/replica/impressions_message.h"
 #include "shard/replica/machine.h"
 #include "shard/replica/persona_message.h"
 #include "shard/replica/profile_page.h"
@@ -474,6 +475,8 @@ static enum status customer_machine_message(const struct machine_customer *custo
                                             struct arena *arena, struct slice *out)
 {
     switch (query->method) {
+    case REPLICA_METHOD_IMPRESSIONS:
+        return impressions_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_BUYERS:
         return buyers_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_PROFILES:

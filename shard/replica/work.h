@@ -93,6 +93,7 @@ enum replica_method {
     REPLICA_METHOD_ALLOWANCE = 60,    /* data shards; allowance.h */
     REPLICA_METHOD_LIMITS = 61,       /* the metadata group; cluster_limits.h */
     REPLICA_METHOD_MERCHANDISING = 80, /* the metadata group; merchandising_row.h */
+    REPLICA_METHOD_IMPRESSIONS = 81,   /* customer shards; impressions_message.h */
     REPLICA_METHOD_REPORT = 110,       /* customer shards; report_page.h */
     REPLICA_METHOD_PERSONA = 70,       /* customer shards; persona_message.h */
     REPLICA_METHOD_FACTS = 90,         /* customer shards; facts_message.h */

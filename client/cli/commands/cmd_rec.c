@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/cli/commands/rec.h"
+#include "client/cli/commands/rec_extras.h"
 #include "shard/base/memory.h"
 
 enum {
@@ -155,7 +156,8 @@ const char *rec_stock_title(struct cli *cli)
     return cli_switch(cli, "backorder") ? "WITH BACKORDER" : "IN STOCK";
 }
 
-void rec_show(struct cli *cli, const struct souk_recommended_item *items, size_t count,
+void rec_show(struct cli *cli, const void *reply,
+              const struct souk_recommended_item *items, size_t count,
               const char *instead, json_t *extra)
 {
     const struct output_column columns[] = {
@@ -167,8 +169,9 @@ void rec_show(struct cli *cli, const struct souk_recommended_item *items, size_t
         {"BECAUSE", "because", false},
         {NULL, NULL, false},
     };
-    output_rows(&cli->output, "items", columns, rec_rows(cli, items, count, instead),
-                extra);
+    json_t *rows = rec_rows(cli, items, count, instead);
+    rec_extras_add(reply, rows, extra);
+    output_rows(&cli->output, "items", columns, rows, extra);
 }
 
 void rec_say_why(struct cli *cli, const char *answer_id)
@@ -234,9 +237,11 @@ static void rec_say_next(struct cli *cli, const struct souk_recommend_reply *rep
  * shown before nothing is. An incomplete answer does not say that there is nothing. */
 static enum souk_code rec_answer(struct cli *cli,
                                  const struct souk_recommend_request *request,
+                                 const struct souk_recommend_extras *extras,
                                  struct souk_recommend_reply **out_reply)
 {
-    struct souk_recommend_with_flags_request call = {.request = *request};
+    struct souk_recommend_with_flags_request call = {.request = *request,
+                                                     .extras = *extras};
     if (cli_switch(cli, "exclude-purchased")) {
         call.flags |= SOUK_RECOMMEND_EXCLUDE_PURCHASED;
     }
@@ -262,7 +267,11 @@ static enum command_exit rec_ask(struct cli *cli,
     struct souk_recommend_explain_reply *why = NULL;
     bool explain = cli_switch(cli, "explain");
     json_t *extra;
-    if (rec_answer(cli, request, &reply) != SOUK_OK) {
+    struct souk_recommend_extras extras;
+    if (!rec_extras_options(cli, &extras)) {
+        return COMMAND_USAGE;
+    }
+    if (rec_answer(cli, request, &extras, &reply) != SOUK_OK) {
         return cli_failed(cli);
     }
     if (!rec_explain(cli, request, reply, &why)) {
@@ -277,7 +286,7 @@ static enum command_exit rec_ask(struct cli *cli,
         json_object_set_new(extra, "why", rec_why_json(why));
     }
     /* The same items; but the explanation has counted to the end. */
-    rec_show(cli, explain ? why->items : reply->items,
+    rec_show(cli, reply, explain ? why->items : reply->items,
              explain ? why->item_count : reply->item_count,
              why != NULL ? rec_fallback_words(why->personal) : NULL, extra);
     if (explain) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/cli/commands/rec.h"
+#include "client/cli/commands/rec_extras.h"
 #include "shard/base/memory.h"
 
 /* --- souk rec explain -------------------------------------------------------------- */
@@ -47,6 +48,7 @@ void rec_why_show(struct cli *cli, const struct souk_recommend_explain_reply *wh
     fprintf(out, "history     %s\n", rec_personal_words(why->personal));
     rec_dropped_words(why, words);
     fprintf(out, "left out    %s\n", words);
+    rec_extras_show_rules(out, why);
     if (why->coverage < 1) {
         fprintf(out, "heard       %.1f%% of the key space\n", why->coverage * 100);
     }
@@ -65,7 +67,7 @@ enum command_exit cli_rec_explain(struct cli *cli)
         SOUK_OK) {
         return cli_failed(cli);
     }
-    rec_show(cli, why->items, why->item_count, rec_fallback_words(why->personal),
+    rec_show(cli, why, why->items, why->item_count, rec_fallback_words(why->personal),
              rec_why_json(why));
     rec_why_show(cli, why);
     souk_reply_free(why);
@@ -105,6 +107,7 @@ static void rec_rank_show(struct cli *cli, const struct souk_recommend_rank_repl
     }
     output_text(extra, "answer_id", reply->answer_id);
     json_object_set_new(extra, "coverage", json_real(reply->coverage));
+    rec_extras_add(reply, rows, extra);
     output_rows(&cli->output, "items", columns, rows, extra);
     rec_say_coverage(reply->coverage);
     rec_say_why(cli, reply->answer_id);
@@ -134,14 +137,18 @@ static enum command_exit rec_rank(struct cli *cli,
                                   struct souk_recommend_rank_request *request)
 {
     struct souk_recommend_rank_reply *reply = NULL;
-    if (!rec_actor_option(cli, &request->customer_id, &request->visitor_id) ||
+    struct souk_recommend_rank_with_extras_request call;
+    if (!rec_extras_options(cli, &call.extras) ||
+        !rec_actor_option(cli, &request->customer_id, &request->visitor_id) ||
         !rec_stock_option(cli, &request->stock_mode) ||
         !cli_option_number(cli, "min-quantity", 1, INT64_MAX, &request->min_quantity) ||
         !cli_option_duration(cli, "budget", &request->budget_soft_ms) ||
         cli_client(cli) == NULL) {
         return COMMAND_USAGE;
     }
-    if (souk_recommend_rank(cli->client, request, NULL, &reply, &cli->error) != SOUK_OK) {
+    call.request = *request;
+    if (souk_recommend_rank_with_extras(cli->client, &call, NULL, &reply, &cli->error) !=
+        SOUK_OK) {
         return cli_failed(cli);
     }
     rec_rank_show(cli, reply);

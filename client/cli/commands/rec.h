@@ -31,9 +31,10 @@ void rec_names_read(struct cli *cli, const struct souk_recommended_item *const *
                     size_t count, struct rec_named *out);
 void rec_names_free(struct rec_named *named);
 
-/* The table, object or lines of items; takes `extra` as output_rows does. `instead` (may be
+/* The table, object or lines of a reply's items; takes `extra` as output_rows does. `instead` (may be
  * NULL): why fallbacks stand in, see rec_words.h. */
-void rec_show(struct cli *cli, const struct souk_recommended_item *items, size_t count,
+void rec_show(struct cli *cli, const void *reply,
+              const struct souk_recommended_item *items, size_t count,
               const char *instead, json_t *extra);
 /* The column of what is available: with --backorder that is not all in stock. */
 const char *rec_stock_title(struct cli *cli);

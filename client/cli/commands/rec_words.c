@@ -104,6 +104,13 @@ static void rec_kind_words(const struct souk_reason *reason, const char *related
         }
         rec_crowd_words(reason, out);
         break;
+    case SOUK_REASON_BOOSTED:
+    case SOUK_REASON_BURIED:
+    case SOUK_REASON_PINNED:
+    case SOUK_REASON_EXCLUDED:
+    case SOUK_REASON_CAPPED:
+        rec_add(out, "a merchandising rule");
+        break;
     case SOUK_REASON_KIND_UNSPECIFIED:
     default:
         rec_add(out, "for a reason that this souk does not know");

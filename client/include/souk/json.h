@@ -67,6 +67,10 @@ struct souk_json_reply {
  * SOUK_INVALID_ARGUMENT before anything is sent; the error then has no attempts. */
 SOUK_CALL(json_call, souk_json_request, souk_json_reply);
 
+/* The whole response behind the reply of any synchronous unary call, with the fields that its
+ * struct lacks. Valid until souk_reply_free. Not for two threads on one reply. */
+SOUK_API const char *souk_reply_json(const void *reply, unsigned format);
+
 /*
  * A streaming RPC. It is opened on a node that responds, but it is not resumed after a
  * failure: the protocol of each stream says how to continue. One thread at a time may use

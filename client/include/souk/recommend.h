@@ -60,6 +60,12 @@ enum souk_reason_kind {
     SOUK_REASON_SIMILAR = 7,
     SOUK_REASON_TRENDING = 8,
     SOUK_REASON_NEW = 9,
+    /* A merchandising rule acted on the item; souk_reply_json has its name. */
+    SOUK_REASON_BOOSTED = 10,
+    SOUK_REASON_BURIED = 11,
+    SOUK_REASON_PINNED = 12,
+    SOUK_REASON_EXCLUDED = 14,
+    SOUK_REASON_CAPPED = 15,
 };
 
 struct souk_reason {
@@ -105,9 +111,20 @@ enum souk_recommend_flag {
     SOUK_RECOMMEND_SEPARATE_VARIANTS = 2, /* treat every SKU as a product of its own */
 };
 
+/* Further fields of a recommendation or a ranking; all are optional. */
+struct souk_recommend_extras {
+    /* souk.v1.RequestContext */
+    const char *device;
+    const char *channel;
+    const char *location_id;
+    bool has_utc_offset;
+    int32_t utc_offset_minutes;
+};
+
 struct souk_recommend_with_flags_request {
     struct souk_recommend_request request;
     uint32_t flags; /* a set of enum souk_recommend_flag */
+    struct souk_recommend_extras extras;
 };
 
 SOUK_CALL(recommend_with_flags, souk_recommend_with_flags_request, souk_recommend_reply);
@@ -155,6 +172,14 @@ struct souk_recommend_rank_reply {
 };
 
 SOUK_CALL(recommend_rank, souk_recommend_rank_request, souk_recommend_rank_reply);
+
+struct souk_recommend_rank_with_extras_request {
+    struct souk_recommend_rank_request request;
+    struct souk_recommend_extras extras;
+};
+
+SOUK_CALL(recommend_rank_with_extras, souk_recommend_rank_with_extras_request,
+          souk_recommend_rank_reply);
 
 /* --- Why ---------------------------------------------------------------------------- */
 

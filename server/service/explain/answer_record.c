@@ -12,6 +12,7 @@ struct answer_reason {
     uint64_t evidence_count;
     char *related_sku_id;
     char *location_id;
+    char *rule;
     uint8_t kind;
     bool fallback;
     bool at_least;
@@ -40,7 +41,8 @@ struct answer_seed {
 struct answer_record {
     struct answer_head head;
     int64_t wall_ms;
-    const struct placement *placement; /* outlives the service */
+    struct placement placement;
+    struct rule_effects rules;
     enum recommend_personal personal;
     bool consent_used;
     uint64_t own_session;
@@ -116,7 +118,8 @@ static size_t answer_block_bytes(const struct recommend_flow *flow,
                 strlen(item->sku_id) + strlen(item->name) + 2;
         for (size_t k = 0; k < item->n_reasons; k++) {
             size += strlen(item->reasons[k]->related_sku_id) +
-                    strlen(item->reasons[k]->location_id) + 2;
+                    strlen(item->reasons[k]->location_id) +
+                    strlen(item->reasons[k]->rule) + 3;
         }
     }
     return size;
@@ -167,6 +170,8 @@ static void answer_take_texts(struct answer_block *block, struct answer_item *ou
         const char *location = item->reasons[i]->location_id;
         out->reasons[i].related_sku_id = answer_text(block, related, strlen(related));
         out->reasons[i].location_id = answer_text(block, location, strlen(location));
+        out->reasons[i].rule =
+            answer_text(block, item->reasons[i]->rule, strlen(item->reasons[i]->rule));
     }
 }
 
@@ -174,7 +179,7 @@ static void answer_take_facts(struct answer_record *record, struct answer_block 
                               const struct recommend_flow *flow)
 {
     record->wall_ms = flow->wall_ms;
-    record->placement = flow->plan.placement;
+    record->placement = *flow->plan.placement;
     record->personal = flow->personal;
     record->own_session = flow->own_session;
     record->walk_window = flow->plan.walk.window;
@@ -196,9 +201,13 @@ static void answer_take_facts(struct answer_record *record, struct answer_block 
 
 struct answer_head *answer_record_new(const struct recommend_flow *flow,
                                       Souk__V1__RecommendedItem *const *items,
-                                      size_t item_count, uint64_t now_us)
+                                      size_t item_count, const struct rule_effects *rules,
+                                      uint64_t now_us)
 {
-    size_t size = answer_block_bytes(flow, items, item_count);
+    const char *placement = flow->plan.placement->name;
+    size_t rule_bytes = rules->count * sizeof *rules->effects;
+    size_t size = answer_block_bytes(flow, items, item_count) + answer_round(rule_bytes) +
+                  strlen(placement) + 1;
     struct answer_block block = {.next = memory_zalloc(size)};
     struct answer_record *record = (void *)block.next;
     block.end = block.next + size;
@@ -209,6 +218,11 @@ struct answer_head *answer_record_new(const struct recommend_flow *flow,
                                         .end_us = now_us,
                                         .bytes = size};
     answer_take_facts(record, &block, flow);
+    record->rules = *rules;
+    record->rules.effects = answer_take(&block, rule_bytes);
+    if (rule_bytes > 0) {
+        memcpy(record->rules.effects, rules->effects, rule_bytes);
+    }
     record->seeds = answer_take(&block, flow->found_from_count * sizeof *record->seeds);
     record->seed_count = flow->found_from_count;
     record->items = answer_take(&block, item_count * sizeof *record->items);
@@ -224,6 +238,7 @@ struct answer_head *answer_record_new(const struct recommend_flow *flow,
         record->seeds[i].sku_id = answer_text(&block, id.data, id.size);
         record->seeds[i].origin = flow->seeds[i].origin;
     }
+    record->placement.name = answer_text(&block, placement, strlen(placement));
     return &record->head;
 }
 
@@ -269,11 +284,11 @@ bool answer_record_together(const struct answer_head *head, uint64_t hash_seed,
 static void answer_tell_sources(const struct answer_record *record, struct reply *reply,
                                 Souk__V1__ExplainAnswerResponse *out)
 {
-    uint32_t count = record->placement->source_count;
+    uint32_t count = record->placement.source_count;
     Souk__V1__AnswerSource *sources = reply_alloc(reply, count * sizeof *sources);
     out->sources = reply_alloc(reply, count * sizeof *out->sources);
     for (uint32_t i = 0; i < count && !reply->failed; i++) {
-        const struct placement_source *source = &record->placement->sources[i];
+        const struct placement_source *source = &record->placement.sources[i];
         souk__v1__answer_source__init(&sources[i]);
         sources[i].source =
             reply_text(reply, slice_from_string(recommend_source_name(source->source)));
@@ -349,6 +364,7 @@ static void answer_tell_reasons(const struct answer_item *item,
         reasons[i].kind = (Souk__V1__ReasonKind)item->reasons[i].kind;
         reasons[i].related_sku_id = item->reasons[i].related_sku_id;
         reasons[i].location_id = item->reasons[i].location_id;
+        reasons[i].rule = item->reasons[i].rule;
         reasons[i].evidence_count = item->reasons[i].evidence_count;
         reasons[i].weight = item->reasons[i].weight;
         reasons[i].fallback = item->reasons[i].fallback;
@@ -414,7 +430,9 @@ void answer_record_explain(const struct answer_head *head, const uint64_t *total
     answer_id_format(&head->id, id);
     out->answer_id = reply_text(reply, slice_of(id, UUID_TEXT_BYTES));
     out->answer_time = reply_time(reply, record->wall_ms);
-    out->placement = reply_text(reply, slice_from_string(record->placement->name));
+    out->placement = reply_text(reply, slice_from_string(record->placement.name));
+    out->merchandising_version = record->rules.version;
+    out->rules = rule_effects_reply(&record->rules, reply, &out->n_rules);
     answer_tell_sources(record, reply, out);
     answer_tell_seeds(record, reply, out);
     answer_tell_dropped(record, reply, out);

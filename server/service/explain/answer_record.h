@@ -13,13 +13,15 @@
 #include "server/coordinator/recommend_flow.h"
 #include "server/service/convert/reply.h"
 #include "server/service/explain/answer_ring.h"
+#include "server/service/explain/rule_effects.h"
 #include "shard/recommend/together.h"
 
 /* Takes down an answer that is done, and its items as they are shown. The head lacks its
  * id alone. */
 struct answer_head *answer_record_new(const struct recommend_flow *flow,
                                       Souk__V1__RecommendedItem *const *items,
-                                      size_t item_count, uint64_t now_us);
+                                      size_t item_count, const struct rule_effects *rules,
+                                      uint64_t now_us);
 /* What has to be counted anew so that all its numbers are exact; none: they are. False past
  * the arena's limit. */
 bool answer_record_together(const struct answer_head *head, uint64_t hash_seed,

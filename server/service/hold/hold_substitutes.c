@@ -156,6 +156,7 @@ static struct recommend_run *substitutes_runs(struct substitutes *all)
             recommend_intake(&line->run, request, &problem) != STATUS_OK) {
             return first;
         }
+        line->run.plan.only_exclusions = true;
         *last = &line->run;
         last = &line->run.next;
         all->open++;

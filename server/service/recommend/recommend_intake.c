@@ -7,9 +7,12 @@
 
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
+#include "server/service/merchandising/holder.h"
+#include "server/service/merchandising/request_context.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
 #include "shard/inventory/query/filter.h"
+#include "shard/merchandising/placements.h"
 
 enum {
     RECOMMEND_DAY_MS = 24 * 60 * 60 * 1000,
@@ -70,6 +73,28 @@ static enum status recommend_hashes(struct edge *edge, const struct recommend_id
     return STATUS_OK;
 }
 
+/* A copy, since the document may be replaced before the run begins. NOT_FOUND, TOO_LARGE. */
+static enum status recommend_named_placement(struct recommend_run *run, const char *name)
+{
+    const struct merchandising *document =
+        merchandising_pin(run->edge.service->merchandising);
+    const struct named_placement *named =
+        document != NULL ? merchandising_placement(document, name) : NULL;
+    struct placement *copy = NULL;
+    if (named != NULL) {
+        copy = arena_copy(run->edge.arena, &named->placement, sizeof *copy);
+    }
+    if (copy != NULL) {
+        copy->name = name;
+    }
+    run->plan.placement = copy;
+    enum status status = named == NULL  ? STATUS_NOT_FOUND
+                         : copy == NULL ? STATUS_TOO_LARGE
+                                        : STATUS_OK;
+    merchandising_unpin(document);
+    return status;
+}
+
 static enum status recommend_placement(struct recommend_run *run, const char *name,
                                        enum placement_name otherwise,
                                        struct problem *problem)
@@ -79,15 +104,20 @@ static enum status recommend_placement(struct recommend_run *run, const char *na
     const char *asked = name[0] == '\0' ? placement_at(otherwise)->name : name;
     run->plan.placement = placement_table_find(run->edge.service->options.placements,
                                                slice_from_string(asked));
-    if (run->plan.placement != NULL) {
-        return STATUS_OK;
+    run->plan.placement_name = asked;
+    enum status status =
+        run->plan.placement != NULL ? STATUS_OK : recommend_named_placement(run, asked);
+    if (status != STATUS_NOT_FOUND) {
+        return status == STATUS_OK ? status : recommend_memory("placement", problem);
     }
     for (unsigned i = 0; i < PLACEMENTS && size < sizeof known; i++) {
         size += (size_t)snprintf(known + size, sizeof known - size, "%s%s",
                                  i > 0 ? ", " : "", placement_at(i)->name);
     }
     return problem_set(problem, STATUS_NOT_FOUND, "placement",
-                       "there is no placement '%.64s'; there are %s", name, known);
+                       "there is no placement '%.64s'; there are %s, and those of the "
+                       "merchandising document",
+                       name, known);
 }
 
 /* Who asks: at most one of the two ids is set. */
@@ -343,6 +373,7 @@ struct recommend_common {
     const Souk__V1__StockFilter *stock;
     const Souk__V1__Budget *budget;
     const Souk__V1__ReadOptions *read;
+    const Souk__V1__RequestContext *context;
 };
 
 static enum status recommend_common(struct recommend_run *run,
@@ -361,6 +392,11 @@ static enum status recommend_common(struct recommend_run *run,
     run->plan.feature_level = service_cluster_level(run->edge.service);
     recommend_chance(&run->plan);
     TRY(recommend_stock(run, common->stock, problem));
+    run->plan.context.channel = run->plan.demand.channel;
+    if (run->plan.location_count == 1) {
+        run->plan.context.location = run->plan.location_ids[0];
+    }
+    TRY(request_context_read(common->context, &run->plan.context, problem));
     TRY(recommend_budget(run, common->budget, problem));
     run->wants_fresh =
         common->read != NULL &&
@@ -372,8 +408,7 @@ static enum status recommend_common(struct recommend_run *run,
  * bought-together it also takes the place of the actor's session and history. */
 static void recommend_cart_as_seeds(struct recommend_plan *plan)
 {
-    bool together =
-        strcmp(plan->placement->name, placement_at(PLACEMENT_BOUGHT_TOGETHER)->name) == 0;
+    bool together = plan->placement->base == PLACEMENT_BOUGHT_TOGETHER;
     bool from_items = (plan->placement->exclusions & PLACEMENT_EXCLUDE_SEEN) != 0;
     if (plan->seed_count == 0 && plan->session_item_count == 0 &&
         (together || (from_items && (!plan->has_actor || plan->no_personalization)))) {
@@ -396,7 +431,8 @@ enum status recommend_intake(struct recommend_run *run,
         .seeds = {"seeds", request->seeds, request->n_seeds, RECOMMEND_SEEDS_MAX},
         .stock = request->stock,
         .budget = request->budget,
-        .read = request->read};
+        .read = request->read,
+        .context = request->context};
     const struct recommend_ids given_cart = {"cart", request->cart, request->n_cart,
                                              (size_t)service->settings->batch_max_items};
     struct recommend_plan *plan = &run->plan;
@@ -500,7 +536,8 @@ enum status recommend_intake_rank(struct recommend_run *run,
         .seeds = {"seeds", request->seeds, request->n_seeds, RECOMMEND_SEEDS_MAX},
         .stock = request->stock,
         .budget = request->budget,
-        .read = request->read};
+        .read = request->read,
+        .context = request->context};
     recommend_plan_init(&run->plan, service->map);
     recommend_options(&run->plan, service);
     TRY(recommend_placement(run, request->placement, PLACEMENT_FOR_YOU, problem));

@@ -7,6 +7,7 @@
 #include "server/service/explain/answer_memory.h"
 #include "server/service/explain/answer_record.h"
 #include "server/service/explain/erasures.h"
+#include "server/service/explain/rule_effects.h"
 #include "shard/base/assert.h"
 
 /* --- Items -------------------------------------------------------------------------- */
@@ -40,7 +41,11 @@ static void recommend_reasons(const struct recommend_flow *flow,
 {
     const struct recommend_ranked_item *item = shown->item;
     message->reasons =
-        reply_alloc(reply, (item->reason_count + 1) * sizeof *message->reasons);
+        reply_alloc(reply, (item->reason_count + shown->verdict.rule_count + 1) *
+                               sizeof *message->reasons);
+    if (shown->verdict.pinned && shown->fallback) {
+        return; /* it is no substitute for something closer */
+    }
     for (uint32_t i = 0; i < item->reason_count && !reply->failed; i++) {
         const struct recommend_reason *why = &item->reasons[i];
         Souk__V1__Reason *reason = recommend_reason(reply, message);
@@ -75,6 +80,23 @@ static void recommend_no_evidence(Souk__V1__RecommendedItem *message, struct rep
         reason->kind = SOUK__V1__REASON_KIND__REASON_KIND_POPULAR;
         reason->weight = 1;
         reason->fallback = true;
+    }
+}
+
+static void recommend_rule_reasons(const struct recommend_flow *flow,
+                                   const struct recommend_shown *shown,
+                                   Souk__V1__RecommendedItem *message,
+                                   struct reply *reply)
+{
+    for (uint32_t i = 0; i < shown->verdict.rule_count && !reply->failed; i++) {
+        const struct rule *rule = &flow->rules.rules->entries[shown->verdict.rules[i]];
+        Souk__V1__Reason *reason =
+            rule_acted(rule, &shown->verdict) ? recommend_reason(reply, message) : NULL;
+        if (reason != NULL) {
+            reason->kind = (Souk__V1__ReasonKind)rule->action;
+            reason->rule = reply_text(reply, rule->name);
+            reason->weight = shown->verdict.pinned && message->n_reasons == 1;
+        }
     }
 }
 
@@ -114,11 +136,15 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_flow *fl
     }
     souk__v1__recommended_item__init(message);
     message->rank = place + 1;
-    message->score = shown->item->score;
+    message->score = shown->score;
     if (shown->stock != NULL && shown->stock->sku != NULL) {
         recommend_item_stock(flow, shown, message, reply);
     }
     recommend_reasons(flow, shown, message, reply);
+    if (flow->plan.given_count == 0 && !shown->verdict.pinned) {
+        recommend_no_evidence(message, reply);
+    }
+    recommend_rule_reasons(flow, shown, message, reply);
     return message;
 }
 
@@ -163,7 +189,7 @@ static bool recommend_consent(const struct recommend_flow *flow)
 /* Names the answer and has it remembered under that name. */
 static char *recommend_remember(struct recommend_run *run,
                                 Souk__V1__RecommendedItem *const *items, size_t count,
-                                struct reply *reply)
+                                const struct rule_effects *effects, struct reply *reply)
 {
     struct answer_ring *ring = answer_memory_ring(run->edge.service->answers, run->home);
     char text[UUID_TEXT_BYTES + 1];
@@ -176,7 +202,8 @@ static char *recommend_remember(struct recommend_run *run,
     bool erasable = !run->plan.has_actor ||
                     erasures_heard(run->edge.service->erasures, run->plan.actor);
     if (erasable && answer_ring_keeps(ring) && !reply->failed) {
-        head = answer_record_new(&run->flow, items, count, service_now().monotonic_us);
+        head = answer_record_new(&run->flow, items, count, effects,
+                                 service_now().monotonic_us);
         head->id = id;
         answer_ring_put(ring, head);
     }
@@ -191,7 +218,6 @@ void recommend_reply_answer(struct recommend_run *run, struct reply *reply,
     for (uint32_t i = 0; i < flow->shown_count && !reply->failed; i++) {
         Souk__V1__RecommendedItem *item = recommend_item(flow, i, reply);
         if (item != NULL) {
-            recommend_no_evidence(item, reply);
             answer->items[answer->n_items++] = item;
         }
     }
@@ -199,7 +225,11 @@ void recommend_reply_answer(struct recommend_run *run, struct reply *reply,
     answer->consent_used =
         recommend_reply_consent(recommend_consent(flow), &answer->n_consent_used);
     answer->answer_time = reply_time(reply, flow->wall_ms);
-    answer->answer_id = recommend_remember(run, answer->items, answer->n_items, reply);
+    const struct rule_effects effects = rule_effects_of(flow, reply);
+    answer->merchandising_version = effects.version;
+    answer->rules = rule_effects_reply(&effects, reply, &answer->n_rules);
+    answer->answer_id =
+        recommend_remember(run, answer->items, answer->n_items, &effects, reply);
 }
 
 void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
@@ -220,7 +250,10 @@ void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
     answer->consent_used =
         recommend_reply_consent(recommend_consent(flow), &answer->n_consent_used);
     answer->answer_time = reply_time(reply, flow->wall_ms);
-    answer->answer_id = recommend_remember(run, items, answer->n_items, reply);
+    const struct rule_effects effects = rule_effects_of(flow, reply);
+    answer->merchandising_version = effects.version;
+    answer->rules = rule_effects_reply(&effects, reply, &answer->n_rules);
+    answer->answer_id = recommend_remember(run, items, answer->n_items, &effects, reply);
 }
 
 /* --- Whether there is one ------------------------------------------------------------ */

@@ -4,6 +4,7 @@
 #include "server/coordinator/hedge.h"
 #include "server/coordinator/recommend_call.h"
 #include "server/service/call/service_private.h"
+#include "server/service/merchandising/holder.h"
 #include "shard/base/assert.h"
 #include "shard/base/metric.h"
 
@@ -30,6 +31,7 @@ static void recommend_run_leave(struct recommend_run *run)
         question = older;
     }
     arena_close(&run->hedges);
+    merchandising_unpin(run->plan.merchandising);
     run->leave(run);
 }
 
@@ -401,6 +403,7 @@ static void recommend_run_begin(struct runtime_task *task, struct moment now)
         }
         run->hedge_us = UINT64_MAX;
         arena_init(&run->hedges, NULL, 0, RECOMMEND_HEDGES_BYTES_MAX);
+        run->plan.merchandising = merchandising_pin(run->edge.service->merchandising);
         recommend_flow_start(&run->flow, &run->plan, &tables, run->edge.arena, now);
         recommend_run_pump(run, now);
         recommend_run_leave(run);

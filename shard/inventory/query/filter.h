@@ -121,6 +121,25 @@ struct filter_measures {
 };
 struct filter_measures filter_measure(const struct filter *filter);
 
+enum filter_text_field {
+    FILTER_TEXT_SKU_ID = 1,
+    FILTER_TEXT_PRODUCT_ID = 2,
+    FILTER_TEXT_BRAND = 4,
+    FILTER_TEXT_CATEGORY = 8,
+    FILTER_TEXT_ATTRIBUTE = 16, /* of any name */
+    FILTER_TEXT_ANY = 31,
+};
+
+struct filter_text {
+    enum filter_text_field field;
+    struct slice text;
+};
+
+/* Finds texts in the given `fields`, at least one of which every matching SKU has, and returns
+ * how many. 0 if the filter requires none, or more than `count_max`. */
+uint32_t filter_required_texts(const struct filter *filter, unsigned fields,
+                               struct filter_text *out_texts, uint32_t count_max);
+
 /* Whether a field begins with a prefix such as "options."; `out_name` is what follows it. */
 bool filter_prefixed(struct slice field, const char *prefix, struct slice *out_name);
 

@@ -212,3 +212,43 @@ struct filter_measures filter_measure(const struct filter *filter)
     sum.narrows = sum.narrows && !filter->negated;
     return sum;
 }
+
+/* 0 unless the test holds only where the field has exactly this text. */
+static unsigned test_text_field(const struct filter *test)
+{
+    static const unsigned fields[FILTER_FACT + 1] = {
+        [FILTER_SKU_ID] = FILTER_TEXT_SKU_ID,
+        [FILTER_PRODUCT_ID] = FILTER_TEXT_PRODUCT_ID,
+        [FILTER_BRAND] = FILTER_TEXT_BRAND,
+        [FILTER_CATEGORY] = FILTER_TEXT_CATEGORY,
+        [FILTER_ATTRIBUTE] = FILTER_TEXT_ATTRIBUTE,
+    };
+    bool typed =
+        test->field == FILTER_ATTRIBUTE && (test->value.is_number || test->value.is_flag);
+    return test_is_equality(test) && !typed ? fields[test->field] : 0;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by FILTER_DEPTH_MAX */
+uint32_t filter_required_texts(const struct filter *filter, unsigned fields,
+                               struct filter_text *out_texts, uint32_t count_max)
+{
+    uint32_t count = 0;
+    if (filter == NULL || filter->negated || count_max == 0) {
+        return 0;
+    }
+    if (filter->kind == FILTER_TEST) {
+        unsigned field = test_text_field(filter) & fields;
+        out_texts[0] =
+            (struct filter_text){(enum filter_text_field)field, filter->value.text};
+        return field != 0;
+    }
+    for (const struct filter *part = filter->parts; part != NULL; part = part->next) {
+        uint32_t found =
+            filter_required_texts(part, fields, out_texts + count, count_max - count);
+        if ((found > 0) == (filter->kind == FILTER_AND)) {
+            return found; /* one part decides an AND; an OR needs them all */
+        }
+        count += found;
+    }
+    return count;
+}

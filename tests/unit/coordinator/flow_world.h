@@ -14,6 +14,8 @@
 #include "tests/lib/test.h"
 
 enum {
+    /* Those that always fill an answer; an upsell, the last, is often short. */
+    WORLD_PLACEMENTS = PLACEMENT_UPSELL,
     WORLD_SHARDS_MAX = 16,
     WORLD_SKUS_MAX = 400,
     WORLD_PEOPLE_MAX = 300,

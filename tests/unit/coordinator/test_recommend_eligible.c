@@ -97,7 +97,7 @@ TEST(recommend_eligible,
             struct world *world = &worlds[w];
             rng = same;
             struct recommend_plan plan =
-                narrow_plan(world, (enum placement_name)rng_below(&rng, PLACEMENTS),
+                narrow_plan(world, (enum placement_name)rng_below(&rng, WORLD_PLACEMENTS),
                             &shares[rng_below(&rng, sizeof shares / sizeof *shares)]);
             world_actor(world, (unsigned)rng_below(&rng, world->people_count), &plan);
             plan.count = 1 + (uint32_t)rng_below(&rng, round % 4 == 0 ? 200 : 20);

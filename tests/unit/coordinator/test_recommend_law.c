@@ -176,13 +176,14 @@ static unsigned law_world(uint64_t seed, bool quiet)
         world_init(&worlds[l], &options);
         law_stock(seed, &worlds[l]);
     }
-    for (unsigned q = 0; q < PLACEMENTS * LAW_QUERIES_PER_PLACEMENT; q++) {
+    for (unsigned q = 0; q < WORLD_PLACEMENTS * LAW_QUERIES_PER_PLACEMENT; q++) {
         struct buffer wanted, actual;
         struct recommend_plan plan;
         buffer_init(&wanted);
         buffer_init(&actual);
         memset(query, 0, sizeof *query);
-        law_query_make(&rng, &worlds[0], (enum placement_name)(q % PLACEMENTS), query);
+        law_query_make(&rng, &worlds[0], (enum placement_name)(q % WORLD_PLACEMENTS),
+                       query);
         law_place(&worlds[0], query, &plan);
         reference_answer(&worlds[0], &plan, &wanted);
         for (unsigned l = 0; l < LAW_LAYOUTS; l++) {
@@ -213,7 +214,7 @@ TEST(recommend_law, answers_1350_queries_of_every_placement_alike_on_1_3_and_9_s
         shown += law_world(seed, false);
     }
     /* Most of them have something to compare. */
-    EXPECT(shown > LAW_WORLDS * PLACEMENTS * LAW_QUERIES_PER_PLACEMENT * 3 / 4);
+    EXPECT(shown > LAW_WORLDS * WORLD_PLACEMENTS * LAW_QUERIES_PER_PLACEMENT * 3 / 4);
 }
 
 TEST(recommend_law, holds_where_nobody_has_done_anything_yet)

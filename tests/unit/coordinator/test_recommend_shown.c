@@ -269,7 +269,7 @@ TEST(recommend_shown, no_placement_is_empty_while_something_is_in_stock)
                                .customer_shards = 3, .sku_shards = 9, .quiet = quiet});
         memset(world.stock, 0, sizeof world.stock);
         world.stock[44] = 1;
-        for (unsigned p = 0; p < PLACEMENTS; p++) {
+        for (unsigned p = 0; p < WORLD_PLACEMENTS; p++) {
             struct recommend_flow flow;
             struct recommend_plan plan = world_plan_of(&world, (enum placement_name)p);
             world_actor(&world, p, &plan);
@@ -311,7 +311,7 @@ TEST(recommend_shown, what_the_placement_alone_leaves_out_is_shown_before_nothin
     memset(world.stock, 0, sizeof world.stock);
     world.stock[world_sku_of(&world, items[0])] = 1;
     world.stock[world_sku_of(&world, items[newest])] = 1;
-    for (unsigned p = 0; p < PLACEMENTS; p++) {
+    for (unsigned p = 0; p < WORLD_PLACEMENTS; p++) {
         struct recommend_plan plan = world_plan_of(&world, (enum placement_name)p);
         bool seen = (plan.placement->exclusions & PLACEMENT_EXCLUDE_SEEN) != 0;
         world_actor(&world, person, &plan);
@@ -337,7 +337,7 @@ TEST(recommend_shown, what_nobody_ever_saw_fills_an_answer_up)
     struct world world;
     struct recommend_flow flow;
     world_init(&world, &(struct world_options){.customer_shards = 1, .sku_shards = 3});
-    for (unsigned p = 0; p < PLACEMENTS; p++) {
+    for (unsigned p = 0; p < WORLD_PLACEMENTS; p++) {
         struct recommend_plan plan = world_plan_of(&world, (enum placement_name)p);
         plan.count = RECOMMEND_FLOW_COUNT_MAX;
         world_ask(&world, &plan, &flow);
@@ -352,7 +352,7 @@ TEST(recommend_shown, two_hundred_items_can_be_asked_for)
     struct recommend_flow flow;
     world_init(&world, &(struct world_options){
                            .customer_shards = 3, .sku_shards = 3, .skus = 400});
-    for (unsigned p = 0; p < PLACEMENTS; p++) {
+    for (unsigned p = 0; p < WORLD_PLACEMENTS; p++) {
         struct recommend_plan plan = world_plan_of(&world, (enum placement_name)p);
         world_actor(&world, world_person_of(&world, true), &plan);
         plan.count = RECOMMEND_FLOW_COUNT_MAX;
@@ -368,7 +368,7 @@ TEST(recommend_shown, a_catalogue_of_one_item_shows_it_or_nothing)
     struct recommend_flow flow;
     world_init(&world,
                &(struct world_options){.customer_shards = 3, .sku_shards = 3, .skus = 1});
-    for (unsigned p = 0; p < PLACEMENTS; p++) {
+    for (unsigned p = 0; p < WORLD_PLACEMENTS; p++) {
         struct recommend_plan plan = world_plan_of(&world, (enum placement_name)p);
         world_ask(&world, &plan, &flow);
         EXPECT_EQ(flow.shown_count, 1);
@@ -413,7 +413,7 @@ TEST(recommend_shown, an_arena_at_its_limit_ends_the_flow_and_nothing_else)
     unsigned failed = 0, answered = 0;
     world_init(&world, &small);
     for (size_t limit = 64; limit < 4000000; limit += limit / 4) {
-        for (unsigned p = 0; p < PLACEMENTS; p++) {
+        for (unsigned p = 0; p < WORLD_PLACEMENTS; p++) {
             struct recommend_flow flow;
             struct arena arena;
             struct recommend_plan plan = world_plan_of(&world, (enum placement_name)p);
@@ -459,7 +459,7 @@ TEST(recommend_shown, every_behaviour_of_every_shard_ends_every_placement_in_tim
         uint64_t start_us = world.now.monotonic_us;
         struct recommend_plan plan =
             world_plan(&world, session, (uint32_t)rng_below(&rng, 3));
-        plan.placement = placement_at((enum placement_name)(seed % PLACEMENTS));
+        plan.placement = placement_at((enum placement_name)(seed % WORLD_PLACEMENTS));
         plan.count = 1 + (uint32_t)rng_below(&rng, 60);
         plan.grace_us += rng_below(&rng, 2) * 30000;
         plan.min_coverage = (double)rng_below(&rng, 3) / 2;

@@ -75,7 +75,7 @@ TEST(recommend_sources, one_frame_per_shard_carries_all_sources_of_a_tier)
 
 TEST(recommend_sources, every_placement_leads_with_its_own_kind_of_reason)
 {
-    static const enum recommend_reason_kind kinds[PLACEMENTS] = {
+    static const enum recommend_reason_kind kinds[WORLD_PLACEMENTS] = {
         [PLACEMENT_FOR_YOU] = RECOMMEND_REASON_ALSO_BOUGHT,
         [PLACEMENT_SESSION] = RECOMMEND_REASON_NEIGHBOURS,
         [PLACEMENT_ALSO_BOUGHT] = RECOMMEND_REASON_ALSO_BOUGHT,
@@ -88,7 +88,7 @@ TEST(recommend_sources, every_placement_leads_with_its_own_kind_of_reason)
     };
     struct world world;
     world_init(&world, &small);
-    for (unsigned p = 0; p < PLACEMENTS; p++) {
+    for (unsigned p = 0; p < WORLD_PLACEMENTS; p++) {
         struct recommend_flow flow;
         struct recommend_plan plan = world_plan_of(&world, (enum placement_name)p);
         bool found = false;
@@ -214,7 +214,7 @@ TEST(recommend_sources, without_consent_nothing_personal_is_used_and_seeds_stay)
                                                    RECOMMEND_PERSONAL_REFUSED,
                                                    RECOMMEND_PERSONAL_LATE};
     for (unsigned c = 0; c < CASES; c++) {
-        for (unsigned p = 0; p < PLACEMENTS; p++) {
+        for (unsigned p = 0; p < WORLD_PLACEMENTS; p++) {
             struct world world;
             struct recommend_flow flow;
             uint64_t session[5];

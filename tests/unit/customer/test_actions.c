@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whole histories: what the sink is told, and what a customer's own sources read. */
 #include "shard/base/rng.h"
+#include "shard/customer/impressions.h"
 #include "tests/lib/test.h"
 #include "tests/unit/customer/world.h"
 
@@ -274,5 +275,40 @@ TEST(actions, of_more_old_items_than_are_told_apart_may_be_any)
     degree_delta_close(&delta);
     degree_table_free(table);
     world_reload(&world);
+    world_close(&world);
+}
+
+static uint32_t impressions_after(struct world *world, int64_t after_ms)
+{
+    const struct customer_impression *found;
+    uint32_t count;
+    EXPECT_OK(customer_impressions(world->shard, (struct hash128){hash_mix(1), 1},
+                                   after_ms, &world->arena, &found, &count));
+    for (uint32_t i = 1; i < count; i++) {
+        EXPECT(found[i - 1].sku_hash <= found[i].sku_hash);
+    }
+    return count;
+}
+
+TEST(impressions, the_newest_are_kept_in_any_order_of_arrival_and_need_consent)
+{
+    enum {
+        RECORDED = CUSTOMER_IMPRESSIONS_MAX + 7
+    };
+    struct world world;
+    world_open(&world);
+    for (unsigned i = 0; i < RECORDED; i++) {
+        struct customer_event event =
+            event_make(&world.arena, 1, CUSTOMER_EVENT_IMPRESSION, i % 9,
+                       WORLD_START_MS - i * 97 % RECORDED);
+        EXPECT_OK(world_event(&world, &event).status);
+    }
+    for (unsigned reloaded = 0; reloaded < 2; reloaded++) {
+        EXPECT_EQ(impressions_after(&world, 0), CUSTOMER_IMPRESSIONS_MAX);
+        EXPECT_EQ(impressions_after(&world, WORLD_START_MS - 1000), 1000);
+        world_reload(&world);
+    }
+    withdraw(&world, 1, true, false);
+    EXPECT_EQ(impressions_after(&world, 0), 0);
     world_close(&world);
 }

@@ -17,7 +17,7 @@ TEST(document, a_named_placement_keeps_the_switches_of_its_base)
                            "'sources': 'walk:4/content'}]}",
                            &problem);
     const struct named_placement *found = merchandising_placement(document, "pdp");
-    EXPECT_EQ(found->base, PLACEMENT_SIMILAR);
+    EXPECT_EQ(found->placement.base, PLACEMENT_SIMILAR);
     EXPECT_EQ(found->placement.exclusions, PLACEMENT_EXCLUDE_SEEN);
     EXPECT_EQ(found->placement.source_count, 3);
     EXPECT_EQ(found->placement.sources[0].weight, 4);

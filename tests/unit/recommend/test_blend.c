@@ -258,9 +258,9 @@ TEST(blend, a_list_alone_comes_out_as_beside_an_empty_one)
 TEST(placement, each_is_found_by_its_name_and_ends_with_the_popular)
 {
     static const char *const names[] = {
-        "for-you",         "session",         "also-bought",
-        "bought-together", "similar",         "buy-again",
-        "trending",        "recently-viewed", "new"};
+        "for-you", "session",   "also-bought", "bought-together",
+        "similar", "buy-again", "trending",    "recently-viewed",
+        "new",     "upsell"};
     EXPECT_EQ(PLACEMENTS, sizeof names / sizeof *names);
     for (int i = 0; i < PLACEMENTS; i++) {
         const struct placement *placement = placement_find(slice_from_string(names[i]));

@@ -4,15 +4,22 @@
 #include "client/cli/commands/rows/rows.h"
 
 /* clang-format off */
+#define CONTEXT_OPTIONS \
+    {"device", "DEVICE", "context.device of merchandising conditions, such as mobile"}, \
+    {"context-channel", "CHANNEL", "their context.channel (--channel)"}, \
+    {"context-location", "LOCATION", "their context.location (a single --location)"}, \
+    {"utc-offset", "+HH:MM", "their local time (the document's time zone)"}
+
 static const struct command rows[] = {
     {"rec", "[CUSTOMER]", 0, 1, "recommend in-stock SKUs for a customer or session",
      "Computes recommendations from live histories and checks each item against current stock. Every\n"
      "item has a reason with the number of customers, sessions or attributes that support it.\n"
      "\n"
      "PLACEMENT is for-you (a blend; the default for only a customer or visitor), session (what\n"
-     "followed in similar sessions; the default otherwise), also-bought, bought-together or similar\n"
-     "(for the --seed items), buy-again or recently-viewed (for the customer), trending, or new. If a\n"
-     "placement finds too few items, fallbacks fill the list and are labelled.\n"
+     "followed in similar sessions; the default otherwise), also-bought, bought-together, similar or\n"
+     "upsell (for the --seed items), buy-again or recently-viewed (for the customer), trending, new,\n"
+     "or a placement of the merchandising document.\n"
+     "If a placement finds too few items, fallbacks fill the list and are labelled.\n"
      "\n"
      "FILTER example: price < 20 AND (attributes.colour = \"red\" OR brand = acme) AND NOT name:mug\n"
      "Fields: sku_id product_id name brand category price price.currency options.NAME attributes.NAME\n"
@@ -39,6 +46,7 @@ static const struct command rows[] = {
       {"separate-variants", NULL, "treat each variant as a product (default: distinct products first)"},
       {"exclude-current", NULL, "exclude the current item (the default with --session or --seed)"},
       {"include-current", NULL, "with --session or --seed, allow the current item"},
+      CONTEXT_OPTIONS,
       {"no-personalization", NULL, "ignore the customer's own history"},
       {"explain", NULL, "also print how the response was computed"}}, cli_rec},
     {"rec rank", "SKU,SKU...", 1, COMMAND_ARGUMENTS_MAX, "rank given SKUs for a customer or session",
@@ -54,6 +62,7 @@ static const struct command rows[] = {
       {"channel", "CHANNEL", "count the stock available to this sales channel"},
       {"backorder", NULL, "count the backorder limit as available"},
       {"budget", "DURATION", "return partial results after this time, such as 50ms (80% of --deadline)"},
+      CONTEXT_OPTIONS,
       {"no-personalization", NULL, "ignore the customer's own history"}}, cli_rec_rank},
     {"rec explain", "ANSWER", 1, 1, "explain how a recent recommendation was computed",
      "Shows the seeds, the sources that ran, the candidates that were dropped and why, and the time of\n"

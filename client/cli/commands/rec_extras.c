@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/commands/rec_extras.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "client/include/souk/json.h"
+
+bool rec_extras_options(struct cli *cli, struct souk_recommend_extras *out_extras)
+{
+    const char *offset = cli_option(cli, "utc-offset");
+    *out_extras =
+        (struct souk_recommend_extras){.device = cli_option(cli, "device"),
+                                       .channel = cli_option(cli, "context-channel"),
+                                       .location_id = cli_option(cli, "context-location"),
+                                       .has_utc_offset = offset != NULL};
+    if (offset == NULL) {
+        return true;
+    }
+    if (strlen(offset) != strlen("+00:00") || strchr("+-", offset[0]) == NULL ||
+        strspn(offset + 1, "0123456789") != 2 || offset[3] != ':' ||
+        strspn(offset + 4, "0123456789") != 2 || offset[4] > '5') {
+        cli_usage(cli, "--utc-offset is like +01:00 or -05:30");
+        return false;
+    }
+    int minutes = ((offset[1] - '0') * 10 + offset[2] - '0') * 60 +
+                  (offset[4] - '0') * 10 + offset[5] - '0';
+    out_extras->utc_offset_minutes = offset[0] == '-' ? -minutes : minutes;
+    return true;
+}
+
+static json_t *reply_json(const void *reply)
+{
+    return json_loads(souk_reply_json(reply, SOUK_JSON_PROTO_NAMES | SOUK_JSON_NUMBERS),
+                      0, NULL);
+}
+
+static const char *text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text != NULL ? text : "";
+}
+
+/* "boosted" for REASON_KIND_BOOSTED. */
+static json_t *kind_word(const json_t *object)
+{
+    const char *name = strrchr(text_of(object, "kind"), '_');
+    char word[32] = "?";
+    for (size_t i = 0; name != NULL && name[i + 1] != '\0' && i + 1 < sizeof word; i++) {
+        word[i] = (char)tolower((unsigned char)name[i + 1]);
+    }
+    return json_string(word);
+}
+
+static void item_extend(json_t *row, const json_t *item)
+{
+    const json_t *reason;
+    size_t index;
+    json_array_foreach(json_object_get(item, "reasons"), index, reason)
+    {
+        json_t *shown = json_array_get(json_object_get(row, "reasons"), index);
+        const char *rule = text_of(reason, "rule");
+        if (rule[0] == '\0') {
+            continue;
+        }
+        json_object_set_new(shown, "kind", kind_word(reason));
+        output_text(shown, "rule", rule);
+        json_object_set_new(
+            row, "because",
+            json_sprintf("%s%s%s by %s", index > 0 ? text_of(row, "because") : "",
+                         index > 0 ? "; " : "", text_of(shown, "kind"), rule));
+    }
+}
+
+static json_t *rules_of(const json_t *response)
+{
+    json_t *rules = json_object_get(response, "rules"), *rule;
+    size_t index;
+    json_array_foreach(rules, index, rule)
+    {
+        json_object_set_new(rule, "kind", kind_word(rule));
+    }
+    return rules;
+}
+
+void rec_extras_add(const void *reply, json_t *rows, json_t *members)
+{
+    json_t *response = reply_json(reply), *item;
+    json_t *version = json_object_get(response, "merchandising_version");
+    json_t *rules = rules_of(response);
+    size_t index;
+    json_array_foreach(json_object_get(response, "items"), index, item)
+    {
+        const json_t *ranked = json_object_get(item, "item");
+        item_extend(json_array_get(rows, index), ranked != NULL ? ranked : item);
+    }
+    if (version != NULL) {
+        json_object_set(members, "merchandising_version", version);
+        json_object_set_new(members, "rules",
+                            rules != NULL ? json_incref(rules) : json_array());
+    }
+    json_decref(response);
+}
+
+void rec_extras_show_rules(FILE *out, const void *reply)
+{
+    json_t *response = reply_json(reply), *rules = rules_of(response), *rule;
+    size_t index;
+    json_array_foreach(rules, index, rule)
+    {
+        (void)fprintf(out, "%s%s %s %lld", index == 0 ? "rules       " : ", ",
+                      text_of(rule, "rule"), text_of(rule, "kind"),
+                      json_integer_value(json_object_get(rule, "item_count")));
+    }
+    if (json_array_size(rules) > 0) {
+        (void)fprintf(
+            out, " (version %lld)\n",
+            json_integer_value(json_object_get(response, "merchandising_version")));
+    }
+    json_decref(response);
+}
