@@ -27,6 +27,7 @@ struct export
 struct export_extra {
     const Souk__V1__ExportCustomerResponse *message;
     const char *persona_json;
+    const char *triggers_json;
 };
 
 static const struct export_extra *
@@ -62,9 +63,33 @@ souk_customer_export_persona_json(const struct souk_customer_export_part *part)
     return export_extra(part)->persona_json;
 }
 
+const char *
+souk_customer_export_triggers_json(const struct souk_customer_export_part *part)
+{
+    return export_extra(part)->triggers_json;
+}
+
 bool souk_customer_export_linked(const struct souk_customer_export_part *part)
 {
     return export_extra(part)->message->linked;
+}
+
+static const char *export_triggers_json(const Souk__V1__ExportCustomerResponse *message,
+                                        struct arena *arena)
+{
+    struct buffer text = {0};
+    if (message->n_triggers == 0) {
+        return NULL;
+    }
+    for (size_t i = 0; i < message->n_triggers; i++) {
+        buffer_append(&text, i == 0 ? "[" : ",", 1);
+        message_json_write(&message->triggers[i]->base,
+                           MESSAGE_JSON_PROTO_NAMES | MESSAGE_JSON_NUMBERS, &text);
+    }
+    buffer_append(&text, "]", sizeof "]");
+    const char *json = arena_copy(arena, text.data, text.size);
+    buffer_close(&text);
+    return json;
 }
 
 static void export_message(struct rpc_stream *stream,
@@ -80,6 +105,7 @@ static void export_message(struct rpc_stream *stream,
         &arena, message->n_events * sizeof *events + sizeof(struct export_extra));
     struct export_extra *extra = (void *)(events + message->n_events);
     extra->message = message;
+    extra->triggers_json = export_triggers_json(message, &arena);
     if (message->persona != NULL) {
         struct buffer text = {0};
         message_json_write(&message->persona->base,

@@ -301,6 +301,7 @@ def segments_and_triggers_follow_a_cart(node):
     assert refusal(node.ListSegmentMembers, when="brand = x") == "INVALID_ARGUMENT"
     trigger = next(each for each in node.WatchTriggers() if each.triggers).triggers[0]
     assert (trigger.customer_id, trigger.sku_ids) == ("tia", ["S5"]), trigger
+    assert list(next(node.ExportCustomer(customer_id="tia")).triggers) == [trigger]
     node.ApplyMerchandising(spec={})
 
 

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/cli/commands/cmd_segment.h"
 #include "client/cli/commands/persona.h"
 #include "client/cli/core/cli.h"
 #include "client/cli/core/text.h"
@@ -58,6 +59,10 @@ static json_t *customer_head(const struct souk_customer_export_part *part)
     const char *persona = souk_customer_export_persona_json(part);
     if (persona != NULL) {
         json_object_set_new(head, "persona", json_loads(persona, 0, NULL));
+    }
+    const char *triggers = souk_customer_export_triggers_json(part);
+    if (triggers != NULL) {
+        json_object_set_new(head, "triggers", trigger_rows(triggers));
     }
     if (souk_customer_export_linked(part)) {
         json_object_set_new(head, "linked", json_true());
@@ -119,6 +124,9 @@ static void customer_show(struct cli *cli, struct customer_copy *copy)
     }
     if (cli->output.format == OUTPUT_TABLE && persona != NULL) {
         persona_print(cli, persona);
+    }
+    if (cli->output.format == OUTPUT_TABLE) {
+        trigger_print(json_object_get(copy->profile, "triggers"));
     }
     if (cli->output.format != OUTPUT_TABLE || json_array_size(copy->rows) > 0) {
         output_rows(&cli->output, "events",

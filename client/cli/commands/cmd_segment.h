@@ -9,4 +9,9 @@ enum command_exit cli_segment_of(struct cli *cli);
 enum command_exit cli_segment_members(struct cli *cli);
 enum command_exit cli_trigger_watch(struct cli *cli);
 
+/* A JSON array of souk.v1.Trigger, as commands show it. */
+json_t *trigger_rows(const char *json);
+/* The table of such rows, if there are any. */
+void trigger_print(const json_t *rows);
+
 #endif

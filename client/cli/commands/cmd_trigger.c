@@ -69,6 +69,25 @@ static json_t *trigger_shown(json_t *trigger)
     return json_incref(trigger);
 }
 
+json_t *trigger_rows(const char *json)
+{
+    json_t *rows = json_loads(json, 0, NULL);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_decref(trigger_shown(json_array_get(rows, i)));
+    }
+    return rows;
+}
+
+void trigger_print(const json_t *rows)
+{
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        if (i == 0) {
+            trigger_title();
+        }
+        trigger_line(json_array_get(rows, i));
+    }
+}
+
 static bool trigger_response(void *context, const char *json)
 {
     struct trigger_view *triggers = context;

@@ -5,6 +5,7 @@
  *                                                queue full  v   | writable
  *                                                           (waits)
  *
+ * A profile is followed by a read of the customer's triggers.
  * The actor's pages are followed by those of each sub-profile and linked visitor.
  * A page is made on the shard's loop and sent from there, or from the rpc worker that says
  * that there is room again; the lock stands between the two, and is not held while a shard
@@ -19,7 +20,9 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
+#include "server/service/convert/reply_trigger.h"
 #include "server/service/persona/persona_read.h"
+#include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 
@@ -50,6 +53,9 @@ struct customer_export {
     struct arena profile_memory;
     struct customer_profile profile; /* without a customer_id: there is none */
     struct replica_stamp stamp;      /* of the state that the export began with */
+    bool triggers_due;               /* they are the next read */
+    struct replica_query trigger_query;
+    struct trigger_feed_page triggers;
     struct persona_read persona;
     const struct persona_member *member; /* whose events are read; NULL: the actor's */
     uint32_t member_next;
@@ -117,6 +123,8 @@ static enum status export_send_first(struct customer_export *export)
     if (export->persona.member_count + persona->preference_count > 0) {
         message.persona = persona_reply_message(&reply, &export->persona.view);
     }
+    message.triggers = reply_triggers(&reply, &export->triggers);
+    message.n_triggers = export->triggers.count;
     message.linked = persona->owned && !persona->leaving;
     message.event_count = export->below + export->persona.member_events;
     message.stamp = reply_stamp(&reply, &export->stamp);
@@ -217,6 +225,7 @@ static void export_take_profile(struct customer_export *export)
     export->refs++; /* for the page that is asked for now */
     if (export->call.status == STATUS_OK) {
         export->profile = export->answer.profile;
+        export->triggers_due = service_cluster_level(export->service) >= FEATURE_LEVEL_2;
     }
 }
 
@@ -280,6 +289,10 @@ static void export_answered(struct shard_call *call)
         export_leave(export);
         return;
     }
+    if (export->triggers_due && call->status == STATUS_OK) {
+        call->status = trigger_feed_unpack(export->answer.response,
+                                           &export->profile_memory, &export->triggers);
+    }
     if (call->status == STATUS_NOT_FOUND && export->profiled && !export->begun &&
         export->persona.view.rows[0].size > 0) {
         call->status = STATUS_OK; /* a persona without events of its own */
@@ -291,12 +304,17 @@ static void export_answered(struct shard_call *call)
         again = true;
     } else if (call->status == STATUS_EPOCH_CHANGED &&
                !shard_map_names(shard_map_newest(export->service->map), call->shard_id)) {
+        export->refs++;
         again = true; /* a child of the shard has the same events */
     } else if (call->status != STATUS_OK) {
         export_fail(export, call->status,
                     call->status != STATUS_NOT_FOUND ? NULL
                     : export->begun                  ? "the customer was erased meanwhile"
                                                      : "nothing is stored under this id");
+    } else if (export->triggers_due) {
+        export->triggers_due = false;
+        export->refs++;
+        again = true;
     } else if (export_take_page(export)) {
         again = export_flush(export);
     }
@@ -325,7 +343,8 @@ static void export_ask(struct customer_export *export)
                          shard_map_range(map, SHARD_MAP_CUSTOMER,
                                          shard_map_find(map, SHARD_MAP_CUSTOMER, hash))
                              ->shard_id,
-                         &export->query, &export->answer);
+                         export->triggers_due ? &export->trigger_query : &export->query,
+                         &export->answer);
     export->call.deadline_us = export->deadline_us;
     export->call.arena = memory;
     export->call.done = export_answered;
@@ -353,6 +372,9 @@ static enum status export_begin(struct customer_export *export,
                       &export->query.customer.customer, problem));
     export->actor_id = arena_string(export->edge.arena,
                                     export->visitor ? request->visitor_id : customer_id);
+    enum status status = trigger_feed_pack_customer(
+        export->query.customer.customer, &export->profile_memory, &export->trigger_query);
+    ASSERT(status == STATUS_OK); /* the arena is empty */
     return edge_read_options(&export->edge, request->read, problem);
 }
 
