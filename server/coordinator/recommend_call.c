@@ -3,6 +3,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/replica/eligibility_message.h"
+#include "shard/replica/facts_message.h"
 #include "shard/replica/impressions_message.h"
 
 static struct slice *call_message(struct replica_query *query, enum replica_method method)
@@ -99,6 +100,12 @@ enum status recommend_call_query(const struct recommend_plan *plan,
         return eligible_request_pack(ask->eligibility, arena,
                                      call_message(out_query, REPLICA_METHOD_ELIGIBLE));
     }
+    if (ask->facts_wants != 0) {
+        return facts_request_pack(&(const struct facts_query){.customer = plan->actor,
+                                                              .now_ms = ask->facts_now_ms,
+                                                              .wants = ask->facts_wants},
+                                  arena, out_query);
+    }
     if (ask->impressions_after_ms != 0) {
         return impressions_request_pack(
             plan->actor, ask->impressions_after_ms, arena,
@@ -130,6 +137,12 @@ enum status recommend_call_reply(const struct recommend_ask *ask,
 {
     if (ask->eligibility != NULL) {
         return eligible_response_unpack(answer->response, arena, &reply->eligible);
+    }
+    if (ask->facts_wants != 0) {
+        struct facts *facts = arena_alloc(arena, sizeof *facts);
+        reply->facts = facts;
+        return facts != NULL ? facts_response_unpack(answer->response, arena, facts)
+                             : STATUS_TOO_LARGE;
     }
     if (ask->impressions_after_ms != 0) {
         return impressions_response_unpack(answer->response, arena, &reply->impressions,

@@ -365,6 +365,9 @@ bool recommend_context_close(struct recommend_flow *flow)
     }
     recommend_seeds_make(flow, context_needs(flow, RECOMMEND_NEEDS_HISTORY));
     query_make(flow);
+    if (!recommend_segments_close(flow)) {
+        return false;
+    }
     recommend_rules_begin(flow);
     return excluded_make(flow);
 }

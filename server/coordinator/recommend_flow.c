@@ -500,6 +500,7 @@ static void recommend_context_enter(struct recommend_flow *flow)
         int64_t window_ms = recommend_caps_window_ms(flow);
         recommend_ask_add(flow, SHARD_MAP_CUSTOMER, shard)->actions =
             recommend_actions_wanted(flow);
+        recommend_segments_ask(flow, shard);
         if (window_ms > 0) {
             recommend_ask_add(flow, SHARD_MAP_CUSTOMER, shard)->impressions_after_ms =
                 flow->wall_ms - window_ms;
@@ -581,6 +582,9 @@ static bool recommend_take(struct recommend_flow *flow, const struct recommend_a
 {
     switch (ask->kind) {
     case RECOMMEND_CONTEXT:
+        if (reply->facts != NULL) {
+            flow->facts = reply->facts;
+        }
         if (reply->impression_count > 0) {
             flow->rules.impressions = reply->impressions;
             flow->rules.impression_count = reply->impression_count;

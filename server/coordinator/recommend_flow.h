@@ -130,6 +130,8 @@ struct recommend_ask {
     uint64_t asked_us;
     enum recommend_actions actions; /* CONTEXT */
     int64_t impressions_after_ms; /* CONTEXT: if not 0, it asks for impressions instead */
+    uint32_t facts_wants; /* CONTEXT: likewise for facts (shard/insight/facts.h) */
+    int64_t facts_now_ms;
     const struct hash128
         *member; /* CONTEXT: a sub-profile or linked visitor; NULL: the actor */
     /* SEARCH of SHARD_MAP_CUSTOMER: buckets are those of the range. */
@@ -159,6 +161,7 @@ struct recommend_reply {
     const struct customer_actions *actions;        /* CONTEXT; NULL: none */
     const struct customer_impression *impressions; /* CONTEXT */
     uint32_t impression_count;
+    const struct facts *facts;                           /* CONTEXT */
     const struct recommend_tokens *tokens;               /* TOKENS, as asked */
     uint32_t tokens_count;                               /* must be as many as asked */
     const struct recommend_customer_found *customer;     /* SEARCH, customer shard */
@@ -384,7 +387,8 @@ struct recommend_flow {
     struct recommend_hash_set known; /* candidates, but for names */
     struct recommend_hash_set given;
     bool withheld_used; /* what the placement alone leaves out is among the candidates */
-    struct visit visit; /* set only if there is a document */
+    const struct facts *facts; /* NULL: not asked for, or late */
+    struct visit visit;        /* set only if there is a document */
     struct recommend_rules rules;
     struct recommend_lookup lookup;
     struct recommend_variants variants;

@@ -17,7 +17,7 @@
      RECOMMEND_SOURCE_BIT(RECOMMEND_SOURCE_ARRIVALS))
 
 enum {
-    RECOMMEND_ACTOR_ASKS_MAX = 2, /* of CONTEXT, to the actor's shard */
+    RECOMMEND_ACTOR_ASKS_MAX = 3, /* of CONTEXT, to the actor's shard */
 };
 
 /* One frame that came back; sources that do not fit the question are left out. */
@@ -201,6 +201,13 @@ void recommend_rules_note_dropped(struct recommend_flow *flow,
                                   const struct recommend_verdict *verdict);
 /* Moves the pins to their positions, and sorts the scores. */
 bool recommend_rules_close(struct recommend_flow *flow);
+
+/* --- recommend_segments.c ------------------------------------------------------------ */
+
+/* Adds an ask to CONTEXT if facts are needed. */
+void recommend_segments_ask(struct recommend_flow *flow, unsigned shard);
+/* Fills the visit, once consent is known. False past the arena's limit. */
+bool recommend_segments_close(struct recommend_flow *flow);
 
 /* --- recommend_caps.c, recommend_narrow.c -------------------------------------------- */
 

@@ -5,6 +5,7 @@
  */
 #include "shard/base/assert.h"
 #include "shard/customer/row.h"
+#include "shard/customer/trigger.h"
 
 static void fuzz_persona(struct slice value)
 {
@@ -34,6 +35,17 @@ static void fuzz_profile(struct slice value, struct arena *arena)
     ASSERT(slice_equal(buffer_slice(&first), buffer_slice(&second)));
     buffer_close(&first);
     buffer_close(&second);
+}
+
+static void fuzz_triggers(struct slice value, struct arena *arena)
+{
+    struct trigger_state state;
+    struct buffer bytes = {0};
+    if (trigger_state_decode(value, arena, &state) == STATUS_OK) {
+        trigger_state_encode(&bytes, &state);
+        ASSERT(trigger_state_decode(buffer_slice(&bytes), arena, &state) == STATUS_OK);
+    }
+    buffer_close(&bytes);
 }
 
 static void fuzz_events(struct slice value)
@@ -100,6 +112,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         break;
     default:
         fuzz_persona(value);
+        fuzz_triggers(value, &arena);
         (void)!row_shard_decode(value, &shard);
     }
     arena_close(&arena);
