@@ -4,13 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/commands/rec_extras.h"
 #include "client/cli/commands/stock_json.h"
 #include "client/cli/core/text.h"
 #include "shard/base/memory.h"
-
-enum {
-    OFFSET_MINUTES_MAX = 14 * 60,
-};
 
 static void price_money(json_t *shown, const json_t *price, const char *key)
 {
@@ -88,7 +85,10 @@ static bool quote_options(struct cli *cli, json_t *request)
     static const char *const pairs[] = {
         "customer", "customer_id", "visitor", "visitor_id", "channel", "channel", NULL};
     json_t *context = json_object_get(request, "context");
-    int64_t offset = 0;
+    static const char *const contexts[] = {
+        "device",      "device", "context-channel", "channel", "context-location",
+        "location_id", NULL};
+    struct souk_recommend_extras extras;
     if (cli_switch(cli, "customer") && cli_switch(cli, "visitor")) {
         cli_usage(cli, "give --customer or --visitor, not both");
         return false;
@@ -96,15 +96,13 @@ static bool quote_options(struct cli *cli, json_t *request)
     if (!quote_lines(cli, json_object_get(request, "lines")) ||
         !price_options(cli, pairs, request) || !option_list(cli, "replaces", request) ||
         !option_list(cli, "location", request) ||
-        !option_texts(cli, (const char *const[]){"device", NULL}, context) ||
-        !cli_option_number(cli, "utc-offset", -OFFSET_MINUTES_MAX, OFFSET_MINUTES_MAX,
-                           &offset)) {
+        !price_options(cli, contexts, context) || !rec_extras_options(cli, &extras)) {
         return false;
     }
     json_object_set(request, "location_ids", json_object_get(request, "location"));
     json_object_del(request, "location");
-    if (cli_switch(cli, "utc-offset")) {
-        output_number(context, "utc_offset_minutes", offset);
+    if (extras.has_utc_offset) {
+        output_number(context, "utc_offset_minutes", extras.utc_offset_minutes);
     }
     return true;
 }

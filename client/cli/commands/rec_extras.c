@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "client/cli/commands/cmd_price.h"
 #include "client/include/souk/json.h"
 
 bool rec_extras_options(struct cli *cli, struct souk_recommend_extras *out_extras)
@@ -52,6 +53,21 @@ static json_t *kind_word(const json_t *object)
     return json_string(word);
 }
 
+static void item_offer(json_t *row, const json_t *item)
+{
+    if (json_object_get(item, "offer") == NULL) {
+        return;
+    }
+    json_t *offer = price_shown(json_object_get(item, "offer"));
+    json_object_set_new(row, "offer", offer);
+    json_object_set_new(
+        row, "because",
+        json_sprintf("%s; offered at %s by %s%s", text_of(row, "because"),
+                     text_of(offer, "offered_price"), text_of(offer, "promotion"),
+                     json_object_get(offer, "personalized") != NULL ? " (personalized)"
+                                                                    : ""));
+}
+
 static void item_extend(json_t *row, const json_t *item)
 {
     const json_t *reason;
@@ -93,6 +109,7 @@ void rec_extras_add(const void *reply, json_t *rows, json_t *members)
     {
         const json_t *ranked = json_object_get(item, "item");
         item_extend(json_array_get(rows, index), ranked != NULL ? ranked : item);
+        item_offer(json_array_get(rows, index), ranked != NULL ? ranked : item);
     }
     if (version != NULL) {
         json_object_set(members, "merchandising_version", version);

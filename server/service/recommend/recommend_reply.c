@@ -8,6 +8,7 @@
 #include "server/service/explain/answer_record.h"
 #include "server/service/explain/erasures.h"
 #include "server/service/explain/rule_effects.h"
+#include "server/service/recommend/recommend_price.h"
 #include "shard/base/assert.h"
 
 /* --- Items -------------------------------------------------------------------------- */
@@ -126,9 +127,10 @@ static void recommend_item_stock(const struct recommend_flow *flow,
     message->price = reply_money(reply, &shown->stock->sku->price);
 }
 
-static Souk__V1__RecommendedItem *recommend_item(const struct recommend_flow *flow,
+static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run,
                                                  uint32_t place, struct reply *reply)
 {
+    const struct recommend_flow *flow = &run->flow;
     const struct recommend_shown *shown = &flow->shown[place];
     Souk__V1__RecommendedItem *message = reply_alloc(reply, sizeof *message);
     if (message == NULL) {
@@ -139,6 +141,7 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_flow *fl
     message->score = shown->score;
     if (shown->stock != NULL && shown->stock->sku != NULL) {
         recommend_item_stock(flow, shown, message, reply);
+        message->offer = recommend_price_reply(run, place, reply);
     }
     recommend_reasons(flow, shown, message, reply);
     if (flow->plan.given_count == 0 && !shown->verdict.pinned) {
@@ -169,7 +172,7 @@ static Souk__V1__RankedItem *recommend_ranked(const struct recommend_run *run,
         return NULL;
     }
     souk__v1__ranked_item__init(message);
-    message->item = recommend_item(&run->flow, place, reply);
+    message->item = recommend_item(run, place, reply);
     message->found = shown->stock != NULL && shown->stock->found;
     message->sellable = shown->sellable;
     if (message->item != NULL && message->item->sku_id[0] == '\0') {
@@ -181,9 +184,10 @@ static Souk__V1__RankedItem *recommend_ranked(const struct recommend_run *run,
 /* --- Answers ----------------------------------------------------------------------- */
 
 /* Personal data was used, so consent to that was needed. */
-static bool recommend_consent(const struct recommend_flow *flow)
+static bool recommend_consent(const struct recommend_run *run)
 {
-    return flow->personal == RECOMMEND_PERSONAL_USED && flow->plan.has_actor;
+    return (run->flow.personal == RECOMMEND_PERSONAL_USED && run->plan.has_actor) ||
+           recommend_price_personalized(run);
 }
 
 /* Names the answer and has it remembered under that name. */
@@ -216,14 +220,14 @@ void recommend_reply_answer(struct recommend_run *run, struct reply *reply,
     const struct recommend_flow *flow = &run->flow;
     answer->items = reply_alloc(reply, (flow->shown_count + 1) * sizeof *answer->items);
     for (uint32_t i = 0; i < flow->shown_count && !reply->failed; i++) {
-        Souk__V1__RecommendedItem *item = recommend_item(flow, i, reply);
+        Souk__V1__RecommendedItem *item = recommend_item(run, i, reply);
         if (item != NULL) {
             answer->items[answer->n_items++] = item;
         }
     }
     answer->coverage = recommend_reply_coverage(reply, &flow->coverage, flow->wall_ms);
     answer->consent_used =
-        recommend_reply_consent(recommend_consent(flow), &answer->n_consent_used);
+        recommend_reply_consent(recommend_consent(run), &answer->n_consent_used);
     answer->answer_time = reply_time(reply, flow->wall_ms);
     const struct rule_effects effects = rule_effects_of(flow, reply);
     answer->merchandising_version = effects.version;
@@ -248,7 +252,7 @@ void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
     }
     answer->coverage = recommend_reply_coverage(reply, &flow->coverage, flow->wall_ms);
     answer->consent_used =
-        recommend_reply_consent(recommend_consent(flow), &answer->n_consent_used);
+        recommend_reply_consent(recommend_consent(run), &answer->n_consent_used);
     answer->answer_time = reply_time(reply, flow->wall_ms);
     const struct rule_effects effects = rule_effects_of(flow, reply);
     answer->merchandising_version = effects.version;

@@ -5,6 +5,7 @@
 #include "server/coordinator/recommend_call.h"
 #include "server/service/call/service_private.h"
 #include "server/service/merchandising/holder.h"
+#include "server/service/recommend/recommend_price.h"
 #include "shard/base/assert.h"
 #include "shard/base/metric.h"
 
@@ -315,7 +316,7 @@ static void recommend_run_finish(struct recommend_run *run, struct moment now)
     if (coverage_fraction(&flow->coverage) < 1.0) {
         metric_add(METRIC_RECOMMEND_PARTIAL, 1);
     }
-    run->finish(run);
+    recommend_price_finish(run, now);
 }
 
 static void recommend_run_fire(struct runtime_timer *timer, struct moment now)

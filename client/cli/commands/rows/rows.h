@@ -66,6 +66,12 @@ COMMAND_AREAS(COMMAND_ROWS_DECLARE)
     }
 
 /* clang-format off */
+#define CONTEXT_OPTIONS \
+    {"device", "DEVICE", "context.device of merchandising conditions, such as mobile"}, \
+    {"context-channel", "CHANNEL", "their context.channel (--channel)"}, \
+    {"context-location", "LOCATION", "their context.location (a single --location)"}, \
+    {"utc-offset", "+HH:MM", "their local time (the document's time zone)"}
+
 /* Of every command that reads rows from a file. */
 #define NOTATION_OPTIONS \
     {"decimal", "MARK", "point or comma; settles numbers like 1.299"}, \

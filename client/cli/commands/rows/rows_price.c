@@ -14,10 +14,8 @@ static const struct command rows[] = {
      {{"customer", "ID", "the shopper, if signed in"}, {"visitor", "ID", "the shopper, if not"},
       {"for-hold", NULL, "also print a quote token"},
       {"replaces", "HOLD,...", "do not count the promotions that these holds use"},
-      {"channel", "CHANNEL", "sales channel, for stock.available and context.channel"},
-      {"location", "LOCATION,...", "locations whose stock counts; a single one is also context.location"},
-      {"device", "DEVICE", "context.device, such as mobile"},
-      {"utc-offset", "MINUTES", "the shopper's local time minus UTC (the document's time zone)"}}, cli_price_quote},
+      {"channel", "CHANNEL", "sales channel whose stock counts as stock.available"},
+      {"location", "LOCATION,...", "locations whose stock counts (all)"}, CONTEXT_OPTIONS}, cli_price_quote},
     {"price redemptions", "", 0, 0, "list the uses of promotions, newest first",
      "At least one filter is required, and all must match. With --promotion, -o json also has\n"
      "total_uses, the count against its limit_total.\n",

@@ -4,12 +4,6 @@
 #include "client/cli/commands/rows/rows.h"
 
 /* clang-format off */
-#define CONTEXT_OPTIONS \
-    {"device", "DEVICE", "context.device of merchandising conditions, such as mobile"}, \
-    {"context-channel", "CHANNEL", "their context.channel (--channel)"}, \
-    {"context-location", "LOCATION", "their context.location (a single --location)"}, \
-    {"utc-offset", "+HH:MM", "their local time (the document's time zone)"}
-
 static const struct command rows[] = {
     {"rec", "[CUSTOMER]", 0, 1, "recommend in-stock SKUs for a customer or session",
      "Computes recommendations from live histories and checks each item against current stock. Every\n"

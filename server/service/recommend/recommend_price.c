@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/recommend/recommend_price.h"
+
+#include "server/service/price/price_run.h"
+#include "server/service/recommend/recommend_run_private.h"
+#include "server/service/service_state.h"
+
+enum {
+    /* How long limits may take to read: what is left of the budget, within these bounds. */
+    PRICE_WAIT_US_MIN = 5000,
+    PRICE_WAIT_US_MAX = 250000,
+};
+
+struct recommend_prices {
+    struct price_run prices;
+    struct recommend_run *run;
+    struct runtime_task back;
+    struct price_line lines[]; /* of each item shown */
+};
+
+static void prices_back(struct runtime_task *task, struct moment now)
+{
+    struct recommend_prices *state = CONTAINER_OF(task, struct recommend_prices, back);
+    struct recommend_run *run = state->run;
+    scatter_close(&state->prices.scatter);
+    run->met_split |= state->prices.status == STATUS_EPOCH_CHANGED;
+    run->finish(run);
+    run->asks_open--;
+    recommend_run_go_on(run, now);
+}
+
+static void prices_checked(struct price_run *prices)
+{
+    struct recommend_prices *state =
+        CONTAINER_OF(prices, struct recommend_prices, prices);
+    state->back.run = prices_back;
+    runtime_post(state->run->edge.service->runtime, state->run->home, &state->back);
+}
+
+static uint64_t prices_deadline_us(const struct recommend_run *run, uint64_t now_us)
+{
+    uint64_t at_us = run->plan.soft_us;
+    at_us = at_us > now_us + PRICE_WAIT_US_MIN ? at_us : now_us + PRICE_WAIT_US_MIN;
+    at_us = at_us < now_us + PRICE_WAIT_US_MAX ? at_us : now_us + PRICE_WAIT_US_MAX;
+    return at_us < run->edge.deadline_us ? at_us : run->edge.deadline_us;
+}
+
+/* NULL if there is nothing to price, or no memory for it. */
+static struct recommend_prices *prices_new(struct recommend_run *run)
+{
+    const struct merchandising *document = run->plan.merchandising;
+    struct recommend_flow *flow = &run->flow;
+    if (document == NULL || document->promotions == NULL || run->plan.only_exclusions ||
+        flow->status != STATUS_OK) {
+        return NULL;
+    }
+    struct recommend_prices *state = arena_zalloc(
+        run->edge.arena, sizeof *state + flow->shown_count * sizeof state->lines[0]);
+    if (state == NULL) {
+        return NULL;
+    }
+    state->run = run;
+    state->prices.promotions = document->promotions;
+    state->prices.visit = &flow->visit;
+    state->prices.allowed = UINT64_MAX;
+    state->prices.is_customer = run->is_customer;
+    state->prices.actor = run->plan.actor;
+    state->prices.lines = state->lines;
+    state->prices.line_count = flow->shown_count;
+    state->prices.finish = prices_checked;
+    for (uint32_t i = 0; i < flow->shown_count; i++) {
+        if (flow->shown[i].stock != NULL) {
+            state->lines[i].sku = flow->shown[i].stock->sku;
+            state->lines[i].available = flow->shown[i].stock->available;
+        }
+    }
+    return state;
+}
+
+void recommend_price_finish(struct recommend_run *run, struct moment now)
+{
+    run->prices = prices_new(run);
+    if (run->prices == NULL || price_run_choose(&run->prices->prices)) {
+        run->finish(run);
+        return;
+    }
+    run->asks_open++; /* keeps the run's memory */
+    scatter_init(&run->prices->prices.scatter, run->edge.service,
+                 prices_deadline_us(run, now.monotonic_us));
+    price_run_check(&run->prices->prices);
+}
+
+Souk__V1__ItemPrice *recommend_price_reply(const struct recommend_run *run,
+                                           uint32_t place, struct reply *reply)
+{
+    return run->prices != NULL && run->prices->lines[place].offer.promotion != NULL
+               ? price_line_reply(reply, &run->prices->lines[place], 0)
+               : NULL;
+}
+
+bool recommend_price_personalized(const struct recommend_run *run)
+{
+    for (uint32_t i = 0; run->prices != NULL && i < run->flow.shown_count; i++) {
+        const struct promotion *promotion = run->prices->lines[i].offer.promotion;
+        if (promotion != NULL && promotion->targeting.personal) {
+            return true;
+        }
+    }
+    return false;
+}
