@@ -18,6 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (manifest_read(in, "fuzz", &file)) {
         ASSERT(file.count > 0 && json_is_object(file.manifests[0].spec));
         ASSERT(manifest_locate(&file.manifests[0], "spec.nodes[1].name").line > 0);
+        ASSERT(manifest_locate_within(&file.manifests[0], "kind", size % 16).line > 0);
     } else {
         ASSERT(file.error[0] != '\0');
     }

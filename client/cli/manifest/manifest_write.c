@@ -47,6 +47,12 @@ static void write_quoted(FILE *out, const char *text)
             (void)fprintf(out, "\\x%02x", *c);
         } else if (c[0] == 0xc2 && c[1] < 0xa0) {
             (void)fprintf(out, "\\x%02x", *++c);
+        } else if ((c[0] == 0xe2 && c[1] == 0x80 && (c[2] | 1) == 0xa9) ||
+                   (c[0] == 0xef && c[1] == 0xbf && c[2] >= 0xbe)) {
+            /* Line and paragraph separators; U+FFFE and U+FFFF. */
+            (void)fprintf(out, "\\u%04x",
+                          (c[0] & 0xfU) << 12 | (c[1] & 0x3fU) << 6 | (c[2] & 0x3fU));
+            c += 2;
         } else {
             (void)fputc(*c, out);
         }

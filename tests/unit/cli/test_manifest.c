@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/manifest/manifest.h"
+#include "client/cli/manifest/manifest_write.h"
 #include "tests/lib/test.h"
 
 #define HEAD "apiVersion: souk.dev/v1\nkind: Cluster\n"
@@ -68,4 +69,46 @@ TEST(manifest, a_bad_file_is_refused_with_line_column_and_cause)
         EXPECT_EQ(file.error_at.column, cases[i].column);
         manifest_close(&file);
     }
+}
+
+TEST(manifest, a_character_of_a_text_is_found_in_every_style)
+{
+    static const struct {
+        const char *text;
+        size_t character, line, column;
+    } cases[] = {
+        {"a = \xc3\xa4 AND X", 11, 4, 16}, {"'a = ''b'' X'", 9, 4, 17},
+        {"\"a = \\\"b\\\" X\"", 9, 4, 17}, {">- # a\n    a AND\n    b X", 9, 6, 7},
+        {"\n    a\n    X", 3, 6, 5},       {"a =", 4, 4, 9},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct manifest_file file;
+        char text[128];
+        (void)snprintf(text, sizeof text, HEAD "spec:\n  w: %s\n", cases[i].text);
+        EXPECT(read_text(text, &file));
+        struct manifest_position at =
+            manifest_locate_within(&file.manifests[0], "spec.w", cases[i].character);
+        EXPECT_EQ(at.line, cases[i].line);
+        EXPECT_EQ(at.column, cases[i].column);
+        manifest_close(&file);
+    }
+}
+
+TEST(manifest, what_is_written_reads_back)
+{
+    json_t *document =
+        json_pack("{s:s,s:s,s:{s:[s,s,s,s,s,s,s,s],s:[{s:{s:b},s:[{s:s}]},{}],s:{},s:s}}",
+                  "apiVersion", MANIFEST_API_VERSION, "kind", "K", "spec", "texts",
+                  "true", "", "a: b #c", "x, y]", "\"\\\n\x1b", "\xc2\x85\xc3\xa4",
+                  "a \xe2\x80\xa8 b\xef\xbf\xbf", "- 1 ", "list", "inner", "flag", 1,
+                  "more", "a b", "c", "empty", "window", "61s");
+    struct manifest_file file;
+    char text[1024] = "";
+    FILE *out = fmemopen(text, sizeof text, "w");
+    manifest_write(out, "", document);
+    EXPECT_EQ(fclose(out), 0);
+    EXPECT(read_text(text, &file));
+    EXPECT(json_equal(file.manifests[0].document, document));
+    manifest_close(&file);
+    json_decref(document);
 }
