@@ -108,7 +108,7 @@ enum status recommend_call_query(const struct recommend_plan *plan,
     }
     if (ask->impressions_after_ms != 0) {
         return impressions_request_pack(
-            plan->actor, ask->impressions_after_ms, arena,
+            recommend_persona_actor(plan), ask->impressions_after_ms, arena,
             call_message(out_query, REPLICA_METHOD_IMPRESSIONS));
     }
     if (ask->kind == RECOMMEND_LOOKUP) {
