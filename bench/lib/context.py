@@ -64,12 +64,12 @@ class Context:
         self.processes.append(process)
         return process
 
-    def node(self, folder, options=(), start_s=NODE_START_S):
+    def node(self, folder, options=(), start_s=NODE_START_S, programs=None):
         """A soukd with this data folder, a fresh one or its own: (process, client port)."""
         folder.mkdir(exist_ok=True)
         (folder / "ports.json").unlink(missing_ok=True)
-        process = self.spawn([self.build / "bin" / "soukd", "--dir", folder, "--port", "0",
-                              *options])
+        process = self.spawn([(programs or self.build / "bin") / "soukd", "--dir", folder,
+                              "--port", "0", *options])
         for _ in range(start_s * 20):
             if process.poll() is not None:
                 break

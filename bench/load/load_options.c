@@ -31,6 +31,7 @@ void load_options_usage(FILE *out)
         "  --events N      and N purchases for recommendations\n"
         "  --sessions FILE a session a line: recommend asks with them, click by click,\n"
         "                  and event records them\n"
+        "  --as-customers  each line of that file is a customer to recommend for\n"
         "  --placement P   of a recommendation, --count N items, 20\n"
         "  --filter F      of a recommendation\n"
         "  --server PID    count its CPU time, too; may be repeated\n"
@@ -63,6 +64,7 @@ enum {
     OPTION_STREAM,
     OPTION_SERVER,
     OPTION_SESSIONS,
+    OPTION_AS_CUSTOMERS,
     OPTION_PLACEMENT,
     OPTION_FILTER,
     OPTION_HELP,
@@ -145,6 +147,9 @@ static bool parse_one(int option, struct load_options *options, double *numbers)
     case OPTION_SESSIONS:
         options->sessions = optarg;
         return true;
+    case OPTION_AS_CUSTOMERS:
+        options->as_customers = true;
+        return true;
     case OPTION_PLACEMENT:
         options->placement = optarg;
         return true;
@@ -194,6 +199,7 @@ bool load_options_parse(int argc, char **argv, struct load_options *out_options)
         {"stream", no_argument, NULL, OPTION_STREAM},
         {"server", required_argument, NULL, OPTION_SERVER},
         {"sessions", required_argument, NULL, OPTION_SESSIONS},
+        {"as-customers", no_argument, NULL, OPTION_AS_CUSTOMERS},
         {"placement", required_argument, NULL, OPTION_PLACEMENT},
         {"filter", required_argument, NULL, OPTION_FILTER},
         {"help", no_argument, NULL, OPTION_HELP},

@@ -44,6 +44,7 @@ struct load_options {
     bool setup;            /* first make the location, the SKUs and their stock */
     uint64_t events;       /* and so many purchases, for recommendations */
     const char *sessions;  /* recommend asks with these, event records them */
+    bool as_customers;     /* their items are customer ids */
     const char *placement; /* of a recommendation; NULL: the server's own */
     const char *filter;    /* of a recommendation; NULL: none */
     int32_t count;         /* of a recommendation */

@@ -19,6 +19,10 @@ static struct souk_recommend_request question(struct load_slot *slot, unsigned a
         struct session_click click = session_walk_next(&load->walk, &slot->lanes[at]);
         request.session_items = click.items;
         request.session_item_count = click.item_count;
+        if (load->options.as_customers) {
+            request.customer_id = click.items[click.item_count - 1];
+            request.session_item_count = 0;
+        }
     }
     return request;
 }
