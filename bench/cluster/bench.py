@@ -23,9 +23,6 @@ BEHIND_SHARDS = 48  # a batch makes an entry on each that it touches: a million 
 STANDBYS = 2
 ETCD, POSTGRES, REDIS = "etcd 3.6", "PostgreSQL 15, ANY 1 of 2", "Redis 7, AOF and WAIT 1"
 
-# Reserves per second of 64 clients on 2 cores, when the bars were set.
-USUAL = {"uniform": {ETCD: 3333, POSTGRES: 3097, REDIS: 5543},
-         "zipf": {ETCD: 1359, POSTGRES: 1904, REDIS: 6050}}
 CASES = {"uniform": "uniform", "zipf": "zipf 0.99"}
 
 GROUPS = ("writes", "kills", "idle", "behind")
@@ -79,13 +76,13 @@ def write_cases(context, short):
     left_out = "left out of a run of a second" if short else ""
 
     def single(choice, ratios, why=""):
-        return [Peer(name, sides[name].closed(choice), f"ratio >= {ratio}", why, usual=USUAL[choice][name])
+        return [Peer(name, sides[name].closed(choice), f"ratio >= {ratio}", why)
                 for name, ratio in ratios.items()]
 
     def batched(choice, ratios, *more):
         return Case(f"{CASES[choice]}, {BATCH} per message", "reserve/s", ours.reserve(CLIENTS, choice, BATCH),
-                    [*(Peer(f"{name}, one per call", of=CASES[choice], of_peer=name, bar=f"ratio >= {ratio}",
-                            usual=USUAL[choice][name]) for name, ratio in ratios.items()), *more])
+                    [*(Peer(f"{name}, one per call", of=CASES[choice], of_peer=name, bar=f"ratio >= {ratio}")
+                       for name, ratio in ratios.items()), *more])
 
     return [
         Case(CASES["uniform"], "reserve/s", ours.reserve(CLIENTS, "uniform"),

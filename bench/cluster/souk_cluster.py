@@ -94,17 +94,18 @@ class Cluster:
         """The program once for each node, all at the same time: what each of them printed. Each
         counts its own CPU time and that of its node, so that together they count everything."""
         self.runs += 1
+        nodes = len(self.addresses)
 
         def one(place):
             keys = ["--keys", self.keys] if self.keys else []
             command = [self.bin / program, "--address", self.addresses[place], *keys,
                        "--seconds", seconds, "--warmup", self.warmup_s,
-                       "--seed", self.runs * NODES + place, "--server", self.processes[place].pid]
+                       "--seed", self.runs * nodes + place, "--server", self.processes[place].pid]
             return self.context.run_json([*command, *(argument(place) if callable(argument) else argument
                                                       for argument in arguments)],
                                          timeout_s=seconds + 120)[0]
-        with concurrent.futures.ThreadPoolExecutor(NODES) as pool:
-            return list(pool.map(one, range(NODES)))
+        with concurrent.futures.ThreadPoolExecutor(nodes) as pool:
+            return list(pool.map(one, range(nodes)))
 
     def by_stage(self, run):
         """Adds the nodes' CPU per operation by kind of thread, with all that they do afterwards."""

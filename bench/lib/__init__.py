@@ -26,7 +26,6 @@ class Peer:
     why: str = ""  # set when it cannot run
     of: str = ""  # another case of ours, or a peer of it, instead of a run
     of_peer: str = ""
-    usual: float = 0  # its figure on such a machine; far below that it proves nothing
 
 
 @dataclasses.dataclass

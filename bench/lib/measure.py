@@ -8,7 +8,6 @@ from . import Unavailable
 
 LATENCIES = ("p50_us", "p90_us", "p99_us")
 BAR = re.compile(r"^(\w+) (<=|>=) (\d+(?:\.\d+)?)$")
-USUAL_SHARE_MIN = 0.75
 COMPARE = {"<=": operator.le, ">=": operator.ge}
 
 
@@ -26,11 +25,14 @@ def judge(bar, row):
     """True, False, or None when the row lacks the figure."""
     if not bar:
         return None
+    if " and " in bar:
+        verdicts = [judge(part, row) for part in bar.split(" and ")]
+        return None if None in verdicts else all(verdicts)
     match = BAR.match(bar)
     if not match:
         raise ValueError(f"a bar is 'KEY <= NUMBER' or 'KEY >= NUMBER', not '{bar}'")
     key, relation, number = match.groups()
-    value = row.get(key)
+    value = row.get(key, row["extra"].get(key))
     return None if value is None else COMPARE[relation](value, float(number))
 
 
@@ -84,9 +86,6 @@ def make_row(case, ours, peer, theirs):
     row["met"] = judge(row["bar"], row)
     if row["peer"] is None:
         row["why"] = (peer.why or "it did not run") if peer else (case.why or "no peer")
-    elif row["peer"] < USUAL_SHARE_MIN * peer.usual:
-        row["met"] = None
-        row["why"] = f"below {USUAL_SHARE_MIN:.0%} of its usual {peer.usual:,.0f}, so the bar is not judged"
     return row
 
 

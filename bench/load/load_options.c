@@ -33,7 +33,7 @@ void load_options_usage(FILE *out)
         "                  and event records them\n"
         "  --as-customers  each line of that file is a customer to recommend for\n"
         "  --placement P   of a recommendation, --count N items, 20\n"
-        "  --filter F      of a recommendation\n"
+        "  --filter F      of a recommendation, --budget-ms N its time budget\n"
         "  --server PID    count its CPU time, too; may be repeated\n"
         "  --location L, --ttl-ms N, --deadline-ms N, --seed N\n"
         "Prints one JSON object.\n",
@@ -85,6 +85,7 @@ enum load_number {
     NUMBER_EVENTS,
     NUMBER_TTL,
     NUMBER_DEADLINE,
+    NUMBER_BUDGET,
     NUMBER_SEED,
     NUMBER_RECOMMENDED,
     NUMBER_COUNT,
@@ -107,6 +108,7 @@ static const struct {
     [NUMBER_EVENTS] = {"events", 0, 0, 1e9},
     [NUMBER_TTL] = {"ttl-ms", 900000, 1, 2592000000.0},
     [NUMBER_DEADLINE] = {"deadline-ms", 10000, 1, 3600000},
+    [NUMBER_BUDGET] = {"budget-ms", 0, 1, 3600000},
     [NUMBER_SEED] = {"seed", 1, 0, 9e15},
     [NUMBER_RECOMMENDED] = {"count", 20, 1, LOAD_COUNT_MAX},
 };
@@ -183,6 +185,7 @@ static void take_numbers(struct load_options *options, const double *numbers)
     options->events = (uint64_t)numbers[NUMBER_EVENTS];
     options->ttl_ms = (int64_t)numbers[NUMBER_TTL];
     options->deadline_ms = (int64_t)numbers[NUMBER_DEADLINE];
+    options->budget_ms = (int64_t)numbers[NUMBER_BUDGET];
     options->seed = (uint64_t)numbers[NUMBER_SEED];
     options->count = (int32_t)numbers[NUMBER_RECOMMENDED];
 }

@@ -40,6 +40,7 @@ struct load_options {
     unsigned workers;
     uint64_t seed;
     int64_t deadline_ms;
+    int64_t budget_ms;     /* of a recommendation; 0: the default */
     int64_t ttl_ms;        /* of a hold */
     bool setup;            /* first make the location, the SKUs and their stock */
     uint64_t events;       /* and so many purchases, for recommendations */

@@ -14,6 +14,7 @@ static struct souk_recommend_request question(struct load_slot *slot, unsigned a
         .filter = load->options.filter,
         .session_items = &slot->sku_pointers[at * LOAD_SESSION_ITEMS],
         .session_item_count = LOAD_SESSION_ITEMS,
+        .budget_soft_ms = load->options.budget_ms,
         .count = load->options.count};
     if (load->sessions.count > 0) {
         struct session_click click = session_walk_next(&load->walk, &slot->lanes[at]);

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Recommendations with verified stock that are gathered from three nodes; see the README."""
+"""Recommendations with verified stock that are gathered from a cluster; see the README."""
 import pathlib
 import sys
 
@@ -14,10 +14,12 @@ from lib import Case, Peer  # noqa: E402
 
 import scattered  # noqa: E402
 
-TITLE = "recommendations gathered from three nodes, beside one node and Serenade"
+TITLE = "recommendations on three and six nodes, beside one node and Serenade"
 
+ONE_NODE = "souk, one node"
 CLIENTS = 64
-RATE = 3000
+BUDGET_MS = 20
+WITHIN_BUDGET = f"p99_us <= {BUDGET_MS * 1000} and full_coverage_percent >= 99.9"
 SOLD_OUT_PERCENT = 20
 SHORT_S = 1  # a run of a second shows that everything works
 
@@ -31,14 +33,21 @@ def evidence(context):
 
 def start(context):
     sessions = evidence(context)
-    ours = scattered.Scattered(context, sessions, SOLD_OUT_PERCENT)
+    three = scattered.Scattered(context, sessions, SOLD_OUT_PERCENT)
     alone = souk_node.Node(context, "alone", sessions, sold_out_percent=SOLD_OUT_PERCENT)
     peer = serenade.Serenade(context, sessions, sessions.queries)
-    return [
-        Case(f"open loop, {RATE}/s", "answers/s", ours.open(RATE),
-             [Peer("souk, one node", alone.open(RATE), bar="p90_us <= 3000"),
-              peer.open(RATE, "p99_us <= 15000")]),
-        Case(f"{CLIENTS} callers", "answers/s", ours.closed(CLIENTS),
-             [Peer("souk, one node", alone.closed(CLIENTS)),
-              peer.closed(CLIENTS, bar="ours >= 3000")]),
+    first = f"three nodes, {CLIENTS} clients"
+    cases = [
+        Case(first, "answers/s", three.closed(CLIENTS),
+             [Peer(ONE_NODE, alone.closed(CLIENTS), bar="cpu_ratio <= 1.4"),
+              peer.closed(CLIENTS, bar="ratio >= 0.4")]),
+        Case("three nodes, half of peak", "answers/s", three.open(BUDGET_MS), bar=WITHIN_BUDGET),
     ]
+    if context.seconds * context.rounds > SHORT_S:
+        six = scattered.Scattered(context, sessions, SOLD_OUT_PERCENT, nodes=6)
+        cases += [
+            Case(f"six nodes, {CLIENTS} clients", "answers/s", six.closed(CLIENTS),
+                 [Peer(ONE_NODE, of=first, of_peer=ONE_NODE, bar="cpu_ratio <= 2.2")]),
+            Case("six nodes, half of peak", "answers/s", six.open(BUDGET_MS), bar=WITHIN_BUDGET),
+        ]
+    return cases
