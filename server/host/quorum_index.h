@@ -17,8 +17,8 @@
 
 #include "shard/replica/work.h"
 
-/* False: these are no majority of the newest members that one of them knows. Each replica
- * stands there once. */
+/* False: these are no majority of each configuration among theirs that may be in force. Each
+ * replica appears once. */
 bool quorum_index(const struct replica_status *const *heard, uint32_t count,
                   uint64_t *out_index);
 

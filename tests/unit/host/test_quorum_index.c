@@ -46,6 +46,18 @@ TEST(quorum_index, counts_by_the_newest_members_that_are_known)
     EXPECT(!quorum_index(heard + 2, 2, &index));
 }
 
+/* Of 1 to 4, replica 1 alone logged the removal of 4. The next leader removed 1 instead, and
+ * committed more with 3 and 4, which replica 2 has not seen. */
+TEST(quorum_index, does_not_trust_a_configuration_that_may_have_been_overwritten)
+{
+    struct replica_status deposed = status_of(1, 3, 41);
+    const struct replica_status behind = status_of(2, 4, 41);
+    const struct replica_status *heard[] = {&deposed, &behind};
+    uint64_t index = 0;
+    deposed.members.version = behind.members.version + 1;
+    EXPECT(!quorum_index(heard, 2, &index));
+}
+
 TEST(quorum_index, does_not_count_who_has_no_state_of_its_own)
 {
     const struct replica_status one = status_of(1, 3, 40);
