@@ -6,13 +6,14 @@
 
 WIRE_KNOWS(replica_query, 360);
 WIRE_KNOWS(replica_status, 1464);
-WIRE_KNOWS(replica_stamp, 32);
+WIRE_KNOWS(replica_stamp, 40);
 WIRE_KNOWS(raft_follower, 40);
 WIRE_KNOWS(raft_members, 400);
 
 enum {
     CURRENCY_BYTES = 3,
-    ROLE_LAST = 15, /* of enum raft_role: judged by who shows it */
+    KIND_READ_AT = 16, /* on the wire only: a read with its index */
+    ROLE_LAST = 15,    /* of enum raft_role: judged by who shows it */
 };
 
 /* By name, so that a table that grows in the middle says the same. */
@@ -276,6 +277,18 @@ bool call_bytes_can_go(const struct shard_call *call)
     return call->kind != SHARD_CALL_READ || call->query->kind != REPLICA_QUERY_DIRECTORY;
 }
 
+static bool call_has_index(const struct shard_call *call)
+{
+    return call->travel.read_index.index != 0;
+}
+
+static void wire_read_index(struct wire *wire, struct read_index *at)
+{
+    wire_u64(wire, &at->index);
+    wire_u64(wire, &at->term);
+    wire_i64(wire, &at->clock_ms);
+}
+
 void call_encode_request(const struct shard_call *call, uint64_t now_us,
                          struct buffer *out)
 {
@@ -286,7 +299,7 @@ void call_encode_request(const struct shard_call *call, uint64_t now_us,
     }
     encode_u8(out, CALL_BYTES_VERSION);
     encode_varint(out, call->shard_id);
-    encode_varint(out, call->kind);
+    encode_varint(out, call_has_index(call) ? (uint64_t)KIND_READ_AT : call->kind);
     encode_varint(out, left_us);
     switch (call->kind) {
     case SHARD_CALL_PROPOSE:
@@ -297,7 +310,11 @@ void call_encode_request(const struct shard_call *call, uint64_t now_us,
         break;
     case SHARD_CALL_READ: {
         struct replica_query query = *call->query;
+        struct read_index at = call->travel.read_index;
         wire_query(&wire, &query);
+        if (call_has_index(call)) {
+            wire_read_index(&wire, &at);
+        }
         break;
     }
     case SHARD_CALL_TRANSFER:
@@ -346,6 +363,10 @@ static enum status decode_body(struct wire *wire, uint64_t kind, struct shard_ca
         return decode_commands(wire, call);
     case SHARD_CALL_READ:
         return decode_query(wire, call);
+    case KIND_READ_AT:
+        TRY(decode_query(wire, call));
+        wire_read_index(wire, &call->travel.read_index);
+        return call_has_index(call) ? STATUS_OK : STATUS_CHECKSUM;
     case SHARD_CALL_TRANSFER:
         shard_call_init_transfer(call, call->shard_id, read_varint(wire->in));
         return STATUS_OK;
@@ -406,6 +427,9 @@ void call_encode_answer(const struct shard_call *call, struct buffer *out)
     encode_varint(out, call->appended_count);
     encode_varint(out, call->decided_count);
     wire_stamp(&wire, &stamp);
+    if (call_has_index(call)) {
+        wire_bool(&wire, &stamp.by_follower);
+    }
     for (size_t i = 0; i < call->decided_count; i++) {
         wire_outcome(&wire, &call->outcomes[i]);
     }
@@ -468,6 +492,9 @@ enum status call_decode_answer(struct slice bytes, struct shard_call *call)
     uint64_t appended = read_varint(&reader);
     uint64_t decided = read_varint(&reader);
     wire_stamp(&wire, &stamp);
+    if (call_has_index(call)) {
+        wire_bool(&wire, &stamp.by_follower);
+    }
     if (reader.failed) {
         return STATUS_CHECKSUM;
     }

@@ -7,6 +7,9 @@
  *     answer    version u8 | status by name: bytes | leader replica, leader node, appended,
  *               decided: varints | stamp | decided outcomes, the answer, or a node's reply
  *
+ * From feature level 2 on, a read may have a kind of its own: its read index follows the query,
+ * and `by_follower` follows the stamp.
+ *
  * The structs of shard/inventory, shard/customer and shard/recommend that a call may carry
  * are described field by field in call_bytes_sku.c and call_bytes_customer.c; a struct that
  * grows stops the build there, so that no field is forgotten on the way. Both ends of a

@@ -98,6 +98,10 @@ struct call_step call_route_next(struct shard_call *call, uint64_t node_id,
     if (travel->from_elsewhere || call->at_node != 0 || !route_again(call)) {
         return (struct call_step){.next = CALL_NEXT_DONE};
     }
+    if (!here ||
+        call->status != STATUS_NOT_LEADER) { /* else the host has chosen a replica */
+        travel->read_index = (struct read_index){0};
+    }
     if (call->status == STATUS_DRAINING && here) {
         return (struct call_step){.next = CALL_NEXT_DONE};
     }

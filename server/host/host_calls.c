@@ -81,12 +81,14 @@ static void host_add_tables(const struct shard_host *host, uint64_t shard_id,
     }
 }
 
-static enum status host_read(struct shard_host *host, struct host_shard *shard,
-                             struct moment now, struct shard_call *call)
+static bool host_is_late(const struct shard_call *call, struct moment now)
 {
-    if (call->deadline_us != 0 && now.monotonic_us > call->deadline_us) {
-        return STATUS_OUTCOME_UNKNOWN;
-    }
+    return call->deadline_us != 0 && now.monotonic_us > call->deadline_us;
+}
+
+static struct replica_read *host_read_of(const struct shard_host *host,
+                                         struct shard_call *call)
+{
     call->work.read = (struct replica_read){
         .query = call->query,
         .answer = call->answer,
@@ -94,7 +96,33 @@ static enum status host_read(struct shard_host *host, struct host_shard *shard,
         .tokens = host->degrees[RECOMMEND_DEGREES_TOKENS],
         .deadline_us = call->deadline_us,
     };
-    replica_read(shard->replica, now, &call->work.read);
+    return &call->work.read;
+}
+
+bool host_read_at(struct shard_host *host, struct moment now, struct shard_call *call)
+{
+    struct host_shard *shard = host_find(host, call->shard_id);
+    if (host_is_late(call, now)) {
+        call->status = STATUS_OUTCOME_UNKNOWN;
+        host_end_call(host, call);
+        return true;
+    }
+    if (!replica_read_at(shard->replica, now, &call->travel.read_index,
+                         host_read_of(host, call))) {
+        return false;
+    }
+    host_harvest(host, shard);
+    host_follow(host, shard);
+    return true;
+}
+
+static enum status host_read(struct shard_host *host, struct host_shard *shard,
+                             struct moment now, struct shard_call *call)
+{
+    if (host_is_late(call, now)) {
+        return STATUS_OUTCOME_UNKNOWN;
+    }
+    replica_read(shard->replica, now, host_read_of(host, call));
     if (call->query->kind == REPLICA_QUERY_STATUS) {
         host_add_tables(host, call->shard_id, &call->answer->replica);
     }
@@ -122,7 +150,7 @@ static enum status host_take(struct shard_host *host, struct host_shard *shard,
     UNREACHABLE();
 }
 
-void host_submit(struct shard_host *host, struct moment now, struct shard_call *call)
+void host_admit(struct shard_host *host, struct moment now, struct shard_call *call)
 {
     host->call_count++;
     call->appended_count = 0;
@@ -130,6 +158,10 @@ void host_submit(struct shard_host *host, struct moment now, struct shard_call *
     call->queued_bytes = shard_call_bytes(call);
     host->queued_bytes += call->queued_bytes;
     timeline_mark(call->timeline, TIMELINE_SHARD, now.monotonic_us);
+}
+
+void host_dispatch(struct shard_host *host, struct moment now, struct shard_call *call)
+{
     struct host_shard *shard = host_find(host, call->shard_id);
     enum status status = STATUS_EPOCH_CHANGED;
     if (shard != NULL) {
@@ -148,6 +180,12 @@ void host_submit(struct shard_host *host, struct moment now, struct shard_call *
     if (call->kind == SHARD_CALL_READ && call->query->kind == REPLICA_QUERY_MESSAGE) {
         host_note_dirty(host, shard, now); /* a backup wants its state written */
     }
+}
+
+void host_submit(struct shard_host *host, struct moment now, struct shard_call *call)
+{
+    host_admit(host, now, call);
+    host_dispatch(host, now, call);
 }
 
 size_t host_finish(struct shard_host *host)

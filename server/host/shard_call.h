@@ -35,6 +35,7 @@
 #include "shard/base/mailbox.h"
 #include "shard/base/slice.h"
 #include "shard/base/status.h"
+#include "shard/replica/replica_position.h"
 #include "shard/replica/work.h"
 
 enum shard_call_kind {
@@ -42,6 +43,14 @@ enum shard_call_kind {
     SHARD_CALL_READ,
     SHARD_CALL_TRANSFER, /* leadership, to another replica; OK: begun */
     SHARD_CALL_NODE,     /* no replica is asked, but the desk of node `at_node` */
+};
+
+/* Lets any replica serve a read that is current enough (host_reads.h). */
+struct call_freshness {
+    uint64_t
+        since_us; /* monotonic, read after the request arrived; 0: the leader serves */
+    uint64_t staleness_us; /* 0: the read sees every write acknowledged before since_us */
+    bool second_choice;    /* a hedge: another replica than the nearest */
 };
 
 struct shard_call;
@@ -73,6 +82,7 @@ struct shard_call {
 
     /* In, READ. */
     const struct replica_query *query;
+    struct call_freshness fresh;
     /* Out, READ: the caller's. */
     struct replica_answer *answer;
 
@@ -110,6 +120,8 @@ struct shard_call {
         uint32_t attempts;
         bool from_elsewhere; /* it came from another node, and goes to no third */
         bool perhaps_done;   /* an attempt ended without telling */
+        bool leader_only;    /* no other replica could serve the read */
+        struct read_index read_index; /* of this attempt */
     } travel;
 };
 

@@ -42,6 +42,7 @@ struct shard_host *host_new(const struct settings *settings)
         host->degrees[kind] = degree_table_new();
     }
     host->trending = trending_new();
+    host_reads_init(&host->reads);
     return host;
 }
 
@@ -70,6 +71,7 @@ void host_free(struct shard_host *host)
         degree_table_free(host->degrees[kind]);
     }
     trending_free(host->trending);
+    host_reads_close(&host->reads);
     free(host->shards);
     map_close(&host->by_id);
     heap_close(&host->ticks);
@@ -128,6 +130,14 @@ static void host_reckon_tick(struct host_shard *shard, struct shard_host *host,
 {
     shard->next_tick_us = replica_next_tick_us(shard->replica, now);
     heap_update(&host->ticks, &shard->tick);
+}
+
+void host_stepped(struct shard_host *host, struct host_shard *shard, struct moment now)
+{
+    host_harvest(host, shard);
+    host_note_dirty(host, shard, now);
+    host_follow(host, shard);
+    host_reckon_tick(shard, host, now);
 }
 
 enum status host_add(struct shard_host *host, struct replica **replica)
@@ -360,10 +370,7 @@ enum status host_apply(struct shard_host *host, struct moment now)
         return host->failed;
     }
     TRY(replica_written(shard->replica, now, part->ticket));
-    host_harvest(host, shard);
-    host_note_dirty(host, shard, now);
-    host_follow(host, shard);
-    host_reckon_tick(shard, host, now);
+    host_stepped(host, shard, now);
     return host->failed;
 }
 
@@ -392,7 +399,7 @@ bool host_take_message(struct shard_host *host, struct host_message *out_message
         }
         list_remove(&shard->talking);
     }
-    return false;
+    return host_reads_take_message(&host->reads, out_message);
 }
 
 bool host_take_parcel(struct shard_host *host, struct moment now,
@@ -416,6 +423,10 @@ void host_receive(struct shard_host *host, struct moment now,
 {
     struct host_shard *shard = host_find(host, message->shard_id);
     host->now = now;
+    if (message->to_replica_id == 0) {
+        host_reads_receive(host, now, message);
+        return;
+    }
     if (shard == NULL) {
         metric_add(METRIC_PEER_MESSAGES_DROPPED, 1);
         return;
@@ -423,10 +434,7 @@ void host_receive(struct shard_host *host, struct moment now,
     const struct replica_message one = {.from_replica_id = message->from_replica_id,
                                         .bytes = message->bytes};
     replica_step(shard->replica, now, &one, 1);
-    host_harvest(host, shard);
-    host_note_dirty(host, shard, now);
-    host_follow(host, shard);
-    host_reckon_tick(shard, host, now);
+    host_stepped(host, shard, now);
 }
 
 enum status host_change_members(struct shard_host *host, struct moment now,
@@ -455,6 +463,7 @@ enum status host_transfer(struct shard_host *host, struct moment now, uint64_t s
 
 void host_abandon(struct shard_host *host)
 {
+    host->reads.stopped = true;
     for (size_t i = 0; i < host->shard_count; i++) {
         if (!replica_is_single(host->shards[i]->replica)) {
             replica_abandon(host->shards[i]->replica);
@@ -500,6 +509,8 @@ uint64_t host_next_due_us(const struct shard_host *host, struct moment now)
     if (host_applies(host)) {
         return now.monotonic_us;
     }
+    uint64_t reads_us = host_reads_due_us(host);
+    due_us = reads_us < due_us ? reads_us : due_us;
     struct heap_node *node = heap_peek(&host->ticks);
     if (node != NULL) {
         const struct host_shard *shard = CONTAINER_OF(node, struct host_shard, tick);

@@ -93,6 +93,7 @@ struct host_message {
     uint64_t shard_id;
     uint64_t from_replica_id;
     uint64_t to_replica_id;
+    uint64_t to_node_id;    /* out only: where to, if to_replica_id is 0 (read_index.h) */
     enum replica_mail mail; /* out only */
     struct slice bytes;
 };

@@ -45,6 +45,24 @@ struct host_batch {
     size_t bytes;
 };
 
+/* Follower reads (host_reads.h). */
+struct host_reads {
+    uint64_t node_id;
+    struct map by_id; /* struct read_shard */
+    struct list all;
+    struct list busy;
+    size_t unapplied_count; /* calls that wait for a local replica */
+    uint64_t first_round;
+    uint64_t round; /* the newest */
+    uint64_t begun_us;
+    uint64_t wanted_us; /* host_prepare_reads */
+    uint64_t refresh_us;
+    bool stopped;
+    struct buffer mail; /* shard, node and bytes of each message */
+    size_t mail_taken;
+    struct buffer message;
+};
+
 struct shard_host {
     const struct settings *settings;
     struct host_shard **shards;
@@ -64,6 +82,7 @@ struct shard_host {
     size_t queued_bytes;
     struct degree_table *degrees[RECOMMEND_DEGREES_KINDS];
     struct trending *trending;
+    struct host_reads reads;
 
     struct host_batch batches[HOST_BATCHES_IN_FLIGHT_MAX]; /* a ring */
     size_t batch_first;
@@ -88,5 +107,23 @@ void host_follow(struct shard_host *host, struct host_shard *shard);
 void host_harvest(struct shard_host *host, struct host_shard *shard);
 /* When what is in `dirty` is to go to the store. */
 uint64_t host_state_due_us(const struct shard_host *host);
+/* After a step of the replica's Raft core. */
+void host_stepped(struct shard_host *host, struct host_shard *shard, struct moment now);
+
+/* The halves of host_submit: counts the call; hands it to its replica, or ends it. */
+void host_admit(struct shard_host *host, struct moment now, struct shard_call *call);
+void host_dispatch(struct shard_host *host, struct moment now, struct shard_call *call);
+/* Ends an admitted read whose index the replica has applied. False: it needs the leader. */
+MUST_USE bool host_read_at(struct shard_host *host, struct moment now,
+                           struct shard_call *call);
+
+/* host_rounds.c */
+void host_reads_init(struct host_reads *reads);
+void host_reads_close(struct host_reads *reads);
+MUST_USE bool host_reads_take_message(struct host_reads *reads,
+                                      struct host_message *out_message);
+void host_reads_receive(struct shard_host *host, struct moment now,
+                        const struct host_message *received);
+uint64_t host_reads_due_us(const struct shard_host *host);
 
 #endif

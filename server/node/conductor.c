@@ -405,6 +405,7 @@ static void conductor_tick(struct runtime_timer *timer, struct moment now)
     if (directory != NULL) {
         conductor_follow_standalone(conductor, replica_directory(directory));
     }
+    runtime_follow_holders(conductor->options.runtime, self->loop, &conductor->directory);
     if (!newcomers_idle(self->newcomers) ||
         !runtime_follow_layout(conductor->options.runtime, self->loop,
                                &conductor->directory)) {

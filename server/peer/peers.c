@@ -234,7 +234,9 @@ static void peers_send(void *context, const struct host_message *message)
 {
     struct peers *peers = context;
     pthread_rwlock_rdlock(&peers->lock);
-    struct peer_link *link = peers_link_of_replica(peers, message->to_replica_id);
+    struct peer_link *link = message->to_replica_id != 0
+                                 ? peers_link_of_replica(peers, message->to_replica_id)
+                                 : peers_link_of_node(peers, message->to_node_id);
     pthread_rwlock_unlock(&peers->lock);
     if (link == NULL) {
         metric_add(METRIC_PEER_MESSAGES_SHED, 1);

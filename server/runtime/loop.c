@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "server/host/host_reads.h"
 #include "server/runtime/carry.h"
 #include "server/runtime/failure.h"
 #include "server/runtime/loop_travel.h"
@@ -37,7 +38,7 @@ static void loop_wake_now(void *receiver)
     uv_async_send(&loop->wake);
 }
 
-static void loop_wake(struct loop *loop)
+void loop_wake(struct loop *loop)
 {
     if (loop_is_current(loop)) {
         loop->again = true;
@@ -161,7 +162,8 @@ void loop_take_call(struct loop *loop, struct moment now, struct shard_call *cal
     if (loop_travel_sends(loop, call)) {
         return;
     }
-    if (subscription_takes(place, call) || publisher_takes(place, now, call)) {
+    if (subscription_takes(place, call) || publisher_takes(place, now, call) ||
+        host_take_read(loop->host, now, call)) {
         return;
     }
     if (loop_travel_lacks(loop, call)) {
@@ -394,10 +396,12 @@ static void loop_turn(struct loop *loop)
     size_t heard = loop_take_letters(loop, now);
     loop_take_calls(loop, now);
     loop_take_travellers(loop, now);
+    loop_advance_reads(loop, now);
     loop_take_synced(loop);
     loop_collect(loop, now);
     loop_send_letters(loop); /* entries travel while they are synced here */
     bool applied = loop_apply(loop, now);
+    applied |= loop_serve_reads(loop, now);
     bool written = loop_write_state(loop, now);
     loop_carry(loop, now);
     bool moved = applied || heard > 0 || written || loop->subscription_news ||

@@ -74,6 +74,8 @@ struct loop {
     _Atomic(size_t) queued_bytes; /* of all calls between submit and done; 0: none */
     _Atomic(bool) disk_full;
     _Atomic(bool) stopping;
+    _Atomic(bool) has_rounds;          /* follower reads are possible */
+    _Atomic(uint64_t) reads_wanted_us; /* runtime_prepare_reads; 0: nothing new */
 
     /* The loop's thread only, from loop_start on. */
     uv_loop_t uv;
@@ -94,6 +96,8 @@ struct loop {
     bool again;                     /* something came while the turn was running */
     bool subscription_news;         /* subscriptions or their publishers may have work */
     bool loaded;                    /* a snapshot was loaded in this turn */
+    uint64_t
+        holders_version; /* of the directory and the places, as the host knows them */
     bool closing;
     bool abandoned; /* what other nodes would have to decide was given up */
 };
@@ -117,6 +121,7 @@ void loop_join(struct loop *loop);
 void loop_close(struct loop *loop);
 
 /* Any thread. */
+void loop_wake(struct loop *loop);
 void loop_post_call(struct loop *loop, struct shard_call *call);
 /* To the host, or a search worker; the loop's thread. */
 void loop_take_call(struct loop *loop, struct moment now, struct shard_call *call);
@@ -140,6 +145,10 @@ void loop_timer_clear(struct loop *loop, struct runtime_timer *timer);
 
 /* OK: it is the loop's host's. DRAINING: too late, it is the caller's still. */
 MUST_USE enum status loop_take_replica(struct loop *loop, struct replica **replica);
+
+/* loop_reads.c: host_advance_reads and host_serve_reads. */
+void loop_advance_reads(struct loop *loop, struct moment now);
+bool loop_serve_reads(struct loop *loop, struct moment now);
 
 /* After a state batch was written. */
 void loop_start_loads(struct loop *loop);

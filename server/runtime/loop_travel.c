@@ -108,7 +108,7 @@ static void travel_learn(struct loop *loop, const struct shard_call *call,
                          uint64_t node_id, bool answered)
 {
     struct runtime_place *place = runtime_find(loop->runtime, call->shard_id);
-    if (call->at_node != 0) {
+    if (call->at_node != 0 || call->travel.read_index.index != 0) {
         return;
     }
     if (!answered) {

@@ -185,6 +185,13 @@ bool runtime_near_split(struct runtime *runtime);
  * While it returns true, no replica may be opened or discarded on that loop. */
 bool runtime_follow_layout(struct runtime *runtime, unsigned loop,
                            const struct directory *directory);
+/* On a loop, at each tick: learns which nodes can serve follower reads of its shards. */
+void runtime_follow_holders(struct runtime *runtime, unsigned loop,
+                            const struct directory *directory);
+bool runtime_has_follower_reads(const struct runtime *runtime, uint64_t shard_id);
+/* Returns `fresh.since_us` for the calls of a request that has arrived. Unless they may be stale,
+ * their ReadIndex round begins now. */
+uint64_t runtime_prepare_reads(struct runtime *runtime, uint64_t staleness_us);
 /* On a loop: notes how its replicas stand. */
 void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now);
 /* Any thread: as of the last survey; OUTSIDE also where there is no replica, or one that has heard no

@@ -19,6 +19,7 @@ struct runtime_place {
     _Atomic(bool) retired; /* split: its children have places, and the map names them */
     bool closed;           /* for that; its loop's */
     _Atomic(enum replica_standing) standing; /* written by its loop */
+    _Atomic(bool) follower_reads;            /* likewise */
     uint64_t trusted_until_us;               /* without a leader; its loop's */
     /* Its loop's. */
     uint64_t leader_node_id; /* that answered last from elsewhere; 0: not known */

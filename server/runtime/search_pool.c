@@ -114,7 +114,9 @@ enum search_offer search_pool_offer(struct search_pool *pool, struct shard_host 
         return SEARCH_OFFER_DECLINED;
     }
     struct replica *replica = host_replica(host, call->shard_id);
-    uint64_t work = replica != NULL ? replica_search_work(replica, call->query) : 0;
+    struct replica_query query = *call->query;
+    query.at_index = query.at_index != 0 ? query.at_index : call->travel.read_index.index;
+    uint64_t work = replica != NULL ? replica_search_work(replica, &query) : 0;
     bool is_short = work < pool->work_least;
     if (work == 0 || (is_short && behind < SEARCH_POOL_BEHIND_LEAST)) {
         return SEARCH_OFFER_DECLINED;
@@ -125,7 +127,7 @@ enum search_offer search_pool_offer(struct search_pool *pool, struct shard_host 
                                                                : SEARCH_POOL_QUEUE_MAX;
     /* Several loops may pass this at once: the limit holds but for one call of each. */
     if (atomic_load_explicit(&worker->depth, memory_order_relaxed) >= most ||
-        !replica_search_begin(replica, call->query, &call->work.search.begun)) {
+        !replica_search_begin(replica, &query, &call->work.search.begun)) {
         return is_short ? SEARCH_OFFER_DECLINED : search_pool_refuse(call);
     }
     call->work.search.home = home;

@@ -85,6 +85,8 @@
     X(RECOMMEND_SEARCH,     HISTOGRAM, "souk_recommend_search_us",         "Time a recommendation spent searching all shards for candidates") \
     X(RECOMMEND_RANK,       HISTOGRAM, "souk_recommend_rank_us",           "Time a recommendation spent merging candidates and checking stock") \
     X(RECOMMEND_PARTIAL,    COUNTER,   "souk_recommendations_partial_total", "Recommendations served with coverage below 1") \
+    X(READ_ROUNDS,          COUNTER,   "souk_read_rounds_total",           "ReadIndex rounds begun for follower reads; one round serves all waiting requests") \
+    X(READS_FALLEN_BACK,    COUNTER,   "souk_reads_fallen_back_total",     "Follower reads sent to the leader because a replica lagged, no majority responded or a hold had to expire") \
     X(SEARCHES_HANDED_OVER, COUNTER,   "souk_searches_handed_over_total",  "Recommendation searches run on a search worker instead of the shard loop") \
     X(SEARCHES_SHED,        COUNTER,   "souk_searches_shed_total",         "Recommendation searches rejected because the search workers were busy") \
     X(SEARCHES_HEDGED,      COUNTER,   "souk_searches_hedged_total",       "Recommendation subrequests hedged to another replica because a node was slow or unresponsive") \

@@ -25,6 +25,8 @@
     X(read_without_tick, "a read of a due hold does not wait for the log")              \
     X(expiry_by_own_clock, "holds end by the newest time a replica knows, not the entry's") \
     X(read_by_follower,  "a replica that does not lead answers reads for itself")       \
+    X(read_index_without_quorum, "a follower read takes its index from a minority")     \
+    X(staleness_unbounded, "a stale read is served however old its read index is")      \
     X(log_damage_accepted, "records of the log are taken whatever their checksum says") \
     X(applied_ahead,     "the stored applied index is one ahead of its rows")           \
     X(raft_matching_off_by_one, "a follower does not compare its last entry with the leader's") \

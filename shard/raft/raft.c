@@ -516,6 +516,16 @@ static void step_unreachable_event(struct raft *raft, struct raft_event *event)
     step_unreachable(raft, event->replica_id);
 }
 
+/* Says as much as a heartbeat, if the entry is one of this term's leader. */
+static void step_committed(struct raft *raft, struct raft_event *event)
+{
+    uint64_t index = event->committed.index;
+    if (raft->role == RAFT_FOLLOWER && !raft->installing &&
+        event->committed.term == raft->term) {
+        raft_commit_to(raft, index < raft->ack_match ? index : raft->ack_match);
+    }
+}
+
 typedef void step_handler(struct raft *raft, struct raft_event *event);
 
 static step_handler *const step_handlers[RAFT_EVENT_KIND_COUNT] = {
@@ -537,6 +547,7 @@ static step_handler *const step_handlers[RAFT_EVENT_KIND_COUNT] = {
     [RAFT_EVENT_INSTALL_DONE] = step_install_done,
     [RAFT_EVENT_INSTALL_FAILED] = step_install_failed,
     [RAFT_EVENT_UNREACHABLE] = step_unreachable_event,
+    [RAFT_EVENT_COMMITTED] = step_committed,
 };
 
 /* --- What leaves ---------------------------------------------------------------------- */

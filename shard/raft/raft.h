@@ -162,6 +162,8 @@ enum raft_event_kind {
     RAFT_EVENT_INSTALL_FAILED,
     /* The connection to a replica broke: what was in flight may be lost. */
     RAFT_EVENT_UNREACHABLE,
+    /* Some replica knows that this entry is committed. */
+    RAFT_EVENT_COMMITTED,
     RAFT_EVENT_KIND_COUNT,
 };
 
@@ -234,6 +236,11 @@ struct raft_installed {
     const struct raft_members *members;
 };
 
+struct raft_committed {
+    uint64_t index;
+    uint64_t term; /* of that entry */
+};
+
 struct raft_event {
     enum raft_event_kind kind;
     union {
@@ -248,6 +255,7 @@ struct raft_event {
          * through here (log_store_release). */
         uint64_t through_index;
         struct raft_fetched fetched;
+        struct raft_committed committed;
         struct raft_snapshot_ready snapshot_ready;
         struct raft_installed installed; /* INSTALL_DONE */
         /* SNAPSHOT_SENT, SNAPSHOT_LOST, UNREACHABLE: which replica. */

@@ -360,6 +360,7 @@ struct replica_stamp replica_stamp(const struct replica *replica)
         .range_epoch = replica->options.range_epoch,
         .log_index = replica->applied_index,
         .log_time_ms = replica->applied_log_ms,
+        .by_follower = !replica_leads(replica),
     };
 }
 

@@ -4,6 +4,7 @@
 #include "shard/base/metric.h"
 #include "shard/base/mutant.h"
 #include "shard/replica/entry.h"
+#include "shard/replica/replica_position.h"
 #include "shard/replica/replica_private.h"
 
 struct moment replica_judged(const struct replica *replica, struct moment now)
@@ -217,8 +218,9 @@ void replica_serve_read(struct replica *replica, struct moment now,
                read->query->message.method == REPLICA_METHOD_BACKUP) {
         read->answer->status = replica_backup_serve(replica, now, read);
     } else {
-        replica->machine->ops->read(replica->machine, read,
-                                    replica_bounded_ms(replica, now));
+        replica->machine->ops->read(
+            replica->machine, read,
+            read->clock_ms != 0 ? read->clock_ms : replica_bounded_ms(replica, now));
     }
     replica_end_read(replica, read, read->answer->status);
     replica_unreadable(replica, read->answer->status);
@@ -319,8 +321,11 @@ static struct evidence *replica_evidence(const struct replica *replica,
                                          const struct replica_query *query,
                                          struct recommend_query *out_search)
 {
-    if (query->kind != REPLICA_QUERY_SEARCH || !replica->single ||
-        replica->freeze.row.frozen || replica->machine->ops->evidence == NULL ||
+    bool current =
+        replica->single ||
+        (query->at_index != 0 && query->at_index <= replica_readable_index(replica));
+    if (query->kind != REPLICA_QUERY_SEARCH || !current || replica->freeze.row.frozen ||
+        replica->machine->ops->evidence == NULL ||
         query->customer_search->sources != 1u << RECOMMEND_SOURCE_NEIGHBOURS) {
         return NULL; /* histories are read by their own thread alone */
     }

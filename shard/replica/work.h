@@ -42,6 +42,7 @@ struct replica_stamp {
     uint64_t range_epoch;
     uint64_t log_index;
     int64_t log_time_ms; /* Unix milliseconds of log time */
+    bool by_follower;    /* travels between nodes only with a read index */
 };
 
 /* What became of one command. `status` repeats the status inside. */
@@ -248,7 +249,8 @@ struct replica_read {
      * thread that the replica runs on; NULL: there are none, and no content search. */
     const struct degree_table *tokens;
     uint64_t
-        deadline_us; /* monotonic; a read that waits for a TICK ends at it; 0: none */
+        deadline_us;  /* monotonic; a read that waits for a TICK ends at it; 0: none */
+    int64_t clock_ms; /* the time that it is made at; 0: the replica's bounded clock */
     /* out */
     enum status status; /* equals answer->status when the query was looked at */
     struct replica_stamp stamp;

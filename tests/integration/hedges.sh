@@ -44,13 +44,12 @@ print(*[m["value"] for m in json.load(open(sys.argv[1]))["metrics"] if m["name"]
 }
 
 recommended 3
-before=$(counted souk_searches_hedged_first_total)
+before=$(counted souk_read_rounds_total)
 kill -STOP "${node_pid[3]}"
 recommended 5
 
-after=$(counted souk_searches_hedged_first_total)
-[ "$after" -gt "$before" ] || fail "no other replica has answered in the place of a node that hangs"
-echo "# $((after - before)) searches were answered by another replica"
+after=$(counted souk_read_rounds_total)
+[ "$after" -gt "$before" ] || fail "the replicas served no follower read"
 await "another node to lead the customers" 20 others_lead 3
 recommended 5
 kill -CONT "${node_pid[3]}"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cases of orphans.sh."""
-from nodes import SKUS, frozen, given, lead_all, purchases, run, until
+from nodes import SKUS, frozen, given, lead_all, purchases, refusal, run, until
 
 FIRST, SECOND, THIRD = given()
 PATIENT = dict(budget={"soft": {"seconds": 12}})
@@ -8,8 +8,8 @@ HASTY = dict(budget={"soft": {"nanos": 300_000_000}})
 INDEXED = dict(stock={"mode": "STOCK_MODE_INDEXED"})
 
 
-def ask(**fields):
-    return SECOND.Recommend(placement="buy-again", customer_id="ann", count=len(SKUS), **fields)
+def ask(node=SECOND, **fields):
+    return node.Recommend(placement="buy-again", customer_id="ann", count=len(SKUS), **fields)
 
 
 def shown(answer):
@@ -18,7 +18,8 @@ def shown(answer):
 
 def whole_answers_come_from_followers():
     before = ask(**PATIENT)
-    assert shown(before) == set(SKUS) and all(item.stock.stamp.leader for item in before.items)
+    assert shown(before) == set(SKUS) and before.coverage.fraction == 1
+    assert all(item.stock.stamp.leader for item in ask(FIRST, **PATIENT).items)
     with frozen(FIRST):
         for _ in range(20):  # more questions than may be hedged of a leader that is only slow
             answer = ask(**PATIENT)
@@ -46,6 +47,18 @@ def a_node_alone_shows_indexed_stock_and_nothing_personal_or_verified():
         assert not verified.items and verified.coverage.fraction == 0
 
 
+def a_node_alone_serves_stale_reads_within_their_bound():
+    level = dict(sku_id=SKUS[1], location_id="a")
+    hour = {"max_staleness": {"seconds": 3600}}
+    until(lambda: not SECOND.GetStockLevel(**level, read=hour).stamp.leader)
+    with frozen(FIRST, THIRD):
+        assert SECOND.GetStockLevel(**level, read=hour).level.on_hand == 9
+        assert len(SECOND.ListSkus(read=hour).skus) == len(SKUS)
+        assert not ask(**HASTY, read=hour).items  # verified stock is never stale
+        assert refusal(SECOND.GetStockLevel, **level, timeout=1, read={"max_staleness": {"nanos": 1000}})
+        assert refusal(SECOND.GetStockLevel, **level, timeout=1)
+
+
 lead_all(FIRST, 1)
 FIRST.UpsertLocation(location={"location_id": "a"})
 for sku in SKUS:
@@ -55,6 +68,9 @@ FIRST.RecordEvents(events=purchases("ann", SKUS))
 for shard in FIRST.GetCluster().shards:
     FIRST.VerifyShard(shard_id=shard.shard_id)  # all have applied all
 run(whole_answers_come_from_followers)
+lead_all(FIRST, 1)
+until(lambda: ask(**PATIENT).coverage.fraction == 1)
+run(a_node_alone_serves_stale_reads_within_their_bound)
 lead_all(FIRST, 1)
 run(what_the_leader_sold_last_is_not_shown_as_verified_nor_to_its_buyer)
 run(a_node_alone_shows_indexed_stock_and_nothing_personal_or_verified)

@@ -92,6 +92,15 @@ def a_stopped_follower_fails_no_read():
             EMPTY.GetStockLevel(sku_id=sku, location_id="a", timeout=1.8)
 
 
+def a_node_without_replicas_recommends_in_full_whichever_node_hangs():
+    for node in NODES[:4]:
+        until(all_agree)
+        with frozen(node):
+            for question in list(questions())[:6]:
+                answer = EMPTY.Recommend(count=8, budget={"soft": {"seconds": 15}}, **question)
+                assert answer.coverage.fraction == 1
+
+
 def leads_elsewhere(shard_id, node_id):
     shard = next(each for each in NODES[0].GetCluster().shards if each.shard_id == shard_id)
     if shard.leader_node_id == node_id:
@@ -114,4 +123,5 @@ run(who_was_just_erased_counts_on_no_node)
 run(a_node_without_the_shard_explains_its_answer_until_the_erasure)
 run(a_watch_on_a_node_without_the_shard_is_woken_by_each_change)
 run(a_stopped_follower_fails_no_read)
+run(a_node_without_replicas_recommends_in_full_whichever_node_hangs)
 run(a_new_replica_takes_over_from_the_subscription)

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "server/host/host_reads.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/storage/segment_log.h"
@@ -213,7 +214,10 @@ static void cluster_post(struct cluster_world *cluster, unsigned from)
 {
     struct host_message message;
     while (host_take_message(cluster->nodes[from].world.host, &message)) {
-        unsigned to = cluster_node_of(cluster, message.shard_id, message.to_replica_id);
+        unsigned to =
+            message.to_replica_id != 0
+                ? cluster_node_of(cluster, message.shard_id, message.to_replica_id)
+                : (unsigned)message.to_node_id;
         if (to == 0 || cluster->cut[from][to] || !cluster->nodes[to].up) {
             continue;
         }
@@ -276,6 +280,8 @@ static void cluster_step_node(struct cluster_world *cluster, unsigned number)
     if (!node->up) {
         return;
     }
+    host_advance_reads(world->host, world->now);
+    (void)host_serve_reads(world->host, world->now, NULL);
     (void)world_collect(world);
     cluster_post(cluster, number);
     if (!node->hung) {

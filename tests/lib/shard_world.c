@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/lib/shard_world.h"
 
+#include "server/host/host_reads.h"
 #include "shard/base/assert.h"
 #include "shard/base/hash.h"
 #include "shard/base/memory.h"
@@ -252,13 +253,17 @@ void world_read(struct shard_world *world, struct world_call *call, uint64_t sha
 {
     uint64_t deadline_us = call->call.deadline_us;
     struct timeline *timeline = call->call.timeline;
+    struct call_freshness fresh = call->call.fresh;
     shard_call_init_read(&call->call, shard_id, &call->query, &call->answer);
+    call->call.fresh = fresh;
     call->call.deadline_us = deadline_us;
     call->call.timeline = timeline;
     call->call.arena = &call->arena;
     call->call.done = world_call_done;
     call->done = false;
-    host_submit(world->host, world->now, &call->call);
+    if (!host_take_read(world->host, world->now, &call->call)) {
+        host_submit(world->host, world->now, &call->call);
+    }
 }
 
 struct inventory_command world_identify(struct shard_world *world,

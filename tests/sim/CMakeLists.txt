@@ -7,7 +7,7 @@ endif()
 add_library(souk_sim STATIC
   aim.c atlas.c budget.c client.c client_catalog.c client_choose.c client_counts.c client_orders.c
   conduct.c event.c history.c judge.c judge_ledger.c managed.c members.c
-  nemesis.c network.c node.c node_recommend.c node_serve.c node_travel.c plot.c reconciler.c report.c schedule.c shrink.c
+  nemesis.c network.c node.c node_reads.c node_recommend.c node_serve.c node_travel.c plot.c reconciler.c report.c schedule.c shrink.c
   streamer.c watch.c world.c
   ../lib/crash_files.c ../lib/memory_store.c)
 target_link_libraries(souk_sim PUBLIC souk_sim_check souk_coordinator souk_host souk_roster souk_replica souk_storage

@@ -326,6 +326,9 @@ static bool choose_work(struct sim_client *client)
     } else {
         operation->kind = SIM_LEVEL;
         operation->session = sim_percent(&client->rng, 40);
+        if (operation->session && client->id % 2 != 0) {
+            operation->staleness_us = UINT64_C(10000) << draw(client, 10);
+        }
     }
     if (!sim_operation_writes(operation->kind)) {
         operation->request = 0;
@@ -620,7 +623,9 @@ void client_encode(struct sim_client *client)
         .session = operation->session,
         .timeout_us = SIM_TRY_US,
         .routed = client->id % 2 != 0, /* half of them ask any node, as callers do */
+        .staleness_us = operation->staleness_us,
     };
+    client->request.any_replica = client->request.routed && operation->kind == SIM_LEVEL;
     if (operation->kind == SIM_RECOMMEND) {
         client->request.kind = SIM_REQUEST_RECOMMEND;
     } else if (!sim_operation_writes(operation->kind)) {

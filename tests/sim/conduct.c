@@ -328,6 +328,7 @@ void conduct_tick(struct sim_node *node)
     }
     conduct_ask(node);
     budget_tick(node);
+    node_reads_follow(node);
     if (node->directory.version > 0) {
         conduct_tend(node);
         conduct_claim(node);

@@ -413,9 +413,10 @@ void node_post(struct sim_node *node)
         if (!aim_sends(node, &message)) {
             continue;
         }
-        struct sim_packet *packet =
-            network_packet(&world->network, SIM_PACKET_PEER, node->id,
-                           home_of_replica(world, message.to_replica_id));
+        struct sim_packet *packet = network_packet(
+            &world->network, SIM_PACKET_PEER, node->id,
+            message.to_replica_id != 0 ? home_of_replica(world, message.to_replica_id)
+                                       : home_of_node(world, message.to_node_id));
         packet->peer.shard_id = message.shard_id;
         packet->peer.from_replica_id = message.from_replica_id;
         packet->peer.to_replica_id = message.to_replica_id;
@@ -675,6 +676,7 @@ void node_turn(struct sim_node *node)
     if (!node_apply(node, now)) {
         return;
     }
+    node_reads_turn(node, now);
     while (node->batch_count < HOST_BATCHES_IN_FLIGHT_MAX) {
         size_t place =
             (node->batch_first + node->batch_count) % HOST_BATCHES_IN_FLIGHT_MAX;

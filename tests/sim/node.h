@@ -100,6 +100,7 @@ struct sim_node {
     struct list calls;
     unsigned call_count;
     struct list flows;
+    uint64_t reads_epoch; /* epoch + 1 once its host has begun follower reads */
 
     uint64_t node_id;           /* its name in the cluster; 0: it is in none, and down */
     unsigned joins;             /* names that it had before */
@@ -160,6 +161,9 @@ bool node_flush_store(struct sim_node *node);
 void node_post(struct sim_node *node);
 /* The same for what shards tell other shards. */
 void node_carry(struct sim_node *node);
+/* node_reads.c: tells the host who holds each shard; runs its follower reads. */
+void node_reads_follow(struct sim_node *node);
+void node_reads_turn(struct sim_node *node, struct moment now);
 /* Has the loop look around soon. */
 void node_wake(struct sim_node *node);
 

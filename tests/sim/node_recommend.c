@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "server/coordinator/recommend_call.h"
+#include "server/host/host_reads.h"
 #include "shard/base/assert.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/memory.h"
@@ -103,6 +104,11 @@ static unsigned flow_where(struct sim_node *node, const struct sim_shard *shard)
     return shard->members[rng_below(&node->rng, shard->member_count)];
 }
 
+static bool flow_reads_here(const struct node_flow *flow)
+{
+    return flow->flow.plan.feature_level >= FEATURE_LEVEL_2;
+}
+
 static void flow_pump(struct node_flow *flow)
 {
     struct sim_node *node = flow->node;
@@ -112,8 +118,9 @@ static void flow_pump(struct node_flow *flow)
         uint64_t shard_id =
             shard_map_range(&world->map, ask->table, ask->shard)->shard_id;
         const struct sim_shard *shard = &world->shards[world_shard(world, shard_id)];
-        struct sim_packet *packet = network_packet(&world->network, SIM_PACKET_ASK,
-                                                   node->id, flow_where(node, shard));
+        struct sim_packet *packet =
+            network_packet(&world->network, SIM_PACKET_ASK, node->id,
+                           flow_reads_here(flow) ? node->id : flow_where(node, shard));
         node_flow_ref(flow);
         packet->part.flow = flow;
         packet->part.ask = ask;
@@ -163,6 +170,8 @@ void node_flow_start(struct sim_node *node, const struct sim_packet *packet)
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         tables.degrees[kind] = host_degrees(node->host, (enum recommend_degrees)kind);
     }
+    host_prepare_reads(node->host, now.monotonic_us);
+    node_wake(node);
     recommend_flow_start(&flow->flow, &plan, &tables, &flow->arena, now);
     flow_pump(flow);
 }
@@ -196,6 +205,10 @@ void node_flow_ask(struct sim_node *node, const struct sim_packet *packet)
     uint64_t shard_id =
         shard_map_range(&node->world->map, ask->table, ask->shard)->shard_id;
     shard_call_init_read(&call->call, shard_id, &call->query, &call->answer);
+    if (flow_reads_here(flow)) {
+        call->request.routed = true;
+        call->call.fresh.since_us = flow->flow.start_us;
+    }
     /* How long the asker listens, by the clock here. */
     call->call.deadline_us =
         sim_clock_read(&node->clock, sim_clock_when(&flow->node->clock, ask->deadline_us))

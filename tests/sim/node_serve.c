@@ -2,6 +2,7 @@
 /* What comes to a node over the network, and what goes back. */
 #include <stdlib.h>
 
+#include "server/host/host_reads.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/replica/command.h"
@@ -209,6 +210,8 @@ void node_call_ended(struct node_call *call)
     if (call->request.routed && node_travel(call)) {
         return;
     }
+    node->world->counts.follower_reads +=
+        base->status == STATUS_OK && base->fresh.since_us != 0 && base->stamp.by_follower;
     list_remove(&call->link);
     list_init(&call->link);
     node->call_count--;
@@ -256,7 +259,9 @@ void node_call_submit(struct node_call *call)
 {
     call->call.arena = &call->arena;
     call->call.done = node_call_done;
-    host_submit(call->node->host, node_now(call->node), &call->call);
+    if (!host_take_read(call->node->host, node_now(call->node), &call->call)) {
+        host_submit(call->node->host, node_now(call->node), &call->call);
+    }
     node_wake(call->node);
 }
 
@@ -330,6 +335,11 @@ static void node_take_request(struct sim_node *node, const struct sim_packet *pa
     } else {
         node_fill_read(call);
         shard_call_init_read(&call->call, request->shard_id, &call->query, &call->answer);
+        if (request->any_replica) {
+            call->call.fresh =
+                (struct call_freshness){.since_us = node_now(node).monotonic_us,
+                                        .staleness_us = request->staleness_us};
+        }
     }
     call->call.deadline_us = node_now(node).monotonic_us + request->timeout_us;
     node_call_submit(call);

@@ -86,6 +86,7 @@ struct sim_operation {
     /* The id and the payload were used before: the same answer must come again. */
     bool repeated;
     bool session; /* a read that any replica may answer, never older than was seen */
+    uint64_t staleness_us; /* not 0: such a read may be older than was seen, by so much */
     unsigned sku;
     unsigned location;
     unsigned customer;
@@ -141,6 +142,8 @@ struct sim_request {
     uint64_t token;
     bool session;
     uint64_t timeout_us;
+    bool any_replica; /* READ: a follower read */
+    uint64_t staleness_us;
     bool routed; /* the node finds who leads, else it says who may */
 };
 

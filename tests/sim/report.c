@@ -75,6 +75,7 @@ void report_add(struct sim_report *report, const struct sim_world *world)
     to->harmless += from->harmless;
     to->tries += from->tries;
     to->forwarded += from->forwarded;
+    to->follower_reads += from->follower_reads;
     to->virtual_us += from->virtual_us;
     for (unsigned i = 0; i < SIM_OPERATION_KINDS; i++) {
         to->operations[i] += from->operations[i];
@@ -127,7 +128,8 @@ void report_json(const struct sim_report *report, double seconds, FILE *file)
             "],\"profile\":\"%s\",\"nodes\":%u,\"minutes\":%" PRIu64
             ",\"sim_hours\":%.4f,\"pace\":%.1f,\"cpu_seconds\":%.2f,\"events\":%" PRIu64
             ",\"ops\":{\"ok\":%" PRIu64 ",\"fail\":%" PRIu64 ",\"info\":%" PRIu64
-            "},\"tries\":%" PRIu64 ",\"forwarded\":%" PRIu64 ",\"boots\":%" PRIu64
+            "},\"tries\":%" PRIu64 ",\"forwarded\":%" PRIu64
+            ",\"follower_reads\":%" PRIu64 ",\"boots\":%" PRIu64
             ",\"leader_changes\":%" PRIu64 ",\"worlds\":%" PRIu64
             ",\"thin_worlds\":%" PRIu64 ",\"full_hours\":%" PRIu64
             ",\"qualifying_hours\":%" PRIu64 ",\"operations\":{",
@@ -136,8 +138,9 @@ void report_json(const struct sim_report *report, double seconds, FILE *file)
             hours(counts->virtual_us),
             seconds > 0 ? (double)counts->virtual_us / 1e6 / seconds : 0, seconds,
             counts->events, counts->ok, counts->fail, counts->info, counts->tries,
-            counts->forwarded, counts->boots, counts->leader_changes, report->worlds,
-            report->thin_worlds, report->full_hours, report->qualifying_hours);
+            counts->forwarded, counts->follower_reads, counts->boots,
+            counts->leader_changes, report->worlds, report->thin_worlds,
+            report->full_hours, report->qualifying_hours);
     for (unsigned i = 0; i < SIM_OPERATION_KINDS; i++) {
         fprintf(file, "%s\"%s\":%" PRIu64, i > 0 ? "," : "",
                 sim_operation_name((enum sim_operation_kind)i), counts->operations[i]);

@@ -108,6 +108,7 @@ TEST(sim_world, is_sound_under_all_faults_and_uses_every_kind_of_operation)
         EXPECT(!world->history.violation.found);
         EXPECT_EQ(world->phase, SIM_PHASE_OVER);
         EXPECT(world->counts.ok > 500);
+        EXPECT(world->counts.follower_reads > 0);
         for (unsigned i = 0; i < SIM_OPERATION_KINDS; i++) {
             operations[i] += world->counts.operations[i];
         }

@@ -95,6 +95,7 @@ struct sim_counts {
     uint64_t boots;
     uint64_t tries;     /* of operations */
     uint64_t forwarded; /* calls, from the node that was asked to another */
+    uint64_t follower_reads;
     uint64_t virtual_us;
 };
 

@@ -242,6 +242,14 @@ bool edge_begin(struct edge *edge, struct service *service, struct rpc_call *rpc
     return true;
 }
 
+/* Rounds down. A bound of more than a century is as good as none. */
+static uint64_t edge_staleness_us(const Google__Protobuf__Duration *bound)
+{
+    uint64_t seconds =
+        bound->seconds < UINT32_MAX ? (uint64_t)bound->seconds : UINT32_MAX;
+    return seconds * 1000000 + (uint64_t)bound->nanos / 1000;
+}
+
 enum status edge_read_options(struct edge *edge, const Souk__V1__ReadOptions *read,
                               struct problem *problem)
 {
@@ -249,11 +257,16 @@ enum status edge_read_options(struct edge *edge, const Souk__V1__ReadOptions *re
     if (read == NULL) {
         return STATUS_OK;
     }
-    /* Every read is strong; a staleness that the caller would accept is checked all the same. */
     if (read->consistency_case == SOUK__V1__READ_OPTIONS__CONSISTENCY_MAX_STALENESS &&
         (read->max_staleness->seconds != 0 || read->max_staleness->nanos != 0)) {
-        return check_duration("read.max_staleness", read->max_staleness, INT64_MAX / 2,
-                              &ms, problem);
+        TRY(check_duration("read.max_staleness", read->max_staleness, INT64_MAX / 2, &ms,
+                           problem));
+        /* A session token in the header asks for more than a stale replica can promise. */
+        if (edge->seen == NULL) {
+            edge->fresh = (struct call_freshness){
+                .since_us = system_clock_monotonic_us(),
+                .staleness_us = edge_staleness_us(read->max_staleness)};
+        }
     }
     if (read->consistency_case == SOUK__V1__READ_OPTIONS__CONSISTENCY_SESSION_TOKEN) {
         return edge_take_token(
@@ -505,5 +518,6 @@ void edge_ask(struct edge_one *one, enum shard_map_table table, uint64_t hash,
         shard_map_range(map, table, shard_map_find(map, table, hash));
     one->finish = finish;
     shard_call_init_read(&one->call, range->shard_id, &one->query, &one->answer);
+    one->call.fresh = one->edge.fresh;
     edge_submit(&one->edge, &one->call, edge_ask_done);
 }

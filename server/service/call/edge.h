@@ -40,9 +40,10 @@ struct edge {
     struct service *service;
     struct rpc_call *rpc; /* NULL: one of many requests of a stream */
     struct arena *arena;
-    const char *request_id;     /* "" for reads */
-    uint64_t deadline_us;       /* monotonic */
-    struct session_token *seen; /* what the caller has seen; NULL when it said nothing */
+    const char *request_id;      /* "" for reads */
+    uint64_t deadline_us;        /* monotonic */
+    struct session_token *seen;  /* what the caller has seen; NULL when it said nothing */
+    struct call_freshness fresh; /* for its reads; zero unless it accepts stale ones */
     const struct rpc_detail *notes; /* up to EDGE_NOTES_MAX more for a decided refusal */
     size_t note_count;
 };

@@ -86,6 +86,7 @@ void edge_many_submit(struct edge_many *many, void (*finish)(struct edge_many *m
                                     part->group.count, part->outcomes);
         } else {
             shard_call_init_read(&part->call, shard_id, &part->query, &part->answer);
+            part->call.fresh = many->edge.fresh;
         }
         part->call.deadline_us = many->edge.deadline_us;
         part->call.arena = many->part_count == 1 ? many->edge.arena : &part->own_arena;
@@ -316,6 +317,7 @@ static void edge_list_ask(struct edge_list *list)
     list->query.inventory.page_size = ask.page_size;
     list->query.inventory.page_token = ask.page_token;
     shard_call_init_read(&list->call, ask.range->shard_id, &list->query, &list->answer);
+    list->call.fresh = list->edge.fresh;
     list->call.deadline_us = list->edge.deadline_us;
     list->call.arena = list->edge.arena;
     list->call.timeline = rpc_call_timeline(list->edge.rpc);

@@ -91,7 +91,7 @@ Souk__V1__ReadStamp *reply_stamp(struct reply *reply, const struct replica_stamp
         message->range_epoch = stamp->range_epoch;
         message->log_index = stamp->log_index;
         message->log_time = reply_time(reply, stamp->log_time_ms);
-        message->leader = true;
+        message->leader = !stamp->by_follower;
     }
     return message;
 }

@@ -345,6 +345,7 @@ static void export_ask(struct customer_export *export)
                              ->shard_id,
                          export->triggers_due ? &export->trigger_query : &export->query,
                          &export->answer);
+    export->call.fresh = export->edge.fresh;
     export->call.deadline_us = export->deadline_us;
     export->call.arena = memory;
     export->call.done = export_answered;

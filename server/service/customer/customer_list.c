@@ -68,6 +68,7 @@ static enum status customer_list_ask(struct customer_list *list)
     TRY(profile_page_request(ask.page_token, ask.page_size, list->edge.arena,
                              &list->query.message.request));
     shard_call_init_read(&list->call, ask.range->shard_id, &list->query, &list->answer);
+    list->call.fresh = list->edge.fresh;
     list->call.deadline_us = list->edge.deadline_us;
     list->call.arena = list->edge.arena;
     list->call.done = customer_list_done;

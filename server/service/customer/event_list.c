@@ -156,6 +156,7 @@ static void event_list_ask(struct event_list *list)
                                          .customer = {.count = ask.page_size}};
     event_place_read(ask.page_token, &list->query.customer);
     shard_call_init_read(&list->call, ask.range->shard_id, &list->query, &list->answer);
+    list->call.fresh = list->edge.fresh;
     list->call.deadline_us = list->edge.deadline_us;
     list->call.arena = list->edge.arena;
     list->call.done = event_list_done;

@@ -149,7 +149,7 @@ static void answer_take_item(struct answer_block *block, struct answer_item *out
         out->available = item->stock->available;
         out->by_leader = stamp->leader;
         out->stamp = (struct replica_stamp){stamp->shard_id, stamp->range_epoch,
-                                            stamp->log_index, ms};
+                                            stamp->log_index, ms, !stamp->leader};
     }
     if (item->price != NULL) {
         strncpy(out->price.currency, item->price->currency,

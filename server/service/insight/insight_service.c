@@ -359,6 +359,7 @@ static void insight_read(struct insight_call *run)
     arena_init(&run->page, NULL, 0, 0);
     run->answer = (struct replica_answer){0};
     shard_call_init_read(&run->call, range->shard_id, &run->query, &run->answer);
+    run->call.fresh = run->edge->fresh;
     run->call.deadline_us = run->edge->deadline_us;
     run->call.arena = &run->page;
     run->call.timeline = rpc_call_timeline(run->edge->rpc);

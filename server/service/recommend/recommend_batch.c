@@ -44,6 +44,7 @@ struct batch_item {
     const struct problem *problem; /* why there is no answer; NULL: there is one */
     struct recommend_plan plan;
     struct session_token *seen;
+    struct call_freshness fresh;
     bool wants_fresh;
     Souk__V1__RecommendResponse answer;
 };
@@ -225,7 +226,8 @@ static struct batch_run *batch_run_new(struct batch_wave *wave, struct batch_ite
                  .arena = &wave->scratch,
                  .request_id = "",
                  .deadline_us = message->stream->deadline_us,
-                 .seen = item->seen},
+                 .seen = item->seen,
+                 .fresh = item->fresh},
         .plan = item->plan,
         .wants_fresh = item->wants_fresh || message->stream->bears_token,
         .finish = batch_run_finish,
@@ -315,6 +317,7 @@ static void batch_intake(struct batch_message *message, struct recommend_run *ru
     item->plan = run->plan;
     item->wants_fresh = run->wants_fresh;
     item->seen = run->edge.seen;
+    item->fresh = run->edge.fresh;
 }
 
 /* Waves no larger than needed to keep every loop at work. */

@@ -8,6 +8,9 @@
  *
  *     the replica here tells the members --> all others are asked --> a majority --> asked again
  *
+ * That is the way at feature level 1 and while a shard has no leader. Otherwise the request's own
+ * ReadIndex round (server/host/host_reads.h) serves the hedge too, also on a node without a replica.
+ *
  * On the home loop of its run. Whatever fails is the end of it: the late node may answer yet.
  */
 #include "server/host/quorum_index.h"
@@ -187,12 +190,23 @@ static bool hedge_any_copy_will_do(const struct recommend_question *late)
                REPLICA_ORPHANED;
 }
 
+static bool hedge_has_read_index(const struct recommend_question *late)
+{
+    struct runtime *runtime = late->run->edge.service->runtime;
+    return runtime_has_follower_reads(runtime, late->call.shard_id) &&
+           runtime_standing(runtime, late->call.shard_id) != REPLICA_ORPHANED;
+}
+
 void recommend_hedge_begin(struct recommend_question *late, struct moment now)
 {
     struct recommend_run *run = late->run;
     if (hedge_any_copy_will_do(late)) {
         late->hedged =
             recommend_run_ask_again(late, run->edge.service->options.node_id, 1);
+        return;
+    }
+    if (hedge_has_read_index(late)) {
+        late->hedged = recommend_run_ask_again(late, 0, 0);
         return;
     }
     struct recommend_hedge *hedge = arena_zalloc(&run->hedges, sizeof *hedge);

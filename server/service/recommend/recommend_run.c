@@ -114,8 +114,12 @@ static bool recommend_question_orphaned(const struct recommend_question *questio
  * none, so nothing is done twice if all of it goes elsewhere. */
 static bool recommend_question_hedges(const struct recommend_question *question)
 {
+    enum recommend_state kind = question->ask->kind;
+    bool cheap =
+        question->run->plan.feature_level >= FEATURE_LEVEL_2 &&
+        (kind == RECOMMEND_CONTEXT || kind == RECOMMEND_TOKENS || kind == RECOMMEND_RANK);
     return recommend_question_orphaned(question) ||
-           (question->ask->kind == RECOMMEND_SEARCH &&
+           ((kind == RECOMMEND_SEARCH || cheap) &&
             hedge_take(recommend_run_hedge(question->run)));
 }
 
@@ -152,12 +156,12 @@ static void recommend_run_take(struct recommend_question *question, struct momen
     struct recommend_run *run = question->run;
     const struct replica_answer *answer = &question->answer;
     const struct shard_call *call = &question->call;
-    struct recommend_reply reply = {.status = call->status == STATUS_OK ? answer->status
-                                                                        : call->status,
-                                    .range_epoch = call->stamp.range_epoch,
-                                    .applied_index = call->stamp.log_index,
-                                    .log_time_ms = call->stamp.log_time_ms,
-                                    .by_follower = question->late != NULL};
+    struct recommend_reply reply = {
+        .status = call->status == STATUS_OK ? answer->status : call->status,
+        .range_epoch = call->stamp.range_epoch,
+        .applied_index = call->stamp.log_index,
+        .log_time_ms = call->stamp.log_time_ms,
+        .by_follower = call->stamp.by_follower || question->query.at_index != 0};
     run->asks_open--;
     run->met_split |= reply.status == STATUS_EPOCH_CHANGED;
     if (!recommend_question_end(question, reply.status)) {
@@ -208,6 +212,20 @@ static struct arena *recommend_question_arena(struct recommend_question *questio
     return &question->arena;
 }
 
+/* max_staleness applies to evidence and to stock that is not verified, never to consent. */
+static struct call_freshness recommend_ask_freshness(const struct recommend_run *run,
+                                                     const struct recommend_ask *ask)
+{
+    bool evidence = ask->kind == RECOMMEND_SEARCH || ask->kind == RECOMMEND_TOKENS;
+    bool unverified =
+        ask->table == SHARD_MAP_SKU && run->plan.stock != RECOMMEND_STOCK_VERIFIED;
+    struct call_freshness fresh = run->edge.fresh;
+    if (run->wants_fresh || !(evidence || unverified)) {
+        fresh.staleness_us = 0;
+    }
+    return fresh;
+}
+
 static struct recommend_question *recommend_question_new(struct recommend_run *run,
                                                          const struct recommend_ask *ask)
 {
@@ -228,6 +246,7 @@ static struct recommend_question *recommend_question_new(struct recommend_run *r
     shard_call_init_read(&question->call,
                          shard_map_range(service->map, ask->table, ask->shard)->shard_id,
                          &question->query, &question->answer);
+    question->call.fresh = recommend_ask_freshness(run, ask);
     question->call.deadline_us = ask->deadline_us;
     question->call.arena = recommend_question_arena(question);
     question->call.done = recommend_question_done;
@@ -278,6 +297,7 @@ bool recommend_run_ask_again(struct recommend_question *late, uint64_t node_id,
     question->late = late;
     question->query.at_index = index;
     question->call.at_node = node_id;
+    question->call.fresh.second_choice = true;
     metric_add(METRIC_SEARCHES_HEDGED, 1);
     return recommend_question_submit(question) == STATUS_OK;
 }
@@ -417,7 +437,13 @@ void recommend_run_start(struct recommend_run *first)
     struct service *service = first->edge.service;
     unsigned turn =
         atomic_fetch_add_explicit(&service->next_loop, 1, memory_order_relaxed);
+    /* Verified stock needs a round in any case. */
+    uint64_t since_us = runtime_prepare_reads(
+        service->runtime, first->plan.stock != RECOMMEND_STOCK_VERIFIED
+                              ? first->edge.fresh.staleness_us
+                              : 0);
     for (struct recommend_run *run = first; run != NULL; run = run->next) {
+        run->edge.fresh.since_us = since_us;
         run->home = turn % runtime_loop_count(service->runtime);
     }
     first->start.run = recommend_run_begin;

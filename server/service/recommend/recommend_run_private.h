@@ -23,8 +23,8 @@ struct recommend_question {
     struct recommend_question *late; /* of one that asks it: who was late; else NULL */
 };
 
-/* Asks the same again of another node's replica, which answers from that index on. False: it
- * could not be sent. */
+/* Asks the same again of another node's replica, which answers from that index on; with 0
+ * for both, of the second choice among the replicas. False: it could not be sent. */
 bool recommend_run_ask_again(struct recommend_question *late, uint64_t node_id,
                              uint64_t index);
 /* No other replica could be asked: if the question has failed by now, the flow is told. */

@@ -8,15 +8,26 @@
  * Terry et al. 1994), and for anything but a session read not below the highest that
  * anybody was told before the question. A write that moves something does it in an entry
  * of its own, behind all of those. Log time may not fall while the index rises.
+ *
+ * A stale read is held only to what anybody was told longer ago than its bound.
  */
 #include <stdlib.h>
 
 #include "shard/base/memory.h"
 #include "tests/sim/check/check_private.h"
 
+enum {
+    SESSION_RISES =
+        1024, /* that are remembered; a bound that reaches further back is not judged */
+};
+
 struct session_shard {
     uint64_t shard;
     uint64_t heard; /* by anybody */
+    struct session_rise {
+        uint64_t at_us, index;
+    } rises[SESSION_RISES]; /* of `heard`; a ring */
+    uint64_t rise_count;
     uint64_t newest_index;
     int64_t newest_ms;
     uint64_t own[CHECK_CLIENTS_MAX];
@@ -85,6 +96,35 @@ static void session_time(struct check_session *session, struct session_shard *sh
     }
 }
 
+static uint64_t session_heard_by(const struct session_shard *shard, uint64_t at_us)
+{
+    for (uint64_t back = 1; back <= shard->rise_count && back <= SESSION_RISES; back++) {
+        const struct session_rise *rise =
+            &shard->rises[(shard->rise_count - back) % SESSION_RISES];
+        if (rise->at_us < at_us) {
+            return rise->index;
+        }
+    }
+    return 0;
+}
+
+static void session_stale(struct check_session *session,
+                          const struct session_shard *shard,
+                          const struct check_call *call)
+{
+    uint64_t bound_us = call->asked.staleness_us;
+    uint64_t least = call->invoked_us > bound_us
+                         ? session_heard_by(shard, call->invoked_us - bound_us)
+                         : 0;
+    if (call->told.index < least) {
+        check_fail(
+            session->report, CHECK_SESSION,
+            "operation %lu is answered from index %lu of shard %lu; %lu was told more "
+            "than its bound of %lu us before it was asked",
+            call->told.number, call->told.index, call->told.shard, least, bound_us);
+    }
+}
+
 static bool session_writes(enum history_op op)
 {
     return op < HISTORY_OP_READ_LEVEL;
@@ -102,7 +142,9 @@ void check_session_call(struct check_session *session, const struct check_call *
     if (shard == NULL) {
         return;
     }
-    if (told->index < shard->own[client]) {
+    if (call->asked.staleness_us != 0) {
+        session_stale(session, shard, call);
+    } else if (told->index < shard->own[client]) {
         check_fail(
             session->report, CHECK_SESSION,
             "client %u is answered from index %lu of shard %lu (operation %lu), and "
@@ -127,5 +169,7 @@ void check_session_call(struct check_session *session, const struct check_call *
     }
     if (told->index > shard->heard) {
         shard->heard = told->index;
+        shard->rises[shard->rise_count++ % SESSION_RISES] =
+            (struct session_rise){call->ended_us, told->index};
     }
 }

@@ -155,6 +155,7 @@ struct history_call {
     uint64_t request; /* request id of a write, the same in each try; 0: none */
     uint64_t payload; /* OTHER alone: hash of what was asked */
     bool session;     /* a read that may be stale, but not below what the client saw */
+    uint64_t staleness_us; /* not 0: such a read is held to this bound instead */
     uint32_t sku, location;
     enum history_bucket bucket; /* ADJUST, SET; 0 counts as ON_HAND */
     uint32_t to_location;       /* MOVE */

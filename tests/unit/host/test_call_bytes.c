@@ -93,7 +93,7 @@ TEST(call_bytes, commands_go_and_outcomes_come_back)
                       .shortage_count = 1}};
     world.served.appended_count = 2;
     world.served.decided_count = 2;
-    world.served.stamp = (struct replica_stamp){5, 1, 99, 1234};
+    world.served.stamp = (struct replica_stamp){5, 1, 99, 1234, false};
     come_back(&world);
     EXPECT_STATUS(world.call.status, STATUS_OK);
     EXPECT_EQ(world.call.decided_count, 2);
@@ -106,6 +106,28 @@ TEST(call_bytes, commands_go_and_outcomes_come_back)
     EXPECT_EQ(first->hold.lines[0].granted, 2);
     EXPECT_STATUS(outcomes[1].status, STATUS_INSUFFICIENT_STOCK);
     EXPECT_EQ(outcomes[1].inventory.shortages[0].requested, 9);
+    world_close(&world);
+}
+
+TEST(call_bytes, a_read_takes_its_index_along_and_learns_who_served_it)
+{
+    struct world world;
+    const struct replica_query query = {.kind = REPLICA_QUERY_DIGEST};
+    struct replica_answer answer;
+    world_open(&world);
+    shard_call_init_read(&world.call, 5, &query, &answer);
+    world.call.travel.read_index =
+        (struct read_index){.index = 99, .term = 3, .clock_ms = -7};
+    go(&world);
+    EXPECT_EQ(world.served.kind, SHARD_CALL_READ);
+    EXPECT_EQ(world.served.travel.read_index.index, 99);
+    EXPECT_EQ(world.served.travel.read_index.term, 3);
+    EXPECT_EQ(world.served.travel.read_index.clock_ms, -7);
+    world.served.answer->digest = 11;
+    world.served.stamp.by_follower = true;
+    come_back(&world);
+    EXPECT(world.call.stamp.by_follower);
+    EXPECT_EQ(answer.digest, 11);
     world_close(&world);
 }
 
