@@ -355,6 +355,9 @@ static void conductor_measure(struct conductor_loop *self, const struct shard_ho
         total += conductor->loops[i].under_replicated;
     }
     metric_gauge_set(METRIC_SHARDS_UNDER_REPLICATED, total);
+    /* Joins are refused from half of the places on. */
+    metric_gauge_set(METRIC_CAP_PLACES, (int64_t)conductor->directory.place_count * 200 /
+                                            DIRECTORY_PLACES_MAX);
 }
 
 /* With the lock held. A standalone node has no roster to write first. */
