@@ -29,6 +29,17 @@ unsigned balance_pick(struct balance *balance, uint64_t now_us)
     return best;
 }
 
+unsigned balance_pick_preferring(struct balance *balance, unsigned preferred,
+                                 uint64_t now_us)
+{
+    unsigned best = balance_pick(balance, now_us);
+    uint64_t most = 2 * (uint64_t)balance->addresses[best].open + BALANCE_PREFERRED_SLACK;
+    return preferred < balance->count &&
+                   balance_rank(&balance->addresses[preferred], now_us) <= most
+               ? preferred
+               : best;
+}
+
 bool balance_begin(struct balance *balance, unsigned address, uint64_t now_us)
 {
     struct balance_address *at = &balance->addresses[address];

@@ -369,7 +369,10 @@ static void call_attempt(void *user)
     }
     call->attempts++;
     left_ms = call_attempt_ms(call, left_ms);
-    if (!client_attempt_begin(call->client, call->unavailable, &call->channel)) {
+    bool routed = call->method->mutating && call->attempts == 1 &&
+                  call->client->world->address_count > 1;
+    struct route_key key = routed ? route_key_of(call->request) : (struct route_key){0};
+    if (!client_attempt_begin(call->client, call->unavailable, key, &call->channel)) {
         call->client->world->operations->alarm(call->client->world, now_us,
                                                call_held_back, call);
         return;

@@ -10,6 +10,7 @@
 #include "client/lib/error.h"
 #include "client/lib/retry.h"
 #include "proto/rpc/rpc_tls.h"
+#include "proto/souk/v1/route.grpc-c.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 
@@ -139,6 +140,7 @@ void souk_client_close(struct souk_client *client)
     }
     pthread_mutex_unlock(&client->mutex);
     client->world->operations->free(client->world);
+    routes_close(&client->routes);
     pthread_cond_destroy(&client->idle);
     pthread_mutex_destroy(&client->mutex);
     free(client);
@@ -208,16 +210,57 @@ unsigned client_channel(struct souk_client *client, unsigned addresses_skipped)
                     addresses_skipped);
 }
 
-bool client_attempt_begin(struct souk_client *client, bool onwards, unsigned *channel)
+struct client_asking {
+    struct souk_client *client;
+    unsigned address;
+};
+
+static void client_got_routes(void *user, const struct world_answer *answer)
+{
+    struct client_asking asking = *(struct client_asking *)user;
+    free(user);
+    pthread_mutex_lock(&asking.client->mutex);
+    routes_take(&asking.client->routes, asking.address, (const void *)answer->response);
+    pthread_mutex_unlock(&asking.client->mutex);
+    client_leave(asking.client);
+}
+
+/* Beside the calls, which do not wait for it. */
+static void client_ask_routes(struct souk_client *client)
+{
+    const Souk__V1__GetRoutesRequest request = SOUK__V1__GET_ROUTES_REQUEST__INIT;
+    for (unsigned address = 0;
+         address < client->world->address_count && client_enter(client); address++) {
+        const struct client_asking asking = {client, address};
+        client->world->operations->unary(
+            client->world, &(const struct world_attempt){
+                               .channel = address,
+                               .method = &souk__v1__route_service__service.methods[0],
+                               .request = &request.base,
+                               .timeout_ms = ROUTE_REFRESH_US / 1000,
+                               .done = client_got_routes,
+                               .user = memory_copy(&asking, sizeof asking)});
+    }
+}
+
+bool client_attempt_begin(struct souk_client *client, bool onwards, struct route_key key,
+                          unsigned *channel)
 {
     struct balance *balance = &client->balance;
     uint64_t now_us = client_now(client).monotonic_us;
+    bool routed = key.sku_id != NULL || key.hold_id != NULL;
     pthread_mutex_lock(&client->mutex);
-    unsigned address =
-        onwards ? (*channel + 1) % balance->count : balance_pick(balance, now_us);
+    unsigned leader =
+        routed ? routes_find(&client->routes, balance->count, key) : ROUTE_NONE;
+    unsigned address = onwards ? (*channel + 1) % balance->count
+                               : balance_pick_preferring(balance, leader, now_us);
     bool goes = balance_begin(balance, address, now_us);
+    bool asks = routed && routes_due(&client->routes, now_us);
     pthread_mutex_unlock(&client->mutex);
     *channel = client_turn(client, address);
+    if (asks) {
+        client_ask_routes(client);
+    }
     return goes;
 }
 

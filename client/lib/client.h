@@ -10,6 +10,7 @@
 
 #include "client/include/souk/client.h"
 #include "client/lib/balance.h"
+#include "client/lib/route.h"
 #include "client/lib/world.h"
 #include "shard/base/identifier.h"
 #include "shard/base/rng.h"
@@ -27,6 +28,7 @@ struct souk_client {
     pthread_cond_t idle;
     size_t open_calls;      /* under the mutex */
     struct balance balance; /* under the mutex */
+    struct routes routes;   /* under the mutex */
     struct rng rng;         /* under the mutex */
 };
 
@@ -49,7 +51,8 @@ unsigned client_channel(struct souk_client *client, unsigned addresses_skipped);
 /* A channel for an attempt of a call, which is open until client_attempt_end; false: it is held
  * back (balance.h). With `onwards`, one of the address behind that of *channel: whoever goes on
  * so meets each address once before any of them again, wherever others go meanwhile. */
-bool client_attempt_begin(struct souk_client *client, bool onwards, unsigned *channel);
+bool client_attempt_begin(struct souk_client *client, bool onwards, struct route_key key,
+                          unsigned *channel);
 void client_attempt_end(struct souk_client *client, unsigned channel,
                         enum balance_end end);
 /* The address of a channel has answered. */

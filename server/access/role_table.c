@@ -70,6 +70,7 @@ static const struct role_rule role_table[] = {
     {"ImportService/ImportRows",             OPERATOR},
     {"MerchandisingService/GetMerchandising",   RULE_ANALYST},
     {"MerchandisingService/ApplyMerchandising", OPERATOR},
+    {"RouteService/GetRoutes",               RULE_STOREFRONT | RULE_WAREHOUSE},
     {"LimitService/ListLimits",              RULE_ANALYST},
     {"LimitService/SetLimit",                OPERATOR},
     {"LocationService/GetLocation",          EVERYONE},

@@ -197,6 +197,8 @@ void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now);
 /* Any thread: as of the last survey; OUTSIDE also where there is no replica, or one that has heard no
  * leader yet, or none for RUNTIME_ORPHANED_TICKS_MAX: its group may have gone on without it. */
 enum replica_standing runtime_standing(const struct runtime *runtime, uint64_t shard_id);
+/* Any thread: whether this node led the shard at the last survey. */
+bool runtime_leads(const struct runtime *runtime, uint64_t shard_id);
 /* On the shard's loop: does an up-to-date subscription stand in for a local replica? Then the
  * standing is IN_TOUCH, watchers are told, and a MEMBERS query with `at_index` waits for it. */
 bool runtime_is_subscribed(const struct runtime *runtime, uint64_t shard_id);

@@ -97,9 +97,21 @@ void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now)
         if (runtime->places[i].loop == &runtime->loops[loop]) {
             subscription_tend(&runtime->places[i], now);
             runtime_note_standing(&runtime->places[i], now);
+            const struct replica *replica =
+                host_replica(runtime->loops[loop].host, runtime->places[i].shard_id);
+            atomic_store_explicit(&runtime->places[i].leads,
+                                  replica != NULL &&
+                                      replica_leader(replica) == replica_id(replica),
+                                  memory_order_relaxed);
         }
     }
     runtime->loops[loop].subscription_news = true; /* waiting polls look at the time */
+}
+
+bool runtime_leads(const struct runtime *runtime, uint64_t shard_id)
+{
+    const struct runtime_place *place = runtime_find(runtime, shard_id);
+    return place != NULL && atomic_load_explicit(&place->leads, memory_order_relaxed);
 }
 
 void runtime_note_level(struct runtime *runtime, const struct loop *loop)

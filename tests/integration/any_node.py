@@ -95,6 +95,7 @@ def the_cluster_is_looked_after(node):
     spec = {"nodes": [{"name": str(number)} for number in (1, 2, 3)]}
     assert node.ApplyClusterSpec(spec=spec, validate_only=True).changed
     assert [each.name for each in node.GetPlacement().nodes] == ["1", "2", "3"]
+    assert node.GetRoutes().hash_seed
     assert node.SetLimit(name="event_retention_s", value=86400).limit.value == 86400
     assert {each.name: each.value for each in node.ListLimits().limits}["event_retention_s"] == 86400
     document = {"placements": [{"name": "home", "extends": "trending"}]}

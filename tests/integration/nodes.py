@@ -12,7 +12,7 @@ import uuid
 
 import grpc
 
-FILES = ("catalog cluster console customer event forecast hold import insight limit location "
+FILES = ("catalog cluster console customer event forecast hold import insight limit location route "
          "merchandising outcome persona price recommend report segment stock trigger").split()
 METHODS = {
     method.name: (module, method)

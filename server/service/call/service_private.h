@@ -24,6 +24,7 @@ void segment_service_register(struct service *service, struct rpc_server *server
 void trigger_service_register(struct service *service, struct rpc_server *server);
 void merchandising_service_register(struct service *service, struct rpc_server *server);
 void console_service_register(struct service *service, struct rpc_server *server);
+void route_service_register(struct service *service, struct rpc_server *server);
 void limit_service_register(struct service *service, struct rpc_server *server);
 void shard_service_register(struct service *service, struct rpc_server *server);
 void upgrade_service_register(struct service *service, struct rpc_server *server);

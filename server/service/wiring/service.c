@@ -157,6 +157,7 @@ void service_register(struct service *service, struct rpc_server *server)
     merchandising_service_register(service, server);
     console_service_register(service, server);
     limit_service_register(service, server);
+    route_service_register(service, server);
     upgrade_service_register(service, server);
     shard_service_register(service, server);
     backup_service_register(service, server);

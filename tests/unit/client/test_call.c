@@ -251,7 +251,7 @@ TEST(call, that_is_held_back_is_not_sent_and_ends_overloaded_by_half_its_time)
     struct heard heard = {0};
     unsigned channel = 0;
     for (unsigned i = 0; i <= BALANCE_LIMIT_MIN; i++) {
-        EXPECT(client_attempt_begin(client, false, &channel));
+        EXPECT(client_attempt_begin(client, false, (struct route_key){0}, &channel));
     }
     client_attempt_end(client, channel, BALANCE_OVERLOADED);
     souk_stock_adjust_start(
