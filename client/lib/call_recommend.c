@@ -49,6 +49,7 @@ static ProtobufCMessage *recommend_with_flags_encode(struct call *call,
     out->exclude_purchased = (in->flags & SOUK_RECOMMEND_EXCLUDE_PURCHASED) != 0;
     out->separate_variants = (in->flags & SOUK_RECOMMEND_SEPARATE_VARIANTS) != 0;
     out->context = recommend_context(call, &in->extras);
+    out->profile_id = convert_text(in->extras.profile_id);
     return &out->base;
 }
 
@@ -83,6 +84,7 @@ static ProtobufCMessage *recommend_rank_with_extras_encode(struct call *call,
     const struct souk_recommend_rank_with_extras_request *in = request;
     Souk__V1__RankItemsRequest *out = (void *)recommend_rank_encode(call, &in->request);
     out->context = recommend_context(call, &in->extras);
+    out->profile_id = convert_text(in->extras.profile_id);
     return &out->base;
 }
 

@@ -4,6 +4,11 @@
 #include "server/coordinator/recommend_flow_private.h"
 #include "shard/inventory/query/filter.h"
 
+#define PREFER_FACTOR 2.0
+
+_Static_assert((int)PERSONA_PREFERENCES_MAX <= (int)RECOMMEND_BOOSTS_MAX,
+               "each may be a boost");
+
 bool recommend_preferences_take(struct recommend_flow *flow,
                                 const struct persona *persona)
 {
@@ -67,9 +72,7 @@ static void preferences_push_down(struct recommend_flow *flow,
     struct buffer text = {0};
     const struct filter *filter;
     struct problem problem;
-    if (plan->filter_text.size > 0) {
-        buffer_append_slice(&text, plan->filter_text); /* AND binds loosest */
-    }
+    buffer_append_slice(&text, plan->filter_text); /* AND binds loosest */
     for (uint32_t i = 0; i < all->count; i++) {
         if (all->entries[i].effect != PERSONA_PREFER) {
             conjunction_add(&text, all->entries[i].effect == PERSONA_NEVER,
@@ -94,13 +97,22 @@ bool recommend_preferences_apply(struct recommend_flow *flow)
     }
     flow->personal = RECOMMEND_PERSONAL_USED;
     for (uint32_t i = 0; i < all->count; i++) {
-        filters |= all->entries[i].effect != PERSONA_PREFER;
+        const struct recommend_preference *entry = &all->entries[i];
+        filters |= entry->effect != PERSONA_PREFER;
+        if (entry->effect == PERSONA_PREFER &&
+            !recommend_boost_add(flow, entry->items, PREFER_FACTOR)) {
+            return false;
+        }
     }
     if (filters) {
         all->request_filter = flow->plan.filter;
         all->request_context = flow->plan.filter_context;
         flow->plan.filter = preferences_allow;
         flow->plan.filter_context = all;
+        if (flow->plan.given_count > 0) {
+            /* Given items are not dropped. Any boost sorts them, with the ineligible last. */
+            return recommend_boost_add(flow, NULL, 1);
+        }
         preferences_push_down(flow, all);
     }
     return true;

@@ -180,8 +180,7 @@ enum status customer_actors(const struct customer_shard *shard, struct hash128 a
 
 bool customer_any_withdrawn(const struct customer_shard *shard, struct hash128 customer)
 {
-    const struct customer_row *row = customer_find(shard, customer);
-    return row != NULL && (row->personalization_withdrawn || row->evidence_withdrawn);
+    return persona_withdrawn(shard, customer) != 0;
 }
 
 static enum status events_by_key(const struct customer_shard *shard, uint32_t room,

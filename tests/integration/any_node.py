@@ -319,6 +319,42 @@ def a_promotion_is_used_once(node):
     node.ApplyMerchandising(spec={})
 
 
+def preferences_filter_and_boost(node):
+    def prefer(name, effect, text, **fields):
+        preference = {"name": name, "effect": f"PREFERENCE_EFFECT_{effect}", "filter": text}
+        node.SetPreference(customer_id="pia", preference=preference, **fields)
+
+    def items(**fields):
+        return node.Recommend(customer_id="pia", placement="trending", **fields).items
+
+    def shown(**fields):
+        return [item.sku_id for item in items(**fields)]
+
+    # Every SKU has evidence, so the order does not depend on the last fallback.
+    node.RecordEvents(events=[event for count in range(len(SKUS))
+                              for event in purchases(f"fan{count}", SKUS[count:])])
+    before = shown()
+    prefer("liked", "PREFER", f"sku_id = {before[5]}")
+    assert shown() == [*before[:2], before[5], *before[2:5], *before[6:]]
+    assert [(each.kind, each.rule) for each in items()[2].reasons if each.rule] == [(13, "liked")]
+    node.DeletePreference(customer_id="pia", name="liked")
+    prefer("never", "NEVER", f"sku_id = {before[0]}")
+    assert shown(count=5) == before[1:6] and shown(no_personalization=True) == before
+    ranked = node.RankItems(customer_id="pia", placement="trending", sku_ids=before[:3]).items
+    assert [each.item.sku_id for each in ranked] == [before[1], before[2], before[0]]
+    # Together these are too long for one filter on the SKU shards.
+    for number in range(1, 4):
+        prefer(f"long{number}", "ONLY", f"sku_id != {before[number]} AND sku_id != {'x' * 900}")
+    assert shown(filter=f"sku_id != {before[4]}") == before[5:]
+    prefer("one", "ONLY", f"sku_id = {before[0]}", profile_id="kid")
+    assert shown(profile_id="kid") == before[:1] and shown(profile_id="unknown") == before
+    for bad in (("x", "ONLY", "brand ="), ("x", "ONLY", " "), ("x", "UNSPECIFIED", "brand = a")):
+        assert refusal(lambda bad=bad: prefer(*bad)) == "INVALID_ARGUMENT", bad
+    assert refusal(node.Recommend, visitor_id="v", profile_id="kid") == "INVALID_ARGUMENT"
+    node.UpsertCustomer(customer=dict(customer_id="pia", consent={"personalization_withdrawn": True}))
+    assert shown() == shown(profile_id="kid") == before
+
+
 def linked_visitors_and_sub_profiles_follow_their_customer(node):
     def again(**fields):
         items = node.Recommend(placement="buy-again", **fields).items
@@ -331,7 +367,7 @@ def linked_visitors_and_sub_profiles_follow_their_customer(node):
         assert node.RecordEvents(events=[event]).stored == 1
 
     lia = {"customer_id": "lia"}
-    visitors = {f"cookie-{sku}": sku for sku in SKUS[:6]}  # some on every shard
+    visitors = {f"cookie-{sku}": sku for sku in SKUS[:6]}
     for visitor, sku in visitors.items():
         buy(sku, visitor_id=visitor)
         persona = node.LinkIdentity(visitor_id=visitor, **lia).persona
@@ -342,9 +378,6 @@ def linked_visitors_and_sub_profiles_follow_their_customer(node):
     buy("S8", profile_id="tom", **lia)
     assert again(**lia) == set(SKUS[:7]) and again(profile_id="mia", **lia) == {"S7"}
     assert again(visitor_id="cookie-S0") == {"S0", "S6"}
-    node.SetPreference(preference={"name": "no", "effect": 3, "filter": "sku_id = S6"}, **lia)
-    assert again(**lia) == set(SKUS[:6])
-    node.DeletePreference(name="no", **lia)
     node.DeleteSubProfile(profile_id="tom", **lia)
     node.UnlinkIdentity(visitor_id="cookie-S5", **lia)
     node.EraseCustomer(visitor_id="cookie-S4")
@@ -382,6 +415,7 @@ def main():
     run(insights_follow_events_and_consent, third)
     run(segments_and_triggers_follow_a_cart, third)
     run(an_experiment_is_reported, third)
+    run(preferences_filter_and_boost, third)
     run(linked_visitors_and_sub_profiles_follow_their_customer, third)
     run(streams_and_watches_outlive_their_leaders, third, first.pid)
     run(no_method_was_left_out)

@@ -14,6 +14,7 @@ bool rec_extras_options(struct cli *cli, struct souk_recommend_extras *out_extra
         (struct souk_recommend_extras){.device = cli_option(cli, "device"),
                                        .channel = cli_option(cli, "context-channel"),
                                        .location_id = cli_option(cli, "context-location"),
+                                       .profile_id = cli_option(cli, "profile"),
                                        .has_utc_offset = offset != NULL};
     if (offset == NULL) {
         return true;
@@ -81,10 +82,12 @@ static void item_extend(json_t *row, const json_t *item)
         }
         json_object_set_new(shown, "kind", kind_word(reason));
         output_text(shown, "rule", rule);
-        json_object_set_new(
-            row, "because",
-            json_sprintf("%s%s%s by %s", index > 0 ? text_of(row, "because") : "",
-                         index > 0 ? "; " : "", text_of(shown, "kind"), rule));
+        bool preferred = strcmp(text_of(shown, "kind"), "preferred") == 0;
+        json_object_set_new(row, "because",
+                            json_sprintf("%s%s%s%s %s",
+                                         index > 0 ? text_of(row, "because") : "",
+                                         index > 0 ? "; " : "", text_of(shown, "kind"),
+                                         preferred ? ":" : " by", rule));
     }
 }
 

@@ -5,7 +5,7 @@
 
 #include "client/cli/core/cli.h"
 
-/* --device, --context-location and --utc-offset. False after a usage error. */
+/* --profile, --device, --context-location and --utc-offset. False after a usage error. */
 bool rec_extras_options(struct cli *cli, struct souk_recommend_extras *out_extras);
 /* Completes the rows of items and the members beside them. `reply` is of a recommendation, a
  * ranking or an explanation. */

@@ -104,6 +104,9 @@ static void rec_kind_words(const struct souk_reason *reason, const char *related
         }
         rec_crowd_words(reason, out);
         break;
+    case SOUK_REASON_PREFERRED:
+        rec_add(out, "a preference");
+        break;
     case SOUK_REASON_BOOSTED:
     case SOUK_REASON_BURIED:
     case SOUK_REASON_PINNED:

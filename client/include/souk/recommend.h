@@ -64,6 +64,7 @@ enum souk_reason_kind {
     SOUK_REASON_BOOSTED = 10,
     SOUK_REASON_BURIED = 11,
     SOUK_REASON_PINNED = 12,
+    SOUK_REASON_PREFERRED = 13, /* a preference of the customer, named likewise */
     SOUK_REASON_EXCLUDED = 14,
     SOUK_REASON_CAPPED = 15,
 };
@@ -119,6 +120,7 @@ struct souk_recommend_extras {
     const char *location_id;
     bool has_utc_offset;
     int32_t utc_offset_minutes;
+    const char *profile_id; /* a sub-profile of the customer */
 };
 
 struct souk_recommend_with_flags_request {

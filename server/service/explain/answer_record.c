@@ -138,7 +138,7 @@ static void answer_take_item(struct answer_block *block, struct answer_item *out
         out->reasons[i].kind = (uint8_t)reason->kind;
         out->reasons[i].fallback = reason->fallback;
         out->reasons[i].at_least = reason->at_least;
-        out->reasons[i].left_out = (left_out >> i & 1) != 0;
+        out->reasons[i].left_out = i < 32 && (left_out >> i & 1) != 0;
     }
     out->has_stock = item->stock != NULL;
     if (item->stock != NULL) {

@@ -41,8 +41,10 @@ static void recommend_reasons(const struct recommend_flow *flow,
                               Souk__V1__RecommendedItem *message, struct reply *reply)
 {
     const struct recommend_ranked_item *item = shown->item;
+    const struct recommend_preferences *preferences = flow->persona.preferences;
     message->reasons =
-        reply_alloc(reply, (item->reason_count + shown->verdict.rule_count + 1) *
+        reply_alloc(reply, (item->reason_count + shown->verdict.rule_count +
+                            (preferences != NULL ? preferences->count : 0) + 1) *
                                sizeof *message->reasons);
     if (shown->verdict.pinned && shown->fallback) {
         return; /* it is no substitute for something closer */
@@ -101,6 +103,23 @@ static void recommend_rule_reasons(const struct recommend_flow *flow,
     }
 }
 
+static void recommend_preference_reasons(const struct recommend_preferences *preferences,
+                                         const struct inventory_sku *sku,
+                                         Souk__V1__RecommendedItem *message,
+                                         struct reply *reply)
+{
+    for (uint32_t i = 0; i < preferences->count && !reply->failed; i++) {
+        const struct recommend_preference *each = &preferences->entries[i];
+        Souk__V1__Reason *reason = recommend_preference_favours(each, sku)
+                                       ? recommend_reason(reply, message)
+                                       : NULL;
+        if (reason != NULL) {
+            reason->kind = SOUK__V1__REASON_KIND__REASON_KIND_PREFERRED;
+            reason->rule = reply_text(reply, each->name);
+        }
+    }
+}
+
 static void recommend_item_stock(const struct recommend_flow *flow,
                                  const struct recommend_shown *shown,
                                  Souk__V1__RecommendedItem *message, struct reply *reply)
@@ -148,6 +167,11 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run
         recommend_no_evidence(message, reply);
     }
     recommend_rule_reasons(flow, shown, message, reply);
+    if (flow->persona.preferences != NULL && shown->stock != NULL &&
+        shown->stock->sku != NULL) {
+        recommend_preference_reasons(flow->persona.preferences, shown->stock->sku,
+                                     message, reply);
+    }
     return message;
 }
 

@@ -27,7 +27,7 @@ static const struct command rows[] = {
     {"customer persona", "CUSTOMER", 1, 1, "show a customer's links, sub-profiles and preferences", NULL,
      "  souk customer persona C-00017\n", {{NULL, NULL, NULL}}, cli_persona_get},
     {"customer prefer", "CUSTOMER NAME FILTER", 3, 3, "set a preference for a customer's recommendations",
-     "Items that match FILTER score double, unless --only or --never is given. FILTER is as in souk rec.\n"
+     "Items that match FILTER move up, unless --only or --never is given. FILTER is as in souk rec.\n"
      "NAME replaces a preference of the same name, and appears in the reasons.\n",
      "  souk customer prefer C-00017 local 'attributes.origin = DE'\n"
      "  souk customer prefer C-00017 no-leather 'attributes.material = leather' --never\n"
