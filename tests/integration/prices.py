@@ -48,11 +48,12 @@ def quote(cluster, skus, **fields):
 
 
 def hold(cluster, skus, token, **fields):
-    """None if a promotion is used up."""
+    """None if a promotion is used up, or if the TTL passed before the hold was decided."""
     try:
         return cluster.CreateHold(lines=lines(skus), quote_token=token, **fields).hold
     except grpc.RpcError as error:
-        assert "reached its limit" in error.details(), error
+        assert "reached its limit" in error.details() or (
+            "ttl" in fields and "expired" in error.details()), error
         return None
 
 
@@ -81,8 +82,8 @@ def a_quote_cannot_be_altered_or_stretched(cluster):
         assert refusal(cluster.CreateHold, lines=lines(["S0"]), quote_token=bad) == "INVALID_ARGUMENT"
     for other in ["S1"], ["S0", "S0"], ["S0", "S1"]:
         assert refusal(cluster.CreateHold, lines=lines(other), quote_token=token) == "INVALID_ARGUMENT"
-    for bad in (dict(lines=[]), dict(lines=[{"sku_id": "S0", "quantity": -1}]),
-                dict(lines=[{"sku_id": "S0"}], replaces=["x"])):
+    for bad in ({"lines": []}, {"lines": [{"sku_id": "S0", "quantity": -1}]},
+                {"lines": [{"sku_id": "S0"}], "replaces": ["x"]}):
         assert refusal(cluster.QuotePrices, **bad) == "INVALID_ARGUMENT", bad
     assert refusal(cluster.QuotePrices, lines=[{"sku_id": "none"}]) == "NOT_FOUND"
     assert refusal(cluster.QuotePrices, lines=[{"sku_id": "S0"}], location_ids=["x"]) == "NOT_FOUND"
@@ -110,6 +111,38 @@ def a_changed_cart_keeps_its_use_and_the_next_promotion_steps_in(cluster):
     assert {price.promotion for price in second.prices} == {"last"}
     cluster.ReleaseHold(hold_id=second.hold_id)
     until(lambda: quote(cluster, ["S1"]).prices[0].promotion == "last")
+
+
+def recommendations_offer_what_a_quote_does(cluster):
+    apply(cluster, segments=[{"name": "gold", "when": "customer.attributes.tier = gold"}], promotions=[
+        {"name": "gold", "percent": "50", "segments": ["gold"], "limit_per_customer": 1},
+        {"name": "all", "percent": "10", "items": "sku_id != S2"}])
+    gold = [{"name": "tier", "text": "gold"}]
+    cluster.UpsertCustomer(customer={"customer_id": "gil", "attributes": gold})
+    cluster.UpsertCustomer(customer={"customer_id": "hal", "attributes": gold,
+                                     "consent": {"personalization_withdrawn": True}})
+
+    def offered(**actor):
+        """The same in a quote, a recommendation, a ranking and a batch."""
+        quoted = {each.sku_id: (each.promotion, each.personalized, each.offered_price.units)
+                  for each in quote(cluster, SKUS, **actor).prices if each.promotion}
+
+        def agrees(items):
+            return quoted == {each.sku_id: (each.offer.promotion, each.offer.personalized,
+                                            each.offer.offered_price.units)
+                              for each in items if each.HasField("offer")}
+
+        until(lambda: agrees(cluster.Recommend(count=len(SKUS), **actor).items))
+        until(lambda: agrees(each.item for each in cluster.RankItems(sku_ids=SKUS, **actor).items))
+        until(lambda: all(agrees(each.answer.items) for each in cluster.nodes[2].BatchRecommend().ask(
+            requests=[{"count": len(SKUS), **actor}] * 20).results))
+        return quoted["S1"]
+
+    assert offered(customer_id="gil") == ("gold", True, 5)
+    until(lambda: cluster.Recommend(customer_id="gil", placement="new").consent_used)
+    assert offered(customer_id="hal") == offered(visitor_id="gil") == offered() == ("all", False, 9)
+    hold(cluster, ["S1"], quote(cluster, ["S1"], customer_id="gil").quote_token)
+    until(lambda: offered(customer_id="gil") == ("all", False, 9))
 
 
 def redemptions_are_traced_until_an_erasure(cluster):
@@ -146,11 +179,7 @@ def limits_are_exact_while_the_leader_dies(cluster, leader):
 
     def shop(cart):
         customer, skus, end, token = cart
-        try:
-            held = hold(cluster, skus, token, ttl={"seconds": 3 if end == "expire" else 900})
-        except AssertionError as error:
-            assert end == "expire" and "expired" in str(error), error
-            return
+        held = hold(cluster, skus, token, ttl={"seconds": 3 if end == "expire" else 900})
         if held and end == "commit":
             cluster.CommitHold(hold_id=held.hold_id)
             with lock:
@@ -182,6 +211,7 @@ def main():
     run(a_quote_cannot_be_altered_or_stretched, cluster)
     run(a_hold_keeps_its_price_when_the_catalogue_and_the_promotions_change, cluster)
     run(a_changed_cart_keeps_its_use_and_the_next_promotion_steps_in, cluster)
+    run(recommendations_offer_what_a_quote_does, cluster)
     run(redemptions_are_traced_until_an_erasure, cluster)
     run(limits_are_exact_while_the_leader_dies, cluster, nodes[0])
 
