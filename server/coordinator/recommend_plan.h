@@ -98,6 +98,7 @@ struct recommend_plan {
     uint32_t feature_level;
 
     bool has_actor;
+    bool is_customer;     /* the actor is no visitor */
     struct hash128 actor; /* pseudonym */
     struct slice
         profile_id; /* the actor's sub-profile, whose history is used; or empty */

@@ -129,7 +129,7 @@ static enum status recommend_actor(struct recommend_run *run, const char *field,
     TRY(check_id(field, text, &id, problem));
     run->plan.actor = service_pseudonym(run->edge.service, kind, id);
     run->plan.has_actor = true;
-    run->is_customer = kind == SERVICE_ACTOR_CUSTOMER;
+    run->plan.is_customer = kind == SERVICE_ACTOR_CUSTOMER;
     return STATUS_OK;
 }
 

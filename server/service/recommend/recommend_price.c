@@ -63,7 +63,7 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
     state->prices.promotions = document->promotions;
     state->prices.visit = &flow->visit;
     state->prices.allowed = UINT64_MAX;
-    state->prices.is_customer = run->is_customer;
+    state->prices.is_customer = run->plan.is_customer;
     state->prices.actor = run->plan.actor;
     state->prices.lines = state->lines;
     state->prices.line_count = flow->shown_count;

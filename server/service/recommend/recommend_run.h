@@ -16,7 +16,6 @@ struct recommend_run {
     struct edge edge; /* rpc is NULL inside a batch */
     const void *request;
     struct recommend_plan plan;
-    bool is_customer; /* the actor is no visitor */
     bool wants_fresh; /* it says `strong`, or its stream bears a session token */
     /* Both on the home loop, once each. The answer is there; answers that come later are
      * still written into the run's memory. */
