@@ -123,8 +123,8 @@ enum search_offer search_pool_offer(struct search_pool *pool, struct shard_host 
     }
     struct search_worker *worker = search_pool_least_busy(pool);
     /* Of short ones no more than the loop keeps for itself. */
-    unsigned most = is_short && behind < SEARCH_POOL_QUEUE_MAX ? (unsigned)behind
-                                                               : SEARCH_POOL_QUEUE_MAX;
+    size_t short_most = behind < SEARCH_POOL_SHORT_MAX ? behind : SEARCH_POOL_SHORT_MAX;
+    size_t most = is_short ? short_most : SEARCH_POOL_QUEUE_MAX;
     /* Several loops may pass this at once: the limit holds but for one call of each. */
     if (atomic_load_explicit(&worker->depth, memory_order_relaxed) >= most ||
         !replica_search_begin(replica, &query, &call->work.search.begun)) {

@@ -26,7 +26,10 @@
 
 enum {
     SEARCH_POOL_WORKERS_MAX = 64,
-    SEARCH_POOL_QUEUE_MAX = 32,   /* at one worker, the one it works on included */
+    /* At one worker, the one it works on included. A request has one search per customer shard,
+     * and one whose deadline has passed costs nothing. */
+    SEARCH_POOL_QUEUE_MAX = 500,
+    SEARCH_POOL_SHORT_MAX = 32,   /* a short search joins no longer queue */
     SEARCH_POOL_BEHIND_LEAST = 8, /* calls its loop has yet to take, for a short one */
 };
 

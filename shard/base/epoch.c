@@ -53,6 +53,10 @@ bool epoch_pin(struct epoch *epoch, struct epoch_pin *out_pin)
 {
     for (uint32_t slot = 0; slot < EPOCH_READERS_MAX; slot++) {
         uint64_t expected = 0;
+        uint32_t used = slot;
+        if (atomic_load(&epoch->slots_used) == slot) {
+            (void)atomic_compare_exchange_strong(&epoch->slots_used, &used, slot + 1);
+        }
         if (atomic_load_explicit(&epoch->pinned[slot], memory_order_relaxed) != 0 ||
             !atomic_compare_exchange_strong(&epoch->pinned[slot], &expected,
                                             EPOCH_PINNING)) {
@@ -76,7 +80,8 @@ void epoch_unpin(struct epoch *epoch, const struct epoch_pin *pin)
 void epoch_advance(struct epoch *epoch)
 {
     uint64_t oldest = atomic_fetch_add(&epoch->now, 1) + 1;
-    for (unsigned i = 0; i < EPOCH_READERS_MAX; i++) {
+    uint32_t used = atomic_load(&epoch->slots_used);
+    for (unsigned i = 0; i < used; i++) {
         uint64_t pinned = atomic_load(&epoch->pinned[i]);
         if (pinned != 0 && pinned < oldest) {
             oldest = pinned;

@@ -26,7 +26,7 @@
 #include <stdint.h>
 
 enum {
-    EPOCH_READERS_MAX = 64, /* pins at a time; the next one is refused */
+    EPOCH_READERS_MAX = 512, /* pins at a time; the next one is refused */
 };
 
 typedef void epoch_reclaim(void *context, void *block);
@@ -40,6 +40,7 @@ struct epoch_retired {
 
 struct epoch {
     _Atomic(uint64_t) now;
+    _Atomic(uint32_t) slots_used; /* raised before a slot beyond it is first taken */
     _Atomic(uint64_t) pinned[EPOCH_READERS_MAX]; /* 0: free */
     /* The writer's. */
     uint64_t oldest;

@@ -212,7 +212,7 @@ TEST(search_pool,
     struct shard_world world;
     struct search_pool pool;
     struct home home;
-    struct world_call calls[SEARCH_POOL_QUEUE_MAX + 2];
+    static struct world_call calls[SEARCH_POOL_QUEUE_MAX + 2];
     sem_init(&home.arrived, 0, 0);
     sem_init(&home.go_on, 0, 0);
     world_open(&world);
