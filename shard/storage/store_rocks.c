@@ -456,6 +456,11 @@ static rocksdb_block_based_table_options_t *rocks_table_options(rocksdb_cache_t 
     /* Index and filters count against the cache, so that its size is the limit. */
     rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 1);
     rocksdb_block_based_options_set_pin_l0_filter_and_index_blocks_in_cache(table, 1);
+    /* Partitioned, a miss reads a few KiB of a file's filter and index instead of all of them. */
+    rocksdb_block_based_options_set_index_type(
+        table, rocksdb_block_based_table_index_type_two_level_index_search);
+    rocksdb_block_based_options_set_partition_filters(table, 1);
+    rocksdb_block_based_options_set_pin_top_level_index_and_filter(table, 1);
     rocksdb_block_based_options_set_format_version(table, 5);
     return table;
 }
