@@ -86,7 +86,10 @@ static enum command_exit main_run(struct cli *cli, int argc, char *argv[])
         command_help(table, command, stderr);
         return COMMAND_USAGE;
     }
-    return main_globals(cli) && main_arguments(cli) ? command->run(cli) : COMMAND_USAGE;
+    return main_globals(cli) && main_arguments(cli) &&
+                   cli_option_duration(cli, "max-staleness", &cli->read.max_staleness_ms)
+               ? command->run(cli)
+               : COMMAND_USAGE;
 }
 
 int main(int argc, char *argv[])

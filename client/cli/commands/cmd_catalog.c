@@ -35,9 +35,11 @@ static void catalog_show(struct cli *cli, const struct souk_sku *sku)
 
 enum command_exit cli_sku_get(struct cli *cli)
 {
-    struct souk_sku_batch_get_request request = {
-        .sku_ids = cli->line.arguments, .sku_id_count = cli->line.argument_count};
-    struct souk_sku_get_request one = {.sku_id = cli_argument(cli, 0)};
+    struct souk_sku_batch_get_request request = {.read = cli->read,
+                                                 .sku_ids = cli->line.arguments,
+                                                 .sku_id_count =
+                                                     cli->line.argument_count};
+    struct souk_sku_get_request one = {.read = cli->read, .sku_id = cli_argument(cli, 0)};
     struct souk_sku_get_reply *reply = NULL;
     struct souk_sku_batch_get_reply *batch = NULL;
     enum command_exit result;
@@ -79,7 +81,7 @@ static bool catalog_collect_skus(struct cli *cli, int64_t limit, json_t *rows)
 {
     char token[1024] = "";
     do {
-        struct souk_sku_list_request request = {.page_token = token};
+        struct souk_sku_list_request request = {.read = cli->read, .page_token = token};
         struct souk_sku_list_reply *reply = NULL;
         int64_t left = limit - (int64_t)json_array_size(rows);
         request.page_size = left < CLI_PAGE_ROWS ? (int32_t)left : CLI_PAGE_ROWS;

@@ -71,7 +71,8 @@ static bool hold_collect(struct cli *cli, unsigned states, int64_t limit, json_t
 {
     char token[1024] = "";
     do {
-        struct souk_hold_list_request request = {.owner = cli_option(cli, "owner"),
+        struct souk_hold_list_request request = {.read = cli->read,
+                                                 .owner = cli_option(cli, "owner"),
                                                  .page_size = CLI_PAGE_ROWS,
                                                  .page_token = token};
         struct souk_hold_list_reply *reply = NULL;

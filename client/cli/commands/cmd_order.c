@@ -207,7 +207,15 @@ enum command_exit cli_hold_create(struct cli *cli)
 
 enum command_exit cli_hold_get(struct cli *cli)
 {
-    return order_call(cli, "HoldService/GetHold", order_request(cli));
+    json_t *request = order_request(cli);
+    long long ms = cli->read.max_staleness_ms;
+    if (ms > 0) {
+        json_object_set_new(
+            request, "read",
+            json_pack("{s:o}", "max_staleness",
+                      json_sprintf("%lld.%03llds", ms / 1000, ms % 1000)));
+    }
+    return order_call(cli, "HoldService/GetHold", request);
 }
 
 enum command_exit cli_hold_commit(struct cli *cli)

@@ -107,7 +107,8 @@ static size_t rec_mentioned(const struct souk_recommended_item *const *items,
 void rec_names_read(struct cli *cli, const struct souk_recommended_item *const *items,
                     size_t count, struct rec_named *out)
 {
-    struct souk_sku_batch_get_request request = {.sku_ids = out->wanted};
+    struct souk_sku_batch_get_request request = {.read = cli->read,
+                                                 .sku_ids = out->wanted};
     const struct souk_call_options aside = rec_aside(cli);
     memset(out, 0, sizeof *out);
     request.sku_id_count = rec_mentioned(items, count, out->wanted);
@@ -369,6 +370,7 @@ enum command_exit cli_rec(struct cli *cli)
 {
     struct rec_lists *lists = memory_zalloc(sizeof *lists);
     struct souk_recommend_request request = {
+        .read = cli->read,
         .placement = cli_option(cli, "placement"),
         .filter = cli_option(cli, "filter"),
         .channel = cli_option(cli, "channel"),

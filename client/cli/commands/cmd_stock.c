@@ -64,7 +64,8 @@ static bool stock_collect(struct cli *cli, const struct stock_choice *choice,
     int64_t limit = choice->limit;
     char token[1024] = "";
     do {
-        struct souk_stock_list_request request = {.sku_id = choice->sku_id,
+        struct souk_stock_list_request request = {.read = cli->read,
+                                                  .sku_id = choice->sku_id,
                                                   .page_size = CLI_PAGE_ROWS,
                                                   .page_token = token,
                                                   .channel = choice->channel};
@@ -169,7 +170,7 @@ static enum command_exit stock_write_dated(struct cli *cli, const char *method,
 /* No level at all: either nobody knows the SKU, or nothing of it lies anywhere. */
 static enum command_exit stock_show_sku(struct cli *cli, const char *sku_id)
 {
-    struct souk_sku_get_request request = {.sku_id = sku_id};
+    struct souk_sku_get_request request = {.read = cli->read, .sku_id = sku_id};
     struct souk_sku_get_reply *reply = NULL;
     const struct stock_choice choice = {
         .sku_id = sku_id, .channel = cli_option(cli, "channel"), .limit = INT64_MAX};
@@ -199,7 +200,8 @@ static enum command_exit stock_show_sku(struct cli *cli, const char *sku_id)
 
 enum command_exit cli_stock_get(struct cli *cli)
 {
-    struct souk_stock_get_request request = {.sku_id = cli_argument(cli, 0),
+    struct souk_stock_get_request request = {.read = cli->read,
+                                             .sku_id = cli_argument(cli, 0),
                                              .location_id = cli_argument(cli, 1),
                                              .channel = cli_option(cli, "channel")};
     struct souk_stock_level_reply *reply = NULL;

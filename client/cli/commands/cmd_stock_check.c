@@ -90,6 +90,7 @@ enum command_exit cli_stock_check(struct cli *cli)
 {
     struct check_words words = {.locations.count = 0};
     struct souk_stock_check_request request = {
+        .read = cli->read,
         .lines = words.lines,
         .line_count = cli->line.argument_count,
         .channel = cli_option(cli, "channel"),

@@ -25,6 +25,7 @@ struct cli {
     const char *address;
     struct souk_tls tls; /* authority NULL: plain text */
     int64_t deadline_ms;
+    struct souk_read read;   /* of the commands with --max-staleness */
     int64_t request_time_ms; /* beside --request-id; 0: it needs none */
     const char *program;     /* argv[0] */
     struct souk_client *client;

@@ -60,6 +60,12 @@ COMMAND_AREAS(COMMAND_ROWS_DECLARE)
     {                                                                                    \
         "reference", "TEXT", "free text, such as an order number"                        \
     }
+#define OPTION_MAX_STALENESS                                                             \
+    {                                                                                    \
+        "max-staleness", "DURATION",                                                     \
+            "let any replica respond that is at most this far behind, such as 5s "       \
+            "(strong read)"                                                              \
+    }
 #define OPTION_LIMIT                                                                     \
     {                                                                                    \
         "limit", "N", "maximum number of rows (all)"                                     \

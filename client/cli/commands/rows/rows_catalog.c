@@ -6,9 +6,9 @@
 static const struct command rows[] = {
     {"sku", "", 0, 0, "manage the SKU catalogue", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"sku get", "SKU...", 1, COMMAND_ARGUMENTS_MAX, "show one or more SKUs", NULL, "  souk sku get MUG-RED\n",
-     {{NULL, NULL, NULL}}, cli_sku_get},
+     {OPTION_MAX_STALENESS}, cli_sku_get},
     {"sku list", "", 0, 0, "list all SKUs", NULL, "  souk sku list --limit 20\n  souk sku list -o jsonl > skus.jsonl\n",
-     {OPTION_LIMIT}, cli_sku_list},
+     {OPTION_LIMIT, OPTION_MAX_STALENESS}, cli_sku_list},
     {"sku put", "SKU [NAME=VALUE...]", 1, 65, "create a SKU or update the given fields",
      "NAME=VALUE sets an attribute. Fields that are not given keep their values. Attributes are\n"
      "replaced as a set, so give all of them or none.\n",

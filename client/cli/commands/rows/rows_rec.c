@@ -35,6 +35,7 @@ static const struct command rows[] = {
       {"channel", "CHANNEL", "count the stock available to this sales channel"},
       {"backorder", NULL, "count the backorder limit as available"},
       {"budget", "DURATION", "return partial results after this time, such as 50ms (80% of --deadline)"},
+      {"max-staleness", "DURATION", "accept evidence and unverified stock that are at most this old, such as 5s"},
       {"exclude-seen", NULL, "exclude the session's items"},
       {"exclude-purchased", NULL, "exclude what the customer has bought"},
       {"separate-variants", NULL, "treat each variant as a product (default: distinct products first)"},

@@ -8,10 +8,10 @@ static const struct command rows[] = {
     {"stock get", "SKU [LOCATION]", 1, 2, "show the stock levels of one SKU",
      "available = on_hand - held - committed - damaged - quality_control - safety_stock\n",
      "  souk stock get MUG-RED\n  souk stock get MUG-RED berlin -o json\n",
-     {{"channel", "CHANNEL", "show availability for this sales channel"}}, cli_stock_get},
+     {{"channel", "CHANNEL", "show availability for this sales channel"}, OPTION_MAX_STALENESS}, cli_stock_get},
     {"stock list", "", 0, 0, "list stock levels", NULL,
      "  souk stock list --limit 20\n  souk stock list --location berlin\n  souk stock list --sku MUG-RED\n  souk stock list -o jsonl > levels.jsonl\n",
-     {{"sku", "SKU", "only this SKU"}, {"location", "LOCATION", "only this location"}, OPTION_LIMIT}, cli_stock_list},
+     {{"sku", "SKU", "only this SKU"}, {"location", "LOCATION", "only this location"}, OPTION_LIMIT, OPTION_MAX_STALENESS}, cli_stock_list},
     {"stock check", "SKU[:QTY][@LOCATION]...", 1, COMMAND_ARGUMENTS_MAX, "check availability without reserving",
      "Applies the rules of hold create: a single location must have the whole quantity of a line.\n"
      "Reports the location with the most units or, with --near, the nearest that has enough. Exits\n"
@@ -21,7 +21,7 @@ static const struct command rows[] = {
      "  souk stock check MUG-RED:2 --near 52.52,13.40 -o json | jq .all_available\n",
      {{"location", "LOCATION,...", "consider only these locations"}, {"channel", "CHANNEL", "count the stock available to this sales channel"},
       {"near", "LATITUDE,LONGITUDE", "in degrees; pick the nearest location that has enough"},
-      {"backorder", NULL, "count the backorder limit as available"}}, cli_stock_check},
+      {"backorder", NULL, "count the backorder limit as available"}, OPTION_MAX_STALENESS}, cli_stock_check},
     {"stock adjust", "SKU LOCATION QUANTITY", 3, 3, "add or subtract units",
      "QUANTITY is signed: +5 adds and -2 subtracts. A bucket cannot become negative.\n",
      "  souk stock adjust MUG-RED berlin +12 --reason receipt --reference PO-771\n"
