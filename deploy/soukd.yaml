@@ -75,11 +75,11 @@ log_level: "info"
 # Format of log lines (logfmt|json)
 log_format: "logfmt"
 
-# Threads that decode and validate requests (1..64)
-rpc_workers: 1
+# Threads that decode and validate requests; 0: three eighths of the available cores, from 1 to 16 (0..64)
+rpc_workers: 0
 
-# Event-loop threads that run shard replicas (1..64)
-shard_loops: 1
+# Event-loop threads that run shard replicas; 0: a quarter of the available cores, from 1 to 8, and at most one per GiB of the memory budget (0..64)
+shard_loops: 0
 
 # Number of SKU shards; applies when a data directory is created (1..1024)
 sku_shards: 4
@@ -285,8 +285,8 @@ answers_kept: 10000
 # Memory for the responses kept for ExplainAnswer; the oldest are evicted first (0..17179869184 bytes)
 answers_kept_max_bytes: 67108864
 
-# Threads for expensive recommendation searches; 0 runs every search on its shard loop (0..64)
-search_workers: 1
+# Threads for expensive recommendation searches; 0 runs every search on its shard loop; -1: a quarter of the available cores, from 1 to 16 (-1..64)
+search_workers: -1
 
 # Share of recommendation searches that may be hedged to a second replica when a node is slow (all are when it is unresponsive); 0 disables hedging (0..100 %)
 hedge_percent: 5

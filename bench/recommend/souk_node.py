@@ -11,7 +11,6 @@ START_S = 60
 SETTLE_S = 2
 LOAD_PATIENCE_S = 120
 END = "2026-01-01"  # of the made-up times of the evidence
-LOOPS = 1  # threads that own shards, the default: a second one costs each answer two more wakes
 CHANNELS = 1  # connections, as the no-op has
 OPEN_CLIENTS = 256  # calls under way at most in an open loop
 SOLD_OUT_OF = 100
@@ -42,8 +41,7 @@ class Node:
         folder.mkdir()
         self.process = context.spawn(
             [self.bin / "soukd", "--dir", folder, "--port", "0", "--neighbours_candidates", 500,
-             "--neighbours_kept", 100, "--customer_shards", customer_shards,
-             "--shard_loops", LOOPS])
+             "--neighbours_kept", 100, "--customer_shards", customer_shards])
         self.address = f"127.0.0.1:{self.port_of(folder / 'ports.json')}"
         started = time.monotonic()
         self.bring_in("sessions", sessions.evidence, "--end", END, "--kind", kind)

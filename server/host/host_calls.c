@@ -69,7 +69,7 @@ static enum status host_propose(struct shard_host *host, struct host_shard *shar
 static void host_add_tables(const struct shard_host *host, uint64_t shard_id,
                             struct replica_status *status)
 {
-    uint64_t loops = (uint64_t)host->settings->shard_loops;
+    uint64_t loops = settings_loop_count(host->settings);
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         uint64_t bytes = loops * degree_table_shard_bytes(host->degrees[kind], shard_id);
         status->evidence_bytes += bytes;

@@ -7,7 +7,7 @@ souk_library(souk_config
   PRIVATE PkgConfig::YAML)
 # Pure over the file interface: the simulator's nodes remember the cluster with it, too.
 souk_library(souk_roster SOURCES roster.c PUBLIC souk_placement souk_storage souk_base)
-souk_library(souk_memory_budget SOURCES memory_budget.c PUBLIC souk_base)
+souk_library(souk_memory_budget SOURCES cgroup.c memory_budget.c thread_counts.c PUBLIC souk_base)
 souk_library(souk_node
   SOURCES blocking_call.c client_tls.c cluster.c cluster_identity.c cluster_join.c
           conductor.c descriptors.c disk.c gauges.c gauges_files.c gauges_shards.c governor.c health.c

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/node/memory_budget.h"
 
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
+
+#include "server/node/cgroup.h"
 
 enum {
     SHARE_STATE_PERCENT = 65,
@@ -17,7 +15,6 @@ enum {
     SHARE_EVIDENCE_LEAST_PERCENT = 5,
     SHARE_CACHE_PARTS = 32, /* of the budget: each cache or queue gets one */
     SHARE_RETURN_S = 60,    /* for one percent of what was withheld to come back */
-    STORE_CACHE_BYTES_MAX = 256 << 20,
     STORE_WRITE_BUFFERS = 4,
     STORE_WRITE_BUFFER_BYTES_MAX = 16 << 20,
 };
@@ -33,74 +30,6 @@ static uint64_t left_of(uint64_t whole, uint64_t taken)
 }
 
 /* --- The machine ----------------------------------------------------------------------- */
-
-/* The numbers that begin a small file; how many there were. */
-static size_t numbers_read(const char *path, uint64_t *out_numbers, size_t count_max)
-{
-    char line[256] = "";
-    FILE *file = fopen(path, "re");
-    size_t count = 0;
-    if (file == NULL) {
-        return 0;
-    }
-    char *next = fgets(line, sizeof line, file);
-    (void)fclose(file);
-    while (next != NULL && count < count_max) {
-        char *end;
-        uint64_t number = strtoull(next, &end, 10);
-        if (end == next) {
-            break;
-        }
-        out_numbers[count++] = number;
-        next = end;
-    }
-    return count;
-}
-
-/* A container sees its own group at the root, whatever the path says. Cuts `group`. */
-static uint64_t cgroup_walk(const char *root, const char *controller, char *group,
-                            const char *name)
-{
-    uint64_t least = UINT64_MAX;
-    for (char *cut = group + strlen(group); cut != NULL; cut = strrchr(group, '/')) {
-        char path[PATH_MAX];
-        uint64_t limit;
-        *cut = '\0';
-        int size =
-            snprintf(path, sizeof path, "%s%s%s/%s", root, controller, group, name);
-        if (size > 0 && (size_t)size < sizeof path &&
-            numbers_read(path, &limit, 1) == 1 && limit > 0) {
-            least = least_of(least, limit);
-        }
-    }
-    return least;
-}
-
-uint64_t memory_cgroup_limit(const char *cgroups, const char *root)
-{
-    uint64_t least = UINT64_MAX;
-    char line[PATH_MAX];
-    FILE *file = fopen(cgroups, "re");
-    while (file != NULL && fgets(line, sizeof line, file) != NULL) {
-        line[strcspn(line, "\n")] = '\0';
-        char *controllers = strchr(line, ':');
-        char *group = controllers != NULL ? strchr(controllers + 1, ':') : NULL;
-        if (group == NULL) {
-            continue;
-        }
-        *group++ = '\0';
-        if (controllers[1] == '\0') {
-            least = least_of(least, cgroup_walk(root, "", group, "memory.max"));
-        } else if (strstr(controllers, "memory") != NULL) {
-            least = least_of(
-                least, cgroup_walk(root, "/memory", group, "memory.limit_in_bytes"));
-        }
-    }
-    if (file != NULL) {
-        (void)fclose(file);
-    }
-    return least;
-}
 
 static uint64_t address_space_limit(void)
 {
@@ -134,7 +63,7 @@ enum status memory_budget_find(struct settings *settings, struct problem *proble
         budget_offer(&budget,
                      (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE),
                      "the machine's memory");
-        budget_offer(&budget, memory_cgroup_limit("/proc/self/cgroup", "/sys/fs/cgroup"),
+        budget_offer(&budget, cgroup_memory_limit("/proc/self/cgroup", "/sys/fs/cgroup"),
                      "the cgroup's limit");
         /* Stacks and the allocator's reserves count against it, too. */
         budget_offer(&budget, address_space_limit() / 2, "half the address space limit");
@@ -156,7 +85,7 @@ enum status memory_budget_find(struct settings *settings, struct problem *proble
     budget_lower(&settings->apply_queue_max_bytes, standard.apply_queue_max_bytes, part);
     budget_lower(&settings->proposal_queue_max_bytes, standard.proposal_queue_max_bytes,
                  part);
-    budget.store_cache_bytes = least_of(part, STORE_CACHE_BYTES_MAX);
+    budget.store_cache_bytes = part;
     budget.store_write_buffer_bytes =
         least_of(part / STORE_WRITE_BUFFERS, STORE_WRITE_BUFFER_BYTES_MAX);
     *out_budget = budget;
@@ -172,7 +101,7 @@ unsigned memory_use_read(uint64_t budget_bytes)
         FIELDS
     };
     uint64_t pages[FIELDS], page_bytes = (uint64_t)sysconf(_SC_PAGESIZE);
-    if (numbers_read("/proc/self/statm", pages, FIELDS) != FIELDS) {
+    if (cgroup_read_numbers("/proc/self/statm", pages, FIELDS) != FIELDS) {
         return 0;
     }
     uint64_t resident =

@@ -33,10 +33,6 @@ struct memory_budget {
     size_t store_write_buffer_bytes;
 };
 
-/* The lowest memory limit of a process's cgroup and its ancestors, version 1 or 2; UINT64_MAX
- * if there is none. `cgroups` is the path of its /proc/PID/cgroup, `root` that of /sys/fs/cgroup. */
-uint64_t memory_cgroup_limit(const char *cgroups, const char *root);
-
 /* The setting, or else the least of the cgroup's limit, the resource limits and the machine's
  * memory. Lowers the sizes of caches and queues that `settings` leave at their default.
  * INVALID: the setting is below the minimum. */

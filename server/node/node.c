@@ -29,6 +29,7 @@
 #include "server/node/node_console.h"
 #include "server/node/ports.h"
 #include "server/node/splitter.h"
+#include "server/node/thread_counts.h"
 #include "server/runtime/runtime.h"
 #include "server/runtime/system_clock.h"
 #include "server/service/service.h"
@@ -461,6 +462,7 @@ static enum status node_run(struct node *node, struct problem *problem)
 {
     descriptors_init();
     TRY(memory_budget_find(&node->settings, problem, &node->budget));
+    thread_counts_derive(&node->settings, thread_counts_cores(), node->budget.bytes);
     TRY(node_start_admin(node, problem));
     node->threads = rpc_threads_new("souk-rpc", (unsigned)node->settings.rpc_workers);
     node->cluster = cluster_new(&node->settings, node->threads);
@@ -540,6 +542,10 @@ enum status node_start(const struct settings *settings, struct problem *problem,
     }
     log_event(LOG_INFO, "memory budget", LOG_U64("bytes", node->budget.bytes),
               LOG_STRING("from", node->budget.source));
+    log_event(LOG_INFO, "threads", LOG_U64("cores", thread_counts_cores()),
+              LOG_U64("rpc_workers", (uint64_t)node->settings.rpc_workers),
+              LOG_U64("shard_loops", (uint64_t)node->settings.shard_loops),
+              LOG_U64("search_workers", (uint64_t)node->settings.search_workers));
     log_event(LOG_INFO, "serving", LOG_STRING("listen", settings->listen),
               LOG_U64("port", node_client_port(node)),
               LOG_U64("admin_port", node_admin_port(node)),

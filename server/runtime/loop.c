@@ -522,7 +522,7 @@ void loop_init(struct loop *loop, struct runtime *runtime, unsigned index,
     loop->index = index;
     loop->settings = settings;
     loop->apply_share_bytes =
-        (size_t)(settings->apply_queue_max_bytes / settings->shard_loops);
+        (size_t)(settings->apply_queue_max_bytes / settings_loop_count(settings));
     mailbox_init(&loop->calls);
     mailbox_init(&loop->tasks);
     mailbox_init(&loop->synced);

@@ -94,7 +94,8 @@ static void runtime_start_threads(struct runtime *runtime,
     };
     log_writer_start(&runtime->log_writer, options->log);
     apply_writer_start(&runtime->apply_writer, &apply);
-    search_pool_start(&runtime->search_pool, (unsigned)options->settings->search_workers,
+    int64_t workers = options->settings->search_workers; /* a node has derived it */
+    search_pool_start(&runtime->search_pool, workers >= 0 ? (unsigned)workers : 1,
                       (uint64_t)options->settings->search_hand_over_postings,
                       loop_post_searched);
     free(shard_ids);
@@ -131,7 +132,7 @@ enum status runtime_start(const struct runtime_options *options, struct problem 
     runtime->options = *options;
     runtime->options.shards = NULL; /* the caller's */
     runtime->network = options->network;
-    runtime->loop_count = (unsigned)options->settings->shard_loops;
+    runtime->loop_count = settings_loop_count(options->settings);
     runtime->queue_share_bytes = (size_t)options->settings->proposal_queue_max_bytes;
     runtime->loops = memory_zalloc(runtime->loop_count * sizeof *runtime->loops);
     runtime->places = memory_zalloc((options->shard_count + LAYOUT_CHILDREN_MAX) *

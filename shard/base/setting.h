@@ -41,8 +41,8 @@
     S(join,                 "",             "",                     "Seed list: comma-separated peer addresses. An empty node joins the cluster found there; if all seeds are empty, the first one creates it") \
     S(log_level,            "info",         "debug|info|warn|error", "Lowest severity that is logged") \
     S(log_format,           "logfmt",       "logfmt|json",          "Format of log lines") \
-    N(rpc_workers,          1, 1, 64,       "",                     "Threads that decode and validate requests") \
-    N(shard_loops,          1, 1, 64,       "",                     "Event-loop threads that run shard replicas") \
+    N(rpc_workers,          0, 0, 64,       "",                     "Threads that decode and validate requests; 0: three eighths of the available cores, from 1 to 16") \
+    N(shard_loops,          0, 0, 64,       "",                     "Event-loop threads that run shard replicas; 0: a quarter of the available cores, from 1 to 8, and at most one per GiB of the memory budget") \
     N(sku_shards,           4, 1, 1024,     "",                     "Number of SKU shards; applies when a data directory is created") \
     N(customer_shards,      1, 1, 64,       "",                     "Number of customer shards; applies when a data directory is created. If virtual_buckets is below 64, this must divide it") \
     N(hash_seed,            0, 0, 1000000000000000000, "",          "Hash seed of a new data directory; 0 picks a random one. A fixed seed makes results reproducible and keys guessable, so use it only in tests") \
@@ -111,7 +111,7 @@
     S(placements,           "",             "",                     "Overrides the candidate sources of recommendation placements: name=source:weight,.../fallback:weight;...") \
     N(answers_kept,         10000, 0, 1000000, "answers",           "Most recent recommendation responses that a node keeps for ExplainAnswer; 0 keeps none") \
     N(answers_kept_max_bytes, 67108864, 0, 17179869184, "bytes",    "Memory for the responses kept for ExplainAnswer; the oldest are evicted first") \
-    N(search_workers,       1, 0, 64,       "",                     "Threads for expensive recommendation searches; 0 runs every search on its shard loop") \
+    N(search_workers,       -1, -1, 64,     "",                     "Threads for expensive recommendation searches; 0 runs every search on its shard loop; -1: a quarter of the available cores, from 1 to 16") \
     N(hedge_percent,        5, 0, 100,      "%",                    "Share of recommendation searches that may be hedged to a second replica when a node is slow (all are when it is unresponsive); 0 disables hedging") \
     N(search_hand_over_postings, 4000, 0, 1000000000, "postings",   "Estimated cost at which a search moves from the shard loop to a search worker") \
     N(bucket_sessions_max,  1000000, 1, 100000000, "sessions",      "Most recent sessions per virtual bucket (of 64) that are used as recommendation evidence") \
@@ -147,6 +147,12 @@ struct setting_info {
 };
 
 void settings_init(struct settings *settings); /* the defaults */
+/* A node derives shard_loops at startup; elsewhere its default stands for one loop. */
+static inline unsigned settings_loop_count(const struct settings *settings)
+{
+    return settings->shard_loops > 0 ? (unsigned)settings->shard_loops : 1;
+}
+
 unsigned setting_count(void);
 const struct setting_info *setting_info(unsigned index); /* static storage */
 /* Sets one by its name ('-' counts as '_'); the problem names what is allowed. */

@@ -50,12 +50,12 @@ TEST(setting, what_is_no_whole_number_is_refused_and_changes_nothing)
     settings_init(&settings);
     for (unsigned i = 0; i < sizeof refused / sizeof refused[0]; i++) {
         EXPECT_STATUS(set("rpc_workers", refused[i]), STATUS_INVALID);
-        EXPECT_EQ(settings.rpc_workers, 1);
+        EXPECT_EQ(settings.rpc_workers, 0);
     }
     EXPECT_STATUS(settings_set(&settings, slice_from_string("rpc_workers"),
                                slice_of("8\0junk", 6), &problem),
                   STATUS_INVALID);
-    EXPECT_STRING(problem.message, "must be a whole number from 1 to 64");
+    EXPECT_STRING(problem.message, "must be a whole number from 0 to 64");
 }
 
 TEST(setting, names_take_dashes_as_underscores)

@@ -4,7 +4,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "server/node/cgroup.h"
 #include "server/node/memory_budget.h"
+#include "server/node/thread_counts.h"
 #include "tests/lib/test.h"
 
 #define MIB (UINT64_C(1) << 20)
@@ -16,7 +18,8 @@ struct entry {
 };
 
 /* The first entry stands for /proc/self/cgroup. */
-static uint64_t limit_of(const struct entry *entries, size_t count)
+static uint64_t limit_of(uint64_t (*read_limit)(const char *, const char *),
+                         const struct entry *entries, size_t count)
 {
     char root[] = "/tmp/souk-cgroup-XXXXXX", path[128];
     EXPECT(mkdtemp(root) != NULL);
@@ -27,7 +30,7 @@ static uint64_t limit_of(const struct entry *entries, size_t count)
                             : mkdir(path, 0700) == 0);
     }
     (void)snprintf(path, sizeof path, "%s/%s", root, entries[0].path);
-    uint64_t limit = memory_cgroup_limit(path, root);
+    uint64_t limit = read_limit(path, root);
     while (count-- > 0) {
         (void)snprintf(path, sizeof path, "%s/%s", root, entries[count].path);
         EXPECT(remove(path) == 0);
@@ -49,9 +52,48 @@ TEST(memory_budget, the_lowest_limit_of_a_cgroup_and_its_ancestors_counts)
         {"memory/memory.limit_in_bytes", "536870912\n"}};
     const struct entry unlimited[] = {{"self", "nonsense\n0::/\n"},
                                       {"memory.max", "max\n"}};
-    EXPECT_EQ(limit_of(nested, 5), 2048 * MIB);
-    EXPECT_EQ(limit_of(container_v1, 3), 512 * MIB);
-    EXPECT(limit_of(unlimited, 2) == UINT64_MAX);
+    EXPECT_EQ(limit_of(cgroup_memory_limit, nested, 5), 2048 * MIB);
+    EXPECT_EQ(limit_of(cgroup_memory_limit, container_v1, 3), 512 * MIB);
+    EXPECT(limit_of(cgroup_memory_limit, unlimited, 2) == UINT64_MAX);
+}
+
+TEST(thread_counts, the_lowest_cpu_quota_counts_rounded_up)
+{
+    const struct entry nested[] = {{"self", "0::/pod/app\n"},
+                                   {"pod", NULL},
+                                   {"pod/cpu.max", "250000 100000\n"},
+                                   {"pod/app", NULL},
+                                   {"pod/app/cpu.max", "max 100000\n"}};
+    struct entry container_v1[] = {{"self", "6:cpuset:/\n5:cpuacct,cpu:/docker/abc\n"},
+                                   {"cpu", NULL},
+                                   {"cpu/cpu.cfs_period_us", "100000\n"},
+                                   {"cpu/cpu.cfs_quota_us", "50000\n"}};
+    EXPECT_EQ(limit_of(cgroup_core_limit, nested, 5), 3);
+    EXPECT_EQ(limit_of(cgroup_core_limit, container_v1, 4), 1);
+    container_v1[3].text = "-1\n";
+    EXPECT(limit_of(cgroup_core_limit, container_v1, 4) == UINT64_MAX);
+}
+
+TEST(thread_counts, follow_cores_and_memory_unless_they_are_set)
+{
+    static const struct {
+        unsigned cores, gib, rpc, loops, searches;
+    } cases[] = {{1, 64, 1, 1, 1},     {2, 64, 1, 1, 1}, {4, 64, 2, 1, 1},
+                 {8, 64, 3, 2, 2},     {16, 2, 6, 2, 4}, {16, 0, 6, 1, 4},
+                 {256, 512, 16, 8, 16}};
+    struct settings settings;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        settings_init(&settings);
+        thread_counts_derive(&settings, cases[i].cores, 1024 * MIB * cases[i].gib);
+        EXPECT_EQ(settings.rpc_workers, cases[i].rpc);
+        EXPECT_EQ(settings.shard_loops, cases[i].loops);
+        EXPECT_EQ(settings.search_workers, cases[i].searches);
+    }
+    settings.rpc_workers = settings.shard_loops = 1;
+    settings.search_workers = 0;
+    thread_counts_derive(&settings, 64, 65536 * MIB);
+    EXPECT(settings.rpc_workers == 1 && settings.shard_loops == 1 &&
+           settings.search_workers == 0);
 }
 
 TEST(memory_budget, it_sizes_the_caches_that_were_left_at_their_default)
@@ -68,6 +110,9 @@ TEST(memory_budget, it_sizes_the_caches_that_were_left_at_their_default)
     EXPECT_EQ(budget.store_cache_bytes, 16 * MIB);
     EXPECT_EQ(settings.walk_kept_max_bytes, 16 * MIB);
     EXPECT_EQ(settings.answers_kept_max_bytes, 100 * MIB);
+    settings.memory_budget_bytes = 65536 * MIB;
+    EXPECT_OK(memory_budget_find(&settings, &problem, &budget));
+    EXPECT_EQ(budget.store_cache_bytes, 2048 * MIB);
 }
 
 TEST(memory_budget, evidence_yields_first_and_a_busy_shard_takes_what_others_leave)
