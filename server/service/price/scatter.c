@@ -89,6 +89,7 @@ void scatter_run(struct scatter *scatter, void (*finish)(struct scatter *scatter
             shard_call_init_propose(&one->call, shard_id, &one->command, 1, one->outcome);
         } else {
             shard_call_init_read(&one->call, shard_id, &one->query, &one->answer);
+            one->call.fresh = scatter->fresh;
         }
         one->call.deadline_us = scatter->deadline_us;
         one->call.arena = &one->arena;

@@ -34,8 +34,9 @@ struct scatter_call {
 struct scatter {
     struct service *service;
     uint64_t deadline_us;
-    struct arena arena;         /* without a limit; not for use while a round runs */
-    struct scatter_call *round; /* being added to, or the last one that ran */
+    struct call_freshness fresh; /* of reads; zero: the leader serves them */
+    struct arena arena;          /* without a limit; not for use while a round runs */
+    struct scatter_call *round;  /* being added to, or the last one that ran */
     struct scatter_call *all;
     bool ran;
     _Atomic unsigned open;

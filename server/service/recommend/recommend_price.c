@@ -87,6 +87,7 @@ void recommend_price_finish(struct recommend_run *run, struct moment now)
     run->asks_open++; /* keeps the run's memory */
     scatter_init(&run->prices->prices.scatter, run->edge.service,
                  prices_deadline_us(run, now.monotonic_us));
+    run->prices->prices.scatter.fresh.since_us = run->edge.fresh.since_us;
     price_run_check(&run->prices->prices);
 }
 
