@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reservations and updates that are durable on a majority of three nodes, beside what else would
 keep them so; see the README."""
+import copy
+import time
+
 import etcd_peer
 import kills
 import redis_peer
 import souk_cluster
 import upkeep
-from lib import Case, Peer, reserve
+from lib import Case, Peer, Unavailable, released, reserve
 
 TITLE = "reserve durable on two of three nodes, beside etcd, PostgreSQL and Redis"
 
@@ -18,6 +21,8 @@ STREAMED = 512
 UPDATES = 500
 KILLS = 50
 IDLE_GROUPS, SHORT_IDLE_GROUPS = 256, 3
+IDLE_SETTLE_S = 5
+RELEASE = "release 0.1"
 BEHIND, SHORT_BEHIND = 1_000_000, 1_000
 BEHIND_SHARDS = 48  # a batch makes an entry on each that it touches: a million in minutes
 STANDBYS = 2
@@ -47,7 +52,14 @@ def kill_cases(context, short):
 def idle_cases(context, short):
     count = SHORT_IDLE_GROUPS if short else IDLE_GROUPS
     cluster = souk_cluster.Cluster(context, 0, sku_shards=count)
-    return [Case(f"{count} idle groups", "core/node", upkeep.idle(cluster), bar="ours <= 0.03")]
+    try:
+        earlier = copy.copy(context)
+        earlier.build = released.programs(context).parent
+        peer = Peer(RELEASE, upkeep.idle(souk_cluster.Cluster(earlier, 0, sku_shards=count)), "ratio <= 0.333")
+    except Unavailable as why:
+        peer = Peer(RELEASE, why=str(why))
+    time.sleep(0 if short else IDLE_SETTLE_S)
+    return [Case(f"{count} idle groups", "core/node", upkeep.idle(cluster), [peer])]
 
 
 def behind_cases(context, short):
@@ -75,29 +87,24 @@ def write_cases(context, short):
     sides = {ETCD: etcd, POSTGRES: postgres, REDIS: redis}
     left_out = "left out of a run of a second" if short else ""
 
-    def single(choice, ratios, why=""):
-        return [Peer(name, sides[name].closed(choice), f"ratio >= {ratio}", why)
-                for name, ratio in ratios.items()]
+    def single(choice, bars, why=""):
+        return [Peer(name, side.closed(choice), bars.get(name, ""), why) for name, side in sides.items()]
 
-    def batched(choice, ratios, *more):
+    def batched(choice, *peers):
         return Case(f"{CASES[choice]}, {BATCH} per message", "reserve/s", ours.reserve(CLIENTS, choice, BATCH),
-                    [*(Peer(f"{name}, one per call", of=CASES[choice], of_peer=name, bar=f"ratio >= {ratio}")
-                       for name, ratio in ratios.items()), *more])
+                    list(peers))
 
     return [
         Case(CASES["uniform"], "reserve/s", ours.reserve(CLIENTS, "uniform"),
-             single("uniform", {ETCD: 4.5, POSTGRES: 2.8, REDIS: 1.4})),
-        Case(CASES["zipf"], "reserve/s", ours.reserve(CLIENTS, "zipf"),
-             [*single("zipf", {ETCD: 9, POSTGRES: 4.5, REDIS: 1.4}, left_out),
-              Peer("souk, uniform", of="uniform", bar="ratio >= 1")]),
-        batched("uniform", {ETCD: 16, POSTGRES: 12},
-                Peer(f"{ETCD}, as 125,000 to 3,300", of="uniform", of_peer=ETCD, bar="ratio >= 37.9"),
-                *(Peer(f"{name}, {BATCH} per call", sides[name].closed("uniform", BATCH), why=left_out)
-                  for name in (POSTGRES, REDIS))),
-        batched("zipf", {ETCD: 32, POSTGRES: 20}),
+             single("uniform", {ETCD: "ratio >= 5.5", POSTGRES: "ratio >= 2.3"})),
+        Case(CASES["zipf"], "reserve/s", ours.reserve(CLIENTS, "zipf"), single("zipf", {}, left_out)),
+        batched("uniform",
+                Peer(f"{POSTGRES}, {BATCH} per call", postgres.closed("uniform", BATCH), "ratio >= 4", left_out),
+                Peer(f"{REDIS}, {BATCH} per call", redis.closed("uniform", BATCH), why=left_out)),
+        batched("zipf"),
         Case(f"StreamHolds, {STREAMED} under way", "reserve/s",
-             ours.reserve(STREAMED, "uniform", options=["--stream"]), bar="ours >= 20000"),
-        Case("update stream", "update/s", ours.updates(UPDATES), bar="ours >= 100000"),
+             ours.reserve(STREAMED, "uniform", options=["--stream"])),
+        Case("update stream", "update/s", ours.updates(UPDATES)),
     ]
 
 

@@ -22,7 +22,7 @@ class Cluster:
     def __init__(self, context, keys, *options, sku_shards=NODES):
         self.context, self.keys = context, keys
         self.bin = context.build / "bin"
-        for program in ("soukd", "souk", "souk-load", "bench_stock"):
+        for program in ("soukd", "souk", *(("souk-load", "bench_stock") if keys else ())):
             if not (self.bin / program).exists():
                 raise Unavailable(f"{self.bin / program} is not built")
         self.processes, self.addresses = [], []
@@ -90,15 +90,17 @@ class Cluster:
             self.ask("shard", "transfer", shard_id, node_id)
         self.wait_until("each node leads its shards", is_spread)
 
-    def on_all(self, program, seconds, *arguments):
+    def on_all(self, program, seconds, *arguments, everywhere=False):
         """The program once for each node, all at the same time: what each of them printed. Each
-        counts its own CPU time and that of its node, so that together they count everything."""
+        counts its own CPU time and that of its node, so that together they count everything.
+        `everywhere`: each is given all addresses, not only its node's."""
         self.runs += 1
         nodes = len(self.addresses)
 
         def one(place):
             keys = ["--keys", self.keys] if self.keys else []
-            command = [self.bin / program, "--address", self.addresses[place], *keys,
+            address = ",".join(self.addresses) if everywhere else self.addresses[place]
+            command = [self.bin / program, "--address", address, *keys,
                        "--seconds", seconds, "--warmup", self.warmup_s,
                        "--seed", self.runs * nodes + place, "--server", self.processes[place].pid]
             return self.context.run_json([*command, *(argument(place) if callable(argument) else argument
@@ -119,11 +121,13 @@ class Cluster:
         return staged
 
     def reserve(self, clients, choice, batch=1, options=()):
-        """So many calls under way, a third of them at each node."""
+        """So many calls under way, a third of them from each client process. Single requests go to
+        their shard's leader; batches and streams stay with one node."""
         def run(seconds):
             seen = self.on_all("souk-load", seconds, "--channels", 1, "--clients",
                                lambda place: len(range(place, clients, NODES)),
-                               "--choice", choice, "--batch", batch, *options)
+                               "--choice", choice, "--batch", batch, *options,
+                               everywhere=batch == 1 and not options)
             failed = [one for one in seen if one["failed"]]
             if failed:
                 raise Unavailable(f"{failed[0]['failed']} reservations failed: {failed[0]['reasons']}")

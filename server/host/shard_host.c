@@ -107,6 +107,9 @@ void host_note_dirty(struct shard_host *host, struct host_shard *shard, struct m
 /* What a call to the replica may have left to do. */
 void host_follow(struct shard_host *host, struct host_shard *shard)
 {
+    host->quiet_count -= shard->quiet;
+    shard->quiet = replica_is_quiet(shard->replica);
+    host->quiet_count += shard->quiet;
     if (replica_ready(shard->replica)) {
         host_activate(host, shard);
     }
@@ -202,6 +205,8 @@ void host_retire(struct shard_host *host, uint64_t shard_id)
     }
     replica_abandon(shard->replica);
     host_harvest(host, shard);
+    host->quiet_count -= shard->quiet;
+    shard->quiet = false;
     map_remove(&host->by_id, &shard->node);
     heap_remove(&host->ticks, &shard->tick);
     list_remove(&shard->active);
@@ -311,6 +316,7 @@ bool host_turn(struct shard_host *host, struct moment now, struct log_batch *bat
     log_batch_clear(batch);
     host->now = now;
     host_close_retired(host);
+    host_quiet_tick(host, now);
     host_tick(host, now);
     if (host->batch_count == HOST_BATCHES_IN_FLIGHT_MAX) {
         return false;
@@ -433,6 +439,7 @@ void host_receive(struct shard_host *host, struct moment now,
     }
     const struct replica_message one = {.from_replica_id = message->from_replica_id,
                                         .bytes = message->bytes};
+    host_quiet_hear(host, shard, now, message->from_replica_id);
     replica_step(shard->replica, now, &one, 1);
     host_stepped(host, shard, now);
 }
@@ -509,6 +516,8 @@ uint64_t host_next_due_us(const struct shard_host *host, struct moment now)
     if (host_applies(host)) {
         return now.monotonic_us;
     }
+    uint64_t quiet_us = host_quiet_due_us(host);
+    due_us = quiet_us < due_us ? quiet_us : due_us;
     uint64_t reads_us = host_reads_due_us(host);
     due_us = reads_us < due_us ? reads_us : due_us;
     struct heap_node *node = heap_peek(&host->ticks);

@@ -26,6 +26,7 @@ struct host_shard {
     struct replica *replica;
     uint64_t next_tick_us;
     uint64_t state_index;  /* of the batch on its way */
+    bool quiet;            /* counted in host->quiet_count */
     bool degrees_held;     /* host_hold_degrees */
     unsigned batches;      /* log batches on their way that hold something of it */
     struct replica **heir; /* of host_retire_into; else NULL */
@@ -63,6 +64,18 @@ struct host_reads {
     struct buffer message;
 };
 
+enum {
+    HOST_CONTACTS_MAX = 2 * RAFT_MEMBERS_MAX, /* twice the nodes of a cluster */
+};
+
+/* Another node that Raft messages come from (host_quiet.c). */
+struct host_contact {
+    uint64_t node_id;
+    uint64_t silent_us; /* from then on; UINT64_MAX: its groups were woken for that */
+    uint64_t sentry_id; /* the shard that stays awake for it */
+    uint64_t sentry_until_us;
+};
+
 struct shard_host {
     const struct settings *settings;
     struct host_shard **shards;
@@ -82,6 +95,8 @@ struct shard_host {
     size_t queued_bytes;
     struct degree_table *degrees[RECOMMEND_DEGREES_KINDS];
     struct trending *trending;
+    size_t quiet_count;
+    struct host_contact contacts[HOST_CONTACTS_MAX];
     struct host_reads reads;
 
     struct host_batch batches[HOST_BATCHES_IN_FLIGHT_MAX]; /* a ring */
@@ -105,6 +120,11 @@ void host_note_dirty(struct shard_host *host, struct host_shard *shard,
 void host_follow(struct shard_host *host, struct host_shard *shard);
 /* Ends the calls that the replica has an answer for. */
 void host_harvest(struct shard_host *host, struct host_shard *shard);
+/* host_quiet.c: a Raft message has come; wakes the groups of silent nodes; when that is due. */
+void host_quiet_hear(struct shard_host *host, struct host_shard *shard, struct moment now,
+                     uint64_t from_replica_id);
+void host_quiet_tick(struct shard_host *host, struct moment now);
+uint64_t host_quiet_due_us(const struct shard_host *host);
 /* When what is in `dirty` is to go to the store. */
 uint64_t host_state_due_us(const struct shard_host *host);
 /* After a step of the replica's Raft core. */

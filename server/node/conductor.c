@@ -23,6 +23,9 @@ enum {
 };
 
 struct conductor_loop {
+    uint64_t swept_version;  /* of the metadata */
+    uint64_t brisk_until_us; /* since that changed */
+    uint64_t sweep_us;
     struct conductor *conductor;
     unsigned loop;
     struct runtime_task task;
@@ -370,25 +373,32 @@ static void conductor_follow_standalone(struct conductor *conductor,
     }
 }
 
-static void conductor_tick(struct runtime_timer *timer, struct moment now)
+/* Idle groups need no tending, unless the metadata has changed or the node is to shed its leads. */
+static bool conductor_sweeps(struct conductor_loop *self, const struct shard_host *host,
+                             struct moment now, uint64_t version)
 {
-    struct conductor_loop *self = CONTAINER_OF(timer, struct conductor_loop, timer);
+    if (version != self->swept_version) {
+        self->swept_version = version;
+        self->brisk_until_us =
+            now.monotonic_us + (uint64_t)CONDUCTOR_BRISK_MS * MILLISECOND_US;
+    }
+    if (host_is_quiet(host) && now.monotonic_us >= self->brisk_until_us &&
+        now.monotonic_us < self->sweep_us && !conductor_retreats(self, now)) {
+        return false;
+    }
+    self->sweep_us = now.monotonic_us + (uint64_t)CONDUCTOR_QUIET_MS * MILLISECOND_US;
+    return true;
+}
+
+static void conductor_sweep(struct conductor_loop *self, struct shard_host *host,
+                            struct moment now, uint64_t version)
+{
     struct conductor *conductor = self->conductor;
-    struct shard_host *host = runtime_host(conductor->options.runtime, self->loop);
-    uint64_t version = conductor_version(conductor);
     size_t leads = 0;
     runtime_survey(conductor->options.runtime, self->loop, now);
     conductor_count_all(self, host);
     for (size_t i = 0; i < host_replica_count(host); i++) {
         const struct replica *replica = host_replica_at(host, i);
-        if (replica_shard_id(replica) == DIRECTORY_SHARD_ID) {
-            struct replica_status status;
-            replica_status(replica, &status);
-            if (status.directory_version > version && !conductor->reading) {
-                conductor_read(conductor);
-            }
-            conductor_announce(conductor, now, status.feature_level);
-        }
         if (version > 0 && replica_leader(replica) == replica_id(replica)) {
             conductor_tend(self, host, now, replica);
             leads += !replica_is_single(replica);
@@ -414,10 +424,34 @@ static void conductor_tick(struct runtime_timer *timer, struct moment now)
                                &conductor->directory)) {
         newcomers_tick(self->newcomers, now, &conductor->directory);
     }
-    if (directory != NULL) {
-        reconciler_tick(conductor->reconciler, now, directory, &conductor->directory);
-    }
     pthread_mutex_unlock(&conductor->lock);
+}
+
+static void conductor_tick(struct runtime_timer *timer, struct moment now)
+{
+    struct conductor_loop *self = CONTAINER_OF(timer, struct conductor_loop, timer);
+    struct conductor *conductor = self->conductor;
+    struct shard_host *host = runtime_host(conductor->options.runtime, self->loop);
+    const struct replica *directory = host_replica(host, DIRECTORY_SHARD_ID);
+    uint64_t version = conductor_version(conductor);
+    if (directory != NULL) {
+        struct replica_status status;
+        replica_status(directory, &status);
+        if (status.directory_version > version && !conductor->reading) {
+            conductor_read(conductor);
+        }
+        conductor_announce(conductor, now, status.feature_level);
+    }
+    if (conductor_sweeps(self, host, now, version)) {
+        conductor_sweep(self, host, now, version);
+    }
+    directory =
+        host_replica(host, DIRECTORY_SHARD_ID); /* the sweep may have replaced it */
+    if (directory != NULL) {
+        ASSERT(pthread_mutex_lock(&conductor->lock) == 0);
+        reconciler_tick(conductor->reconciler, now, directory, &conductor->directory);
+        pthread_mutex_unlock(&conductor->lock);
+    }
     runtime_timer_set(conductor->options.runtime, self->loop, timer,
                       now.monotonic_us + CONDUCTOR_TICK_MS * MILLISECOND_US);
 }

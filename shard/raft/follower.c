@@ -147,7 +147,8 @@ void raft_follower_flush(struct raft *raft)
         raft->ack_due = match < raft->ack_match;
     }
     if (raft->heartbeat_reply_due) {
-        follower_reply(raft, RAFT_HEARTBEAT_REPLY, match);
+        follower_reply(raft, RAFT_HEARTBEAT_REPLY, match)->flags =
+            raft_is_quiet(raft) ? RAFT_FLAG_QUIET : 0;
         raft->heartbeat_reply_due = false;
     }
 }

@@ -46,7 +46,7 @@ static const struct message_row message_rows[RAFT_MESSAGE_KIND_END] = {
     [RAFT_HEARTBEAT] = {"HEARTBEAT", FIELD_COMMIT | FIELD_ROUND, 0},
     [RAFT_HEARTBEAT_REPLY] = {"HEARTBEAT_REPLY",
                               FIELD_INDEX | FIELD_ROUND | FIELD_HINT_INDEX | FIELD_WALL,
-                              0},
+                              RAFT_FLAG_QUIET},
     [RAFT_SNAPSHOT] = {"SNAPSHOT", FIELD_INDEX | FIELD_LOG_TERM, 0},
     [RAFT_TIMEOUT_NOW] = {"TIMEOUT_NOW", 0, 0},
 };

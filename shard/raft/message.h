@@ -53,6 +53,7 @@ enum raft_message_kind {
 enum raft_message_flag {
     RAFT_FLAG_GRANTED = 1,  /* *_VOTE_REPLY */
     RAFT_FLAG_REJECTED = 2, /* APPEND_REPLY: the log does not match at `index` */
+    RAFT_FLAG_QUIET = 8,    /* HEARTBEAT_REPLY: slow heartbeats will do (quiet.c) */
     RAFT_FLAG_TRANSFER = 4, /* VOTE: the leader asked for it; ignore that it lives */
 };
 

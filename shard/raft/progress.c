@@ -111,6 +111,7 @@ void raft_progress_heard(struct raft *raft, struct raft_progress *progress,
                          const struct raft_message *message)
 {
     progress->active = true;
+    progress->quiet = message->flags & RAFT_FLAG_QUIET;
     if (message->round > progress->round && message->round <= raft->round) {
         progress->round = message->round;
     }

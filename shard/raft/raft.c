@@ -439,7 +439,7 @@ static enum status step_ask(struct raft *raft, struct raft_event *event)
 
 static void step_tick_event(struct raft *raft, struct raft_event *event)
 {
-    (void)event;
+    raft_quiet_tick(raft, event->may_quiet);
     step_tick(raft);
 }
 
@@ -526,6 +526,11 @@ static void step_committed(struct raft *raft, struct raft_event *event)
     }
 }
 
+static void step_wake(struct raft *raft, struct raft_event *event)
+{
+    raft_quiet_wake(raft, event->replica_id);
+}
+
 typedef void step_handler(struct raft *raft, struct raft_event *event);
 
 static step_handler *const step_handlers[RAFT_EVENT_KIND_COUNT] = {
@@ -546,6 +551,7 @@ static step_handler *const step_handlers[RAFT_EVENT_KIND_COUNT] = {
     [RAFT_EVENT_INSTALL_BEGUN] = step_install_begun,
     [RAFT_EVENT_INSTALL_DONE] = step_install_done,
     [RAFT_EVENT_INSTALL_FAILED] = step_install_failed,
+    [RAFT_EVENT_WAKE] = step_wake,
     [RAFT_EVENT_UNREACHABLE] = step_unreachable_event,
     [RAFT_EVENT_COMMITTED] = step_committed,
 };

@@ -46,6 +46,10 @@
 enum {
     RAFT_WRITES_IN_FLIGHT_MAX = 64, /* writes handed out and not reported WRITTEN */
     RAFT_READS_WAITING_MAX = 4096,
+    /* A quiet replica's tick is this many times longer. With RAFT_WAKE_TICKS it stays below an
+     * election timeout, so one lost message starts no election. */
+    RAFT_QUIET_FACTOR = 6,
+    RAFT_WAKE_TICKS = 3,
     RAFT_IN_FLIGHT_MESSAGES_MAX = 64, /* raft_limits.in_flight_messages is at most this */
 };
 
@@ -164,6 +168,8 @@ enum raft_event_kind {
     RAFT_EVENT_UNREACHABLE,
     /* Some replica knows that this entry is committed. */
     RAFT_EVENT_COMMITTED,
+    /* The node of a replica was silent for RAFT_WAKE_TICKS; 0: just stop being quiet. */
+    RAFT_EVENT_WAKE,
     RAFT_EVENT_KIND_COUNT,
 };
 
@@ -258,8 +264,10 @@ struct raft_event {
         struct raft_committed committed;
         struct raft_snapshot_ready snapshot_ready;
         struct raft_installed installed; /* INSTALL_DONE */
-        /* SNAPSHOT_SENT, SNAPSHOT_LOST, UNREACHABLE: which replica. */
+        /* SNAPSHOT_SENT, SNAPSHOT_LOST, UNREACHABLE, WAKE: which replica. */
         uint64_t replica_id;
+        /* TICK: the host watches the other nodes, and every member knows RAFT_FLAG_QUIET. */
+        bool may_quiet;
     };
     /* Written by raft_step for PROPOSE, CHANGE_MEMBERS, TRANSFER, READ. */
     enum status status;
@@ -404,6 +412,9 @@ struct raft_status {
     bool own_term_committed;   /* a leader that may serve reads and change members */
 };
 void raft_status(const struct raft *raft, struct raft_status *out_status);
+
+/* Whether the group is idle, so that ticks may come RAFT_QUIET_FACTOR times less often. */
+bool raft_is_quiet(const struct raft *raft);
 
 /* The newest members in the log: those that count. */
 const struct raft_members *raft_members(const struct raft *raft);

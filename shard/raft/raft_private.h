@@ -48,6 +48,7 @@ struct raft_progress {
     uint64_t fetch_first;
     uint64_t snapshot_index; /* of the manifest sent; 0 = none yet */
     uint32_t snapshot_elapsed;
+    bool quiet; /* as its last reply said */
     bool sampled;
     int64_t offset_ms;
     uint64_t sampled_us;
@@ -109,6 +110,7 @@ struct raft {
     uint32_t election_elapsed;
     uint32_t election_timeout; /* drawn anew each time */
     uint32_t heartbeat_elapsed;
+    uint32_t idle_ticks; /* in a row, up to election_ticks */
 
     /* Elections (vote.c). */
     struct raft_ballot ballots[RAFT_MEMBERS_MAX];
@@ -204,6 +206,11 @@ void raft_restart_timer(struct raft *raft);
 /* Is the term on the disk? What binds this replica to it may be sent. */
 bool raft_term_durable(const struct raft *raft);
 bool raft_has_room(const struct raft *raft);
+
+/* quiet.c */
+void raft_quiet_tick(struct raft *raft, bool may_quiet);
+void raft_quiet_hear(struct raft *raft, const struct raft_message *message);
+void raft_quiet_wake(struct raft *raft, uint64_t replica_id);
 
 /* receive.c */
 void raft_receive(struct raft *raft, const struct raft_message *message);

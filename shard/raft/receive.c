@@ -142,6 +142,7 @@ void raft_receive(struct raft *raft, const struct raft_message *message)
     if (!receive_for_here(raft, message)) {
         return;
     }
+    raft_quiet_hear(raft, message);
     if (message->kind == RAFT_PRE_VOTE) {
         raft_vote_pre_request(raft, message);
         return;

@@ -351,6 +351,11 @@ enum replica_standing {
     REPLICA_OUTSIDE, /* it is no member, or has not learnt so far yet */
 };
 enum replica_standing replica_standing(const struct replica *replica);
+bool replica_is_quiet(const struct replica *replica);
+/* The group keeps its full heartbeat rate until then. */
+void replica_keep_awake(struct replica *replica, struct moment now, uint64_t until_us);
+/* Nothing came from this node for RAFT_WAKE_TICKS: the group stops being quiet if it depends on it. */
+void replica_node_silent(struct replica *replica, struct moment now, uint64_t node_id);
 /* Has that follower answered this leader, in this term, later than `since_us` (monotonic)? */
 bool replica_heard_since(const struct replica *replica, uint64_t follower_id,
                          uint64_t since_us);

@@ -434,17 +434,63 @@ static uint64_t replica_next_beat_us(const struct replica *replica, struct momen
     return now.monotonic_us + tick_us - (now.monotonic_us + phase_us) % tick_us;
 }
 
+static uint64_t replica_tick_us(const struct replica *replica)
+{
+    return (uint64_t)replica->options.settings->raft_tick_ms * 1000 *
+           (replica->quiet ? RAFT_QUIET_FACTOR : 1);
+}
+
+void replica_note_quiet(struct replica *replica, struct moment now)
+{
+    if (replica->quiet != raft_is_quiet(replica->raft)) {
+        replica->quiet = !replica->quiet;
+        replica->next_raft_tick_us =
+            replica_next_beat_us(replica, now, replica_tick_us(replica));
+    }
+}
+
+bool replica_is_quiet(const struct replica *replica)
+{
+    return replica->quiet;
+}
+
+void replica_keep_awake(struct replica *replica, struct moment now, uint64_t until_us)
+{
+    replica->awake_until_us = until_us;
+    if (replica->quiet && !replica_install_only(replica)) {
+        replica_raft_step(replica, now, &(struct raft_event){.kind = RAFT_EVENT_WAKE}, 1);
+    }
+}
+
+void replica_node_silent(struct replica *replica, struct moment now, uint64_t node_id)
+{
+    for (uint32_t i = 0;
+         i < raft_members(replica->raft)->count && !replica_install_only(replica); i++) {
+        const struct raft_member *member = &raft_members(replica->raft)->member[i];
+        if (member->node_id == node_id) {
+            struct raft_event wake = {.kind = RAFT_EVENT_WAKE,
+                                      .replica_id = member->replica_id};
+            replica_raft_step(replica, now, &wake, 1);
+        }
+    }
+}
+
 /* The core's own time. A lone member needs none once it leads. */
 static void replica_tick_core(struct replica *replica, struct moment now)
 {
     struct raft_event events[REPLICA_TICKS_MAX];
-    uint64_t tick_us = (uint64_t)replica->options.settings->raft_tick_ms * 1000;
+    uint64_t tick_us = replica_tick_us(replica);
+    /* The metadata group's heartbeats tell the planner which nodes are alive. */
+    bool may_quiet = replica->feature_level >= FEATURE_LEVEL_2 &&
+                     replica_kind(replica) != REPLICA_DIRECTORY &&
+                     now.monotonic_us >= replica->awake_until_us;
     size_t count = 0;
     if (replica->single && replica->role == RAFT_LEADER) {
         return;
     }
     while (count < REPLICA_TICKS_MAX && replica->next_raft_tick_us <= now.monotonic_us) {
-        events[count++] = (struct raft_event){.kind = RAFT_EVENT_TICK};
+        events[count++] =
+            (struct raft_event){.kind = RAFT_EVENT_TICK, .may_quiet = may_quiet};
         replica->next_raft_tick_us += tick_us;
     }
     if (count > 0) {

@@ -97,6 +97,8 @@ struct replica {
     struct replica_ticket tickets[REPLICA_TICKETS_MAX]; /* a ring, by number */
     uint64_t ticket_collected;
     uint64_t ticket_written;
+    bool quiet; /* the core was, when next_raft_tick_us was set */
+    uint64_t awake_until_us;
     uint64_t next_raft_tick_us;
     bool lone;                   /* the only voter: what is durable here is committed */
     bool only;                   /* no other member at all */
@@ -228,6 +230,8 @@ static inline bool replica_past(uint64_t deadline_us, struct moment now)
 }
 
 /* Does the next entry wait for more to come? */
+/* After a step of the core: moves its next tick if it has become quiet, or ceased to be. */
+void replica_note_quiet(struct replica *replica, struct moment now);
 bool replica_gathers(const struct replica *replica);
 /* The log time that an entry would get now. */
 int64_t replica_bounded_ms(const struct replica *replica, struct moment now);

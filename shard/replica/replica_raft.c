@@ -495,6 +495,7 @@ void replica_raft_step(struct replica *replica, struct moment now,
             break;
         }
     }
+    replica_note_quiet(replica, now);
     replica_serve_waiting(replica, now);
     if (replica->outcomes_index != replica->applied_index) {
         replica->outcomes_index = replica->applied_index;
