@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import pathlib
-import subprocess
 import sys
 import time
 from collections.abc import Callable
@@ -13,6 +12,7 @@ import session_files
 import souk_node
 from lib import Case, Peer, Sample, Unavailable
 from lib.context import Context
+from lib.released import programs
 
 SKUS = 200_000
 SHORT_SKUS = 4_000
@@ -96,16 +96,6 @@ class Store(souk_node.Node):
         return run
 
 
-def released_soukd(context: Context) -> pathlib.Path:
-    if not context.install and "SOUK_RELEASED_BIN" not in os.environ:
-        raise Unavailable("it is not built with --no-install; set SOUK_RELEASED_BIN")
-    done = subprocess.run([context.source / "tests/lib/released.sh", context.build],
-                          capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        raise Unavailable((done.stdout + done.stderr).strip()[-200:])
-    return pathlib.Path(done.stdout.strip()) / "soukd"
-
-
 def cases(context: Context, short: bool) -> list[Case]:
     count = SHORT_SKUS if short else SKUS
     sessions = session_files.made_up(context, "filters", count // SKUS_PER_SESSION, count, 4,
@@ -119,7 +109,7 @@ def cases(context: Context, short: bool) -> list[Case]:
     released, why = None, "a short run leaves it out"
     try:
         if not short:
-            released = Store(context, released_soukd(context), "released", sessions, files)
+            released = Store(context, programs(context) / "soukd", "released", sessions, files)
     except Unavailable as error:
         why = str(error)
     made = []
