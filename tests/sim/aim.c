@@ -21,7 +21,7 @@ void aim_heal(struct sim_world *world)
     memset(aim->votes, 0, sizeof aim->votes);
     memset(aim->installs, 0, sizeof aim->installs);
     memset(aim->falling, 0, sizeof aim->falling);
-    aim->leaders = 0;
+    aim->leaders = aim->splits = 0;
 }
 
 static void aim_plan(struct sim_node *node, uint64_t after_us, enum sim_strike strike)
@@ -70,6 +70,8 @@ void aim_arm(struct sim_world *world, const struct sim_fault *fault, bool on)
         aim_count(&aim->votes[fault->target], on);
     } else if (fault->kind == SIM_FAULT_CUT_AT_INSTALL) {
         aim_count(&aim->installs[fault->target], on);
+    } else if (fault->kind == SIM_FAULT_CUT_AT_SPLIT) {
+        aim_count(&aim->splits, on);
     } else {
         aim_count(&aim->leaders, on);
         aim_those_who_lead(world, on);
@@ -147,6 +149,16 @@ void aim_stores(struct sim_node *node, uint64_t takes_us)
     if (aim->installs[node->id] > 0 && aim_loads(&node->state) &&
         sim_percent(&aim->rng, 75)) {
         aim_plan(node, rng_below(&aim->rng, takes_us), SIM_STRIKE_KILL);
+    }
+}
+
+void aim_splits(struct sim_node *node)
+{
+    struct sim_aim *aim = &node->world->aim;
+    if (aim->splits > 0 && sim_percent(&aim->rng, SIM_AIM_SPLIT_PERCENT)) {
+        uint64_t after_us = rng_below(&aim->rng, SIM_AIM_SPLIT_MOST_US);
+        aim_plan(node, after_us,
+                 (enum sim_strike)rng_below(&aim->rng, SIM_STRIKE_DEAF + 1));
     }
 }
 

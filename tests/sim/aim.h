@@ -20,6 +20,8 @@ struct sim_world;
 
 enum {
     SIM_AIM_APPENDS_MOST = 4, /* a leader says so much before it falls */
+    SIM_AIM_SPLIT_PERCENT = 15,
+    SIM_AIM_SPLIT_MOST_US = 20000,
     SIM_AIM_BOOT_LEAST_US = 1000,
     SIM_AIM_BOOT_MOST_US = 40000,
 };
@@ -36,6 +38,7 @@ struct sim_aim {
     unsigned votes[SIM_NODES_MAX];       /* faults that wait for a vote of this node, */
     unsigned installs[SIM_NODES_MAX];    /* for it to load a snapshot, */
     unsigned leaders;                    /* for anybody to lead */
+    unsigned splits;                     /* for a step of a split */
     enum sim_strike next[SIM_NODES_MAX]; /* of the event that is planned */
     struct {
         uint64_t replica_id;      /* 0: nobody is about to fall */
@@ -53,6 +56,8 @@ bool aim_sends(struct sim_node *node, const struct host_message *message);
 void aim_leads(struct sim_node *node, unsigned place, uint64_t replica_id);
 /* A state batch is on its way into the node's store for so long. */
 void aim_stores(struct sim_node *node, uint64_t takes_us);
+/* A split takes a step that this node may be part of. */
+void aim_splits(struct sim_node *node);
 /* The event that was planned. */
 void aim_strike(struct sim_node *node);
 

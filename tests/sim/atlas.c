@@ -248,8 +248,9 @@ static bool atlas_flip_log(struct sim_node *node, uint64_t detail)
 }
 
 /* The place of the shard whose row it is; shard_count: nobody's here. */
-static unsigned atlas_row_place(const struct sim_world *world, struct slice key)
+static unsigned atlas_row_place(const struct sim_node *node, struct slice key)
 {
+    const struct sim_world *world = node->world;
     struct key_state state;
     struct key_order order;
     struct key_meta meta;
@@ -265,7 +266,8 @@ static unsigned atlas_row_place(const struct sim_world *world, struct slice key)
                                                     KEY_TABLE_DIRECTORY};
         if ((is_order && order.shard_id == shard->shard_id) ||
             (is_meta && meta.shard_id == shard->shard_id) ||
-            (is_state && state.table == tables[shard->kind] &&
+            (is_state && node->seats[place].routes &&
+             state.table == tables[shard->kind] &&
              key_range_contains(shard->range, state.hash))) {
             break;
         }
@@ -282,7 +284,7 @@ static bool atlas_flip_state(struct sim_node *node, uint64_t detail)
     buffer_init(&key);
     if (memory_store_pick(node->store, tables[detail % sizeof tables], detail >> 8,
                           &key)) {
-        unsigned place = atlas_row_place(node->world, buffer_slice(&key));
+        unsigned place = atlas_row_place(node, buffer_slice(&key));
         hit = place < node->world->shard_count && node->seats[place].runs &&
               node->seats[place].opened_id == node->seats[place].replica_id;
         if (hit) {

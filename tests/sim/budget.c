@@ -10,24 +10,53 @@ enum {
     BUDGET_RETENTION_MS = 2000,
 };
 
+/*
+ * Forgetful runs backdate their requests, but a split dates the parts of a hold by the log. Such
+ * a key keeps all later ones for ten minutes. So where shards split, the allowance stays a little
+ * above what is used: keys leave as early as they can, and no write is refused.
+ */
+static uint64_t budget_request_bytes(const struct sim_world *world,
+                                     const struct replica *replica)
+{
+    uint64_t least = (uint64_t)world->variant.request_memory_bytes / 4;
+    struct replica_status status;
+    if (!lineage_splits(world) || least == 0) {
+        return (uint64_t)world->settings.request_id_memory_max_bytes;
+    }
+    replica_status(replica, &status);
+    uint64_t above = status.inventory.request_bytes / 4 * 5;
+    return above > least ? above : least;
+}
+
+static bool budget_tight(const struct sim_world *world, const struct replica *replica)
+{
+    const struct sim_variant *variant = &world->variant;
+    if (replica_kind(replica) == REPLICA_CUSTOMER) {
+        return hash_mix(world->options.seed) % 100 < BUDGET_TIGHT_PERCENT;
+    }
+    return replica_kind(replica) == REPLICA_SKU &&
+           (variant->ended_bytes > 0 || variant->ledger_retention_ms > 0 ||
+            (lineage_splits(world) && variant->request_memory_bytes > 0));
+}
+
 void budget_tick(struct sim_node *node)
 {
     const struct sim_world *world = node->world;
-    uint64_t run = hash_mix(world->options.seed), own = hash_mix(run + node->id);
-    const struct shard_allowance allowance = {
+    uint64_t own = hash_mix(hash_mix(world->options.seed) + node->id);
+    const struct sim_variant *variant = &world->variant;
+    struct shard_allowance allowance = {
         .evidence_bytes = own % BUDGET_EVIDENCE_BYTES_MAX,
-        .request_bytes = (uint64_t)world->settings.request_id_memory_max_bytes,
-        .event_retention_ms = (own >> 32 & 1) != 0 ? BUDGET_RETENTION_MS : 0};
-    if (run % 100 >= BUDGET_TIGHT_PERCENT) {
-        return;
-    }
+        .ended_bytes = variant->ended_bytes * (1 + own % 4),
+        .event_retention_ms = (own >> 32 & 1) != 0 ? BUDGET_RETENTION_MS : 0,
+        .ledger_retention_ms = variant->ledger_retention_ms};
     for (size_t i = 0; i < host_replica_count(node->host); i++) {
         const struct replica *replica = host_replica_at(node->host, i);
         struct node_call *call =
-            replica_kind(replica) == REPLICA_CUSTOMER ? node_call_take(node) : NULL;
+            budget_tight(world, replica) ? node_call_take(node) : NULL;
         if (call == NULL) {
             continue;
         }
+        allowance.request_bytes = budget_request_bytes(world, replica);
         call->request = (struct sim_request){.kind = SIM_REQUEST_ALLOWANCE};
         call->query = (struct replica_query){.kind = REPLICA_QUERY_MESSAGE,
                                              .at_index = 1,

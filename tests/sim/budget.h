@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * In some runs every node has another, tiny allowance for evidence, and some have a retention for
- * events. Whichever node leads evicts by its own, and the replicas must stay equal.
+ * events or the ledger, or little room for finished holds. Whichever node leads evicts by its own,
+ * and the replicas must stay equal.
  */
 #ifndef SOUK_TESTS_SIM_BUDGET_H
 #define SOUK_TESTS_SIM_BUDGET_H

@@ -87,6 +87,7 @@ static void client_begin(struct sim_client *client)
     hold_flow_init(&client->flow, operation->kind == SIM_MULTI_CREATE
                                       ? INVENTORY_HOLD_CREATE
                                       : INVENTORY_HOLD_COMMIT);
+    client->map = lineage_view(world, &client->rng);
     client_encode(client);
     client->first_attempt = 0;
     client->patience_us =
@@ -133,6 +134,16 @@ static void client_again(struct sim_client *client)
     client_plan(client, 1 + rng_below(&client->rng, SIM_AGAIN_US));
 }
 
+/* The next try may go through another node, which may know other shards. */
+static void client_reroute(struct sim_client *client)
+{
+    const struct shard_map *map = lineage_view(client->world, &client->rng);
+    if (map != client->map && client->operation.kind != SIM_LEDGER) {
+        client->map = map;
+        client_encode(client);
+    }
+}
+
 void client_timer(struct sim_client *client, uint64_t timer)
 {
     if (timer != client->timer) {
@@ -154,6 +165,7 @@ void client_timer(struct sim_client *client, uint64_t timer)
             hold_flow_paused(&client->flow);
             client_encode(client);
         }
+        client_reroute(client);
         client_try(client);
         break;
     case SIM_CLIENT_DONE:
@@ -244,11 +256,14 @@ static void client_refused(struct sim_client *client, const struct sim_result *r
 
 static void client_turn_page(struct sim_client *client, const struct node_call *call)
 {
+    struct sim_world *world = client->world;
     const struct inventory_answer *answer = &call->answer.inventory;
     client->more = answer->next_page_token.size > 0;
     buffer_clear(&client->token);
     buffer_append_slice(&client->token, answer->next_page_token);
-    history_ledger(&client->world->history, answer->movements, answer->movement_count);
+    archive_list(world, answer->movements, answer->movement_count);
+    world->shards[world_shard(world, call->call.shard_id)].listed_index =
+        call->call.stamp.log_index;
 }
 
 void client_take(struct sim_client *client, const struct sim_packet *packet)

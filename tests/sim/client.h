@@ -26,6 +26,7 @@ enum {
 };
 
 struct sim_world;
+struct sim_known_hold;
 struct sim_packet;
 struct inventory_answer;
 struct inventory_command;
@@ -43,7 +44,8 @@ struct sim_client {
     unsigned id;
     struct rng rng;
     enum sim_client_state state;
-    uint64_t timer; /* names the timer that counts */
+    uint64_t timer;              /* names the timer that counts */
+    const struct shard_map *map; /* of its coordinator, for the present try */
     struct sim_operation operation;
     struct hold_flow flow; /* of an operation that spans shards */
     struct sim_request request;
@@ -57,10 +59,12 @@ struct sim_client {
     struct sim_operation written; /* the last write that was decided, to be asked again */
     struct sim_result answered;
     bool has_written;
-    unsigned since_healing; /* operations begun and decided since */
-    unsigned read_next;     /* in the reading phase */
-    struct buffer token;    /* of the next page of a ledger; empty: the first */
-    bool more;              /* there is one */
+    struct sim_operation old; /* its first adjustment; request 0: none */
+    unsigned splits;          /* that it has repeated that one for */
+    unsigned since_healing;   /* operations begun and decided since */
+    unsigned read_next;       /* in the reading phase */
+    struct buffer token;      /* of the next page of a ledger; empty: the first */
+    bool more;                /* there is one */
     unsigned events;
 };
 
@@ -73,6 +77,7 @@ void client_plan(struct sim_client *client, uint64_t after_us);
 
 /* client_choose.c: what comes next in this phase; false: nothing. */
 bool client_choose(struct sim_client *client);
+void client_name_hold(struct sim_operation *operation, const struct sim_known_hold *hold);
 /* client_counts.c: likewise, of counts; `operation` names an SKU and a location. */
 void client_choose_count(struct sim_client *client, struct sim_operation *operation);
 void client_encode_count(const struct sim_world *world,
@@ -81,10 +86,14 @@ void client_encode_count(const struct sim_world *world,
 void client_count_decided(struct sim_world *world, const struct sim_operation *operation,
                           const struct sim_result *result);
 /* client_orders.c: may turn a change of a hold over several shards into a finer one. */
-void client_choose_order(struct sim_client *client, struct sim_operation *operation);
+void client_choose_order(struct sim_client *client, const struct sim_known_hold *hold,
+                         struct sim_operation *operation);
 void client_encode_order(const struct sim_world *world,
                          const struct sim_operation *operation, struct arena *arena,
                          struct inventory_command *command);
+/* client_backorders.c: a receipt or a hold of its SKUs. */
+void client_choose_backorder(struct sim_client *client, struct sim_operation *operation);
+void client_remember_placed(struct sim_known_hold *hold, const struct sim_result *result);
 /* client_catalog.c: likewise, of the catalogue. */
 void client_choose_item(struct sim_client *client, struct sim_operation *operation);
 void client_encode_item(const struct sim_operation *operation, struct arena *arena,
@@ -93,7 +102,7 @@ struct slice client_item_id(unsigned item);
 /* The question for it; `id` stays with the question. */
 void client_item_query(unsigned item, struct slice *id, struct inventory_query *query);
 uint64_t client_item_value(const struct inventory_answer *answer);
-/* Fills request and, of writes, command from the operation. */
+/* client_encode.c: fills request and, of writes, command from the operation. */
 void client_encode(struct sim_client *client);
 /* A hold was made: others may work on it. */
 void client_remember_hold(struct sim_client *client,

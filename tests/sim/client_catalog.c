@@ -29,11 +29,11 @@ static bool item_is_product(unsigned item)
 
 static unsigned item_shard(const struct sim_world *world, unsigned item)
 {
-    return shard_map_find(&world->map, SHARD_MAP_SKU,
+    return shard_map_find(world->map, SHARD_MAP_SKU,
                           key_hash(client_item_id(item), SIM_HASH_SEED));
 }
 
-/* Reads may be about any of them; an alias is written with an SKU of its shard. */
+/* Reads may be about any of them; an alias is written with an SKU that stays on its shard. */
 void client_choose_item(struct sim_client *client, struct sim_operation *operation)
 {
     uint64_t pick = rng_below(&client->rng, 100);
@@ -46,6 +46,7 @@ void client_choose_item(struct sim_client *client, struct sim_operation *operati
         &client->rng,
         operation->kind == SIM_CATALOG_READ ? SIM_CATALOG_ITEMS : ITEM_ALIASES);
     if (operation->kind == SIM_CATALOG_WRITE && !item_is_product(operation->item) &&
+        !lineage_splits(client->world) &&
         item_shard(client->world, alias) == item_shard(client->world, operation->item)) {
         operation->alias = alias;
     }

@@ -29,7 +29,7 @@ void client_choose_count(struct sim_client *client, struct sim_operation *operat
     } else {
         operation->kind = SIM_COUNT_CLOSE;
         /* What one has posted must be told: nobody else can say how much it was. */
-        operation->discard = pick > 90 || client->world->request_age_ms > 0;
+        operation->discard = pick > 90 || client->world->variant.request_age_ms > 0;
     }
     operation->count = open->number;
     operation->sku = open->sku;

@@ -14,7 +14,8 @@ static bool order_may_change(struct inventory_hold_id id)
     return hash_mix(id.unique) % 2 == 0;
 }
 
-void client_choose_order(struct sim_client *client, struct sim_operation *operation)
+void client_choose_order(struct sim_client *client, const struct sim_known_hold *hold,
+                         struct sim_operation *operation)
 {
     const struct sim_world *world = client->world;
     unsigned known =
@@ -22,19 +23,21 @@ void client_choose_order(struct sim_client *client, struct sim_operation *operat
     bool displaces =
         operation->kind == SIM_MULTI_EXTEND || operation->kind == SIM_MULTI_RELEASE ||
         operation->kind == SIM_MULTI_FULFIL || operation->kind == SIM_MULTI_CANCEL;
-    if (!displaces || !order_may_change(operation->hold) ||
+    if (!displaces || !order_may_change(operation->hold) || hold->line_count == 0 ||
         sim_percent(&client->rng, 20)) {
         return;
     }
     const struct sim_known_hold *donor = &world->holds[rng_below(&client->rng, known)];
-    if (sim_percent(&client->rng, MERGE_PERCENT) && donor->spans &&
-        order_may_change(donor->hold) && donor->hold.unique != operation->hold.unique) {
+    if (sim_percent(&client->rng, MERGE_PERCENT) && donor->spans && !donor->placed &&
+        !hold->placed && order_may_change(donor->hold) &&
+        donor->hold.unique != operation->hold.unique) {
         operation->kind = SIM_MULTI_MERGE;
         operation->donor = donor->hold;
         return;
     }
     operation->kind = SIM_MULTI_ORDER;
-    operation->quantity = (int64_t)sim_between(&client->rng, ORDER_SHIP, ORDER_ADD);
+    operation->quantity = (int64_t)sim_between(
+        &client->rng, ORDER_SHIP, hold->placed ? ORDER_RETURN_DAMAGED : ORDER_ADD);
 }
 
 void client_encode_order(const struct sim_world *world,

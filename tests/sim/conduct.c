@@ -85,6 +85,7 @@ static void homes_learn(struct sim_world *world, const struct directory *directo
         }
     }
     directory_copy(&homes->known, directory);
+    lineage_learn(world, &directory->layout);
     world->members_busy = true;
 }
 
@@ -171,6 +172,9 @@ uint64_t conduct_replica(const struct sim_node *node, unsigned place)
 {
     uint64_t shard_id = node->world->shards[place].shard_id;
     const struct sim_seat *seat = &node->seats[place];
+    if (!seat->routes) {
+        return 0;
+    }
     if (node->directory.version == 0) {
         return shard_id; /* one node's alone */
     }

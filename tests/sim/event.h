@@ -13,18 +13,20 @@
 
 /* X(NAME): what happens, and to whom (`target`). */
 #define SIM_EVENT_TABLE(X)                                                               \
-    X(PACKET)      /* arrives; data: the packet */                                       \
-    X(NODE_TURN)   /* the node's loop looks around */                                    \
-    X(NODE_LOG)    /* the log batch on its way is written and synced */                  \
-    X(NODE_IDLE)   /* the log writer had nothing to do for a while */                    \
-    X(NODE_STATE)  /* the state batch on its way is written */                           \
-    X(NODE_FLUSH)  /* the store flushes its memory */                                    \
-    X(NODE_BOOT)   /* the node starts */                                                 \
-    X(NODE_AIM)    /* a fault that waited strikes */                                     \
-    X(NODE_CALL)   /* a call has waited for long enough; epoch: which wait; data: it */  \
-    X(NODE_FLOW)   /* a stage of a recommendation ends; data: the flow */                \
-    X(CLIENT)      /* a client's timer; epoch: which one */                              \
-    X(FAULT_BEGIN) /* target: the place in the schedule */                               \
+    X(PACKET)       /* arrives; data: the packet */                                      \
+    X(NODE_TURN)    /* the node's loop looks around */                                   \
+    X(NODE_LOG)     /* the log batch on its way is written and synced */                 \
+    X(NODE_IDLE)    /* the log writer had nothing to do for a while */                   \
+    X(NODE_STATE)   /* the state batch on its way is written */                          \
+    X(NODE_FLUSH)   /* the store flushes its memory */                                   \
+    X(NODE_BOOT)    /* the node starts */                                                \
+    X(NODE_AIM)     /* a fault that waited strikes */                                    \
+    X(NODE_DRIVE)   /* the split driver takes a step */                                  \
+    X(NODE_CONVERT) /* a write of a shard's conversion is done */                        \
+    X(NODE_CALL)    /* a call has waited for long enough; epoch: which wait; data: it */ \
+    X(NODE_FLOW)    /* a stage of a recommendation ends; data: the flow */               \
+    X(CLIENT)       /* a client's timer; epoch: which one */                             \
+    X(FAULT_BEGIN)  /* target: the place in the schedule */                              \
     X(FAULT_END)                                                                         \
     X(MEMBERS) /* whoever runs the cluster looks at its members */
 

@@ -40,18 +40,9 @@ void history_fault(struct sim_history *history, const char *what, const char *ta
     judge_fault(history, what, target, begins);
 }
 
-void history_ledger(struct sim_history *history,
-                    const struct inventory_movement *movements, uint32_t count)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        if (!streamer_row(history->world, &movements[i])) {
-            judge_ledger(history, &movements[i], 1);
-        }
-    }
-}
-
 void history_finish(struct sim_history *history)
 {
+    archive_finish(history->world);
     judge_rows(history);
     if (!history->violation.found) {
         judge_finish(history);

@@ -51,9 +51,6 @@ void history_end(struct sim_history *history, const struct sim_operation *operat
                  const struct sim_result *result);
 void history_fault(struct sim_history *history, const char *what, const char *target,
                    bool begins);
-/* A page of what a shard remembers of all movements, in the reading phase. */
-void history_ledger(struct sim_history *history,
-                    const struct inventory_movement *movements, uint32_t count);
 /* The clients have stopped and the world is whole: judges the end. */
 void history_finish(struct sim_history *history);
 

@@ -14,6 +14,8 @@ enum {
     JUDGE_REREAD = 64, /* entries of a log told once more at a start */
 };
 
+_Static_assert((int)SIM_NOWHERE == (int)HISTORY_NOWHERE, "locations pass unchanged");
+
 static enum history_op judge_op(enum sim_operation_kind kind)
 {
     static const enum history_op ops[SIM_OPERATION_KINDS] = {
@@ -67,10 +69,12 @@ void judge_event(struct sim_history *history, struct history_event *event)
 void judge_begin(struct sim_history *history)
 {
     const struct sim_options *options = &history->world->options;
-    struct history_event event = {.type = HISTORY_WORLD,
-                                  .world = {.seed = options->seed,
-                                            .nodes = options->nodes,
-                                            .minutes = options->minutes}};
+    struct history_event event = {
+        .type = HISTORY_WORLD,
+        .world = {.seed = options->seed,
+                  .nodes = options->nodes,
+                  .minutes = options->minutes,
+                  .short_memory = history->world->variant.ended_bytes > 0}};
     snprintf(event.world.profile, sizeof event.world.profile, "%s",
              sim_profile_name(options->profile));
     judge_event(history, &event);
@@ -95,6 +99,11 @@ static void judge_question(const struct sim_operation *operation,
         .expected = operation->expected,
         .best_effort = operation->mode == HOLD_MODE_BEST_EFFORT,
         .channel = operation->channel,
+        .bucket = operation->kind == SIM_SET && operation->backorder
+                      ? HISTORY_BACKORDER_LIMIT
+                      : 0,
+        .backorder = operation->backorder,
+        .split = operation->split,
         .late = operation->retake,
         .count = operation->count,
         .at_submit = operation->at_submit,
@@ -161,8 +170,15 @@ static void judge_answer(const struct sim_result *result, struct history_call *c
         call->expire_ms = result->expire_ms;
         call->end_ms = result->end_ms;
     }
+    bool places = result->has_hold && history_call_places(call);
+    call->line_count = places ? result->line_count : call->line_count;
     for (unsigned i = 0; i < call->line_count; i++) {
-        call->lines[i].granted = result->granted[i];
+        const struct sim_hold_line *line = &result->lines[i];
+        if (places) {
+            call->lines[i] =
+                (struct history_hold_line){line->sku, line->location, line->quantity, 0};
+        }
+        call->lines[i].granted = line->quantity;
     }
     call->item_count = result->item_count;
     for (unsigned i = 0; i < result->item_count; i++) {

@@ -62,16 +62,6 @@ void judge_forget(struct sim_history *history)
     history->row_count = 0;
 }
 
-/* Names are a letter and a number. */
-static uint32_t name_number(struct slice name)
-{
-    uint32_t number = 0;
-    for (size_t i = 1; i < name.size; i++) {
-        number = number * 10 + (uint32_t)(name.data[i] - '0');
-    }
-    return number;
-}
-
 /* What a movement does to one level; that from one location to another has two. */
 static void ledger_leg(struct sim_history *history, const struct inventory_movement *from,
                        struct slice location_id, const int64_t *before,
@@ -87,8 +77,8 @@ static void ledger_leg(struct sim_history *history, const struct inventory_movem
         .row = {.shard = from->position.shard_id,
                 .index = from->position.index,
                 .sub = from->position.sub,
-                .sku = name_number(from->sku_id),
-                .location = name_number(location_id),
+                .sku = world_number(from->sku_id),
+                .location = world_number(location_id),
                 .reason = (uint32_t)from->reason,
                 .hold = {from->hold_id.anchor, from->hold_id.unique},
                 .log_ms = from->log_ms},

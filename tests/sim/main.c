@@ -35,7 +35,7 @@ struct arguments {
 };
 
 static const char usage[] =
-    "usage: souk-sim [--seeds A-B] [--profile calm|crash|net|disk|all|scale]\n"
+    "usage: souk-sim [--seeds A-B] [--profile calm|crash|net|disk|all|scale|split]\n"
     "                [--nodes 1-6] [--minutes M] [--mutant NAME] [--json] [--history "
     "FILE]\n"
     "                [--replay FILE] [--failures DIR] [--list-mutants] [--help]\n"
@@ -45,6 +45,7 @@ static const char usage[] =
     "what its clients were told. A failing schedule is shortened and written to DIR "
     "(.).\n"
     "Profile scale adds three spare nodes and a changing manifest to the faults of all.\n"
+    "Profile split adds up to six shard splits to those of scale.\n"
     "With --hours it goes on from seed A until H simulated hours qualify: 100,000\n"
     "operations, 1,000 faults, 20 changes of leaders, at most 1% unknown searches.\n"
     "--history writes every world, one behind the other; souk-check judges each.\n"
@@ -161,9 +162,11 @@ static bool argument(struct arguments *arguments, const char *name, const char *
 static bool hours_can_qualify(const struct arguments *arguments)
 {
     const struct sim_report *report = &arguments->report;
-    if (report->profile == SIM_PROFILE_SCALE && report->nodes < SIM_FACTOR_LEAST) {
-        fputs("souk-sim: --profile scale keeps three replicas; take --nodes 3 or more\n",
-              stderr);
+    if ((report->profile & SIM_PROFILE_MANAGED) != 0 &&
+        report->nodes < SIM_FACTOR_LEAST) {
+        fprintf(stderr,
+                "souk-sim: --profile %s keeps three replicas; take --nodes 3 or more\n",
+                sim_profile_name(report->profile));
         return false;
     } else if (arguments->hours == 0) {
         return true;

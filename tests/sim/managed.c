@@ -35,9 +35,12 @@ static struct spec managed_spec(const struct sim_world *world)
     uint64_t seed = world->options.seed;
     struct spec spec = {
         .replication_factor = world->manifest.five_replicas ? 5 : SIM_FACTOR_LEAST,
-        .sku_shards = shard_map_count(&world->map, SHARD_MAP_SKU),
-        .customer_shards = shard_map_count(&world->map, SHARD_MAP_CUSTOMER),
+        .sku_shards = lineage_wanted(world, SHARD_MAP_SKU),
+        .customer_shards = lineage_wanted(world, SHARD_MAP_CUSTOMER),
         .dead_after_ms = DEAD_AFTER_LEAST_MS + seed % DEAD_AFTER_CHOICES * 1000};
+    if (spec.sku_shards > shard_map_count(world->map, SHARD_MAP_SKU)) {
+        spec.sku_shards_before = shard_map_count(world->map, SHARD_MAP_SKU);
+    }
     for (unsigned i = 0; i < world->node_count; i++) {
         if (world->nodes[i].wanted) {
             struct spec_node *node = &spec.nodes[spec.node_count++];
@@ -116,6 +119,9 @@ void managed_tick(struct sim_world *world)
                                                         .spec = &spec});
         return;
     }
+    if (lineage_order(&directory)) {
+        return;
+    }
     unsigned first = (unsigned)rng_below(&world->members_rng, world->node_count);
     for (unsigned i = 0; i < world->node_count && directory.leader->up; i++) {
         if (order_node(&directory, &world->nodes[(first + i) % world->node_count])) {
@@ -175,8 +181,9 @@ bool managed_allows_damage(struct sim_world *world)
         struct group group;
         group_look(world, place, &group);
         uint32_t voters = raft_members_voter_count(&group.members);
-        if (group.leader == NULL || !group.settled || voters < SIM_FACTOR_LEAST ||
-            members_sound(world, place, &group.members, NULL) < voters) {
+        if (world->shards[place].serves &&
+            (group.leader == NULL || !group.settled || voters < SIM_FACTOR_LEAST ||
+             members_sound(world, place, &group.members, NULL) < voters)) {
             return false;
         }
         for (unsigned i = 0; i < world->node_count; i++) {
@@ -233,7 +240,7 @@ bool managed_settled(struct sim_world *world, unsigned place)
             return false;
         }
     }
-    return status.directory_version == known->version &&
+    return status.directory_version == known->version && lineage_rests(world) &&
            rollout_directory_settled(known, &seen) &&
            plan_next(known, NULL).step.action == DIRECTORY_ACTION_NONE;
 }

@@ -15,7 +15,8 @@ void group_look(struct sim_world *world, unsigned place, struct group *out_group
         replica_id != 0 ? &world->nodes[home_of_replica(world, replica_id)] : NULL;
     *out_group = (struct group){
         .world = world, .place = place, .shard_id = world->shards[place].shard_id};
-    if (node == NULL || !node->up || node->paused_until_us > world->now_us ||
+    if (node == NULL || !world->shards[place].serves || !node->up ||
+        node->paused_until_us > world->now_us ||
         node->seats[place].replica_id != replica_id || !node->seats[place].runs) {
         return;
     }
@@ -165,9 +166,11 @@ bool members_order_init(const struct group *directory)
 {
     const struct sim_world *world = directory->world;
     struct directory_place places[SIM_SHARDS_MAX];
+    size_t count = 0;
     for (unsigned i = 0; i < world->shard_count; i++) {
-        places[i] = (struct directory_place){.shard_id = world->shards[i].shard_id,
-                                             .replica_id = world->shards[i].shard_id};
+        places[count] = (struct directory_place){.shard_id = world->shards[i].shard_id,
+                                                 .replica_id = world->shards[i].shard_id};
+        count += world->shards[i].serves;
     }
     return members_order(directory, &(struct directory_command){
                                         .kind = DIRECTORY_INIT,
@@ -175,7 +178,7 @@ bool members_order_init(const struct group *directory)
                                         .peer_address = slice_from_string("n0:0"),
                                         .client_address = slice_from_string("n0:0"),
                                         .places = places,
-                                        .place_count = world->shard_count});
+                                        .place_count = count});
 }
 
 /* Its going was ordered, and may come about though nobody has heard of it yet. */
@@ -252,7 +255,7 @@ static bool node_counts(struct sim_world *world, const struct sim_node *node)
     for (unsigned place = 0; place < world->shard_count; place++) {
         struct group group;
         group_look(world, place, &group);
-        if (group.leader == NULL) {
+        if (group.leader == NULL && world->shards[place].serves) {
             return true;
         }
         for (uint32_t i = 0; i < group.members.count; i++) {
@@ -475,7 +478,7 @@ bool members_settled(struct sim_world *world, unsigned place)
     struct group group;
     uint32_t seated = 0;
     if (managed_is(world)) {
-        return managed_settled(world, place);
+        return !world->shards[place].serves || managed_settled(world, place);
     }
     group_look(world, place, &group);
     if (group.leader == NULL || !group.settled) {
@@ -654,6 +657,9 @@ static bool strike_ask(struct sim_world *world, unsigned place,
 bool members_strike(struct sim_world *world, const struct sim_fault *fault)
 {
     bool done = false;
+    if (fault->kind == SIM_FAULT_SPLIT) {
+        return lineage_strike(world, fault);
+    }
     if (managed_is(world) && fault->kind != SIM_FAULT_TRANSFER &&
         fault->kind != SIM_FAULT_DEMOTE) {
         return managed_strike(world, fault);

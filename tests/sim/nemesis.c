@@ -192,6 +192,7 @@ static void node_strike(struct sim_world *world, const struct sim_fault *fault)
     case SIM_FAULT_CUT_AT_VOTE:
     case SIM_FAULT_LEADERS_FALL:
     case SIM_FAULT_CUT_AT_INSTALL:
+    case SIM_FAULT_CUT_AT_SPLIT:
         aim_arm(world, fault, true);
         break;
     case SIM_FAULT_FLUSH_OTHERS:
@@ -206,7 +207,8 @@ static void node_strike(struct sim_world *world, const struct sim_fault *fault)
 static bool is_of_members(enum sim_fault_kind kind)
 {
     return kind == SIM_FAULT_TRANSFER || kind == SIM_FAULT_DEMOTE ||
-           kind == SIM_FAULT_REMOVE || kind == SIM_FAULT_JOIN || kind == SIM_FAULT_MOVE;
+           kind == SIM_FAULT_REMOVE || kind == SIM_FAULT_JOIN || kind == SIM_FAULT_MOVE ||
+           kind == SIM_FAULT_SPLIT;
 }
 
 static bool is_damage(enum sim_fault_kind kind)
@@ -258,8 +260,9 @@ void nemesis_relent(struct sim_world *world, size_t place)
         clock_drift(node, fault, false);
     } else if (fault->kind == SIM_FAULT_DISK_FULL) {
         node_set_full(node, false);
-    } else if (fault->kind >= SIM_FAULT_CUT_AT_VOTE &&
-               fault->kind <= SIM_FAULT_CUT_AT_INSTALL) {
+    } else if ((fault->kind >= SIM_FAULT_CUT_AT_VOTE &&
+                fault->kind <= SIM_FAULT_CUT_AT_INSTALL) ||
+               fault->kind == SIM_FAULT_CUT_AT_SPLIT) {
         aim_arm(world, fault, false);
     } else if (fault->kind == SIM_FAULT_PAUSE) {
         return; /* it ends by itself */

@@ -36,7 +36,9 @@ void node_init(struct sim_node *node, struct sim_world *world, unsigned id)
     store_batch_init(&node->state);
     for (unsigned place = 0; place < SIM_SHARDS_MAX; place++) {
         buffer_init(&node->seats[place].flipped);
+        node->seats[place].routes = world->shards[place].serves;
     }
+    node->split.map = world->map;
 }
 
 uint64_t node_log_id(const struct sim_node *node)
@@ -50,8 +52,8 @@ struct moment node_now(const struct sim_node *node)
     return sim_clock_read(&node->clock, node->world->now_us);
 }
 
-static void node_plan(struct sim_node *node, uint64_t after_us, enum sim_event_kind kind,
-                      void *data)
+void node_plan(struct sim_node *node, uint64_t after_us, enum sim_event_kind kind,
+               void *data)
 {
     world_plan(node->world, node->world->now_us + after_us, kind, node->id, node->epoch,
                data);
@@ -117,12 +119,13 @@ static enum status node_discard(struct sim_node *node, unsigned place)
                                             .shard_id = shard->shard_id,
                                             .replica_id = node->seats[place].opened_id,
                                             .range = shard->range};
-    return directory_replica_gone(&node->directory, options.replica_id)
+    return node->seats[place].routes &&
+                   directory_replica_gone(&node->directory, options.replica_id)
                ? replica_discard(&options)
                : STATUS_OK;
 }
 
-static enum status node_add_replica(struct sim_node *node, unsigned place)
+static enum status node_add_replica(struct sim_node *node, unsigned place, bool campaigns)
 {
     const struct sim_shard *shard = &node->world->shards[place];
     struct sim_seat *seat = &node->seats[place];
@@ -142,20 +145,22 @@ static enum status node_add_replica(struct sim_node *node, unsigned place)
         .members = seat->replaces != 0 ? &seat->told : NULL,
         .joins = seat->replica_id > DIRECTORY_SHARD_ID && seat->replaces == 0,
         .replaces_replica_id = seat->replaces,
+        .campaigns = campaigns,
         .healthy_voters = seat->healthy_voters,
         .snapshot_chunk_bytes = SIM_CHUNK_BYTES,
-        .raft_message_bytes = node->world->raft_message_bytes,
+        .raft_message_bytes = node->world->variant.raft_message_bytes,
     };
     struct replica *replica;
     TRY(replica_open(&options, node_now(node), NULL, &replica));
     seat->opened_id = seat->replica_id;
+    lineage_opened(node->world, replica);
     return host_add(node->host, &replica);
 }
 
 /* A replica that is damaged is dead from here on; the others of the node are not. */
-static enum status node_try_seat(struct sim_node *node, unsigned place)
+static enum status node_try_seat(struct sim_node *node, unsigned place, bool campaigns)
 {
-    enum status status = node_add_replica(node, place);
+    enum status status = node_add_replica(node, place, campaigns);
     if (status == STATUS_CHECKSUM && atlas_doubts(node, place)) {
         atlas_found(node, place);
         return STATUS_OK;
@@ -167,13 +172,8 @@ static enum status node_try_seat(struct sim_node *node, unsigned place)
     return status;
 }
 
-void node_reseat(struct sim_node *node, unsigned place)
+static void node_seated(struct sim_node *node, enum status status)
 {
-    enum status status = node_discard(node, place);
-    node->led_term[place] = 0;
-    if (status == STATUS_OK && node_seat(node, place)) {
-        status = node_try_seat(node, place);
-    }
     members_seated(node->world);
     if (status == STATUS_OK) {
         node_wake(node);
@@ -183,6 +183,22 @@ void node_reseat(struct sim_node *node, unsigned place)
     } else {
         judge_broken(&node->world->history, node);
     }
+}
+
+void node_reseat(struct sim_node *node, unsigned place)
+{
+    enum status status = node_discard(node, place);
+    node->led_term[place] = 0;
+    if (status == STATUS_OK && node_seat(node, place)) {
+        status = node_try_seat(node, place, false);
+    }
+    node_seated(node, status);
+}
+
+void node_seat_child(struct sim_node *node, unsigned place, bool campaigns)
+{
+    node->seats[place].runs = true;
+    node_seated(node, node_try_seat(node, place, campaigns));
 }
 
 static void node_set_pressure(struct sim_node *node, bool store_stall)
@@ -221,11 +237,15 @@ static enum status node_open(struct sim_node *node)
     TRY(status);
     status = conduct_remember(node);
     TRY(status == STATUS_NOT_FOUND && node->directory.version == 0 ? STATUS_OK : status);
+    TRY(node_split_start(node));
+    if (node->lost) {
+        return STATUS_OK;
+    }
     node->host = host_new(&world->settings);
     for (unsigned place = 0; place < world->shard_count; place++) {
         TRY(node_discard(node, place));
         if (node_seat(node, place)) {
-            TRY(node_try_seat(node, place));
+            TRY(node_try_seat(node, place, false));
         }
     }
     atlas_started(node);
@@ -250,6 +270,7 @@ static void node_forget(struct sim_node *node)
     node->asking = false;
     node->parting = false;
     reconcile_close(&node->reconcile);
+    node_split_stop(node);
     memset(node->surveying, 0, sizeof node->surveying);
     node->asked_index = 0;
     node->restart_us = 0;
@@ -622,6 +643,9 @@ bool node_flush_store(struct sim_node *node)
 void node_flush(struct sim_node *node)
 {
     judge_progress(&node->world->history, node);
+    if (lineage_splits(node->world) && !node->state_busy) {
+        (void)!replica_sweep_ancestors(node->store); /* the next flush meets any error */
+    }
     if (node_flush_store(node)) {
         node_plan(node,
                   sim_between(&node->disk_rng, SIM_FLUSH_LEAST_US, SIM_FLUSH_MOST_US),
@@ -665,6 +689,7 @@ static bool node_apply(struct sim_node *node, struct moment now)
         if (node_failed(node)) {
             return false;
         }
+        archive_follow(node);
     }
     return true;
 }

@@ -17,7 +17,9 @@
 #include "tests/lib/crash_files.h"
 #include "tests/lib/memory_store.h"
 #include "tests/sim/chance.h"
+#include "tests/sim/event.h"
 #include "tests/sim/network.h"
+#include "tests/sim/node_split.h"
 
 enum {
     SIM_SHARDS_MAX = 2 * SIM_NODES_MAX,
@@ -41,6 +43,7 @@ enum {
 
 /* A shard's place on a node: what runs there, and what whoever runs the cluster wishes. */
 struct sim_seat {
+    bool routes; /* the shard exists, as far as this node has followed splits */
     bool runs;
     bool retired;        /* while the node ran, and its rows are not discarded yet */
     uint64_t replica_id; /* the newest one's; 0: there never was one */
@@ -118,6 +121,7 @@ struct sim_node {
     uint64_t returns_us;        /* wanted again then; 0: not by itself */
     uint64_t ends_us;           /* it was let go, and its folder is emptied then */
 
+    struct sim_node_split split;
     struct reconcile reconcile;
     bool surveying[SIM_SHARDS_MAX];
 
@@ -138,6 +142,11 @@ void node_boot(struct sim_node *node);
 /* While it runs: discards what was let go at this place, and opens what is to be there. The
  * node dies if its disk fails. */
 void node_reseat(struct sim_node *node, unsigned place);
+/* Opens a child that the running node has just converted; the node dies if its disk fails. */
+void node_seat_child(struct sim_node *node, unsigned place, bool campaigns);
+/* An event for its present life. */
+void node_plan(struct sim_node *node, uint64_t after_us, enum sim_event_kind kind,
+               void *data);
 /* Nothing when it is down. It starts again after a while, unless boot_held. */
 void node_die(struct sim_node *node, enum sim_death how);
 void node_plan_boot(struct sim_node *node);
@@ -190,6 +199,7 @@ struct node_call {
     struct sim_request request;
     struct node_flow *flow;
     const struct recommend_ask *ask;
+    struct split_driver_call *driven;
     uint64_t away; /* while it is at another node, or waits for an attempt: which wait */
 };
 
@@ -218,6 +228,7 @@ void node_call_submit(struct node_call *call);
 void node_call_ended(struct node_call *call);
 /* node_travel.c: false when the call is over. */
 bool node_travel(struct node_call *call);
+void node_travel_forward(struct node_call *call, uint64_t node_id);
 void node_travel_due(struct node_call *call, uint64_t away);
 void node_travel_serve(struct sim_node *node, const struct sim_packet *packet);
 void node_travel_answer(struct node_call *call);

@@ -116,7 +116,7 @@ static void flow_pump(struct node_flow *flow)
     const struct recommend_ask *ask;
     while ((ask = recommend_flow_next(&flow->flow)) != NULL) {
         uint64_t shard_id =
-            shard_map_range(&world->map, ask->table, ask->shard)->shard_id;
+            shard_map_range(flow->flow.plan.map, ask->table, ask->shard)->shard_id;
         const struct sim_shard *shard = &world->shards[world_shard(world, shard_id)];
         struct sim_packet *packet =
             network_packet(&world->network, SIM_PACKET_ASK, node->id,
@@ -155,7 +155,7 @@ void node_flow_start(struct sim_node *node, const struct sim_packet *packet)
                                          PLACEMENT_ALSO_BOUGHT};
     flow->from = packet->from;
     flow->attempt = packet->attempt;
-    recommend_plan_init(&plan, &world->map);
+    recommend_plan_init(&plan, node->split.map);
     plan.placement = placement_at(names[rng_below(&node->rng, 3)]);
     plan.feature_level = packet->request.sku % 4 == 0 ? FEATURE_LEVEL_1 : FEATURE_LEVEL_2;
     plan.has_actor = true;
@@ -203,7 +203,7 @@ void node_flow_ask(struct sim_node *node, const struct sim_packet *packet)
         recommend_call_query(&flow->flow.plan, ask, &flow->arena, &call->query);
     ASSERT(status == STATUS_OK);
     uint64_t shard_id =
-        shard_map_range(&node->world->map, ask->table, ask->shard)->shard_id;
+        shard_map_range(flow->flow.plan.map, ask->table, ask->shard)->shard_id;
     shard_call_init_read(&call->call, shard_id, &call->query, &call->answer);
     if (flow_reads_here(flow)) {
         call->request.routed = true;

@@ -108,7 +108,11 @@ static void result_hold(struct sim_result *result, const struct inventory_hold *
     result->end_ms = hold->end_ms;
     result->unsettled = hold->unsettled;
     for (uint32_t i = 0; i < hold->line_count && i < SIM_LINES_MAX; i++) {
-        result->granted[i] = hold->lines[i].granted;
+        const struct inventory_hold_line *line = &hold->lines[i];
+        result->lines[result->line_count++] = (struct sim_hold_line){
+            world_number(line->sku_id),
+            line->location_id.size > 0 ? world_number(line->location_id) : SIM_NOWHERE,
+            line->granted};
     }
 }
 
@@ -148,7 +152,8 @@ static void node_answer_write(const struct node_call *call, struct sim_result *r
 static void node_answer_read(const struct node_call *call, struct sim_result *result)
 {
     const struct inventory_answer *answer = &call->answer.inventory;
-    if (call->call.status != STATUS_OK && call->call.status != STATUS_NOT_FOUND) {
+    if (call->call.status != STATUS_OK && call->call.status != STATUS_NOT_FOUND &&
+        call->call.status != STATUS_RESUME_POINT_COMPACTED) {
         return;
     }
     if (call->request.kind == SIM_REQUEST_OUTCOME) {
@@ -226,6 +231,8 @@ void node_call_ended(struct node_call *call)
         conduct_part(node, call);
     } else if (call->request.kind == SIM_REQUEST_SURVEY) {
         reconciler_answered(call);
+    } else if (call->request.kind == SIM_REQUEST_SPLIT) {
+        node_split_answered(call);
     } else if (call->request.kind == SIM_REQUEST_CLAIM ||
                call->request.kind == SIM_REQUEST_ALLOWANCE) {
         /* The next round sees what came of it. */
@@ -366,8 +373,7 @@ static void node_take_parcel(struct sim_node *node, const struct sim_packet *pac
 static void node_send_parcel(struct sim_node *node, const struct host_parcel *parcel)
 {
     struct sim_world *world = node->world;
-    unsigned range = shard_map_find(&world->map, SHARD_MAP_SKU, parcel->parcel.hash);
-    uint64_t shard_id = shard_map_range(&world->map, SHARD_MAP_SKU, range)->shard_id;
+    uint64_t shard_id = world_owner(node->split.map, SHARD_MAP_SKU, parcel->parcel.hash);
     const struct replica *member = host_replica(node->host, shard_id);
     uint64_t leader = member != NULL ? replica_leader(member) : 0;
     const struct sim_shard *shard = &world->shards[world_shard(world, shard_id)];

@@ -20,7 +20,7 @@ static void travel_wait(struct node_call *call, uint64_t until_us)
                SIM_EVENT_NODE_CALL, node->id, call->away, call);
 }
 
-static void travel_forward(struct node_call *call, uint64_t node_id)
+void node_travel_forward(struct node_call *call, uint64_t node_id)
 {
     struct sim_node *node = call->node;
     struct sim_world *world = node->world;
@@ -47,7 +47,7 @@ bool node_travel(struct node_call *call)
         call_route_next(&call->call, node->node_id, node_now(node).monotonic_us);
     switch (step.next) {
     case CALL_NEXT_FORWARD:
-        travel_forward(call, step.node_id);
+        node_travel_forward(call, step.node_id);
         return true;
     case CALL_NEXT_PAUSE:
         call->call.travel.sent_to = 0;

@@ -66,8 +66,9 @@ static inline bool sim_operation_spans(enum sim_operation_kind kind)
 
 enum {
     SIM_CATALOG_ITEMS = 12, /* things of the catalogue that are never in stock */
-    SIM_LINES_MAX = 3,
-    SIM_ITEMS_MAX = 8, /* of a recommendation */
+    SIM_LINES_MAX = 4,
+    SIM_NOWHERE = 0xffff, /* a line without a location */
+    SIM_ITEMS_MAX = 8,    /* of a recommendation */
 };
 
 struct sim_hold_line {
@@ -102,6 +103,8 @@ struct sim_operation {
     unsigned line_count;
     enum hold_mode mode;
     bool channel;   /* HOLD_CREATE: through the channel that units are kept for */
+    bool backorder; /* MULTI_CREATE: allows them; SET: of the backorder limit */
+    bool split;     /* MULTI_CREATE: a line may come from several locations */
     bool retake;    /* MULTI_COMMIT: takes the units again if the hold has expired */
     uint64_t count; /* COUNT_*: its number; `quantity` is what was counted */
     bool at_submit; /* COUNT_START */
@@ -126,6 +129,7 @@ enum sim_request_kind {
     SIM_REQUEST_MEMBERS,   /* the node asks whether a group does without its replica */
     SIM_REQUEST_SURVEY,    /* the node asks a leader about its members, for a manifest */
     SIM_REQUEST_ALLOWANCE, /* the node tells its replica what it can afford */
+    SIM_REQUEST_SPLIT,     /* of the split driver */
     SIM_REQUEST_CLAIM,     /* the node asks a removed one for the lead */
 };
 
@@ -176,7 +180,8 @@ struct sim_result {
     int64_t create_ms;
     int64_t expire_ms;
     int64_t end_ms;
-    int64_t granted[SIM_LINES_MAX];
+    struct sim_hold_line lines[SIM_LINES_MAX]; /* the first ones, as granted */
+    unsigned line_count;
     struct sim_item items[SIM_ITEMS_MAX];
     unsigned item_count;
 };

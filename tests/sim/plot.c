@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "tests/sim/chance.h"
+#include "tests/sim/lineage.h"
 
 enum {
     SECOND_US = 1000000,
@@ -26,6 +27,17 @@ void variant_draw(uint64_t seed, enum sim_profile profile,
     if (sim_percent(&rng, SIM_FORGETFUL_PERCENT)) {
         out_variant->request_age_ms = SIM_REQUEST_AGE_MS;
         out_variant->request_memory_bytes = SIM_REQUEST_MEMORY_BYTES;
+    }
+    if ((profile & SIM_PROFILE_MANAGED) == 0) {
+        return;
+    }
+    out_variant->orders = sim_percent(&rng, SIM_ORDERS_PERCENT);
+    if (sim_percent(&rng, SIM_TRIMMING_PERCENT)) {
+        out_variant->ended_bytes = sim_between(&rng, 1, SIM_ENDED_BYTES_MOST);
+    }
+    if (sim_percent(&rng, SIM_TRIMMING_PERCENT)) {
+        out_variant->ledger_retention_ms = (int64_t)sim_between(
+            &rng, SIM_RETENTION_LEAST_MS, 4 * SIM_RETENTION_LEAST_MS);
     }
 }
 
@@ -132,6 +144,20 @@ static void plot_scale(struct sim_schedule *schedule)
     }
 }
 
+/* Half of the splits meet crashes that are timed to their steps. */
+static void plot_splits(struct plot *plot)
+{
+    sim_stream_init(&plot->rng, plot->schedule->seed, SIM_STREAM_SPLITS);
+    for (unsigned i = 0; i < SIM_SPLITS_MAX; i++) {
+        uint64_t at_us = rng_below(&plot->rng, plot->end_us / 4 * 3);
+        plot_add(plot, SIM_FAULT_SPLIT, 0, at_us, 0);
+        if (sim_percent(&plot->rng, 50)) {
+            plot_add(plot, SIM_FAULT_CUT_AT_SPLIT, 0, at_us,
+                     sim_between(&plot->rng, SECOND_US, 8 * SECOND_US));
+        }
+    }
+}
+
 void plot_draw(struct sim_schedule *schedule)
 {
     static void (*const plots[])(struct plot *) = {plot_succession, plot_votes,
@@ -139,8 +165,11 @@ void plot_draw(struct sim_schedule *schedule)
     struct sim_variant variant;
     struct plot plot = {.schedule = schedule, .end_us = schedule->minutes * 60000000};
     variant_draw(schedule->seed, schedule->profile, &variant);
-    if (schedule->profile == SIM_PROFILE_SCALE) {
+    if ((schedule->profile & SIM_PROFILE_MANAGED) != 0) {
         plot_scale(schedule);
+    }
+    if ((schedule->profile & SIM_PROFILE_SPLITS) != 0) {
+        plot_splits(&plot);
     }
     if (!variant.stormy) {
         return;

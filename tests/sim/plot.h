@@ -15,6 +15,10 @@ enum {
     SIM_FORGETFUL_PERCENT = 20,
     SIM_REQUEST_AGE_MS = 15 * 60 * 1000,
     SIM_REQUEST_MEMORY_BYTES = 160 << 10,
+    SIM_ORDERS_PERCENT = 60,
+    SIM_TRIMMING_PERCENT = 30,
+    SIM_ENDED_BYTES_MOST = 8 << 10,
+    SIM_RETENTION_LEAST_MS = 5000,
     SIM_MANIFEST_MEAN_US = 2500000, /* between two changes of the manifest */
     SIM_PLOT_MEAN_US = 6000000,     /* between two of them */
 };
@@ -26,6 +30,10 @@ struct sim_variant {
     /* Requests are so old, and few of them remembered: the floor rises below new ones. */
     int64_t request_age_ms;
     int64_t request_memory_bytes;
+    /* With a manifest only. */
+    bool orders;                 /* backorders, split lines and an untracked SKU */
+    uint64_t ended_bytes;        /* for finished holds; 0: no limit */
+    int64_t ledger_retention_ms; /* 0: keep */
 };
 
 void variant_draw(uint64_t seed, enum sim_profile profile,

@@ -62,7 +62,9 @@ static void reconciler_plan(struct sim_node *node)
     }
     for (unsigned i = 0; i < node->world->directory; i++) {
         uint64_t shard_id = reconcile_next_shard(&node->reconcile);
-        if (shard_id != 0 && !node->surveying[world_shard(node->world, shard_id)]) {
+        if (shard_id != 0 &&
+            node->world->shards[world_shard(node->world, shard_id)].serves &&
+            !node->surveying[world_shard(node->world, shard_id)]) {
             node->surveying[world_shard(node->world, shard_id)] = true;
             reconciler_ask(node, shard_id,
                            (struct replica_query){.kind = REPLICA_QUERY_MEMBERS});
@@ -108,9 +110,20 @@ static void reconciler_follow(struct sim_node *node, unsigned place)
 
 void reconciler_tick(struct sim_node *node)
 {
+    bool clears = false;
     reconciler_plan(node);
+    for (unsigned place = 0; place < node->world->directory; place++) {
+        clears = clears || node->seats[place].retired;
+    }
+    /* As in the server, a replica that is closing is dealt with before a split, and all others
+     * after it. */
+    if (!clears) {
+        node_split_follow(node);
+    }
     for (unsigned place = 0; node->up && place < node->world->directory; place++) {
-        reconciler_follow(node, place);
+        if (node->seats[place].retired || !node_split_due(node)) {
+            reconciler_follow(node, place);
+        }
     }
 }
 

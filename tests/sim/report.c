@@ -67,6 +67,9 @@ void report_add(struct sim_report *report, const struct sim_world *world)
     to->fail += from->fail;
     to->info += from->info;
     to->leader_changes += from->leader_changes;
+    to->splits += from->splits;
+    to->splits_begun += from->splits_begun;
+    to->trimmed += from->trimmed;
     to->boots += from->boots;
     to->joined += from->joined;
     to->removed += from->removed;
@@ -156,7 +159,10 @@ void report_json(const struct sim_report *report, double seconds, FILE *file)
             ",\"damage_harmless\":%" PRIu64,
             counts->joined, counts->removed, counts->rebuilt, counts->found,
             counts->harmless);
-    fprintf(file, "},\"searches\":%" PRIu64 ",\"unknown\":%" PRIu64 ",\"violations\":[",
+    fprintf(file, "},\"splits\":{\"begun\":%" PRIu64 ",\"committed\":%" PRIu64,
+            counts->splits_begun, counts->splits);
+    fprintf(file, "},\"movements_trimmed\":%" PRIu64, counts->trimmed);
+    fprintf(file, ",\"searches\":%" PRIu64 ",\"unknown\":%" PRIu64 ",\"violations\":[",
             report->searches, report->unknown);
     json_violations(report, file);
     fputs("],\"mutant\":", file);
@@ -221,6 +227,10 @@ void report_text(const struct sim_report *report, double seconds, FILE *file)
             counts->ok + counts->fail + counts->info, counts->info,
             counts->leader_changes);
     text_faults(report, file);
+    if (counts->splits_begun > 0) {
+        fprintf(file, "%" PRIu64 " splits of %" PRIu64 " begun\n", counts->splits,
+                counts->splits_begun);
+    }
     fprintf(file,
             "%" PRIu64 " searches, %" PRIu64 " unknown; %" PRIu64 " violations; %" PRIu64
             " of %" PRIu64 " full hours qualify\n",

@@ -31,9 +31,10 @@ static const struct {
     const char *name;
     enum sim_profile profile;
 } profile_table[] = {
-    {"calm", SIM_PROFILE_CALM}, {"crash", SIM_PROFILE_CRASH},
-    {"net", SIM_PROFILE_NET},   {"disk", SIM_PROFILE_DISK},
-    {"all", SIM_PROFILE_ALL},   {"scale", SIM_PROFILE_SCALE},
+    {"calm", SIM_PROFILE_CALM},   {"crash", SIM_PROFILE_CRASH},
+    {"net", SIM_PROFILE_NET},     {"disk", SIM_PROFILE_DISK},
+    {"all", SIM_PROFILE_ALL},     {"scale", SIM_PROFILE_SCALE},
+    {"split", SIM_PROFILE_SPLIT},
 };
 
 const char *sim_fault_name(enum sim_fault_kind kind)
@@ -101,7 +102,7 @@ void schedule_copy(struct sim_schedule *to, const struct sim_schedule *from)
 static enum sim_fault_kind draw_kind(struct rng *rng, enum sim_profile profile)
 {
     for (;;) {
-        enum sim_fault_kind kind = (enum sim_fault_kind)rng_below(rng, SIM_FAULT_KINDS);
+        enum sim_fault_kind kind = (enum sim_fault_kind)rng_below(rng, SIM_FAULT_SPLIT);
         if (sim_fault_is_of(kind, profile)) {
             return kind;
         }
@@ -176,7 +177,7 @@ static bool read_world(struct sim_schedule *schedule, const char *line)
     return found >= 4 && schedule->nodes >= 1 && schedule->nodes <= SIM_NODES_MAX &&
            schedule->spares <= SIM_NODES_MAX - schedule->nodes &&
            sim_profile_parse(profile, &schedule->profile) &&
-           (schedule->profile != SIM_PROFILE_SCALE || schedule->nodes >= 3);
+           ((schedule->profile & SIM_PROFILE_MANAGED) == 0 || schedule->nodes >= 3);
 }
 
 static bool read_fault(struct sim_schedule *schedule, const char *line)

@@ -24,6 +24,8 @@ enum sim_profile {
     SIM_PROFILE_ALL = 7,
     SIM_PROFILE_MANAGED = 8, /* replicas move by manifest (managed.h) */
     SIM_PROFILE_SCALE = SIM_PROFILE_ALL | SIM_PROFILE_MANAGED,
+    SIM_PROFILE_SPLITS = 16, /* shards split (lineage.h) */
+    SIM_PROFILE_SPLIT = SIM_PROFILE_SCALE | SIM_PROFILE_SPLITS,
 };
 
 /* X(NAME, "name", profile, longest ms): length 0 is a blow, the others last. WIPE and
@@ -62,7 +64,9 @@ enum sim_profile {
     X(CUT_AT_VOTE, "cut_at_vote", CRASH, 8000)                                           \
     X(LEADERS_FALL, "leaders_fall", CRASH, 8000)                                         \
     X(CUT_AT_INSTALL, "cut_at_install", DISK, 8000)                                      \
-    X(FLUSH_OTHERS, "flush_others", DISK, 0)
+    X(FLUSH_OTHERS, "flush_others", DISK, 0)                                             \
+    X(SPLIT, "split", SPLITS, 0) /* from here on, only plots add them */                 \
+    X(CUT_AT_SPLIT, "cut_at_split", SPLITS, 8000)
 
 enum sim_fault_kind {
 #define SIM_FAULT_ENUM(name, text, profile, longest) SIM_FAULT_##name,

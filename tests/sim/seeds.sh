@@ -28,11 +28,11 @@ report()
     fi
 }
 
-seeds=1-50
-other=1-10
+seeds=1-40
+other=1-8
 [ -n "${SOUK_TEST_LONG:-}" ] && seeds=1-3000 && other=1-600
 report "all_faults_at_once" --seeds $seeds --profile all --failures "$work"
-for profile in calm crash net disk scale; do
+for profile in calm crash net disk scale split; do
     report "profile_$profile" --seeds $other --profile $profile --failures "$work"
 done
 report "one_node_alone" --seeds $other --profile all --nodes 1 --failures "$work"

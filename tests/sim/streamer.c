@@ -12,6 +12,7 @@
 enum {
     SOURCE_REST_MOST_US = 1500000,
     SOURCE_FORGETS_PERMILLE = 4, /* per tick */
+    SOURCE_LEARNS_PERCENT = 5,   /* of a split, per tick */
     SOURCE_SENDS_PERCENT = 30,
     SOURCE_NEW_EPOCH_PERCENT = 10,
     SOURCE_ATTRIBUTES_MAX = 64,
@@ -25,22 +26,22 @@ enum {
 
 /* --- Shared --------------------------------------------------------------------------- */
 
-static unsigned sku_shards(const struct sim_world *world)
+static unsigned sku_shards(const struct sim_source *source)
 {
-    return shard_map_count(&world->map, SHARD_MAP_SKU);
+    return shard_map_count(source->map, SHARD_MAP_SKU);
 }
 
-static const struct sim_shard *sku_shard(const struct sim_world *world, unsigned place)
+/* A source names shards by their place in its map. */
+static const struct sim_shard *sku_shard(const struct sim_source *source, unsigned place)
 {
-    uint64_t shard_id = shard_map_range(&world->map, SHARD_MAP_SKU, place)->shard_id;
-    return &world->shards[world_shard(world, shard_id)];
+    uint64_t shard_id = shard_map_range(source->map, SHARD_MAP_SKU, place)->shard_id;
+    return &source->world->shards[world_shard(source->world, shard_id)];
 }
 
-void streamer_send(struct sim_world *world, unsigned streamer, unsigned place,
-                   unsigned guess, struct sim_ask *ask, const struct sim_request *request,
-                   struct slice command)
+void streamer_send(struct sim_world *world, unsigned streamer,
+                   const struct sim_shard *shard, unsigned guess, struct sim_ask *ask,
+                   const struct sim_request *request, struct slice command)
 {
-    const struct sim_shard *shard = sku_shard(world, place);
     struct sim_packet *packet =
         network_packet(&world->network, SIM_PACKET_REQUEST,
                        SIM_CLIENT_BASE + SIM_STREAMER_FIRST + streamer,
@@ -54,10 +55,9 @@ void streamer_send(struct sim_world *world, unsigned streamer, unsigned place,
     network_send(&world->network, world->now_us, packet);
 }
 
-void streamer_guess(const struct sim_world *world, unsigned place, unsigned *guess,
+void streamer_guess(const struct sim_shard *shard, unsigned *guess,
                     const struct sim_result *result)
 {
-    const struct sim_shard *shard = sku_shard(world, place);
     ++*guess;
     for (unsigned i = 0; result != NULL && i < shard->member_count; i++) {
         if (result->leader == shard->members[i] + 1) {
@@ -95,10 +95,7 @@ bool streamers_done(const struct sim_world *world)
     for (unsigned i = 0; i < SIM_SOURCES; i++) {
         done = done && world->sources[i].state == SIM_SOURCE_DONE;
     }
-    for (unsigned place = 0; place < sku_shards(world); place++) {
-        done = done && world->watch.at_end[place];
-    }
-    return done;
+    return done && watch_done(&world->watch);
 }
 
 /* --- Updates: what each sequence says, the same whenever it is sent -------------------- */
@@ -192,13 +189,13 @@ static void tell(const struct sim_source *source, enum history_stream_kind kind,
                                           .sequence = sequence});
 }
 
-bool streamer_row(struct sim_world *world, const struct inventory_movement *movement)
+bool streamer_row(struct sim_world *world, uint64_t shard_id,
+                  const struct inventory_movement *movement)
 {
-    judge_feed(&world->history,
-               &(struct history_feed){.kind = HISTORY_FEED_ROW,
-                                      .shard = movement->position.shard_id,
-                                      .index = movement->position.index,
-                                      .sub = movement->position.sub});
+    judge_feed(&world->history, &(struct history_feed){.kind = HISTORY_FEED_ROW,
+                                                       .shard = shard_id,
+                                                       .index = movement->position.index,
+                                                       .sub = movement->position.sub});
     if (movement->sku_id.size == 0 || movement->sku_id.data[0] != 'W') {
         return false;
     }
@@ -261,7 +258,6 @@ void source_init(struct sim_source *source, struct sim_world *world, unsigned id
     for (unsigned i = 0; i < SIM_SOURCE_SLOTS; i++) {
         arena_init(&source->slots[i].arena, NULL, 0, 0);
     }
-    ASSERT(sku_shards(world) <= SIM_SOURCE_SHARDS);
 }
 
 void source_close(struct sim_source *source)
@@ -286,7 +282,7 @@ static void source_rest(struct sim_source *source)
 
 static unsigned source_home(const struct sim_source *source)
 {
-    return shard_map_find(&source->world->map, SHARD_MAP_SKU, source->home_hash);
+    return shard_map_find(source->map, SHARD_MAP_SKU, source->home_hash);
 }
 
 static void source_ask(struct sim_source *source, unsigned place, struct sim_ask *ask,
@@ -294,8 +290,8 @@ static void source_ask(struct sim_source *source, unsigned place, struct sim_ask
 {
     const struct sim_request request = {.kind = SIM_REQUEST_PROPOSE,
                                         .operation = SIM_SOURCE};
-    streamer_send(source->world, source->id, place, source->guess[place], ask, &request,
-                  command);
+    streamer_send(source->world, source->id, sku_shard(source, place),
+                  source->guess[place], ask, &request, command);
 }
 
 static void source_ask_command(struct sim_source *source, unsigned place,
@@ -329,6 +325,8 @@ static void source_open(struct sim_source *source)
         source->source.epoch++;
         source->acked = 0;
     }
+    source->map = lineage_view(source->world, &source->rng);
+    ASSERT(sku_shards(source) <= SIM_SOURCE_SHARDS);
     source->state = SIM_SOURCE_OPENS;
     source->source.incarnation = 0;
     memset(source->opened, 0, sizeof source->opened);
@@ -337,7 +335,7 @@ static void source_open(struct sim_source *source)
 
 static void source_run(struct sim_source *source, uint64_t through)
 {
-    const struct source_flow_options options = {.shard_count = sku_shards(source->world),
+    const struct source_flow_options options = {.shard_count = sku_shards(source),
                                                 .credit_max = SIM_SOURCE_SLOTS,
                                                 .ack_window =
                                                     (uint32_t)rng_below(&source->rng, 10),
@@ -360,13 +358,13 @@ static void source_opened(struct sim_source *source, unsigned place,
         if (source->acked > told->through && sim_percent(&source->rng, 50)) {
             source->next = source->acked; /* it has thrown away what was acknowledged */
         }
-        for (unsigned other = 0; other < sku_shards(source->world); other++) {
+        for (unsigned other = 0; other < sku_shards(source); other++) {
             if (!source->opened[other]) {
                 source_open_shard(source, other);
             }
         }
     }
-    for (unsigned other = 0; other < sku_shards(source->world); other++) {
+    for (unsigned other = 0; other < sku_shards(source); other++) {
         all = all && source->opened[other];
     }
     if (all) {
@@ -391,8 +389,7 @@ static void source_piece(struct sim_source *source, struct sim_source_slot *slot
                          uint32_t count)
 {
     struct sim_source_piece *piece = &slot->pieces[place];
-    const struct shard_range *range =
-        shard_map_range(&source->world->map, SHARD_MAP_SKU, place);
+    const struct shard_range *range = shard_map_range(source->map, SHARD_MAP_SKU, place);
     const struct inventory_command command = {
         .kind = INVENTORY_SOURCE_UPDATE,
         .source_update = {.source = source->source,
@@ -425,11 +422,11 @@ static void source_send(struct sim_source *source, struct sim_source_slot *slot)
             tell(source, HISTORY_STREAM_VOID, source->next);
         }
         update_make(source, source->next++, &slot->arena, &item);
-        unsigned place = shard_map_find(&source->world->map, SHARD_MAP_SKU,
+        unsigned place = shard_map_find(source->map, SHARD_MAP_SKU,
                                         key_hash(item.sku_id, SIM_HASH_SEED));
         items[place][counts[place]++] = item;
     }
-    for (unsigned place = 0; place < sku_shards(source->world); place++) {
+    for (unsigned place = 0; place < sku_shards(source); place++) {
         if (counts[place] > 0) {
             source_piece(source, slot, place, items[place], counts[place]);
         }
@@ -531,7 +528,8 @@ static bool source_take_open(struct sim_source *source, const struct sim_packet 
         } else if (packet->result.decided) {
             source_rest(source); /* superseded by one of its own, sent twice */
         } else {
-            streamer_guess(source->world, place, &source->guess[place], &packet->result);
+            streamer_guess(sku_shard(source, place), &source->guess[place],
+                           &packet->result);
             source->opens[place] = (struct sim_ask){
                 UINT64_MAX, source->world->now_us + 2 * SIM_SOURCE_TICK_US};
         }
@@ -556,7 +554,7 @@ void source_take(struct sim_source *source, const struct sim_packet *packet)
         bool told =
             result->decided && result->status == STATUS_OK && packet->call != NULL;
         if (!result->decided) {
-            streamer_guess(source->world, piece->part.shard,
+            streamer_guess(sku_shard(source, piece->part.shard),
                            &source->guess[piece->part.shard], result);
         }
         source_answer(source, piece, result->status,
@@ -565,7 +563,7 @@ void source_take(struct sim_source *source, const struct sim_packet *packet)
         unsigned home = source_home(source);
         source->log.attempt = 0;
         if (!result->decided) {
-            streamer_guess(source->world, home, &source->guess[home], result);
+            streamer_guess(sku_shard(source, home), &source->guess[home], result);
         }
         source_flow_logged(&source->flow, source->log_value, result->status,
                            source->world->now_us);
@@ -584,14 +582,14 @@ static void source_late(struct sim_source *source)
             struct sim_source_piece *piece = &source->slots[i].pieces[place];
             if (source->slots[i].used && piece->ask.attempt != 0 &&
                 piece->ask.until_us <= now_us) {
-                streamer_guess(source->world, place, &source->guess[place], NULL);
+                streamer_guess(sku_shard(source, place), &source->guess[place], NULL);
                 source_answer(source, piece, STATUS_OUTCOME_UNKNOWN, NULL);
             }
         }
     }
     if (source->log.attempt != 0 && source->log.until_us <= now_us) {
         source->log.attempt = 0;
-        streamer_guess(source->world, home, &source->guess[home], NULL);
+        streamer_guess(sku_shard(source, home), &source->guess[home], NULL);
         source_flow_logged(&source->flow, source->log_value, STATUS_OUTCOME_UNKNOWN,
                            now_us);
     }
@@ -599,11 +597,11 @@ static void source_late(struct sim_source *source)
 
 static void source_late_opens(struct sim_source *source)
 {
-    for (unsigned place = 0; place < sku_shards(source->world); place++) {
+    for (unsigned place = 0; place < sku_shards(source); place++) {
         if (source->opens[place].attempt != 0 &&
             source->opens[place].until_us <= source->world->now_us) {
             if (source->opens[place].attempt != UINT64_MAX) { /* else it was told where */
-                streamer_guess(source->world, place, &source->guess[place], NULL);
+                streamer_guess(sku_shard(source, place), &source->guess[place], NULL);
             }
             source_open_shard(source, place);
         }
@@ -622,6 +620,9 @@ void source_tick(struct sim_source *source)
         if (world->now_us >= source->rest_until_us) {
             source_open(source);
         }
+    } else if (source->map != world->map &&
+               sim_percent(&source->rng, SOURCE_LEARNS_PERCENT)) {
+        source_rest(source); /* its node has followed a split */
     } else if (source->state == SIM_SOURCE_OPENS) {
         source_late_opens(source);
     } else {

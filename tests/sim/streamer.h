@@ -10,7 +10,9 @@
 
 #include "server/coordinator/source_flow.h"
 #include "shard/inventory/command.h"
+#include "tests/sim/lineage.h"
 #include "tests/sim/network.h"
+#include "tests/sim/node.h"
 
 enum {
     SIM_SOURCES = 2,
@@ -18,13 +20,14 @@ enum {
     SIM_STREAMER_FIRST = SIM_CLIENTS_MAX - SIM_STREAMERS, /* their places as clients */
     SIM_STREAM_SKUS = 4,
     SIM_SOURCE_SLOTS = 8, /* batches at a time */
-    SIM_SOURCE_SHARDS = 4,
+    SIM_SOURCE_SHARDS = 3 + SIM_SPLITS_MAX,
     SIM_SOURCE_ITEMS = 4, /* of a batch, at most */
     SIM_SOURCE_TICK_US = 25000,
     SIM_SOURCE_TRY_US = 500000, /* an answer is waited for so long */
     SIM_SOURCE_ENOUGH = 4,      /* acks once the world is healed */
 };
 
+struct sim_shard;
 struct sim_world;
 
 /* One question on its way to a shard; 0: none is. */
@@ -59,6 +62,7 @@ struct sim_source {
     unsigned id;
     struct rng rng;
     enum sim_source_state state;
+    const struct shard_map *map; /* with which it opened */
     struct inventory_source source;
     uint64_t home_hash;
     uint64_t acked; /* in this epoch, as it remembers */
@@ -78,11 +82,12 @@ struct sim_source {
 struct sim_watch {
     struct sim_world *world;
     struct rng rng;
-    struct ledger_position next[SIM_SOURCE_SHARDS];
-    struct sim_ask asks[SIM_SOURCE_SHARDS];
-    unsigned guess[SIM_SOURCE_SHARDS];
-    bool begun;
-    bool at_end[SIM_SOURCE_SHARDS]; /* once nothing is streamed any more */
+    struct sim_watch_shard {
+        struct ledger_position next; /* shard 0: the watch has not come to this shard */
+        struct sim_ask ask;
+        unsigned guess;
+        bool at_end;          /* once nothing is streamed any more */
+    } shards[SIM_SHARDS_MAX]; /* by place */
     uint64_t seen;
 };
 
@@ -92,6 +97,7 @@ void source_tick(struct sim_source *source);
 void source_take(struct sim_source *source, const struct sim_packet *packet);
 
 void watch_init(struct sim_watch *watch, struct sim_world *world);
+bool watch_done(const struct sim_watch *watch);
 void watch_tick(struct sim_watch *watch);
 void watch_take(struct sim_watch *watch, const struct sim_packet *packet);
 
@@ -105,16 +111,18 @@ void streamer_take(struct sim_world *world, unsigned client,
                    const struct sim_packet *packet);
 /* Has everybody got on since the world was healed, and come to an end? */
 bool streamers_done(const struct sim_world *world);
-/* Rows of the ledger at the end; true: this one is a stream's, and nobody else's. */
-bool streamer_row(struct sim_world *world, const struct inventory_movement *movement);
+/* Rows of the ledger at the end, in order, each with the shard that has its SKU by then; true:
+ * this one is a stream's, and nobody else's. */
+bool streamer_row(struct sim_world *world, uint64_t shard_id,
+                  const struct inventory_movement *movement);
 
 /* --- Between the two ---------------------------------------------------------------------- */
-/* Sends a request to the member that is thought to lead; the place is among SKU shards. */
-void streamer_send(struct sim_world *world, unsigned streamer, unsigned place,
-                   unsigned guess, struct sim_ask *ask, const struct sim_request *request,
-                   struct slice command);
+/* Sends a request to the member that is thought to lead. */
+void streamer_send(struct sim_world *world, unsigned streamer,
+                   const struct sim_shard *shard, unsigned guess, struct sim_ask *ask,
+                   const struct sim_request *request, struct slice command);
 /* Follows a hint, or goes to the next member. */
-void streamer_guess(const struct sim_world *world, unsigned place, unsigned *guess,
+void streamer_guess(const struct sim_shard *shard, unsigned *guess,
                     const struct sim_result *result);
 
 #endif

@@ -11,7 +11,6 @@
 #include "tests/sim/judge.h"
 #include "tests/sim/members.h"
 #include "tests/sim/nemesis.h"
-#include "tests/sim/plot.h"
 
 enum {
     SKUS_LEAST = 4,
@@ -49,7 +48,27 @@ struct slice world_sku_id(const struct sim_world *world, unsigned sku)
 
 struct slice world_location_id(const struct sim_world *world, unsigned location)
 {
-    return slice_from_string(world->location_names[location]);
+    return slice_from_string(location != SIM_NOWHERE ? world->location_names[location]
+                                                     : "");
+}
+
+unsigned world_number(struct slice name)
+{
+    unsigned number = 0;
+    for (size_t i = 1; i < name.size; i++) {
+        number = number * 10 + (unsigned)(name.data[i] - '0');
+    }
+    return number;
+}
+
+unsigned world_all_skus(const struct sim_world *world)
+{
+    return world->sku_count + (world->variant.orders ? SIM_ORDER_SKUS : 0);
+}
+
+bool world_untracked(const struct sim_world *world, unsigned sku)
+{
+    return sku == world->sku_count + SIM_ORDER_SKUS - 1;
 }
 
 struct hash128 world_customer(unsigned customer)
@@ -63,12 +82,10 @@ struct hash128 world_request_id(uint64_t request)
     return hash128(slice_of(&request, sizeof request), 0);
 }
 
-unsigned world_customer_shard(const struct sim_world *world, unsigned customer)
+uint64_t world_owner(const struct shard_map *map, enum shard_map_table table,
+                     uint64_t hash)
 {
-    unsigned place = shard_map_find(&world->map, SHARD_MAP_CUSTOMER,
-                                    customer_hash(world_customer(customer)));
-    return world_shard(world,
-                       shard_map_range(&world->map, SHARD_MAP_CUSTOMER, place)->shard_id);
+    return shard_map_range(map, table, shard_map_find(map, table, hash))->shard_id;
 }
 
 unsigned world_shard(const struct sim_world *world, uint64_t shard_id)
@@ -119,6 +136,7 @@ static void world_lay_table(struct sim_world *world, enum shard_map_table table,
         *shard = (struct sim_shard){
             .shard_id = world->shard_count,
             .kind = kind,
+            .serves = true,
             .range = {.start = shard_map_even_start(table, i, count), .end = end},
         };
         ranges[i] = (struct shard_range){.shard_id = shard->shard_id,
@@ -126,15 +144,19 @@ static void world_lay_table(struct sim_world *world, enum shard_map_table table,
                                          .end = end,
                                          .epoch = 1};
     }
-    enum status status = shard_map_set(&world->map, table, ranges, count, NULL);
+    enum status status = shard_map_set(&world->lineage.first, table, ranges, count, NULL);
     ASSERT(status == STATUS_OK);
 }
 
 static void world_lay_directory(struct sim_world *world)
 {
+    for (unsigned i = 0; lineage_splits(world) && i < 2 * SIM_SPLITS_MAX; i++) {
+        world->shards[world->shard_count].shard_id = world->shard_count + 1;
+        world->shard_count++;
+    }
     world->directory = world->shard_count++;
-    world->shards[world->directory] =
-        (struct sim_shard){.shard_id = DIRECTORY_SHARD_ID, .kind = REPLICA_DIRECTORY};
+    world->shards[world->directory] = (struct sim_shard){
+        .shard_id = DIRECTORY_SHARD_ID, .kind = REPLICA_DIRECTORY, .serves = true};
 }
 
 static void world_name(struct sim_world *world)
@@ -143,12 +165,11 @@ static void world_name(struct sim_world *world)
     world->location_count = (unsigned)sim_between(&world->rng, 1, SIM_LOCATIONS_MAX);
     world->customer_count = CUSTOMERS;
     world->client_count = SIM_CLIENTS;
-    for (unsigned i = 0; i < world->sku_count; i++) {
+    for (unsigned i = 0; i < world_all_skus(world); i++) {
         snprintf(world->sku_names[i], SIM_NAME_BYTES, "S%u", i);
         world->sku_hashes[i] = key_hash(world_sku_id(world, i), SIM_HASH_SEED);
-        unsigned place = shard_map_find(&world->map, SHARD_MAP_SKU, world->sku_hashes[i]);
-        world->sku_shards[i] = world_shard(
-            world, shard_map_range(&world->map, SHARD_MAP_SKU, place)->shard_id);
+        uint64_t owner = world_owner(world->map, SHARD_MAP_SKU, world->sku_hashes[i]);
+        world->sku_shards[i] = lineage_splits(world) ? i : world_shard(world, owner);
     }
     for (unsigned i = 0; i < world->location_count; i++) {
         snprintf(world->location_names[i], SIM_NAME_BYTES, "L%u", i);
@@ -172,12 +193,12 @@ static void world_span(struct sim_world *world)
 {
     bool taken[SIM_SHARDS_MAX] = {false};
     unsigned shards = 0;
-    if (!world->spans) {
+    if (!world->spans && !lineage_splits(world)) {
         return;
     }
     for (unsigned i = 0; i < world->sku_count; i++) {
         unsigned shard = world->sku_shards[i];
-        if (i % 2 == 0 || !taken[shard]) {
+        if (i % 2 == 0 || (!taken[shard] && !lineage_splits(world))) {
             shards += !taken[shard];
             taken[shard] = true;
             world->span_skus[world->span_count++] = i;
@@ -226,15 +247,14 @@ static void world_make_nodes(struct sim_world *world)
 
 static void world_vary(struct sim_world *world)
 {
-    struct sim_variant variant;
-    variant_draw(world->options.seed, world->options.profile, &variant);
-    if (variant.raft_tick_ms != 0) {
-        world->settings.raft_tick_ms = variant.raft_tick_ms;
+    const struct sim_variant *variant = &world->variant;
+    variant_draw(world->options.seed, world->options.profile, &world->variant);
+    if (variant->raft_tick_ms != 0) {
+        world->settings.raft_tick_ms = variant->raft_tick_ms;
     }
-    world->raft_message_bytes = variant.raft_message_bytes;
-    world->request_age_ms = variant.request_age_ms;
-    if (variant.request_memory_bytes != 0) {
-        world->settings.request_id_memory_max_bytes = variant.request_memory_bytes;
+    if (variant->request_memory_bytes != 0 &&
+        !lineage_splits(world)) { /* else budget.c */
+        world->settings.request_id_memory_max_bytes = variant->request_memory_bytes;
     }
 }
 
@@ -256,7 +276,9 @@ static void world_open(struct sim_world *world, const struct sim_options *option
     world->settings.flush_interval_ms = 200; /* faults are to meet many state batches */
     world_vary(world);
     aim_init(world);
-    shard_map_init(&world->map, 1, SIM_HASH_SEED);
+    archive_init(&world->archive);
+    shard_map_init(&world->lineage.first, 1, SIM_HASH_SEED);
+    world->map = world->lineage.maps[0] = &world->lineage.first;
     world_lay_table(world, SHARD_MAP_SKU, REPLICA_SKU, world_sku_shards(world));
     world_lay_table(world, SHARD_MAP_CUSTOMER, REPLICA_CUSTOMER, 1);
     world_lay_directory(world);
@@ -319,7 +341,8 @@ void world_close(struct sim_world *world)
     sim_heap_close(&world->heap);
     history_close(&world->history);
     schedule_close(&world->schedule);
-    shard_map_close(&world->map);
+    shard_map_close(&world->lineage.first);
+    archive_close(&world->archive);
     homes_close(world);
 }
 
@@ -403,18 +426,23 @@ static void shard_compare(struct sim_world *world, unsigned place)
         replica_status(replica, &status);
         judge_state(&world->history, node, replica, &status);
     }
+    if (managed_is(world)) {
+        archive_compare(world, place);
+    }
 }
 
 /* Who was removed does not count. */
 static bool world_agrees(struct sim_world *world)
 {
     for (unsigned place = 0; place < world->shard_count; place++) {
-        if (!shard_is_even(world, place)) {
+        if (world->shards[place].serves && !shard_is_even(world, place)) {
             return false;
         }
     }
     for (unsigned place = 0; place < world->shard_count; place++) {
-        shard_compare(world, place);
+        if (world->shards[place].serves) {
+            shard_compare(world, place);
+        }
     }
     return true;
 }
@@ -482,6 +510,12 @@ static void world_node_event(struct sim_world *world, const struct sim_event *ev
         break;
     case SIM_EVENT_NODE_FLUSH:
         node_flush(node);
+        break;
+    case SIM_EVENT_NODE_DRIVE:
+        node_split_drive(node);
+        break;
+    case SIM_EVENT_NODE_CONVERT:
+        node_split_convert(node);
         break;
     case SIM_EVENT_NODE_AIM:
         aim_strike(node);

@@ -19,19 +19,23 @@
 #include "server/coordinator/shard_map.h"
 #include "shard/base/setting.h"
 #include "tests/sim/aim.h"
+#include "tests/sim/archive.h"
 #include "tests/sim/chance.h"
 #include "tests/sim/client.h"
 #include "tests/sim/conduct.h"
 #include "tests/sim/event.h"
 #include "tests/sim/history.h"
+#include "tests/sim/lineage.h"
 #include "tests/sim/managed.h"
 #include "tests/sim/network.h"
 #include "tests/sim/node.h"
+#include "tests/sim/plot.h"
 #include "tests/sim/schedule.h"
 #include "tests/sim/streamer.h"
 
 enum {
     SIM_SKUS_MAX = 16,
+    SIM_ORDER_SKUS = 3,
     SIM_LOCATIONS_MAX = 3,
     SIM_CUSTOMERS_MAX = 8,
     SIM_HASH_SEED = 7,
@@ -65,13 +69,19 @@ struct sim_shard {
     struct key_range range;
     unsigned members[SIM_NODES_MAX]; /* nodes where a replica of it runs, at least one */
     unsigned member_count;
+    bool serves; /* false before the split that makes it, and after its own */
+    bool birth_told;
+    uint64_t parent_id;
+    uint64_t listed_index; /* of the last page of its ledger */
 };
 
 struct sim_known_hold {
     struct inventory_hold_id hold;
     struct sim_hold_line lines[SIM_LINES_MAX];
     unsigned line_count;
-    bool spans; /* several shards */
+    bool spans;  /* several shards */
+    bool placed; /* by client_backorders.c: it is not replaced, merged or added to */
+    unsigned advanced; /* calls by which that file took it towards shipment */
 };
 
 /* A count of one SKU that clients know to be open; number 0: none is. */
@@ -92,6 +102,8 @@ struct sim_counts {
     uint64_t found;    /* of flipped bits, by checksums */
     uint64_t harmless; /* of flipped bits: nobody missed them at the next start */
     uint64_t dropped; /* messages, by replicas that ended since: of removed ones mostly */
+    uint64_t splits, splits_begun;
+    uint64_t trimmed; /* movements that retention deleted */
     uint64_t boots;
     uint64_t tries;     /* of operations */
     uint64_t forwarded; /* calls, from the node that was asked to another */
@@ -107,9 +119,10 @@ struct sim_world {
     struct sim_network network;
     struct rng rng; /* SIM_STREAM_WORLD */
     struct settings settings;
-    size_t raft_message_bytes; /* appends are cut to it; 0: as usual */
-    int64_t request_age_ms;    /* of all requests as they are made */
-    struct shard_map map;
+    struct sim_variant variant;
+    const struct shard_map *map; /* the newest */
+    struct sim_lineage lineage;
+    struct sim_archive archive;
     struct sim_shard shards[SIM_SHARDS_MAX];
     struct {
         uint64_t term;
@@ -127,7 +140,8 @@ struct sim_world {
     struct sim_watch watch;
     char sku_names[SIM_SKUS_MAX][SIM_NAME_BYTES];
     uint64_t sku_hashes[SIM_SKUS_MAX];
-    unsigned sku_shards[SIM_SKUS_MAX]; /* places in `shards` */
+    unsigned
+        sku_shards[SIM_SKUS_MAX]; /* places in `shards`; where shards split, one each */
     unsigned sku_count;
     bool spans;                       /* there are holds over several SKU shards */
     unsigned span_skus[SIM_SKUS_MAX]; /* what they are made of */
@@ -175,8 +189,15 @@ bool world_is_settled(const struct sim_world *world);
 struct hash128 world_request_id(uint64_t request);
 struct slice world_sku_id(const struct sim_world *world, unsigned sku);
 struct slice world_location_id(const struct sim_world *world, unsigned location);
+/* Of a SKU or a location, whose names are a letter and a number. */
+unsigned world_number(struct slice name);
+/* With those of client_backorders.c. */
+unsigned world_all_skus(const struct sim_world *world);
+bool world_untracked(const struct sim_world *world, unsigned sku);
 struct hash128 world_customer(unsigned customer);
-unsigned world_customer_shard(const struct sim_world *world, unsigned customer);
+/* The id of the shard that has the key. */
+uint64_t world_owner(const struct shard_map *map, enum shard_map_table table,
+                     uint64_t hash);
 /* The place of a shard id; asserts that there is one. */
 unsigned world_shard(const struct sim_world *world, uint64_t shard_id);
 

@@ -40,9 +40,11 @@ struct checker {
     struct check_feed *feed;
     struct check_multi *multi;
     struct check_orders *orders;
+    struct check_backorders *backorders;
     struct check_placed *placed;
     struct check_counts *counts;
     struct check_catalog *catalog;
+    bool short_memory;
     bool finished;
 };
 
@@ -124,6 +126,7 @@ struct checker *checker_new(const struct checker_options *options)
     checker->linear = check_linear_new(report, &checker->options, checker->holds);
     checker->multi = check_multi_new(report);
     checker->orders = check_orders_new(report);
+    checker->backorders = check_backorders_new(report);
     checker->placed = check_placed_new(report);
     checker->counts = check_counts_new(report, checker->requests);
     checker->catalog = check_catalog_new(report, checker->requests);
@@ -147,6 +150,7 @@ void checker_free(struct checker *checker)
     check_feed_free(checker->feed);
     check_multi_free(checker->multi);
     check_orders_free(checker->orders);
+    check_backorders_free(checker->backorders);
     check_placed_free(checker->placed);
     check_counts_free(checker->counts);
     check_catalog_free(checker->catalog);
@@ -233,10 +237,12 @@ static void check_answer(struct checker *checker, const struct history_event *ev
     if (event->type == HISTORY_OK) {
         call->told = event->call;
         check_progress(checker, client);
+        check_holds_missing(checker->holds, call, checker->short_memory);
     }
     if (history_op_spans(call->asked.op)) {
         check_multi_call(checker->multi, call);
         check_orders_call(checker->orders, call);
+        check_backorders_call(checker->backorders, call);
         return;
     }
     check_session_call(checker->session, call);
@@ -263,8 +269,20 @@ static void check_row(struct checker *checker, const struct history_event *event
         check_holds_movement(checker->holds, &event->row);
         check_multi_movement(checker->multi, &event->row);
         check_orders_movement(checker->orders, &event->row);
+        check_backorders_movement(checker->backorders, &event->row);
         check_counts_movement(checker->counts, &event->row);
     }
+}
+
+static void check_split(struct checker *checker, const struct history_split *split)
+{
+    if (split->parent == 0 || split->child <= split->parent ||
+        split->child >= CHECK_SHARDS_MAX) {
+        check_fail(&checker->report, CHECK_HISTORY, "a split of an unknown shard");
+        return;
+    }
+    checker->report.parents[split->child] = split->parent;
+    check_session_split(checker->session, split);
 }
 
 void checker_event(struct checker *checker, const struct history_event *event)
@@ -289,6 +307,8 @@ void checker_event(struct checker *checker, const struct history_event *event)
         } else {
             check_answer(checker, event);
         }
+    } else if (event->type == HISTORY_WORLD) {
+        checker->short_memory = event->world.short_memory;
     } else if (event->type == HISTORY_HEALED) {
         checker->healed_us = event->at_us + (event->at_us == 0);
         for (uint32_t i = 0; i < CHECK_CLIENTS_MAX; i++) {
@@ -300,6 +320,8 @@ void checker_event(struct checker *checker, const struct history_event *event)
         check_streams_event(checker->streams, &event->stream);
     } else if (event->type == HISTORY_FEED) {
         check_feed_event(checker->feed, &event->feed);
+    } else if (event->type == HISTORY_SPLIT) {
+        check_split(checker, &event->split);
     } else if (event->type >= HISTORY_DIRECTORY) {
         check_placed_event(checker->placed, event);
     } else if (event->type >= HISTORY_LEVEL) {
@@ -342,6 +364,7 @@ void checker_verdict(struct checker *checker, struct check_verdict *out_verdict)
         check_verified_finish(checker->verified);
         check_streams_finish(checker->streams);
         check_feed_finish(checker->feed);
+        check_holds_finish(checker->holds);
         check_multi_finish(checker->multi);
         check_orders_finish(checker->orders);
         check_counts_finish(checker->counts);

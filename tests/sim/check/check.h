@@ -20,7 +20,7 @@ enum {
     CHECK_LOCATIONS_MAX = 4,
     CHECK_CLIENTS_MAX = 64, /* one operation each at a time */
     CHECK_SHARDS_MAX = 64,
-    CHECK_REPLICAS_MAX = 256,
+    CHECK_REPLICAS_MAX = 1024,
     CHECK_VIOLATIONS_MAX = 16, /* kept; all are counted */
     CHECK_TEXT_BYTES = 256,
     CHECK_REQUESTS_MAX = 1 << 20, /* request ids remembered, the newest */
@@ -49,6 +49,7 @@ enum {
     X(HOLDS, "holds", 5)                                                                 \
     X(LINEARIZABLE, "linearizable", 6)                                                   \
     X(MULTI, "multi_holds", 7)                                                           \
+    X(BACKORDERS, "backorders", 7)                                                       \
     X(SESSION, "session", 8)                                                             \
     X(VERIFIED, "verified", 9)                                                           \
     X(AGREEMENT, "agreement", 10)                                                        \
@@ -57,6 +58,7 @@ enum {
     X(RAFT, "raft", 13)                                                                  \
     X(PLACEMENT, "placement", 13)                                                        \
     X(CATALOG, "catalog", 2) /* what was written is read, an alias keeps its SKU */      \
+    X(SPLIT, "split", 10)    /* a key has one serving shard */                           \
     X(HISTORY, "history", 0) /* the events themselves make no sense */
 
 enum check_invariant {

@@ -4,7 +4,8 @@
  *
  * Right because places in a ledger are unique and grow: what a watch was told of a shard has
  * to grow, and between where it began and where it has come to, it has to be exactly the
- * rows that the ledger has at the end.
+ * rows that the ledger has at the end. After a split, a row is due through the child or through
+ * the ancestor that the watch was reading when it passed the row.
  */
 #include <stdlib.h>
 
@@ -70,11 +71,10 @@ static void feed_seen(struct check_feed *feed, struct feed_line *line,
     line->seen[line->count++] = place;
 }
 
-static void feed_row(struct check_feed *feed, const struct history_feed *told,
-                     struct feed_place place)
+static void feed_row(struct check_feed *feed, uint64_t shard, struct feed_place place)
 {
     for (unsigned w = 0; w < CHECK_WATCHES_MAX; w++) {
-        struct feed_line *line = &feed->lines[w][told->shard];
+        struct feed_line *line = &feed->lines[w][shard];
         if (feed_below(place, line->from) || !feed_below(place, line->upto)) {
             continue;
         }
@@ -84,7 +84,7 @@ static void feed_row(struct check_feed *feed, const struct history_feed *told,
         } else {
             check_fail(feed->report, CHECK_FEED,
                        "watch %u: shard %lu, %lu.%u is in the ledger and was not told", w,
-                       told->shard, place.index, place.sub);
+                       shard, place.index, place.sub);
             line->upto = (struct feed_place){0, 0}; /* once is enough */
             line->next = line->count;
         }
@@ -103,6 +103,7 @@ void check_feed_event(struct check_feed *feed, const struct history_feed *told)
     switch (told->kind) {
     case HISTORY_FEED_FROM:
         line->from = line->upto = place;
+        line->count = 0;
         break;
     case HISTORY_FEED_SEEN:
         feed_seen(feed, line, told, place);
@@ -115,7 +116,10 @@ void check_feed_event(struct check_feed *feed, const struct history_feed *told)
         line->upto = place;
         break;
     case HISTORY_FEED_ROW:
-        feed_row(feed, told, place);
+        for (uint64_t shard = told->shard; shard != 0;
+             shard = feed->report->parents[shard]) {
+            feed_row(feed, shard, place);
+        }
         break;
     }
 }

@@ -8,7 +8,7 @@
  * expiry may shrink never; EXPIRED needs log time to have reached the expiry, and HELD
  * that it has not (inventory.md: a hold is gone at that very millisecond, and an entry
  * ends what is due). The ledger's rows are held to the same: units leave each bucket as
- * often as they came.
+ * often as they came. A hold is forgotten only when memory is short, and only after its end.
  */
 #include <stdlib.h>
 
@@ -30,11 +30,18 @@ struct hold_units {
     int64_t held, committed;
 };
 
+/* A hold that was said to be unknown. */
+struct hold_missing {
+    uint64_t shard, index; /* where first; index 0: not told */
+    int64_t units;         /* that it has by the ledger */
+};
+
 struct check_holds {
     struct check_report *report;
     struct check_facts facts;     /* hold id -> struct hold_fact */
     struct check_facts units;     /* hold id mixed with a level -> struct hold_units */
     struct check_facts piecemeal; /* ids of holds whose lines may end in several rows */
+    struct check_facts missing;   /* hold id -> struct hold_missing */
     uint64_t open;
 };
 
@@ -48,6 +55,8 @@ struct check_holds *check_holds_new(struct check_report *report)
                      &report->forgotten);
     check_facts_init(&holds->units, sizeof(struct hold_units), CHECK_HOLDS_MAX,
                      &report->forgotten);
+    check_facts_init(&holds->missing, sizeof(struct hold_missing), CHECK_HOLDS_MAX,
+                     &report->forgotten);
     return holds;
 }
 
@@ -56,6 +65,7 @@ void check_holds_free(struct check_holds *holds)
     check_facts_close(&holds->piecemeal);
     check_facts_close(&holds->facts);
     check_facts_close(&holds->units);
+    check_facts_close(&holds->missing);
     free(holds);
 }
 
@@ -203,6 +213,60 @@ void check_holds_call(struct check_holds *holds, const struct check_call *call)
     known->due_ms = told->expire_ms > known->due_ms ? told->expire_ms : known->due_ms;
 }
 
+void check_holds_missing(struct check_holds *holds, const struct check_call *call,
+                         bool short_memory)
+{
+    const struct history_call *asked = &call->asked;
+    bool is_new;
+    if (call->told.status != STATUS_NOT_FOUND ||
+        (asked->hold.anchor | asked->hold.unique) == 0) {
+        return;
+    }
+    if (!short_memory) {
+        check_fail(holds->report, CHECK_HOLDS,
+                   "hold %lx-%lx is forgotten within its day (operation %lu)",
+                   asked->hold.anchor, asked->hold.unique, asked->number);
+    }
+    if (asked->op == HISTORY_OP_MULTI_MERGE) {
+        return; /* it may be the donor */
+    }
+    struct hold_missing *missing =
+        check_facts_put(&holds->missing, asked->hold.anchor, asked->hold.unique, &is_new);
+    if (missing->index == 0) {
+        *missing = (struct hold_missing){call->told.shard, call->told.index, 0};
+    }
+}
+
+static void holds_missed(struct check_holds *holds, const struct history_row *row)
+{
+    struct hold_missing *missing =
+        check_facts_find(&holds->missing, row->hold.anchor, row->hold.unique);
+    if (missing == NULL) {
+        return;
+    }
+    missing->units += row->after[HISTORY_HELD] + row->after[HISTORY_COMMITTED] -
+                      row->before[HISTORY_HELD] - row->before[HISTORY_COMMITTED];
+    if (missing->index != 0 && row->shard == missing->shard &&
+        row->index > missing->index) {
+        check_fail(holds->report, CHECK_HOLDS,
+                   "hold %lx-%lx is unknown at index %lu, and moves units at %lu",
+                   row->hold.anchor, row->hold.unique, missing->index, row->index);
+    }
+}
+
+void check_holds_finish(struct check_holds *holds)
+{
+    const struct hold_missing *missing = NULL;
+    while ((missing = check_facts_next(&holds->missing, missing)) != NULL) {
+        if (missing->units != 0) {
+            check_fail(holds->report, CHECK_HOLDS,
+                       "hold %lx-%lx is forgotten, and still has %ld units",
+                       check_fact_of(missing)->high, check_fact_of(missing)->low,
+                       missing->units);
+        }
+    }
+}
+
 enum {
     REASON_HOLD = 10,
     REASON_COMMIT = 11,
@@ -248,6 +312,7 @@ void check_holds_movement(struct check_holds *holds, const struct history_row *r
         *units = (struct hold_units){0, 0};
     }
     holds_whole(holds, units, row);
+    holds_missed(holds, row);
     if (known == NULL || known->shard != row->shard) {
         return; /* only the home's log decides, so only its time counts */
     }

@@ -158,11 +158,13 @@ void check_multi_call(struct check_multi *multi, const struct check_call *call)
     *told = (struct multi_told){.op = call->asked.op,
                                 .hold = call->told.hold,
                                 .number = call->told.number,
-                                .line_count = call->asked.line_count,
                                 .replaced = call->asked.hold,
                                 .most = call->asked.quantity};
+    const struct history_call *placed =
+        history_call_places(&call->asked) ? &call->told : &call->asked;
+    told->line_count = placed->line_count;
     for (uint32_t i = 0; i < told->line_count; i++) {
-        told->lines[i] = call->asked.lines[i];
+        told->lines[i] = placed->lines[i];
         if (told->op == HISTORY_OP_MULTI_CREATE && call->asked.best_effort) {
             told->lines[i].quantity = call->told.lines[i].granted;
         }
@@ -381,8 +383,8 @@ static void multi_told_rows(struct check_multi *multi, const struct multi_told *
     for (uint32_t i = 0; i < told->line_count && (hold == NULL || !hold->left); i++) {
         const struct multi_level *level = NULL;
         bool done = true;
-        if (told->lines[i].quantity == 0) {
-            continue; /* there was nothing of it */
+        if (told->lines[i].quantity == 0 || told->lines[i].location == HISTORY_NOWHERE) {
+            continue; /* there was nothing of it, or it is untracked */
         }
         for (uint32_t k = 0; hold != NULL && k < hold->level_count; k++) {
             if (hold->levels[k].sku == told->lines[i].sku &&

@@ -18,6 +18,7 @@ struct check_report {
     uint64_t seen;
     uint64_t now_us;
     uint64_t searches, unknown, forgotten, states;
+    uint64_t parents[CHECK_SHARDS_MAX]; /* by shard id; 0: no split made it */
 };
 void check_fail(struct check_report *report, enum check_invariant invariant,
                 const char *format, ...) __attribute__((format(printf, 3, 4)));
@@ -96,6 +97,10 @@ struct check_holds *check_holds_new(struct check_report *report);
 void check_holds_free(struct check_holds *holds);
 void check_holds_call(struct check_holds *holds, const struct check_call *call);
 void check_holds_movement(struct check_holds *holds, const struct history_row *row);
+/* Any answer, also about a hold over several shards: is the hold said to be unknown? */
+void check_holds_missing(struct check_holds *holds, const struct check_call *call,
+                         bool short_memory);
+void check_holds_finish(struct check_holds *holds);
 /* A commit was asked for that may come after the hold has expired. */
 void check_holds_late(struct check_holds *holds, struct history_hold_id id);
 void check_holds_piecemeal(struct check_holds *holds, struct history_hold_id id);
@@ -106,6 +111,8 @@ struct check_session;
 struct check_session *check_session_new(struct check_report *report);
 void check_session_free(struct check_session *session);
 void check_session_invoke(struct check_session *session, const struct check_call *call);
+void check_session_split(struct check_session *session,
+                         const struct history_split *split);
 void check_session_call(struct check_session *session, const struct check_call *call);
 
 struct check_reads;
@@ -150,6 +157,14 @@ void check_orders_free(struct check_orders *orders);
 void check_orders_call(struct check_orders *orders, const struct check_call *call);
 void check_orders_movement(struct check_orders *orders, const struct history_row *row);
 void check_orders_finish(struct check_orders *orders);
+
+struct check_backorders;
+struct check_backorders *check_backorders_new(struct check_report *report);
+void check_backorders_free(struct check_backorders *backorders);
+void check_backorders_call(struct check_backorders *backorders,
+                           const struct check_call *call);
+void check_backorders_movement(struct check_backorders *backorders,
+                               const struct history_row *row);
 
 struct check_counts;
 struct check_counts *check_counts_new(struct check_report *report,

@@ -8,6 +8,7 @@
  * Terry et al. 1994), and for anything but a session read not below the highest that
  * anybody was told before the question. A write that moves something does it in an entry
  * of its own, behind all of those. Log time may not fall while the index rises.
+ * A child continues the log of its parent, which answers nothing from its freeze on.
  *
  * A stale read is held only to what anybody was told longer ago than its bound.
  */
@@ -28,6 +29,9 @@ struct session_shard {
         uint64_t at_us, index;
     } rises[SESSION_RISES]; /* of `heard`; a ring */
     uint64_t rise_count;
+    uint64_t frozen; /* the index at which its children began; 0: it has none */
+    uint64_t
+        passed_us; /* when a descendant first answered from a later index; 0: none has */
     uint64_t newest_index;
     int64_t newest_ms;
     uint64_t own[CHECK_CLIENTS_MAX];
@@ -73,6 +77,39 @@ static struct session_shard *session_shard_get(struct check_session *session,
     }
     session->shards[session->count].shard = shard;
     return &session->shards[session->count++];
+}
+
+static void session_frozen(struct check_session *session,
+                           const struct session_shard *shard)
+{
+    if (shard->frozen != 0 && shard->heard >= shard->frozen) {
+        check_fail(
+            session->report, CHECK_SPLIT,
+            "shard %lu answered from index %lu, and was frozen for its split at %lu",
+            shard->shard, shard->heard, shard->frozen);
+    }
+}
+
+void check_session_split(struct check_session *session, const struct history_split *split)
+{
+    struct session_shard *parent = session_shard_get(session, split->parent);
+    struct session_shard *child = session_shard_get(session, split->child);
+    if (parent == NULL || child == NULL) {
+        return;
+    }
+    if (parent->frozen != 0 && parent->frozen != split->index) {
+        check_fail(session->report, CHECK_SPLIT,
+                   "the children of shard %lu begin at index %lu and at %lu",
+                   split->parent, parent->frozen, split->index);
+    }
+    parent->frozen = split->index;
+    session_frozen(session, parent);
+    child->heard = split->index;
+    child->newest_index = parent->newest_index;
+    child->newest_ms = parent->newest_ms;
+    for (uint32_t i = 0; i < CHECK_CLIENTS_MAX; i++) {
+        child->floor[i] = split->index;
+    }
 }
 
 static void session_time(struct check_session *session, struct session_shard *shard,
@@ -125,6 +162,29 @@ static void session_stale(struct check_session *session,
     }
 }
 
+/* A parent that has not applied its freeze yet is out of date once a descendant has moved on. */
+static void session_ancestors(struct check_session *session,
+                              const struct session_shard *shard,
+                              const struct check_call *call)
+{
+    const uint64_t *parents = session->report->parents;
+    if (shard->passed_us != 0 &&
+        shard->passed_us + call->asked.staleness_us < call->invoked_us) {
+        check_fail(session->report, CHECK_SPLIT,
+                   "operation %lu is answered by shard %lu, though its children had "
+                   "answered before",
+                   call->told.number, shard->shard);
+    }
+    for (uint64_t id = shard->shard; id < CHECK_SHARDS_MAX && parents[id] != 0;
+         id = parents[id]) {
+        struct session_shard *parent = session_shard_get(session, parents[id]);
+        if (parent != NULL && parent->passed_us == 0 &&
+            call->told.index > parent->frozen) {
+            parent->passed_us = call->ended_us;
+        }
+    }
+}
+
 static bool session_writes(enum history_op op)
 {
     return op < HISTORY_OP_READ_LEVEL;
@@ -164,6 +224,7 @@ void check_session_call(struct check_session *session, const struct check_call *
             told->number, told->index, told->shard, shard->floor[client]);
     }
     session_time(session, shard, told);
+    session_ancestors(session, shard, call);
     if (told->index > shard->own[client]) {
         shard->own[client] = told->index;
     }
@@ -171,5 +232,6 @@ void check_session_call(struct check_session *session, const struct check_call *
         shard->heard = told->index;
         shard->rises[shard->rise_count++ % SESSION_RISES] =
             (struct session_rise){call->ended_us, told->index};
+        session_frozen(session, shard);
     }
 }

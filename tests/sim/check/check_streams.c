@@ -6,7 +6,7 @@
  * these were made so that each does, but for those that the history calls void: up to what
  * the system was told is taken, every sequence has to be there; none may be there twice, or
  * beyond what was ever sent; each adds what it was to add; and on each shard they stand in
- * their order.
+ * their order, after those of its ancestors.
  */
 #include <stdlib.h>
 
@@ -92,6 +92,10 @@ static void streams_row(struct check_streams *streams, struct check_source *sour
                         const struct history_stream *told)
 {
     uint64_t *last = &source->last[told->shard % CHECK_SHARDS_MAX];
+    for (uint64_t shard = told->shard % CHECK_SHARDS_MAX; *last == 0 && shard != 0;) {
+        shard = streams->report->parents[shard];
+        *last = source->last[shard];
+    }
     streams->rows = true;
     if (told->sequence == 0 || told->sequence > source->sent ||
         !streams_reserve(source, told->sequence)) {

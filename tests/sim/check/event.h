@@ -68,6 +68,7 @@ enum history_hold_state {
     X(MOVEMENT, "movement")   /* at the end: a ledger row, each SKU's in order */        \
     X(STREAM, "stream")       /* of a warehouse system's stream */                       \
     X(FEED, "feed")           /* of a watch, and at the end what it should have seen */  \
+    X(SPLIT, "split")         /* a child begins where its parent was frozen */           \
     X(DIRECTORY, "directory") /* a node follows this version of who lives where */       \
     X(PLACED,                                                                            \
       "placed") /* before it: a replica as it says, when that is new to the node */      \
@@ -163,7 +164,8 @@ struct history_call {
     bool has_expected;
     int64_t expected; /* SET: on hand before */
     bool best_effort;
-    bool channel;   /* HOLD_CREATE: through the one that ALLOT keeps units for */
+    bool channel;          /* HOLD_CREATE: through the one that ALLOT keeps units for */
+    bool backorder, split; /* MULTI_CREATE: what it allows */
     bool late;      /* MULTI_COMMIT: takes the units again if the hold has expired */
     uint64_t count; /* COUNT_*: which one */
     bool at_submit; /* COUNT_START: it compares with what is there when it is submitted */
@@ -193,6 +195,17 @@ struct history_call {
     struct history_item items[HISTORY_ITEMS_MAX]; /* VERIFIED ones of RECOMMEND */
     uint32_t item_count;
 };
+
+/* Does it leave a location to the shards? Then its answer has the lines as they were placed. */
+static inline bool history_call_places(const struct history_call *asked)
+{
+    bool places = false;
+    for (uint32_t i = 0; asked->op == HISTORY_OP_MULTI_CREATE && i < asked->line_count;
+         i++) {
+        places = places || asked->lines[i].location == HISTORY_NOWHERE;
+    }
+    return places;
+}
 
 /* ENTRY to CRASH. */
 struct history_replica {
@@ -233,7 +246,7 @@ enum history_stream_kind {
     HISTORY_STREAM_SENT,  /* updates up to `sequence` have been sent, at least once */
     HISTORY_STREAM_ACKED, /* the system was told that all up to `sequence` are taken */
     HISTORY_STREAM_VOID,  /* nothing is to come of `sequence`: it is told too late */
-    HISTORY_STREAM_ROW, /* at the end: a ledger row of an update, each shard's in order */
+    HISTORY_STREAM_ROW,   /* at the end: a ledger row of an update, by index */
 };
 struct history_stream {
     enum history_stream_kind kind;
@@ -246,18 +259,24 @@ struct history_stream {
     int64_t added;
 };
 
-/* FEED: a place in a shard's ledger. */
+/* FEED: a place in a shard's ledger, which begins with its share of its ancestors'. */
 enum history_feed_kind {
-    HISTORY_FEED_FROM, /* the watch begins to look here */
+    HISTORY_FEED_FROM, /* the watch begins to look here, or again after a gap */
     HISTORY_FEED_SEEN, /* it was told of the row here */
     HISTORY_FEED_UPTO, /* it was told of everything before here */
-    HISTORY_FEED_ROW,  /* at the end: there is a row here, each shard's in order */
+    HISTORY_FEED_ROW, /* at the end: there is a row here, of a shard that serves; by index */
 };
 struct history_feed {
     enum history_feed_kind kind;
     uint32_t watch; /* not of ROW */
     uint64_t shard, index;
     uint32_t sub;
+};
+
+/* SPLIT, before anything is told of the child. Its log continues the parent's after `index`. */
+struct history_split {
+    uint64_t parent, child;
+    uint64_t index;
 };
 
 /* DIRECTORY, PLACED, MEMBER. */
@@ -285,6 +304,7 @@ struct history_world {
     char profile[HISTORY_NAME_BYTES];
     uint32_t nodes;
     uint64_t minutes;
+    bool short_memory; /* finished holds may be forgotten within the day */
 };
 
 struct history_event {
@@ -296,6 +316,7 @@ struct history_event {
         struct history_row row;
         struct history_stream stream;
         struct history_feed feed;
+        struct history_split split;
         struct history_place place;
         struct history_fault fault;
         struct history_world world;

@@ -48,6 +48,10 @@ struct field {
     {                                                                                    \
         key, FIELD_##kind, offsetof(struct history_event, feed.name)                     \
     }
+#define SPLIT(key, kind, name)                                                           \
+    {                                                                                    \
+        key, FIELD_##kind, offsetof(struct history_event, split.name)                    \
+    }
 #define PLACE(key, kind, name)                                                           \
     {                                                                                    \
         key, FIELD_##kind, offsetof(struct history_event, place.name)                    \
@@ -78,6 +82,8 @@ static const struct field call_fields[] = {CALL("process", U32, client),
                                            CALL("expected", I64, expected),
                                            CALL("best_effort", BOOL, best_effort),
                                            CALL("channel", BOOL, channel),
+                                           CALL("backorder", BOOL, backorder),
+                                           CALL("split", BOOL, split),
                                            CALL("late", BOOL, late),
                                            CALL("count", U64, count),
                                            CALL("item", U32, item),
@@ -140,6 +146,10 @@ static const struct field stream_fields[] = {
 static const struct field feed_fields[] = {
     FEED("what", U32, kind),   FEED("watch", U32, watch), FEED("shard", U64, shard),
     FEED("index", U64, index), FEED("sub", U32, sub),     {0}};
+static const struct field split_fields[] = {SPLIT("parent", U64, parent),
+                                            SPLIT("child", U64, child),
+                                            SPLIT("index", U64, index),
+                                            {0}};
 static const struct field place_fields[] = {
     PLACE("node", U32, node),        PLACE("version", U64, version),
     PLACE("hash", U64, hash),        PLACE("shard", U64, shard),
@@ -154,6 +164,7 @@ static const struct field world_fields[] = {WORLD("seed", U64, seed),
                                             WORLD("profile", NAME, profile),
                                             WORLD("nodes", U32, nodes),
                                             WORLD("minutes", U64, minutes),
+                                            WORLD("short_memory", BOOL, short_memory),
                                             {0}};
 
 static const char *const type_names[HISTORY_TYPES] = {
@@ -175,6 +186,8 @@ static const struct field *fields_of(enum history_type type)
         return fault_fields;
     } else if (type == HISTORY_WORLD) {
         return world_fields;
+    } else if (type == HISTORY_SPLIT) {
+        return split_fields;
     } else if (type == HISTORY_STREAM || type == HISTORY_FEED) {
         return type == HISTORY_STREAM ? stream_fields : feed_fields;
     }
