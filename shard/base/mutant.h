@@ -40,6 +40,12 @@
     X(raft_read_without_quorum, "a leader reads without asking a quorum")               \
     X(snapshot_no_requests, "a snapshot lacks the memory of request ids")               \
     X(snapshot_no_members,  "a snapshot lacks the members of its shard")                \
+    X(split_lane_uncopied, "a split does not copy the cursors of streams to the upper child") \
+    X(split_floor_reset, "the upper child forgets the low-water mark of request ids")   \
+    X(split_snapshot_no_ancestors, "a child's snapshot lacks its ancestors' ledger")    \
+    X(split_frozen_reads, "a shard that is frozen for a split answers reads")           \
+    X(backorder_ships,   "units that wait for stock can be shipped")                    \
+    X(ledger_trimmed_early, "movements are deleted after a quarter of their retention") \
     X(hold_part_expires, "a line of a hold ends by itself when its own shard's time has come") \
     X(hold_commit_alone, "a commit over several shards is told to nobody else")         \
     X(hold_no_tombstone, "a line that ended is forgotten at once")                      \

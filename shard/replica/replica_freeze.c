@@ -2,6 +2,7 @@
 #include "shard/replica/replica_freeze.h"
 
 #include "proto/souk/internal/v1/freeze.pb-c.h"
+#include "shard/base/mutant.h"
 #include "shard/replica/entry.h"
 #include "shard/replica/message.h"
 #include "shard/replica/replica_private.h"
@@ -149,7 +150,8 @@ enum status replica_freeze_apply(struct replica *replica, struct slice payload)
 bool replica_freeze_refuses(const struct replica *replica,
                             const struct replica_query *query)
 {
-    if (!replica->freeze.row.frozen || query->kind == REPLICA_QUERY_STATUS) {
+    if (!replica->freeze.row.frozen || query->kind == REPLICA_QUERY_STATUS ||
+        MUTANT(split_frozen_reads)) {
         return false;
     }
     if (query->kind == REPLICA_QUERY_MESSAGE) {

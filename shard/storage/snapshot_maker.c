@@ -111,8 +111,12 @@ static enum status maker_open_cursor(struct snapshot_maker *maker, unsigned sect
     return status;
 }
 
-static bool maker_skips(struct slice key)
+static bool maker_skips(const struct snapshot_maker *maker, struct slice key)
 {
+    struct key_order order;
+    if (MUTANT(split_snapshot_no_ancestors) && key_parse_order(key, &order)) {
+        return order.shard_id != maker->manifest.shard_id;
+    }
     struct key_state parts;
     return MUTANT(snapshot_no_requests) && key_parse_state(key, &parts) &&
            parts.table == KEY_TABLE_SKU && parts.kind == SNAPSHOT_ROW_REQUESTS;
@@ -177,7 +181,7 @@ static enum status maker_take_row(struct snapshot_maker *maker, size_t *bytes)
 {
     struct slice key = maker->cursor->key;
     size_t before = maker->rows.size;
-    if (maker_skips(key)) {
+    if (maker_skips(maker, key)) {
         return STATUS_OK;
     }
     store_rows_add(&maker->rows, key, maker->cursor->value);
@@ -252,7 +256,7 @@ static enum status maker_read_chunk(struct snapshot_maker *maker, uint32_t chunk
     buffer_clear(&maker->rows);
     for (; cursor->valid && maker->rows.size < manifest->chunks[chunk].bytes;
          store_cursor_next(cursor)) {
-        if (!maker_skips(cursor->key)) {
+        if (!maker_skips(maker, cursor->key)) {
             store_rows_add(&maker->rows, cursor->key, cursor->value);
         }
     }

@@ -30,6 +30,7 @@ for mutant in $("$sim" --list-mutants | grep -v 'not seen here' | cut -d' ' -f1)
     [ "$mutant" = read_without_tick ] && nodes=1      # a leader alone has no excuse
     [ "$mutant" = raft_non_voter_counted ] && nodes=5 # with two, quorums still meet
     [ "$mutant" = raft_read_without_quorum ] && profile=net # whoever led lives on, cut off
+    case $mutant in split_* | backorder_ships | ledger_trimmed_early) profile="split" ;; esac
     "$sim" --seeds "${from[$mutant]:-1}-2000" --nodes $nodes --profile $profile --mutant "$mutant" \
         --json > "$work/out" 2> /dev/null
     caught=$(sed -n 's/.*"caught_at_seed":\([0-9]*\).*/\1/p' "$work/out")

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the items of a step do to the stock of this shard, at a coordinator or a participant. */
+#include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
 
 /* The rows that an item is about. */
@@ -154,7 +155,7 @@ static void item_claim(const struct hold_moved *line,
 {
     struct backorder *waiting = line->stock->waiting;
     int64_t ready = item->quantity;
-    if (waiting != NULL) {
+    if (waiting != NULL && !MUTANT(backorder_ships)) {
         int64_t left = line->quantity - waiting->units - waiting->claim;
         ready = left < 0 ? 0 : left < ready ? left : ready;
         waiting->claim += ready;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One pass over the parent's rows. */
+#include "shard/base/mutant.h"
 #include "shard/inventory/split/split_private.h"
 #include "shard/inventory/state/rows.h"
 
@@ -28,6 +29,7 @@ static enum status split_shard_row(struct division *division)
     division->scratch->log_ms = shard.log_ms;
     shard.holds_expired = 0;
     shard.movement_count = 0;
+    shard.floor_ms = MUTANT(split_floor_reset) ? 0 : shard.floor_ms;
     buffer_clear(&division->value);
     rows_shard_encode(&division->value, &shard);
     split_put(division, SPLIT_UPPER, key, buffer_slice(&division->value));
@@ -53,7 +55,9 @@ static enum status split_row(struct division *division, struct key_state key,
     case ROW_COUNT:
     case ROW_SOURCE:
     case ROW_LEDGER_FLOOR:
-        split_put(division, SPLIT_UPPER, key, value);
+        if (!MUTANT(split_lane_uncopied) || key.kind != ROW_SOURCE) {
+            split_put(division, SPLIT_UPPER, key, value);
+        }
         return STATUS_OK;
     case ROW_SHARD: /* done first */
     case ROW_SKU:

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/inventory/retention.h"
 
+#include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
 
@@ -149,7 +150,8 @@ bool inventory_request_decided(const struct inventory *inventory,
 /* 0 while too little is past its retention, or the store cannot be read. */
 static uint64_t ledger_floor_plan(const struct inventory *inventory, int64_t bounded_ms)
 {
-    int64_t keep_ms = inventory->retention.ledger_ms;
+    int64_t keep_ms =
+        inventory->retention.ledger_ms / (MUTANT(ledger_trimmed_early) ? 4 : 1);
     struct feed_block first;
     struct ledger_position oldest;
     if (keep_ms == 0 || feed_first(inventory, 0, &first) != STATUS_OK || !first.found ||
