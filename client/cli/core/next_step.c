@@ -158,6 +158,10 @@ static const char *next_when_missing(const char *path, const char *field)
                ? "souk rec ... --explain   explains an answer as it is given"
            : next_path_begins(path, "hold ") && !next_field_is(field, "sku_id")
                ? "souk hold list --owner OWNER"
+           : next_path_begins(path, "customer un") ||
+                   strcmp(path, "customer delete-profile") == 0
+               ? "souk customer persona CUSTOMER   lists links, sub-profiles and "
+                 "preferences"
            : next_field_is(field, "visitor_id")
                ? "leave --visitor out if it is a customer's id"
            : strcmp(path, "customer export") == 0

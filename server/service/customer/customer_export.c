@@ -345,7 +345,9 @@ static void export_ask(struct customer_export *export)
                              ->shard_id,
                          export->triggers_due ? &export->trigger_query : &export->query,
                          &export->answer);
-    export->call.fresh = export->edge.fresh;
+    if (export->member == NULL) { /* members were counted by a strong read */
+        export->call.fresh = export->edge.fresh;
+    }
     export->call.deadline_us = export->deadline_us;
     export->call.arena = memory;
     export->call.done = export_answered;
