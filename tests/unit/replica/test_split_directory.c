@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Splits in the directory. Every command passes through the log's codec. */
 #include "shard/base/encode.h"
+#include "shard/placement/plan.h"
 #include "shard/placement/split.h"
 #include "shard/replica/command.h"
 #include "tests/unit/replica/split_golden.h"
@@ -171,6 +172,36 @@ TEST(split_directory, a_standalone_node_splits_down_to_buckets_and_then_forms_a_
     form(&f);
     EXPECT_EQ(places_of(&f, 2), 0);
     EXPECT_EQ(f.directory.place_count, 2 * (LAYOUT_BUCKETS_MAX + 2));
+    fixture_close(&f);
+}
+
+TEST(split_directory, a_spec_with_more_sku_shards_is_reached_by_halving_the_widest)
+{
+    struct fixture f;
+    struct buffer bytes = {0};
+    struct spec spec = {.replication_factor = 1,
+                        .sku_shards = 4,
+                        .sku_shards_before = 1,
+                        .customer_shards = 1,
+                        .node_count = 1,
+                        .nodes = {{.name = "1"}}};
+    spec_encode(&spec, &bytes);
+    expect_golden("golden/placement/spec_more_sku_shards.bin", buffer_slice(&bytes));
+    fixture_open(&f);
+    form(&f);
+    EXPECT_OK(
+        apply(&f, (struct directory_command){.kind = DIRECTORY_SET_SPEC, .spec = &spec}));
+    /* No layout is stored yet, and the spec's count would cover the customer shard's id. */
+    EXPECT(plan_table(&f.directory, 1) == 0 && plan_table(&f.directory, 2) == 1);
+    static const uint64_t parents[] = {1, 3, 4, 0};
+    for (uint64_t i = 0; parents[i] != 0; i++) {
+        EXPECT_OK(phase(&f, SPLIT_BEGIN, i + 1, parents[i]));
+        EXPECT_OK(phase(&f, SPLIT_COMMIT, i + 1, parents[i]));
+        EXPECT_EQ(split_wanted(&f.directory, &f.directory.layout, LAYOUT_BUCKETS_MAX),
+                  parents[i + 1]);
+    }
+    EXPECT(plan_table(&f.directory, 8) == 0 && plan_table(&f.directory, 2) == 1);
+    buffer_close(&bytes);
     fixture_close(&f);
 }
 
