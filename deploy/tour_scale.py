@@ -12,6 +12,7 @@ from tour_node import Node, Souk, check, stop_all
 
 ZONES = "abc"
 APPLY_LIMIT_S = 300
+SHARDS = "shards: {sku: 8, customer: 4}"
 
 
 def zone_of(number: int) -> str:
@@ -67,22 +68,34 @@ def resumed(tour: Any) -> contextlib.AbstractContextManager[None]:
     return retiring(tour, extras)
 
 
+def unchanging(tour: Any) -> tuple[list[str], list[dict[str, Any]]]:
+    """A recommendation and a SKU's ledger, neither of which the load touches."""
+    items = tour.souk.ask("rec", "--placement", "similar", "--seed", tour.seed, "--count", 5,
+                          "--budget", "2s")["items"]
+    return [item["sku_id"] for item in items], tour.souk.ask("stock", "movements", tour.seed)["movements"]
+
+
 def step_scale(tour: Any) -> None:
-    """Scale from 3 to 6 to 4 nodes and back, and split into 4 customer shards, while selling"""
+    """Scale to 5 nodes with 8 SKU and 4 customer shards, then to 6 nodes and back, while selling"""
     load = Load(tour.souk, tour.work)
+    before = unchanging(tour)
     extras = [extra_node(tour, number) for number in (4, 5, 6)]
     seed = f"127.0.0.1:{tour.node.port('peer')}"
-    tour.souk.ask("apply", "-f", write_manifest(tour.work, range(1, 7)))
+    tour.souk.ask("apply", "-f", write_manifest(tour.work, range(1, 6)))
     with retiring(tour, extras), load.running():
         for node in extras:
             tour.say(f"   $ soukd --dir EMPTY {' '.join(node.naming)} --join {seed}")
             node.launch("0", "--join", seed)
-        for count in 6, 4, 3:
-            manifest = write_manifest(tour.work, range(1, count + 1), "shards: {customer: 4}")
+        for count in 5, 6, 3:
+            manifest = write_manifest(tour.work, range(1, count + 1), SHARDS)
             tour.show("apply -f", manifest.name, "--wait")
             shares = (f"{node['name']} {node['sku_replicas'] + node['customer_replicas']}"
                       f"/{node['sku_leaders'] + node['customer_leaders']}"
                       for node in apply(tour.souk, manifest))
             tour.say(f"     shards held/led: {', '.join(shares)}")
+    after = unchanging(tour)
+    check(all(before) and after == before, f"the splits changed {before} to {after}")
+    tour.souk.ask("stock", "audit")
     tour.say(f"   Meanwhile {load.summary()} succeeded.\n"
-             "   Every unit is accounted for, and the watch saw each change exactly once.")
+             "   Every unit is accounted for, and the watch saw each change exactly once.\n"
+             "   Recommendations and the ledger's history are as before.")
