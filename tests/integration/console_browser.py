@@ -27,10 +27,28 @@ def fill_shop():
     for location in ("berlin", "<b>"):
         souk("location", "put", location)
     for sku, name in ((SCRIPT, IMAGE), (ODD, "Odd mug"), ("TEA", "Tea")):
-        call("UpsertSku", sku={"sku_id": sku, "name": name, "brand": "leaf" if sku == "TEA" else "acme"})
+        call("UpsertSku", sku={"sku_id": sku, "name": name, "brand": IMAGE if sku == "TEA" else "acme"})
         souk("stock", "adjust", sku, "berlin", "+30", "--reason", "receipt")
     souk("stock", "adjust", SCRIPT, "<b>", "+7", "--reason", "receipt", "--reference", IMAGE)
     souk("hold", "create", f"{SCRIPT}:2@berlin")
+
+
+def run_experiment():
+    """Every visitor sees TEA, and those of the variant "b" all buy it."""
+    call("ApplyMerchandising", spec={"experiments": [{
+        "name": "home", "start_time": "2020-01-01T00:00:00Z",
+        "variants": [{"name": "a"}, {"name": "b"}]}]})
+    found = subprocess.run([SOUK, "--address", ADDRESS, "experiment", "variant", "--visitor", "-o", "json",
+                            *map(str, range(160))], check=True, capture_output=True)
+    events = []
+    for each in json.loads(found.stdout)["assignments"]:
+        actor = {"visitor_id": each["visitor_id"]}
+        events.append({"event_id": "1", "kind": "EVENT_KIND_IMPRESSION", "sku_id": "TEA",
+                       "answer_id": "01a2ae7e-80e2-7475-8000-4e8db1bb4872", **actor})
+        if each["variant"] == "b" or int(each["visitor_id"]) % 4 == 0:
+            events.append({"event_id": "2", "kind": "EVENT_KIND_PURCHASE", "sku_id": "TEA",
+                           "price": {"currency": "EUR", "units": 5}, **actor})
+    call("RecordEvents", events=events)
 
 
 def shows_the_cluster(page):
@@ -79,6 +97,15 @@ def keeps_customers_out_of_the_address(page):
     assert "for-you" in address and "anna" not in address, address
 
 
+def shows_experiment_results(page):
+    page.wait_for("#experiments .good", "significant")
+    assert len(page.texts("#experiments svg.lift.good")) == 2  # conversion and revenue
+    assert any(cell.startswith("100.00%") for cell in page.texts("#experiments td"))
+    page.submit("experiments", exposure="brand")
+    page.wait_for("#experiments td", IMAGE)
+    assert "experiment=home" in page.evaluate("location.href")
+
+
 def shows_errors(page):
     page.submit("stock", sku="<i>none")
     page.wait_for("#stock .error", "<i>none")
@@ -112,14 +139,15 @@ def shows_a_lost_majority(page):
 
 def main():
     fill_shop()
+    run_experiment()
     page = Browser(f"{FOLDER}/node0")
     try:
         page.send("Page.navigate", url=f"http://127.0.0.1:{ADMIN_PORT}/")
         page.wait_for("#skus option", "Tea")
         for case in (shows_the_cluster, shows_live_rates, shows_levels_and_movements,
-                     recommends_with_reasons, keeps_customers_out_of_the_address, shows_errors,
-                     names_stay_text, the_policy_is_enforced, shows_a_lost_node,
-                     shows_a_lost_majority):
+                     recommends_with_reasons, keeps_customers_out_of_the_address,
+                     shows_experiment_results, shows_errors, names_stay_text,
+                     the_policy_is_enforced, shows_a_lost_node, shows_a_lost_majority):
             case(page)
             print("ok -", case.__name__.replace("_", " "))
     finally:
