@@ -360,6 +360,7 @@ bool recommend_withheld_make(struct recommend_flow *flow, const uint64_t **out_h
 
 bool recommend_context_close(struct recommend_flow *flow)
 {
+    recommend_trial_confirm(flow);
     if (!flow->context_heard) {
         context_settle(flow);
     }

@@ -211,7 +211,7 @@ static bool recommend_skus_all_heard(const struct recommend_flow *flow)
 /* `late`: the time, the rounds or the scan ran out. A short answer must say so. */
 static void recommend_done(struct recommend_flow *flow, bool late)
 {
-    if (!recommend_candidates_close(flow)) {
+    if (!recommend_candidates_close(flow) || !recommend_trial_close(flow)) {
         recommend_fail(flow, STATUS_TOO_LARGE);
         return;
     }
@@ -407,6 +407,8 @@ static void recommend_step(struct recommend_flow *flow)
         recommend_lookup_close(flow);
         if (!recommend_persona_close(flow) || !recommend_context_close(flow)) {
             recommend_fail(flow, STATUS_TOO_LARGE);
+        } else if (flow->trial.holdout && flow->plan.given_count == 0) {
+            recommend_move(flow, RECOMMEND_DONE);
         } else if (recommend_pushes_down(flow) && flow->plan.filter_narrows) {
             recommend_eligible_enter(flow, false);
         } else {
@@ -521,6 +523,7 @@ void recommend_flow_start(struct recommend_flow *flow, const struct recommend_pl
                                     .now_us = now.monotonic_us,
                                     .stage_start_us = now.monotonic_us,
                                     .wall_ms = now.wall_ms};
+    recommend_trial_begin(flow);
     if (!recommend_prepare(flow) || !recommend_aliases_collect(flow)) {
         recommend_fail(flow, STATUS_TOO_LARGE);
         return;

@@ -57,6 +57,7 @@
 #include "server/coordinator/recommend_persona.h"
 #include "server/coordinator/recommend_plan.h"
 #include "server/coordinator/recommend_rules.h"
+#include "server/coordinator/recommend_trial.h"
 #include "shard/base/arena.h"
 #include "shard/base/clock.h"
 #include "shard/customer/customer.h"
@@ -390,6 +391,7 @@ struct recommend_flow {
     const struct facts *facts; /* NULL: not asked for, or late */
     struct visit visit;        /* set only if there is a document */
     struct recommend_rules rules;
+    struct recommend_trial trial;
     struct recommend_lookup lookup;
     struct recommend_variants variants;
     struct recommend_eligible eligible;

@@ -36,3 +36,20 @@ void recommend_plan_init(struct recommend_plan *plan, const struct shard_map *ma
         .arrivals = {.days = 30, .pool = ARRIVALS_POOL_MAX, .explored_percent = 10},
     };
 }
+
+void recommend_plan_cart_as_seeds(struct recommend_plan *plan)
+{
+    bool together = plan->placement->base == PLACEMENT_BOUGHT_TOGETHER;
+    bool from_items = (plan->placement->exclusions & PLACEMENT_EXCLUDE_SEEN) != 0;
+    plan->seed_count = plan->seeds_from_cart ? 0 : plan->seed_count;
+    plan->seeds_from_cart =
+        plan->seed_count == 0 && plan->session_item_count == 0 &&
+        (together || (from_items && (!plan->has_actor || plan->no_personalization)));
+    if (plan->seeds_from_cart) {
+        plan->seeds = plan->excluded;
+        plan->seed_ids = plan->excluded_ids;
+        plan->seed_count = plan->excluded_count < RECOMMEND_FLOW_SEEDS_MAX
+                               ? plan->excluded_count
+                               : RECOMMEND_FLOW_SEEDS_MAX;
+    }
+}

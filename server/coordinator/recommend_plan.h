@@ -91,6 +91,7 @@ struct recommend_plan {
     const char *placement_name;                /* as requested */
     const struct merchandising *merchandising; /* NULL: there is no document */
     struct visit_context context;
+    bool seeds_from_cart;
     bool only_exclusions;  /* other merchandising rules do not apply */
     uint32_t bucket_count; /* V of evidence and histories */
     /* Of the cluster. Below 2, nothing is pushed down to the SKU shards, aliases are not
@@ -152,5 +153,9 @@ struct recommend_plan {
 /* Everything that has a default: placement "session", count 20, VERIFIED, the options of
  * the sources. Nobody asks; no time is left: soft_us, grace_us are the caller's to set. */
 void recommend_plan_init(struct recommend_plan *plan, const struct shard_map *map);
+/* Placements that start from items use the cart if the request names no others. For
+ * bought-together it also takes the place of the actor's session and history.
+ * Call it again when the placement changes. */
+void recommend_plan_cart_as_seeds(struct recommend_plan *plan);
 
 #endif

@@ -272,9 +272,6 @@ MUST_USE enum status customer_actors(const struct customer_shard *shard,
                                      struct hash128 after, uint32_t count,
                                      struct arena *arena, struct customer_actors *out);
 
-/* Whether the actor has withdrawn personalization or evidence consent. */
-bool customer_any_withdrawn(const struct customer_shard *shard, struct hash128 customer);
-
 struct customer_stored_profile {
     struct slice row; /* row_profile_decode; borrowed until the next entry */
     uint64_t event_count;

@@ -178,11 +178,6 @@ enum status customer_actors(const struct customer_shard *shard, struct hash128 a
     return ids != NULL ? status : STATUS_TOO_LARGE;
 }
 
-bool customer_any_withdrawn(const struct customer_shard *shard, struct hash128 customer)
-{
-    return persona_withdrawn(shard, customer) != 0;
-}
-
 static enum status events_by_key(const struct customer_shard *shard, uint32_t room,
                                  struct arena *arena, struct customer_events *out)
 {

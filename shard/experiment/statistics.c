@@ -3,8 +3,9 @@
 
 #include <math.h>
 
-#define Z_95     1.959963984540054
-#define ROUNDING 1e-12 /* relative error of the sums of squares */
+#define Z_95         1.959963984540054
+#define EXPECTED_MIN 5     /* customers in each arm, for the chi-squared approximation */
+#define ROUNDING     1e-12 /* relative error of the sums of squares */
 
 static struct interval interval_around(double value, double variance)
 {
@@ -86,11 +87,14 @@ double statistics_split_p_value(const uint64_t *counts, const double *shares,
     for (uint32_t i = 0; i < arm_count; i++) {
         total += (double)counts[i];
     }
-    if (total <= 0 || arm_count < 2) {
+    if (arm_count < 2) {
         return 1;
     }
     for (uint32_t i = 0; i < arm_count; i++) {
         double excess = (double)counts[i] - total * shares[i];
+        if (total * shares[i] < EXPECTED_MIN) {
+            return 1;
+        }
         statistic += excess * excess / (total * shares[i]);
     }
     return chi_squared_tail(statistic, arm_count - 1);

@@ -63,7 +63,8 @@ struct comparison {
 struct comparison statistics_compare(const struct estimate *variant,
                                      const struct estimate *control);
 
-/* Pearson's chi-squared test that the counts follow the shares, which are positive. */
+/* Pearson's chi-squared test that the counts follow the shares, which are positive. It is 1 while
+ * an arm expects fewer than 5. */
 double statistics_split_p_value(const uint64_t *counts, const double *shares,
                                 uint32_t arm_count);
 

@@ -6,6 +6,7 @@
 
 #include "proto/souk/v1/merchandising.pb-c.h"
 #include "shard/merchandising/compiler.h"
+#include "shard/merchandising/promotions.h"
 
 #define HOLDOUT "holdout"
 
@@ -23,6 +24,33 @@ static enum status experiment_placement(struct compiler *compiler, const char *n
 static uint32_t variant_weight(const Souk__V1__ExperimentVariant *variant)
 {
     return variant->weight > 0 ? variant->weight : 1;
+}
+
+static enum status variant_promotion(struct compiler *compiler,
+                                     const Souk__V1__ExperimentVariant *spec,
+                                     size_t index, const struct experiment *experiment,
+                                     uint64_t *promotions)
+{
+    const char *field = compiler_element(compiler, "promotions", index);
+    size_t found = 0;
+    while (found < compiler->spec->n_promotions &&
+           strcmp(compiler->spec->promotions[found]->name, spec->promotions[index]) !=
+               0) {
+        found++;
+    }
+    if (found == compiler->spec->n_promotions) {
+        return compiler_fail(compiler, field, "there is no promotion '%.64s'",
+                             spec->promotions[index]);
+    }
+    for (const struct experiment *other = compiler->document->experiments->entries;
+         other < experiment; other++) {
+        if ((other->promotions >> found & 1) != 0) {
+            return compiler_fail(compiler, field, "is in the experiment '%s' already",
+                                 other->name);
+        }
+    }
+    *promotions |= UINT64_C(1) << found;
+    return STATUS_OK;
 }
 
 static enum status variant_compile(struct compiler *compiler,
@@ -47,6 +75,10 @@ static enum status variant_compile(struct compiler *compiler,
             compiler, "placement",
             "the experiment must name the placement that this one replaces");
     }
+    for (size_t i = 0; i < spec->n_promotions; i++) {
+        TRY(variant_promotion(compiler, spec, i, experiment, &arm->promotions));
+    }
+    experiment->promotions |= arm->promotions;
     return experiment_placement(compiler, spec->placement, &arm->placement);
 }
 
@@ -152,9 +184,25 @@ static enum status experiments_check_tags(struct compiler *compiler)
     return STATUS_OK;
 }
 
+/* A price under test depends on who asks, so it needs consent and is flagged as personalized. */
+static void experiments_personalize(struct compiler *compiler, uint64_t tested)
+{
+    struct merchandising *document = compiler->document;
+    struct promotions *promotions = arena_copy(
+        compiler->arena, document->promotions,
+        sizeof *promotions + document->promotions->count * sizeof promotions->all[0]);
+    for (uint32_t i = 0; i < promotions->count; i++) {
+        promotions->all[i].targeting.personal |= (tested >> i & 1) != 0;
+    }
+    document->promotions = promotions;
+    document->personal = true;
+    document->facts_used |= UINT64_C(1) << FACT_CUSTOMER_ID;
+}
+
 enum status experiments_compile(struct compiler *compiler)
 {
     size_t count = compiler->spec->n_experiments;
+    uint64_t tested = 0;
     TRY(experiments_check_tags(compiler));
     TRY(compiler_section(compiler, "experiments", compiler->spec->experiments, count,
                          EXPERIMENTS_MAX));
@@ -165,6 +213,10 @@ enum status experiments_compile(struct compiler *compiler)
     compiler->document->experiments = experiments;
     for (size_t i = 0; i < count; i++) {
         TRY(experiment_compile(compiler, i, &entries[i]));
+        tested |= entries[i].promotions;
+    }
+    if (tested != 0) {
+        experiments_personalize(compiler, tested);
     }
     return STATUS_OK;
 }
@@ -191,4 +243,18 @@ const struct experiment *experiments_on(const struct merchandising *document,
         }
     }
     return NULL;
+}
+
+uint64_t experiments_promotions(const struct merchandising *document, uint64_t actor,
+                                int64_t now_ms)
+{
+    uint64_t allowed = UINT64_MAX;
+    for (uint32_t i = 0; document != NULL && i < document->experiments->count; i++) {
+        const struct experiment *experiment = &document->experiments->entries[i];
+        allowed &= ~experiment->promotions;
+        if (experiment->promotions != 0 && experiment_runs(experiment, now_ms)) {
+            allowed |= experiment_arm(experiment, actor)->promotions;
+        }
+    }
+    return allowed;
 }

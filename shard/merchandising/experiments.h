@@ -52,4 +52,9 @@ const struct experiment *experiments_find(const struct merchandising *document,
 const struct experiment *experiments_on(const struct merchandising *document,
                                         const char *placement, int64_t now_ms);
 
+/* The promotions that no experiment withholds from the actor. Those under test also need a known
+ * shopper, which promotions_open checks. `document` may be NULL. */
+uint64_t experiments_promotions(const struct merchandising *document, uint64_t actor,
+                                int64_t now_ms);
+
 #endif

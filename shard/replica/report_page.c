@@ -6,6 +6,7 @@
 #include "proto/souk/internal/v1/report.pb-c.h"
 #include "shard/base/memory.h"
 #include "shard/base/uuid.h"
+#include "shard/customer/persona.h"
 #include "shard/replica/command_private.h"
 #include "shard/replica/facts_message.h"
 #include "shard/replica/message.h"
@@ -173,9 +174,23 @@ static void scan_items(struct scan *scan, PB(ReportCustomer) * out)
     }
 }
 
+/* A sub-profile is in the segments of its customer. */
+static enum status scan_owner(const struct scan *scan, struct hash128 *actor)
+{
+    struct slice row = persona_row(scan->shard, *actor);
+    struct persona persona;
+    if (row.size > 0) {
+        TRY(persona_decode(row, &persona));
+        *actor =
+            persona.owned && persona.owner.high == actor->high ? persona.owner : *actor;
+    }
+    return STATUS_OK;
+}
+
 static enum status scan_facts(struct scan *scan, struct hash128 actor,
                               PB(ReportCustomer) * out)
 {
+    TRY(scan_owner(scan, &actor));
     const struct facts_query query = {.customer = actor,
                                       .now_ms = scan->request->facts_ms,
                                       .wants = scan->request->facts_wants,
@@ -225,7 +240,7 @@ static enum status scan_emit(struct scan *scan, struct hash128 actor)
     return scan->request->facts_wants != 0 ? scan_facts(scan, actor, out) : STATUS_OK;
 }
 
-/* The actors with one hash are one customer. */
+/* The actors with one hash are a customer and their sub-profiles. */
 static enum status scan_customer(struct scan *scan, const struct hash128 *actors,
                                  size_t count)
 {
@@ -233,7 +248,7 @@ static enum status scan_customer(struct scan *scan, const struct hash128 *actors
     scan->count = scan->read = 0;
     scan->truncated = false;
     for (size_t i = 0; i < count; i++) {
-        TRY(customer_any_withdrawn(scan->shard, actors[i]) ? STATUS_OK
+        TRY(persona_withdrawn(scan->shard, actors[i]) != 0 ? STATUS_OK
                                                            : scan_actor(scan, actors[i]));
     }
     return scan->count > 0 ? scan_emit(scan, actors[0]) : STATUS_OK;

@@ -226,6 +226,9 @@ void rec_say_coverage(double coverage)
 static void rec_say_next(struct cli *cli, const struct souk_recommend_reply *reply)
 {
     rec_say_coverage(reply->coverage);
+    if (rec_extras_say_experiment(reply)) {
+        return;
+    }
     if (reply->item_count == 0) {
         fprintf(stderr, "nothing to show; try: the same with --explain, which says what "
                         "was left out and why\n");

@@ -114,6 +114,10 @@ void rec_extras_add(const void *reply, json_t *rows, json_t *members)
         item_extend(json_array_get(rows, index), ranked != NULL ? ranked : item);
         item_offer(json_array_get(rows, index), ranked != NULL ? ranked : item);
     }
+    if (json_object_get(response, "experiment") != NULL) {
+        json_object_update_new(members,
+                               json_deep_copy(json_object_get(response, "experiment")));
+    }
     if (version != NULL) {
         json_object_set(members, "merchandising_version", version);
         json_object_set_new(members, "rules",
@@ -138,4 +142,18 @@ void rec_extras_show_rules(FILE *out, const void *reply)
             json_integer_value(json_object_get(response, "merchandising_version")));
     }
     json_decref(response);
+}
+
+bool rec_extras_say_experiment(const void *reply)
+{
+    json_t *response = reply_json(reply);
+    const json_t *assignment = json_object_get(response, "experiment");
+    bool holdout = strcmp(text_of(assignment, "variant"), "holdout") == 0;
+    if (assignment != NULL) {
+        (void)fprintf(stderr, "experiment %s: %s%s\n", text_of(assignment, "experiment"),
+                      text_of(assignment, "variant"),
+                      holdout ? ", which gets no recommendations" : "");
+    }
+    json_decref(response);
+    return holdout;
 }

@@ -12,5 +12,7 @@ bool rec_extras_options(struct cli *cli, struct souk_recommend_extras *out_extra
 void rec_extras_add(const void *reply, json_t *rows, json_t *members);
 /* A line of an explanation, if any rule acted. */
 void rec_extras_show_rules(FILE *out, const void *reply);
+/* Names the reply's experiment on stderr, if it has one. True for the holdout. */
+bool rec_extras_say_experiment(const void *reply);
 
 #endif

@@ -31,7 +31,7 @@ struct report_call {
     struct replica_answer answer;
     struct arena arena; /* of one page */
     struct report_page page;
-    struct facts *facts; /* of the page's customers, if by segment */
+    struct segment_set *segments; /* of the page's customers, if by segment */
     struct sku_cache skus;
 
     struct report report;

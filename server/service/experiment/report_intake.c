@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "server/service/experiment/report_call.h"
+#include "server/service/merchandising/label_loader.h"
 #include "server/service/service_state.h"
+#include "shard/merchandising/segment.h"
 
 #define DAY_MS INT64_C(86400000)
 
@@ -104,6 +106,13 @@ enum status report_intake(struct report_call *call, struct problem *problem)
         return problem_set(problem, STATUS_INVALID, "by_segment",
                            "by_segment: the merchandising document has no segments");
     }
-    query->facts_wants = request->by_segment ? FACTS_PROFILE : 0;
+    if (request->by_segment && segments_need_labels(call->document->facts_used) &&
+        !label_loader_want(call->edge.service->labels)) {
+        return problem_set(
+            problem, STATUS_OVERLOADED, "",
+            "this node is reading the catalogue for its segments; retry shortly");
+    }
+    query->facts_wants =
+        request->by_segment ? FACTS_PROFILE | segments_wants(call->document) : 0;
     return intake_period(call, problem);
 }

@@ -7,6 +7,7 @@
 #include "server/service/merchandising/holder.h"
 #include "server/service/service_state.h"
 #include "shard/base/memory.h"
+#include "shard/merchandising/segment.h"
 #include "shard/replica/facts_message.h"
 
 enum {
@@ -55,17 +56,14 @@ static bool report_add_rows(struct report_call *call,
     return fits;
 }
 
-static bool report_add_segments(struct report_call *call, size_t index,
-                                struct report_key key)
+static bool report_add_segments(struct report_call *call,
+                                const struct report_customer *customer,
+                                const struct segment_set *segments, struct report_key key)
 {
-    const struct report_customer *customer = &call->page.customers[index];
-    struct visit visit;
     bool fits = true, any = false;
-    visit_init(&visit, call->document, &(const struct visit_context){0},
-               call->query.facts_ms);
     for (key.segment = 0; fits && key.segment < call->document->segment_count;
          key.segment++) {
-        if (segment_set_has(&visit.segments, key.segment)) {
+        if (segment_set_has(segments, key.segment)) {
             any = true;
             fits = report_add_rows(call, customer, key);
         }
@@ -96,8 +94,9 @@ static enum status report_add_page(struct report_call *call, struct problem *pro
                        ? assignment_arm(&call->experiment->assignment, customer->hash)
                        : 0};
         call->arm_customers[key.arm]++;
-        if (!(call->request->by_segment ? report_add_segments(call, i, key)
-                                        : report_add_rows(call, customer, key))) {
+        if (!(call->request->by_segment
+                  ? report_add_segments(call, customer, &call->segments[i], key)
+                  : report_add_rows(call, customer, key))) {
             return problem_set(
                 problem, STATUS_INVALID, "by_segment",
                 "the report has more than %d rows; leave out by_segment or by_placement",
@@ -115,19 +114,29 @@ static enum status report_add_page(struct report_call *call, struct problem *pro
     return STATUS_OK;
 }
 
+static enum status report_take_segments(struct report_call *call, struct slice packed,
+                                        struct segment_set *out)
+{
+    struct facts facts;
+    struct visit visit;
+    visit_init(&visit, call->document, &(const struct visit_context){0},
+               call->query.facts_ms);
+    TRY(facts_response_unpack(packed, &call->arena, &facts));
+    TRY(segments_visit(call->document, &facts, &call->arena, &visit));
+    *out = visit.segments;
+    return STATUS_OK;
+}
+
 /* Also notes the SKUs that the page names. */
 static enum status report_take_page(struct report_call *call)
 {
     TRY(report_page_read(&call->query, call->answer.response, &call->arena, &call->page));
-    call->facts =
-        arena_zalloc(&call->arena, (call->page.count + 1) * sizeof *call->facts);
+    call->segments =
+        arena_alloc(&call->arena, (call->page.count + 1) * sizeof *call->segments);
     for (size_t i = 0; i < call->page.count; i++) {
         const struct report_customer *customer = &call->page.customers[i];
         if (call->request->by_segment) {
-            TRY(facts_response_unpack(customer->facts, &call->arena, &call->facts[i]));
-        }
-        for (uint32_t n = 0; n < call->facts[i].sku_count; n++) {
-            (void)sku_cache_get(&call->skus, call->facts[i].skus[n].name);
+            TRY(report_take_segments(call, customer->facts, &call->segments[i]));
         }
         for (size_t n = 0; n < customer->item_count; n++) {
             (void)sku_cache_get(&call->skus, customer->items[n].sku_id);

@@ -6,6 +6,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/base/uuid.h"
+#include "shard/experiment/assignment.h"
 
 enum {
     ANSWER_LOOP_BITS = 6,
@@ -52,12 +53,15 @@ bool answer_id_parse(struct slice text, struct answer_id *out_id)
 }
 
 struct answer_id answer_ring_name(const struct answer_ring *ring, struct rng *rng,
-                                  int64_t wall_ms)
+                                  int64_t wall_ms, uint32_t tag)
 {
-    uint64_t chance = rng_next(rng);
-    uint32_t place = (uint32_t)ring->next << ANSWER_LOOP_BITS | ring->options.loop;
-    struct answer_id id = {.high = (uint64_t)wall_ms << 16 | 0x7000 | (chance & 0xfff),
-                           .low = UINT64_C(1) << 63 | (chance >> 50) << 32};
+    /* The bits above the slot are random: answers that are not kept share a sequence number. */
+    uint64_t slot_mask = ring->capacity > 0 ? ring->capacity - 1 : 0;
+    uint64_t sequence = (ring->next & slot_mask) | (rng_next(rng) & ~slot_mask);
+    uint32_t place = (uint32_t)sequence << ANSWER_LOOP_BITS | ring->options.loop;
+    struct hash128 tagged = assignment_tag_bits(tag);
+    struct answer_id id = {.high = (uint64_t)wall_ms << 16 | 0x7000 | tagged.high,
+                           .low = UINT64_C(1) << 63 | tagged.low};
     id.low |= (ring->options.node_id & ANSWER_NODE_MASK) << ANSWER_NODE_SHIFT;
     id.low |=
         answer_id_place(&(struct answer_id){id.high, id.low | place}, ring->options.key);

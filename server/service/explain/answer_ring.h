@@ -3,7 +3,8 @@
  * The answers that one loop remembers, newest last: as many and as large as its limits
  * allow, then the oldest go. An answer's id is a UUIDv7 (RFC 9562) whose last four bytes
  * say, under a key, which loop gave it and where in the ring it lies, so that looking one
- * up costs a comparison and no index. Sixteen bits before them name the node.
+ * up costs a comparison and no index. Sixteen bits before them name the node, and the other
+ * free bits the placement, for reports.
  *
  * Answers of an actor that is forgotten go at once, and those that were being worked on
  * then are not taken in afterwards.
@@ -77,9 +78,9 @@ struct answer_ring {
 void answer_ring_init(struct answer_ring *ring,
                       const struct answer_ring_options *options);
 void answer_ring_close(struct answer_ring *ring);
-/* An id for the answer that is put next. */
+/* An id for the answer that is put next. `tag` is the assignment_tag of its placement. */
 struct answer_id answer_ring_name(const struct answer_ring *ring, struct rng *rng,
-                                  int64_t wall_ms);
+                                  int64_t wall_ms, uint32_t tag);
 /* False when nothing is kept, so that nobody has to take an answer down. */
 bool answer_ring_keeps(const struct answer_ring *ring);
 /* Takes the answer (from memory.h), named just now. */

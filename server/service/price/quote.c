@@ -7,6 +7,7 @@
 #include "server/service/price/price_service.h"
 #include "server/service/price/quote_token.h"
 #include "shard/base/feature_level.h"
+#include "shard/merchandising/experiments.h"
 #include "shard/merchandising/segment.h"
 #include "shard/price/buyer.h"
 #include "shard/replica/command.h"
@@ -223,6 +224,8 @@ static void quote_got_inputs(struct scatter *scatter)
             return;
         }
     }
+    quote->run.allowed = experiments_promotions(
+        quote->document, customer_hash(quote->run.actor), quote->visit.now_ms);
     if (price_run_choose(&quote->run)) {
         quote_priced(&quote->run);
     } else {
@@ -384,7 +387,6 @@ void price_quote(struct rpc_call *rpc, const Souk__V1__QuotePricesRequest *reque
     scatter_init(&quote->run.scatter, service, edge.deadline_us);
     quote->run.promotions = quote->document != NULL ? quote->document->promotions : NULL;
     quote->run.visit = &quote->visit;
-    quote->run.allowed = UINT64_MAX;
     quote->run.finish = quote_priced;
     if (quote_check(quote, &problem) != STATUS_OK) {
         quote_fail(quote, &problem);

@@ -405,22 +405,6 @@ static enum status recommend_common(struct recommend_run *run,
     return edge_read_options(&run->edge, common->read, problem);
 }
 
-/* Placements that start from items use the cart if the request names no others. For
- * bought-together it also takes the place of the actor's session and history. */
-static void recommend_cart_as_seeds(struct recommend_plan *plan)
-{
-    bool together = plan->placement->base == PLACEMENT_BOUGHT_TOGETHER;
-    bool from_items = (plan->placement->exclusions & PLACEMENT_EXCLUDE_SEEN) != 0;
-    if (plan->seed_count == 0 && plan->session_item_count == 0 &&
-        (together || (from_items && (!plan->has_actor || plan->no_personalization)))) {
-        plan->seeds = plan->excluded;
-        plan->seed_ids = plan->excluded_ids;
-        plan->seed_count = plan->excluded_count < RECOMMEND_SEEDS_MAX
-                               ? plan->excluded_count
-                               : RECOMMEND_SEEDS_MAX;
-    }
-}
-
 enum status recommend_intake(struct recommend_run *run,
                              const Souk__V1__RecommendRequest *request,
                              struct problem *problem)
@@ -471,7 +455,7 @@ enum status recommend_intake(struct recommend_run *run,
     TRY(recommend_filter_text(run, request->filter, problem));
     TRY(recommend_diversity(run, request->diversity, problem));
     TRY(recommend_common(run, &common, problem));
-    recommend_cart_as_seeds(plan);
+    recommend_plan_cart_as_seeds(plan);
     return STATUS_OK;
 }
 

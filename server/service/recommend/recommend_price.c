@@ -4,6 +4,7 @@
 #include "server/service/price/price_run.h"
 #include "server/service/recommend/recommend_run_private.h"
 #include "server/service/service_state.h"
+#include "shard/merchandising/experiments.h"
 
 enum {
     /* How long limits may take to read: what is left of the budget, within these bounds. */
@@ -62,7 +63,8 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
     state->run = run;
     state->prices.promotions = document->promotions;
     state->prices.visit = &flow->visit;
-    state->prices.allowed = UINT64_MAX;
+    state->prices.allowed =
+        experiments_promotions(document, customer_hash(run->plan.actor), flow->wall_ms);
     state->prices.is_customer = run->plan.is_customer;
     state->prices.actor = run->plan.actor;
     state->prices.lines = state->lines;

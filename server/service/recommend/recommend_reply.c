@@ -10,6 +10,7 @@
 #include "server/service/explain/rule_effects.h"
 #include "server/service/recommend/recommend_price.h"
 #include "shard/base/assert.h"
+#include "shard/merchandising/experiments.h"
 
 /* --- Items -------------------------------------------------------------------------- */
 
@@ -214,6 +215,21 @@ static bool recommend_consent(const struct recommend_run *run)
            recommend_price_personalized(run);
 }
 
+static Souk__V1__ExperimentAssignment *
+recommend_experiment(const struct recommend_flow *flow, struct reply *reply)
+{
+    const struct recommend_trial *trial = &flow->trial;
+    Souk__V1__ExperimentAssignment *message =
+        trial->arm != NULL ? reply_alloc(reply, sizeof *message) : NULL;
+    if (message != NULL) {
+        souk__v1__experiment_assignment__init(message);
+        message->experiment =
+            reply_text(reply, slice_from_string(trial->experiment->name));
+        message->variant = reply_text(reply, slice_from_string(trial->arm->name));
+    }
+    return message;
+}
+
 /* Names the answer and has it remembered under that name. */
 static char *recommend_remember(struct recommend_run *run,
                                 Souk__V1__RecommendedItem *const *items, size_t count,
@@ -225,7 +241,8 @@ static char *recommend_remember(struct recommend_run *run,
     struct rng rng;
     struct answer_id id;
     rng_init(&rng, service_nonce());
-    id = answer_ring_name(ring, &rng, run->flow.wall_ms);
+    id = answer_ring_name(ring, &rng, run->flow.wall_ms,
+                          assignment_tag(run->plan.placement_name));
     answer_id_format(&id, text);
     bool erasable = !run->plan.has_actor ||
                     erasures_heard(run->edge.service->erasures, run->plan.actor);
@@ -255,6 +272,7 @@ void recommend_reply_answer(struct recommend_run *run, struct reply *reply,
     answer->answer_time = reply_time(reply, flow->wall_ms);
     const struct rule_effects effects = rule_effects_of(flow, reply);
     answer->merchandising_version = effects.version;
+    answer->experiment = recommend_experiment(flow, reply);
     answer->rules = rule_effects_reply(&effects, reply, &answer->n_rules);
     answer->answer_id =
         recommend_remember(run, answer->items, answer->n_items, &effects, reply);
@@ -280,6 +298,7 @@ void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
     answer->answer_time = reply_time(reply, flow->wall_ms);
     const struct rule_effects effects = rule_effects_of(flow, reply);
     answer->merchandising_version = effects.version;
+    answer->experiment = recommend_experiment(flow, reply);
     answer->rules = rule_effects_reply(&effects, reply, &answer->n_rules);
     answer->answer_id = recommend_remember(run, items, answer->n_items, &effects, reply);
 }

@@ -190,7 +190,7 @@ TEST(persona, consent_and_erasure_reach_visitors_and_sub_profiles)
     EXPECT_EQ(totals().sessions, 2);
     consent(ann, PERSONA_NO_EVIDENCE);
     net_settle();
-    EXPECT(customer_any_withdrawn(world_of(laptop)->shard, laptop)); /* it has no row */
+    EXPECT(persona_withdrawn(world_of(laptop)->shard, laptop) != 0); /* it has no row */
     EXPECT_OK(record(laptop, "", CUSTOMER_EVENT_VIEW, 3, 0));
     EXPECT_OK(record(ann, "ben", CUSTOMER_EVENT_VIEW, 4, 0));
     EXPECT_EQ(totals().sessions, 0);

@@ -25,6 +25,8 @@ TEST(experiments, a_refusal_names_the_field)
          "[0].variants[1].weight"},
         {ONE(START "'variants': [{'name': 'a'}, {'name': 'b', 'placement': 'new'}]"),
          "[0].variants[1].placement"},
+        {ONE(START "'variants': [{'name': 'a'}, {'name': 'b', 'promotions': ['p']}]"),
+         "[0].variants[1].promotions[0]"},
         {ONE(START "'placement': 'new', " TWO
                    "}, {'name': 'y', 'placement': 'new', " START TWO),
          "[1].placement"},
@@ -65,4 +67,25 @@ TEST(experiments, the_rest_of_the_document_moves_nobody)
     }
     merchandising_unpin(before);
     merchandising_unpin(after);
+}
+
+TEST(experiments, a_promotion_under_test_is_for_its_variant_while_the_experiment_runs)
+{
+    struct problem problem;
+    const struct merchandising *document = document_from_json(
+        "{'promotions': [{'name': 'all', 'percent': '5'}, {'name': 'p', 'percent': "
+        "'10'}], "
+        "'experiments': [{'name': 'x', 'endTime': '2026-01-02T00:00:00Z', "
+        "'holdoutPercent': 30, " START
+        "'variants': [{'name': 'a'}, {'name': 'b', 'promotions': ['p']}]}]}",
+        &problem);
+    for (uint64_t actor = 0; actor < 100; actor++) {
+        bool offered =
+            strcmp(experiment_arm(experiments_find(document, "x"), actor)->name, "b") ==
+            0;
+        EXPECT_EQ(experiments_promotions(document, actor, START_MS) & 3, offered ? 3 : 1);
+        EXPECT_EQ(experiments_promotions(document, actor, START_MS - 1) & 3, 1);
+        EXPECT_EQ(experiments_promotions(document, actor, START_MS + DAY_MS) & 3, 1);
+    }
+    merchandising_unpin(document);
 }

@@ -73,7 +73,8 @@ TEST(statistics, the_sample_ratio_test_matches_the_chi_squared_tables)
     const double fourths[] = {0.25, 0.25, 0.25, 0.25},
                  fifths[] = {0.2, 0.2, 0.2, 0.2, 0.2};
     const uint64_t counts[] = {120, 80, 100, 100, 100}, uneven[] = {100, 60, 40};
-    EXPECT_NEAR(statistics_split_p_value(counts, halves, 2), 0.0047);  /* 8.0 */
+    EXPECT_NEAR(statistics_split_p_value(counts, halves, 2), 0.0047); /* 8.0 */
+    EXPECT_NEAR(statistics_split_p_value((const uint64_t[]){9, 0}, halves, 2), 1);
     EXPECT_NEAR(statistics_split_p_value(uneven, thirds, 3), 0.1353);  /* 4.0 */
     EXPECT_NEAR(statistics_split_p_value(counts, fourths, 4), 0.0460); /* 8.0 */
     EXPECT_NEAR(statistics_split_p_value(counts, fifths, 5), 0.0916);  /* 8.0 */

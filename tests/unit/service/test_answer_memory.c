@@ -37,7 +37,7 @@ static void memory_give(struct runtime_task *task, struct moment now)
     rng_init(&rng, mine->loop + 1);
     for (unsigned i = 0; i < ANSWERS; i++) {
         struct answer_head *head = memory_zalloc(200);
-        mine->ids[i] = answer_ring_name(ring, &rng, 1764547200000);
+        mine->ids[i] = answer_ring_name(ring, &rng, 1764547200000, 1);
         *head = (struct answer_head){.id = mine->ids[i],
                                      .has_actor = true,
                                      .actor = {mine->who, i % 2},

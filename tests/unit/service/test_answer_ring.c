@@ -26,7 +26,7 @@ static void ring_open(struct ring_world *world, uint64_t answers_max, uint64_t b
 static struct answer_id ring_give(struct ring_world *world, uint64_t who,
                                   uint64_t start_us, size_t bytes)
 {
-    struct answer_id id = answer_ring_name(&world->ring, &world->rng, 1764547200000);
+    struct answer_id id = answer_ring_name(&world->ring, &world->rng, 1764547200000, 1);
     struct answer_head *head = memory_zalloc(bytes);
     *head = (struct answer_head){.id = id,
                                  .has_actor = who > 0,

@@ -74,7 +74,7 @@ static const struct command rows[] = {
     {"events record", "KIND [SKU...]", 1, 200, "record events, which affect the next recommendation",
      "KIND is view, click, cart_add, wishlist or purchase (evidence for recommendations); cart_remove\n"
      "or return (undoes an earlier event); dismiss (hides the SKU from this actor); or search, rating,\n"
-     "impression or store_visit (stored only). Records one event per SKU. Unknown SKUs are accepted.\n",
+     "impression or store_visit (no evidence). Records one event per SKU. Unknown SKUs are accepted.\n",
      "  souk events record purchase MUG-RED TEA-GREEN --customer C-00017\n"
      "  souk events record view MUG-RED --visitor cookie-88\n",
      {{"customer", "CUSTOMER", "customer id"}, {"visitor", "VISITOR", "anonymous visitor id, such as a cookie"}, {"session", "SESSION", "session id"},
