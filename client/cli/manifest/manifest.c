@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <yaml.h>
 
 #include "shard/base/assert.h"
@@ -221,9 +222,9 @@ static bool loader_scalar(struct loader *loader, const yaml_event_t *event)
         return manifest_fail(loader->file, loader->at,
                              "text must be UTF-8 without a NUL character");
     }
-    if (typed && (strcmp(text, "true") == 0 || strcmp(text, "false") == 0)) {
+    if (typed && (strcasecmp(text, "true") == 0 || strcasecmp(text, "false") == 0)) {
         json_decref(value);
-        value = json_boolean(text[0] == 't');
+        value = json_boolean(tolower((unsigned char)text[0]) == 't');
     } else if (typed &&
                (text[0] == '\0' || strcmp(text, "~") == 0 || strcmp(text, "null") == 0)) {
         json_decref(value);

@@ -32,8 +32,8 @@ static bool text_is_plain(const char *text)
             return false;
         }
     }
-    return size > 0 && text[size - 1] != ' ' && strcmp(text, "true") != 0 &&
-           strcmp(text, "false") != 0 && strcmp(text, "null") != 0;
+    return size > 0 && text[size - 1] != ' ' && strcasecmp(text, "true") != 0 &&
+           strcasecmp(text, "false") != 0 && strcmp(text, "null") != 0;
 }
 
 /* In double quotes, with escapes for what a terminal or YAML would interpret. */

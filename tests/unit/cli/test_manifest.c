@@ -20,7 +20,7 @@ TEST(manifest, documents_become_json_and_fields_keep_their_positions)
     EXPECT(read_text("\xef\xbb\xbf---\n" HEAD "spec:\r\n"
                      "  replicationFactor: 3\n"
                      "  nodes:\n"
-                     "    - {name: 007, drain: true}\n"
+                     "    - {name: 007, drain: True}\n"
                      "    - name: 'true'\n"
                      "      zone:\n"
                      "---\n---\n" HEAD "spec: {}\n",
