@@ -33,7 +33,7 @@ SEGMENTS = {"regular": "customer.purchase_days >= 4", "lapsing": "customer.recen
 
 def document(skus: list[str]) -> dict[str, Any]:
     """Every entry is for all placements. A quarter are for a segment and a quarter have a schedule
-    and a condition on the context, which always hold."""
+    and a condition on the context, which always hold. Two promotions have a limit."""
     def entry(name: str, number: int, **fields: Any) -> dict[str, Any]:
         if number % 4 == 1:
             fields["segments"] = [list(SEGMENTS)[number // 4 % len(SEGMENTS)]]
@@ -57,7 +57,8 @@ def document(skus: list[str]) -> dict[str, Any]:
         *(entry("campaign", n, items=f"sku_id = {skus[300 + n]}", pin=1 + 4 * n) for n in range(4)),
         entry("fatigue", 0, cap={"impressions": 3, "window": "7d"})]
     promotions = [
-        *(entry("brand", n, items=f"brand = b{3 * n}", percent="10") for n in range(10)),
+        *(entry("brand", n, items=f"brand = b{3 * n}", percent="10",
+                limitTotal=1000 if n < 2 else None) for n in range(10)),
         *(entry("category", n, items=f"category = c{4 * n} AND price > 2", amount="0.5",
                 currency="GBP") for n in range(9)),
         entry("overstock", 0, items="stock.available > 900", percent="25")]
@@ -115,6 +116,7 @@ class Store:
         self.process, port = context.node(context.folder / name, ["--hash-seed", "1"],
                                           programs=programs)
         self.address = f"127.0.0.1:{port}"
+        self.souk("location", "put", "main")
         for kind in ("catalog", "stock", "events"):
             if self.souk("import", kind, context.folder / f"{kind}.csv")["rejected"]:
                 raise Unavailable(f"souk import {kind} rejected rows")
