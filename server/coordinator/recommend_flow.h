@@ -251,6 +251,7 @@ struct recommend_tables {
     struct degree_table *degrees[RECOMMEND_DEGREES_KINDS]; /* TOKENS may be NULL; PLACES
                                                               * where no plan names any */
     struct trending *trending;
+    struct rule_cache *rule_cache; /* may be NULL */
     uint64_t lacking; /* customer shards that they do not follow: a bit per place */
 };
 

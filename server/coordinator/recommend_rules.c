@@ -5,6 +5,7 @@
 #include "server/coordinator/recommend_flow_private.h"
 #include "shard/base/assert.h"
 #include "shard/merchandising/document.h"
+#include "shard/merchandising/rule_cache.h"
 
 /* --- Selecting ------------------------------------------------------------------------- */
 
@@ -92,7 +93,9 @@ static bool verdict_make(struct recommend_flow *flow,
     }
     if (state->rules != NULL) {
         visit_set_stock(&flow->visit, candidate->stock->available);
-        count = rules_match(state->rules, &state->selected, &flow->visit, sku, matches);
+        const struct rule_match match = {flow->plan.merchandising, &state->selected,
+                                         &flow->visit, candidate->sku_hash, sku};
+        count = rule_cache_match(flow->tables.rule_cache, &match, matches);
     }
     for (uint32_t i = 0; i < count && !verdict->excluded; i++) {
         const struct rule *rule = &state->rules->entries[matches[i]];

@@ -139,6 +139,9 @@ enum status rules_compile(struct compiler *compiler)
         compiler_at(compiler, "rules", i);
         TRY(rule_place(compiler, i, of_placement, &rules->of_all_placements));
         TRY(rule_compile(compiler, spec->rules[i], &entries[i]));
+        if (filter_measure(entries[i].items).facts == 0) {
+            rule_set_add(&rules->without_stock, i);
+        }
         if (entries[i].window_ms > rules->cap_window_ms) {
             rules->cap_window_ms = entries[i].window_ms;
         }

@@ -54,7 +54,8 @@ struct rules {
     uint32_t count;
     const struct rule_set *of_placement; /* by named_placement.index */
     struct rule_set of_all_placements;
-    int64_t cap_window_ms; /* the longest; 0 without caps */
+    struct rule_set without_stock; /* their `items` depend on the SKU alone */
+    int64_t cap_window_ms;         /* the longest; 0 without caps */
     const struct rule_index *index;
 };
 

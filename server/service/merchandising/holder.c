@@ -9,6 +9,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "shard/merchandising/rule_cache.h"
 #include "shard/merchandising/segment.h"
 #include "shard/replica/merchandising_row.h"
 
@@ -21,6 +22,8 @@ struct merchandising_holder {
     struct runtime_task stop;
     struct runtime_watcher watcher;
     uint64_t version; /* the last one that was seen */
+    struct rule_cache
+        *rule_caches; /* one per loop; untouched memory while there are no rules */
     _Atomic(bool) stopped;
     pthread_mutex_t lock; /* held from reading `current` until its reference is counted */
     _Atomic(const struct merchandising *) current;
@@ -101,6 +104,8 @@ merchandising_holder_start(struct runtime *runtime,
     ASSERT(hosted);
     holder->runtime = runtime;
     holder->built_in = built_in;
+    holder->rule_caches =
+        memory_zalloc(runtime_loop_count(runtime) * sizeof *holder->rule_caches);
     holder->labels = labels;
     holder->start.run = holder_watch;
     holder->stop.run = holder_unwatch;
@@ -122,6 +127,7 @@ void merchandising_holder_free(struct merchandising_holder *holder)
 {
     merchandising_unpin(atomic_load(&holder->current));
     pthread_mutex_destroy(&holder->lock);
+    free(holder->rule_caches);
     free(holder);
 }
 
@@ -135,4 +141,10 @@ const struct merchandising *merchandising_pin(struct merchandising_holder *holde
         merchandising_ref(atomic_load(&holder->current));
     pthread_mutex_unlock(&holder->lock);
     return document;
+}
+
+struct rule_cache *merchandising_rule_cache(struct merchandising_holder *holder,
+                                            unsigned loop)
+{
+    return &holder->rule_caches[loop];
 }

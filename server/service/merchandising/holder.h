@@ -19,5 +19,8 @@ void merchandising_holder_free(struct merchandising_holder *holder);
 
 /* Any thread. NULL if there is no document; release it with merchandising_unpin. */
 const struct merchandising *merchandising_pin(struct merchandising_holder *holder);
+/* For that loop's thread alone. */
+struct rule_cache *merchandising_rule_cache(struct merchandising_holder *holder,
+                                            unsigned loop);
 
 #endif

@@ -412,6 +412,8 @@ static void recommend_run_begin(struct runtime_task *task, struct moment now)
     struct recommend_tables tables = {.trending = runtime_trending(runtime, run->home),
                                       .lacking =
                                           recommend_shards_lacking(run->edge.service)};
+    tables.rule_cache =
+        merchandising_rule_cache(run->edge.service->merchandising, run->home);
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         tables.degrees[kind] =
             runtime_degrees(runtime, run->home, (enum recommend_degrees)kind);

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "shard/base/rng.h"
-#include "shard/merchandising/rules.h"
+#include "shard/merchandising/rule_cache.h"
 #include "tests/lib/test.h"
 #include "tests/unit/merchandising/document_json.h"
 
@@ -93,5 +93,59 @@ TEST(rule_index, finds_what_testing_every_rule_finds)
         }
         EXPECT_EQ(next, count);
     }
+    merchandising_unpin(document);
+}
+
+static uint32_t matches_cached(struct rule_cache *cache, const struct rule_match *match,
+                               int64_t stock)
+{
+    struct rule_match stocked = *match;
+    struct visit visit = {0};
+    uint16_t found[RULES_MAX], wanted[RULES_MAX];
+    visit_set_stock(&visit, stock);
+    stocked.visit = &visit;
+    uint32_t count = rule_cache_match(cache, &stocked, found);
+    EXPECT_EQ(count, rules_match(match->document->rules, match->set, &visit, match->sku,
+                                 wanted));
+    EXPECT(memcmp(found, wanted, count * sizeof *found) == 0);
+    return count;
+}
+
+TEST(rule_cache, follows_the_stock_the_sku_the_selection_and_the_document)
+{
+    static struct rule_cache cache;
+    static char json[8192];
+    struct inventory_sku sku = {.price = {"EUR", 3, 0}, .etag = 1};
+    struct rule_set set = {0};
+    struct problem problem;
+    size_t size = 0;
+    for (unsigned i = 0; i < 70; i++) {
+        size += (size_t)snprintf(json + size, sizeof json - size,
+                                 "%s{'name': 'r%u', 'boost': 2, 'items': '%s > %u'}%s",
+                                 i == 0 ? "{'rules': [" : ",", i,
+                                 i % 2 ? "price" : "stock.available", (69 - i) / 2,
+                                 i == 69 ? "]}" : "");
+        rule_set_add(&set, i);
+    }
+    const struct merchandising *document = document_from_json(json, &problem);
+    struct rule_match match = {
+        .document = document, .set = &set, .sku_hash = 5, .sku = &sku};
+    EXPECT_EQ(matches_cached(&cache, &match, 0), 3);
+    EXPECT_EQ(matches_cached(&cache, &match, 10), 13);
+    for (sku.etag = 2; sku.etag < 40; sku.etag++) {
+        sku.price.units = 40 - (int64_t)sku.etag;
+        EXPECT(matches_cached(&cache, &match, 1) > 1);
+    }
+    sku.price.units = 4;
+    EXPECT_EQ(matches_cached(&cache, &match, 0), 4);
+    set.words[1] = 0;
+    EXPECT_EQ(matches_cached(&cache, &match, 0), 1);
+    const struct merchandising *other = document_from_json(
+        "{'rules': [{'name': 'r', 'boost': 2, 'items': 'price = 4'}]}", &problem);
+    const struct merchandising next = {.version = 2, .rules = other->rules};
+    set = (struct rule_set){{1}};
+    match.document = &next;
+    EXPECT_EQ(matches_cached(&cache, &match, 0), 1);
+    merchandising_unpin(other);
     merchandising_unpin(document);
 }
