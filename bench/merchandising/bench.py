@@ -12,12 +12,11 @@ import lzma
 import os
 import pathlib
 import random
-import subprocess
 import time
 from collections.abc import Callable
 from typing import Any
 
-from lib import Case, Peer, Sample, Unavailable
+from lib import Case, Peer, Sample, Unavailable, released
 from lib.context import Context
 
 TITLE = "merchandising: server CPU per recommendation with 100 rules and 20 promotions, and with none"
@@ -140,16 +139,6 @@ class Store:
         return run
 
 
-def earlier_store(context: Context) -> Store:
-    if not context.install and "SOUK_RELEASED_BIN" not in os.environ:
-        raise Unavailable("it is not built with --no-install; set SOUK_RELEASED_BIN")
-    done = subprocess.run([context.source / "tests/lib/released.sh", context.build],
-                          capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        raise Unavailable((done.stdout + done.stderr).strip()[-200:])
-    return Store(context, "released", pathlib.Path(done.stdout.strip()))
-
-
 def start(context: Context) -> list[Case]:
     data = os.environ.get("SOUK_DATA") or os.path.join(context.source, "..", "shared", "data")
     path = pathlib.Path(data, "online_retail", "online_retail.csv.xz")
@@ -160,9 +149,9 @@ def start(context: Context) -> list[Case]:
     steered.souk("apply", "-f", context.folder / "shop.yaml")
     if len(steered.souk("rec", "17850", "--count", 20)["rules"]) < 5:
         raise Unavailable("the rules do not act")
-    released, why = None, ""
+    earlier, why = None, ""
     try:
-        released = earlier_store(context)
+        earlier = Store(context, "released", released.programs(context))
     except Unavailable as error:
         why = str(error)
     cases = []
@@ -173,6 +162,6 @@ def start(context: Context) -> list[Case]:
             Case(f"{placement}, 100 rules and 20 promotions", "call/s", steered.load(placement, file),
                  [Peer("souk, no document", of=none, bar="cpu_ratio <= 1.2")]),
             Case(none, "call/s", plain.load(placement, file),
-                 [Peer("release 0.1", released.load(placement, file) if released else None,
+                 [Peer("release 0.1", earlier.load(placement, file) if earlier else None,
                        bar="cpu_ratio <= 1.05", why=why)])]
     return cases
