@@ -44,8 +44,8 @@ def draw_bar(bar: Bar, top: int, scale: float) -> list[str]:
     mark = LEFT + bar.target * scale
     verdict = f"{bar.value:.2f}× (target {bar.target:g}{'' if bar.met else ', missed'})"
     return [f'<text x="{LEFT - 10}" y="{top + 17}" text-anchor="end">{escape(bar.label)}</text>',
-            f'<rect x="{LEFT}" y="{top + 5}" width="{bar.value * scale:.1f}" height="16" '
-            f'fill="{MET if bar.met else MISSED}"/>',
+            (f'<rect x="{LEFT}" y="{top + 5}" width="{bar.value * scale:.1f}" height="16" '
+             f'fill="{MET if bar.met else MISSED}"/>'),
             f'<path d="M{mark:.1f} {top + 2}v22" stroke="#222" stroke-width="2"/>',
             f'<text x="{LEFT + BAR_WIDTH + 12}" y="{top + 17}">{verdict}</text>']
 
@@ -61,8 +61,8 @@ def draw(panels: dict[str, list[Bar]]) -> str:
             parts += draw_bar(bar, top, scale)
         top += ROW + MARGIN
     return "\n".join([
-        f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{top}" '
-        f'viewBox="0 0 {WIDTH} {top}" font-family="sans-serif" font-size="13" fill="#222" role="img">',
+        (f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{top}" role="img" '
+         f'viewBox="0 0 {WIDTH} {top}" font-family="sans-serif" font-size="13" fill="#222">'),
         "<title>Souk beside its peers; a black mark is the target</title>",
         f'<rect width="{WIDTH}" height="{top}" fill="#fff"/>', *parts, "</svg>\n"])
 
