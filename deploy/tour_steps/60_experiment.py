@@ -21,8 +21,10 @@ def visits(assignments: list[dict[str, str]], answer: dict[str, Any]) -> list[di
         buys = seen[each["variant"]] % (2 if shown else 8) == 0
         source = {"answer_id": answer["answer_id"]}
         price = {"price": {"currency": "EUR", "units": 10 + seen[each["variant"]] % 7}}
-        for kind, happens, more in (("STORE_VISIT", True, {}), ("IMPRESSION", shown, source),
-                                    ("CLICK", shown and buys, source), ("PURCHASE", buys, price)):
+        steps: list[tuple[str, bool, dict[str, Any]]] = [
+            ("STORE_VISIT", True, {}), ("IMPRESSION", shown, source),
+            ("CLICK", shown and buys, source), ("PURCHASE", buys, price)]
+        for kind, happens, more in steps:
             if happens:
                 events.append({"event_id": kind, "visitor_id": each["visitor_id"], **more,
                                "kind": f"EVENT_KIND_{kind}", "sku_id": answer["items"][0]["sku_id"]})

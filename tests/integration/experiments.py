@@ -8,7 +8,7 @@ import pathlib
 import random
 import time
 
-from nodes import given, refusal, run
+from nodes import given, purchases, refusal, run
 
 STATE = pathlib.Path(os.environ["SOUK_FOLDER"], "state.json")
 CUSTOMERS = [f"c{number}" for number in range(400)]
@@ -16,15 +16,15 @@ BRANDS = {"A1": "acme", "A2": "acme", "B1": "bolt"}
 
 
 def document(start, experiments=()):
-    return dict(
-        placements=[{"name": "home", "extends": "trending"}, {"name": "bolts", "extends": "new"}],
-        segments=[{"name": "gold", "when": "customer.attributes.tier = gold"},
+    return {
+        "placements": [{"name": "home", "extends": "trending"}, {"name": "bolts", "extends": "new"}],
+        "segments": [{"name": "gold", "when": "customer.attributes.tier = gold"},
                   {"name": "buyers", "when": "customer.purchase_days >= 1"}],
-        rules=[{"name": "only-bolts", "placements": ["bolts"], "items": "brand = acme", "exclude": True}],
-        promotions=[{"name": "ten", "percent": "10"}],
-        experiments=[*experiments, dict(
-            name="test", placement="home", holdout_percent=20, start_time={"seconds": start},
-            variants=[{"name": "control"}, {"name": "new", "placement": "bolts", "promotions": ["ten"]}])])
+        "rules": [{"name": "only-bolts", "placements": ["bolts"], "items": "brand = acme", "exclude": True}],
+        "promotions": [{"name": "ten", "percent": "10"}],
+        "experiments": [*experiments, {
+            "name": "test", "placement": "home", "holdout_percent": 20, "start_time": {"seconds": start},
+            "variants": [{"name": "control"}, {"name": "new", "placement": "bolts", "promotions": ["ten"]}]}]}
 
 
 def served(node, **actor):
@@ -51,19 +51,19 @@ def full_report(node):
 def shop(node, customer, chance):
     """Records a visit, and returns what it should add to the report."""
     variant, answer = served(node, customer_id=customer)
-    events = [dict(kind="EVENT_KIND_VIEW", sku_id="A1")]
-    events += [dict(kind="EVENT_KIND_IMPRESSION", sku_id=item.sku_id, answer_id=answer.answer_id)
+    events = [{"kind": "EVENT_KIND_VIEW", "sku_id": "A1"}]
+    events += [{"kind": "EVENT_KIND_IMPRESSION", "sku_id": item.sku_id, "answer_id": answer.answer_id}
                for item in answer.items]
     clicks = bool(answer.items) and chance.random() < 0.4
     units = chance.choice([0, 0, 1, 3])
     if clicks:
-        events.append(dict(kind="EVENT_KIND_CLICK", sku_id="B1", answer_id=answer.answer_id))
+        events.append({"kind": "EVENT_KIND_CLICK", "sku_id": "B1", "answer_id": answer.answer_id})
     if units:
-        events.append(dict(kind="EVENT_KIND_PURCHASE", sku_id="B1", quantity=units,
-                           price={"currency": "EUR", "units": 10}))
+        events.append({"kind": "EVENT_KIND_PURCHASE", "sku_id": "B1", "quantity": units,
+                           "price": {"currency": "EUR", "units": 10}})
     assert not node.RecordEvents(events=[
         dict(event, event_id=str(number), customer_id=customer) for number, event in enumerate(events)]).failures
-    return dict(variant=variant, impressions=len(answer.items), clicks=int(clicks), revenue=10 * units)
+    return {"variant": variant, "impressions": len(answer.items), "clicks": int(clicks), "revenue": 10 * units}
 
 
 def the_report_adds_up(node, visits):
@@ -99,18 +99,18 @@ def segments_are_those_of_the_start(node):
 def begin(node):
     node.UpsertLocation(location={"location_id": "a"})
     for sku, brand in BRANDS.items():
-        node.UpsertSku(sku=dict(sku_id=sku, brand=brand, price={"currency": "EUR", "units": 10}))
+        node.UpsertSku(sku={"sku_id": sku, "brand": brand, "price": {"currency": "EUR", "units": 10}})
         node.SetStock(sku_id=sku, location_id="a", on_hand=9)
     for customer in CUSTOMERS[:50]:
-        node.UpsertCustomer(customer=dict(customer_id=customer, attributes=[{"name": "tier", "text": "gold"}]))
+        node.UpsertCustomer(customer={"customer_id": customer, "attributes": [{"name": "tier", "text": "gold"}]})
     start, chance = int(time.time()) - 60, random.Random(1)
     node.ApplyMerchandising(spec=document(start))
     visits = {customer: shop(node, customer, chance) for customer in CUSTOMERS}
     run(the_report_adds_up, node, visits)
     run(segments_are_those_of_the_start, node)
-    STATE.write_text(json.dumps(dict(start=start, visits=visits, report=full_report(node))))
-    node.ApplyMerchandising(spec=document(start, experiments=[dict(
-        name="other", start_time={"seconds": 1}, variants=[{"name": "x"}, {"name": "y"}])]))
+    STATE.write_text(json.dumps({"start": start, "visits": visits, "report": full_report(node)}))
+    node.ApplyMerchandising(spec=document(start, experiments=[{
+        "name": "other", "start_time": {"seconds": 1}, "variants": [{"name": "x"}, {"name": "y"}]}]))
 
 
 def unchanged(*nodes):
@@ -128,8 +128,8 @@ def consent_and_erasure_apply(node):
     withdrawn, private, erased = [name for name in CUSTOMERS if visits[name]["variant"] == "new"][:3]
     assert served(node)[0] == ""
     assert not node.Recommend(placement="home", customer_id=withdrawn, no_personalization=True).HasField("experiment")
-    node.UpsertCustomer(customer=dict(customer_id=withdrawn, consent={"personalization_withdrawn": True}))
-    node.UpsertCustomer(customer=dict(customer_id=private, consent={"evidence_withdrawn": True}))
+    node.UpsertCustomer(customer={"customer_id": withdrawn, "consent": {"personalization_withdrawn": True}})
+    node.UpsertCustomer(customer={"customer_id": private, "consent": {"evidence_withdrawn": True}})
     node.EraseCustomer(customer_id=erased)
     assert served(node, customer_id=withdrawn)[0] == ""
     assert not node.GetAssignments(customer_id=withdrawn).assignments
@@ -139,8 +139,8 @@ def consent_and_erasure_apply(node):
 
 def currencies_are_not_mixed(node):
     before = node.GetReport().rows[0].revenue
-    node.RecordEvents(events=[dict(event_id="1", visitor_id="v", kind="EVENT_KIND_PURCHASE", sku_id="A1",
-                                   price={"currency": "USD", "units": 7})])
+    node.RecordEvents(events=[{"event_id": "1", "visitor_id": "v", "kind": "EVENT_KIND_PURCHASE", "sku_id": "A1",
+                                   "price": {"currency": "USD", "units": 7}}])
     assert refusal(node.GetReport) == refusal(node.GetReport, currency="usd") == "INVALID_ARGUMENT"
     assert node.GetReport(currency="USD").rows[0].revenue.units == 7
     assert node.GetReport(currency="EUR").rows[0].revenue == before
@@ -149,15 +149,26 @@ def currencies_are_not_mixed(node):
 def lost_events_show_in_the_sample_ratio(node):
     visitors = [f"v{number}" for number in range(600)]
     node.RecordEvents(events=[
-        dict(event_id="1", visitor_id=name, kind="EVENT_KIND_VIEW", sku_id="A1") for name in visitors
+        {"event_id": "1", "visitor_id": name, "kind": "EVENT_KIND_VIEW", "sku_id": "A1"} for name in visitors
         if node.GetAssignments(visitor_id=name).assignments[1].variant == "new"])
     assert node.GetReport(experiment="test", currency="EUR").sample_ratio.mismatch
+
+
+def large_skus_have_their_exposure(node):
+    attributes = [{"name": f"a{number}", "text": "x" * 4000} for number in range(60)]
+    skus = [f"L{number}" for number in range(80)]
+    for sku in skus:
+        node.UpsertSku(sku={"sku_id": sku, "brand": "large", "attributes": attributes})
+    node.RecordEvents(events=purchases("lena", skus))
+    report = node.GetReport(currency="EUR", exposure="EXPOSURE_GROUPING_BRAND")
+    assert [row.purchases for row in report.exposure if row.name == "large"] == [len(skus)]
 
 
 def end(node):
     run(consent_and_erasure_apply, node)
     run(currencies_are_not_mixed, node)
     run(lost_events_show_in_the_sample_ratio, node)
+    run(large_skus_have_their_exposure, node)
 
 
 run({step.__name__: step for step in (begin, unchanged, end)}[os.environ["SOUK_STEP"]], *given())

@@ -196,6 +196,11 @@ static void report_answered(struct shard_call *done)
         report_ask(call); /* the shard was split; one of its children goes on */
         return;
     }
+    if (status == STATUS_TOO_LARGE && call->question.kind == REPLICA_QUERY_INVENTORY &&
+        sku_cache_ask_less(&call->skus)) {
+        report_ask(call);
+        return;
+    }
     if (status == STATUS_OK && call->question.kind == REPLICA_QUERY_INVENTORY) {
         sku_cache_take(&call->skus, &call->answer.inventory);
     } else if (status == STATUS_OK) {

@@ -7,12 +7,12 @@
 #include "shard/base/memory.h"
 
 enum {
-    ASK_SKUS_MAX = 32, /* whole SKUs come back, and they can be large */
+    ASK_SKUS_MAX = 128,
 };
 
 void sku_cache_init(struct sku_cache *cache, uint64_t seed)
 {
-    *cache = (struct sku_cache){.seed = seed};
+    *cache = (struct sku_cache){.seed = seed, .ask_max = ASK_SKUS_MAX};
     arena_init(&cache->arena, NULL, 0, 0);
     map_init(&cache->skus);
 }
@@ -59,7 +59,7 @@ uint64_t sku_cache_ask(struct sku_cache *cache, const struct shard_map *map,
     unsigned shard = shard_map_find(map, SHARD_MAP_SKU, pending[last]->node.hash);
     struct slice *ids = arena_alloc(arena, ASK_SKUS_MAX * sizeof *ids);
     cache->asked = 0;
-    for (size_t i = last + 1; i-- > 0 && cache->asked < ASK_SKUS_MAX;) {
+    for (size_t i = last + 1; i-- > 0 && cache->asked < cache->ask_max;) {
         struct cached_sku *sku = pending[i];
         if (shard_map_find(map, SHARD_MAP_SKU, sku->node.hash) == shard) {
             pending[i] = pending[last - cache->asked];
@@ -73,6 +73,12 @@ uint64_t sku_cache_ask(struct sku_cache *cache, const struct shard_map *map,
                                              .sku_ids = ids,
                                              .sku_count = (uint32_t)cache->asked}};
     return shard_map_range(map, SHARD_MAP_SKU, shard)->shard_id;
+}
+
+bool sku_cache_ask_less(struct sku_cache *cache)
+{
+    cache->ask_max = cache->asked / 2;
+    return cache->ask_max > 0;
 }
 
 void sku_cache_take(struct sku_cache *cache, const struct inventory_answer *answer)

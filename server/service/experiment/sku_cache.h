@@ -23,6 +23,7 @@ struct sku_cache {
     size_t pending_count;
     size_t pending_capacity;
     size_t asked;
+    size_t ask_max;
 };
 
 /* `seed` is the cluster's hash seed. */
@@ -33,6 +34,8 @@ const struct cached_sku *sku_cache_get(struct sku_cache *cache, struct slice sku
 /* A query for some of the pending SKUs, and the id of its shard. The arena has no limit. */
 uint64_t sku_cache_ask(struct sku_cache *cache, const struct shard_map *map,
                        struct arena *arena, struct replica_query *out_query);
+/* Halves the later queries, after an answer was too large. False if it had one SKU. */
+bool sku_cache_ask_less(struct sku_cache *cache);
 void sku_cache_take(struct sku_cache *cache, const struct inventory_answer *answer);
 
 #endif
