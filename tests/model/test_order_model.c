@@ -248,7 +248,7 @@ static void run_trim(struct run *run)
     struct inventory_allowance allowance = {.request_bytes = UINT64_MAX};
     struct inventory_command tick;
     allowance.ended_bytes = (uint64_t)pick(run, 3) * 200;
-    allowance.ledger_retention_ms = pick(run, 3) * 10 * HOUR_MS;
+    allowance.ledger_retention_ms = 10 * HOUR_MS * pick(run, 3);
     int64_t from_ms = allowance.ledger_retention_ms > 0
                           ? world->now_ms - allowance.ledger_retention_ms
                           : 0;

@@ -75,6 +75,10 @@ static void client_try(struct sim_client *client)
 static void client_begin(struct sim_client *client)
 {
     struct sim_world *world = client->world;
+    if (world_lulls(world)) {
+        client_plan(client, SIM_THINK_US);
+        return;
+    }
     if (!client_choose(client)) {
         return;
     }

@@ -332,6 +332,12 @@ void conduct_tick(struct sim_node *node)
     }
     conduct_ask(node);
     budget_tick(node);
+    for (size_t i = 0; i < host_replica_count(node->host); i++) {
+        const struct replica *replica = host_replica_at(node->host, i);
+        node->world->counts.quiet += replica_kind(replica) == REPLICA_SKU &&
+                                     replica_is_quiet(replica) &&
+                                     node->world->phase == SIM_PHASE_FAULTS;
+    }
     node_reads_follow(node);
     if (node->directory.version > 0) {
         conduct_tend(node);

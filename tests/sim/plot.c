@@ -39,6 +39,7 @@ void variant_draw(uint64_t seed, enum sim_profile profile,
         out_variant->ledger_retention_ms = (int64_t)sim_between(
             &rng, SIM_RETENTION_LEAST_MS, 4 * SIM_RETENTION_LEAST_MS);
     }
+    out_variant->lulls = sim_percent(&rng, SIM_LULLS_PERCENT);
 }
 
 /* --- Plots ----------------------------------------------------------------------------- */

@@ -16,6 +16,10 @@ enum {
     SIM_REQUEST_AGE_MS = 15 * 60 * 1000,
     SIM_REQUEST_MEMORY_BYTES = 160 << 10,
     SIM_ORDERS_PERCENT = 60,
+    SIM_LULLS_PERCENT = 30,
+    SIM_LULL_EVERY_US = 20000000,
+    SIM_LULL_LEAST_US = 3000000,
+    SIM_LULL_MOST_US = 10000000,
     SIM_TRIMMING_PERCENT = 30,
     SIM_ENDED_BYTES_MOST = 8 << 10,
     SIM_RETENTION_LEAST_MS = 5000,
@@ -31,8 +35,9 @@ struct sim_variant {
     int64_t request_age_ms;
     int64_t request_memory_bytes;
     /* With a manifest only. */
-    bool orders;                 /* backorders, split lines and an untracked SKU */
-    uint64_t ended_bytes;        /* for finished holds; 0: no limit */
+    bool lulls;           /* all clients pause now and then, so that groups go quiet */
+    bool orders;          /* backorders, split lines and an untracked SKU */
+    uint64_t ended_bytes; /* for finished holds; 0: no limit */
     int64_t ledger_retention_ms; /* 0: keep */
 };
 

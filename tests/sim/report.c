@@ -70,6 +70,7 @@ void report_add(struct sim_report *report, const struct sim_world *world)
     to->splits += from->splits;
     to->splits_begun += from->splits_begun;
     to->trimmed += from->trimmed;
+    to->quiet += from->quiet;
     to->boots += from->boots;
     to->joined += from->joined;
     to->removed += from->removed;
@@ -162,6 +163,7 @@ void report_json(const struct sim_report *report, double seconds, FILE *file)
     fprintf(file, "},\"splits\":{\"begun\":%" PRIu64 ",\"committed\":%" PRIu64,
             counts->splits_begun, counts->splits);
     fprintf(file, "},\"movements_trimmed\":%" PRIu64, counts->trimmed);
+    fprintf(file, ",\"quiet_sku_replica_ticks\":%" PRIu64, counts->quiet);
     fprintf(file, ",\"searches\":%" PRIu64 ",\"unknown\":%" PRIu64 ",\"violations\":[",
             report->searches, report->unknown);
     json_violations(report, file);

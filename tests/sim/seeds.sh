@@ -35,6 +35,12 @@ report "all_faults_at_once" --seeds $seeds --profile all --failures "$work"
 for profile in calm crash net disk scale split; do
     report "profile_$profile" --seeds $other --profile $profile --failures "$work"
 done
+if grep -q '^[1-9][0-9]* splits of' "$work/out"; then
+    echo "ok - profile_split_commits_splits"
+else
+    failed=1
+    echo "not ok - profile_split_commits_splits"
+fi
 report "one_node_alone" --seeds $other --profile all --nodes 1 --failures "$work"
 report "five_nodes" --seeds $other --profile all --nodes 5 --failures "$work"
 

@@ -71,6 +71,9 @@ void streamer_tick(struct sim_world *world, unsigned client)
     unsigned streamer = client - SIM_STREAMER_FIRST;
     world_plan(world, world->now_us + SIM_SOURCE_TICK_US, SIM_EVENT_CLIENT, client, 0,
                NULL);
+    if (world_lulls(world)) {
+        return;
+    }
     if (streamer < SIM_SOURCES) {
         source_tick(&world->sources[streamer]);
     } else {

@@ -372,6 +372,16 @@ bool world_begin_faults(struct sim_world *world)
     return true;
 }
 
+bool world_lulls(const struct sim_world *world)
+{
+    uint64_t since_us = world->now_us - world->phase_begin_us;
+    uint64_t length_us =
+        SIM_LULL_LEAST_US + hash_mix(world->options.seed + since_us / SIM_LULL_EVERY_US) %
+                                (SIM_LULL_MOST_US - SIM_LULL_LEAST_US);
+    return world->variant.lulls && world->phase == SIM_PHASE_FAULTS &&
+           since_us % SIM_LULL_EVERY_US >= SIM_LULL_EVERY_US - length_us;
+}
+
 bool world_others_done(const struct sim_world *world)
 {
     for (unsigned i = 1; i < world->client_count; i++) {

@@ -104,6 +104,8 @@ struct sim_counts {
     uint64_t dropped; /* messages, by replicas that ended since: of removed ones mostly */
     uint64_t splits, splits_begun;
     uint64_t trimmed; /* movements that retention deleted */
+    uint64_t
+        quiet; /* ticks of a conductor, under faults, at which a SKU replica was quiet */
     uint64_t boots;
     uint64_t tries;     /* of operations */
     uint64_t forwarded; /* calls, from the node that was asked to another */
@@ -183,6 +185,8 @@ void world_violation(struct sim_world *world, const char *invariant, const char 
                      ...) __attribute__((format(printf, 3, 4)));
 /* The setup is done; false: the cluster is not formed yet. */
 MUST_USE bool world_begin_faults(struct sim_world *world);
+/* Is no client to begin anything now? Faults go on. */
+bool world_lulls(const struct sim_world *world);
 /* Have all clients but the first stopped? */
 bool world_others_done(const struct sim_world *world);
 bool world_is_settled(const struct sim_world *world);
