@@ -28,6 +28,7 @@ struct export_extra {
     const Souk__V1__ExportCustomerResponse *message;
     const char *persona_json;
     const char *triggers_json;
+    const char *redemptions_json;
 };
 
 static const struct export_extra *
@@ -69,22 +70,28 @@ souk_customer_export_triggers_json(const struct souk_customer_export_part *part)
     return export_extra(part)->triggers_json;
 }
 
+const char *
+souk_customer_export_redemptions_json(const struct souk_customer_export_part *part)
+{
+    return export_extra(part)->redemptions_json;
+}
+
 bool souk_customer_export_linked(const struct souk_customer_export_part *part)
 {
     return export_extra(part)->message->linked;
 }
 
-static const char *export_triggers_json(const Souk__V1__ExportCustomerResponse *message,
-                                        struct arena *arena)
+static const char *export_array_json(const ProtobufCMessage *const *items, size_t count,
+                                     struct arena *arena)
 {
     struct buffer text = {0};
-    if (message->n_triggers == 0) {
+    if (count == 0) {
         return NULL;
     }
-    for (size_t i = 0; i < message->n_triggers; i++) {
+    for (size_t i = 0; i < count; i++) {
         buffer_append(&text, i == 0 ? "[" : ",", 1);
-        message_json_write(&message->triggers[i]->base,
-                           MESSAGE_JSON_PROTO_NAMES | MESSAGE_JSON_NUMBERS, &text);
+        message_json_write(items[i], MESSAGE_JSON_PROTO_NAMES | MESSAGE_JSON_NUMBERS,
+                           &text);
     }
     buffer_append(&text, "]", sizeof "]");
     const char *json = arena_copy(arena, text.data, text.size);
@@ -105,7 +112,11 @@ static void export_message(struct rpc_stream *stream,
         &arena, message->n_events * sizeof *events + sizeof(struct export_extra));
     struct export_extra *extra = (void *)(events + message->n_events);
     extra->message = message;
-    extra->triggers_json = export_triggers_json(message, &arena);
+    extra->triggers_json = export_array_json(
+        (const ProtobufCMessage *const *)message->triggers, message->n_triggers, &arena);
+    extra->redemptions_json =
+        export_array_json((const ProtobufCMessage *const *)message->redemptions,
+                          message->n_redemptions, &arena);
     if (message->persona != NULL) {
         struct buffer text = {0};
         message_json_write(&message->persona->base,

@@ -165,6 +165,16 @@ def redemptions_are_traced_until_an_erasure(cluster):
     cluster.EraseCustomer(customer_id="canary-erased")
 
 
+def an_export_has_every_redemption_of_its_customer(cluster):
+    orders = 100 // len(SKUS) + 1  # more than one message of them
+    for name in ["neighbour"] + ["regular"] * orders:
+        hold(cluster, SKUS, quote(cluster, SKUS, customer_id=name).quote_token)
+    until(lambda: len(redemptions(cluster, customer_id="regular")) == orders * len(SKUS))
+    parts = list(cluster.nodes[1].ExportCustomer(customer_id="regular"))
+    assert [(each.hold_id, each.promotion, each.customer_id) for part in parts for each in part.redemptions] == [
+        (each.hold_id, each.promotion, "regular") for each in redemptions(cluster, customer_id="regular")]
+
+
 def limits_are_exact_while_the_leader_dies(cluster, leader):
     apply(cluster, promotions=[
         {"name": "rush", "percent": "30", "limit_total": TOTAL, "limit_per_customer": EACH}])
@@ -213,6 +223,7 @@ def main():
     run(a_changed_cart_keeps_its_use_and_the_next_promotion_steps_in, cluster)
     run(recommendations_offer_what_a_quote_does, cluster)
     run(redemptions_are_traced_until_an_erasure, cluster)
+    run(an_export_has_every_redemption_of_its_customer, cluster)
     run(limits_are_exact_while_the_leader_dies, cluster, nodes[0])
 
 

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/cli/commands/cmd_price.h"
 #include "client/cli/commands/cmd_segment.h"
 #include "client/cli/commands/persona.h"
 #include "client/cli/core/cli.h"
@@ -91,6 +92,24 @@ static json_t *customer_event(const struct souk_exported_event *exported)
     return object;
 }
 
+static void customer_redemptions(struct customer_copy *copy, const char *json)
+{
+    json_t *all = json_loads(json, 0, NULL);
+    for (size_t i = 0; i < json_array_size(all) && !copy->broken; i++) {
+        json_t *row = redemption_shown(json_array_get(all, i),
+                                       copy->cli->output.format == OUTPUT_TABLE);
+        if (copy->rows == NULL) {
+            customer_line(copy, json_pack("{so}", "redemption", row));
+            continue;
+        }
+        if (json_object_get(copy->profile, "redemptions") == NULL) {
+            json_object_set_new(copy->profile, "redemptions", json_array());
+        }
+        json_array_append_new(json_object_get(copy->profile, "redemptions"), row);
+    }
+    json_decref(all);
+}
+
 static bool customer_part(void *context, const struct souk_customer_export_part *part)
 {
     struct customer_copy *copy = context;
@@ -112,6 +131,10 @@ static bool customer_part(void *context, const struct souk_customer_export_part 
             json_array_append_new(copy->rows, row);
         }
     }
+    const char *redemptions = souk_customer_export_redemptions_json(part);
+    if (redemptions != NULL) {
+        customer_redemptions(copy, redemptions);
+    }
     return !copy->broken;
 }
 
@@ -127,6 +150,11 @@ static void customer_show(struct cli *cli, struct customer_copy *copy)
     }
     if (cli->output.format == OUTPUT_TABLE) {
         trigger_print(json_object_get(copy->profile, "triggers"));
+    }
+    json_t *redemptions = json_object_get(copy->profile, "redemptions");
+    if (cli->output.format == OUTPUT_TABLE && redemptions != NULL) {
+        output_rows(&cli->output, "redemptions", redemption_columns,
+                    json_incref(redemptions), NULL);
     }
     if (cli->output.format != OUTPUT_TABLE || json_array_size(copy->rows) > 0) {
         output_rows(&cli->output, "events",

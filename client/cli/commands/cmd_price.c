@@ -147,6 +147,18 @@ enum command_exit cli_price_quote(struct cli *cli)
 
 /* --- souk price redemptions ---------------------------------------------------------------- */
 
+const struct output_column redemption_columns[] = {
+    {"TIME", "create_time", false},
+    {"PROMOTION", "promotion", false},
+    {"CUSTOMER", "customer_id", false},
+    {"HOLD", "hold_id", false},
+    {"REFERENCE", "reference", false},
+    {"STATE", "state", false},
+    {"GIVEN BACK", "given_back", false},
+    {"PRICES", "prices", false},
+    {NULL, NULL, false},
+};
+
 /* For the table: "MUG:2 at 9.00 of 12.00 EUR". */
 static json_t *redemption_summary(const json_t *prices)
 {
@@ -163,7 +175,7 @@ static json_t *redemption_summary(const json_t *prices)
     return texts;
 }
 
-static json_t *redemption_shown(const json_t *redemption, bool table)
+json_t *redemption_shown(const json_t *redemption, bool table)
 {
     static const char *const copied[] = {"promotion",   "hold_id",         "reference",
                                          "customer_id", "customer_erased", "given_back"};
@@ -213,17 +225,6 @@ static enum command_exit redemptions_collect(struct cli *cli, json_t *request,
 
 enum command_exit cli_price_redemptions(struct cli *cli)
 {
-    static const struct output_column columns[] = {
-        {"TIME", "create_time", false},
-        {"PROMOTION", "promotion", false},
-        {"CUSTOMER", "customer_id", false},
-        {"HOLD", "hold_id", false},
-        {"REFERENCE", "reference", false},
-        {"STATE", "state", false},
-        {"GIVEN BACK", "given_back", false},
-        {"PRICES", "prices", false},
-        {NULL, NULL, false},
-    };
     static const char *const pairs[] = {"customer",  "customer_id", "hold",
                                         "hold_id",   "reference",   "reference",
                                         "promotion", "promotion",   NULL};
@@ -240,7 +241,7 @@ enum command_exit cli_price_redemptions(struct cli *cli)
     json_t *rows = json_array(), *extra = json_object();
     enum command_exit result = redemptions_collect(cli, request, limit, rows, extra);
     if (result == COMMAND_OK) {
-        output_rows(&cli->output, "redemptions", columns, json_incref(rows),
+        output_rows(&cli->output, "redemptions", redemption_columns, json_incref(rows),
                     json_incref(extra));
     }
     json_decref(rows);

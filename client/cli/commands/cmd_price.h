@@ -12,5 +12,8 @@ enum command_exit cli_price_redemptions(struct cli *cli);
 json_t *price_shown(const json_t *price);
 /* The same for the `prices` of a message. */
 json_t *prices_shown(const json_t *message);
+/* A souk.v1.Redemption as a row of these columns, or else for JSON. */
+json_t *redemption_shown(const json_t *redemption, bool table);
+extern const struct output_column redemption_columns[];
 
 #endif

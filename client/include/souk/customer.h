@@ -136,6 +136,9 @@ souk_customer_export_persona_json(const struct souk_customer_export_part *part);
 /* Likewise an array of souk.v1.Trigger; NULL if there are none. */
 SOUK_API const char *
 souk_customer_export_triggers_json(const struct souk_customer_export_part *part);
+/* Of the parts after the events: an array of souk.v1.Redemption. Otherwise NULL. */
+SOUK_API const char *
+souk_customer_export_redemptions_json(const struct souk_customer_export_part *part);
 /* Of the first part: whether the exported visitor is linked to a customer. */
 SOUK_API bool souk_customer_export_linked(const struct souk_customer_export_part *part);
 

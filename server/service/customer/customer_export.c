@@ -6,7 +6,8 @@
  *                                                           (waits)
  *
  * A profile is followed by a read of the customer's triggers.
- * The actor's pages are followed by those of each sub-profile and linked visitor.
+ * The actor's pages are followed by those of each sub-profile and linked visitor, and then by
+ * pages of the customer's redemptions.
  * A page is made on the shard's loop and sent from there, or from the rpc worker that says
  * that there is room again; the lock stands between the two, and is not held while a shard
  * is asked.
@@ -22,12 +23,15 @@
 #include "server/service/convert/reply.h"
 #include "server/service/convert/reply_trigger.h"
 #include "server/service/persona/persona_read.h"
+#include "server/service/price/redemption_read.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "shard/price/buyer.h"
 
 enum {
     EXPORT_PAGE_EVENTS = 500,
+    EXPORT_PAGE_REDEMPTIONS = 100,
     EXPORT_PAGE_BYTES_MAX = 16 << 20,
 };
 
@@ -60,6 +64,8 @@ struct customer_export {
     const struct persona_member *member; /* whose events are read; NULL: the actor's */
     uint32_t member_next;
     uint64_t skipping; /* of the member's newest events */
+    bool events_done;
+    struct redemption_read redemptions; /* without a buyer: there can be none */
 };
 
 static void export_ask(struct customer_export *export);
@@ -100,6 +106,7 @@ static void export_leave(struct customer_export *export)
     if (!last) {
         return;
     }
+    scatter_close(&export->redemptions.scatter);
     arena_close(&export->page);
     arena_close(&export->profile_memory);
     pthread_mutex_destroy(&export->lock);
@@ -172,6 +179,23 @@ static enum status export_send_page(struct customer_export *export)
                               export->stream, &message);
 }
 
+static enum status export_send_redemptions(struct customer_export *export)
+{
+    const struct redemption_page *page = &export->redemptions.page;
+    struct reply reply = {.arena = &export->page};
+    Souk__V1__ExportCustomerResponse message = SOUK__V1__EXPORT_CUSTOMER_RESPONSE__INIT;
+    message.redemptions =
+        (Souk__V1__Redemption **)reply_alloc(&reply, page->count * sizeof(void *));
+    for (uint32_t i = 0; i < page->count && !reply.failed; i++) {
+        message.redemptions[message.n_redemptions++] =
+            redemption_reply(&reply, &page->found[i], export->profile.customer_id);
+    }
+    message.stamp = reply_stamp(&reply, &export->stamp);
+    return reply.failed ? STATUS_TOO_LARGE
+                        : souk__v1__customer_service__export_customer__send(
+                              export->stream, &message);
+}
+
 /* Goes on with the next member that has events; false if there is none. */
 static bool export_next_member(struct customer_export *export)
 {
@@ -185,6 +209,24 @@ static bool export_next_member(struct customer_export *export)
     return false;
 }
 
+/* Moves to the page after the one that was sent; false if there is none. */
+static bool export_advance(struct customer_export *export)
+{
+    struct redemption_read *read = &export->redemptions;
+    if (export->events_done) {
+        if (read->page.more) {
+            read->query.after = read->page.found[read->page.count - 1].id;
+        }
+        return read->page.more;
+    }
+    export->below = export->answer.history.next_before;
+    if (export->below != 0 || export_next_member(export)) {
+        return true;
+    }
+    export->events_done = true;
+    return buyer_known(read->query.buyer);
+}
+
 /* Queues what stands; true when the next page is to be asked for. Under the lock. */
 static bool export_flush(struct customer_export *export)
 {
@@ -196,7 +238,10 @@ static bool export_flush(struct customer_export *export)
         status = export_send_first(export);
         export->begun = status == STATUS_OK;
     }
-    if (status == STATUS_OK && export->answer.history.event_count > 0) {
+    if (export->events_done) {
+        status = export->redemptions.page.count > 0 ? export_send_redemptions(export)
+                                                    : STATUS_OK;
+    } else if (status == STATUS_OK && export->answer.history.event_count > 0) {
         status = export_send_page(export);
     }
     if (status == STATUS_OVERLOADED) {
@@ -207,8 +252,7 @@ static bool export_flush(struct customer_export *export)
         return false;
     }
     export->sending = false;
-    export->below = export->answer.history.next_before;
-    if (export->below == 0 && !export_next_member(export)) {
+    if (!export_advance(export)) {
         export_finish(export, NULL);
         return false;
     }
@@ -226,6 +270,12 @@ static void export_take_profile(struct customer_export *export)
     if (export->call.status == STATUS_OK) {
         export->profile = export->answer.profile;
         export->triggers_due = service_cluster_level(export->service) >= FEATURE_LEVEL_2;
+    }
+    if (export->triggers_due) {
+        export->redemptions.query =
+            (struct redemption_query){.buyer = buyer_key(export->query.customer.customer,
+                                                         export->profile.create_ms),
+                                      .count = EXPORT_PAGE_REDEMPTIONS};
     }
 }
 
@@ -327,9 +377,47 @@ static void export_answered(struct shard_call *call)
     export_leave(export);
 }
 
+static void export_got_redemptions(struct redemption_read *read)
+{
+    struct customer_export *export =
+        CONTAINER_OF(read, struct customer_export, redemptions);
+    bool again = false;
+    pthread_mutex_lock(&export->lock);
+    if (read->status == STATUS_OK) {
+        export->sending = true;
+        again = export_flush(export);
+    } else if (read->status == STATUS_EPOCH_CHANGED && !export->finished &&
+               service_newest(export->service) != read->scatter.service) {
+        export->refs++;
+        again = true; /* the children of a split shard have its redemptions */
+    } else {
+        export_fail(export, read->status, NULL);
+    }
+    if (!again) {
+        export_leave(export);
+        return;
+    }
+    export->refs--;
+    pthread_mutex_unlock(&export->lock);
+    export_ask(export);
+}
+
+static void export_ask_redemptions(struct customer_export *export)
+{
+    struct redemption_read *read = &export->redemptions;
+    arena_reset(&export->page);
+    scatter_close(&read->scatter);
+    scatter_init(&read->scatter, service_newest(export->service), export->deadline_us);
+    redemption_read_start(read, export_got_redemptions);
+}
+
 /* With a reference taken for the call. */
 static void export_ask(struct customer_export *export)
 {
+    if (export->events_done) {
+        export_ask_redemptions(export);
+        return;
+    }
     struct arena *memory = export->profiled ? &export->page : &export->profile_memory;
     const struct shard_map *map = shard_map_newest(export->service->map);
     uint64_t hash = customer_hash(export->query.customer.customer);
@@ -407,6 +495,7 @@ void customer_export_open(struct rpc_stream *stream,
     pthread_mutex_init(&export->lock, NULL);
     arena_init(&export->page, NULL, 0, EXPORT_PAGE_BYTES_MAX);
     arena_init(&export->profile_memory, NULL, 0, EXPORT_PAGE_BYTES_MAX);
+    scatter_init(&export->redemptions.scatter, context, export->deadline_us);
     export->refs = 2;
     rpc_stream_set_user(stream, export);
     if (export_begin(export, request, &problem) != STATUS_OK) {

@@ -1,76 +1,46 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ListRedemptions: reads the customer's buyer key, then a page from each SKU shard, then the
  * ids behind the buyer keys of the merged page. */
-#include <stdlib.h>
-
 #include "server/coordinator/page_token.h"
 #include "server/service/convert/intake.h"
-#include "server/service/convert/reply_price.h"
 #include "server/service/price/price_run.h"
 #include "server/service/price/price_service.h"
+#include "server/service/price/redemption_read.h"
 #include "shard/base/feature_level.h"
-#include "shard/replica/redemption_message.h"
 
 struct listing {
-    struct scatter scatter;
+    struct redemption_read read;
     struct edge edge;
     const Souk__V1__ListRedemptionsRequest *request;
     struct page_query paging;
-    struct redemption_query query;
-    bool nobody; /* the customer has no profile, so no redemptions */
-    struct redemption_page page;
+    bool nobody;                /* the customer has no profile, so no redemptions */
     struct slice *customer_ids; /* of each on the page */
     uint32_t *traced;           /* the positions of those that have a buyer */
 };
 
 static struct listing *listing_of(struct scatter *scatter)
 {
-    return CONTAINER_OF(scatter, struct listing, scatter);
+    return CONTAINER_OF(scatter, struct listing, read.scatter);
 }
 
 static void listing_fail(struct listing *listing, enum status status)
 {
-    scatter_close(&listing->scatter);
+    scatter_close(&listing->read.scatter);
     edge_fail_status(&listing->edge, status);
 }
 
 /* --- The response -------------------------------------------------------------------------- */
 
-static Souk__V1__Redemption *listing_item(const struct listing *listing, uint32_t place,
-                                          struct reply *reply)
-{
-    const struct redemption *found = &listing->page.found[place];
-    Souk__V1__Redemption *message = reply_alloc(reply, sizeof *message);
-    struct price_reader reader;
-    struct price_item item = {0};
-    if (message == NULL) {
-        return NULL;
-    }
-    prices_open(&reader, found->prices);
-    (void)prices_next(&reader, &item);
-    souk__v1__redemption__init(message);
-    message->promotion = reply_text(reply, item.promotion);
-    message->hold_id = reply_hold_id(reply, found->id.hold_id);
-    message->reference = reply_text(reply, found->reference);
-    message->customer_id = reply_text(reply, listing->customer_ids[place]);
-    message->customer_erased =
-        buyer_known(reader.buyer) && listing->customer_ids[place].size == 0;
-    message->state = (Souk__V1__HoldState)found->state;
-    message->given_back = found->given_back;
-    message->prices = reply_prices(reply, found->prices, &message->n_prices);
-    message->create_time = reply_time(reply, found->id.create_ms);
-    return message;
-}
-
 static void listing_reply(struct listing *listing)
 {
     Souk__V1__ListRedemptionsResponse response =
         SOUK__V1__LIST_REDEMPTIONS_RESPONSE__INIT;
-    const struct redemption_page *page = &listing->page;
+    const struct redemption_page *page = &listing->read.page;
     struct reply reply = {.arena = listing->edge.arena};
     response.redemptions = reply_alloc(&reply, (page->count + 1) * sizeof(void *));
     for (uint32_t i = 0; i < page->count && !reply.failed; i++) {
-        response.redemptions[response.n_redemptions++] = listing_item(listing, i, &reply);
+        response.redemptions[response.n_redemptions++] =
+            redemption_reply(&reply, &page->found[i], listing->customer_ids[i]);
     }
     if (page->more) {
         uint8_t last[REDEMPTION_ID_BYTES];
@@ -79,7 +49,7 @@ static void listing_reply(struct listing *listing)
             page_token_make(&listing->paging, slice_of(last, sizeof last), reply.arena);
     }
     response.total_uses = page->total_uses;
-    scatter_close(&listing->scatter);
+    scatter_close(&listing->read.scatter);
     if (reply.failed || response.next_page_token == NULL) {
         edge_fail_memory(&listing->edge);
         return;
@@ -113,17 +83,17 @@ static void listing_got_customers(struct scatter *scatter)
 
 static enum status listing_ask_customers(struct listing *listing)
 {
-    struct scatter *scatter = &listing->scatter;
-    size_t room = (size_t)listing->page.count + 1;
+    struct scatter *scatter = &listing->read.scatter;
+    size_t room = (size_t)listing->read.page.count + 1;
     struct hash128 *all = arena_alloc(&scatter->arena, room * sizeof *all);
     struct hash128 *buyers = arena_alloc(&scatter->arena, room * sizeof *buyers);
     uint64_t *hashes = arena_alloc(&scatter->arena, room * sizeof *hashes);
     uint32_t count = 0;
     listing->traced = arena_alloc(&scatter->arena, room * sizeof *listing->traced);
     listing->customer_ids = arena_zalloc(&scatter->arena, room * sizeof(struct slice));
-    for (uint32_t i = 0; i < listing->page.count; i++) {
+    for (uint32_t i = 0; i < listing->read.page.count; i++) {
         struct price_reader reader;
-        prices_open(&reader, listing->page.found[i].prices);
+        prices_open(&reader, listing->read.page.found[i].prices);
         if (buyer_known(reader.buyer)) {
             all[count] = reader.buyer;
             hashes[count] = customer_hash(reader.buyer);
@@ -142,57 +112,13 @@ static enum status listing_ask_customers(struct listing *listing)
 
 /* --- The page ------------------------------------------------------------------------------ */
 
-static int listing_compare(const void *a, const void *b)
+static void listing_got_page(struct redemption_read *read)
 {
-    return redemption_id_compare(&((const struct redemption *)a)->id,
-                                 &((const struct redemption *)b)->id);
-}
-
-/* The merged page ends no later than the page of any shard that has more. */
-static enum status listing_merge(struct listing *listing)
-{
-    struct scatter *scatter = &listing->scatter;
-    struct redemption_page *page = &listing->page;
-    struct redemption_id end = {0};
-    size_t room = 1, count = 0;
-    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
-        room += listing->query.count;
-    }
-    page->found = arena_alloc(&scatter->arena, room * sizeof *page->found);
-    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
-        struct redemption_page part;
-        TRY(scatter_status(call));
-        TRY(redemptions_response_unpack(call->answer.response, &scatter->arena, &part));
-        if (part.count > listing->query.count) {
-            return STATUS_CHECKSUM;
-        }
-        memcpy(page->found + count, part.found, part.count * sizeof *part.found);
-        count += part.count;
-        if (part.more &&
-            redemption_id_compare(&part.found[part.count - 1].id, &end) < 0) {
-            end = part.found[part.count - 1].id;
-        }
-        page->more = page->more || part.more;
-        page->total_uses += part.total_uses;
-    }
-    qsort(page->found, count, sizeof *page->found, listing_compare);
-    for (size_t bytes = 0; page->count < count && page->count < listing->query.count &&
-                           bytes < REDEMPTION_PAGE_BYTES &&
-                           redemption_id_compare(&page->found[page->count].id, &end) <= 0;
-         page->count++) {
-        bytes += page->found[page->count].prices.size;
-    }
-    page->more = page->more || page->count < count;
+    struct listing *listing = listing_of(&read->scatter);
+    enum status status = read->status;
     if (listing->nobody) {
-        *page = (struct redemption_page){.total_uses = page->total_uses};
+        read->page = (struct redemption_page){.total_uses = read->page.total_uses};
     }
-    return STATUS_OK;
-}
-
-static void listing_got_pages(struct scatter *scatter)
-{
-    struct listing *listing = listing_of(scatter);
-    enum status status = listing_merge(listing);
     if (status == STATUS_OK) {
         status = listing_ask_customers(listing);
     }
@@ -200,38 +126,19 @@ static void listing_got_pages(struct scatter *scatter)
         listing_fail(listing, status);
         return;
     }
-    scatter_run(scatter, listing_got_customers);
-}
-
-static void listing_ask_pages(struct listing *listing)
-{
-    struct scatter *scatter = &listing->scatter;
-    const struct shard_map *map = scatter->service->map;
-    uint64_t key = listing->query.key;
-    unsigned count = key != 0 ? 1 : shard_map_count(map, SHARD_MAP_SKU);
-    for (unsigned i = 0; i < count; i++) {
-        struct scatter_call *call = scatter_add(scatter, SHARD_MAP_SKU, key);
-        call->place = key != 0 ? call->place : i;
-        enum status status =
-            redemptions_request_pack(&listing->query, &scatter->arena, &call->query);
-        if (status != STATUS_OK) {
-            listing_fail(listing, status);
-            return;
-        }
-    }
-    scatter_run(scatter, listing_got_pages);
+    scatter_run(&read->scatter, listing_got_customers);
 }
 
 static void listing_got_buyer(struct scatter *scatter)
 {
     struct listing *listing = listing_of(scatter);
-    enum status status = price_buyer_take(scatter->round, &listing->query.buyer);
+    enum status status = price_buyer_take(scatter->round, &listing->read.query.buyer);
     if (status != STATUS_OK) {
         listing_fail(listing, status);
         return;
     }
-    listing->nobody = !buyer_known(listing->query.buyer);
-    listing_ask_pages(listing);
+    listing->nobody = !buyer_known(listing->read.query.buyer);
+    redemption_read_start(&listing->read, listing_got_page);
 }
 
 /* --- The request --------------------------------------------------------------------------- */
@@ -257,10 +164,10 @@ static enum status listing_check_page(struct listing *listing, struct problem *p
     }
     if (request->page_token[0] != '\0') {
         TRY(page_token_read(&listing->paging, request->page_token,
-                            &listing->scatter.arena, &after, problem));
+                            &listing->read.scatter.arena, &after, problem));
     }
-    listing->query.after = redemption_id_decode(after);
-    return check_page_size(request->page_size, &listing->query.count, problem);
+    listing->read.query.after = redemption_id_decode(after);
+    return check_page_size(request->page_size, &listing->read.query.count, problem);
 }
 
 static enum status listing_check(struct listing *listing, struct hash128 *out_customer,
@@ -268,7 +175,7 @@ static enum status listing_check(struct listing *listing, struct hash128 *out_cu
 {
     const Souk__V1__ListRedemptionsRequest *request = listing->request;
     const struct service *service = listing->edge.service;
-    struct redemption_query *query = &listing->query;
+    struct redemption_query *query = &listing->read.query;
     struct slice promotion;
     TRY(service_require_level(service, FEATURE_LEVEL_2, "ListRedemptions", problem));
     TRY(listing_check_page(listing, problem));
@@ -307,14 +214,14 @@ void price_list_redemptions(struct rpc_call *rpc,
     }
     listing->edge = edge;
     listing->request = request;
-    scatter_init(&listing->scatter, edge.service, edge.deadline_us);
+    scatter_init(&listing->read.scatter, edge.service, edge.deadline_us);
     if (listing_check(listing, &customer, &problem) != STATUS_OK) {
-        scatter_close(&listing->scatter);
+        scatter_close(&listing->read.scatter);
         edge_fail(&edge, &problem);
     } else if (request->customer_id[0] != '\0') {
-        (void)price_buyer_ask(&listing->scatter, customer);
-        scatter_run(&listing->scatter, listing_got_buyer);
+        (void)price_buyer_ask(&listing->read.scatter, customer);
+        scatter_run(&listing->read.scatter, listing_got_buyer);
     } else {
-        listing_ask_pages(listing);
+        redemption_read_start(&listing->read, listing_got_page);
     }
 }

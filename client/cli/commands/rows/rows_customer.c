@@ -47,8 +47,9 @@ static const struct command rows[] = {
      cli_customer_insights},
     {"customer export", "ID", 1, 1, "export everything stored for a customer or visitor",
      "Prints the profile, then every event, most recently recorded first, then those of sub-profiles\n"
-     "and linked visitors. -o jsonl streams any amount of data: {customer, persona, event_count}, then\n"
-     "one event per line. The other formats buffer it all.\n",
+     "and linked visitors. Triggers and redeemed promotions are included. -o jsonl streams any amount of\n"
+     "data: {customer, persona, triggers, event_count}, one event per line, then one {redemption} per\n"
+     "line. The other formats buffer it all.\n",
      "  souk customer export C-00017\n  souk customer export C-00017 -o jsonl > C-00017.jsonl\n"
      "  souk customer export cookie-88 --visitor -o json\n",
      {{"visitor", NULL, "ID is a visitor id"}}, cli_customer_export},

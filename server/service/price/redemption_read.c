@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/price/redemption_read.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "server/service/convert/reply_price.h"
+#include "server/service/service_state.h"
+
+static int read_compare(const void *a, const void *b)
+{
+    return redemption_id_compare(&((const struct redemption *)a)->id,
+                                 &((const struct redemption *)b)->id);
+}
+
+/* The merged page ends no later than the page of any shard that has more. */
+static enum status read_merge(struct redemption_read *read)
+{
+    struct scatter *scatter = &read->scatter;
+    struct redemption_page *page = &read->page;
+    struct redemption_id end = {0};
+    size_t room = 1, count = 0;
+    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
+        room += read->query.count;
+    }
+    page->found = arena_alloc(&scatter->arena, room * sizeof *page->found);
+    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
+        struct redemption_page part;
+        TRY(scatter_status(call));
+        TRY(redemptions_response_unpack(call->answer.response, &scatter->arena, &part));
+        if (part.count > read->query.count) {
+            return STATUS_CHECKSUM;
+        }
+        memcpy(page->found + count, part.found, part.count * sizeof *part.found);
+        count += part.count;
+        if (part.more &&
+            redemption_id_compare(&part.found[part.count - 1].id, &end) < 0) {
+            end = part.found[part.count - 1].id;
+        }
+        page->more = page->more || part.more;
+        page->total_uses += part.total_uses;
+    }
+    qsort(page->found, count, sizeof *page->found, read_compare);
+    for (size_t bytes = 0; page->count < count && page->count < read->query.count &&
+                           bytes < REDEMPTION_PAGE_BYTES &&
+                           redemption_id_compare(&page->found[page->count].id, &end) <= 0;
+         page->count++) {
+        bytes += page->found[page->count].prices.size;
+    }
+    page->more = page->more || page->count < count;
+    return STATUS_OK;
+}
+
+static void read_got_pages(struct scatter *scatter)
+{
+    struct redemption_read *read = CONTAINER_OF(scatter, struct redemption_read, scatter);
+    read->status = read_merge(read);
+    read->done(read);
+}
+
+void redemption_read_start(struct redemption_read *read,
+                           void (*done)(struct redemption_read *read))
+{
+    struct scatter *scatter = &read->scatter;
+    uint64_t key = read->query.key;
+    unsigned count = key != 0 ? 1 : shard_map_count(scatter->service->map, SHARD_MAP_SKU);
+    read->done = done;
+    read->page = (struct redemption_page){0};
+    for (unsigned i = 0; i < count; i++) {
+        struct scatter_call *call = scatter_add(scatter, SHARD_MAP_SKU, key);
+        call->place = key != 0 ? call->place : i;
+        read->status =
+            redemptions_request_pack(&read->query, &scatter->arena, &call->query);
+        if (read->status != STATUS_OK) {
+            done(read);
+            return;
+        }
+    }
+    scatter_run(scatter, read_got_pages);
+}
+
+Souk__V1__Redemption *redemption_reply(struct reply *reply,
+                                       const struct redemption *found,
+                                       struct slice customer_id)
+{
+    Souk__V1__Redemption *message = reply_alloc(reply, sizeof *message);
+    struct price_reader reader;
+    struct price_item item = {0};
+    if (message == NULL) {
+        return NULL;
+    }
+    prices_open(&reader, found->prices);
+    (void)prices_next(&reader, &item);
+    souk__v1__redemption__init(message);
+    message->promotion = reply_text(reply, item.promotion);
+    message->hold_id = reply_hold_id(reply, found->id.hold_id);
+    message->reference = reply_text(reply, found->reference);
+    message->customer_id = reply_text(reply, customer_id);
+    message->customer_erased = buyer_known(reader.buyer) && customer_id.size == 0;
+    message->state = (Souk__V1__HoldState)found->state;
+    message->given_back = found->given_back;
+    message->prices = reply_prices(reply, found->prices, &message->n_prices);
+    message->create_time = reply_time(reply, found->id.create_ms);
+    return message;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One page of redemptions, newest first, merged from the SKU shards. For a call or a stream. */
+#ifndef SOUK_SERVER_SERVICE_PRICE_REDEMPTION_READ_H
+#define SOUK_SERVER_SERVICE_PRICE_REDEMPTION_READ_H
+
+#include "proto/souk/v1/price.pb-c.h"
+#include "server/service/convert/reply.h"
+#include "server/service/price/scatter.h"
+#include "shard/replica/redemption_message.h"
+
+struct redemption_read {
+    /* In. The caller initializes and closes the scatter, which holds the page. */
+    struct scatter scatter;
+    struct redemption_query query;
+    /* Out. */
+    enum status status;
+    struct redemption_page page;
+
+    void (*done)(struct redemption_read *read);
+};
+
+/* `done` runs once, on any thread, perhaps before this returns. */
+void redemption_read_start(struct redemption_read *read,
+                           void (*done)(struct redemption_read *read));
+
+/* `customer_id` is empty if no profile has the buyer's key. NULL if the reply has failed. */
+Souk__V1__Redemption *redemption_reply(struct reply *reply,
+                                       const struct redemption *found,
+                                       struct slice customer_id);
+
+#endif
