@@ -8,7 +8,8 @@ from tour_node import check
 
 def step(tour: Any) -> None:
     """A merchant pins one item and hides another on phones, without a restart"""
-    before = [item["sku_id"] for item in tour.recommended("--placement", "trending", "--count", 20)]
+    items = tour.recommended("--placement", "trending", "--count", 20)
+    before = [item["sku_id"] for item in items]
     spec = {"placements": [{"name": "home", "extends": "trending"}],
             "rules": [{"name": "campaign", "items": f'sku_id = "{before[-1]}"', "pin": 1},
                       {"name": "not-on-phones", "when": "context.device = mobile",
@@ -22,4 +23,4 @@ def step(tour: Any) -> None:
     check(acted == ["campaign", "not-on-phones"], f"the rules that acted are {acted}")
     for item in answer["items"]:
         tour.say(f"     {item['rank']}. {item.get('name', item['sku_id'])} - {item['because']}")
-    tour.say(f"   {tour.name(before[0])} was first; the response names the rule that hid it.")
+    tour.say(f"   {items[0].get('name', before[0])} was first; the response names the rule that hid it.")
