@@ -17,10 +17,33 @@ node_settings="--log-segment-bytes 1048576"
 souk() { souk_at 1 "$@"; }
 held() { souk hold create "$@" -o json | jq -r .hold_id; }
 
+merchandise() {
+  local token answer
+  souk sku put TEA --name Tea --price '6.00 EUR'
+  souk stock set TEA leipzig 50
+  souk apply -f "$golden/shop.yaml"
+  souk customer consent cy@example.org marketing granted
+  souk events record view MUG --visitor cookie-88
+  souk customer link cy@example.org cookie-88
+  souk events record purchase EBOOK --customer cy@example.org --profile mia
+  souk customer prefer cy@example.org no-mugs 'name = Mug' --never
+  answer=$(souk rec cy@example.org -o json | jq -r .answer_id)
+  souk events record cart_add TEA --customer cy@example.org --answer "$answer"
+  souk trigger watch --limit 1
+  token=$(souk price quote TEA:2 --customer cy@example.org --for-hold -o json | jq -r .quote_token)
+  souk hold commit "$(held TEA:2 --quote "$token" --reference order-89)"
+}
+
+split() { # SHARD GROUPS-AFTERWARDS
+  souk shard split "$1"
+  await "the split" 20 cluster_is 1 "len(c['shards']) == $2 and all(s['from_leader'] for s in c['shards'])"
+}
+
 fill() {
-  local order cart
+  local order cart shard
   souk cluster init
   souk limit set event_retention_s 36500d
+  souk limit set session_gap_s 20m
   souk location put 'Köln/1'
   souk location put leipzig
   souk sku put 'gid://shop/Phone 1' --name Phone --brand Souk
@@ -40,8 +63,10 @@ fill() {
   souk hold release "$cart"
   souk customer put ada@example.org club=gold --no-evidence
   souk import events "$golden/events.csv" --rejects "$folder/rejects.csv"
-  souk shard split 5
-  await "the split" 20 cluster_is 1 "len(c['shards']) == 7 and all(s['from_leader'] for s in c['shards'])"
+  merchandise
+  split 5 7
+  for shard in 1 2 3 4; do split $shard $((7 + shard)); done
+  souk stock adjust MUG leipzig +1
 }
 
 # Values, not whole responses: later releases may add keys.
@@ -53,6 +78,11 @@ look() {
   souk customer get ada@example.org -o json | jq -c '[.customer_id, .attributes]'
   souk rec --customer bob@example.org --placement buy-again --count 1 -o json | jq -c '[.items[].sku_id]'
   souk import events "$golden/events.csv" --rejects "$folder/rejects.csv" -o json | jq -c '[.applied, .duplicates]'
+  souk stock movements MUG -o json | jq -c '[.movements[].reason]'
+  souk diff -f "$golden/shop.yaml" > /dev/null && echo "the merchandising document is the same"
+  souk price redemptions --promotion welcome -o json | jq -c '[.total_uses, (.redemptions[] | .customer_id, .reference)]'
+  souk customer persona cy@example.org | awk 'NR > 1 { print $1, $2 }'
+  souk customer export cy@example.org -o json | jq -c '[.events[] | [.kind, .sku_id]] | sort'
   souk stock audit
 }
 
