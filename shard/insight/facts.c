@@ -10,8 +10,8 @@
 #define FACTS_OF_EVENTS (FACTS_ACTIVITY | FACTS_EXPECTED | FACTS_SKUS)
 
 enum {
-    CACHE_SLOTS = 4096,
-    CACHE_BYTES_MAX = 8 * 1024 * 1024,
+    CACHE_SLOTS = 65536,
+    CACHE_BYTES_MAX = 24 * 1024 * 1024,
 };
 
 /* One allocation: the spend and the SKUs follow it. */
