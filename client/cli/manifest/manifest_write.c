@@ -2,6 +2,7 @@
 #include "client/cli/manifest/manifest_write.h"
 
 #include <ctype.h>
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -69,6 +70,11 @@ static bool write_duration(FILE *out, const char *text)
     } units[] = {{86400, 'd'}, {3600, 'h'}, {60, 'm'}};
     char *rest;
     long long seconds = strtoll(text, &rest, 10);
+    if (seconds >= 0 && seconds < INT32_MAX && rest[0] == '.' &&
+        strspn(rest + 1, "0123456789") == 3) {
+        (void)fprintf(out, "%lldms", seconds * 1000 + strtoll(rest + 1, NULL, 10));
+        return true;
+    }
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
         if (seconds > 0 && strcmp(rest, "s") == 0 && seconds % units[i].seconds == 0) {
             (void)fprintf(out, "%lld%c", seconds / units[i].seconds, units[i].name);

@@ -94,6 +94,17 @@ TEST(manifest, a_character_of_a_text_is_found_in_every_style)
     }
 }
 
+TEST(manifest, a_fraction_of_a_second_is_written_in_milliseconds)
+{
+    json_t *spec = json_pack("{s:s,s:s}", "scanDuration", "0.100s", "window", "60.500s");
+    char text[64] = "";
+    FILE *out = fmemopen(text, sizeof text, "w");
+    manifest_write(out, "", spec);
+    EXPECT_EQ(fclose(out), 0);
+    EXPECT(strcmp(text, "scanDuration: 100ms\nwindow: 60500ms\n") == 0);
+    json_decref(spec);
+}
+
 TEST(manifest, what_is_written_reads_back)
 {
     json_t *document =
