@@ -18,6 +18,7 @@ static const struct filter_fact_name fact_names[] = {
 #define FACT_NAME(name, field, scope, kind)                                              \
     {field, FILTER_FACT_##kind,                                                          \
      FACT_##name == FACT_CUSTOMER_FUNNEL_STAGE ? "INACTIVE, BROWSING, CART, PURCHASED"   \
+     : FACT_##name == FACT_CONTEXT_DAY         ? "mon, tue, wed, thu, fri, sat, sun"     \
                                                : NULL},
     FACT_TABLE(FACT_NAME)
 #undef FACT_NAME

@@ -74,6 +74,9 @@ TEST(condition, reads_the_item_and_the_context_within_its_scopes)
                   STATUS_BAD_FILTER);
     EXPECT_STATUS(filter_parse(text, &arena, &condition, &problem), STATUS_BAD_FILTER);
     EXPECT(strstr(problem.message, "column 18") != NULL);
+    EXPECT_STATUS(condition_parse(slice_from_string("context.day = monday"),
+                                  CONDITION_CONTEXT, &arena, &condition, &problem),
+                  STATUS_BAD_FILTER);
     EXPECT_STATUS(condition_parse(slice_from_string("context.hour > noon"),
                                   CONDITION_CONTEXT, &arena, &condition, &problem),
                   STATUS_BAD_FILTER);
