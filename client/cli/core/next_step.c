@@ -154,6 +154,7 @@ static const char *next_when_missing(const char *path, const char *field)
            : next_field_is(field, "hold_id")      ? "souk hold list --owner OWNER"
            : next_field_is(field, "product_id")   ? "souk product list"
            : next_field_is(field, "experiment")   ? "souk merchandising get"
+           : next_field_is(field, "segment")      ? "souk merchandising get"
            : next_field_is(field, "placement")    ? "souk rec --help   lists placements"
            : next_field_is(field, "answer_id")
                ? "souk rec ... --explain   explains an answer as it is given"
