@@ -19,8 +19,9 @@ enum {
 
 /* All that the console can call. None of them changes stored data. */
 static const char *const console_methods[] = {
-    "GetCluster", "GetPlacement",    "GetNodeActivity", "ListSkus",
-    "GetSku",     "ListStockLevels", "ListMovements",   "Recommend", "GetMerchandising", "GetReport",
+    "GetCluster",       "GetPlacement",    "GetNodeActivity", "ListSkus",
+    "GetSku",           "ListStockLevels", "ListMovements",   "Recommend",
+    "GetMerchandising", "GetReport",
 };
 
 struct console {

@@ -134,7 +134,7 @@ def test_bad_rows_are_named_and_the_others_taken(world):
          [(3, "INVALID", "sku.sku_id"), (5, "INVALID", "record"), (9, "NOT_FOUND", "stock.sku_id"),
           (10, "INVALID", "stock.on_hand"), (20, "INVALID", "kind"),
           (22, "INVALID", "sku_id"), (23, "INVALID", "sku.name"),
-          (24, "INVALID", "update_mask"), (25, "INVALID", "update_mask")])
+          (24, "INVALID", "customer.consent"), (25, "INVALID", "update_mask")])
     same(ack.failures[2].status.message, "no SKU 'not-there'; create it with UpsertSku")
     assert ack.failures[5].status.message.startswith("sku_id is required")
     same((ack.applied, ack.through_line), (2, 25))

@@ -254,7 +254,8 @@ TEST(trim, the_row_of_a_trimmed_shard_is_the_golden_one)
     row_shard_encode(&bytes, &row);
     EXPECT(slice_equal(buffer_slice(&bytes), slice_of(golden, sizeof golden)));
     EXPECT_OK(row_shard_decode(slice_of(golden, sizeof golden), &back));
-    EXPECT(memcmp(&back, &row, sizeof row) == 0);
+    EXPECT(back.log_ms == 10 && back.event_floor_ms == 1 && back.request_floor_ms == 2);
+    EXPECT(memcmp(&back.trimmed, &row.trimmed, sizeof row.trimmed) == 0);
     EXPECT_STATUS(row_shard_decode(slice_of(golden, sizeof golden - 1), &back),
                   STATUS_CHECKSUM);
     buffer_close(&bytes);

@@ -63,18 +63,28 @@ TEST(cluster_limits, the_command_and_the_row_are_the_golden_ones)
     arena_close(&arena);
 }
 
-TEST(allowance, the_trim_command_is_the_golden_one)
+static void expect_golden_trim(struct customer_trim trim, struct slice golden)
 {
-    static const uint8_t golden[] = {1, 0x82, 1, 8, 8, 1, 16, 2, 24, 3, 32, 4};
-    const struct customer_command command = {.kind = CUSTOMER_TRIM, .trim = {1, 2, 3, 4}};
-    struct customer_command back;
+    struct customer_command command = {.kind = CUSTOMER_TRIM, .trim = trim};
     struct arena arena;
     struct slice bytes;
     arena_init(&arena, NULL, 0, 0);
-    EXPECT_OK(command_encode_customer(&command, &arena, &bytes));
-    EXPECT(slice_equal(bytes, slice_of(golden, sizeof golden)));
-    EXPECT_OK(command_decode_customer(bytes, &arena, &back));
-    EXPECT(back.kind == CUSTOMER_TRIM &&
-           memcmp(&back.trim, &command.trim, sizeof back.trim) == 0);
+    for (int pass = 0; pass < 2; pass++) { /* the second with what the first decoded */
+        EXPECT_OK(command_encode_customer(&command, &arena, &bytes));
+        EXPECT(slice_equal(bytes, golden));
+        command = (struct customer_command){0};
+        EXPECT_OK(command_decode_customer(golden, &arena, &command));
+    }
     arena_close(&arena);
+}
+
+TEST(allowance, the_trim_commands_are_the_golden_ones)
+{
+    static const uint8_t times[] = {1, 0x82, 1, 8, 8, 1, 16, 2, 24, 3, 32, 4};
+    static const uint8_t limits[] = {1,  0x82, 1, 15, 40, 5, 48, 6, 56, 7,
+                                     65, 8,    0, 0,  0,  0, 0,  0, 0};
+    expect_golden_trim((struct customer_trim){1, 2, 3, .purge_before_ms = 4},
+                       slice_of(times, sizeof times));
+    expect_golden_trim((struct customer_trim){.limits = {5, 6, 7}, .sweep_to = 8},
+                       slice_of(limits, sizeof limits));
 }

@@ -69,7 +69,7 @@ static struct store *store_filled(void)
         char value[64];
         snprintf(value, sizeof value, "value of row %u with some length", i);
         put_state(store, 1000 + i / 3, i, value);
-        put_order(store, SHARD, i);
+        put_order(store, SHARD, i + 1);
     }
     put_state(store, 999, 1, "neighbour");
     put_order(store, SHARD + 1, 1);
