@@ -5,7 +5,7 @@ pkg_check_modules(CRITERION REQUIRED IMPORTED_TARGET criterion)
 add_library(souk_test_lib STATIC lib/test.c)
 target_compile_definitions(souk_test_lib PRIVATE SOUK_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 target_link_libraries(souk_test_lib PUBLIC souk_options souk_base PRIVATE souk_warnings)
-if(NOT SOUK_SANITIZE STREQUAL "thread")
+if(NOT SOUK_SANITIZE)
   target_link_libraries(souk_test_lib PUBLIC PkgConfig::CRITERION)
 endif()
 

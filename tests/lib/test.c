@@ -7,10 +7,6 @@
 
 #include "shard/base/assert.h"
 
-#if defined(__SANITIZE_ADDRESS__)
-#include <sanitizer/lsan_interface.h>
-#endif
-
 #ifndef SOUK_SOURCE_DIR
 #error "SOUK_SOURCE_DIR names the top of the source tree"
 #endif
@@ -80,22 +76,20 @@ const char *test_source(const char *path)
     return full;
 }
 
-void test_no_leaks(const char *file, int line)
-{
-#if defined(__SANITIZE_ADDRESS__)
-    if (__lsan_do_recoverable_leak_check() != 0) {
-        test_fail(file, line, "memory was lost; the report is above");
-    }
-#else
-    (void)file;
-    (void)line;
-#endif
-}
-
 #if TEST_PLAIN
+#include <fnmatch.h>
 #include <setjmp.h>
+#include <sys/wait.h>
+
+enum test_result {
+    TEST_PASSED,
+    TEST_FAILED,
+    TEST_SKIPPED = 77,
+};
 
 static struct test_case *test_cases;
+static const struct test_case *test_running;
+static FILE *test_tap;
 static jmp_buf test_return;
 
 void test_register(struct test_case *test)
@@ -115,41 +109,84 @@ _Noreturn void test_fail(const char *file, int line, const char *format, ...)
         test_instead(message);
     }
     fprintf(stderr, "%s:%d: %s\n", file, line, message);
-    longjmp(test_return, 1);
+    longjmp(test_return, TEST_FAILED);
+}
+
+_Noreturn void test_skip(const char *why)
+{
+    fprintf(test_tap != NULL ? test_tap : stderr, "ok - %s::%s # SKIP %s\n",
+            test_running->suite, test_running->name, why);
+    longjmp(test_return, TEST_SKIPPED);
 }
 
 /* Its own frame, so that no local variable of main lives across the longjmp. */
-static bool test_holds(const struct test_case *test)
+static int test_run(const struct test_case *test)
 {
-    if (setjmp(test_return) != 0) {
-        return false;
+    switch (setjmp(test_return)) {
+    case 0:
+        test->body();
+        return TEST_PASSED;
+    case TEST_SKIPPED:
+        return TEST_SKIPPED;
+    default:
+        return TEST_FAILED;
     }
-    test->body();
-    return true;
 }
 
-/* Speaks Criterion's --tap=FILE, so that the driver counts both runners alike. */
+/* Under AddressSanitizer in a child, whose exit looks for leaks. */
+static int test_isolated(const struct test_case *test)
+{
+    test_running = test;
+#if defined(__SANITIZE_ADDRESS__)
+    int status;
+    (void)fflush(NULL);
+    pid_t child = fork();
+    if (child == 0) {
+        exit(test_run(test));
+    }
+    ASSERT(child > 0 && waitpid(child, &status, 0) == child);
+    return WIFEXITED(status) ? WEXITSTATUS(status) : TEST_FAILED;
+#else
+    return test_run(test);
+#endif
+}
+
+/* Speaks Criterion's --tap=FILE and --filter=PATTERN, so that the driver counts both runners alike. */
 int main(int argc, char **argv)
 {
     unsigned passed = 0, failed = 0;
-    FILE *tap = NULL;
-    if (argc == 2 && strncmp(argv[1], "--tap=", 6) == 0) {
-        tap = fopen(argv[1] + 6, "w");
-        ASSERT(tap != NULL);
+    const char *filter = "*";
+    for (int i = 1; i < argc; i++) {
+        if (strncmp(argv[i], "--tap=", 6) == 0) {
+            test_tap = fopen(argv[i] + 6, "w");
+            ASSERT(test_tap != NULL);
+        } else if (strncmp(argv[i], "--filter=", 9) == 0) {
+            filter = argv[i] + 9;
+        }
     }
     for (struct test_case *test = test_cases; test != NULL; test = test->next) {
-        bool held = test_holds(test);
+        char path[TEST_PATH_BYTES];
+        snprintf(path, sizeof path, "%s/%s", test->suite, test->name);
+        if (fnmatch(filter, path, FNM_EXTMATCH) != 0) {
+            continue;
+        }
+        int result = test_isolated(test);
+        if (result == TEST_SKIPPED) {
+            continue;
+        }
+        bool held = result == TEST_PASSED;
         passed += held;
         failed += !held;
-        if (tap != NULL) {
-            fprintf(tap, "%sok - %s::%s\n", held ? "" : "not ", test->suite, test->name);
+        if (test_tap != NULL) {
+            fprintf(test_tap, "%sok - %s::%s\n", held ? "" : "not ", test->suite,
+                    test->name);
         }
         if (!held) {
             fprintf(stderr, "FAIL %s::%s\n", test->suite, test->name);
         }
     }
-    if (tap != NULL) {
-        fclose(tap);
+    if (test_tap != NULL) {
+        fclose(test_tap);
     }
     fprintf(stderr,
             "[====] Synthesis: Tested: %u | Passing: %u | Failing: %u | "
@@ -169,6 +206,12 @@ _Noreturn void test_fail(const char *file, int line, const char *format, ...)
         test_instead(message);
     }
     cr_assert_fail("%s:%d: %s", file, line, message);
+    abort();
+}
+
+_Noreturn void test_skip(const char *why)
+{
+    cr_skip_test("%s", why);
     abort();
 }
 #endif

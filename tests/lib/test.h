@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The one header that tests include. It picks Criterion, or, in builds with
- * ThreadSanitizer (with which Criterion does not run), a plain runner in the same
- * process.
+ * The one header that tests include. It picks Criterion, or a plain runner in sanitizer
+ * builds: Criterion does not run under ThreadSanitizer, and starts the program anew for each
+ * test, which under AddressSanitizer costs more than most tests.
  *
  *     TEST(hold, expires_only_once)
  *     {
@@ -10,7 +10,7 @@
  *     }
  *
  * The first failed expectation ends the test. Under AddressSanitizer a leak fails the
- * test: Criterion alone would print it and pass.
+ * test.
  */
 #ifndef SOUK_TESTS_LIB_TEST_H
 #define SOUK_TESTS_LIB_TEST_H
@@ -24,7 +24,7 @@
 #include "shard/base/slice.h"
 #include "shard/base/status.h"
 
-#if defined(__SANITIZE_THREAD__)
+#if defined(__SANITIZE_THREAD__) || defined(__SANITIZE_ADDRESS__)
 #define TEST_PLAIN 1
 #elif defined(__has_feature)
 #if __has_feature(thread_sanitizer)
@@ -41,8 +41,8 @@ _Noreturn void test_fail(const char *file, int line, const char *format, ...)
 /* Told instead of failing, by who runs a part of a test in a process of its own: it ends that.
  * NULL: nobody. */
 extern void (*test_instead)(const char *message);
-/* Fails the running test when memory was lost (AddressSanitizer builds). */
-void test_no_leaks(const char *file, int line);
+/* Ends the running test as skipped. */
+_Noreturn void test_skip(const char *why);
 /* How many seeds of a law to try: all; a fifth of them in a build with AddressSanitizer,
  * which is six times slower and looks at memory only, unless SOUK_TEST_LONG is set. */
 unsigned test_rounds(unsigned all);
@@ -75,7 +75,6 @@ void test_register(struct test_case *test);
     Test(suite_, name_)                                                                  \
     {                                                                                    \
         test_##suite_##_##name_();                                                       \
-        test_no_leaks(__FILE__, __LINE__);                                               \
     }                                                                                    \
     static void test_##suite_##_##name_(void)
 #endif

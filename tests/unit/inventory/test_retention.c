@@ -86,14 +86,16 @@ TEST(retention, an_expired_hold_stays_a_day_however_many_end_after_it)
     open_stocked(&world, FEATURE_LEVEL_2);
     struct inventory_hold_id expired = hold_expired(&world),
                              released = hold_released(&world);
-    release_many(&world, INVENTORY_ENDED_KEEP_MAX);
-    EXPECT(!kept(&world, released));
+    uint32_t many = test_rounds(INVENTORY_ENDED_KEEP_MAX);
+    bool has_room = many < INVENTORY_ENDED_KEEP_MAX;
+    release_many(&world, many);
+    EXPECT_EQ(kept(&world, released), has_room);
     world.now_ms += INVENTORY_ENDED_KEEP_MS - 10;
     world_tick(&world);
     EXPECT(kept(&world, expired));
     world.feature_level = 1; /* an old log entry keeps its meaning */
     world_tick(&world);
-    EXPECT(!kept(&world, expired));
+    EXPECT_EQ(kept(&world, expired), has_room);
     world_close(&world);
 }
 

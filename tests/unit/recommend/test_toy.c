@@ -91,19 +91,13 @@ static void evaluate(struct world *world, const struct clicks *test,
     out->reciprocal /= out->evaluations;
 }
 
-static bool toy_read(struct clicks *train, struct clicks *test)
+static void toy_read(struct clicks *train, struct clicks *test)
 {
     char why[512];
     if (!clicks_read_tsv("serenade_toy/train.txt.xz", train, why) ||
         !clicks_read_tsv("serenade_toy/test.txt.xz", test, why)) {
-#if TEST_PLAIN
-        printf("skipped: %s\n", why);
-        return false;
-#else
-        cr_skip_test("%s", why);
-#endif
+        test_skip(why);
     }
-    return true;
 }
 
 TEST(toy, reaches_the_figures_of_serenades_own_evaluator)
@@ -114,9 +108,7 @@ TEST(toy, reaches_the_figures_of_serenades_own_evaluator)
     const struct evidence_options options = {.bucket_count = 1};
     const struct recommend_query query = {
         .clicks_max = 2, .candidates = 500, .neighbours = 50, .bucket_count = 1};
-    if (!toy_read(&train, &test)) {
-        return;
-    }
+    toy_read(&train, &test);
     for (uint64_t seed = 1; seed <= 3; seed++) {
         world_open(&world, 1, &options);
         train_world(&world, &train, seed);
