@@ -101,14 +101,16 @@ enum status recommend_call_query(const struct recommend_plan *plan,
                                      call_message(out_query, REPLICA_METHOD_ELIGIBLE));
     }
     if (ask->facts_wants != 0) {
-        return facts_request_pack(&(const struct facts_query){.customer = plan->actor,
+        struct hash128 actor = ask->member != NULL ? *ask->member : plan->actor;
+        return facts_request_pack(&(const struct facts_query){.customer = actor,
                                                               .now_ms = ask->facts_now_ms,
                                                               .wants = ask->facts_wants},
                                   arena, out_query);
     }
     if (ask->impressions_after_ms != 0) {
         return impressions_request_pack(
-            recommend_persona_actor(plan), ask->impressions_after_ms, arena,
+            ask->member != NULL ? *ask->member : recommend_persona_actor(plan),
+            ask->impressions_after_ms, arena,
             call_message(out_query, REPLICA_METHOD_IMPRESSIONS));
     }
     if (ask->kind == RECOMMEND_LOOKUP) {

@@ -585,6 +585,10 @@ static bool recommend_take(struct recommend_flow *flow, const struct recommend_a
 {
     switch (ask->kind) {
     case RECOMMEND_CONTEXT:
+        if (ask->member != NULL && reply->context == NULL) {
+            recommend_persona_take_linked(flow, ask, reply);
+            return true;
+        }
         if (reply->facts != NULL) {
             flow->facts = reply->facts;
         }

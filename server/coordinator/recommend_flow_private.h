@@ -206,6 +206,9 @@ bool recommend_rules_close(struct recommend_flow *flow);
 
 /* Adds an ask to CONTEXT if facts are needed. */
 void recommend_segments_ask(struct recommend_flow *flow, unsigned shard);
+/* Completes flow->facts with those of all linked visitors. False past the arena's limit. */
+bool recommend_segments_merge(struct recommend_flow *flow,
+                              const struct facts *const *linked);
 /* Fills the visit, once consent is known. False past the arena's limit. */
 bool recommend_segments_close(struct recommend_flow *flow);
 
@@ -213,6 +216,9 @@ bool recommend_segments_close(struct recommend_flow *flow);
 
 /* How far back CONTEXT reads impressions; 0: not at all. */
 int64_t recommend_caps_window_ms(const struct recommend_flow *flow);
+/* Adds a linked visitor's impressions to the actor's. False past the arena's limit. */
+bool recommend_impressions_add(struct recommend_flow *flow,
+                               const struct customer_impression *more, uint32_t count);
 uint32_t recommend_impressions(const struct recommend_flow *flow, uint64_t sku_hash,
                                int64_t after_ms);
 /* For an upsell, once the seed has been read. False past the arena's limit. */

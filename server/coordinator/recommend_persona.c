@@ -3,6 +3,7 @@
 
 #include "server/coordinator/recommend_flow_private.h"
 #include "shard/customer/persona_context.h"
+#include "shard/insight/facts.h"
 
 struct recommend_members {
     bool asked;
@@ -11,6 +12,12 @@ struct recommend_members {
     uint32_t count;
     struct hash128 actors[RECOMMEND_LINKS_MAX];
     const struct customer_context *heard[RECOMMEND_LINKS_MAX];
+    struct {
+        bool awaited;
+        const struct customer_impression *all;
+        uint32_t count;
+    } impressions[RECOMMEND_LINKS_MAX];
+    const struct facts **facts; /* of each link of flow->facts; NULL: not asked for */
     struct customer_context merged;
     struct customer_actions merged_actions;
 };
@@ -78,6 +85,15 @@ bool recommend_persona_take(struct recommend_flow *flow, const struct recommend_
     return true;
 }
 
+static struct recommend_ask *member_ask(struct recommend_flow *flow,
+                                        const struct hash128 *actor)
+{
+    struct recommend_ask *ask =
+        recommend_ask_add(flow, SHARD_MAP_CUSTOMER, member_shard(flow, *actor));
+    ask->member = actor;
+    return ask;
+}
+
 bool recommend_persona_enter(struct recommend_flow *flow)
 {
     struct recommend_members *members = flow->persona.members;
@@ -86,17 +102,69 @@ bool recommend_persona_enter(struct recommend_flow *flow)
     }
     members->asked = true;
     recommend_move(flow, RECOMMEND_CONTEXT);
-    if (!recommend_asks_reserve(flow, members->count)) {
+    const struct facts_digest *digest = flow->facts != NULL ? flow->facts->digest : NULL;
+    uint32_t links = digest != NULL ? digest->link_count : 0;
+    int64_t window_ms =
+        flow->plan.profile_id.size > 0 ? 0 : recommend_caps_window_ms(flow);
+    if (links > 0) {
+        members->facts =
+            (const struct facts **)arena_zalloc(flow->arena, links * sizeof(void *));
+        if (members->facts == NULL) {
+            recommend_fail(flow, STATUS_TOO_LARGE);
+            return true;
+        }
+    }
+    if (!recommend_asks_reserve(flow, 2 * members->count + links)) {
         return true;
     }
     for (uint32_t i = 0; i < members->count; i++) {
-        struct recommend_ask *ask = recommend_ask_add(
-            flow, SHARD_MAP_CUSTOMER, member_shard(flow, members->actors[i]));
-        ask->member = &members->actors[i];
+        struct recommend_ask *ask = member_ask(flow, &members->actors[i]);
         ask->actions = flow->plan.profile_id.size > 0 ? recommend_actions_wanted(flow)
                                                       : RECOMMEND_ACTIONS_NONE;
     }
+    for (uint32_t i = 0; i < members->count && window_ms > 0; i++) {
+        member_ask(flow, &members->actors[i])->impressions_after_ms =
+            flow->wall_ms - window_ms;
+        members->impressions[i].awaited = true;
+    }
+    for (uint32_t i = 0; i < links; i++) {
+        member_ask(flow, &digest->links[i])->facts_wants =
+            facts_link_query(flow->facts, i).wants;
+    }
     return true;
+}
+
+void recommend_persona_take_linked(struct recommend_flow *flow,
+                                   const struct recommend_ask *ask,
+                                   const struct recommend_reply *reply)
+{
+    struct recommend_members *members = flow->persona.members;
+    if (ask->facts_wants != 0) {
+        members->facts[ask->member - flow->facts->digest->links] = reply->facts;
+    } else if (ask->impressions_after_ms != 0) {
+        ptrdiff_t i = ask->member - members->actors;
+        members->impressions[i].awaited = false;
+        members->impressions[i].all = reply->impressions;
+        members->impressions[i].count = reply->impression_count;
+    }
+}
+
+/* Facts that lack a visitor stay incomplete, and so put the customer in no segment. */
+static bool members_merge_facts(struct recommend_flow *flow)
+{
+    const struct recommend_members *members = flow->persona.members;
+    bool whole = true;
+    if (members == NULL || members->facts == NULL) {
+        return true;
+    }
+    const struct facts_digest *digest = flow->facts->digest;
+    for (uint32_t i = 0; i < digest->link_count; i++) {
+        if (members->facts[i] == NULL) {
+            flow->persona.unheard |= UINT64_C(1) << member_shard(flow, digest->links[i]);
+            whole = false;
+        }
+    }
+    return !whole || recommend_segments_merge(flow, members->facts);
 }
 
 static bool members_merge(struct recommend_flow *flow)
@@ -113,11 +181,16 @@ static bool members_merge(struct recommend_flow *flow)
     struct recommend_reply reply = {.context = members->own,
                                     .actions = members->own_actions};
     for (uint32_t i = 0; i < members->count; i++) {
-        if (members->heard[i] == NULL) {
+        if (members->heard[i] == NULL || members->impressions[i].awaited) {
             flow->persona.unheard |= UINT64_C(1)
                                      << member_shard(flow, members->actors[i]);
-        } else if (members->heard[i]->persona.size > 0) {
+        }
+        if (members->heard[i] != NULL && members->heard[i]->persona.size > 0) {
             contexts[merge.context_count++] = members->heard[i];
+            if (!recommend_impressions_add(flow, members->impressions[i].all,
+                                           members->impressions[i].count)) {
+                return false;
+            }
         }
     }
     if (merge.context_count > 1) {
@@ -133,7 +206,8 @@ static bool members_merge(struct recommend_flow *flow)
 
 bool recommend_persona_close(struct recommend_flow *flow)
 {
-    return members_merge(flow) && recommend_preferences_apply(flow);
+    return members_merge(flow) && members_merge_facts(flow) &&
+           recommend_preferences_apply(flow);
 }
 
 void recommend_persona_note_unheard(struct recommend_flow *flow)

@@ -16,7 +16,7 @@ struct recommend_members;
 struct recommend_reply;
 
 enum {
-    RECOMMEND_LINKS_MAX = 8, /* the most recently linked */
+    RECOMMEND_LINKS_MAX = 8, /* the most recently linked; facts come from all */
 };
 
 struct recommend_persona {
@@ -33,6 +33,10 @@ struct hash128 recommend_persona_actor(const struct recommend_plan *plan);
 bool recommend_persona_take(struct recommend_flow *flow, const struct recommend_ask *ask,
                             const struct recommend_reply *reply);
 bool recommend_persona_enter(struct recommend_flow *flow);
+/* A linked visitor's facts or impressions. */
+void recommend_persona_take_linked(struct recommend_flow *flow,
+                                   const struct recommend_ask *ask,
+                                   const struct recommend_reply *reply);
 bool recommend_persona_close(struct recommend_flow *flow);
 void recommend_persona_note_unheard(struct recommend_flow *flow);
 

@@ -14,9 +14,20 @@ void recommend_segments_ask(struct recommend_flow *flow, unsigned shard)
     uint32_t wants = segments_wanted(flow);
     if (wants != 0) {
         struct recommend_ask *ask = recommend_ask_add(flow, SHARD_MAP_CUSTOMER, shard);
-        ask->facts_wants = wants;
+        ask->facts_wants = wants | FACTS_LINKED;
         ask->facts_now_ms = flow->wall_ms;
     }
+}
+
+bool recommend_segments_merge(struct recommend_flow *flow,
+                              const struct facts *const *linked)
+{
+    const struct facts_query query = {.customer = flow->plan.actor,
+                                      .now_ms = flow->wall_ms,
+                                      .wants = segments_wanted(flow)};
+    struct facts *facts = arena_copy(flow->arena, flow->facts, sizeof *facts);
+    flow->facts = facts;
+    return facts != NULL && facts_merge(&query, linked, flow->arena, facts) == STATUS_OK;
 }
 
 bool recommend_segments_close(struct recommend_flow *flow)
@@ -26,7 +37,7 @@ bool recommend_segments_close(struct recommend_flow *flow)
         segments_wanted(flow) == 0) {
         return true;
     }
-    if (flow->facts == NULL) {
+    if (flow->facts == NULL || flow->facts->digest != NULL) {
         flow->persona.unheard |= UINT64_C(1)
                                  << shard_map_find(plan->map, SHARD_MAP_CUSTOMER,
                                                    customer_hash(plan->actor));

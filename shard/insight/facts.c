@@ -6,6 +6,7 @@
 
 #include "shard/base/memory.h"
 #include "shard/customer/peek.h"
+#include "shard/customer/persona.h"
 
 #define FACTS_OF_EVENTS (FACTS_ACTIVITY | FACTS_EXPECTED | FACTS_SKUS)
 
@@ -14,7 +15,7 @@ enum {
     CACHE_BYTES_MAX = 24 * 1024 * 1024,
 };
 
-/* One allocation: the spend and the SKUs follow it. */
+/* One allocation: the spend and the SKUs follow it or, with FACTS_DIGEST, the events. */
 struct facts_entry {
     struct hash128 customer;
     struct customer_history_mark mark;
@@ -49,9 +50,10 @@ static struct activity_event facts_event(const struct customer_shard *shard,
     return taken;
 }
 
-enum status facts_events(const struct customer_shard *shard,
-                         const struct facts_query *query, struct arena *arena,
-                         struct activity_event **out_events, size_t *out_count)
+/* Most recently recorded first. */
+static enum status facts_history(const struct customer_shard *shard,
+                                 const struct facts_query *query, struct arena *arena,
+                                 struct activity_event **out_events, size_t *out_count)
 {
     struct activity_event *events = NULL;
     struct customer_history page = {0};
@@ -79,11 +81,19 @@ enum status facts_events(const struct customer_shard *shard,
     }
     arena_close(&scratch);
     TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
-    if (count > 0) {
-        activity_settle(events, count);
-    }
     *out_events = events;
     *out_count = count;
+    return STATUS_OK;
+}
+
+enum status facts_events(const struct customer_shard *shard,
+                         const struct facts_query *query, struct arena *arena,
+                         struct activity_event **out_events, size_t *out_count)
+{
+    TRY(facts_history(shard, query, arena, out_events, out_count));
+    if (*out_count > 0) {
+        activity_settle(*out_events, *out_count);
+    }
     return STATUS_OK;
 }
 
@@ -180,29 +190,41 @@ static int64_t facts_until_ms(const struct activity_event *events, size_t count,
     return midnight_ms;
 }
 
-static void facts_cache_put(struct facts_cache *cache, const struct facts_entry *draft)
+/* A copy of the draft with room behind it; NULL if the cache is full. */
+static struct facts_entry *facts_cache_add(struct facts_cache *cache,
+                                           const struct facts_entry *draft,
+                                           size_t tail_bytes)
 {
-    size_t spend_bytes = draft->facts.spend_count * sizeof *draft->facts.spend;
-    size_t sku_bytes = draft->facts.sku_count * sizeof *draft->facts.skus;
-    size_t bytes = sizeof *draft + spend_bytes + sku_bytes;
+    size_t bytes = sizeof *draft + tail_bytes;
     if (cache->slots == NULL) {
         cache->slots = (struct facts_entry **)memory_zalloc(CACHE_SLOTS * sizeof(void *));
         cache->bytes = CACHE_SLOTS * sizeof(void *);
     }
     facts_cache_forget(cache, draft->customer);
     if (cache->bytes + bytes > CACHE_BYTES_MAX) {
-        return;
+        return NULL;
     }
     struct facts_entry *entry = memory_alloc(bytes);
-    uint8_t *tail = (uint8_t *)(entry + 1);
     *entry = *draft;
     entry->bytes = bytes;
+    cache->slots[draft->customer.low % CACHE_SLOTS] = entry;
+    cache->bytes += bytes;
+    return entry;
+}
+
+static void facts_cache_put(struct facts_cache *cache, const struct facts_entry *draft)
+{
+    size_t spend_bytes = draft->facts.spend_count * sizeof *draft->facts.spend;
+    size_t sku_bytes = draft->facts.sku_count * sizeof *draft->facts.skus;
+    struct facts_entry *entry = facts_cache_add(cache, draft, spend_bytes + sku_bytes);
+    if (entry == NULL) {
+        return;
+    }
+    uint8_t *tail = (uint8_t *)(entry + 1);
     entry->facts.spend =
         spend_bytes ? memcpy(tail, draft->facts.spend, spend_bytes) : NULL;
     entry->facts.skus =
         sku_bytes ? memcpy(tail + spend_bytes, draft->facts.skus, sku_bytes) : NULL;
-    cache->slots[draft->customer.low % CACHE_SLOTS] = entry;
-    cache->bytes += bytes;
 }
 
 /* False if the event can change more than the funnel stage. */
@@ -240,16 +262,28 @@ static bool facts_entry_catch_up(const struct customer_shard *shard,
     return ok;
 }
 
+/* The actor's entry, if it has what is wanted and their history has only grown since. */
+static struct facts_entry *facts_cache_find(const struct facts_cache *cache,
+                                            struct hash128 customer, uint32_t wants,
+                                            struct customer_history_mark mark)
+{
+    struct facts_entry *entry =
+        cache->slots != NULL ? cache->slots[customer.low % CACHE_SLOTS] : NULL;
+    return entry != NULL && persona_same(entry->customer, customer) &&
+                   entry->mark.base == mark.base && entry->mark.end <= mark.end &&
+                   (wants & ~entry->wants) == 0
+               ? entry
+               : NULL;
+}
+
 /* Borrows from the cache. */
 static bool facts_cache_get(const struct customer_shard *shard, struct facts_cache *cache,
                             const struct facts_query *query,
                             struct customer_history_mark mark, struct facts *out)
 {
     struct facts_entry *entry =
-        cache->slots != NULL ? cache->slots[query->customer.low % CACHE_SLOTS] : NULL;
-    if (entry == NULL || entry->customer.high != query->customer.high ||
-        entry->customer.low != query->customer.low || entry->mark.base != mark.base ||
-        entry->mark.end > mark.end || (query->wants & FACTS_OF_EVENTS & ~entry->wants)) {
+        facts_cache_find(cache, query->customer, query->wants & FACTS_OF_EVENTS, mark);
+    if (entry == NULL) {
         return false;
     }
     uint64_t added = mark.end - entry->mark.end;
@@ -262,6 +296,143 @@ static bool facts_cache_get(const struct customer_shard *shard, struct facts_cac
     out->now_ms = now_ms;
     out->events_read = (uint32_t)added;
     return now_ms >= entry->from_ms && now_ms < entry->until_ms;
+}
+
+/* --- Digests --------------------------------------------------------------------------- */
+
+static bool digest_keeps_all(enum customer_event_kind kind)
+{
+    return kind == CUSTOMER_EVENT_PURCHASE || kind == CUSTOMER_EVENT_RETURN ||
+           kind == CUSTOMER_EVENT_CART_ADD || kind == CUSTOMER_EVENT_CART_REMOVE;
+}
+
+/* Keeps what concerns carts and purchases. Of the rest only the newest browsing can change the
+ * funnel stage, and only the newest of the others the clock. */
+static size_t digest_thin(struct activity_event *events, size_t count)
+{
+    size_t newest[2] = {count, count}, kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        size_t *best =
+            &newest[activity_advance(ACTIVITY_INACTIVE, &events[i]) == ACTIVITY_BROWSING];
+        if (!digest_keeps_all(events[i].kind) &&
+            (*best == count || events[i].at_ms > events[*best].at_ms)) {
+            *best = i;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (digest_keeps_all(events[i].kind) || i == newest[0] || i == newest[1]) {
+            events[kept++] = events[i];
+        }
+    }
+    return kept;
+}
+
+/* The events since the entry was made, and then its own. */
+static bool digest_catch_up(const struct customer_shard *shard,
+                            const struct facts_entry *entry, uint64_t end,
+                            struct arena *scratch, struct activity_event **out_events,
+                            size_t *out_count)
+{
+    uint64_t added = end - entry->mark.end;
+    size_t bytes = entry->bytes - sizeof *entry;
+    struct customer_history page = {0};
+    if (added > 0 && (entry->facts.events_read + added > FACTS_EVENTS_MAX ||
+                      customer_history(shard, entry->customer, end, (uint32_t)added,
+                                       scratch, &page) != STATUS_OK ||
+                      page.event_count != added)) {
+        return false;
+    }
+    struct activity_event *events = arena_alloc(scratch, added * sizeof *events + bytes);
+    for (uint32_t i = 0; i < page.event_count; i++) {
+        events[i] = facts_event(shard, &page.events[i], 0);
+    }
+    memcpy(events + added, entry + 1, bytes);
+    *out_events = events;
+    *out_count = added + bytes / sizeof *events;
+    return true;
+}
+
+static enum status digest_events(const struct customer_shard *shard,
+                                 struct facts_cache *cache,
+                                 const struct facts_query *query, struct arena *scratch,
+                                 struct facts_digest *digest, uint32_t *out_read)
+{
+    const struct customer_history_mark mark = customer_peek(shard, query->customer).mark;
+    const struct facts_entry *old =
+        cache != NULL ? facts_cache_find(cache, query->customer, FACTS_DIGEST, mark)
+                      : NULL;
+    struct facts_entry draft = {
+        .customer = query->customer, .mark = mark, .wants = FACTS_DIGEST};
+    struct activity_event *events;
+    size_t count;
+    if (old != NULL && digest_catch_up(shard, old, mark.end, scratch, &events, &count)) {
+        *out_read = (uint32_t)(mark.end - old->mark.end);
+        draft.facts.events_read = old->facts.events_read;
+    } else {
+        TRY(facts_history(shard, query, scratch, &events, &count));
+        *out_read = (uint32_t)count;
+    }
+    draft.facts.events_read += *out_read;
+    count = digest_thin(events, count);
+    if (cache != NULL && *out_read > 0 && count > 0) {
+        struct facts_entry *entry =
+            facts_cache_add(cache, &draft, count * sizeof *events);
+        if (entry != NULL) {
+            memcpy(entry + 1, events, count * sizeof *events);
+        }
+    }
+    digest->events = events;
+    digest->event_count = (uint32_t)count;
+    return STATUS_OK;
+}
+
+/* Sets all of the digest but its events. */
+static enum status digest_links(struct slice row, struct arena *arena,
+                                struct facts_digest *digest)
+{
+    struct persona persona;
+    TRY(persona_decode(row, &persona));
+    struct hash128 *links = arena_alloc(arena, (persona.link_count + 1) * sizeof *links);
+    if (links == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (uint32_t i = persona.link_count; i-- > 0;) {
+        if (persona_link_active(&persona.links[i])) {
+            links[digest->link_count++] = persona.links[i].visitor;
+        }
+    }
+    digest->links = links;
+    digest->owner = persona.owned ? persona.owner : (struct hash128){0};
+    return STATUS_OK;
+}
+
+/* Sets facts->digest if the query calls for one. */
+static enum status digest_read(const struct customer_shard *shard,
+                               struct facts_cache *cache, const struct facts_query *query,
+                               struct arena *arena, struct facts *facts)
+{
+    struct facts_digest digest = {0};
+    struct arena scratch;
+    bool always = (query->wants & FACTS_DIGEST) != 0;
+    if (always || ((query->wants & FACTS_LINKED) && (query->wants & FACTS_OF_EVENTS))) {
+        struct slice row = persona_row(shard, query->customer);
+        TRY(row.size > 0 ? digest_links(row, arena, &digest) : STATUS_OK);
+    }
+    if (!always && digest.link_count == 0) {
+        return STATUS_OK;
+    }
+    arena_init(&scratch, NULL, 0, 0);
+    enum status status =
+        digest_events(shard, cache, query, &scratch, &digest, &facts->events_read);
+    if (status == STATUS_OK && digest.event_count > 0) {
+        digest.events =
+            arena_copy(arena, digest.events, digest.event_count * sizeof *digest.events);
+        status = digest.events != NULL ? STATUS_OK : STATUS_TOO_LARGE;
+    }
+    arena_close(&scratch);
+    TRY(status);
+    facts->digest = arena_copy(arena, &digest, sizeof digest);
+    return facts->digest != NULL ? STATUS_OK : STATUS_TOO_LARGE;
 }
 
 /* --- Reading --------------------------------------------------------------------------- */
@@ -321,10 +492,11 @@ enum status facts_read(const struct customer_shard *shard, struct facts_cache *c
         *out_facts = (struct facts){.withdrawn = true};
         return STATUS_OK;
     }
-    if (query->wants & FACTS_OF_EVENTS) {
+    cache = query->as_of ? NULL : cache;
+    TRY(digest_read(shard, cache, query, arena, &facts));
+    if (facts.digest == NULL && (query->wants & FACTS_OF_EVENTS)) {
         struct arena scratch;
         arena_init(&scratch, NULL, 0, 0);
-        cache = query->as_of ? NULL : cache;
         if (cache == NULL || !facts_cache_get(shard, cache, query, peek.mark, &facts)) {
             status = facts_compute(shard, cache, query, peek.mark, &scratch, &facts);
         }
@@ -338,4 +510,34 @@ enum status facts_read(const struct customer_shard *shard, struct facts_cache *c
     }
     *out_facts = facts;
     return STATUS_OK;
+}
+
+enum status facts_merge(const struct facts_query *query,
+                        const struct facts *const *linked, struct arena *arena,
+                        struct facts *facts)
+{
+    const struct facts_digest *parts[1 + PERSONA_LINKS_MAX] = {facts->digest};
+    size_t part_count = 1, count = facts->digest->event_count, at = 0;
+    for (uint32_t i = 0; i < facts->digest->link_count; i++) {
+        const struct facts_digest *part = linked[i]->digest;
+        if (part != NULL && persona_same(part->owner, query->customer)) {
+            parts[part_count++] = part;
+            count += part->event_count;
+        }
+    }
+    struct arena scratch;
+    arena_init(&scratch, NULL, 0, 0);
+    struct activity_event *events = arena_alloc(&scratch, (count + 1) * sizeof *events);
+    /* At equal times the customer's own events count as the later ones, as in GetInsights. */
+    for (size_t part = 0; part < part_count; part++) {
+        for (uint32_t i = 0; i < parts[part]->event_count; i++, at++) {
+            events[at] = parts[part]->events[i];
+            events[at].order = (uint32_t)(count - at);
+        }
+    }
+    activity_settle(events, count);
+    facts_summarize(events, count, query, &scratch, facts);
+    enum status status = facts_keep(facts, query->wants, arena);
+    arena_close(&scratch);
+    return status;
 }

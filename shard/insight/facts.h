@@ -26,6 +26,8 @@ enum facts_wants {
     FACTS_ACTIVITY = 2, /* also spend and churn_risk */
     FACTS_EXPECTED = 4, /* implies FACTS_ACTIVITY */
     FACTS_SKUS = 8,     /* likewise */
+    FACTS_LINKED = 16,  /* a digest in place of the summary, if the actor has links */
+    FACTS_DIGEST = 32,  /* a digest in any case */
 };
 
 struct facts_query {
@@ -33,6 +35,19 @@ struct facts_query {
     int64_t now_ms;
     uint32_t wants; /* of enum facts_wants */
     bool as_of;     /* ignores events after now_ms; otherwise they move it forward */
+};
+
+/*
+ * Summaries of two actors cannot be added up: a return under one id undoes a purchase under
+ * another. So a customer with links, and each of their visitors, give the events that can change
+ * a summary, and facts_merge summarizes them.
+ */
+struct facts_digest {
+    struct hash128 owner;        /* of a linked visitor */
+    const struct hash128 *links; /* of a customer; most recently linked first */
+    uint32_t link_count;
+    const struct activity_event *events; /* not settled; most recently recorded first */
+    uint32_t event_count;
 };
 
 /* What was not wanted is zero. So is everything else if `withdrawn`. */
@@ -48,7 +63,8 @@ struct facts {
     uint32_t spend_count;
     const struct favourite *skus; /* most purchased first */
     uint32_t sku_count;
-    uint32_t events_read; /* what this read cost; does not travel */
+    uint32_t events_read;              /* what this read cost; does not travel */
+    const struct facts_digest *digest; /* not NULL: the summary awaits facts_merge */
 };
 
 /* Summaries of recent actors. It belongs to one shard and must not outlive it. */
@@ -65,6 +81,19 @@ MUST_USE enum status facts_read(const struct customer_shard *shard,
                                 struct facts_cache *cache,
                                 const struct facts_query *query, struct arena *arena,
                                 struct facts *out_facts);
+
+/* What to ask of the visitor `own->digest->links[link]`. */
+static inline struct facts_query facts_link_query(const struct facts *own, uint32_t link)
+{
+    return (struct facts_query){.customer = own->digest->links[link],
+                                .wants = FACTS_DIGEST};
+}
+/* Completes the facts that `query` returned with a digest. `linked` has the answer to each
+ * facts_link_query; a visitor that was unlinked meanwhile adds nothing. SKU ids are borrowed from
+ * the digests. TOO_LARGE. */
+MUST_USE enum status facts_merge(const struct facts_query *query,
+                                 const struct facts *const *linked, struct arena *arena,
+                                 struct facts *facts);
 
 /* The actor's newest FACTS_EVENTS_MAX events, settled (activity.h), in an arena without a
  * limit. Consent is the caller's to check. */

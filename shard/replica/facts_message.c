@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/souk/internal/v1/facts.pb-c.h"
+#include "shard/customer/persona.h"
 #include "shard/customer/row.h"
 #include "shard/replica/command_private.h"
 #include "shard/replica/message.h"
@@ -65,6 +66,42 @@ static enum status facts_encode_lists(const struct facts *in, struct arena *aren
     return STATUS_OK;
 }
 
+static enum status facts_encode_digest(const struct facts_digest *in, struct arena *arena,
+                                       PB(Facts) * facts)
+{
+    PB(FactsDigest) *out = facts->digest = arena_alloc(arena, sizeof *out);
+    PB(FactsEvent) *events = command_array(arena, in->event_count, sizeof *events);
+    if (out == NULL || events == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    souk__internal__v1__facts_digest__init(out);
+    out->owner_high = in->owner.high;
+    out->owner_low = in->owner.low;
+    out->links = command_array(arena, in->link_count, 2 * sizeof *out->links);
+    out->events = command_array(arena, in->event_count, sizeof(void *));
+    if (out->links == NULL || out->events == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (uint32_t i = 0; i < in->link_count; i++) {
+        out->links[out->n_links++] = in->links[i].high;
+        out->links[out->n_links++] = in->links[i].low;
+    }
+    for (uint32_t i = 0; i < in->event_count; i++) {
+        const struct activity_event *event = &in->events[i];
+        souk__internal__v1__facts_event__init(&events[i]);
+        events[i].kind = event->kind;
+        events[i].at_ms = event->at_ms;
+        events[i].sku_hash = event->sku_hash;
+        events[i].sku_id = command_bytes(event->sku_id);
+        events[i].quantity = event->quantity;
+        events[i].currency = command_bytes(slice_from_string(event->price.currency));
+        events[i].units = event->price.units;
+        events[i].nanos = event->price.nanos;
+        out->events[out->n_events++] = &events[i];
+    }
+    return STATUS_OK;
+}
+
 static enum status facts_encode(const struct facts *in, struct arena *arena,
                                 PB(FactsResponse) * response)
 {
@@ -92,6 +129,7 @@ static enum status facts_encode(const struct facts *in, struct arena *arena,
         buffer_close(&row);
         TRY(out->profile.len > 0 ? STATUS_OK : STATUS_TOO_LARGE);
     }
+    TRY(in->digest != NULL ? facts_encode_digest(in->digest, arena, out) : STATUS_OK);
     return facts_encode_lists(in, arena, out);
 }
 
@@ -151,6 +189,48 @@ enum status facts_serve(const struct customer_shard *shard, struct facts_cache *
 
 /* --- The caller's end ------------------------------------------------------------------ */
 
+static enum status facts_decode_digest(const PB(FactsDigest) * in, struct arena *arena,
+                                       struct facts *facts)
+{
+    size_t link_count = in->n_links / 2;
+    if (link_count > PERSONA_LINKS_MAX || in->n_events > FACTS_EVENTS_MAX) {
+        return STATUS_CHECKSUM;
+    }
+    struct facts_digest *out = arena_alloc(arena, sizeof *out);
+    struct hash128 *links = command_array(arena, link_count, sizeof *links);
+    struct activity_event *events = command_array(arena, in->n_events, sizeof *events);
+    if (out == NULL || links == NULL || events == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (size_t i = 0; i < link_count; i++) {
+        links[i] = (struct hash128){in->links[2 * i], in->links[2 * i + 1]};
+    }
+    for (size_t i = 0; i < in->n_events; i++) {
+        const PB(FactsEvent) *one = in->events[i];
+        if (one->kind >= CUSTOMER_EVENT_KINDS || one->quantity < 1 ||
+            one->currency.len >= sizeof events[i].price.currency) {
+            return STATUS_CHECKSUM;
+        }
+        events[i] =
+            (struct activity_event){.at_ms = one->at_ms,
+                                    .sku_hash = one->sku_hash,
+                                    .sku_id = command_slice(one->sku_id),
+                                    .quantity = one->quantity,
+                                    .price = {.units = one->units, .nanos = one->nanos},
+                                    .kind = (enum customer_event_kind)one->kind};
+        if (one->currency.len > 0) {
+            memcpy(events[i].price.currency, one->currency.data, one->currency.len);
+        }
+    }
+    *out = (struct facts_digest){.owner = {in->owner_high, in->owner_low},
+                                 .links = links,
+                                 .link_count = (uint32_t)link_count,
+                                 .events = events,
+                                 .event_count = (uint32_t)in->n_events};
+    facts->digest = out;
+    return STATUS_OK;
+}
+
 static enum status facts_decode(const PB(Facts) * in, struct arena *arena,
                                 struct facts *out)
 {
@@ -189,6 +269,7 @@ static enum status facts_decode(const PB(Facts) * in, struct arena *arena,
         skus[i] = (struct favourite){command_slice(in->skus[i]->sku_id),
                                      in->skus[i]->purchases};
     }
+    TRY(in->digest != NULL ? facts_decode_digest(in->digest, arena, out) : STATUS_OK);
     return in->profile.len > 0
                ? row_profile_decode(command_slice(in->profile), arena, &out->profile)
                : STATUS_OK;

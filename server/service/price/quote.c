@@ -3,6 +3,7 @@
 #include "server/service/convert/intake.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/request_context.h"
+#include "server/service/price/linked_facts.h"
 #include "server/service/price/price_run.h"
 #include "server/service/price/price_service.h"
 #include "server/service/price/quote_token.h"
@@ -33,6 +34,8 @@ struct quote {
     struct inventory_hold_id replaced[INVENTORY_REPLACES_MAX];
     struct scatter_call *facts; /* NULL: not asked */
     struct scatter_call *buyer;
+    struct facts_query query;
+    struct facts shopper;
 };
 
 static struct quote *quote_of(struct scatter *scatter)
@@ -189,11 +192,9 @@ static enum status quote_take_skus(struct quote *quote, const struct scatter_cal
 
 static enum status quote_take_facts(struct quote *quote)
 {
-    struct arena *arena = &quote->run.scatter.arena;
-    struct facts *facts = arena_zalloc(arena, sizeof *facts);
     TRY(scatter_status(quote->facts));
-    TRY(facts_response_unpack(quote->facts->answer.response, arena, facts));
-    return segments_visit(quote->document, facts, arena, &quote->visit);
+    return facts_response_unpack(quote->facts->answer.response, &quote->run.scatter.arena,
+                                 &quote->shopper);
 }
 
 static enum status quote_take(struct quote *quote, const struct scatter_call *call,
@@ -213,6 +214,29 @@ static enum status quote_take(struct quote *quote, const struct scatter_call *ca
                : problem_set(problem, status, "", "%s", status_text(status));
 }
 
+static void quote_choose(struct scatter *scatter)
+{
+    struct quote *quote = quote_of(scatter);
+    enum status status = quote->shopper.digest != NULL
+                             ? linked_facts_take(scatter, &quote->query, &quote->shopper)
+                             : STATUS_OK;
+    if (status == STATUS_OK && quote->facts != NULL) {
+        status = segments_visit(quote->document, &quote->shopper, &scatter->arena,
+                                &quote->visit);
+    }
+    if (status != STATUS_OK) {
+        quote_fail_status(quote, status);
+        return;
+    }
+    quote->run.allowed = experiments_promotions(
+        quote->document, customer_hash(quote->run.actor), quote->visit.now_ms);
+    if (price_run_choose(&quote->run)) {
+        quote_priced(&quote->run);
+    } else {
+        price_run_check(&quote->run);
+    }
+}
+
 static void quote_got_inputs(struct scatter *scatter)
 {
     struct quote *quote = quote_of(scatter);
@@ -224,13 +248,16 @@ static void quote_got_inputs(struct scatter *scatter)
             return;
         }
     }
-    quote->run.allowed = experiments_promotions(
-        quote->document, customer_hash(quote->run.actor), quote->visit.now_ms);
-    if (price_run_choose(&quote->run)) {
-        quote_priced(&quote->run);
-    } else {
-        price_run_check(&quote->run);
+    if (quote->shopper.digest == NULL) {
+        quote_choose(scatter);
+        return;
     }
+    enum status status = linked_facts_ask(scatter, &quote->shopper);
+    if (status != STATUS_OK) {
+        quote_fail_status(quote, status);
+        return;
+    }
+    scatter_run(scatter, quote_choose);
 }
 
 static enum status quote_ask_shopper(struct quote *quote)
@@ -243,15 +270,16 @@ static enum status quote_ask_shopper(struct quote *quote)
         (quote->request->for_hold || run->promotions->per_customer != 0)) {
         quote->buyer = price_buyer_ask(&run->scatter, run->actor);
     }
-    const struct facts_query query = {.customer = run->actor,
-                                      .now_ms = quote->visit.now_ms,
-                                      .wants = segments_wants(quote->document)};
-    if (query.wants == 0) {
+    uint32_t wants = segments_wants(quote->document);
+    if (wants == 0) {
         return STATUS_OK;
     }
+    quote->query = (struct facts_query){.customer = run->actor,
+                                        .now_ms = quote->visit.now_ms,
+                                        .wants = wants | FACTS_LINKED};
     quote->facts =
         scatter_add(&run->scatter, SHARD_MAP_CUSTOMER, customer_hash(run->actor));
-    return facts_request_pack(&query, &run->scatter.arena, &quote->facts->query);
+    return facts_request_pack(&quote->query, &run->scatter.arena, &quote->facts->query);
 }
 
 static void quote_ask(struct quote *quote)

@@ -7,6 +7,7 @@
 #include "server/service/convert/reply.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/label_loader.h"
+#include "server/service/price/linked_facts.h"
 #include "shard/base/encode.h"
 #include "shard/merchandising/segment.h"
 #include "shard/replica/facts_message.h"
@@ -23,17 +24,25 @@ static enum status segments_check_labels(const struct service *service,
 
 /* --- GetSegments ----------------------------------------------------------------------- */
 
-static enum status segments_fill(struct edge_one *one,
+struct segments {
+    struct edge_one *one;
+    struct facts_query query;
+    struct facts facts;
+    struct scatter scatter; /* reads the linked visitors */
+};
+
+static enum status segments_fill(struct segments *call,
                                  const struct merchandising *document,
                                  Souk__V1__GetSegmentsResponse *response)
 {
-    struct reply reply = {.arena = one->edge.arena};
+    struct reply reply = {.arena = call->one->edge.arena};
     struct visit visit = {0};
-    struct facts facts;
-    TRY(facts_response_unpack(one->answer.response, reply.arena, &facts));
-    TRY(segments_visit(document, &facts, reply.arena, &visit));
-    response->funnel_stage = (Souk__V1__FunnelStage)facts.activity.stage;
-    response->personalization_withdrawn = facts.withdrawn;
+    TRY(call->facts.digest != NULL
+            ? linked_facts_take(&call->scatter, &call->query, &call->facts)
+            : STATUS_OK);
+    TRY(segments_visit(document, &call->facts, reply.arena, &visit));
+    response->funnel_stage = (Souk__V1__FunnelStage)call->facts.activity.stage;
+    response->personalization_withdrawn = call->facts.withdrawn;
     if (document == NULL) {
         return STATUS_OK;
     }
@@ -48,19 +57,39 @@ static enum status segments_fill(struct edge_one *one,
     return reply.failed ? STATUS_TOO_LARGE : STATUS_OK;
 }
 
-static void segments_got(struct edge_one *one)
+static void segments_reply(struct scatter *scatter)
 {
+    struct segments *call = CONTAINER_OF(scatter, struct segments, scatter);
+    struct edge_one *one = call->one;
     Souk__V1__GetSegmentsResponse response = SOUK__V1__GET_SEGMENTS_RESPONSE__INIT;
     const struct merchandising *document =
         merchandising_pin(one->edge.service->merchandising);
-    enum status status = segments_fill(one, document, &response);
+    enum status status = segments_fill(call, document, &response);
     merchandising_unpin(document);
+    scatter_close(scatter);
     if (status != STATUS_OK) {
         edge_fail_status(&one->edge, status);
         return;
     }
     edge_trailers(&one->edge, &one->call.stamp, 1, false);
     souk__v1__segment_service__get_segments__reply(one->edge.rpc, &response);
+}
+
+static void segments_got(struct edge_one *one)
+{
+    struct segments *call = one->user;
+    scatter_init(&call->scatter, one->edge.service, one->edge.deadline_us);
+    enum status status =
+        facts_response_unpack(one->answer.response, one->edge.arena, &call->facts);
+    if (status == STATUS_OK && call->facts.digest != NULL) {
+        status = linked_facts_ask(&call->scatter, &call->facts);
+    }
+    if (status != STATUS_OK) {
+        scatter_close(&call->scatter);
+        edge_fail_status(&one->edge, status);
+        return;
+    }
+    scatter_run(&call->scatter, segments_reply);
 }
 
 /* It reads all facts, so that they suit whichever document is current when they arrive. */
@@ -73,7 +102,7 @@ static void segments_get(struct rpc_call *rpc,
     bool visitor =
         request->actor_case == SOUK__V1__GET_SEGMENTS_REQUEST__ACTOR_VISITOR_ID;
     struct facts_query query = {.now_ms = service_now().wall_ms,
-                                .wants = segments_wants_of(UINT64_MAX)};
+                                .wants = segments_wants_of(UINT64_MAX) | FACTS_LINKED};
     struct problem problem;
     if (one == NULL) {
         return;
@@ -89,7 +118,12 @@ static void segments_get(struct rpc_call *rpc,
                       visitor ? request->visitor_id : NULL, &query.customer,
                       &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem);
-    } else if (facts_request_pack(&query, one->edge.arena, &one->query) != STATUS_OK) {
+        return;
+    }
+    const struct segments call = {.one = one, .query = query};
+    one->user = arena_copy(one->edge.arena, &call, sizeof call);
+    if (one->user == NULL ||
+        facts_request_pack(&query, one->edge.arena, &one->query) != STATUS_OK) {
         edge_fail_memory(&one->edge);
     } else {
         edge_ask(one, SHARD_MAP_CUSTOMER, customer_hash(query.customer), segments_got);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/base/feature_level.h"
 #include "shard/base/rng.h"
+#include "shard/customer/persona.h"
 #include "shard/replica/facts_message.h"
 #include "shard/replica/work.h"
 #include "tests/lib/test.h"
@@ -172,5 +173,109 @@ TEST(facts, pages_list_each_consenting_profile_once)
         listed += page.count;
     }
     EXPECT(listed == 10 && pages == 6);
+    world_close(&world);
+}
+
+static void deliver(struct world *world, struct persona_command persona)
+{
+    struct customer_command command = {.kind = customer_persona_kind(persona.op),
+                                       .persona = persona};
+    if (persona.op <= PERSONA_UNLINK) {
+        command.identity = (struct customer_identity){.kind = CUSTOMER_IDENTITY_REQUEST,
+                                                      .request_id = {2, world->index},
+                                                      .request_ms = world->log_ms};
+    }
+    EXPECT_OK(world_apply(world, &command).status);
+}
+
+static void change_link(struct world *world, enum persona_op op, uint64_t visitor)
+{
+    struct persona_command message = {.op = op,
+                                      .actor = actor(1),
+                                      .other = actor(visitor),
+                                      .name = slice_from_string("cookie")};
+    customer_set_feature_level(world->shard, FEATURE_LEVEL_2);
+    persona_set_leads(world->shard, true);
+    do {
+        deliver(world, message);
+    } while (
+        persona_take_message(world->shard, world->index * PERSONA_RESEND_US, &message));
+    EXPECT(!persona_unsettled(world->shard, actor(1)));
+}
+
+static void merge(struct world *world, struct facts_cache *cache,
+                  const struct facts_query *query, struct facts *own)
+{
+    struct facts linked[2];
+    EXPECT(own->digest != NULL && own->digest->link_count == 2);
+    for (uint32_t i = 0; i < 2; i++) {
+        const struct facts_query next = facts_link_query(own, i);
+        linked[i] = ask(world, cache, &next);
+    }
+    EXPECT_OK(facts_merge(query, (const struct facts *[]){&linked[0], &linked[1]},
+                          &world->arena, own));
+}
+
+TEST(facts, of_linked_actors_are_those_of_one_actor_with_all_their_events)
+{
+    static const enum customer_event_kind kinds[] = {
+        CUSTOMER_EVENT_VIEW,     CUSTOMER_EVENT_IMPRESSION, CUSTOMER_EVENT_CART_ADD,
+        CUSTOMER_EVENT_PURCHASE, CUSTOMER_EVENT_RETURN,     CUSTOMER_EVENT_CART_REMOVE};
+    struct facts_cache *cache = facts_cache_new();
+    struct world world;
+    struct rng rng;
+    rng_init(&rng, 7);
+    world_open(&world);
+    change_link(&world, PERSONA_LINK, 2);
+    change_link(&world, PERSONA_LINK, 3);
+    for (int step = 1; step < 300; step++) {
+        enum customer_event_kind kind = kinds[rng_below(&rng, 6)];
+        unsigned item = (unsigned)rng_below(&rng, 3);
+        world.log_ms += (rng_below(&rng, 20) == 0 ? 31 : 1) * ACTIVITY_DAY_MS;
+        int64_t at_ms =
+            world.log_ms + step - (int64_t)rng_below(&rng, 3) * ACTIVITY_DAY_MS;
+        record(&world, 1 + rng_below(&rng, 3), kind, item, at_ms);
+        record(&world, 4, kind, item, at_ms);
+        struct facts_query query = {actor(4), world.log_ms, EVERYTHING | FACTS_LINKED,
+                                    false};
+        const struct facts one = ask(&world, NULL, &query);
+        query.customer = actor(1);
+        struct facts all = ask(&world, cache, &query);
+        merge(&world, step % 5 == 0 ? NULL : cache, &query, &all);
+        EXPECT(one.digest == NULL && all.digest == NULL && all.now_ms == one.now_ms);
+        EXPECT_EQ(all.activity.stage, one.activity.stage);
+        EXPECT_EQ(all.activity.purchase_days, one.activity.purchase_days);
+        EXPECT_EQ(all.activity.next_ms, one.activity.next_ms);
+        EXPECT(all.spend_count == one.spend_count && all.sku_count == one.sku_count);
+        EXPECT(one.spend_count == 0 || all.spend[0].units == one.spend[0].units);
+        EXPECT(one.sku_count == 0 || slice_equal(all.skus[0].name, one.skus[0].name));
+    }
+    facts_cache_free(cache);
+    world_close(&world);
+}
+
+TEST(facts, a_digest_is_short_and_cached_and_counts_only_while_linked)
+{
+    struct facts_cache *cache = facts_cache_new();
+    struct world world;
+    struct facts facts;
+    world_open(&world);
+    change_link(&world, PERSONA_LINK, 2);
+    change_link(&world, PERSONA_LINK, 3);
+    const struct facts_query query = {actor(1), world.log_ms,
+                                      FACTS_ACTIVITY | FACTS_LINKED, false};
+    record(&world, 2, CUSTOMER_EVENT_CART_ADD, 1, world.log_ms);
+    for (unsigned i = 0; i < 20; i++) {
+        record(&world, 1, CUSTOMER_EVENT_VIEW, i, world.log_ms);
+        EXPECT_OK(facts_read(world.shard, cache, &query, &world.arena, &facts));
+        EXPECT(facts.events_read == 1 && facts.digest->event_count == 1);
+    }
+    struct facts before = facts;
+    merge(&world, cache, &query, &before);
+    EXPECT_EQ(before.activity.stage, ACTIVITY_CART);
+    change_link(&world, PERSONA_UNLINK, 2); /* between the two rounds */
+    merge(&world, cache, &query, &facts);
+    EXPECT_EQ(facts.activity.stage, ACTIVITY_BROWSING);
+    facts_cache_free(cache);
     world_close(&world);
 }
