@@ -4,6 +4,7 @@
 #include "proto/souk/internal/v1/triggers.pb-c.h"
 #include "shard/customer/outbox.h"
 #include "shard/customer/peek.h"
+#include "shard/customer/persona.h"
 #include "shard/customer/row.h"
 #include "shard/insight/facts.h"
 #include "shard/replica/command_private.h"
@@ -101,6 +102,11 @@ static enum status scan_customer(struct scan *scan, struct slice profile_row)
     subject->history_end = customer_peek(scan->shard, customer).mark.end;
     subject->state = command_bytes(row);
     subject->candidates = trigger_state_bytes(&found, &scan->page);
+    if (found.triggers[0].kind == TRIGGER_ABANDONED_CART) {
+        struct persona persona;
+        TRY(persona_decode(persona_row(scan->shard, customer), &persona));
+        subject->cart_shared = persona.link_count > 0;
+    }
     scan->response.subjects[scan->response.n_subjects++] = subject;
     return STATUS_OK;
 }
@@ -175,10 +181,13 @@ enum status trigger_scan_unpack(struct slice response, struct arena *arena,
         *out =
             (struct trigger_subject){.customer = {one->customer_high, one->customer_low},
                                      .etag = one->etag,
-                                     .history_end = one->history_end};
+                                     .history_end = one->history_end,
+                                     .cart_shared = one->cart_shared};
         TRY(trigger_state_decode(command_slice(one->state), arena, &out->state));
         TRY(trigger_state_decode(command_slice(one->candidates), arena,
                                  &out->candidates));
+        TRY(out->cart_shared && out->candidates.trigger_count == 0 ? STATUS_CHECKSUM
+                                                                   : STATUS_OK);
         for (uint32_t n = 0; n < out->candidates.trigger_count; n++) {
             TRY(out->candidates.triggers[n].sku_count > 0 ? STATUS_OK : STATUS_CHECKSUM);
         }

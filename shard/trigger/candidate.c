@@ -85,6 +85,28 @@ static void search_cart(struct search *search)
     search_add(search, &cart);
 }
 
+void candidate_cart_paid(struct trigger_state *candidates,
+                         const struct activity_event *events, size_t count,
+                         int64_t paid_ms)
+{
+    struct trigger *cart = &candidates->triggers[0];
+    uint32_t kept = 0;
+    /* The items are in the order of their last additions, newest first. */
+    for (bool added = true; added && kept < cart->sku_count; kept += added) {
+        added = false;
+        for (size_t i = 0; i < count && !added; i++) {
+            added = events[i].kind == CUSTOMER_EVENT_CART_ADD &&
+                    events[i].at_ms >= paid_ms &&
+                    slice_equal(events[i].sku_id, cart->sku_ids[kept]);
+        }
+    }
+    cart->sku_count = kept;
+    if (kept == 0) {
+        candidates->triggers++;
+        candidates->trigger_count--;
+    }
+}
+
 /* One SKU's events, oldest first. */
 struct item {
     const struct activity_event *events;

@@ -34,6 +34,12 @@ struct trigger_state candidate_find(const struct activity_event *events, size_t 
                                     const struct trigger_rules *rules, int64_t now_ms,
                                     struct arena *arena);
 
+/* Of a cart, the first of the candidates, keeps the items that `events` add at or after `paid_ms`.
+ * If there are none it drops the cart. The events need no order. */
+void candidate_cart_paid(struct trigger_state *candidates,
+                         const struct activity_event *events, size_t count,
+                         int64_t paid_ms);
+
 /* The candidate's note before anything is known of its stock. */
 struct trigger_note candidate_note(const struct trigger *candidate);
 /* The note of this kind and item, whatever its cause; or NULL. */

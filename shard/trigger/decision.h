@@ -12,6 +12,8 @@ struct trigger_subject {
     uint64_t history_end;
     struct trigger_state state;
     struct trigger_state candidates;
+    bool
+        cart_shared; /* the first candidate is a cart that a linked visitor may have paid */
 };
 
 struct trigger_stock {

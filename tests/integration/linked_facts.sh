@@ -4,7 +4,7 @@
 # timeout: 300
 # parallel: yes
 # all: only
-# Segments, promotions, rules and caps follow a customer's links across shards and nodes.
+# Segments, promotions, rules, caps and cart triggers follow a customer's links across shards and nodes.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"
 cluster_begin "$1"
@@ -76,3 +76,24 @@ expect 'funnel_stage +BROWSING' segment of ann
 quietly customer consent ann personalization withdrawn
 expect 'personalization_withdrawn +yes' segment of ann
 echo "ok - unlinking and withdrawn consent end it"
+
+for customer in dora eve; do
+  quietly customer consent $customer marketing granted
+  quietly customer link $customer "phone-$customer"
+  quietly customer link $customer "laptop-$customer"
+  quietly events record cart_add TEA --customer $customer
+  quietly events record purchase TEA --visitor "phone-$customer"
+done
+quietly events record cart_add MUG --customer dora
+echo '  triggers: {abandonedCartDuration: 100ms, scanDuration: 100ms}' >> "$folder/shop.yaml"
+quietly apply -f "$folder/shop.yaml"
+triggers() { # COUNT
+  timeout 60 "$bin/souk" --address "$(address 2)" trigger watch --limit "$1" |
+    awk '/ABANDONED_CART/ { $1 = $2 = ""; print }' | sort | xargs
+}
+seen=$(triggers 1)
+[ "$seen" = "dora MUG" ] || fail "the first trigger is: $seen"
+quietly events record cart_add POT --customer eve
+seen=$(triggers 2)
+[ "$seen" = "dora MUG eve POT" ] || fail "the triggers are: $seen"
+echo "ok - a cart that a linked visitor paid is not abandoned"

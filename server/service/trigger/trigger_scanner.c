@@ -3,7 +3,8 @@
  * One scanner per loop. Its timer starts at most one page per tick, which bounds its share of the
  * loop. A page is a chain of calls, each started by the end of the one before, on any loop:
  *
- *     candidates (the customer shard) -> stock (each SKU shard) -> proposal (the customer shard)
+ *     candidates (the customer shard) -> purchases of visitors linked to a cart (their shards)
+ *         -> stock (each SKU shard) -> proposal (the customer shard)
  *
  * Whatever fails is met again by the next scan.
  */
@@ -17,7 +18,9 @@
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "shard/customer/persona.h"
 #include "shard/replica/command.h"
+#include "shard/replica/facts_message.h"
 #include "shard/replica/trigger_message.h"
 
 enum {
@@ -57,6 +60,12 @@ struct scanner {
     struct replica_query query;
     struct replica_answer answer;
     struct trigger_scan_page page;
+    struct {
+        uint32_t subject;
+        const struct facts_digest *own; /* NULL until it is read */
+        uint32_t link;                  /* the next to read */
+        int64_t paid_ms;
+    } cart;
     uint64_t *hashes; /* of each SKU of each candidate */
     struct trigger_stock *stock;
     uint32_t sku_count;
@@ -234,6 +243,83 @@ static enum status scanner_list_skus(struct scanner *scanner)
     return STATUS_OK;
 }
 
+static void scanner_check_carts(struct scanner *scanner, enum status status);
+
+static void scanner_got_digest(struct shard_call *call)
+{
+    struct scanner *scanner = CONTAINER_OF(call, struct scanner, call);
+    const struct trigger_subject *subject =
+        &scanner->page.subjects[scanner->cart.subject];
+    static const struct facts_digest nothing;
+    struct facts facts = {0};
+    enum status status =
+        call->status == STATUS_OK
+            ? facts_response_unpack(scanner->answer.response, &scanner->arena, &facts)
+            : call->status;
+    const struct facts_digest *digest = facts.digest != NULL ? facts.digest : &nothing;
+    if (scanner->cart.own == NULL) {
+        scanner->cart.own = digest;
+    } else if (persona_same(digest->owner, subject->customer)) {
+        for (uint32_t i = 0; i < digest->event_count; i++) {
+            const struct activity_event *event = &digest->events[i];
+            if (event->kind == CUSTOMER_EVENT_PURCHASE &&
+                event->at_ms > scanner->cart.paid_ms) {
+                scanner->cart.paid_ms = event->at_ms;
+            }
+        }
+    }
+    scanner_note(scanner, status);
+    scanner_check_carts(scanner, status);
+}
+
+static void scanner_read_digest(struct scanner *scanner, struct hash128 actor)
+{
+    const struct facts_query query = {.customer = actor, .wants = FACTS_DIGEST};
+    unsigned shard =
+        shard_map_find(scanner->map, SHARD_MAP_CUSTOMER, customer_hash(actor));
+    enum status status = facts_request_pack(&query, &scanner->arena, &scanner->query);
+    ASSERT(status == STATUS_OK); /* the arena has no limit */
+    shard_call_init_read(
+        &scanner->call,
+        shard_map_range(scanner->map, SHARD_MAP_CUSTOMER, shard)->shard_id,
+        &scanner->query, &scanner->answer);
+    scanner_submit(scanner, scanner_got_digest);
+}
+
+/* Reads the next actor of a shared cart or, after the last, the stock. Once a read has failed, the
+ * page's remaining shared carts wait for the next scan. */
+static void scanner_check_carts(struct scanner *scanner, enum status status)
+{
+    for (; scanner->cart.subject < scanner->page.count; scanner->cart.subject++) {
+        struct trigger_subject *subject = &scanner->page.subjects[scanner->cart.subject];
+        const struct facts_digest *own = scanner->cart.own;
+        if (!subject->cart_shared) {
+            continue;
+        }
+        if (status != STATUS_OK) {
+            candidate_cart_paid(&subject->candidates, NULL, 0, 0);
+        } else if (own == NULL) {
+            scanner->cart.link = 0;
+            scanner->cart.paid_ms = 0;
+            scanner_read_digest(scanner, subject->customer);
+            return;
+        } else if (scanner->cart.link < own->link_count) {
+            scanner_read_digest(scanner, own->links[scanner->cart.link++]);
+            return;
+        } else {
+            candidate_cart_paid(&subject->candidates, own->events, own->event_count,
+                                scanner->cart.paid_ms);
+        }
+        scanner->cart.own = NULL;
+    }
+    status = scanner_list_skus(scanner);
+    if (status != STATUS_OK) {
+        scanner_end(scanner, status);
+        return;
+    }
+    scanner_read_stock(scanner);
+}
+
 static void scanner_got_candidates(struct shard_call *call)
 {
     struct scanner *scanner = CONTAINER_OF(call, struct scanner, call);
@@ -242,7 +328,6 @@ static void scanner_got_candidates(struct shard_call *call)
         status = trigger_scan_unpack(scanner->answer.response, &scanner->arena,
                                      &scanner->page);
     }
-    status = status == STATUS_OK ? scanner_list_skus(scanner) : status;
     if (status != STATUS_OK) {
         scanner->place->under_way = false; /* it goes on from here after the pause */
         scanner_end(scanner, status);
@@ -251,7 +336,9 @@ static void scanner_got_candidates(struct shard_call *call)
     scanner->place->after =
         scanner->page.complete ? (struct hash128){0} : scanner->page.last;
     scanner->place->under_way = !scanner->page.complete;
-    scanner_read_stock(scanner);
+    scanner->cart.subject = 0;
+    scanner->cart.own = NULL;
+    scanner_check_carts(scanner, STATUS_OK);
 }
 
 /* --- The timer ------------------------------------------------------------------------- */

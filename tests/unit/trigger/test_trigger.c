@@ -386,3 +386,22 @@ TEST(trigger, stored_bytes_stay_readable)
     }
     world_close(&shop.world);
 }
+
+TEST(trigger, a_cart_keeps_what_was_added_since_a_linked_visitor_paid)
+{
+    const struct slice ids[] = {slice_from_string("mug"), slice_from_string("tea")};
+    const struct activity_event events[] = {
+        {.at_ms = 10, .sku_id = ids[1], .kind = CUSTOMER_EVENT_CART_ADD},
+        {.at_ms = 20, .sku_id = ids[0], .kind = CUSTOMER_EVENT_CART_ADD},
+        {.at_ms = 30, .sku_id = ids[1], .kind = CUSTOMER_EVENT_VIEW}};
+    struct trigger found[] = {
+        {.kind = TRIGGER_ABANDONED_CART, .sku_ids = ids, .sku_count = 2},
+        {.kind = TRIGGER_LAPSING}};
+    struct trigger_state candidates = {.triggers = found, .trigger_count = 2};
+    candidate_cart_paid(&candidates, events, 3, 5);
+    EXPECT(candidates.trigger_count == 2 && found[0].sku_count == 2);
+    candidate_cart_paid(&candidates, events, 3, 15);
+    EXPECT(candidates.trigger_count == 2 && found[0].sku_count == 1);
+    candidate_cart_paid(&candidates, events, 3, 25);
+    EXPECT(candidates.trigger_count == 1 && candidates.triggers->kind == TRIGGER_LAPSING);
+}
