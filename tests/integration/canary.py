@@ -50,12 +50,17 @@ def block(table, offset, size):
 
 
 def data_blocks(table):
-    """Of format version 5, whose index entries hold a handle, or a size delta after a shared key."""
+    """The footer points at the top of a two-level index."""
     at, handles = len(table) - FOOTER_BYTES + 1, []
     for _ in range(4):
         value, at = varint(table, at)
         handles.append(value)
-    _, index = block(table, *handles[2:])
+    for _, partition in indexed_blocks(table, block(table, *handles[2:])[1]):
+        yield from indexed_blocks(table, partition)
+
+
+def indexed_blocks(table, index):
+    """Of format version 5, whose index entries hold a handle, or a size delta after a shared key."""
     end = len(index) - 4 * (1 + int.from_bytes(index[-4:], "little"))
     at = offset = size = 0
     while at < end:
