@@ -23,7 +23,9 @@ bool raft_is_quiet(const struct raft *raft)
     bool quiet = raft->idle_ticks >= raft->limits.election_ticks &&
                  raft->read_count == 0 && quiet_is_idle(raft);
     for (uint32_t i = 0; quiet && i < raft->progress_count; i++) {
-        quiet = raft->progress[i].quiet && raft->progress[i].match == raft->commit;
+        /* A learner is promoted only while its replies are fresh. */
+        quiet = raft->progress[i].voter && raft->progress[i].quiet &&
+                raft->progress[i].match == raft->commit;
     }
     return quiet;
 }
