@@ -330,7 +330,8 @@ bool replica_heard_since(const struct replica *replica, uint64_t follower_id,
 
 bool replica_hears(const struct replica *replica, uint64_t follower_id)
 {
-    uint64_t tick_us = (uint64_t)replica->options.settings->raft_tick_ms * 1000;
+    uint64_t tick_us = (uint64_t)replica->options.settings->raft_tick_ms * 1000 *
+                       (replica->quiet ? RAFT_QUIET_FACTOR : 1);
     uint64_t heard_us = raft_heard_us(replica->raft, follower_id);
     return heard_us != 0 &&
            heard_us + REPLICA_SILENT_TICKS * tick_us >= replica->next_raft_tick_us;
