@@ -36,7 +36,9 @@ static void split_send(struct sim_node *node, struct split_driver_call *pending)
         node_travel_forward(call, asked->at_node);
         return;
     }
-    bool here = asked->at_node != 0 || host_replica(node->host, asked->shard_id) != NULL;
+    /* As loop_travel_lacks: a replica that was removed hears of no leader. */
+    const struct replica *replica = host_replica(node->host, asked->shard_id);
+    bool here = asked->at_node != 0 || (replica != NULL && replica_leader(replica) != 0);
     conduct_send(call, SIM_REQUEST_SPLIT,
                  here ? 0 : conduct_holder(node, asked->shard_id));
 }
