@@ -14,7 +14,7 @@ TITLES = {"scatter": "Recommendations", "cluster": "Reservations on three nodes"
 MEASURES = {"ratio": "throughput ÷ peer's; higher is better",
             "cpu_ratio": "CPU per operation ÷ peer's; lower is better"}
 TARGET = re.compile(r"\b(ratio|cpu_ratio) (<=|>=) (\d+(?:\.\d+)?)")
-WIDTH, LEFT, BAR_WIDTH, ROW, MARGIN = 880, 400, 270, 26, 16
+WIDTH, LEFT, BAR_WIDTH, ROW, MARGIN = 970, 490, 270, 26, 16
 MET, MISSED = "#2f7d5b", "#c2571a"
 
 
