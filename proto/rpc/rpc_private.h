@@ -134,6 +134,8 @@ void rpc_socket_uncork(struct rpc_socket *socket);
 
 /* What this thread did before happens before the tag comes out of the queue. */
 void rpc_tag_hand_over(struct rpc_tag *tag);
+/* On the worker's thread, for a tag that has come out of its queue. */
+void rpc_tag_run(struct rpc_tag *tag, bool ok);
 /* The batch completes as `tag` in the call's queue. */
 void rpc_batch_start(grpc_call *handle, const grpc_op *ops, size_t count,
                      struct rpc_tag *tag);

@@ -45,6 +45,14 @@ void rpc_stream_pause(struct rpc_stream *stream);
 void rpc_stream_resume(struct rpc_stream *stream);
 /* 1 until set; inside `open`, or before it on the client side. */
 void rpc_stream_set_window(struct rpc_stream *stream, unsigned window);
+/*
+ * For a stream of frequent messages that its user has batched already. A message is written at once,
+ * without waking the worker. Asking for the next one marks the thread while it may write a
+ * flow-control update that the sender does not need yet, for a program that can delay that write.
+ */
+void rpc_stream_set_frequent(struct rpc_stream *stream);
+/* Clears this thread's mark, and returns whether it was set. */
+bool rpc_stream_take_window_mark(void);
 
 /* Server: ends the stream behind everything queued; NULL is OK. Only the first counts. */
 void rpc_stream_finish(struct rpc_stream *stream, const struct problem *problem);

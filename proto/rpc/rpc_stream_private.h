@@ -21,6 +21,8 @@ enum {
     RPC_STREAM_QUEUE_FIRST = 16,    /* a power of two */
     RPC_STREAM_HOLD_MISSES_MAX = 8, /* then messages are sent at once, */
     RPC_STREAM_HOLD_RETRY = 32,     /* but for every so many-th, to see whether it pays */
+    /* Received bytes whose flow-control update may wait: half of HTTP/2's default window. */
+    RPC_STREAM_UNREPORTED_BYTES_MAX = 32 << 10,
 };
 
 struct rpc_taken {
@@ -89,6 +91,8 @@ struct rpc_stream {
     bool delivering;
     bool input_closed; /* no message will come */
     bool draining;
+    bool frequent;
+    size_t unreported_bytes; /* received since the last update without a mark */
     unsigned pauses;
     unsigned window;
     unsigned ops;

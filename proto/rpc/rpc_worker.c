@@ -47,6 +47,12 @@ void rpc_tag_hand_over(struct rpc_tag *tag)
     HANDOVER_BEGIN(tag);
 }
 
+void rpc_tag_run(struct rpc_tag *tag, bool ok)
+{
+    HANDOVER_END(tag);
+    tag->run(tag, ok);
+}
+
 void rpc_batch_start(grpc_call *handle, const grpc_op *ops, size_t count,
                      struct rpc_tag *tag)
 {
@@ -191,9 +197,7 @@ static void *worker_run(void *argument)
             break;
         }
         if (event.type == GRPC_OP_COMPLETE) {
-            struct rpc_tag *tag = event.tag;
-            HANDOVER_END(tag);
-            tag->run(tag, event.success != 0);
+            rpc_tag_run(event.tag, event.success != 0);
         }
         worker_let_go(worker, event.type == GRPC_QUEUE_TIMEOUT);
         worker_expire(worker);

@@ -11,6 +11,7 @@
 #include "server/peer/peer_pending.h"
 #include "server/peer/peer_queue.h"
 #include "server/peer/presence.h"
+#include "server/peer/window_updates.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
@@ -453,6 +454,7 @@ static void lane_open(struct link_lane *lane)
     /* Its callbacks wait for the lock, which is held. */
     lane->stream = souk__internal__v1__peer_service__talk__open(link->channel, NULL,
                                                                 &callbacks, lane);
+    window_updates_delay(lane->stream);
     enum status status =
         souk__internal__v1__peer_service__talk__send_request(lane->stream, &request);
     if (status != STATUS_OK) {

@@ -7,6 +7,7 @@
 #include "server/host/call_bytes.h"
 #include "server/peer/peer_queue.h"
 #include "server/peer/peers_private.h"
+#include "server/peer/window_updates.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
@@ -243,6 +244,7 @@ static void talk_open(struct rpc_stream *stream, void *context)
     buffer_init(&talk->frame);
     rpc_stream_set_user(stream, talk);
     rpc_stream_set_window(stream, TALK_FRAMES_MAX);
+    window_updates_delay(stream);
 }
 
 static void talk_greet(struct talk *talk, const PB(TalkRequest) * message)

@@ -32,6 +32,33 @@ TEST(rpc_stream, a_chat_echoes_in_order_and_ends_with_the_half_close)
     echo_world_close(&world);
 }
 
+TEST(rpc_stream, a_frequent_stream_keeps_its_order_in_bursts_and_one_by_one)
+{
+    struct echo_world world;
+    struct echo_chat chat = {0};
+    echo_request request = SOUK__TEST__V1__ECHO_REQUEST__INIT;
+    char text[16];
+    echo_world_init(&world);
+    echo_world_open(&world);
+    struct rpc_stream *stream = echo_chat_open(&world, &chat);
+    rpc_stream_set_frequent(stream);
+    request.text = text;
+    for (int i = 1; i <= 3000; i++) {
+        snprintf(text, sizeof text, "%d", i);
+        EXPECT_OK(souk__test__v1__echo_service__chat__send_request(stream, &request));
+        if (i % 100 >= 50) {
+            echo_await(&chat.messages, i);
+        }
+    }
+    rpc_stream_half_close(stream);
+    echo_await(&chat.done, 1);
+    EXPECT_OK(chat.status);
+    EXPECT_EQ(atomic_load(&chat.messages), 3000);
+    EXPECT_STRING(chat.text, "3000");
+    rpc_stream_unref(stream);
+    echo_world_close(&world);
+}
+
 TEST(rpc_stream, the_server_pushes_as_many_messages_as_were_asked_for)
 {
     struct echo_world world;
