@@ -98,12 +98,10 @@ static bool reads_remote_will_do(const struct read_shard *shard,
                                  const struct read_holder *holder, uint64_t index,
                                  struct moment now)
 {
-    bool prompt =
-        !holder->slow && (holder->probe_round == 0 ||
-                          now.monotonic_us < holder->probe_us + READS_PATIENCE_US);
     return holder->position.replica_id != 0 &&
            holder->position.applied_index + READS_LAG_ENTRIES_MAX >= index &&
-           (prompt || holder->round >= shard->confirmed.round);
+           (reads_holder_is_prompt(holder, now) ||
+            holder->round >= shard->confirmed.round);
 }
 
 /* 0: no replica will do. */

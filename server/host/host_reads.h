@@ -10,6 +10,10 @@
  * A round (read_index.h) serves every call whose request arrived before it began. The rounds of all
  * shards begin together, so they cost one frame to each peer and one back.
  *
+ * Any majority confirms a shard without writes in flight. A shard that had none lately therefore asks
+ * only the fewest nodes that are a majority for all shards. If they prove nothing or take unusually
+ * long, the same round asks the other holders too.
+ *
  * A round also bounds staleness: its index covers every write that was acknowledged before it
  * began. So it serves a call with `fresh.staleness_us` if it began at most that long before the
  * request arrived. Both times are read from this node's clock, so offsets between nodes do not
@@ -31,6 +35,10 @@ enum {
     READS_REFRESH_US = 2000 * 1000,
     /* Longest wait for a replica to apply, and for a node to respond before it counts as slow. */
     READS_PATIENCE_US = 20 * 1000,
+    /* All holders are asked for so long after a write, or after a majority was not enough. */
+    READS_ASK_ALL_US = 100 * 1000,
+    /* And at least so often, to know their positions and how long the fastest majority takes. */
+    READS_SURVEY_US = 500 * 1000,
     READS_LAG_ENTRIES_MAX = 64,
     READS_LAGGING_US =
         1000 * 1000, /* a replica that was too late is not awaited for so long */

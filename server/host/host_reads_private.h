@@ -16,6 +16,8 @@ struct read_proof {
 
 struct read_holder {
     uint64_t node_id;
+    bool chosen;    /* by reads_choose_majority */
+    uint64_t asked; /* the newest round that it was asked for */
     uint64_t round; /* the newest that it has responded to, with this position */
     struct replica_position position;
     /* One request at a time is timed. */
@@ -37,6 +39,10 @@ struct read_shard {
     uint64_t wanted_us; /* the next round has to cover it; 0: none is wanted */
     bool asking;        /* `newest` is in flight */
     bool failing; /* the last round proved nothing, so calls do not wait for the next */
+    uint64_t begun_us; /* of `newest` */
+    uint64_t widen_us; /* when `newest` asks the other holders; 0: it has asked all */
+    uint64_t ask_all_until_us;
+    uint64_t survey_us;
     struct read_proof newest;
     struct read_proof confirmed;
     struct read_proof applied; /* an earlier one, which the local replica has reached */
@@ -48,6 +54,12 @@ struct read_shard {
 
 /* NULL: its holders were never set. */
 struct read_shard *reads_find(const struct shard_host *host, uint64_t shard_id);
+/* NULL: the node has no replica of the shard. */
+struct read_holder *reads_holder(const struct read_shard *shard, uint64_t node_id);
+/* Whether it usually responds within READS_PATIENCE_US, and is not overdue now. */
+bool reads_holder_is_prompt(const struct read_holder *holder, struct moment now);
+/* Sets `chosen` of all holders. */
+void reads_choose_majority(struct host_reads *reads);
 void reads_wake(struct shard_host *host, struct read_shard *shard);
 /* Unless a round that began at most `slack_us` before `since_us` is confirmed or in flight. */
 void reads_want_round(struct shard_host *host, struct read_shard *shard,

@@ -10,6 +10,10 @@
 
 enum {
     ROUNDS_MAIL_BYTES_MAX = 4 << 20, /* that nobody took; more is dropped */
+    /* The chosen holders get so much, plus a multiple of a typical round, to respond. */
+    ROUNDS_WIDEN_LEAST_US = 1000,
+    ROUNDS_WIDEN_FACTOR = 3,
+    ROUNDS_SMOOTHING = 16,
 };
 
 /* --- Shards ---------------------------------------------------------------------------- */
@@ -62,7 +66,7 @@ void reads_wake(struct shard_host *host, struct read_shard *shard)
     }
 }
 
-static struct read_holder *rounds_holder(const struct read_shard *shard, uint64_t node_id)
+struct read_holder *reads_holder(const struct read_shard *shard, uint64_t node_id)
 {
     for (uint32_t i = 0; i < shard->holder_count; i++) {
         if (shard->holders[i].node_id == node_id) {
@@ -70,6 +74,12 @@ static struct read_holder *rounds_holder(const struct read_shard *shard, uint64_
         }
     }
     return NULL;
+}
+
+bool reads_holder_is_prompt(const struct read_holder *holder, struct moment now)
+{
+    return !holder->slow && (holder->probe_round == 0 ||
+                             now.monotonic_us < holder->probe_us + READS_PATIENCE_US);
 }
 
 void host_set_holders(struct shard_host *host, const struct read_holders *holders)
@@ -91,13 +101,14 @@ void host_set_holders(struct shard_host *host, const struct read_holders *holder
     }
     struct read_holder *fresh = memory_zalloc((count + 1) * sizeof *fresh);
     for (uint32_t i = 0; i < count; i++) {
-        const struct read_holder *known = rounds_holder(shard, holders->node_ids[i]);
+        const struct read_holder *known = reads_holder(shard, holders->node_ids[i]);
         fresh[i] = known != NULL ? *known
                                  : (struct read_holder){.node_id = holders->node_ids[i]};
     }
     free(shard->holders);
     shard->holders = fresh;
     shard->holder_count = count;
+    host->reads.majority_chosen = false;
 }
 
 /* --- Messages -------------------------------------------------------------------------- */
@@ -143,30 +154,6 @@ static uint64_t rounds_timeout_us(const struct shard_host *host)
     return (uint64_t)host->settings->raft_tick_ms * MILLISECOND_US * REPLICA_SILENT_TICKS;
 }
 
-static void rounds_judge(const struct shard_host *host, struct read_shard *shard)
-{
-    const struct replica_position *heard[DIRECTORY_NODES_MAX];
-    uint32_t count = 0, responses = 0;
-    for (uint32_t i = 0; i < shard->holder_count; i++) {
-        const struct read_holder *holder = &shard->holders[i];
-        responses += holder->round == shard->newest.round;
-        if (holder->round == shard->newest.round && holder->position.replica_id != 0) {
-            heard[count++] = &holder->position;
-        }
-    }
-    if (read_index_of(heard, count, &shard->newest.at)) {
-        if (replica_readable_index(host_replica(host, shard->shard_id)) >=
-            shard->confirmed.at.index) {
-            shard->applied = shard->confirmed;
-        }
-        shard->confirmed = shard->newest;
-        shard->asking = shard->failing = false;
-    } else if (responses == shard->holder_count) {
-        shard->asking = false;
-        shard->failing = true;
-    }
-}
-
 static void rounds_note(struct read_shard *shard, struct read_holder *holder,
                         const struct read_message *response, struct moment now)
 {
@@ -180,6 +167,92 @@ static void rounds_note(struct read_shard *shard, struct read_holder *holder,
         shard->leader_node_id = holder->node_id;
     } else if (shard->leader_node_id == holder->node_id) {
         shard->leader_node_id = 0;
+    }
+}
+
+/* Asks the holders that this round has not asked yet: all of them, or only the chosen ones. */
+static void rounds_ask(struct shard_host *host, struct read_shard *shard,
+                       struct moment now, bool all)
+{
+    struct host_reads *reads = &host->reads;
+    uint64_t wait_us = ROUNDS_WIDEN_LEAST_US + ROUNDS_WIDEN_FACTOR * reads->typical_us;
+    shard->widen_us = 0;
+    for (uint32_t i = 0; i < shard->holder_count; i++) {
+        struct read_holder *holder = &shard->holders[i];
+        struct read_message message = {.kind = READ_REQUEST,
+                                       .asking_node_id = reads->node_id,
+                                       .asked_node_id = holder->node_id,
+                                       .round = shard->newest.round};
+        if (holder->asked == message.round) {
+            continue;
+        }
+        if (!all && !holder->chosen) {
+            shard->widen_us = now.monotonic_us +
+                              (wait_us < READS_PATIENCE_US ? wait_us : READS_PATIENCE_US);
+            continue;
+        }
+        holder->asked = message.round;
+        if (holder->node_id == reads->node_id) {
+            replica_position(host_replica(host, shard->shard_id), now, &message.position);
+            rounds_note(shard, holder, &message, now);
+            continue;
+        }
+        rounds_post(reads, shard->shard_id, &message);
+        if (holder->probe_round == 0) {
+            holder->probe_round = message.round;
+            holder->probe_us = now.monotonic_us;
+        }
+    }
+}
+
+static void rounds_widen(struct shard_host *host, struct read_shard *shard,
+                         struct moment now)
+{
+    shard->ask_all_until_us = now.monotonic_us + READS_ASK_ALL_US;
+    shard->begun_us = 0; /* its time says nothing about the fastest majority */
+    rounds_ask(host, shard, now, true);
+}
+
+static void rounds_confirm(struct shard_host *host, struct read_shard *shard,
+                           struct moment now)
+{
+    struct host_reads *reads = &host->reads;
+    if (shard->widen_us == 0 && shard->begun_us != 0) {
+        reads->typical_us = (reads->typical_us * (ROUNDS_SMOOTHING - 1) +
+                             now.monotonic_us - shard->begun_us) /
+                            ROUNDS_SMOOTHING;
+    }
+    if (shard->newest.at.index != shard->confirmed.at.index) {
+        shard->ask_all_until_us = now.monotonic_us + READS_ASK_ALL_US;
+    }
+    if (replica_readable_index(host_replica(host, shard->shard_id)) >=
+        shard->confirmed.at.index) {
+        shard->applied = shard->confirmed;
+    }
+    shard->confirmed = shard->newest;
+    shard->asking = shard->failing = false;
+}
+
+static void rounds_judge(struct shard_host *host, struct read_shard *shard,
+                         struct moment now)
+{
+    const struct replica_position *heard[DIRECTORY_NODES_MAX];
+    uint32_t count = 0, responses = 0, asked = 0;
+    for (uint32_t i = 0; i < shard->holder_count; i++) {
+        const struct read_holder *holder = &shard->holders[i];
+        asked += holder->asked == shard->newest.round;
+        responses += holder->round == shard->newest.round;
+        if (holder->round == shard->newest.round && holder->position.replica_id != 0) {
+            heard[count++] = &holder->position;
+        }
+    }
+    if (read_index_of(heard, count, &shard->newest.at)) {
+        rounds_confirm(host, shard, now);
+    } else if (responses == shard->holder_count) {
+        shard->asking = false;
+        shard->failing = true;
+    } else if (responses == asked) {
+        rounds_widen(host, shard, now);
     }
 }
 
@@ -199,15 +272,26 @@ void host_reads_receive(struct shard_host *host, struct moment now,
     }
     struct read_shard *shard = reads_find(host, received->shard_id);
     struct read_holder *holder =
-        shard != NULL ? rounds_holder(shard, message.asked_node_id) : NULL;
+        shard != NULL ? reads_holder(shard, message.asked_node_id) : NULL;
     if (holder == NULL || message.round <= host->reads.first_round ||
         message.round <= holder->round || message.round > shard->newest.round) {
         return;
     }
     rounds_note(shard, holder, &message, now);
     if (shard->asking) {
-        rounds_judge(host, shard);
+        rounds_judge(host, shard, now);
     }
+}
+
+static bool rounds_asks_all(const struct read_shard *shard, struct moment now)
+{
+    bool all = shard->failing || now.monotonic_us < shard->ask_all_until_us ||
+               now.monotonic_us >= shard->survey_us;
+    for (uint32_t i = 0; i < shard->holder_count; i++) {
+        all = all || (shard->holders[i].chosen &&
+                      !reads_holder_is_prompt(&shard->holders[i], now));
+    }
+    return all;
 }
 
 static void rounds_begin(struct shard_host *host, struct read_shard *shard,
@@ -222,24 +306,17 @@ static void rounds_begin(struct shard_host *host, struct read_shard *shard,
                                         .wall_ms = now.wall_ms};
     shard->wanted_us = 0;
     shard->asking = true;
-    for (uint32_t i = 0; i < shard->holder_count; i++) {
-        struct read_holder *holder = &shard->holders[i];
-        struct read_message message = {.kind = READ_REQUEST,
-                                       .asking_node_id = reads->node_id,
-                                       .asked_node_id = holder->node_id,
-                                       .round = reads->round};
-        if (holder->node_id == reads->node_id) {
-            replica_position(host_replica(host, shard->shard_id), now, &message.position);
-            rounds_note(shard, holder, &message, now);
-            continue;
-        }
-        rounds_post(reads, shard->shard_id, &message);
-        if (holder->probe_round == 0) {
-            holder->probe_round = reads->round;
-            holder->probe_us = now.monotonic_us;
-        }
+    shard->begun_us = now.monotonic_us;
+    if (!reads->majority_chosen) {
+        reads_choose_majority(reads);
+        reads->majority_chosen = true;
     }
-    rounds_judge(host, shard);
+    bool all = rounds_asks_all(shard, now);
+    if (all) {
+        shard->survey_us = now.monotonic_us + READS_SURVEY_US;
+    }
+    rounds_ask(host, shard, now, all);
+    rounds_judge(host, shard, now);
 }
 
 void reads_want_round(struct shard_host *host, struct read_shard *shard,
@@ -281,6 +358,10 @@ static bool rounds_expire(struct shard_host *host, struct moment now)
              now.monotonic_us >= shard->newest.covers_us + rounds_timeout_us(host))) {
             shard->asking = false;
             shard->failing = true;
+        }
+        if (shard->asking && shard->widen_us != 0 &&
+            now.monotonic_us >= shard->widen_us) {
+            rounds_widen(host, shard, now);
         }
         awaited = awaited || (shard->asking && !shard->failing);
     }
@@ -331,7 +412,9 @@ uint64_t host_reads_due_us(const struct shard_host *host)
         const struct read_shard *shard = LIST_ENTRY(link, struct read_shard, busy);
         uint64_t shard_us = reads_calls_due_us(host, shard), round_us = UINT64_MAX;
         if (shard->asking) {
-            round_us = shard->newest.covers_us + rounds_timeout_us(host);
+            round_us = shard->widen_us != 0
+                           ? shard->widen_us
+                           : shard->newest.covers_us + rounds_timeout_us(host);
         } else if (shard->wanted_us != 0) {
             round_us = reads->begun_us + READS_GATHER_US;
         }

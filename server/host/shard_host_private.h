@@ -58,6 +58,8 @@ struct host_reads {
     uint64_t begun_us;
     uint64_t wanted_us; /* host_prepare_reads */
     uint64_t refresh_us;
+    uint64_t typical_us;  /* of recent rounds that asked all holders */
+    bool majority_chosen; /* since the holders last changed */
     bool stopped;
     struct buffer mail; /* shard, node and bytes of each message */
     size_t mail_taken;

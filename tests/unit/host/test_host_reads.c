@@ -138,6 +138,65 @@ TEST(host_reads, followers_serve_an_idle_shard_while_its_leader_is_silent)
     cluster_close(&fixture.cluster);
 }
 
+/* How many more messages the nodes exchange during twenty reads than without them. */
+static uint64_t messages_of_twenty_reads(struct fixture *fixture)
+{
+    struct cluster_world *cluster = &fixture->cluster;
+    uint64_t before = cluster->delivered;
+    cluster_run_ms(cluster, 1000);
+    uint64_t idle = cluster->delivered - before;
+    for (unsigned i = 0; i < 20; i++) {
+        struct world_call call;
+        read_begin(fixture, fixture->follower, strong, &call);
+        cluster_run_ms(cluster, 50);
+        EXPECT(call.done && call.call.status == STATUS_OK);
+        world_call_close(&call);
+    }
+    return cluster->delivered - before - 2 * idle;
+}
+
+TEST(host_reads, an_idle_shard_asks_only_a_majority)
+{
+    struct fixture fixture;
+    fixture_open(&fixture);
+    cluster_run_ms(&fixture.cluster, 3000);
+    /* A request and a response each; asking both other nodes would take 80. */
+    uint64_t messages = messages_of_twenty_reads(&fixture);
+    EXPECT(messages >= 30 && messages <= 56);
+    cluster_close(&fixture.cluster);
+}
+
+TEST(host_reads, a_round_asks_the_other_node_when_the_chosen_one_is_silent)
+{
+    for (unsigned step = 1; step <= 2; step++) {
+        struct fixture fixture;
+        fixture_open(&fixture);
+        cluster_run_ms(&fixture.cluster, 500);
+        EXPECT_EQ(follower_reads(&fixture, strong, 40), 10);
+        cluster_run_ms(&fixture.cluster, 150);
+        cluster_isolate(&fixture.cluster, (fixture.follower + step - 1) % 3 + 1, true);
+        EXPECT_EQ(follower_reads(&fixture, strong, 70), 10);
+        cluster_close(&fixture.cluster);
+    }
+}
+
+TEST(host_reads, a_write_that_only_the_other_nodes_have_is_never_missed)
+{
+    for (unsigned step = 1; step <= 2; step++) {
+        struct fixture fixture;
+        fixture_open(&fixture);
+        unsigned lagging = (fixture.follower + step - 1) % 3 + 1;
+        cluster_run_ms(&fixture.cluster, 500);
+        EXPECT_EQ(follower_reads(&fixture, strong, 40), 10);
+        fixture.cluster.nodes[lagging == fixture.leader ? fixture.follower : lagging]
+            .hung = true;
+        add_stock(&fixture, 1);
+        EXPECT_EQ(follower_reads(&fixture, strong, 100),
+                  lagging == fixture.leader ? TO_LEADER : 11);
+        cluster_close(&fixture.cluster);
+    }
+}
+
 TEST(host_reads, a_lagging_replica_yields_to_the_leader_and_then_to_another_replica)
 {
     struct fixture fixture;
