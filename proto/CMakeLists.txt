@@ -92,6 +92,7 @@ add_dependencies(souk_proto souk_proto_sources)
 add_library(souk_standard_stubs OBJECT ${STANDARD_STUBS} ${GRPC_STUBS} ${RPC_STUBS})
 target_link_libraries(souk_standard_stubs PRIVATE souk_options souk_proto)
 target_compile_options(souk_standard_stubs PRIVATE -w)
+add_subdirectory(decode)
 add_subdirectory(rpc)
 add_subdirectory(json)
 

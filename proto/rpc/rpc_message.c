@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/decode/decode.h"
 #include "shard/base/assert.h"
 #include "shard/base/buffer.h"
 #include "shard/base/encode.h"
@@ -388,6 +389,14 @@ enum status rpc_message_unpack(const ProtobufCMessageDescriptor *descriptor,
                                struct arena *arena, ProtobufCMessage **out_message,
                                struct problem *problem)
 {
+    const struct decode_rules rules = {.allocated_max_bytes = SIZE_MAX,
+                                       .text_valid = rpc_message_text_valid,
+                                       .known_enums_only = known_enums_only};
+    ProtobufCMessage *message = decode_usual(descriptor, bytes, &rules, arena);
+    if (message != NULL) {
+        *out_message = message;
+        return STATUS_OK;
+    }
     TRY(rpc_message_check(descriptor, bytes, known_enums_only, problem));
     return unpack(descriptor, bytes, arena, out_message, problem);
 }

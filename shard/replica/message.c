@@ -3,6 +3,7 @@
 
 #include <protobuf-c/protobuf-c.h>
 
+#include "proto/decode/decode.h"
 #include "shard/replica/command.h"
 
 enum status message_pack(const ProtobufCMessage *message, struct arena *arena,
@@ -56,8 +57,12 @@ enum status message_unpack(const ProtobufCMessageDescriptor *descriptor,
         .free = message_free,
         .allocator_data = &allowance,
     };
-    ProtobufCMessage *message =
-        protobuf_c_message_unpack(descriptor, &allocator, bytes.size, bytes.data);
+    const struct decode_rules rules = {.allocated_max_bytes = allowance.left_bytes};
+    ProtobufCMessage *message = decode_usual(descriptor, bytes, &rules, arena);
+    if (message == NULL) {
+        message =
+            protobuf_c_message_unpack(descriptor, &allocator, bytes.size, bytes.data);
+    }
     if (message == NULL) {
         return allowance.exceeded ? STATUS_TOO_LARGE : STATUS_CHECKSUM;
     }
