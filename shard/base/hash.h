@@ -15,7 +15,14 @@ struct hash128 {
 };
 struct hash128 hash128(struct slice bytes, uint64_t seed);
 /* A cheap bijection for integers that are already well spread. */
-uint64_t hash_mix(uint64_t value);
+static inline uint64_t hash_mix(uint64_t value)
+{
+    value ^= value >> 30;
+    value *= 0xbf58476d1ce4e5b9u;
+    value ^= value >> 27;
+    value *= 0x94d049bb133111ebu;
+    return value ^ value >> 31;
+}
 
 /* What a location is called where things are counted by place: the hash of its id with the
  * cluster's seed; never 0, which is no place. */

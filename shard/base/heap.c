@@ -54,13 +54,18 @@ static void heap_down(struct heap *heap, struct heap_node *node)
     heap_put(heap, place, node);
 }
 
-void heap_push(struct heap *heap, struct heap_node *node)
+void heap_push_last(struct heap *heap, struct heap_node *node)
 {
     void *nodes = heap->nodes;
     memory_reserve(&nodes, &heap->capacity, heap->count + 1, sizeof(struct heap_node *));
     heap->nodes = nodes;
     heap->count++;
     heap_put(heap, heap->count, node);
+}
+
+void heap_push(struct heap *heap, struct heap_node *node)
+{
+    heap_push_last(heap, node);
     heap_up(heap, node);
 }
 

@@ -22,6 +22,8 @@ struct heap {
 void heap_init(struct heap *heap, heap_less *less);
 void heap_close(struct heap *heap); /* the nodes are the caller's */
 void heap_push(struct heap *heap, struct heap_node *node);
+/* The same for a node that is less than none in the heap: no other node is read. */
+void heap_push_last(struct heap *heap, struct heap_node *node);
 struct heap_node *heap_peek(const struct heap *heap); /* NULL when empty */
 struct heap_node *heap_pop(struct heap *heap);        /* NULL when empty */
 /* Harmless for a node that is in no heap. */

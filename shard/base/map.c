@@ -11,7 +11,21 @@ enum {
     MAP_BUCKETS_MIN = 16,
     MAP_SPLITS_PER_INSERT = 4,
     MAP_GROW_AHEAD = 16, /* buckets whose nodes are asked of the memory */
+    MAP_POINTER_BITS = 48,
 };
+
+static struct map_node *map_first(uint64_t bucket)
+{
+    return (struct map_node *)(uintptr_t)(bucket &
+                                          ((UINT64_C(1) << MAP_POINTER_BITS) - 1));
+}
+
+/* Two of the filter's 16 bits, by bits of the hash that choose no bucket. */
+static uint64_t map_tag(uint64_t hash)
+{
+    return (UINT64_C(1) << (hash >> 40 & 15) | UINT64_C(1) << (hash >> 44 & 15))
+           << MAP_POINTER_BITS;
+}
 
 void map_init(struct map *map)
 {
@@ -33,15 +47,22 @@ static size_t map_width(const struct map *map, uint64_t hash)
     return (hash & (half - 1)) < map->unsplit ? half : map->bucket_count;
 }
 
-static struct map_node **map_bucket(const struct map *map, uint64_t hash)
+static uint64_t *map_bucket(const struct map *map, uint64_t hash)
 {
     return &map->buckets[hash & (map_width(map, hash) - 1)];
+}
+
+/* The chain, or NULL if the hash is certainly not in it. */
+static struct map_node *map_candidates(const struct map *map, uint64_t hash)
+{
+    uint64_t bucket = map->bucket_count ? *map_bucket(map, hash) : 0;
+    return (bucket & map_tag(hash)) == map_tag(hash) ? map_first(bucket) : NULL;
 }
 
 struct map_node *map_find(const struct map *map, uint64_t hash, map_equal *equal,
                           const void *key)
 {
-    struct map_node *node = map->bucket_count ? *map_bucket(map, hash) : NULL;
+    struct map_node *node = map_candidates(map, hash);
     while (node != NULL && !(node->hash == hash && equal(node, key))) {
         node = node->next;
     }
@@ -50,8 +71,13 @@ struct map_node *map_find(const struct map *map, uint64_t hash, map_equal *equal
 
 void map_prefetch(const struct map *map, uint64_t hash)
 {
+    memory_prefetch(map_candidates(map, hash));
+}
+
+void map_prefetch_bucket(const struct map *map, uint64_t hash)
+{
     if (map->bucket_count > 0) {
-        __builtin_prefetch(*map_bucket(map, hash));
+        memory_prefetch(map_bucket(map, hash));
     }
 }
 
@@ -67,19 +93,22 @@ static void map_grow(struct map *map)
 
 static void map_link(struct map *map, struct map_node *node)
 {
-    struct map_node **bucket = map_bucket(map, node->hash);
-    node->next = *bucket;
-    *bucket = node;
+    uint64_t *bucket = map_bucket(map, node->hash);
+    ASSERT(map_first((uintptr_t)node) == node);
+    node->next = map_first(*bucket);
+    *bucket = (*bucket ^ (uintptr_t)node->next ^ (uintptr_t)node) | map_tag(node->hash);
 }
 
 static void map_split(struct map *map)
 {
     size_t at = --map->unsplit;
-    struct map_node *node = map->buckets[at];
+    struct map_node *node = map_first(map->buckets[at]);
     if (at >= MAP_GROW_AHEAD) {
-        __builtin_prefetch(map->buckets[at - MAP_GROW_AHEAD]);
+        const struct map_node *soon = map_first(map->buckets[at - MAP_GROW_AHEAD / 2]);
+        memory_prefetch(map_first(map->buckets[at - MAP_GROW_AHEAD]));
+        memory_prefetch(soon != NULL ? soon->next : NULL);
     }
-    map->buckets[at] = NULL;
+    map->buckets[at] = 0;
     while (node != NULL) {
         struct map_node *next = node->next;
         map_link(map, node);
@@ -102,12 +131,17 @@ void map_insert(struct map *map, struct map_node *node, uint64_t hash)
 
 void map_remove(struct map *map, struct map_node *node)
 {
-    struct map_node **link = map_bucket(map, node->hash);
-    while (*link != node) {
-        ASSERT(*link != NULL);
-        link = &(*link)->next;
+    uint64_t *bucket = map_bucket(map, node->hash);
+    struct map_node head = {.next = map_first(*bucket)}, *before = &head;
+    while (before->next != node) {
+        ASSERT(before->next != NULL);
+        before = before->next;
     }
-    *link = node->next;
+    before->next = node->next;
+    /* The node's bits stay in the filter until the chain is empty or split. */
+    *bucket = head.next == NULL
+                  ? 0
+                  : *bucket ^ (uintptr_t)map_first(*bucket) ^ (uintptr_t)head.next;
     node->next = NULL;
     map->count--;
 }
@@ -122,8 +156,8 @@ struct map_node *map_next(const struct map *map, const struct map_node *node)
         bucket = (size_t)(map_bucket(map, node->hash) - map->buckets) + 1;
     }
     for (; bucket < map->bucket_count; bucket++) {
-        if (map->buckets[bucket] != NULL) {
-            return map->buckets[bucket];
+        if (map->buckets[bucket] != 0) {
+            return map_first(map->buckets[bucket]);
         }
     }
     return NULL;
@@ -146,5 +180,5 @@ struct map_node *map_chain(const struct map *map, uint64_t rank, uint64_t *out_n
     }
     unsigned shift = (unsigned)__builtin_clzll(map_width(map, map_rank(rank))) + 1;
     *out_next = ((rank >> shift) + 1) << shift;
-    return *map_bucket(map, map_rank(rank));
+    return map_first(*map_bucket(map, map_rank(rank)));
 }

@@ -6,6 +6,9 @@
  *
  * It grows a few chains with each insert (Litwin, "Linear Hashing", VLDB 1980): moving
  * millions of nodes at once would silence a loop for longer than an election takes.
+ *
+ * The unused top bits of a bucket's pointer are a Bloom filter of its chain, so looking for an absent
+ * key seldom reads a node (Leis et al., "Morsel-Driven Parallelism", SIGMOD 2014).
  */
 #ifndef SOUK_SHARD_BASE_MAP_H
 #define SOUK_SHARD_BASE_MAP_H
@@ -20,7 +23,7 @@ struct map_node {
 };
 
 struct map {
-    struct map_node **buckets;
+    uint64_t *buckets;
     size_t bucket_count; /* a power of two, or 0 before the first insert */
     size_t
         unsplit; /* the first buckets, that still hold the nodes of their upper twins */
@@ -37,6 +40,8 @@ struct map_node *map_find(const struct map *map, uint64_t hash, map_equal *equal
                           const void *key);
 /* Asks the memory for what map_find will read. */
 void map_prefetch(const struct map *map, uint64_t hash);
+/* The same for the bucket alone, without waiting for it: enough for a key that is absent. */
+void map_prefetch_bucket(const struct map *map, uint64_t hash);
 /* The key must be absent. `node->hash` is set here. */
 void map_insert(struct map *map, struct map_node *node, uint64_t hash);
 /* The node must be present. */

@@ -24,4 +24,11 @@ void memory_reserve(void **array, size_t *capacity, size_t needed, size_t item_s
 #define CONTAINER_OF(pointer, type, member)                                              \
     ((type *)((uintptr_t)(pointer)-offsetof(type, member)))
 
+/* Asks for a cache line. gcc drops a call to a function that has only __builtin_prefetch in it. */
+static inline void memory_prefetch(const void *address)
+{
+    __builtin_prefetch(address);
+    __asm__ volatile("");
+}
+
 #endif

@@ -151,6 +151,17 @@ struct level_row {
     bool indexed[SKU_STOCK_TERMS];       /* the stock terms that the index has of it */
 };
 
+/* No hold of a heap is due later, or has a higher sequence. Most new holds exceed both. */
+struct due_bound {
+    int64_t due_ms;
+    uint64_t sequence;
+};
+
+struct sku_due {
+    struct heap lines;
+    struct due_bound bound;
+};
+
 struct sku_row {
     struct table_node node;
     struct sku_index_entry indexed;
@@ -166,8 +177,8 @@ struct sku_row {
     int32_t step_pins;  /* items of prepared steps */
     bool deleted;
     bool untracked;
-    struct heap *due;   /* lines of HELD holds; NULL while there are none */
-    struct heap *parts; /* HELD ones of holds whose home is another shard, by expiry */
+    struct sku_due *due; /* lines of HELD holds; NULL while there are none */
+    struct heap *parts;  /* HELD ones of holds whose home is another shard, by expiry */
     uint64_t movement_sequence;
     struct ledger_position movement; /* its last */
 };
@@ -242,6 +253,7 @@ struct inventory {
     struct map owners;
     struct table counts;
     struct heap due; /* HELD holds by expire_ms */
+    struct due_bound due_bound;
     struct map parts;
     struct map part_requests;
     uint64_t parts_undecided; /* TENTATIVE */
@@ -338,6 +350,8 @@ void state_dirty(struct inventory *inventory, struct list *list, struct list *no
 void state_changed(struct list *list, struct list *node);
 /* A new etag: a hash of where the write stands in the log. */
 uint64_t state_etag_mint(struct inventory *inventory);
+/* The one that state_etag_mint would return now. */
+uint64_t state_etag_next(const struct inventory *inventory);
 
 /* --- level.c -------------------------------------------------------------------------- */
 int64_t level_clip(wide value);

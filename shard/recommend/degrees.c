@@ -445,7 +445,7 @@ double degree_table_log(const struct degree_table *table, uint64_t sku_hash)
 
 void degree_table_prefetch(const struct degree_table *table, uint64_t sku_hash)
 {
-    __builtin_prefetch(
+    memory_prefetch(
         &table->sum.rows[(size_t)hash_mix(sku_hash) & (table->sum.capacity - 1)]);
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "shard/base/assert.h"
+#include "shard/base/memory.h"
 #include "shard/recommend/search_private.h"
 
 enum {
@@ -187,13 +188,13 @@ static void bucket_prefetch(const struct search *search, uint32_t bucket)
         }
         const struct posting_table *table = (const void *)head;
         if (bucket + PREFETCH_CHUNKS < bucket_count) {
-            __builtin_prefetch(posting_table_newest(table, bucket + PREFETCH_CHUNKS));
+            memory_prefetch(posting_table_newest(table, bucket + PREFETCH_CHUNKS));
         }
         if (bucket + PREFETCH_ENTRIES < bucket_count) {
             const struct posting_chunk *chunk =
                 posting_table_newest(table, bucket + PREFETCH_ENTRIES);
             if (chunk != NULL) {
-                __builtin_prefetch(posting_chunk_newest(chunk));
+                memory_prefetch(posting_chunk_newest(chunk));
             }
         }
     }
@@ -258,7 +259,7 @@ static void bucket_neighbours(struct search *search, uint32_t count)
         if (candidate->sim > least || (tie && ties > 0)) {
             ties -= tie;
             search->neighbours[search->neighbour_count++] = *candidate;
-            __builtin_prefetch(session_pool_at(search->pool, candidate->session));
+            memory_prefetch(session_pool_at(search->pool, candidate->session));
         }
     }
 }

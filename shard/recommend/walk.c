@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "shard/base/assert.h"
+#include "shard/base/memory.h"
 #include "shard/recommend/evidence.h"
 #include "shard/recommend/histories_private.h"
 #include "shard/recommend/shared.h"
@@ -124,7 +125,7 @@ static void walk_visit(struct walk *walk, const struct history_item *seed)
             histories_item_list(seed, (uint32_t)__builtin_ctzll(left));
         uint32_t taken = 0;
         if ((left & (left - 1)) != 0) {
-            __builtin_prefetch(&list[1].entries[list[1].count - 1]);
+            memory_prefetch(&list[1].entries[list[1].count - 1]);
         }
         for (uint32_t i = list->count; i > 0 && taken < most; i--) {
             if (list->entries[i - 1].customer != walk->excluded) {
@@ -141,7 +142,7 @@ static uint64_t walk_held(const struct walk *walk)
     uint64_t held = 0;
     for (uint32_t i = 0; i < walk->visited_count; i++) {
         if (walk->visited_count - i > PREFETCH_AHEAD) {
-            __builtin_prefetch(walk->visited[i + PREFETCH_AHEAD]);
+            memory_prefetch(walk->visited[i + PREFETCH_AHEAD]);
         }
         held += walk->visited[i]->held_count;
     }
@@ -321,9 +322,9 @@ static void walk_prefetch(const struct walk *walk, uint32_t place)
     const struct history_customer *customer =
         place < walk->visited_count ? walk->visited[place] : NULL;
     if (customer != NULL && walk->query->window > 0) {
-        __builtin_prefetch(customer->steps);
+        memory_prefetch(customer->steps);
     } else if (customer != NULL && customer->items != customer->few) {
-        __builtin_prefetch(customer->items);
+        memory_prefetch(customer->items);
     }
 }
 

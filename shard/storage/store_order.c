@@ -100,7 +100,7 @@ bool store_order_next(struct store_order *order, struct store_change *out_change
     while (order->next < order->count) {
         const struct store_order_item *item = &order->items[order->next];
         if (order->next + ORDER_AHEAD < order->count) {
-            __builtin_prefetch(order->batch->changes.data + item[ORDER_AHEAD].position);
+            memory_prefetch(order->batch->changes.data + item[ORDER_AHEAD].position);
         }
         if (order->next == order->sorted) {
             order_break_tie(order);

@@ -204,7 +204,7 @@ void hold_expire_sku(struct inventory *inventory, struct sku_row *sku)
 {
     while (sku->due != NULL && hold_any_due(inventory)) {
         struct hold_row *hold =
-            CONTAINER_OF(heap_peek(sku->due), struct hold_line_row, due)->hold;
+            CONTAINER_OF(heap_peek(&sku->due->lines), struct hold_line_row, due)->hold;
         if (!hold_due(inventory, hold)) {
             return;
         }

@@ -516,6 +516,9 @@ void hold_create(struct inventory *inventory, const struct inventory_hold_create
     wide expire_ms = command->ttl_kind == HOLD_TTL_TIME
                          ? command->expire_ms
                          : (wide)inventory->log_ms + command->ttl_ms;
+    /* Where hold_id_mint will look, unless a hold expires first. */
+    map_prefetch_bucket(&inventory->holds,
+                        hash_mix(hash_mix(command->nonce ^ state_etag_next(inventory))));
     if (!hold_ranges(inventory, command, out)) {
         return;
     }

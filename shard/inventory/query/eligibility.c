@@ -193,11 +193,11 @@ static void slice_walk(struct reading *reading)
         for (; node != NULL && count < ELIGIBILITY_WALK_BATCH;
              node = table_next(skus, node)) {
             rows[count] = CONTAINER_OF(node, const struct sku_row, node);
-            __builtin_prefetch(&rows[count++]->document);
+            memory_prefetch(&rows[count++]->document);
         }
         for (unsigned i = 0; i < count && !reading->exact; i++) {
-            __builtin_prefetch(rows[i]->document);
-            __builtin_prefetch(rows[i]->document + rows[i]->document_size - 1);
+            memory_prefetch(rows[i]->document);
+            memory_prefetch(rows[i]->document + rows[i]->document_size - 1);
         }
         for (unsigned i = 0; i < count; i++) {
             if (!slice_has_room(reading, rows[i])) {

@@ -68,8 +68,8 @@ static void read_prefetch(const struct sku_row *row)
 {
     for (uint32_t i = 0; row != NULL && i < row->level_count && i < READ_LEVELS_AHEAD;
          i++) {
-        __builtin_prefetch(row->levels[i]);
-        __builtin_prefetch(&row->levels[i]->buckets[STOCK_BUCKET_COUNT - 1]);
+        memory_prefetch(row->levels[i]);
+        memory_prefetch(&row->levels[i]->buckets[STOCK_BUCKET_COUNT - 1]);
     }
 }
 
@@ -86,7 +86,7 @@ static size_t read_batch_rows(const struct inventory *inventory,
     for (uint32_t i = 0; i < query->sku_count; i++) {
         rows[i] = state_sku_find(inventory, query->sku_ids[i]);
         if (rows[i] != NULL) {
-            __builtin_prefetch(rows[i]->levels);
+            memory_prefetch(rows[i]->levels);
             levels += rows[i]->level_count;
         }
     }
@@ -281,8 +281,8 @@ static void read_rows(const struct inventory *inventory,
         rows[query->sku_count + i] = row;
         items[query->sku_count + i].sku_hash = hash;
         if (row != NULL) {
-            __builtin_prefetch(row->levels);
-            __builtin_prefetch(row->document);
+            memory_prefetch(row->levels);
+            memory_prefetch(row->document);
         }
     }
 }

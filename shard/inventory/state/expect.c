@@ -14,9 +14,9 @@ enum {
 static void expect_bytes(const void *start, size_t size)
 {
     for (size_t at = 0; at < size; at += EXPECT_LINE_BYTES) {
-        __builtin_prefetch((const char *)start + at);
+        memory_prefetch((const char *)start + at);
     }
-    __builtin_prefetch((const char *)start + size);
+    memory_prefetch((const char *)start + size);
 }
 
 static void expect_levels(const struct sku_row *sku)
@@ -25,7 +25,7 @@ static void expect_levels(const struct sku_row *sku)
         expect_bytes(sku->levels[i], sizeof *sku->levels[i]);
     }
     if (sku->due != NULL) {
-        __builtin_prefetch(sku->due->nodes);
+        memory_prefetch(sku->due->lines.nodes + sku->due->lines.count);
     }
 }
 
@@ -36,10 +36,12 @@ void inventory_expect(const struct inventory *inventory, const uint64_t *sku_has
     size_t found = 0;
     ASSERT(count <= INVENTORY_EXPECT_MAX);
     for (size_t i = 0; i < count; i++) {
-        table_prefetch(&inventory->skus, sku_hashes[i]);
         if (request_ids != NULL) {
-            map_prefetch(&inventory->requests, request_ids[i].low);
+            map_prefetch_bucket(&inventory->requests, request_ids[i].low);
         }
+    }
+    for (size_t i = 0; i < count; i++) {
+        table_prefetch(&inventory->skus, sku_hashes[i]);
     }
     for (size_t i = 0; i < count; i++) {
         const struct table_node *node = table_find_hash(&inventory->skus, sku_hashes[i]);
@@ -49,8 +51,8 @@ void inventory_expect(const struct inventory *inventory, const uint64_t *sku_has
         }
     }
     for (size_t i = 0; i < found; i++) {
-        __builtin_prefetch(skus[i]->levels);
-        __builtin_prefetch(skus[i]->due);
+        memory_prefetch(skus[i]->levels);
+        memory_prefetch(skus[i]->due);
     }
     for (size_t i = 0; i < found; i++) {
         expect_levels(skus[i]);

@@ -10,6 +10,7 @@ enum {
     FLUSH_REQUEST_KEY_BYTES = 12, /* be64(chunk) be32(part) */
     FLUSH_HOLD_BYTES = 2048,
     FLUSH_STAGED_HISTORY_BYTES_MAX = 64,
+    FLUSH_KEPT_SHARE = 4,
 };
 
 /* Rows of one key lie under its hash, rows of the shard as a whole at its range's first. */
@@ -459,7 +460,12 @@ void inventory_collect(struct inventory *inventory, struct store_batch *batch)
     ASSERT(!inventory->apply.open);
     flush_stage(inventory);
     store_batch_append(batch, &inventory->staged);
-    store_batch_close(&inventory->staged); /* of many shards, few are busy for long */
+    /* A busy shard keeps the memory, because new pages cost more than the rows in them. */
+    if (store_batch_bytes(&inventory->staged) <
+        inventory->staged.changes.capacity / FLUSH_KEPT_SHARE) {
+        store_batch_close(&inventory->staged);
+    }
+    store_batch_clear(&inventory->staged);
     for (struct list *node; (node = list_pop(&inventory->deferred_levels)) != NULL;) {
         flush_level(inventory, LIST_ENTRY(node, struct level_row, dirty), batch, scratch);
     }
@@ -485,6 +491,9 @@ void inventory_collect(struct inventory *inventory, struct store_batch *batch)
 
 void inventory_flushed(struct inventory *inventory, uint64_t index)
 {
+    if (store_batch_bytes(&inventory->staged) == 0) { /* the shard has gone idle */
+        store_batch_close(&inventory->staged);
+    }
     while (!list_empty(&inventory->blocks)) {
         struct ledger_block *block =
             LIST_ENTRY(inventory->blocks.next, struct ledger_block, blocks);

@@ -200,13 +200,20 @@ void state_changed(struct list *list, struct list *node)
     }
 }
 
-uint64_t state_etag_mint(struct inventory *inventory)
+uint64_t state_etag_next(const struct inventory *inventory)
 {
-    struct apply_context *apply = &inventory->apply;
+    const struct apply_context *apply = &inventory->apply;
     uint64_t etag = hash_mix(inventory->options.shard_id + 1);
     etag = hash_mix(etag ^ apply->position.index);
-    etag = hash_mix(etag ^ ++apply->etag_count);
+    etag = hash_mix(etag ^ (uint32_t)(apply->etag_count + 1));
     return etag != 0 ? etag : 1;
+}
+
+uint64_t state_etag_mint(struct inventory *inventory)
+{
+    uint64_t etag = state_etag_next(inventory);
+    inventory->apply.etag_count++;
+    return etag;
 }
 
 /* --- SKUs, levels, locations ------------------------------------------------------------ */
@@ -257,7 +264,7 @@ void state_sku_free(struct inventory *inventory, struct sku_row *sku)
     }
     list_remove(&sku->dirty);
     if (sku->due != NULL) {
-        heap_close(sku->due);
+        heap_close(&sku->due->lines);
         free(sku->due);
     }
     if (sku->parts != NULL) {
@@ -484,19 +491,38 @@ void state_hold_link(struct inventory *inventory, struct hold_row *hold)
     }
 }
 
+/* Extends the bound to the hold. True: the hold comes after all that it covered before. */
+static bool state_due_extend(struct due_bound *bound, const struct hold_row *hold)
+{
+    bool last = hold->due_ms >= bound->due_ms && hold->sequence > bound->sequence;
+    bound->due_ms = hold->due_ms > bound->due_ms ? hold->due_ms : bound->due_ms;
+    bound->sequence = hold->sequence > bound->sequence ? hold->sequence : bound->sequence;
+    return last;
+}
+
+static void state_due_push(struct heap *heap, struct due_bound *bound,
+                           const struct hold_row *hold, struct heap_node *node)
+{
+    if (state_due_extend(bound, hold)) {
+        heap_push_last(heap, node);
+    } else {
+        heap_push(heap, node);
+    }
+}
+
 void state_hold_due_begin(struct inventory *inventory, struct hold_row *hold)
 {
-    heap_push(&inventory->due, &hold->due);
+    state_due_push(&inventory->due, &inventory->due_bound, hold, &hold->due);
     for (uint32_t i = 0; i < hold->line_count; i++) {
         struct sku_row *sku = hold->lines[i].sku;
         if (hold->lines[i].remote) {
             continue;
         }
         if (sku->due == NULL) {
-            sku->due = memory_alloc(sizeof *sku->due);
-            heap_init(sku->due, state_line_less);
+            sku->due = memory_zalloc(sizeof *sku->due);
+            heap_init(&sku->due->lines, state_line_less);
         }
-        heap_push(sku->due, &hold->lines[i].due);
+        state_due_push(&sku->due->lines, &sku->due->bound, hold, &hold->lines[i].due);
     }
 }
 
@@ -504,10 +530,13 @@ void state_hold_due_set(struct inventory *inventory, struct hold_row *hold,
                         int64_t due_ms)
 {
     hold->due_ms = due_ms;
+    (void)state_due_extend(&inventory->due_bound, hold);
     heap_update(&inventory->due, &hold->due);
     for (uint32_t i = 0; i < hold->line_count; i++) {
         if (!hold->lines[i].remote) {
-            heap_update(hold->lines[i].sku->due, &hold->lines[i].due);
+            struct sku_due *due = hold->lines[i].sku->due;
+            (void)state_due_extend(&due->bound, hold);
+            heap_update(&due->lines, &hold->lines[i].due);
         }
     }
 }
@@ -520,9 +549,9 @@ void state_hold_undue(struct inventory *inventory, struct hold_row *hold)
         if (sku->due == NULL) {
             continue;
         }
-        heap_remove(sku->due, &hold->lines[i].due);
-        if (heap_peek(sku->due) == NULL) {
-            heap_close(sku->due);
+        heap_remove(&sku->due->lines, &hold->lines[i].due);
+        if (heap_peek(&sku->due->lines) == NULL) {
+            heap_close(&sku->due->lines);
             free(sku->due);
             sku->due = NULL;
         }

@@ -60,7 +60,7 @@ struct table_node *table_find_hash(const struct table *table, uint64_t hash)
 
 void table_prefetch(const struct table *table, uint64_t hash)
 {
-    __builtin_prefetch(table->buckets[table_bucket(table, hash)]);
+    memory_prefetch(table->buckets[table_bucket(table, hash)]);
 }
 
 static void table_link(struct table *table, struct table_node *node)

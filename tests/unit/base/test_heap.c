@@ -39,7 +39,14 @@ static const struct item *reference_least(const struct item *items, unsigned *ou
 static void step(struct heap *heap, struct item *items, struct rng *rng)
 {
     struct item *item = &items[rng_below(rng, ITEMS)];
-    switch (rng_below(rng, 4)) {
+    switch (rng_below(rng, 5)) {
+    case 4:
+        if (!item->inside) {
+            item->key = 50;
+            heap_push_last(heap, &item->node);
+            item->inside = true;
+        }
+        return;
     case 0:
         if (!item->inside) {
             item->key = rng_below(rng, 50);
