@@ -33,6 +33,7 @@ enum {
     READS_GATHER_US = 5 * 1000,
     /* Rounds of an idle node, which keep stale reads possible once it is cut off. */
     READS_REFRESH_US = 2000 * 1000,
+    READS_REFRESH_QUIET_US = 5000 * 1000, /* see host_is_quiet */
     /* Longest wait for a replica to apply, and for a node to respond before it counts as slow. */
     READS_PATIENCE_US = 20 * 1000,
     /* All holders are asked for so long after a write, or after a majority was not enough. */

@@ -377,7 +377,9 @@ void host_advance_reads(struct shard_host *host, struct moment now)
     }
     if (now.monotonic_us >= reads->refresh_us && !list_empty(&reads->all)) {
         rounds_want_all(host, now.monotonic_us - 1, READS_REFRESH_US / 2);
-        reads->refresh_us = now.monotonic_us + READS_REFRESH_US;
+        reads->refresh_us =
+            now.monotonic_us +
+            (host_is_quiet(host) ? READS_REFRESH_QUIET_US : READS_REFRESH_US);
     }
     bool may_begin = !rounds_expire(host, now) ||
                      now.monotonic_us >= reads->begun_us + READS_GATHER_US;

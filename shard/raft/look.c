@@ -31,13 +31,18 @@ const char *raft_role_name(enum raft_role role)
     return names[role];
 }
 
+uint64_t raft_leader_id(const struct raft *raft)
+{
+    return raft->transfer_target != 0 ? raft->transfer_target : raft->leader_id;
+}
+
 void raft_status(const struct raft *raft, struct raft_status *out_status)
 {
     *out_status = (struct raft_status){
         .role = raft->role,
         .term = raft->term,
         .vote = raft->vote,
-        .leader_id = raft->leader_id,
+        .leader_id = raft_leader_id(raft),
         .transfer_target = raft->transfer_target,
         .silent_ticks = raft->role == RAFT_LEADER ? 0 : raft->election_elapsed,
         .commit = raft->commit,
@@ -52,9 +57,6 @@ void raft_status(const struct raft *raft, struct raft_status *out_status)
         .own_term_committed =
             raft->role == RAFT_LEADER && raft->commit >= raft->term_start,
     };
-    if (raft->transfer_target != 0) {
-        out_status->leader_id = raft->transfer_target;
-    }
 }
 
 const struct raft_members *raft_members(const struct raft *raft)

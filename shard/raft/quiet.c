@@ -5,6 +5,7 @@
  * A follower that has been idle for an election timeout says so in its heartbeat replies, and a
  * leader slows down once all followers have. Any work ends it. Failures are noticed as fast as
  * before, because the host watches whole nodes and wakes their groups (server/host/host_quiet.c).
+ * If a follower wakes and its reply is lost, its pre-vote wakes the leader and is refused.
  */
 #include "shard/raft/raft_private.h"
 

@@ -46,9 +46,7 @@
 enum {
     RAFT_WRITES_IN_FLIGHT_MAX = 64, /* writes handed out and not reported WRITTEN */
     RAFT_READS_WAITING_MAX = 4096,
-    /* A quiet replica's tick is this many times longer. With RAFT_WAKE_TICKS it stays below an
-     * election timeout, so one lost message starts no election. */
-    RAFT_QUIET_FACTOR = 6,
+    RAFT_QUIET_FACTOR = 30, /* a quiet replica's tick is this many times longer */
     RAFT_WAKE_TICKS = 3,
     RAFT_IN_FLIGHT_MESSAGES_MAX = 64, /* raft_limits.in_flight_messages is at most this */
 };
@@ -412,6 +410,7 @@ struct raft_status {
     bool own_term_committed;   /* a leader that may serve reads and change members */
 };
 void raft_status(const struct raft *raft, struct raft_status *out_status);
+uint64_t raft_leader_id(const struct raft *raft); /* as in its status */
 
 /* Whether the group is idle, so that ticks may come RAFT_QUIET_FACTOR times less often. */
 bool raft_is_quiet(const struct raft *raft);

@@ -317,9 +317,7 @@ enum replica_standing replica_standing(const struct replica *replica)
 
 uint64_t replica_leader(const struct replica *replica)
 {
-    struct raft_status core;
-    raft_status(replica->raft, &core);
-    return core.leader_id;
+    return raft_leader_id(replica->raft);
 }
 
 bool replica_heard_since(const struct replica *replica, uint64_t follower_id,

@@ -582,6 +582,9 @@ uint64_t replica_next_tick_us(const struct replica *replica, struct moment now)
     if (replica_install_only(replica)) {
         return next_us;
     }
+    if (replica->quiet && replica_busy(replica) == 0) {
+        next_us = replica->next_raft_tick_us;
+    }
     if (!(replica->single && replica->role == RAFT_LEADER) &&
         replica->next_raft_tick_us < next_us) {
         next_us = replica->next_raft_tick_us;

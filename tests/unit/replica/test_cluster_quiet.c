@@ -48,7 +48,7 @@ TEST(quiet, an_idle_group_sends_fewer_messages_from_feature_level_2_on)
         EXPECT_EQ(terms(&cluster, leader), before);
         cluster_close(&cluster);
     }
-    EXPECT(messages[1] * 10 < messages[0] * 7);
+    EXPECT(messages[1] * 100 < messages[0] * 54);
 }
 
 TEST(quiet, a_dead_or_isolated_leader_is_replaced_within_two_seconds)
