@@ -107,6 +107,11 @@ void host_note_dirty(struct shard_host *host, struct host_shard *shard, struct m
 /* What a call to the replica may have left to do. */
 void host_follow(struct shard_host *host, struct host_shard *shard)
 {
+    uint64_t index = replica_applied_index(shard->replica);
+    bool leading = replica_leads(shard->replica);
+    host->moved |= index != shard->seen_index || leading != shard->seen_leading;
+    shard->seen_index = index;
+    shard->seen_leading = leading;
     host->quiet_count -= shard->quiet;
     shard->quiet = replica_is_quiet(shard->replica);
     host->quiet_count += shard->quiet;
@@ -126,6 +131,13 @@ void host_follow(struct shard_host *host, struct host_shard *shard)
     if (host->failed == STATUS_OK) {
         host->failed = replica_failed(shard->replica);
     }
+}
+
+bool host_take_moved(struct shard_host *host)
+{
+    bool moved = host->moved;
+    host->moved = false;
+    return moved;
 }
 
 static void host_reckon_tick(struct host_shard *shard, struct shard_host *host,

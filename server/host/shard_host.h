@@ -67,6 +67,8 @@ void host_retire_into(struct shard_host *host, uint64_t shard_id,
 bool host_retiring(const struct shard_host *host, uint64_t shard_id);
 /* Whether it has many replicas and nearly all are quiet, so that sweeps over them can be rarer. */
 bool host_is_quiet(const struct shard_host *host);
+/* Whether a replica has applied something, or gained or lost the lead, since the last call. */
+bool host_take_moved(struct shard_host *host);
 size_t host_replica_count(const struct shard_host *host);
 /* Borrowed; NULL when it is not here. */
 struct replica *host_replica(const struct shard_host *host, uint64_t shard_id);

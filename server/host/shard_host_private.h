@@ -26,6 +26,8 @@ struct host_shard {
     struct replica *replica;
     uint64_t next_tick_us;
     uint64_t state_index;  /* of the batch on its way */
+    uint64_t seen_index;   /* applied, and */
+    bool seen_leading;     /* its role, for host->moved */
     bool quiet;            /* counted in host->quiet_count */
     bool degrees_held;     /* host_hold_degrees */
     unsigned batches;      /* log batches on their way that hold something of it */
@@ -91,8 +93,9 @@ struct shard_host {
     struct list talking;
     struct list telling;
     struct list counting; /* may have news of degrees */
-    struct list retired;  /* not in `shards` any more, and not closed yet */
-    struct list done;     /* calls that have ended */
+    bool moved;
+    struct list retired; /* not in `shards` any more, and not closed yet */
+    struct list done;    /* calls that have ended */
     size_t call_count;
     size_t queued_bytes;
     struct degree_table *degrees[RECOMMEND_DEGREES_KINDS];

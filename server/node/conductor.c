@@ -26,6 +26,7 @@ struct conductor_loop {
     uint64_t swept_version;  /* of the metadata */
     uint64_t brisk_until_us; /* since that changed */
     uint64_t sweep_us;
+    uint64_t tended_us;
     struct conductor *conductor;
     unsigned loop;
     struct runtime_task task;
@@ -396,6 +397,12 @@ static void conductor_sweep(struct conductor_loop *self, struct shard_host *host
     struct conductor *conductor = self->conductor;
     size_t leads = 0;
     runtime_survey(conductor->options.runtime, self->loop, now);
+    if (now.monotonic_us >= self->brisk_until_us && !conductor_retreats(self, now) &&
+        newcomers_idle(self->newcomers) &&
+        runtime_idle_since(conductor->options.runtime, self->tended_us, now)) {
+        return;
+    }
+    self->tended_us = now.monotonic_us;
     conductor_count_all(self, host);
     for (size_t i = 0; i < host_replica_count(host); i++) {
         const struct replica *replica = host_replica_at(host, i);
@@ -484,6 +491,7 @@ struct conductor *conductor_start(const struct conductor_options *options)
         self->loop = i;
         self->task.run = conductor_begin;
         self->timer.fire = conductor_tick;
+        self->timer.lazy = true;
         self->newcomers = newcomers_new(options->runtime, i, options->node_id);
         runtime_post(options->runtime, i, &self->task);
     }

@@ -25,6 +25,7 @@ struct gauges {
     uint64_t node_id;
     _Atomic bool stopped;
     _Atomic bool asking;
+    uint64_t asked_us;
     struct runtime_task start;
     struct runtime_timer timer;
     struct shard_call call;
@@ -134,7 +135,9 @@ static void gauges_tick(struct gauges *gauges, struct moment now)
         return;
     }
     gauges_show_memory();
-    if (!atomic_exchange(&gauges->asking, true)) {
+    if (!runtime_idle_since(gauges->runtime, gauges->asked_us, now) &&
+        !atomic_exchange(&gauges->asking, true)) {
+        gauges->asked_us = now.monotonic_us;
         gauges->map = shard_map_newest(gauges->map);
         gauges->shard = 0;
         gauges->holds_open = 0;
@@ -166,6 +169,7 @@ struct gauges *gauges_start(struct runtime *runtime, const struct shard_map *map
     gauges->node_id = node_id;
     gauges->start.run = gauges_begin;
     gauges->timer.fire = gauges_fire;
+    gauges->timer.lazy = true;
     arena_init(&gauges->arena, NULL, 0, 0);
     gauges_shards_init(&gauges->shards);
     runtime_post(runtime, GAUGES_LOOP, &gauges->start);

@@ -47,11 +47,16 @@ struct governor_shard {
 };
 
 /* A round belongs to whichever loop ends the last call of a phase. */
+_Static_assert(RUNTIME_IDLE_SURVEY_US + GOVERNOR_INTERVAL_US + GOVERNOR_CALL_US <
+                   ALLOWANCE_LEASE_US,
+               "an idle node renews its allowances in time");
+
 struct governor {
     struct governor_options options;
     struct memory_share share;
     _Atomic bool stopped;
     _Atomic bool busy;
+    uint64_t round_us;        /* when the last round began */
     _Atomic unsigned pending; /* calls of this phase */
     struct runtime_task start;
     struct runtime_timer timer;
@@ -346,7 +351,9 @@ static void governor_tick(struct governor *governor, struct moment now)
     if (atomic_load(&governor->stopped)) {
         return;
     }
-    if (!atomic_exchange(&governor->busy, true)) {
+    if (!runtime_idle_since(governor->options.runtime, governor->round_us, now) &&
+        !atomic_exchange(&governor->busy, true)) {
+        governor->round_us = now.monotonic_us;
         governor->round++;
         governor_list_shards(governor, map,
                              shard_map_count(map, SHARD_MAP_SKU) +
@@ -380,6 +387,7 @@ struct governor *governor_start(const struct governor_options *options)
         (uint64_t)options->settings->request_id_memory_max_bytes;
     governor->start.run = governor_begin;
     governor->timer.fire = governor_fire;
+    governor->timer.lazy = true;
     governor->limits.governor = governor;
     arena_init(&governor->limits.arena, NULL, 0, 0);
     metric_gauge_set(METRIC_MEMORY_BUDGET, (int64_t)options->budget_bytes);

@@ -16,6 +16,7 @@
 
 enum {
     HEALTH_TICK_MS = 100,
+    HEALTH_READY_TICK_MS = 300,
     HEALTH_QUERY_MS = 500,
     /* Shards have this long to elect a leader once the directory has one. */
     HEALTH_ELECTIONS_US = 10 * 1000 * 1000,
@@ -236,7 +237,9 @@ static void *health_run(void *context)
     struct health *health = context;
     do {
         health_set(health, health_check(health));
-    } while (!thread_wait(&health->stop, HEALTH_TICK_MS));
+    } while (!thread_wait(&health->stop, health_state(health) == HEALTH_READY
+                                             ? HEALTH_READY_TICK_MS
+                                             : HEALTH_TICK_MS));
     return NULL;
 }
 

@@ -57,6 +57,7 @@ struct liveness *liveness_start(struct runtime *runtime)
         loop->loop = i;
         loop->start.run = liveness_begin;
         loop->timer.fire = liveness_fire;
+        loop->timer.lazy = true;
         atomic_init(&loop->seen_us, system_clock_monotonic_us());
         runtime_post(runtime, i, &loop->start);
     }

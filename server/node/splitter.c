@@ -58,8 +58,10 @@ static void splitter_tick(struct runtime_timer *timer, struct moment now)
     if (atomic_load(&splitter->open) == 0) {
         splitter_step(splitter, replica, now);
     }
+    uint64_t pause_us = split_driver_pause_us(replica);
+    timer->lazy = pause_us > RUNTIME_LAZY_US;
     runtime_timer_set(splitter->runtime, splitter->loop, timer,
-                      now.monotonic_us + split_driver_pause_us(replica));
+                      now.monotonic_us + pause_us);
 }
 
 static void splitter_run(struct runtime_task *task, struct moment now)

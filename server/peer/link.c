@@ -44,6 +44,9 @@ struct peer_link {
     bool closing;
     bool told_connected;
     bool told_refused;
+    bool forwarded;    /* a call, since the last tick */
+    bool spoke;        /* any frame, since a heartbeat was last due */
+    bool resting;      /* the last tick returned true */
     uint64_t instance; /* of the process that welcomed a lane last; 0: not known */
     uint64_t heartbeat_us;
     struct rpc_channel *channel; /* NULL: none */
@@ -125,6 +128,14 @@ static void link_give_back(struct peer_link *link, uint64_t now_us)
     while ((call = peer_pending_take_late(&link->pending, now_us)) != NULL) {
         runtime_return(link->options.runtime, call, STATUS_UNREACHABLE,
                        slice_of(NULL, 0));
+    }
+}
+
+static void link_want_ticks(struct peer_link *link)
+{
+    if (link->resting) {
+        link->resting = false;
+        sem_post(link->options.wake);
     }
 }
 
@@ -226,6 +237,7 @@ static void lane_flush(struct link_lane *lane)
             lane->stuck = true; /* until it is writable, or ends */
             return;
         }
+        lane->link->spoke = true;
         metric_add(METRIC_PEER_FRAMES, 1);
         metric_add(METRIC_PEER_BYTES, lane->frame.size);
         peer_queue_taken(&lane->queue, items);
@@ -287,6 +299,8 @@ enum status link_forward(struct peer_link *link, struct shard_call *call, uint64
     struct link_lane *lane = &link->lanes[PEER_LANE_CALLS];
     if (lane->welcome) {
         uint64_t id = peer_pending_add(&link->pending, call, due_us);
+        link->forwarded = true;
+        link_want_ticks(link);
         buffer_clear(&link->request);
         call_encode_request(call, now_us, &link->request);
         status = peer_queue_put_call(&lane->queue, id, buffer_slice(&link->request));
@@ -414,6 +428,7 @@ static void lane_on_done(struct rpc_stream *stream, const struct rpc_status *sta
     lane->stuck = false;
     lane->failures++;
     lane->retry_us = UINT64_MAX; /* the next tick knows the time */
+    link_want_ticks(link);
     /* A channel looks a name up again only every 30 s; a new one does so at once. */
     link->stale |= link_all_closed(link);
     peer_queue_clear(&lane->queue);
@@ -495,6 +510,10 @@ static void link_send_heartbeat(struct peer_link *link, uint64_t now_us)
         return;
     }
     link->heartbeat_us = now_us + PRESENCE_HEARTBEAT_US;
+    if (link->spoke) {
+        link->spoke = false;
+        return;
+    }
     buffer_clear(&lane->frame);
     frame_begin(&lane->frame, FRAME_LETTERS);
     request.content_case = SOUK__INTERNAL__V1__TALK_REQUEST__CONTENT_FRAME;
@@ -503,7 +522,7 @@ static void link_send_heartbeat(struct peer_link *link, uint64_t now_us)
                       lane->stream, &request) != STATUS_OK;
 }
 
-void link_tick(struct peer_link *link, uint64_t now_us)
+bool link_tick(struct peer_link *link, uint64_t now_us)
 {
     link_lock(link);
     link_give_back(link, now_us);
@@ -522,5 +541,9 @@ void link_tick(struct peer_link *link, uint64_t now_us)
             }
         }
     }
+    bool resting = link->told_connected && !link->forwarded && link->pending.count == 0;
+    link->resting = resting;
+    link->forwarded = false;
     link_unlock(link);
+    return resting;
 }

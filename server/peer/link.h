@@ -12,6 +12,7 @@
 #ifndef SOUK_SERVER_PEER_LINK_H
 #define SOUK_SERVER_PEER_LINK_H
 
+#include <semaphore.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -39,6 +40,7 @@ struct link_options {
     struct rpc_client *client;
     const struct rpc_tls *tls; /* NULL: plain text */
     struct runtime *runtime;
+    sem_t *wake;       /* of the thread that ticks it */
     uint64_t instance; /* of this process */
     uint64_t node_id;  /* the other one */
 };
@@ -63,8 +65,9 @@ bool link_is_at(struct peer_link *link, const char *address);
 /* The node has shown that it is there: the next tick opens what is closed, without a pause. */
 void link_hurry(struct peer_link *link);
 
-/* Opens what is closed and due, gives late calls back, sends heartbeats; about every 50 ms. */
-void link_tick(struct peer_link *link, uint64_t now_us);
+/* Opens what is closed and due, gives late calls back, sends heartbeats; about every 50 ms.
+ * True: it is connected and unused, and needs a tick only for heartbeats until it posts `wake`. */
+bool link_tick(struct peer_link *link, uint64_t now_us);
 /* Both only queue; link_flush sends. */
 void link_send(struct peer_link *link, const struct host_message *message);
 /* UNREACHABLE, OVERLOADED. */

@@ -151,6 +151,7 @@ static size_t peers_meet(struct peers *peers, uint64_t node_id)
                                          .client = peers->client,
                                          .tls = peers->tls,
                                          .runtime = peers->runtime,
+                                         .wake = &peers->wake,
                                          .instance = peers->instance,
                                          .node_id = node_id};
     for (size_t i = 0; i < peers->link_count; i++) {
@@ -162,6 +163,7 @@ static size_t peers_meet(struct peers *peers, uint64_t node_id)
         return PEERS_LINKS_MAX;
     }
     peers->links[peers->link_count] = link_new(&options);
+    sem_post(&peers->wake);
     return peers->link_count++;
 }
 
@@ -351,10 +353,12 @@ static void *peers_run(void *context)
         pthread_rwlock_rdlock(&peers->lock);
         size_t count = peers_copy_links(peers, links);
         pthread_rwlock_unlock(&peers->lock);
+        bool resting = true;
         for (size_t i = 0; i < count; i++) {
-            link_tick(links[i], system_clock_monotonic_us());
+            resting &= link_tick(links[i], system_clock_monotonic_us());
         }
-        (void)thread_wait(&peers->wake, PEERS_TICK_MS);
+        (void)thread_wait(&peers->wake,
+                          resting ? PRESENCE_HEARTBEAT_US / 1000 : PEERS_TICK_MS);
     }
     return NULL;
 }

@@ -80,7 +80,8 @@ static void *log_writer_run(void *context)
 {
     struct log_writer *writer = context;
     for (;;) {
-        bool woken = thread_wait(&writer->wake, LOG_WRITER_IDLE_MS);
+        bool woken = thread_wait(&writer->wake, writer->marked ? LOG_WRITER_MARKED_MS
+                                                               : LOG_WRITER_IDLE_MS);
         struct mailbox_node *jobs = mailbox_take(&writer->jobs);
         if (jobs == NULL && !woken) {
             log_writer_idle(writer);

@@ -20,6 +20,7 @@
 
 enum {
     LOG_WRITER_IDLE_MS = 50,
+    LOG_WRITER_MARKED_MS = 60 * 1000, /* nothing is due once the log is marked idle */
     /* What is merged into one write; a batch alone may be larger. */
     LOG_WRITER_MERGE_BYTES_MAX = 32 << 20,
 };

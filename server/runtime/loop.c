@@ -393,7 +393,7 @@ static void loop_turn(struct loop *loop)
         loop_fire_timers(loop, now);
     }
     loop_take_searched(loop);
-    size_t heard = loop_take_letters(loop, now);
+    loop_take_letters(loop, now);
     loop_take_calls(loop, now);
     loop_take_travellers(loop, now);
     loop_advance_reads(loop, now);
@@ -404,11 +404,14 @@ static void loop_turn(struct loop *loop)
     applied |= loop_serve_reads(loop, now);
     bool written = loop_write_state(loop, now);
     loop_carry(loop, now);
-    bool moved = applied || heard > 0 || written || loop->subscription_news ||
-                 loop_is_stopping(loop);
+    bool moved = host_take_moved(loop->host) || applied || written;
+    if (moved || !host_is_quiet(loop->host)) {
+        atomic_store_explicit(&loop->active_us, now.monotonic_us, memory_order_relaxed);
+    }
+    moved = moved || loop->subscription_news || loop_is_stopping(loop);
+    loop_check_replicas(loop);
     if (moved) {
         loop_publish_degrees(loop);
-        loop_check_replicas(loop);
         runtime_note_level(loop->runtime, loop);
     }
     loop_tell_watchers(loop, now);
@@ -436,6 +439,12 @@ static bool loop_at_rest(struct loop *loop)
 
 static void loop_on_timer(uv_timer_t *timer);
 
+static uint64_t loop_timer_latest_us(const struct heap_node *node)
+{
+    const struct runtime_timer *timer = (const void *)node; /* its first member */
+    return timer->due_us + (timer->lazy ? RUNTIME_LAZY_US : 0);
+}
+
 static void loop_arm_timer(struct loop *loop)
 {
     struct moment now = system_clock_now();
@@ -445,7 +454,7 @@ static void loop_arm_timer(struct loop *loop)
     }
     struct heap_node *node = heap_peek(&loop->timers);
     if (node != NULL) {
-        uint64_t timer_us = CONTAINER_OF(node, struct runtime_timer, node)->due_us;
+        uint64_t timer_us = loop_timer_latest_us(node);
         due_us = timer_us < due_us ? timer_us : due_us;
     }
     uint64_t travel_us = loop_travel_due_us(loop);
@@ -509,9 +518,7 @@ static void *loop_run(void *context)
 
 static bool loop_timer_less(const struct heap_node *a, const struct heap_node *b)
 {
-    const struct runtime_timer *left = (const void *)a; /* node is the first member */
-    const struct runtime_timer *right = (const void *)b;
-    return left->due_us < right->due_us;
+    return loop_timer_latest_us(a) < loop_timer_latest_us(b);
 }
 
 void loop_init(struct loop *loop, struct runtime *runtime, unsigned index,

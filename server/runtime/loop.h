@@ -74,7 +74,9 @@ struct loop {
     _Atomic(size_t) queued_bytes; /* of all calls between submit and done; 0: none */
     _Atomic(bool) disk_full;
     _Atomic(bool) stopping;
-    _Atomic(bool) has_rounds;          /* follower reads are possible */
+    _Atomic(uint64_t)
+        active_us;            /* the last turn in which the host moved or was not quiet */
+    _Atomic(bool) has_rounds; /* follower reads are possible */
     _Atomic(uint64_t) reads_wanted_us; /* runtime_prepare_reads; 0: nothing new */
 
     /* The loop's thread only, from loop_start on. */

@@ -33,35 +33,30 @@ static bool travel_is_over(struct loop *loop)
 
 /* --- Messages ------------------------------------------------------------------------ */
 
-static size_t travel_take_part(struct loop *loop, struct moment now,
-                               struct runtime_letters *letters)
+static void travel_take_part(struct loop *loop, struct moment now,
+                             struct runtime_letters *letters)
 {
-    size_t count = 0;
     for (size_t i = 0; i < letters->message_count; i++) {
         const struct host_message *message = &letters->messages[i];
         if (runtime_owns(loop->runtime, loop, message->shard_id) &&
             !travel_is_over(loop)) {
             host_receive(loop->host, now, message);
-            count++;
         }
     }
     if (atomic_fetch_sub_explicit(&letters->references, 1, memory_order_acq_rel) == 1) {
         letters->taken(letters);
     }
-    return count;
 }
 
-size_t loop_take_letters(struct loop *loop, struct moment now)
+void loop_take_letters(struct loop *loop, struct moment now)
 {
-    size_t count = 0;
     struct mailbox_node *node = mailbox_take(&loop->letters);
     while (node != NULL) {
         struct runtime_letters_part *part =
             CONTAINER_OF(node, struct runtime_letters_part, node);
         node = node->next; /* the part may be gone in a moment */
-        count += travel_take_part(loop, now, part->letters);
+        travel_take_part(loop, now, part->letters);
     }
-    return count;
 }
 
 void loop_send_letters(struct loop *loop)

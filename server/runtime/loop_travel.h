@@ -12,8 +12,8 @@
 #include "server/runtime/loop.h"
 
 void loop_travel_init(struct loop *loop);
-/* How many messages there were. While the loop stops they are dropped. */
-size_t loop_take_letters(struct loop *loop, struct moment now);
+/* While the loop stops, the messages are dropped. */
+void loop_take_letters(struct loop *loop, struct moment now);
 void loop_send_letters(struct loop *loop);
 /* Calls that came back, and those whose pause is over. */
 void loop_take_travellers(struct loop *loop, struct moment now);

@@ -40,6 +40,8 @@
 #include "shard/storage/key.h"
 
 enum {
+    RUNTIME_LAZY_US = 50 * 1000,
+    RUNTIME_IDLE_SURVEY_US = 2500 * 1000,
     RUNTIME_ORPHANED_TICKS_MAX = 50, /* of Raft: several elections */
     RUNTIME_EXIT_FAILED = 74,
     RUNTIME_SHARDS_MAX = 1089, /* the largest settings, and the directory */
@@ -197,6 +199,10 @@ void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now);
 /* Any thread: as of the last survey; OUTSIDE also where there is no replica, or one that has heard no
  * leader yet, or none for RUNTIME_ORPHANED_TICKS_MAX: its group may have gone on without it. */
 enum replica_standing runtime_standing(const struct runtime *runtime, uint64_t shard_id);
+/* Any thread: whether a periodic look at all replicas can be skipped, because there are many, they
+ * were idle since the look at `last_us`, and that is less than RUNTIME_IDLE_SURVEY_US ago. */
+bool runtime_idle_since(const struct runtime *runtime, uint64_t last_us,
+                        struct moment now);
 /* Any thread: whether this node led the shard at the last survey. */
 bool runtime_leads(const struct runtime *runtime, uint64_t shard_id);
 /* On the shard's loop: does an up-to-date subscription stand in for a local replica? Then the
@@ -258,6 +264,7 @@ void runtime_post(struct runtime *runtime, unsigned loop, struct runtime_task *t
 struct runtime_timer {
     struct heap_node node;
     uint64_t due_us;
+    bool lazy; /* may be RUNTIME_LAZY_US late, to fire when the loop wakes anyway */
     void (*fire)(struct runtime_timer *timer, struct moment now);
 };
 /* Fires once at or after `due_us` (monotonic); setting it again moves it. */

@@ -370,6 +370,8 @@ void replica_status(const struct replica *replica, struct replica_status *out_st
 /* What its consensus core says alone: cheap, for whoever asks at every turn. */
 void replica_core_status(const struct replica *replica, struct raft_status *out_status);
 uint32_t replica_feature_level(const struct replica *replica); /* as applied */
+/* Does it answer and decide, for all it knows? (Reads of several voters ask first.) */
+bool replica_leads(const struct replica *replica);
 uint64_t replica_applied_index(const struct replica *replica);
 /* A hash over the whole applied state; equal for equal logs, whatever was flushed. */
 uint64_t replica_digest(const struct replica *replica);

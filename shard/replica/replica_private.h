@@ -177,8 +177,6 @@ struct replica {
 /* Steps the core with the events and does what it says, until nothing follows. */
 void replica_raft_step(struct replica *replica, struct moment now,
                        struct raft_event *events, size_t event_count);
-/* Does it answer and decide, for all it knows? (Reads of several voters ask first.) */
-bool replica_leads(const struct replica *replica);
 /* Puts what the core wants written into the batch; the sequence, 0 when there is none. */
 uint64_t replica_raft_collect(struct replica *replica, struct log_batch *batch);
 void replica_raft_release(struct replica *replica, struct moment now);

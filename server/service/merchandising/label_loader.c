@@ -159,6 +159,7 @@ struct label_loader *label_loader_start(struct runtime *runtime,
     loader->map = map;
     loader->start.run = loader_start;
     loader->timer.fire = loader_fire;
+    loader->timer.lazy = true;
     pthread_rwlock_init(&loader->lock, NULL);
     arena_init(&loader->arena, NULL, 0, 0);
     runtime_post(runtime, 0, &loader->start);

@@ -404,8 +404,10 @@ static uint64_t scanner_tick(struct scanner *scanner, struct moment now)
 static void scanner_fire(struct runtime_timer *timer, struct moment now)
 {
     struct scanner *scanner = CONTAINER_OF(timer, struct scanner, timer);
+    uint64_t pause_us = scanner_tick(scanner, now);
+    timer->lazy = pause_us > RUNTIME_LAZY_US;
     runtime_timer_set(scanner->service->runtime, scanner->loop, timer,
-                      now.monotonic_us + scanner_tick(scanner, now));
+                      now.monotonic_us + pause_us);
 }
 
 static void scanner_start(struct runtime_task *task, struct moment now)
