@@ -1,21 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/base/arena.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "shard/base/memory.h"
+#include "shard/base/block_cache.h"
 
 enum {
     ARENA_ALIGNMENT = 16,
-    ARENA_BLOCK_BYTES = 4096,        /* the first; each next one is larger, */
-    ARENA_BLOCK_GROWTH = 4,          /* by this, */
-    ARENA_BLOCK_BYTES_MAX = 1 << 16, /* so that large work takes few blocks */
 };
 
 struct arena_block {
     struct arena_block *older;
-    size_t size;
+    size_t size; /* with this header */
     _Alignas(ARENA_ALIGNMENT) uint8_t bytes[];
 };
 
@@ -33,11 +29,19 @@ void arena_init(struct arena *arena, void *inline_block, size_t inline_size,
     }
 }
 
+void arena_init_scratch(struct arena *scratch, const struct arena *of, void *inline_block,
+                        size_t inline_size)
+{
+    arena_init(scratch, inline_block, inline_size, 0);
+    scratch->limit_bytes = of->limit_bytes;
+    scratch->used_bytes = of->used_bytes;
+}
+
 void arena_reset(struct arena *arena)
 {
     while (arena->blocks != NULL) {
         struct arena_block *older = arena->blocks->older;
-        free(arena->blocks);
+        block_cache_give(arena->blocks, arena->blocks->size);
         arena->blocks = older;
     }
     arena->next = arena->inline_start;
@@ -52,20 +56,21 @@ void arena_close(struct arena *arena)
     }
 }
 
+/* Each block is larger than the one before, so that large work takes few blocks. */
 static void arena_grow(struct arena *arena, size_t size)
 {
-    size_t usual = arena->blocks != NULL ? arena->blocks->size * ARENA_BLOCK_GROWTH
-                                         : ARENA_BLOCK_BYTES;
-    struct arena_block *block;
-    size_t capacity;
-    usual = usual < ARENA_BLOCK_BYTES_MAX ? usual : ARENA_BLOCK_BYTES_MAX;
-    capacity = size > usual ? size : usual;
-    block = memory_alloc(sizeof *block + capacity);
+    size_t needed = sizeof(struct arena_block) + size, bytes = BLOCK_CACHE_BYTES_MIN;
+    while (bytes < BLOCK_CACHE_BYTES_MAX &&
+           (bytes < needed || (arena->blocks != NULL && bytes <= arena->blocks->size))) {
+        bytes *= BLOCK_CACHE_FACTOR;
+    }
+    bytes = bytes < needed ? needed : bytes;
+    struct arena_block *block = block_cache_take(bytes);
     block->older = arena->blocks;
-    block->size = capacity;
+    block->size = bytes;
     arena->blocks = block;
     arena->next = block->bytes;
-    arena->end = block->bytes + capacity;
+    arena->end = (uint8_t *)block + bytes;
 }
 
 void *arena_alloc(struct arena *arena, size_t size)

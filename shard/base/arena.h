@@ -26,6 +26,9 @@ struct arena {
 /* `inline_block` (may be NULL) is used first and stays the caller's. limit 0 = none. */
 void arena_init(struct arena *arena, void *inline_block, size_t inline_size,
                 size_t limit_bytes);
+/* For what a step of the work in `of` needs only while it runs; limited to what `of` has left. */
+void arena_init_scratch(struct arena *scratch, const struct arena *of, void *inline_block,
+                        size_t inline_size);
 void arena_close(struct arena *arena);
 /* Frees everything but keeps the inline block, ready for the next request. */
 void arena_reset(struct arena *arena);

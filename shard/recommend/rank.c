@@ -28,6 +28,7 @@ struct merge {
     uint64_t table_mask;
 };
 
+/* A new row is the last, and its cells are not set. */
 static uint32_t merge_row(struct merge *merge, uint64_t item)
 {
     struct recommend_partial *out = merge->out;
@@ -39,11 +40,8 @@ static uint32_t merge_row(struct merge *merge, uint64_t item)
         place = (place + 1) & merge->table_mask;
     }
     uint32_t row = out->item_count++;
-    size_t first = (size_t)row * out->related;
     merge->table[place] = row + 1;
     out->items[row] = item;
-    memset(&out->parts[first], 0, out->related * sizeof *out->parts);
-    memset(&out->evidence[first], 0, out->related * sizeof *out->evidence);
     return row;
 }
 
@@ -51,13 +49,18 @@ static enum status merge_add(struct merge *merge, const struct recommend_partial
 {
     struct recommend_partial *out = merge->out;
     for (uint32_t i = 0; i < partial->item_count; i++) {
-        size_t to = (size_t)merge_row(merge, partial->items[i]) * out->related;
-        size_t from = (size_t)i * out->related;
+        uint32_t known = out->item_count, row = merge_row(merge, partial->items[i]);
+        size_t to = (size_t)row * out->related, from = (size_t)i * out->related;
         for (uint32_t q = 0; q < out->related; q++) {
-            if (__builtin_add_overflow(out->parts[to + q], partial->parts[from + q],
-                                       &out->parts[to + q]) ||
-                __builtin_add_overflow(out->evidence[to + q], partial->evidence[from + q],
-                                       &out->evidence[to + q])) {
+            if (row == known) {
+                out->parts[to + q] = partial->parts[from + q];
+                out->evidence[to + q] = partial->evidence[from + q];
+            } else if (__builtin_add_overflow(out->parts[to + q],
+                                              partial->parts[from + q],
+                                              &out->parts[to + q]) ||
+                       __builtin_add_overflow(out->evidence[to + q],
+                                              partial->evidence[from + q],
+                                              &out->evidence[to + q])) {
                 return STATUS_QUANTITY_OVERFLOW;
             }
         }
@@ -231,24 +234,32 @@ static void rank_keep(struct ranking *ranking, const struct best_item *item)
     }
 }
 
+/* No idf is above ln P: many rows need no look-up to be known as too low. */
+static bool rank_too_low(const struct ranking *ranking, double sum, double norm)
+{
+    return ranking->best_count == ranking->options->count && sum >= 0 &&
+           sum * ranking->log_total / norm < ranking->best[0].score;
+}
+
 /* Keeps the best rows; those that will be boosted are set aside. */
 static enum status rank_rows(struct ranking *ranking,
                              const struct recommend_partial *merged)
 {
     double norm = 10.0 * (double)(ranking->items.count ? ranking->items.count : 1);
-    for (uint32_t row = 0; row < merged->item_count; row++) {
+    double sums[RANK_ROWS_AHEAD] = {0};
+    for (uint32_t row = 0, ahead = 0; row < merged->item_count; row++) {
         struct best_item scored = {.sku_hash = merged->items[row], .row = row};
         uint32_t revisited = rank_revisited(ranking, scored.sku_hash);
-        double sum;
-        if (row + RANK_ROWS_AHEAD < merged->item_count) {
-            degree_table_prefetch(ranking->degrees, merged->items[row + RANK_ROWS_AHEAD]);
+        for (; ahead < merged->item_count && ahead < row + RANK_ROWS_AHEAD; ahead++) {
+            if (!row_total(ranking, merged, ahead, &sums[ahead % RANK_ROWS_AHEAD])) {
+                return STATUS_QUANTITY_OVERFLOW;
+            }
+            if (!rank_too_low(ranking, sums[ahead % RANK_ROWS_AHEAD], norm)) {
+                degree_table_prefetch(ranking->degrees, merged->items[ahead]);
+            }
         }
-        if (!row_total(ranking, merged, row, &sum)) {
-            return STATUS_QUANTITY_OVERFLOW;
-        }
-        /* No idf is above ln P: many rows need no look-up to be known as too low. */
-        if (revisited == 0 && ranking->best_count == ranking->options->count &&
-            sum >= 0 && sum * ranking->log_total / norm < ranking->best[0].score) {
+        double sum = sums[row % RANK_ROWS_AHEAD];
+        if (revisited == 0 && rank_too_low(ranking, sum, norm)) {
             continue;
         }
         double log_held = degree_table_log(ranking->degrees, scored.sku_hash);

@@ -11,6 +11,8 @@ enum {
     SIM_MAX = 113,       /* the sum of the weights of all positions, whichever kind */
     PREFETCH_CHUNKS = 4, /* buckets ahead */
     PREFETCH_ENTRIES = 2,
+    SCRATCH_BYTES =
+        48 << 10, /* on the stack, which stays in the cache between searches */
 };
 
 /* The list heads of a bucket, being merged newest first. */
@@ -259,7 +261,10 @@ static void bucket_neighbours(struct search *search, uint32_t count)
         if (candidate->sim > least || (tie && ties > 0)) {
             ties -= tie;
             search->neighbours[search->neighbour_count++] = *candidate;
-            memory_prefetch(session_pool_at(search->pool, candidate->session));
+            const struct session_record *record =
+                session_pool_at(search->pool, candidate->session);
+            memory_prefetch(&record->customer);
+            memory_prefetch(record->items);
         }
     }
 }
@@ -270,10 +275,23 @@ static bool search_init(struct search *search)
     size_t neighbours = (size_t)search->neighbours_max *
                         (size_t)__builtin_popcountll(search->query->buckets);
     search->candidates =
-        arena_alloc(search->arena, candidates * sizeof *search->candidates);
+        arena_alloc(search->scratch, candidates * sizeof *search->candidates);
     search->neighbours =
-        arena_alloc(search->arena, neighbours * sizeof *search->neighbours);
+        arena_alloc(search->scratch, neighbours * sizeof *search->neighbours);
     return search->candidates != NULL && search->neighbours != NULL;
+}
+
+static enum status search_buckets(struct search *search,
+                                  struct recommend_partial *partial)
+{
+    if (!search_init(search)) {
+        return STATUS_TOO_LARGE;
+    }
+    for (uint64_t left = search->query->buckets; left != 0; left &= left - 1) {
+        bucket_neighbours(search,
+                          bucket_candidates(search, (uint32_t)__builtin_ctzll(left)));
+    }
+    return search_sum(search, partial);
 }
 
 static enum status search_run(const struct evidence *evidence, uint64_t version,
@@ -299,17 +317,16 @@ static enum status search_run(const struct evidence *evidence, uint64_t version,
         search.number[i] = item;
         search.item[i] = item != ITEM_NONE ? item_index_at(&evidence->items, item) : NULL;
     }
-    if (!search_init(&search)) {
-        return STATUS_TOO_LARGE;
-    }
-    for (uint64_t left = query->buckets; left != 0; left &= left - 1) {
-        bucket_neighbours(&search,
-                          bucket_candidates(&search, (uint32_t)__builtin_ctzll(left)));
-    }
     partial.bucket_count = v;
     partial.buckets = query->buckets;
     partial.related = search.items.count;
-    TRY(search_sum(&search, &partial));
+    uint8_t stack[SCRATCH_BYTES];
+    struct arena scratch;
+    arena_init_scratch(&scratch, arena, stack, sizeof stack);
+    search.scratch = &scratch;
+    enum status status = search_buckets(&search, &partial);
+    arena_close(&scratch);
+    TRY(status);
     *out_partial = partial;
     return STATUS_OK;
 }

@@ -18,7 +18,8 @@ struct search {
     const struct session_pool *pool;
     uint64_t version; /* what is read; newer and dead sessions are left out */
     const struct recommend_query *query;
-    struct arena *arena;
+    struct arena *arena;   /* of the result */
+    struct arena *scratch; /* of all else */
     struct recommend_items items;
     const struct evidence_item *item[RECOMMEND_CLICKS_MAX]; /* NULL: never seen */
     uint32_t number[RECOMMEND_CLICKS_MAX]; /* of each item, or ITEM_NONE */

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The votes of a search's neighbours, added up per item and query item (search.h). */
+#include <math.h>
+
+#include "shard/base/memory.h"
 #include "shard/recommend/search_private.h"
-#include "shard/recommend/shared.h"
 
 enum {
     TABLE_SIZE_MIN = 64,
@@ -17,6 +19,7 @@ enum {
 struct sums {
     uint32_t *table; /* row + 1 by item number, 0 free */
     uint32_t table_mask;
+    const struct item_index *items;
     uint32_t *rows; /* item numbers */
     uint32_t row_count;
     uint32_t related;
@@ -45,6 +48,7 @@ static uint32_t sums_row(struct sums *sums, uint32_t item)
     size_t first = (size_t)row * sums->related;
     sums->table[place] = row + 1;
     sums->rows[row] = item;
+    memory_prefetch(&item_index_at(sums->items, item)->sku_hash); /* for sums_unpack */
     sums->voters[row].actor = NEIGHBOUR_NONE;
     for (uint32_t q = 0; q < sums->related; q++) {
         sums->cells[first + q] = 0;
@@ -57,20 +61,24 @@ static bool sums_init(struct sums *sums, const struct search *search)
     uint64_t rows = 0;
     uint64_t size = TABLE_SIZE_MIN;
     for (uint32_t i = 0; i < search->neighbour_count; i++) {
-        rows += session_pool_at(search->pool, search->neighbours[i].session)->item_count;
+        struct session_record *record =
+            session_pool_at(search->pool, search->neighbours[i].session);
+        rows += record->item_count;
+        memory_prefetch(session_marks(record));
     }
     uint64_t items = item_index_count(&search->evidence->items);
     rows = rows < items ? rows : items;
     while (size < rows * 2) {
         size *= 2;
     }
-    *sums =
-        (struct sums){.table_mask = (uint32_t)(size - 1), .related = search->items.count};
+    *sums = (struct sums){.table_mask = (uint32_t)(size - 1),
+                          .items = &search->evidence->items,
+                          .related = search->items.count};
     size_t cells = (size_t)rows * sums->related;
-    sums->table = arena_zalloc(search->arena, (size_t)size * sizeof *sums->table);
-    sums->rows = arena_alloc(search->arena, (size_t)rows * sizeof *sums->rows);
-    sums->cells = arena_alloc(search->arena, cells * sizeof *sums->cells);
-    sums->voters = arena_alloc(search->arena, (size_t)rows * sizeof *sums->voters);
+    sums->table = arena_zalloc(search->scratch, (size_t)size * sizeof *sums->table);
+    sums->rows = arena_alloc(search->scratch, (size_t)rows * sizeof *sums->rows);
+    sums->cells = arena_alloc(search->scratch, cells * sizeof *sums->cells);
+    sums->voters = arena_alloc(search->scratch, (size_t)rows * sizeof *sums->voters);
     return sums->voters != NULL && sums->table != NULL && sums->rows != NULL &&
            sums->cells != NULL;
 }
@@ -90,8 +98,9 @@ static uint64_t neighbour_vote(const struct search *search, uint32_t newest,
     if (!search->query->positional) {
         return 10 - (position + 1);
     }
-    uint32_t one = FACTOR_ONE * FACTOR_ONE * FACTOR_ONE * FACTOR_ONE;
-    return lambdas[position] * shared_root(shared_root(one / item_count));
+    /* Roots of numbers below 2^52 are exact in a double. */
+    uint32_t share = FACTOR_ONE * FACTOR_ONE * FACTOR_ONE * FACTOR_ONE / item_count;
+    return lambdas[position] * (uint64_t)(uint32_t)sqrt((uint32_t)sqrt(share));
 }
 
 /* Ages count from the session's end: a lower one came later. Items of one moment, such as the
@@ -162,9 +171,10 @@ static struct actor_link *actors_link(const struct search *search)
     while (size < (size_t)search->neighbour_count * 2) {
         size *= 2;
     }
-    uint32_t *last = arena_zalloc(search->arena, size * sizeof *last); /* neighbour + 1 */
+    uint32_t *last =
+        arena_zalloc(search->scratch, size * sizeof *last); /* neighbour + 1 */
     struct actor_link *links =
-        arena_alloc(search->arena, search->neighbour_count * sizeof *links);
+        arena_alloc(search->scratch, search->neighbour_count * sizeof *links);
     if (last == NULL || links == NULL) {
         return NULL;
     }
