@@ -31,8 +31,9 @@
 #include "shard/base/metric.h"
 
 enum {
-    RPC_WORKER_TICK_MS = 250,        /* longest sleep of a worker */
-    RPC_WORKER_POOL_MAX = 1024,      /* freed call blocks kept for the next calls */
+    RPC_WORKER_TICK_MS = 250,   /* between checks of all streams */
+    RPC_WORKER_SLACK_MS = 100,  /* a check waits so long for the worker to wake anyway */
+    RPC_WORKER_POOL_MAX = 1024, /* freed call blocks kept for the next calls */
     RPC_WORKER_HELD_EVENTS_MAX = 64, /* after which streams held back are flushed */
     RPC_BURST_EVENTS_MAX = 16,       /* fewer, since whole bursts wait for each other */
     RPC_SOCKETS_MAX = 64,            /* peers whose sockets a worker remembers */

@@ -158,7 +158,7 @@ static void worker_let_go(struct rpc_worker *worker, bool queue_empty)
 
 static gpr_timespec worker_wake_time(const struct rpc_worker *worker)
 {
-    int64_t wake_us = worker->check_us;
+    int64_t wake_us = worker->check_us + RPC_WORKER_SLACK_MS * RPC_US_PER_MS;
     if (worker_in_burst(worker) || !list_empty(&worker->held)) {
         return gpr_inf_past(GPR_CLOCK_MONOTONIC); /* only what is there already */
     }

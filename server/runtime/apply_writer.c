@@ -103,8 +103,12 @@ static void apply_writer_look(struct apply_writer *writer, uint64_t now_us)
                now_us - writer->unflushed_from_us >= writer->options.persist_interval_us;
     if (long_log || old) {
         apply_writer_flush(writer);
+        writer->idle_looks = 0;
     }
-    apply_writer_report_persisted(writer);
+    if (++writer->idle_looks < APPLY_WRITER_IDLE_LOOKS ||
+        writer->idle_looks % APPLY_WRITER_IDLE_LOOKS == 0) {
+        apply_writer_report_persisted(writer);
+    }
     apply_writer_look_at_disk(writer);
     if (now_us >= writer->next_sweep_us) {
         writer->next_sweep_us = now_us + (uint64_t)APPLY_WRITER_SWEEP_MS * MILLISECOND_US;
@@ -120,6 +124,7 @@ static void apply_writer_take(struct apply_writer *writer)
 {
     struct mailbox_node *node;
     while ((node = mailbox_take(&writer->jobs)) != NULL) {
+        writer->idle_looks = 0;
         while (node != NULL) {
             struct apply_writer_job *job =
                 CONTAINER_OF(node, struct apply_writer_job, node);

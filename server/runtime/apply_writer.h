@@ -27,6 +27,8 @@
 
 enum {
     APPLY_WRITER_LOOK_MS = 500,
+    /* After so many looks without a job, only every so many-th reads the persisted indexes. */
+    APPLY_WRITER_IDLE_LOOKS = 8,
     APPLY_WRITER_SWEEP_MS = 10000,
     APPLY_WRITER_RETRY_MS = 2, /* after OVERLOADED */
     /* Live segments of the log above which the store is flushed so that it can be cut. */
@@ -68,6 +70,7 @@ struct apply_writer {
     bool full;             /* the writer's, as those below */
     uint64_t next_look_us; /* 0: never looked */
     uint64_t next_sweep_us;
+    uint64_t idle_looks;
     uint64_t unflushed_from_us; /* the oldest write that no flush has covered; 0: none */
     pthread_t thread;
 };
