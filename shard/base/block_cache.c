@@ -18,8 +18,8 @@
 
 static struct block_stack {
     _Alignas(64) atomic_bool locked;
-    unsigned count;
-    void *blocks[BLOCK_CACHE_KEPT_MAX];
+    size_t count;
+    void *blocks[BLOCK_CACHE_KEPT_BYTES_MAX / BLOCK_CACHE_BYTES_MIN];
 } stacks[BLOCK_CACHE_SIZES];
 
 /* NULL: the size is not cached, or another thread has its stack. */
@@ -51,7 +51,7 @@ void block_cache_give(void *block, size_t size)
 {
     struct block_stack *stack = stack_lock(size);
     if (stack != NULL) {
-        if (stack->count < BLOCK_CACHE_KEPT_MAX) {
+        if ((stack->count + 1) * size <= BLOCK_CACHE_KEPT_BYTES_MAX) {
             stack->blocks[stack->count++] = block;
             block = NULL;
         }

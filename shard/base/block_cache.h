@@ -14,7 +14,7 @@ enum {
     BLOCK_CACHE_FACTOR = 4,
     BLOCK_CACHE_SIZES = 3,
     BLOCK_CACHE_BYTES_MAX = 1 << 16,
-    BLOCK_CACHE_KEPT_MAX = 64, /* of each size */
+    BLOCK_CACHE_KEPT_BYTES_MAX = 4 << 20, /* of each size */
 };
 
 /* Any size; never NULL. */

@@ -94,3 +94,36 @@ TEST(arena, copies_are_independent_of_their_source)
     arena_close(&arena);
     arena_close(NULL);
 }
+
+TEST(arena, reused_blocks_are_never_shared)
+{
+    enum {
+        ARENAS = 100
+    }; /* more than the cache keeps of the largest size */
+    static const size_t sizes[] = {4080, 4081, 16368, 65520, 65521};
+    struct arena arenas[ARENAS];
+    uint8_t *pieces[ARENAS];
+    for (size_t round = 0; round < 10; round++) {
+        size_t size = sizes[round / 2];
+        for (size_t i = 0; i < ARENAS; i++) {
+            arena_init(&arenas[i], NULL, 0, 0);
+            pieces[i] = memset(arena_alloc(&arenas[i], size), (int)i, size);
+        }
+        for (size_t i = 0; i < ARENAS; i++) {
+            EXPECT(pieces[i][0] == i && pieces[i][size - 1] == i);
+            arena_close(&arenas[i]);
+        }
+    }
+}
+
+TEST(arena, a_scratch_arena_has_what_its_parent_has_left_and_takes_none_of_it)
+{
+    struct arena arena, scratch;
+    arena_init(&arena, NULL, 0, 100);
+    EXPECT(arena_alloc(&arena, 60) != NULL);
+    arena_init_scratch(&scratch, &arena, NULL, 0);
+    EXPECT(arena_alloc(&scratch, 41) == NULL && arena_alloc(&scratch, 40) != NULL);
+    arena_close(&scratch);
+    EXPECT(arena_alloc(&arena, 40) != NULL);
+    arena_close(&arena);
+}
