@@ -108,7 +108,7 @@ static void sweep_retired(struct sweep *sweep, uint64_t shard_id,
         return;
     }
     key_bounds_order(shard_id, all ? 0 : 1, all ? 0 : from, &sweep->start, &sweep->end);
-    if (sweep_first(sweep, &first) == STATUS_OK) {
+    if (sweep_first(sweep, &first) != STATUS_NOT_FOUND) { /* damaged rows go, too */
         store_batch_delete_range(batch, buffer_slice(&sweep->start),
                                  buffer_slice(&sweep->end));
     }

@@ -183,6 +183,33 @@ static void raise_floor(struct store *store, uint64_t first_hash, uint8_t floor)
     buffer_close(&key);
 }
 
+/* Else every snapshot from this node would fail on it, and no repair would replace it. */
+TEST(split_sku, a_damaged_row_of_a_parent_that_nobody_needs_is_deleted)
+{
+    struct shard_world world;
+    struct buffer start = {0}, end = {0};
+    struct store_cursor *cursor = NULL;
+    fill_and_freeze(&world);
+    convert(&world);
+    key_bounds_order(PARENT, 1, 0, &start, &end);
+    EXPECT_OK(store_cursor_open(
+        world.store,
+        &(struct store_scan){.start = buffer_slice(&start), .end = buffer_slice(&end)},
+        &cursor));
+    buffer_clear(&start);
+    buffer_append_slice(&start, cursor->key);
+    store_cursor_close(cursor);
+    memory_store_flip(world.store, buffer_slice(&start));
+    raise_floor(world.store, 0, 12);
+    EXPECT(memory_store_damaged(world.store, buffer_slice(&start)));
+    raise_floor(world.store, HALF, 12);
+    EXPECT_STATUS(store_get(world.store, NULL, buffer_slice(&start), &end),
+                  STATUS_NOT_FOUND);
+    buffer_close(&start);
+    buffer_close(&end);
+    world_close(&world);
+}
+
 TEST(split_sku, the_ledger_of_a_parent_stays_as_long_as_a_child_here_needs_it)
 {
     for (unsigned by_retention = 0; by_retention < 2; by_retention++) {
