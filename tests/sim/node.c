@@ -89,6 +89,7 @@ static bool node_seat(struct sim_node *node, unsigned place)
 {
     struct sim_seat *seat = &node->seats[place];
     uint64_t replica_id = conduct_replica(node, place);
+    seat->retired = false;
     if (seat->runs && replica_id != seat->replica_id) {
         node->world->counts.removed++;
     }

@@ -103,7 +103,6 @@ static void reconciler_follow(struct sim_node *node, unsigned place)
     } else if (!seat->runs &&
                (seat->retired || (wanted != 0 && wanted != seat->dead_id)) &&
                !host_retiring(node->host, shard_id) && !node->state_busy) {
-        seat->retired = false;
         node_reseat(node, place);
     }
 }
