@@ -22,7 +22,7 @@ target_compile_definitions(souk_client PRIVATE SOUK_VERSION="${PROJECT_VERSION}"
 # libsouk.a: all of ours in one object in which only what SOUK_API marks can be seen, so
 # that a program's own map_init or heap_push does not collide with ours.
 if(NOT SOUK_SANITIZE AND NOT SOUK_FUZZ)
-  set(SOUK_STATIC_PARTS souk_client souk_json souk_stubs souk_rpc souk_proto souk_base)
+  set(SOUK_STATIC_PARTS souk_client souk_json souk_stubs souk_rpc souk_decode souk_proto souk_base)
   set(SOUK_STATIC_FILES)
   foreach(part ${SOUK_STATIC_PARTS})
     list(APPEND SOUK_STATIC_FILES $<TARGET_FILE:${part}>)
