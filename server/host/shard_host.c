@@ -219,6 +219,7 @@ void host_retire(struct shard_host *host, uint64_t shard_id)
     host_harvest(host, shard);
     host->quiet_count -= shard->quiet;
     shard->quiet = false;
+    host->moved = true;
     map_remove(&host->by_id, &shard->node);
     heap_remove(&host->ticks, &shard->tick);
     list_remove(&shard->active);

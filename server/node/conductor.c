@@ -399,7 +399,8 @@ static void conductor_sweep(struct conductor_loop *self, struct shard_host *host
     runtime_survey(conductor->options.runtime, self->loop, now);
     if (now.monotonic_us >= self->brisk_until_us && !conductor_retreats(self, now) &&
         newcomers_idle(self->newcomers) &&
-        runtime_idle_since(conductor->options.runtime, self->tended_us, now)) {
+        runtime_idle_since(conductor->options.runtime, self->tended_us,
+                           (uint64_t)CONDUCTOR_IDLE_MS * MILLISECOND_US, now)) {
         return;
     }
     self->tended_us = now.monotonic_us;

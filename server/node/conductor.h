@@ -17,7 +17,8 @@
 enum {
     CONDUCTOR_TICK_MS = 100,
     CONDUCTOR_QUIET_MS = 1000,    /* between sweeps over a quiet host */
-    CONDUCTOR_BRISK_MS = 3000,    /* without that, after the metadata has changed */
+    CONDUCTOR_IDLE_MS = 5000,     /* between those that tend groups, if it is also idle */
+    CONDUCTOR_BRISK_MS = 3000,    /* without either, after the metadata has changed */
     CONDUCTOR_ANNOUNCE_MS = 5000, /* deadline of one announcement */
     CONDUCTOR_STOP_MS = 1000,     /* for others to take over what a stopping node leads */
     /* A full node hands over what it leads so long, and again after a rest: the others may be

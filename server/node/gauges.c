@@ -15,6 +15,7 @@
 
 enum {
     GAUGES_INTERVAL_US = 1000000,
+    GAUGES_IDLE_US = 10000000,
     GAUGES_LOOP = 0, /* where the timer lives */
 };
 
@@ -135,7 +136,7 @@ static void gauges_tick(struct gauges *gauges, struct moment now)
         return;
     }
     gauges_show_memory();
-    if (!runtime_idle_since(gauges->runtime, gauges->asked_us, now) &&
+    if (!runtime_idle_since(gauges->runtime, gauges->asked_us, GAUGES_IDLE_US, now) &&
         !atomic_exchange(&gauges->asking, true)) {
         gauges->asked_us = now.monotonic_us;
         gauges->map = shard_map_newest(gauges->map);

@@ -22,6 +22,7 @@
 
 enum {
     GOVERNOR_INTERVAL_US = 1000 * 1000,
+    GOVERNOR_IDLE_US = 2500 * 1000,
     GOVERNOR_CALL_US = 900 * 1000,
     GOVERNOR_LOOP = 0,
     GOVERNOR_RELEASE_ROUNDS = 10, /* between two returns of free pages */
@@ -47,7 +48,7 @@ struct governor_shard {
 };
 
 /* A round belongs to whichever loop ends the last call of a phase. */
-_Static_assert(RUNTIME_IDLE_SURVEY_US + GOVERNOR_INTERVAL_US + GOVERNOR_CALL_US <
+_Static_assert(GOVERNOR_IDLE_US + GOVERNOR_INTERVAL_US + GOVERNOR_CALL_US <
                    ALLOWANCE_LEASE_US,
                "an idle node renews its allowances in time");
 
@@ -351,7 +352,8 @@ static void governor_tick(struct governor *governor, struct moment now)
     if (atomic_load(&governor->stopped)) {
         return;
     }
-    if (!runtime_idle_since(governor->options.runtime, governor->round_us, now) &&
+    if (!runtime_idle_since(governor->options.runtime, governor->round_us,
+                            GOVERNOR_IDLE_US, now) &&
         !atomic_exchange(&governor->busy, true)) {
         governor->round_us = now.monotonic_us;
         governor->round++;

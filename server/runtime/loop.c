@@ -414,7 +414,9 @@ static void loop_turn(struct loop *loop)
         loop_publish_degrees(loop);
         runtime_note_level(loop->runtime, loop);
     }
-    loop_tell_watchers(loop, now);
+    if (moved || loop->watcher_news) {
+        loop_tell_watchers(loop, now);
+    }
     if (moved) {
         loop_serve_subscriptions(loop, now);
     }

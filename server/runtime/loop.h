@@ -97,6 +97,7 @@ struct loop {
     size_t calls_behind;            /* that came and are not taken yet */
     bool again;                     /* something came while the turn was running */
     bool subscription_news;         /* subscriptions or their publishers may have work */
+    bool watcher_news;              /* a watcher is to be told although no shard moved */
     bool loaded;                    /* a snapshot was loaded in this turn */
     uint64_t
         holders_version; /* of the directory and the places, as the host knows them */

@@ -6,11 +6,12 @@ void loop_watch(struct loop *loop, struct runtime_watcher *watcher)
 {
     watcher->seen_index = 0;
     list_append(&loop->watchers, &watcher->link);
-    loop->again = true;
+    loop->again = loop->watcher_news = true;
 }
 
 void loop_tell_watchers(struct loop *loop, struct moment now)
 {
+    loop->watcher_news = false;
     for (struct list *node = loop->watchers.next; node != &loop->watchers;
          node = node->next) {
         struct runtime_watcher *watcher = LIST_ENTRY(node, struct runtime_watcher, link);
@@ -41,6 +42,7 @@ void loop_rouse_watchers(struct loop *loop, uint64_t shard_id)
         struct runtime_watcher *watcher = LIST_ENTRY(node, struct runtime_watcher, link);
         if (watcher->shard_id == shard_id) {
             watcher->seen_index = UINT64_MAX;
+            loop->watcher_news = true;
         }
     }
 }

@@ -251,7 +251,8 @@ void runtime_deliver(struct runtime *runtime, struct runtime_letters *letters)
 bool runtime_owns(const struct runtime *runtime, const struct loop *loop,
                   uint64_t shard_id)
 {
-    const struct runtime_place *place = runtime_find(runtime, shard_id);
+    const struct runtime_place *place =
+        runtime->loop_count > 1 ? runtime_find(runtime, shard_id) : NULL;
     return place != NULL ? place->loop == loop : loop->index == 0;
 }
 

@@ -41,7 +41,6 @@
 
 enum {
     RUNTIME_LAZY_US = 50 * 1000,
-    RUNTIME_IDLE_SURVEY_US = 2500 * 1000,
     RUNTIME_ORPHANED_TICKS_MAX = 50, /* of Raft: several elections */
     RUNTIME_EXIT_FAILED = 74,
     RUNTIME_SHARDS_MAX = 1089, /* the largest settings, and the directory */
@@ -200,8 +199,8 @@ void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now);
  * leader yet, or none for RUNTIME_ORPHANED_TICKS_MAX: its group may have gone on without it. */
 enum replica_standing runtime_standing(const struct runtime *runtime, uint64_t shard_id);
 /* Any thread: whether a periodic look at all replicas can be skipped, because there are many, they
- * were idle since the look at `last_us`, and that is less than RUNTIME_IDLE_SURVEY_US ago. */
-bool runtime_idle_since(const struct runtime *runtime, uint64_t last_us,
+ * have been idle since the look at `last_us`, and that is less than `most_us` ago. */
+bool runtime_idle_since(const struct runtime *runtime, uint64_t last_us, uint64_t most_us,
                         struct moment now);
 /* Any thread: whether this node led the shard at the last survey. */
 bool runtime_leads(const struct runtime *runtime, uint64_t shard_id);

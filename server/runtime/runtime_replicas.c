@@ -108,10 +108,10 @@ void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now)
     runtime->loops[loop].subscription_news = true; /* waiting polls look at the time */
 }
 
-bool runtime_idle_since(const struct runtime *runtime, uint64_t last_us,
+bool runtime_idle_since(const struct runtime *runtime, uint64_t last_us, uint64_t most_us,
                         struct moment now)
 {
-    bool idle = now.monotonic_us < last_us + RUNTIME_IDLE_SURVEY_US;
+    bool idle = now.monotonic_us < last_us + most_us;
     for (unsigned i = 0; i < runtime->loop_count; i++) {
         idle = idle && atomic_load_explicit(&runtime->loops[i].active_us,
                                             memory_order_relaxed) < last_us;
