@@ -153,6 +153,8 @@ static void source_open_back(struct runtime_task *task, struct moment now)
 void source_begin(struct runtime_task *task, struct moment now)
 {
     struct source_run *run = CONTAINER_OF(task, struct source_run, opening);
+    source_flow_close(&run->flow);
+    source_flow_init(&run->flow, &run->flow_options);
     run->heard_us = now.monotonic_us;
     run->begun = true;
     if (!run->gone && !run->finished) {

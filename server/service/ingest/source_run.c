@@ -560,12 +560,10 @@ static void source_start(struct source_run *run)
 {
     const struct shard_map *map = run->service->map;
     unsigned shards = shard_map_count(map, SHARD_MAP_SKU);
-    struct source_flow_options options = {.shard_count = shards,
-                                          .in_order = run->intake.stop,
-                                          .credit_max = run->window,
-                                          .ack_window = run->ack_window};
-    source_flow_close(&run->flow);
-    source_flow_init(&run->flow, &options);
+    run->flow_options = (struct source_flow_options){.shard_count = shards,
+                                                     .in_order = run->intake.stop,
+                                                     .credit_max = run->window,
+                                                     .ack_window = run->ack_window};
     run->intake.chains = memory_zalloc(shards * sizeof *run->intake.chains);
     run->home_hash = key_hash(slice_from_string(run->source_id), map->hash_seed);
     run->home_shard = shard_map_find(map, SHARD_MAP_SKU, run->home_hash);

@@ -33,6 +33,7 @@ struct source_run {
 
     struct runtime_task starting;
     struct runtime_task opening;
+    struct source_flow_options flow_options; /* the worker's, for `opening` */
     struct runtime_task failing;
     struct problem failure; /* the worker's, for `failing` */
     uint64_t failure_gap;   /* likewise: the sequence expected; 0: it is no gap */
