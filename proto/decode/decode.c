@@ -5,13 +5,6 @@
 
 #include "shard/base/encode.h"
 
-enum wire_type {
-    WIRE_VARINT = 0,
-    WIRE_64BIT = 1,
-    WIRE_LENGTH = 2,
-    WIRE_32BIT = 5,
-};
-
 enum {
     /* The most that protobuf-c allocates to remember one field between its two passes. */
     DECODE_FIELD_BYTES = 64,

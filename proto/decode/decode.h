@@ -17,6 +17,13 @@
 #include "shard/base/arena.h"
 #include "shard/base/status.h"
 
+enum wire_type {
+    WIRE_VARINT = 0,
+    WIRE_64BIT = 1,
+    WIRE_LENGTH = 2,
+    WIRE_32BIT = 5,
+};
+
 enum {
     DECODE_DEPTH_MAX = 16,
 };

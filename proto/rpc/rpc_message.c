@@ -10,13 +10,6 @@
 #include "shard/base/buffer.h"
 #include "shard/base/encode.h"
 
-enum wire_type {
-    WIRE_VARINT = 0,
-    WIRE_64BIT = 1,
-    WIRE_LENGTH = 2,
-    WIRE_32BIT = 5,
-};
-
 enum {
     WIRE_VARINT_BYTES_MAX = 10,
     /* The last number there is; nobody sends it. It carries the fault of an item. */
