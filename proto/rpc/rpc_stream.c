@@ -10,8 +10,6 @@ static void stream_received(struct rpc_tag *tag, bool ok);
 static void stream_drained(struct rpc_tag *tag, bool ok);
 static void stream_woken(struct rpc_tag *tag, bool ok);
 
-static _Thread_local bool window_marked;
-
 /* --- Life ------------------------------------------------------------------------------ */
 
 struct rpc_stream *rpc_stream_new(struct rpc_worker *worker, grpc_call *handle)
@@ -75,17 +73,6 @@ void rpc_stream_unref(struct rpc_stream *stream)
     pthread_mutex_destroy(&stream->lock);
     stream->magic = 0;
     free(stream);
-}
-
-static void stream_lock(struct rpc_stream *stream)
-{
-    ASSERT(stream->magic == RPC_STREAM_MAGIC);
-    ASSERT(pthread_mutex_lock(&stream->lock) == 0);
-}
-
-static void stream_unlock(struct rpc_stream *stream)
-{
-    pthread_mutex_unlock(&stream->lock);
 }
 
 void rpc_stream_start(struct rpc_stream *stream, const grpc_op *ops, size_t count,
@@ -234,8 +221,7 @@ void rpc_stream_flush_held(struct rpc_worker *worker)
     }
 }
 
-/* With the lock held. */
-static void stream_end_send(struct rpc_stream *stream)
+void rpc_stream_end_send(struct rpc_stream *stream)
 {
     stream->ops--;
     stream->sending = false;
@@ -249,55 +235,12 @@ static void stream_end_send(struct rpc_stream *stream)
     stream->sending_bytes = 0;
 }
 
-/* The completion of another batch, which a sending thread took by chance and hands on. */
-struct stream_relay {
-    struct rpc_tag tag;
-    struct rpc_stream *stream; /* whose call carries it */
-    struct rpc_tag *completed;
-    bool ok;
-};
-
-static void stream_relayed(struct rpc_tag *tag, bool ok)
-{
-    struct stream_relay *relay = CONTAINER_OF(tag, struct stream_relay, tag);
-    struct rpc_stream *stream = relay->stream;
-    (void)ok;
-    rpc_tag_run(relay->completed, relay->ok);
-    free(relay);
-    stream_lock(stream);
-    stream->ops--;
-    rpc_stream_leave(stream);
-}
-
-/*
- * With the lock held, for the only message of the queue. C-core usually writes it before the batch's
- * start returns. This thread then takes the completion itself, which would otherwise wake the worker.
- */
-static void stream_pump_here(struct rpc_stream *stream)
-{
-    grpc_completion_queue *queue = stream->worker->queue;
-    void *completed = NULL;
-    int ok = 0;
-    grpc_completion_queue_thread_local_cache_init(queue);
-    rpc_stream_pump(stream);
-    if (!grpc_completion_queue_thread_local_cache_flush(queue, &completed, &ok)) {
-        return;
-    }
-    if (completed == &stream->sent) {
-        stream_end_send(stream);
-        return;
-    }
-    struct stream_relay *relay = memory_alloc(sizeof *relay);
-    *relay = (struct stream_relay){{stream_relayed}, stream, completed, ok != 0};
-    rpc_stream_start(stream, NULL, 0, &relay->tag);
-}
-
 static void stream_sent(struct rpc_tag *tag, bool ok)
 {
     struct rpc_stream *stream = CONTAINER_OF(tag, struct rpc_stream, sent);
     bool writable;
     stream_lock(stream);
-    stream_end_send(stream);
+    rpc_stream_end_send(stream);
     if (ok) {
         rpc_stream_pump_soon(stream);
     }
@@ -360,7 +303,7 @@ enum status rpc_stream_send(struct rpc_stream *stream, const ProtobufCMessage *m
     } else {
         queue_append(&stream->queue, slice);
         if (stream->frequent && !stream->sending && stream->queue.count == 1) {
-            stream_pump_here(stream);
+            rpc_stream_pump_here(stream);
         } else {
             rpc_stream_pump_soon(stream);
         }
@@ -403,27 +346,7 @@ void rpc_stream_receive(struct rpc_stream *stream)
     op = rpc_op(GRPC_OP_RECV_MESSAGE);
     op.data.recv_message.recv_message = &stream->incoming_buffer;
     stream->receiving = true;
-    if (stream->unreported_bytes < RPC_STREAM_UNREPORTED_BYTES_MAX) {
-        window_marked = stream->frequent;
-    } else {
-        stream->unreported_bytes = 0;
-    }
-    rpc_stream_start(stream, &op, 1, &stream->received);
-    window_marked = false;
-}
-
-void rpc_stream_set_frequent(struct rpc_stream *stream)
-{
-    stream_lock(stream);
-    stream->frequent = true;
-    stream_unlock(stream);
-}
-
-bool rpc_stream_take_window_mark(void)
-{
-    bool marked = window_marked;
-    window_marked = false;
-    return marked;
+    rpc_stream_start_receive(stream, &op);
 }
 
 static struct rpc_taken *stream_room(struct rpc_stream *stream)

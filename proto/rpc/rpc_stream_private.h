@@ -13,6 +13,7 @@
 #define SOUK_PROTO_RPC_RPC_STREAM_PRIVATE_H
 
 #include "proto/rpc/rpc_private.h"
+#include "shard/base/assert.h"
 
 enum {
     RPC_STREAM_MAGIC = 0x73747265,
@@ -134,5 +135,22 @@ void rpc_stream_end(struct rpc_stream *stream);
 void rpc_stream_leave(struct rpc_stream *stream);
 /* With the lock held: appends the packed message whatever the limit. */
 void rpc_stream_append(struct rpc_stream *stream, grpc_slice slice);
+
+static inline void stream_lock(struct rpc_stream *stream)
+{
+    ASSERT(stream->magic == RPC_STREAM_MAGIC);
+    ASSERT(pthread_mutex_lock(&stream->lock) == 0);
+}
+
+static inline void stream_unlock(struct rpc_stream *stream)
+{
+    pthread_mutex_unlock(&stream->lock);
+}
+
+/* With the lock held: the send in flight has completed. */
+void rpc_stream_end_send(struct rpc_stream *stream);
+/* rpc_stream_frequent.c; both with the lock held. */
+void rpc_stream_pump_here(struct rpc_stream *stream);
+void rpc_stream_start_receive(struct rpc_stream *stream, const grpc_op *op);
 
 #endif
