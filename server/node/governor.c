@@ -47,11 +47,11 @@ struct governor_shard {
     struct replica_status status;
 };
 
-/* A round belongs to whichever loop ends the last call of a phase. */
 _Static_assert(GOVERNOR_IDLE_US + GOVERNOR_INTERVAL_US + GOVERNOR_CALL_US <
                    ALLOWANCE_LEASE_US,
                "an idle node renews its allowances in time");
 
+/* A round belongs to whichever loop ends the last call of a phase. */
 struct governor {
     struct governor_options options;
     struct memory_share share;

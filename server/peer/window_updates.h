@@ -13,6 +13,7 @@
 
 #include "proto/rpc/rpc_stream.h"
 
+/* rpc_stream_set_frequent. Calling it through here also links this module's sendmsg into the program. */
 void window_updates_delay(struct rpc_stream *stream);
 
 #endif

@@ -9,6 +9,7 @@
  *
  * The unused top bits of a bucket's pointer are a Bloom filter of its chain, so looking for an absent
  * key seldom reads a node (Leis et al., "Morsel-Driven Parallelism", SIGMOD 2014).
+ * Node addresses must therefore fit 48 bits, which an insert asserts.
  */
 #ifndef SOUK_SHARD_BASE_MAP_H
 #define SOUK_SHARD_BASE_MAP_H

@@ -35,10 +35,8 @@ void inventory_expect(const struct inventory *inventory, const uint64_t *sku_has
     const struct sku_row *skus[INVENTORY_EXPECT_MAX];
     size_t found = 0;
     ASSERT(count <= INVENTORY_EXPECT_MAX);
-    for (size_t i = 0; i < count; i++) {
-        if (request_ids != NULL) {
-            map_prefetch_bucket(&inventory->requests, request_ids[i].low);
-        }
+    for (size_t i = 0; request_ids != NULL && i < count; i++) {
+        map_prefetch_bucket(&inventory->requests, request_ids[i].low);
     }
     for (size_t i = 0; i < count; i++) {
         table_prefetch(&inventory->skus, sku_hashes[i]);

@@ -10,7 +10,8 @@ enum {
     FLUSH_REQUEST_KEY_BYTES = 12, /* be64(chunk) be32(part) */
     FLUSH_HOLD_BYTES = 2048,
     FLUSH_STAGED_HISTORY_BYTES_MAX = 64,
-    FLUSH_KEPT_SHARE = 4,
+    FLUSH_KEPT_SHARE =
+        4, /* the staging buffer is kept if a flush used this share of it */
 };
 
 /* Rows of one key lie under its hash, rows of the shard as a whole at its range's first. */
