@@ -109,7 +109,12 @@ enum status service_check_command(const struct service *service,
     }
     snprintf(feature, sizeof feature, "this value of %s", problem->field);
     TRY(inventory_command_check(command, problem));
-    return service_require_level(service, FEATURE_LEVEL_NEWEST, feature, problem);
+    uint32_t level = FEATURE_LEVEL_2;
+    while (level < FEATURE_LEVEL_NEWEST &&
+           inventory_command_check_at(command, level, problem) != STATUS_OK) {
+        level++;
+    }
+    return service_require_level(service, level, feature, problem);
 }
 
 enum status service_require_id(const struct service *service, const char *field,

@@ -13,8 +13,9 @@
 
 enum feature_level {
     FEATURE_LEVEL_1 = 1, /* release 0.1 */
-    FEATURE_LEVEL_2 = 2,
-    FEATURE_LEVEL_NEWEST = FEATURE_LEVEL_2,
+    FEATURE_LEVEL_2 = 2, /* release 0.2 */
+    FEATURE_LEVEL_3 = 3,
+    FEATURE_LEVEL_NEWEST = FEATURE_LEVEL_3,
 };
 
 #endif

@@ -319,6 +319,11 @@ static inline bool state_level_2(const struct inventory *inventory)
     return inventory->apply.position.feature_level >= FEATURE_LEVEL_2;
 }
 
+static inline bool state_level_3(const struct inventory *inventory)
+{
+    return inventory->apply.position.feature_level >= FEATURE_LEVEL_3;
+}
+
 /* --- state.c ------------------------------------------------------------------------ */
 uint64_t state_hash(const struct inventory *inventory, struct slice id);
 bool state_owns(const struct inventory *inventory, uint64_t hash);

@@ -1,16 +1,25 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Prints the directory that holds soukd and souk of release 0.1, for compatibility tests.
-#     released.sh BUILD     builds the release from git history beside BUILD, once
-# SOUK_RELEASED_BIN names an existing build instead. Exit 77: the history lacks the release.
+# Prints the directory that holds soukd and souk of a release, for compatibility tests.
+#     released.sh BUILD [0.1|0.2]     builds the release from git history beside BUILD, once
+# SOUK_RELEASED_BIN (0.1) and SOUK_RELEASED_0_2_BIN name existing builds instead.
+# Exit 77: the history lacks the release.
 set -eu
-commit=154885e
-if [ -n "${SOUK_RELEASED_BIN:-}" ]; then
-    echo "$SOUK_RELEASED_BIN"
+release=${2:-0.1}
+case $release in
+0.1) commit=154885e existing=${SOUK_RELEASED_BIN:-} ;;
+0.2) commit=7e9ca7f0 existing=${SOUK_RELEASED_0_2_BIN:-} ;;
+*)
+    echo "released.sh: there is no release $release" >&2
+    exit 2
+    ;;
+esac
+if [ -n "$existing" ]; then
+    echo "$existing"
     exit 0
 fi
 top=$(cd "$(dirname "$0")/../.." && pwd)
-work=$(cd "$1/.." && pwd)/released
+work=$(cd "$1/.." && pwd)/released-$release
 if ! git -C "$top" cat-file -e "$commit^{commit}" 2> /dev/null; then
     echo "probe failed: commit $commit is not in this clone; run git fetch --unshallow"
     exit 77
