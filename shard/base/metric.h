@@ -34,6 +34,11 @@
     X(MEMORY_EVIDENCE,      GAUGE,     "souk_memory_evidence_bytes",      "Memory of recommendation evidence and event ids, in bytes") \
     X(MEMORY_REQUESTS,      GAUGE,     "souk_memory_request_ids_bytes",   "Memory of the idempotency window, in bytes") \
     X(MEMORY_ENDED,         GAUGE,     "souk_memory_ended_holds_bytes",   "Memory of holds that have ended, in bytes") \
+    X(MEMORY_WORKING,       GAUGE,     "souk_memory_working_bytes",       "Working memory of the requests in flight, in bytes") \
+    X(RPC_SHED_MEMORY,      COUNTER,   "souk_rpc_shed_memory_total",      "Requests that failed with OVERLOADED because their working memory did not fit in the budget") \
+    X(LOOP_TURN,            HISTOGRAM, "souk_loop_turn_us",               "Time for which one iteration kept a shard loop busy") \
+    X(LOOP_TURN_MAX,        GAUGE,     "souk_loop_turn_max_microseconds", "Longest iteration of a shard loop in the last minute or two, in microseconds; stock writes on that loop wait that long") \
+    X(CLOCK_SKEW,           GAUGE,     "souk_clock_skew_seconds",         "This node's wall clock minus log time, on the shard where they differ most; positive if the clock is ahead") \
     X(EVIDENCE_WINDOW,      GAUGE,     "souk_evidence_window_seconds",    "Idle time after which an actor leaves the recommendation evidence, on the shard where it is shortest; 0 while no actor has left") \
     X(EVENT_ID_WINDOW,      GAUGE,     "souk_event_id_window_seconds",    "Time for which a repeated event id is a duplicate, on the shard where it is shortest; 604800 unless memory is short") \
     X(REQUEST_WINDOW,       GAUGE,     "souk_request_id_window_seconds",  "Length of the idempotency window on the shard where it is shortest; 86400 unless memory is short") \
@@ -66,6 +71,7 @@
     X(PEER_BYTES,           COUNTER,   "souk_peer_bytes_total",            "Bytes sent to other nodes") \
     X(PEER_MESSAGES_SHED,   COUNTER,   "souk_peer_messages_shed_total",    "Outgoing peer messages dropped because the queue was full or the node was unknown or disconnected") \
     X(PEERS_CONNECTED,      GAUGE,     "souk_peers_connected",             "Other nodes currently connected") \
+    X(PEERS_UNREACHABLE,    GAUGE,     "souk_peers_unreachable",           "Members of the cluster with which this node has no working direct connection in both directions") \
     X(CALLS_FORWARDED,      COUNTER,   "souk_calls_forwarded_total",       "Shard requests forwarded to the shard's leader on another node") \
     X(CALLS_FROM_ELSEWHERE, COUNTER,   "souk_calls_from_elsewhere_total",  "Shard requests received from other nodes") \
     X(SHARDS_LED,           GAUGE,     "souk_shards_led",                  "SKU and customer shards led by this node") \

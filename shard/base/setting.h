@@ -37,6 +37,7 @@
     S(peer_tls_authority,   "",             "",                     "PEM CA certificate that signs node certificates; empty: plaintext, on loopback only") \
     S(peer_tls_certificate, "",             "",                     "PEM certificate presented to other nodes (see souk cert), reloaded every minute") \
     S(peer_tls_key,         "",             "",                     "PEM private key of peer_tls_certificate") \
+    S(require_peer_tls,     "false",        "true|false",           "Neither accept nor make plaintext connections between nodes, even on loopback. Without the peer_tls_* settings the node stays standalone") \
     N(peer_port,            0, 0, 65535,    "",                     "Port for traffic between nodes; 0 reuses the previous port or picks a free one") \
     S(join,                 "",             "",                     "Seed list: comma-separated peer addresses. An empty node joins the cluster found there; if all seeds are empty, the first one creates it") \
     S(log_level,            "info",         "debug|info|warn|error", "Lowest severity that is logged") \
