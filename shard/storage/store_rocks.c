@@ -333,7 +333,9 @@ static enum status rocks_write_memtable(struct store_rocks *rocks,
         rocksdb_writebatch_t *writes = rocksdb_writebatch_create();
         char *error = NULL;
         file = rocks_batch_make(batch, &position, writes, &change);
+        pthread_mutex_lock(&rocks->memtable_lock);
         rocksdb_write(rocks->db, options, writes, &error);
+        pthread_mutex_unlock(&rocks->memtable_lock);
         options = rocks->write_waiting;
         rocksdb_writebatch_destroy(writes);
         TRY(store_rocks_take(error));
@@ -351,8 +353,6 @@ static enum status rocks_write_table(struct store_rocks *rocks,
     if (rocks_stalled(rocks)) {
         return STATUS_OVERLOADED; /* ingesting does not look, and level 0 would only grow */
     }
-    /* The file is durable at once, and a crash has to leave a prefix of the batches. */
-    TRY(rocks_flush(&rocks->store));
     return store_rocks_ingest_batch(rocks, batch);
 }
 
@@ -426,6 +426,7 @@ static void rocks_close(struct store *store)
     rocksdb_options_destroy(rocks->options);
     rocksdb_options_destroy(rocks->level0_options);
     rocksdb_cache_destroy(rocks->cache);
+    pthread_mutex_destroy(&rocks->memtable_lock);
     free(rocks->files_folder);
     free(rocks);
 }
@@ -529,6 +530,8 @@ enum status store_rocks_open(const struct store_rocks_options *options,
     TRY(file_system_ensure_folder(file_system_posix(), options->folder));
     rocks = memory_zalloc(sizeof *rocks);
     rocks->store.ops = &rocks_ops;
+    int failed = pthread_mutex_init(&rocks->memtable_lock, NULL);
+    ASSERT(failed == 0);
     rocks->files_folder = store_rocks_files_folder(options->folder);
     rocks_configure(rocks, options);
     rocks->db = rocksdb_open(rocks->options, options->folder, &error);

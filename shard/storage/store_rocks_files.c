@@ -131,6 +131,15 @@ static enum status files_ingest_add(struct store_rocks *rocks, struct slice name
     return STATUS_OK;
 }
 
+/*
+ * Every ingestion passes through here, and finds the memtables empty. Before 7.10, RocksDB
+ * orders level 0 by each file's largest sequence number. A memtable that outlives an ingestion
+ * has numbers on both sides of the file's, so a compaction can put old rows above new ones, or
+ * fail its consistency check (facebook/rocksdb pull requests 5958 and 10922). RocksDB itself
+ * flushes only a memtable whose keys overlap the file.
+ *
+ * The files are durable at once, so the flush also makes a crash leave a prefix of the writes.
+ */
 static enum status files_ingest_run(struct store_rocks *rocks,
                                     const struct files_ingest *ingest)
 {
@@ -138,8 +147,13 @@ static enum status files_ingest_run(struct store_rocks *rocks,
     rocksdb_ingestexternalfileoptions_t *options =
         rocksdb_ingestexternalfileoptions_create();
     rocksdb_ingestexternalfileoptions_set_move_files(options, ingest->move);
-    rocksdb_ingest_external_file(rocks->db, (const char *const *)ingest->paths,
-                                 ingest->count, options, &error);
+    pthread_mutex_lock(&rocks->memtable_lock);
+    rocksdb_flush(rocks->db, rocks->flush, &error);
+    if (error == NULL) {
+        rocksdb_ingest_external_file(rocks->db, (const char *const *)ingest->paths,
+                                     ingest->count, options, &error);
+    }
+    pthread_mutex_unlock(&rocks->memtable_lock);
     rocksdb_ingestexternalfileoptions_destroy(options);
     return store_rocks_take(error);
 }

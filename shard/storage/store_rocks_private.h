@@ -3,6 +3,7 @@
 #ifndef SOUK_SHARD_STORAGE_STORE_ROCKS_PRIVATE_H
 #define SOUK_SHARD_STORAGE_STORE_ROCKS_PRIVATE_H
 
+#include <pthread.h>
 #include <rocksdb/c.h>
 
 #include "shard/storage/store_rocks.h"
@@ -18,6 +19,7 @@ struct store_rocks {
     rocksdb_readoptions_t *read;
     rocksdb_readoptions_t *read_persisted;
     rocksdb_flushoptions_t *flush;
+    pthread_mutex_t memtable_lock; /* keeps writes out between a flush and an ingestion */
     size_t table_bytes_min;
     char *files_folder; /* of prepared files */
 };

@@ -233,3 +233,37 @@ TEST(store_rocks, a_stall_answers_overloaded_at_once_and_passes)
     buffer_close(&value);
     store_close(store);
 }
+
+/* RocksDB alone would leave the row in its memtable, because no file overlaps it. */
+TEST(store_rocks, no_memtable_outlives_an_ingestion)
+{
+    static const char *const keys[] = {"m0", "m1", "m2"};
+    static const char *const files[] = {"a", "b", "z"};
+    char folder[512];
+    struct store_batch batch;
+    struct buffer rows = {0}, value = {0};
+    snprintf(folder, sizeof folder, "%s/state", test_folder());
+    struct store *store = rocks_open(folder, 0);
+    store_batch_init(&batch);
+    for (size_t i = 0; i < 3; i++) {
+        struct slice key = slice_from_string(keys[i]), file = slice_from_string(files[i]);
+        buffer_clear(&rows);
+        store_rows_add(&rows, file, file);
+        store_batch_clear(&batch);
+        store_batch_file_put(&batch, file, buffer_slice(&rows));
+        store_batch_put(&batch, key, key);
+        if (i > 0) { /* else the row and the ingestion share a batch */
+            EXPECT_OK(store_write(store, &batch));
+            EXPECT_STATUS(store_get_persisted(store, key, &value), STATUS_NOT_FOUND);
+            store_batch_clear(&batch);
+        }
+        store_batch_file_ingest(&batch, file);
+        EXPECT_OK(store_write(store, &batch));
+        EXPECT_OK(store_get_persisted(store, file, &value));
+        EXPECT_OK(store_get_persisted(store, key, &value));
+    }
+    store_batch_close(&batch);
+    buffer_close(&rows);
+    buffer_close(&value);
+    store_close(store);
+}
