@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "proto/decode/decode.h"
+#include "proto/decode/merge.h"
 #include "shard/base/assert.h"
 #include "shard/base/buffer.h"
 #include "shard/base/encode.h"
@@ -362,13 +363,16 @@ static enum status unpack(const ProtobufCMessageDescriptor *descriptor,
                                   .stack_start = (uintptr_t)__builtin_frame_address(0)};
     ProtobufCAllocator allocator = {
         .alloc = unpacking_alloc, .free = unpacking_free, .allocator_data = &unpacking};
+    enum status status = merge_parts(descriptor, bytes, arena, &bytes);
     ProtobufCMessage *message =
-        protobuf_c_message_unpack(descriptor, &allocator, bytes.size, bytes.data);
+        status == STATUS_OK
+            ? protobuf_c_message_unpack(descriptor, &allocator, bytes.size, bytes.data)
+            : NULL;
     if (message != NULL) {
         *out_message = message;
         return STATUS_OK;
     }
-    if (unpacking.full) {
+    if (unpacking.full || status == STATUS_TOO_LARGE) {
         return problem ? problem_set(problem, STATUS_TOO_LARGE, "",
                                      "the message unpacks to more than the limit")
                        : STATUS_TOO_LARGE;
