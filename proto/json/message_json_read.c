@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/json/field_mask.h"
 #include "proto/json/message_field.h"
 #include "proto/json/message_json.h"
 #include "proto/json/well_known.h"
@@ -356,9 +357,37 @@ static enum status read_field(struct reader *reader,
     return read_value(reader, field, json, message_member(message, field->offset));
 }
 
+static bool field_is_mask(const ProtobufCFieldDescriptor *field)
+{
+    const ProtobufCMessageDescriptor *type = field->descriptor;
+    return field->type == PROTOBUF_C_TYPE_MESSAGE &&
+           strcmp(type->name, "google.protobuf.FieldMask") == 0;
+}
+
+/* Once the rest of the message is read. */
+static enum status read_check_mask(struct reader *reader, const char *key, json_t *mask,
+                                   const ProtobufCMessage *message)
+{
+    char *path = reader->problem.field;
+    struct field_mask_ambiguity keys;
+    if (!json_is_string(mask) ||
+        !field_mask_is_ambiguous(json_string_value(mask), message, reader->arena,
+                                 &keys)) {
+        return STATUS_OK;
+    }
+    text_append(path, sizeof reader->problem.field, "%s%s", path[0] != '\0' ? "." : "",
+                key);
+    return read_fail(reader,
+                     "attribute names are not converted from camelCase; use "
+                     "attributes.%s to write that attribute, or attributes.`%s` to "
+                     "remove this one",
+                     keys.converted, keys.written);
+}
+
 static enum status read_message(struct reader *reader, json_t *json,
                                 ProtobufCMessage *message)
 {
+    const char *mask_key = NULL;
     const struct well_known *type = well_known_find(message->descriptor);
     char *path = reader->problem.field;
     size_t path_size = strlen(path);
@@ -384,10 +413,13 @@ static enum status read_message(struct reader *reader, json_t *json,
                     key);
         TRY(read_field_name(reader, message->descriptor, json, key, &field));
         TRY(read_field(reader, field, value, message));
+        mask_key = field_is_mask(field) ? key : mask_key;
         path[path_size] = '\0';
     }
     reader->depth--;
-    return STATUS_OK;
+    return mask_key != NULL ? read_check_mask(reader, mask_key,
+                                              json_object_get(json, mask_key), message)
+                            : STATUS_OK;
 }
 
 /* NOLINTEND(misc-no-recursion) */

@@ -8,8 +8,8 @@
 #include <time.h>
 
 #include "proto/google/protobuf/duration.pb-c.h"
-#include "proto/google/protobuf/field_mask.pb-c.h"
 #include "proto/google/protobuf/timestamp.pb-c.h"
+#include "proto/json/field_mask.h"
 
 enum {
     NANOS_MAX = 999999999,
@@ -171,48 +171,6 @@ static bool duration_format(const ProtobufCMessage *message, struct buffer *out)
     snprintf(whole, sizeof whole, "%s%" PRId64, negative ? "-" : "",
              negative ? -seconds : seconds);
     append_time(out, whole, abs(nanos), 's');
-    return true;
-}
-
-static bool field_mask_parse(const char *text, struct arena *arena,
-                             ProtobufCMessage *message)
-{
-    Google__Protobuf__FieldMask *mask = (void *)message;
-    char *paths = arena_alloc(arena, 2 * strlen(text) + 1);
-    size_t size = 0;
-    size_t count = *text != '\0';
-    for (; *text != '\0'; text++) {
-        bool capital = *text >= 'A' && *text <= 'Z';
-        if (capital) {
-            paths[size++] = '_';
-        }
-        paths[size++] = (char)(capital ? *text - 'A' + 'a' : *text);
-        count += *text == ',';
-    }
-    paths[size] = '\0';
-    mask->paths = arena_alloc(arena, count * sizeof *mask->paths);
-    for (; mask->n_paths < count; mask->n_paths++) {
-        if (paths == NULL || *paths == ',' || *paths == '\0') {
-            return false;
-        }
-        mask->paths[mask->n_paths] = strsep(&paths, ",");
-    }
-    return true;
-}
-
-static bool field_mask_format(const ProtobufCMessage *message, struct buffer *out)
-{
-    const Google__Protobuf__FieldMask *mask = (const void *)message;
-    for (size_t i = 0; i < mask->n_paths; i++) {
-        buffer_append(out, ",", i > 0);
-        for (const char *at = mask->paths[i]; *at != '\0'; at++) {
-            char character = *at;
-            if (character == '_' && at[1] >= 'a' && at[1] <= 'z') {
-                character = (char)(*++at - 'a' + 'A');
-            }
-            buffer_append(out, &character, 1);
-        }
-    }
     return true;
 }
 

@@ -180,3 +180,30 @@ def test_a_stream_ends_at_its_limit_and_skips_a_node_that_is_down(world):
     first, = responses(f"{stopped},{world.shared.address}", "WatchStock",
                        json.dumps({"sku_ids": [sku]}), "--limit", "1", "--proto-names")
     assert f'"sku_id": "{sku}"' in json.dumps(first), first
+
+
+def test_attribute_names_in_a_mask_are_not_converted(world):
+    address = world.shared.address
+    for kind in "sku", "customer":
+        key = {f"{kind}Id": world.name()}
+
+        def upsert(mask, kind=kind, key=key, **texts):
+            resource = {**key, "attributes": [{"name": name, "text": text} for name, text in texts.items()]}
+            request = {kind: resource, "updateMask": mask}
+            return souk_call(address, f"Upsert{kind.title()}", json.dumps(request))
+
+        def stored(kind=kind, key=key):
+            found, = responses(address, f"Get{kind.title()}", json.dumps(key))
+            return {one["name"]: one["text"] for one in found[kind].get("attributes", [])}
+
+        same(upsert("*", **{"fitSize": "S", "fit_size": "s", "a,b": "c"}).returncode, 0)
+        same(upsert("attributes.fitSize,attributes.`a,b`", fitSize="M").returncode, 0)
+        same(stored(), {"fitSize": "M", "fit_size": "s"})
+        refused = upsert("attributes.fitSize", fit_size="l")
+        same(refused.returncode, 2)
+        assert "use attributes.fit_size to write" in refused.stderr, refused.stderr
+        same(upsert("attributes.fitSize,attributes.fit_size", fit_size="l").returncode, 0)
+        same(stored(), {"fit_size": "l"})
+        same(upsert("attributes.fitSize", fitSize="M").returncode, 0)
+        same(upsert("attributes.`fitSize`", fit_size="unused").returncode, 0)
+        same(stored(), {"fit_size": "l"})

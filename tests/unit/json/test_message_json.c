@@ -70,6 +70,8 @@ TEST(message_json, canonical_text_is_unchanged)
         "{'byFlag':{'false':'COLOUR_UNSPECIFIED','true':'COLOUR_RED'}}",
         "{'time':'0001-01-01T00:00:00Z','ttl':'-0.000000001s','mask':'skuId,a.bC'}",
         "{'time':'9999-12-31T23:59:59.999999Z','ttl':'315576000000s','mask':''}",
+        "{'mask':'attributes.fitSize,attributes.fit_size,attributes.a.B_c,skuId'}",
+        "{'mask':'attributes.`a,b`,attributes.```x`,attributes.y`'}",
         "{'time':'1969-12-31T23:59:59.500Z','ttl':'0s'}",
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -87,6 +89,7 @@ TEST(message_json, other_spellings_become_canonical)
         {"\xef\xbb\xbf{}\r\n", "{}"},
         {"{'token':'-_8','colour':1}", "{'token':'+/8=','colour':'COLOUR_RED'}"},
         {"{'time':'2024-03-01T01:00:00.5+02:00'}", "{'time':'2024-02-29T23:00:00.500Z'}"},
+        {"{'mask':'attributes.`fitSize`'}", "{'mask':'attributes.fitSize'}"},
         {"{'ttl':'1.5s','mask':'sku_id'}", "{'ttl':'1.500s','mask':'skuId'}"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -127,6 +130,9 @@ TEST(message_json, an_error_names_the_field_and_the_cause)
         {"{'ttl':'15m'}", "ttl: expected a duration"},
         {"{'ttl':'315576000001s'}", "ttl: expected a duration"},
         {"{'mask':'a,,b'}", "mask: expected field names"},
+        {"{'mask':'a,'}", "mask: expected field names"},
+        {"{'mask':'attributes.`a'}", "mask: expected field names"},
+        {"{'mask':'attributes.`a`b'}", "mask: expected field names"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char start[TEXT_BYTES];
