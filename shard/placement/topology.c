@@ -87,6 +87,9 @@ node_set topology_voters(const struct directory *directory, unsigned most)
     }
     unsigned count =
         node_set_count(candidates) < most ? node_set_count(candidates) : most;
+    if (count == 1) {
+        return candidates; /* a second voter could only stop the node that has all data */
+    }
     if (count < TOPOLOGY_VOTERS_MIN) {
         return topology_spread(&topology, candidates, ~(node_set)0, TOPOLOGY_VOTERS_MIN);
     }

@@ -41,7 +41,8 @@ node_set topology_node(const struct directory *directory, uint64_t node_id);
 unsigned topology_zone_cap(const struct topology *topology, node_set nodes,
                            unsigned replicas);
 /* The nodes that vote in the directory's group under a spec: as many as possible, up to
- * `most`, such that the loss of one zone leaves a majority. */
+ * `most`, such that the loss of one zone leaves a majority. Nodes without data vote
+ * only to give two nodes with data a third vote. */
 node_set topology_voters(const struct directory *directory, unsigned most);
 
 /*

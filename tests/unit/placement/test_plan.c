@@ -317,6 +317,26 @@ TEST(plan, the_first_spec_thins_out_more_replicas_than_can_vote)
     model_free(model);
 }
 
+TEST(plan, standbys_do_not_vote_beside_one_listed_node)
+{
+    struct model *model = model_new(2, 1, 1);
+    struct placement_group *group = &model->groups[model->shard_count];
+    model_apply(model, 1, "-");
+    for (uint32_t standbys = 1; standbys <= 3; standbys++) {
+        model_join(model, (char[]){'s', (char)('0' + standbys), '\0'});
+        (void)model_settle(model);
+        EXPECT_EQ(group->member_count, 1 + standbys);
+        EXPECT_EQ(group_voters(group, false), 1);
+        /* As release 0.2 may have left it. */
+        group->members[standbys].voter = true;
+        group->leader_replica_id = group->members[standbys].replica_id;
+        (void)model_settle(model);
+        EXPECT(group->members[0].voter && group_voters(group, false) == 1);
+        EXPECT(rollout_directory_settled(&model->directory, group));
+    }
+    model_free(model);
+}
+
 static void draw_zones(struct rng *rng, char zones[static 10])
 {
     static const char *const alphabets[] = {"-", "a", "abc", "abcd", "abc-"};
