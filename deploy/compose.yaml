@@ -23,6 +23,7 @@ x-node: &node
     - --peer-tls-authority=/certs/authority.pem
     - --peer-tls-certificate=/certs/node.pem
     - --peer-tls-key=/certs/node.key
+    - --require-peer-tls=true
     - --tls-certificate=/certs/node.pem
     - --tls-key=/certs/node.key
     - --tls-client-authority=/certs/authority.pem

@@ -63,6 +63,9 @@ peer_tls_certificate: ""
 # PEM private key of peer_tls_certificate (text)
 peer_tls_key: ""
 
+# Neither accept nor make plaintext connections between nodes, even on loopback. Without the peer_tls_* settings the node stays standalone (true|false)
+require_peer_tls: "false"
+
 # Port for traffic between nodes; 0 reuses the previous port or picks a free one (0..65535)
 peer_port: 0
 

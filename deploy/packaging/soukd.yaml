@@ -9,6 +9,10 @@ tls_certificate: /etc/souk/tls/node.pem
 tls_key: /etc/souk/tls/node.key
 tls_client_authority: /etc/souk/tls/authority.pem
 require_roles: true
+peer_tls_certificate: /etc/souk/tls/node.pem
+peer_tls_key: /etc/souk/tls/node.key
+peer_tls_authority: /etc/souk/tls/authority.pem
+require_peer_tls: true
 
 # To serve other machines:
 #listen: 0.0.0.0
@@ -18,6 +22,3 @@ require_roles: true
 #join: shop1.example:7401,shop2.example:7401,shop3.example:7401
 #peer_listen: 0.0.0.0
 #peer_advertise: shop1.example
-#peer_tls_certificate: /etc/souk/tls/node.pem
-#peer_tls_key: /etc/souk/tls/node.key
-#peer_tls_authority: /etc/souk/tls/authority.pem

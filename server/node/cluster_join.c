@@ -56,6 +56,11 @@ enum status cluster_configure(struct cluster *cluster, struct problem *problem)
             "%s is '%.80s'; use at most %d letters, digits, '.', '-' and '_'", field,
             name_valid ? settings->zone : settings->name, SPEC_LABEL_BYTES_MAX);
     }
+    const char *warning = peer_tls_warning(settings);
+    if (warning != NULL) {
+        log_event(LOG_WARN, "the peer port is not authenticated",
+                  LOG_STRING("why", warning));
+    }
     TRY(seeds_parse(settings->join, &cluster->seeds, problem));
     peers_set_seeds(cluster->peers, &cluster->seeds);
     return STATUS_OK;

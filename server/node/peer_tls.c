@@ -14,6 +14,23 @@ static bool peer_tls_is_everywhere(const char *address)
     return strcmp(address, "0.0.0.0") == 0 || strcmp(address, "[::]") == 0;
 }
 
+static bool peer_tls_is_required(const struct settings *settings)
+{
+    return strcmp(settings->require_peer_tls, "true") == 0;
+}
+
+const char *peer_tls_warning(const struct settings *settings)
+{
+    if (settings->tls_client_authority[0] == '\0' ||
+        settings->peer_tls_authority[0] != '\0' || peer_tls_is_required(settings)) {
+        return NULL;
+    }
+    return "clients need certificates but peers do not, so in a cluster any local user "
+           "can "
+           "join a node and read all data; set require_peer_tls and the peer_tls_* "
+           "settings";
+}
+
 const char *peer_tls_host(const struct settings *settings, const char *listen)
 {
     bool own = listen == settings->peer_listen || peer_tls_is_everywhere(listen);
@@ -43,6 +60,12 @@ enum status peer_tls_open(const struct settings *settings, struct rpc_tls **out_
         return problem_set(problem, STATUS_INVALID, "peer_tls_authority",
                            "peer_tls_authority, peer_tls_certificate and peer_tls_key go "
                            "together; souk cert makes all three");
+    }
+    if (peer_tls_is_required(settings)) {
+        return problem_set(problem, STATUS_INVALID, "require_peer_tls",
+                           "require_peer_tls is true, so this node cannot be part of a "
+                           "cluster without peer_tls_authority, peer_tls_certificate and "
+                           "peer_tls_key; souk cert makes all three");
     }
     if (!peer_tls_is_loopback(settings->peer_listen)) {
         return problem_set(problem, STATUS_INVALID, "peer_listen",

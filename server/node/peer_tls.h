@@ -12,10 +12,13 @@
 
 #define PEER_TLS_ROLE "peer.souk"
 
-/* `out_tls` gets NULL where nodes speak plain text. INVALID: other than on loopback, or some
- * of the three files are not named; and what rpc_tls_new says of them. */
+/* `out_tls` gets NULL where nodes speak plain text. INVALID: other than on loopback, or with
+ * require_peer_tls, or some of the three files are not named; and what rpc_tls_new says of them. */
 MUST_USE enum status peer_tls_open(const struct settings *settings,
                                    struct rpc_tls **out_tls, struct problem *problem);
+
+/* For settings that authenticate clients but not peers; NULL for all others. Any thread. */
+const char *peer_tls_warning(const struct settings *settings);
 
 /* Does nobody but this machine reach what listens there? */
 bool peer_tls_is_loopback(const char *listen);

@@ -33,6 +33,20 @@ souk cert client /etc/souk/tls shop --role storefront > /dev/null
     souk location put bonn --tls-certificate /etc/souk/tls/shop.pem --tls-key /etc/souk/tls/shop.key \
         -o json | grep PERMISSION_DENIED > /dev/null
 )
+(
+    set -a
+    # shellcheck source=/dev/null
+    . /etc/souk/admin.env
+    souk cluster init > /dev/null 2>&1
+    tls=(--peer-tls-authority /etc/souk/tls/authority.pem --peer-tls-certificate /etc/souk/tls/node.pem
+        --peer-tls-key /etc/souk/tls/node.key)
+    if timeout 3 soukd --dir stranger --port 0 --join 127.0.0.1:7401 --no-serve 2> /dev/null; then false; fi
+    [ ! -e stranger/cluster ]
+    souk status -o json | grep -F '"conditions": []' > /dev/null
+    timeout 30 soukd --dir member --port 0 --join 127.0.0.1:7401 --no-serve "${tls[@]}" 2> /dev/null
+    [ -e member/cluster ]
+)
+echo "ok - after cluster init, only a node with a certificate joins"
 if "${as_service[@]}" cat /etc/souk/tls/authority.key 2> /dev/null; then false; fi
 kill "$node"
 wait "$node"

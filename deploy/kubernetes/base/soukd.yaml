@@ -18,3 +18,4 @@ admin_port: 7402
 peer_tls_authority: /etc/souk/peer-tls/ca.crt
 peer_tls_certificate: /etc/souk/peer-tls/tls.crt
 peer_tls_key: /etc/souk/peer-tls/tls.key
+require_peer_tls: true
