@@ -17,6 +17,13 @@ groups:
         annotations:
           summary: "Souk node {{ $labels.instance }} is running but not ready."
           runbook: docs/monitoring.md#souknodenotready
+      - alert: SoukPeerUnreachable
+        expr: souk_peers_unreachable > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Souk node {{ $labels.instance }} has no direct connection with {{ $value }} other nodes."
+          runbook: docs/monitoring.md#soukpeerunreachable
       - alert: SoukShardLeaderless
         expr: max by (job, namespace, shard, table) (souk_shard_has_leader) == 0
         for: 1m

@@ -27,6 +27,16 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukNodeNotReady",alertstate="firing"})
         eval_time: 12m
         exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+  - name: SoukPeerUnreachable
+    interval: 1m
+    input_series:
+      - {series: 'souk_peers_unreachable{instance="a"}', values: 1x30}
+      - {series: 'souk_peers_unreachable{instance="b"}', values: 1x5 0x25}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukPeerUnreachable",alertstate="firing"}', eval_time: 9m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukPeerUnreachable",alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
   - name: SoukShardLeaderless
     interval: 1m
     input_series:

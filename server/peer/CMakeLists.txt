@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # Layer 5: the way to other nodes.
 souk_library(souk_peer
-  SOURCES discovery.c frame.c identities.c join.c link.c peer_pending.c peer_queue.c peer_service.c peers.c
-          presence.c probe.c probe_service.c seeds.c window_updates.c
+  SOURCES detour.c discovery.c frame.c identities.c join.c link.c link_streams.c paths.c peer_pending.c
+          peer_queue.c peer_service.c peers.c presence.c probe.c probe_service.c relay.c seeds.c
+          window_updates.c
   PUBLIC souk_base souk_host souk_runtime souk_replica souk_placement souk_rpc souk_stubs
   PRIVATE ${CMAKE_DL_LIBS})
 # Generated headers are not held to our warnings.
 target_include_directories(souk_peer SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
-set_source_files_properties(link.c peer_service.c join.c probe.c probe_service.c
+set_source_files_properties(link.c link_streams.c peer_service.c join.c probe.c probe_service.c relay.c
   PROPERTIES COMPILE_OPTIONS $<$<C_COMPILER_ID:Clang>:-Wno-cast-qual>)

@@ -41,9 +41,14 @@ static void discovery_choose(struct discovery *discovery)
     peers_contact(peers, contact);
     bool removed = directory_node_removed(directory, peers->identity.node_id);
     bool whole = !removed && contact[0] == '\0';
+    pthread_rwlock_rdlock(&peers->lock);
     for (uint32_t i = 0; i < directory->node_count; i++) {
-        whole = whole && peers_connected(peers, directory->nodes[i].node_id);
+        uint64_t node_id = directory->nodes[i].node_id;
+        struct peer_link *link = peers_link_of_node(peers, node_id);
+        whole = whole && (node_id == peers->identity.node_id ||
+                          (link != NULL && link_connected(link)));
     }
+    pthread_rwlock_unlock(&peers->lock);
     if (whole || directory->node_count == 0) {
         return;
     }

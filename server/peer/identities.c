@@ -29,11 +29,15 @@ void peers_set_waiting(struct peers *peers, enum peers_waiting waiting)
 }
 
 enum status peers_admit(struct peers *peers, struct presence_process process,
-                        struct problem *problem)
+                        bool relayed, struct problem *problem)
 {
+    uint64_t now_us = system_clock_monotonic_us();
     pthread_mutex_lock(&peers->identities_lock);
     bool admitted = process.node_id != peers->identity.node_id &&
-                    presence_open(&peers->presence, process, system_clock_monotonic_us());
+                    presence_open(&peers->presence, process, now_us);
+    if (admitted && !relayed) {
+        (void)presence_open(&peers->direct_presence, process, now_us);
+    }
     pthread_mutex_unlock(&peers->identities_lock);
     if (admitted) {
         return STATUS_OK;
@@ -44,18 +48,25 @@ enum status peers_admit(struct peers *peers, struct presence_process process,
                        (unsigned long long)process.node_id);
 }
 
-bool peers_heard(struct peers *peers, struct presence_process process)
+bool peers_heard(struct peers *peers, struct presence_process process, bool relayed)
 {
+    uint64_t now_us = system_clock_monotonic_us();
     pthread_mutex_lock(&peers->identities_lock);
-    bool holds = presence_heard(&peers->presence, process, system_clock_monotonic_us());
+    bool holds = presence_heard(&peers->presence, process, now_us);
+    if (!relayed) {
+        (void)presence_heard(&peers->direct_presence, process, now_us);
+    }
     pthread_mutex_unlock(&peers->identities_lock);
     return holds;
 }
 
-void peers_dismiss(struct peers *peers, struct presence_process process)
+void peers_dismiss(struct peers *peers, struct presence_process process, bool relayed)
 {
     pthread_mutex_lock(&peers->identities_lock);
     presence_close(&peers->presence, process);
+    if (!relayed) {
+        presence_close(&peers->direct_presence, process);
+    }
     pthread_mutex_unlock(&peers->identities_lock);
 }
 

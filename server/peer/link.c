@@ -34,6 +34,8 @@ struct peer_link *link_new(const struct link_options *options)
                                        : options->settings->peer_queue_max_bytes));
         buffer_init(&lane->frame);
     }
+    link->greeter = (struct link_lane){.link = link, .number = PEER_LANE_CONTROL};
+    list_init(&link->guests);
     peer_pending_init(&link->pending);
     buffer_init(&link->request);
     return link;
@@ -69,7 +71,7 @@ bool link_all_closed(const struct peer_link *link)
             return false;
         }
     }
-    return true;
+    return link->greeter.stream == NULL && list_empty(&link->guests);
 }
 
 /* All that are late at this time, UINT64_MAX: all. What became of them is not known. */
@@ -97,6 +99,12 @@ static void link_cut(struct peer_link *link)
             rpc_stream_cancel(link->lanes[i].stream);
         }
     }
+    if (link->greeter.stream != NULL) {
+        rpc_stream_cancel(link->greeter.stream);
+    }
+    for (struct list *at = link->guests.next; at != &link->guests; at = at->next) {
+        rpc_stream_cancel(CONTAINER_OF(at, struct link_guest, node)->stream);
+    }
 }
 
 void link_close(struct peer_link *link)
@@ -108,10 +116,10 @@ void link_close(struct peer_link *link)
         pthread_cond_wait(&link->ended, &link->lock);
     }
     link_give_back(link, UINT64_MAX);
-    if (link->told_connected) {
-        link->told_connected = false;
+    if (link->told_connected && !link->options.detour) {
         metric_gauge_add(METRIC_PEERS_CONNECTED, -1);
     }
+    link->told_connected = false;
     rpc_channel_close(link->channel);
     link->channel = NULL;
     link_unlock(link);
@@ -125,14 +133,46 @@ static void link_forget_failures(struct peer_link *link)
     }
 }
 
+static void link_restart(struct peer_link *link)
+{
+    link->stale = true;
+    link_cut(link);
+    link_forget_failures(link);
+}
+
+void link_reconnect(struct peer_link *link)
+{
+    link_lock(link);
+    link_restart(link);
+    link_unlock(link);
+}
+
+void link_redirect(struct peer_link *link, uint64_t relay_node_id, const char *address)
+{
+    link_lock(link);
+    link->relay_node_id = relay_node_id;
+    snprintf(link->address, sizeof link->address, "%s", address);
+    link_restart(link);
+    link_unlock(link);
+}
+
+void link_divert(struct peer_link *link, struct peer_link *detour)
+{
+    atomic_store(&link->diverted_to, detour);
+}
+
+struct peer_link *link_current(struct peer_link *link)
+{
+    struct peer_link *detour = atomic_load(&link->diverted_to);
+    return detour != NULL ? detour : link;
+}
+
 void link_set_address(struct peer_link *link, const char *address)
 {
     link_lock(link);
     if (strcmp(link->address, address) != 0) {
         snprintf(link->address, sizeof link->address, "%s", address);
-        link->stale = true;
-        link_cut(link);
-        link_forget_failures(link);
+        link_restart(link);
     }
     link_unlock(link);
 }

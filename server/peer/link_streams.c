@@ -24,6 +24,9 @@ static void link_tell_connected(struct peer_link *link)
     }
     link->told_connected = connected;
     link->told_refused = false;
+    if (link->options.detour) {
+        return;
+    }
     metric_gauge_add(METRIC_PEERS_CONNECTED, connected ? 1 : -1);
     log_event(LOG_INFO, connected ? "connected to a node" : "lost a node",
               LOG_U64("node", link->options.node_id),
@@ -39,7 +42,9 @@ static void link_take_answers(struct peer_link *link, struct slice frame)
     if (frame_open(frame, &reader, &kind) != STATUS_OK || kind != FRAME_ANSWERS) {
         return;
     }
+    link->pinged_us = 0;
     while (frame_next_call(&reader, &id, &bytes)) {
+        link->answered = link->answered || id != LINK_PING_ID;
         struct shard_call *call = peer_pending_take(&link->pending, id);
         if (call != NULL) {
             runtime_return(link->options.runtime, call, STATUS_OK, bytes);
@@ -57,7 +62,11 @@ static void lane_on_message(struct rpc_stream *stream, const PB(TalkResponse) * 
         link_unlock(link);
         return;
     }
-    if (message->content_case == SOUK__INTERNAL__V1__TALK_RESPONSE__CONTENT_WELCOME) {
+    if (lane == &link->greeter) {
+        rpc_stream_cancel(stream);
+    } else if (message->content_case ==
+               SOUK__INTERNAL__V1__TALK_RESPONSE__CONTENT_WELCOME) {
+        link->relays = message->welcome->relays;
         lane->welcome = true;
         lane->failures = 0;
         link->instance = message->welcome->instance;
@@ -114,13 +123,16 @@ static void lane_on_done(struct rpc_stream *stream, const struct rpc_status *sta
     lane->stream = NULL;
     lane->welcome = false;
     lane->stuck = false;
-    lane->failures++;
-    lane->retry_us = UINT64_MAX; /* the next tick knows the time */
+    if (!link->stale) { /* else it was cut on purpose */
+        lane->failures++;
+        lane->retry_us = UINT64_MAX; /* the next tick knows the time */
+    }
     link_want_ticks(link);
     /* A channel looks a name up again only every 30 s; a new one does so at once. */
     link->stale |= link_all_closed(link);
     peer_queue_clear(&lane->queue);
     if (lane->number == PEER_LANE_CALLS) {
+        link->pinged_us = 0;
         link_give_back(link, UINT64_MAX);
     }
     link_tell_refused(link, status);
@@ -151,6 +163,8 @@ static void lane_open(struct link_lane *lane)
     hello.instance = link->options.instance;
     hello.lane = lane->number;
     hello.peer_address = address;
+    hello.relays = true;
+    hello.relay_node_id = link->relay_node_id;
     hello.settings_digest = identity->settings_digest;
     request.content_case = SOUK__INTERNAL__V1__TALK_REQUEST__CONTENT_HELLO;
     request.hello = &hello;
@@ -169,7 +183,7 @@ static void lane_open(struct link_lane *lane)
 static bool link_open_channel(struct peer_link *link)
 {
     struct rpc_channel_options options;
-    if (link->address[0] == '\0' || (link->stale && !link_all_closed(link))) {
+    if (link->stale && !link_all_closed(link)) {
         return false;
     }
     if (link->stale) {
@@ -177,7 +191,7 @@ static bool link_open_channel(struct peer_link *link)
         link->channel = NULL;
         link->stale = false;
     }
-    if (link->channel == NULL) {
+    if (link->channel == NULL && link->address[0] != '\0') {
         rpc_channel_options_init(&options);
         options.queue_max_bytes = PEERS_STREAM_BYTES_MAX;
         options.message_max_bytes = PEERS_MESSAGE_BYTES_MAX;
@@ -185,36 +199,86 @@ static bool link_open_channel(struct peer_link *link)
         options.tls = link->options.tls;
         link->channel = rpc_channel_open(link->options.client, link->address, &options);
     }
-    return true;
+    return link->channel != NULL;
 }
 
-/* Followers say nothing to each other, and the other node must know that this one lives. */
-static void link_send_heartbeat(struct peer_link *link, uint64_t now_us)
+/* The ping also tells the other node that this one lives: followers say nothing to each other. */
+static void link_ping(struct peer_link *link, uint64_t now_us)
 {
-    struct link_lane *lane = &link->lanes[PEER_LANE_CONTROL];
-    PB(TalkRequest) request = SOUK__INTERNAL__V1__TALK_REQUEST__INIT;
-    if (!lane->welcome || lane->stuck || link->instance == 0 ||
-        now_us < link->heartbeat_us) {
+    struct link_lane *lane = &link->lanes[PEER_LANE_CALLS];
+    if (!lane->welcome || now_us < link->ping_due_us) {
         return;
     }
-    link->heartbeat_us = now_us + PRESENCE_HEARTBEAT_US;
-    if (link->spoke) {
-        link->spoke = false;
-        return;
+    link->ping_due_us = now_us + PRESENCE_HEARTBEAT_US;
+    if (!link->spoke || !link->answered) {
+        /* A full queue has calls whose responses count as well. */
+        enum status status =
+            peer_queue_put_call(&lane->queue, LINK_PING_ID, slice_from_string(""));
+        (void)status;
+        link->pinged_us = link->pinged_us != 0 ? link->pinged_us : now_us;
+        lane_flush(lane);
     }
-    buffer_clear(&lane->frame);
-    frame_begin(&lane->frame, FRAME_LETTERS);
-    request.content_case = SOUK__INTERNAL__V1__TALK_REQUEST__CONTENT_FRAME;
-    request.frame = (ProtobufCBinaryData){lane->frame.size, lane->frame.data};
-    lane->stuck = souk__internal__v1__peer_service__talk__send_request(
-                      lane->stream, &request) != STATUS_OK;
+    link->spoke = false;
+    link->answered = false;
+}
+
+static bool link_works(const struct peer_link *link, uint64_t now_us)
+{
+    return link->told_connected && !link->stale &&
+           (link->pinged_us == 0 || now_us < link->pinged_us + LINK_SILENCE_US);
+}
+
+struct link_state link_state(struct peer_link *link, uint64_t now_us)
+{
+    link_lock(link);
+    const struct link_lane *lane = &link->lanes[PEER_LANE_CALLS];
+    struct link_state state = {.works = link_works(link, now_us),
+                               .failed = lane->stream == NULL && lane->failures > 0,
+                               .relays = link->relays,
+                               .heartbeats = link->instance != 0};
+    link_unlock(link);
+    return state;
+}
+
+void link_greet(struct peer_link *link)
+{
+    link_lock(link);
+    if (link->told_connected && !link->stale && !link->closing &&
+        link->greeter.stream == NULL) {
+        lane_open(&link->greeter);
+    }
+    link_unlock(link);
+}
+
+bool link_guest_open(
+    struct peer_link *link, struct link_guest *guest, uint64_t now_us,
+    const struct souk__internal__v1__peer_service__talk__callbacks *callbacks, void *user)
+{
+    link_lock(link);
+    bool open = link_works(link, now_us) && !link->closing;
+    if (open) {
+        guest->stream = souk__internal__v1__peer_service__talk__open(link->channel, NULL,
+                                                                     callbacks, user);
+        list_append(&link->guests, &guest->node);
+    }
+    link_unlock(link);
+    return open;
+}
+
+void link_guest_done(struct peer_link *link, struct link_guest *guest)
+{
+    link_lock(link);
+    list_remove(&guest->node);
+    link->stale |= link_all_closed(link);
+    pthread_cond_broadcast(&link->ended);
+    link_unlock(link);
 }
 
 bool link_tick(struct peer_link *link, uint64_t now_us)
 {
     link_lock(link);
     link_give_back(link, now_us);
-    link_send_heartbeat(link, now_us);
+    link_ping(link, now_us);
     if (!link->closing && link_open_channel(link)) {
         for (uint32_t i = 0; i < PEER_LANES; i++) {
             struct link_lane *lane = &link->lanes[i];
@@ -229,7 +293,11 @@ bool link_tick(struct peer_link *link, uint64_t now_us)
             }
         }
     }
-    bool resting = link->told_connected && !link->forwarded && link->pending.count == 0;
+    bool waits = link->pinged_us != 0 && link->pinged_us != now_us;
+    bool resting = link->options.detour && link->address[0] == '\0'
+                       ? link->channel == NULL
+                       : link->told_connected && !link->forwarded &&
+                             link->pending.count == 0 && !waits;
     link->resting = resting;
     link->forwarded = false;
     link_unlock(link);

@@ -7,6 +7,7 @@
 #include "server/host/call_bytes.h"
 #include "server/peer/peer_queue.h"
 #include "server/peer/peers_private.h"
+#include "server/peer/relay.h"
 #include "server/peer/window_updates.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/assert.h"
@@ -31,6 +32,8 @@ struct talk {
     bool greeted;                    /* the worker's */
     struct presence_process process; /* once greeted */
     bool letters;                    /* else calls */
+    bool relayed;                    /* by a third node */
+    struct relay *relay;             /* not NULL: it is for another node */
     _Atomic(unsigned) calls;
     pthread_mutex_t lock; /* of what follows */
     bool ended;
@@ -258,6 +261,10 @@ static void talk_greet(struct talk *talk, const PB(TalkRequest) * message)
         return;
     }
     const PB(Hello) *hello = message->hello;
+    talk->relay = relay_open(talk->peers, talk->stream, TALK_FRAMES_MAX, hello);
+    if (talk->relay != NULL) {
+        return;
+    }
     const struct peers_greeting greeting = {
         .version = hello->version,
         .cluster_id = slice_of(hello->cluster_id.data, hello->cluster_id.len),
@@ -270,16 +277,21 @@ static void talk_greet(struct talk *talk, const PB(TalkRequest) * message)
         .instance = hello->instance != 0
                         ? hello->instance
                         : hash64(slice_from_string(hello->peer_address), 0),
+        .relayed = hello->relay_node_id != 0,
     };
     if (peers_check_greeting(talk->peers, &greeting, &problem) != STATUS_OK) {
-        log_event(LOG_INFO, "a node was refused", LOG_U64("node", greeting.from_node_id),
-                  LOG_STATUS(problem.status), LOG_STRING("why", problem.message));
+        /* While a node is down, the others keep asking for a relay to it. */
+        log_event(greeting.relayed ? LOG_DEBUG : LOG_INFO, "a node was refused",
+                  LOG_U64("node", greeting.from_node_id), LOG_STATUS(problem.status),
+                  LOG_STRING("why", problem.message));
         talk_refuse(talk, &problem);
         return;
     }
     talk->greeted = true;
     talk->process = (struct presence_process){greeting.from_node_id, greeting.instance};
     talk->letters = greeting.lane != PEER_LANE_CALLS;
+    talk->relayed = greeting.relayed;
+    welcome.relays = true;
     welcome.version = PEERS_VERSION;
     welcome.instance = talk->peers->instance;
     response.content_case = SOUK__INTERNAL__V1__TALK_RESPONSE__CONTENT_WELCOME;
@@ -307,6 +319,10 @@ static void talk_message(struct rpc_stream *stream, const PB(TalkRequest) * mess
     struct reader reader;
     enum frame_kind kind;
     (void)stream;
+    if (talk->relay != NULL) {
+        relay_message(talk->relay, &message->base);
+        return;
+    }
     if (!talk->greeted) {
         talk_greet(talk, message);
         return;
@@ -316,7 +332,7 @@ static void talk_message(struct rpc_stream *stream, const PB(TalkRequest) * mess
         talk_refuse(talk, &problem);
         return;
     }
-    if (!peers_heard(talk->peers, talk->process)) {
+    if (!peers_heard(talk->peers, talk->process, talk->relayed)) {
         problem_set(&problem, STATUS_ALREADY_EXISTS, "",
                     "another process has taken over as this node");
         talk_refuse(talk, &problem);
@@ -344,6 +360,10 @@ static void talk_writable(struct rpc_stream *stream, void *user)
 {
     struct talk *talk = user;
     (void)stream;
+    if (talk->relay != NULL) {
+        relay_writable(talk->relay);
+        return;
+    }
     talk_lock(talk);
     talk->stuck = false;
     talk_flush_locked(talk);
@@ -363,8 +383,9 @@ static void talk_done(struct rpc_stream *stream, const struct rpc_status *status
     (void)stream;
     (void)status;
     if (talk->greeted) {
-        peers_dismiss(talk->peers, talk->process);
+        peers_dismiss(talk->peers, talk->process, talk->relayed);
     }
+    relay_close(talk->relay);
     talk_lock(talk);
     talk->ended = true;
     pthread_mutex_unlock(&talk->lock);

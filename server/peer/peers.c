@@ -146,14 +146,14 @@ static void peers_make_routes(struct peers *peers)
 /* The place of its link; PEERS_LINKS_MAX: there is no room for another. */
 static size_t peers_meet(struct peers *peers, uint64_t node_id)
 {
-    const struct link_options options = {.settings = peers->settings,
-                                         .identity = &peers->identity,
-                                         .client = peers->client,
-                                         .tls = peers->tls,
-                                         .runtime = peers->runtime,
-                                         .wake = &peers->wake,
-                                         .instance = peers->instance,
-                                         .node_id = node_id};
+    struct link_options options = {.settings = peers->settings,
+                                   .identity = &peers->identity,
+                                   .client = peers->client,
+                                   .tls = peers->tls,
+                                   .runtime = peers->runtime,
+                                   .wake = &peers->wake,
+                                   .instance = peers->instance,
+                                   .node_id = node_id};
     for (size_t i = 0; i < peers->link_count; i++) {
         if (link_node_id(peers->links[i]) == node_id) {
             return i;
@@ -163,6 +163,8 @@ static size_t peers_meet(struct peers *peers, uint64_t node_id)
         return PEERS_LINKS_MAX;
     }
     peers->links[peers->link_count] = link_new(&options);
+    options.detour = true;
+    peers->detours[peers->link_count].link = link_new(&options);
     sem_post(&peers->wake);
     return peers->link_count++;
 }
@@ -224,8 +226,8 @@ bool peers_connected(struct peers *peers, uint64_t node_id)
 {
     pthread_rwlock_rdlock(&peers->lock);
     struct peer_link *link = peers_link_of_node(peers, node_id);
-    bool connected =
-        node_id == peers->identity.node_id || (link != NULL && link_connected(link));
+    bool connected = node_id == peers->identity.node_id ||
+                     (link != NULL && link_connected(link_current(link)));
     pthread_rwlock_unlock(&peers->lock);
     return connected;
 }
@@ -244,6 +246,7 @@ static void peers_send(void *context, const struct host_message *message)
         metric_add(METRIC_PEER_MESSAGES_SHED, 1);
         return;
     }
+    link = link_current(link);
     link_send(link, message);
     peers_mark_link(link);
 }
@@ -257,6 +260,7 @@ static enum status peers_forward(void *context, uint64_t node_id, struct shard_c
     if (link == NULL || !atomic_load(&peers->open)) {
         return STATUS_UNREACHABLE;
     }
+    link = link_current(link);
     TRY(link_forward(link, call, system_clock_monotonic_us()));
     peers_mark_link(link);
     return STATUS_OK;
@@ -338,25 +342,11 @@ const struct runtime_network *peers_network(struct peers *peers)
     return &peers->network;
 }
 
-/* Links live until peers_free: what is done to them is done without the lock. */
-static size_t peers_copy_links(const struct peers *peers, struct peer_link **out_links)
-{
-    memcpy(out_links, peers->links, peers->link_count * sizeof(struct peer_link *));
-    return peers->link_count;
-}
-
 static void *peers_run(void *context)
 {
     struct peers *peers = context;
     while (atomic_load(&peers->open)) {
-        struct peer_link *links[PEERS_LINKS_MAX];
-        pthread_rwlock_rdlock(&peers->lock);
-        size_t count = peers_copy_links(peers, links);
-        pthread_rwlock_unlock(&peers->lock);
-        bool resting = true;
-        for (size_t i = 0; i < count; i++) {
-            resting &= link_tick(links[i], system_clock_monotonic_us());
-        }
+        bool resting = paths_tick(peers);
         (void)thread_wait(&peers->wake,
                           resting ? PRESENCE_HEARTBEAT_US / 1000 : PEERS_TICK_MS);
     }
@@ -392,13 +382,13 @@ void peers_stop(struct peers *peers)
     sem_post(&peers->wake);
     pthread_join(peers->thread, NULL);
     /* The runtime goes on for a while, and may hear of another directory. */
-    struct peer_link *links[PEERS_LINKS_MAX];
     pthread_rwlock_wrlock(&peers->lock);
     peers->stopped = true;
-    size_t count = peers_copy_links(peers, links);
+    size_t count = peers->link_count;
     pthread_rwlock_unlock(&peers->lock);
     for (size_t i = 0; i < count; i++) {
-        link_close(links[i]);
+        link_close(peers->links[i]);
+        link_close(peers->detours[i].link);
     }
 }
 
@@ -410,6 +400,7 @@ void peers_free(struct peers *peers)
     peers_stop(peers);
     for (size_t i = 0; i < peers->link_count; i++) {
         link_free(peers->links[i]);
+        link_free(peers->detours[i].link);
     }
     if (peers->started) {
         rpc_client_free(peers->client);
@@ -453,7 +444,9 @@ static void peers_heard_of(struct peers *peers, const struct peers_greeting *gre
             if (at < PEERS_LINKS_MAX) {
                 link_set_address(peers->links[at], greeting->peer_address);
                 link_set_instance(peers->links[at], greeting->instance);
-                link_hurry(peers->links[at]);
+                if (!greeting->relayed) {
+                    link_hurry(peers->links[at]);
+                }
             }
         }
         if (!met) {
@@ -517,7 +510,7 @@ enum status peers_check_greeting(struct peers *peers,
     }
     TRY(peers_admit(peers,
                     (struct presence_process){greeting->from_node_id, greeting->instance},
-                    problem));
+                    greeting->relayed, problem));
     peers_heard_of(peers, greeting);
     return STATUS_OK;
 }

@@ -95,8 +95,13 @@ void peers_set_directory(struct peers *peers, const struct directory *directory)
 /* Removed nodes that groups here still count on: they stay connected until none does.
  * Copied. */
 void peers_set_counted(struct peers *peers, const struct tend_counted *counted);
-/* Is the node connected? This node is. */
+/* Is the node connected, directly or through a relay? This node is. */
 bool peers_connected(struct peers *peers, uint64_t node_id);
+/* Does it also respond? */
+bool peers_reaches(struct peers *peers, uint64_t node_id);
+/* The members without a working direct connection in both directions; returns their number. */
+size_t peers_unreachable(struct peers *peers,
+                         uint64_t out_node_ids[static DIRECTORY_NODES_MAX]);
 
 /*
  * For a node with an empty data folder: asks the node at `address` to be taken into its

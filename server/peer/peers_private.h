@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 
 #include "proto/souk/internal/v1/peer.pb-c.h"
+#include "server/peer/detour.h"
 #include "server/peer/link.h"
 #include "server/peer/peers.h"
 #include "server/peer/presence.h"
@@ -24,6 +25,12 @@ struct peers_route {
     struct peer_link *link; /* NULL: on this node, or on none any more */
 };
 
+/* The second path to a node. The state belongs to the peers' thread. */
+struct peers_detour {
+    struct peer_link *link;
+    struct detour state;
+};
+
 struct peers {
     const struct settings *settings;
     struct peers_identity identity;
@@ -38,8 +45,9 @@ struct peers {
     uint64_t instance;
     struct seeds seeds;
 
-    pthread_mutex_t identities_lock; /* of the next three; nothing is locked under it */
+    pthread_mutex_t identities_lock; /* of the next four; nothing is locked under it */
     struct presence presence;
+    struct presence direct_presence; /* of the streams that are not relayed */
     char contact[DIRECTORY_ADDRESS_BYTES_MAX + 1];
     uint64_t contact_until_us;
 
@@ -48,6 +56,7 @@ struct peers {
     struct peers_route *routes; /* ascending */
     size_t route_count;
     struct peer_link *links[PEERS_LINKS_MAX];
+    struct peers_detour detours[PEERS_LINKS_MAX];
     size_t link_count;
     bool released[PEERS_LINKS_MAX]; /* that link: cut, its node was removed */
     /* Where the directory said last that its node is. */
@@ -59,6 +68,9 @@ struct peers {
     sem_t wake;
     bool started;
 };
+
+/* On the peers' thread. True: all links rest (link_tick). */
+bool paths_tick(struct peers *peers);
 
 /* The service of the peer port. */
 void peer_service_register(struct peers *peers, struct rpc_server *server);
@@ -73,9 +85,9 @@ void peers_suggest_address(struct peers *peers, uint64_t node_id, const char *ad
 
 /* identities.c; the first three are presence_open, presence_heard and presence_close. */
 MUST_USE enum status peers_admit(struct peers *peers, struct presence_process process,
-                                 struct problem *problem);
-bool peers_heard(struct peers *peers, struct presence_process process);
-void peers_dismiss(struct peers *peers, struct presence_process process);
+                                 bool relayed, struct problem *problem);
+bool peers_heard(struct peers *peers, struct presence_process process, bool relayed);
+void peers_dismiss(struct peers *peers, struct presence_process process, bool relayed);
 bool peers_identity_taken(struct peers *peers, struct presence_process process);
 /* Does a connected node have this name, other than the one with this id or (unless NULL) nonce? */
 bool peers_name_taken(struct peers *peers, const char *name, uint64_t node_id,
@@ -98,6 +110,7 @@ struct peers_greeting {
     const char *peer_address;
     uint64_t settings_digest;
     uint64_t instance;
+    bool relayed;
 };
 MUST_USE enum status peers_check_greeting(struct peers *peers,
                                           const struct peers_greeting *greeting,

@@ -194,7 +194,7 @@ TEST(peers, a_second_process_of_a_connected_node_is_refused_and_moves_nothing)
     EXPECT_STATUS(peers_check_greeting(world.peers, &copy, &problem),
                   STATUS_ALREADY_EXISTS);
     EXPECT(link_is_at(world.peers->links[0], "127.0.0.1:1"));
-    peers_dismiss(world.peers, (struct presence_process){.node_id = 2});
+    peers_dismiss(world.peers, (struct presence_process){.node_id = 2}, false);
     EXPECT_OK(peers_check_greeting(world.peers, &copy, &problem));
     EXPECT(link_is_at(world.peers->links[0], "127.0.0.1:2"));
     world_close(&world);
