@@ -371,6 +371,17 @@ bool cluster_connected(struct cluster *cluster, uint64_t node_id)
     return peers_connected(cluster->peers, node_id);
 }
 
+bool cluster_reaches(struct cluster *cluster, uint64_t node_id)
+{
+    return peers_reaches(cluster->peers, node_id);
+}
+
+size_t cluster_unreachable(struct cluster *cluster,
+                           uint64_t out_node_ids[static DIRECTORY_NODES_MAX])
+{
+    return peers_unreachable(cluster->peers, out_node_ids);
+}
+
 void cluster_retreat(struct cluster *cluster)
 {
     if (cluster->conductor != NULL) {

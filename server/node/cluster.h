@@ -78,6 +78,10 @@ bool cluster_is_formed(const struct cluster *cluster);
 bool cluster_is_creating(const struct cluster *cluster);
 /* Replaces `out` (initialised) by the directory as it is known now. Any thread, once it runs. */
 void cluster_directory(struct cluster *cluster, struct directory *out);
+/* As peers_connected, peers_reaches and peers_unreachable. */
 bool cluster_connected(struct cluster *cluster, uint64_t node_id);
+bool cluster_reaches(struct cluster *cluster, uint64_t node_id);
+size_t cluster_unreachable(struct cluster *cluster,
+                           uint64_t out_node_ids[static DIRECTORY_NODES_MAX]);
 
 #endif

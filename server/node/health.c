@@ -20,6 +20,10 @@ enum {
     HEALTH_QUERY_MS = 500,
     /* Shards have this long to elect a leader once the directory has one. */
     HEALTH_ELECTIONS_US = 10 * 1000 * 1000,
+    /* Between two searches for a leader that is out of reach, and the most that one may take. */
+    HEALTH_SEARCH_US = 500 * 1000,
+    /* Followers forget a dead leader within an election timeout. This is two. */
+    HEALTH_CUT_OFF_TICKS = 30,
 };
 
 /* How far catching up has come. Shards are checked once each, by ascending id. */
@@ -32,6 +36,12 @@ struct health_progress {
     bool done;
 };
 
+struct health_reach {
+    uint64_t search_us; /* when the next search is due */
+    size_t place;       /* of the directory, at which it starts */
+    uint64_t missed_us; /* since when every search has found such a leader; 0: none did */
+};
+
 struct health {
     struct health_options options;
     _Atomic(enum health_state) state;
@@ -41,6 +51,7 @@ struct health {
     bool started;
     /* The thread's. */
     struct health_progress progress;
+    struct health_reach reach;
     struct directory directory;
 };
 
@@ -57,6 +68,7 @@ const char *health_text(enum health_state state)
         [HEALTH_NO_QUORUM] = "no quorum: this node reaches no majority of its cluster",
         [HEALTH_CATCHING_UP] = "catching up with the other nodes",
         [HEALTH_READY] = "ready",
+        [HEALTH_CUT_OFF] = "cut off: this node cannot connect to the leader of a shard",
         [HEALTH_REMOVED] = "removed from its cluster",
         [HEALTH_STOPPING] = "stopping",
     };
@@ -88,8 +100,10 @@ static void health_set(struct health *health, enum health_state state)
 
 /* --- Catching up ----------------------------------------------------------------------- */
 
-static bool health_query(const struct health *health, uint64_t shard_id,
-                         enum replica_query_kind kind, struct replica_status *out_status)
+/* `node_id` 0: as the kind of query decides. */
+static bool health_query_at(const struct health *health, uint64_t shard_id,
+                            uint64_t node_id, enum replica_query_kind kind,
+                            struct replica_status *out_status)
 {
     const struct replica_query query = {.kind = kind};
     struct replica_answer answer;
@@ -98,6 +112,7 @@ static bool health_query(const struct health *health, uint64_t shard_id,
     arena_init(&arena, NULL, 0, 0);
     shard_call_init_read(&call, shard_id, &query, &answer);
     call.arena = &arena;
+    call.at_node = node_id;
     bool answered =
         blocking_call(health->options.runtime, &call, HEALTH_QUERY_MS) == STATUS_OK &&
         answer.status == STATUS_OK;
@@ -106,6 +121,12 @@ static bool health_query(const struct health *health, uint64_t shard_id,
     }
     arena_close(&arena);
     return answered;
+}
+
+static bool health_query(const struct health *health, uint64_t shard_id,
+                         enum replica_query_kind kind, struct replica_status *out_status)
+{
+    return health_query_at(health, shard_id, 0, kind, out_status);
 }
 
 /* The target stays fixed once the leader has named it, so steady writes cannot outrun it. */
@@ -208,6 +229,128 @@ static bool health_shards_current(struct health *health)
     return true;
 }
 
+/* --- Reaching the leaders -------------------------------------------------------------- */
+
+/* The node of the leader that this replica follows; 0: none. A replica that cannot campaign never
+ * forgets a dead leader, so it counts only here, and only while it hears that leader. */
+static uint64_t health_leader_node(const struct health *health,
+                                   const struct directory_place *place)
+{
+    struct replica_status status;
+    if (!health_query_at(health, place->shard_id, place->node_id, REPLICA_QUERY_STATUS,
+                         &status)) {
+        return 0;
+    }
+    const struct raft_member *leader =
+        raft_members_find(&status.members, status.leader_replica_id);
+    bool campaigns = raft_members_is_voter(&status.members, status.replica_id) &&
+                     !status.installing && status.failed == STATUS_OK;
+    bool hears =
+        place->node_id == health->options.node_id &&
+        runtime_standing(health->options.runtime, place->shard_id) == REPLICA_IN_TOUCH;
+    return leader != NULL && (campaigns || hears) ? leader->node_id : 0;
+}
+
+/* Do the replicas of one shard that this node reaches follow only leaders that it does not? */
+static bool health_misses_leader(const struct health *health,
+                                 const struct directory_place *places, size_t count)
+{
+    struct cluster *cluster = health->options.cluster;
+    bool reaches_all = true, misses = false;
+    for (size_t i = 0; i < count; i++) {
+        reaches_all &= places[i].let_go || cluster_reaches(cluster, places[i].node_id);
+    }
+    for (size_t i = 0; i < count && !reaches_all; i++) {
+        uint64_t leader =
+            !places[i].leaving && cluster_reaches(cluster, places[i].node_id)
+                ? health_leader_node(health, &places[i])
+                : 0;
+        if (leader != 0 && cluster_reaches(cluster, leader)) {
+            return false;
+        }
+        misses = misses || leader != 0;
+    }
+    return misses;
+}
+
+/* Starts at the shard where the last search stopped. */
+static bool health_search(struct health *health, uint64_t until_us)
+{
+    const struct directory *directory = &health->directory;
+    struct health_reach *reach = &health->reach;
+    uint64_t unreachable[DIRECTORY_NODES_MAX];
+    if (cluster_unreachable(health->options.cluster, unreachable) == 0) {
+        return false;
+    }
+    cluster_directory(health->options.cluster, &health->directory);
+    for (size_t seen = 0;
+         seen < directory->place_count && system_clock_monotonic_us() < until_us;) {
+        uint64_t shard_id =
+            directory->places[reach->place % directory->place_count].shard_id;
+        size_t count = directory_shard_places(directory, shard_id, &reach->place);
+        if (health_misses_leader(health, &directory->places[reach->place], count)) {
+            return true;
+        }
+        reach->place += count;
+        seen += count;
+    }
+    return false;
+}
+
+static bool health_is_cut_off(struct health *health)
+{
+    struct health_reach *reach = &health->reach;
+    uint64_t now_us = system_clock_monotonic_us();
+    uint64_t patience_us =
+        HEALTH_CUT_OFF_TICKS * (uint64_t)health->options.settings->raft_tick_ms * 1000;
+    if (now_us >= reach->search_us) {
+        reach->search_us = now_us + HEALTH_SEARCH_US;
+        if (!health_search(health, reach->search_us)) {
+            reach->missed_us = 0;
+        } else if (reach->missed_us == 0) {
+            reach->missed_us = now_us;
+        }
+    }
+    return reach->missed_us != 0 && now_us >= reach->missed_us + patience_us;
+}
+
+/* --- The state ------------------------------------------------------------------------- */
+
+/* Nothing commits in a group of two voters without both, so each has all of it in its log. */
+static bool health_directory_complete(const struct health *health)
+{
+    struct replica_status local;
+    unsigned voters = 0;
+    if (!health_query_at(health, DIRECTORY_SHARD_ID, health->options.node_id,
+                         REPLICA_QUERY_STATUS, &local)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < local.members.count; i++) {
+        voters += local.members.member[i].role == RAFT_VOTER;
+    }
+    return voters == 2 && raft_members_is_voter(&local.members, local.replica_id) &&
+           local.applied_index == local.last_index &&
+           local.directory_version <= health->directory.version;
+}
+
+/* Under a manifest with one node. Release 0.2 gave its standby a vote in the directory's group,
+ * which cannot be taken back until the standby returns. */
+static bool health_holds_everything(struct health *health)
+{
+    const struct directory *directory = &health->directory;
+    cluster_directory(health->options.cluster, &health->directory);
+    for (size_t i = 0; i < directory->place_count; i++) {
+        const struct directory_place *place = &directory->places[i];
+        if (place->shard_id != DIRECTORY_SHARD_ID && !place->leaving &&
+            (place->node_id != health->options.node_id ||
+             !runtime_leads(health->options.runtime, place->shard_id))) {
+            return false;
+        }
+    }
+    return directory->generation > 0 && directory->spec.replication_factor == 1 &&
+           health_directory_complete(health);
+}
+
 /* Every node has a replica of the directory, so one that hears no leader there is cut off
  * from the majority. It may miss writes meanwhile, and catches up again afterwards. */
 static enum health_state health_check(struct health *health)
@@ -219,7 +362,8 @@ static enum health_state health_check(struct health *health)
     if (runtime_standing(health->options.runtime, DIRECTORY_SHARD_ID) ==
         REPLICA_OUTSIDE) {
         *progress = (struct health_progress){0};
-        return HEALTH_NO_QUORUM;
+        health->reach = (struct health_reach){0};
+        return health_holds_everything(health) ? HEALTH_READY : HEALTH_NO_QUORUM;
     }
     if (!progress->done) {
         cluster_directory(health->options.cluster, &health->directory);
@@ -229,7 +373,10 @@ static enum health_state health_check(struct health *health)
         progress->done =
             !alone && health_directory_current(health) && health_shards_current(health);
     }
-    return progress->done ? HEALTH_READY : HEALTH_CATCHING_UP;
+    if (!progress->done) {
+        return health_holds_everything(health) ? HEALTH_READY : HEALTH_CATCHING_UP;
+    }
+    return health_is_cut_off(health) ? HEALTH_CUT_OFF : HEALTH_READY;
 }
 
 static void *health_run(void *context)

@@ -13,6 +13,9 @@
  * it unready, and neither does one shard without a quorum: that shard fails alike on every
  * node, and the other shards still work.
  *
+ * A node that has caught up is CUT_OFF while a shard has a leader that other replicas follow and
+ * that this node cannot reach. A node that alone holds every shard needs no quorum of the directory.
+ *
  * Runs on a thread of its own. health_state is for any thread, the rest for the main thread.
  */
 #ifndef SOUK_SERVER_NODE_HEALTH_H
@@ -24,18 +27,21 @@ struct cluster;
 struct health;
 struct rpc_server;
 struct runtime;
+struct settings;
 
 enum health_state {
     HEALTH_STARTING,
     HEALTH_NO_QUORUM,
     HEALTH_CATCHING_UP,
     HEALTH_READY,
+    HEALTH_CUT_OFF,
     HEALTH_REMOVED,
     HEALTH_STOPPING,
 };
 
 /* All of these outlive health_stop. */
 struct health_options {
+    const struct settings *settings;
     struct runtime *runtime;
     struct cluster *cluster;
     struct rpc_server *server; /* the client port */

@@ -27,6 +27,7 @@
 #include "server/node/liveness.h"
 #include "server/node/memory_budget.h"
 #include "server/node/node_console.h"
+#include "server/node/peer_tls.h"
 #include "server/node/ports.h"
 #include "server/node/splitter.h"
 #include "server/node/thread_counts.h"
@@ -341,6 +342,15 @@ static bool node_is_connected(void *user, uint64_t node_id)
     return cluster_connected(node->cluster, node_id);
 }
 
+static void node_inspect(void *user, struct service_node_state *out_state)
+{
+    const struct node *node = user;
+    out_state->why_unready = node_why_unready(user);
+    out_state->peer_tls_warning = peer_tls_warning(&node->settings);
+    out_state->unreachable_count =
+        cluster_unreachable(node->cluster, out_state->unreachable_ids);
+}
+
 static void node_make_service(struct node *node)
 {
     const struct folder_identity *identity = folder_identity(node->folder);
@@ -355,6 +365,7 @@ static void node_make_service(struct node *node)
                                       .ready = node_is_ready,
                                       .begin_cluster = node_begin_cluster,
                                       .connected = node_is_connected,
+                                      .inspect = node_inspect,
                                       .user = node};
     memcpy(options.cluster_id, identity->cluster_id, sizeof options.cluster_id);
     node->service = service_new(&options);
@@ -447,6 +458,7 @@ static enum status node_start_doors(struct node *node, struct problem *problem)
     node_console_connect(node->console, &node->settings, rpc_server_port(node->server));
     cluster_guard(node->cluster, node->server);
     health_start(node->health, &(struct health_options){
+                                   .settings = &node->settings,
                                    .runtime = node->runtime,
                                    .cluster = node->cluster,
                                    .server = node->server,

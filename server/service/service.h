@@ -17,12 +17,21 @@
 #include "server/coordinator/shard_map.h"
 #include "server/runtime/runtime.h"
 #include "shard/base/setting.h"
+#include "shard/placement/directory.h"
 
 struct rpc_server;
 struct rpc_call_record;
 
 enum {
     SERVICE_CLUSTER_ID_BYTES = 16,
+};
+
+/* What the node around the service knows about itself. Texts are static. */
+struct service_node_state {
+    const char *why_unready;                       /* NULL: it is ready */
+    const char *peer_tls_warning;                  /* NULL: none */
+    uint64_t unreachable_ids[DIRECTORY_NODES_MAX]; /* as peers_unreachable */
+    size_t unreachable_count;
 };
 
 struct service_options {
@@ -42,6 +51,7 @@ struct service_options {
                                  struct problem *problem);
     /* Another node, or this one. */
     bool (*connected)(void *user, uint64_t node_id);
+    void (*inspect)(void *user, struct service_node_state *out_state); /* on loops */
     void *user;
 };
 

@@ -67,6 +67,8 @@ def request_ids_grow_online():
         reason(lambda: leader.BatchAdjustStock(
             requests=[{**once(), "adjustment": one} for _ in range(1000)]))
     assert reason(adjust) == "REQUEST_MEMORY_FULL"
+    status = souk("status")
+    assert status.returncode == 3 and ": REQUEST_MEMORY_FULL: " in status.stdout, status
     assert "must be from 1048576" in souk("limit", "set", "request_id_memory_max_bytes", "5").stderr
     assert "souk limit list" in souk("limit", "set", "colour", "5").stderr
     assert souk("limit", "set", "request_id_memory_max_bytes", "67108864").returncode == 0
@@ -131,6 +133,8 @@ def growth_is_refused_at_the_budget():
 
     assert "MEMORY_FULL" in (reason(grow) for _ in range(3000))
     assert gauge("memory_full") == 1
+    status = souk("status")
+    assert status.returncode == 3 and ": MEMORY_FULL: " in status.stdout, status
     leader.CommitHold(hold_id=hold.hold_id)
     adjust()
     print("ok - at a follower's budget growth is refused, and orders go on")

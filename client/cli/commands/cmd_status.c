@@ -177,6 +177,56 @@ static void status_manifest(struct cli *cli, const json_t *placement, size_t sho
     }
 }
 
+/* An empty array from a server that does not report them. NULL: the call failed, with cli->error. */
+static json_t *status_conditions(struct cli *cli)
+{
+    json_t *response = NULL;
+    if (cli_rpc_try(cli, "ClusterService/GetCluster",
+                    json_pack("{s:b}", "conditions_only", true),
+                    &response) != COMMAND_OK) {
+        return NULL;
+    }
+    json_t *conditions = json_incref(json_object_get(response, "conditions"));
+    json_decref(response);
+    return conditions;
+}
+
+/* Marks the nodes that say they are not ready. True: some condition is more than a warning. */
+static bool status_apply_conditions(const json_t *conditions, json_t *nodes)
+{
+    json_t *condition, *node;
+    bool failing = false;
+    size_t i, k;
+    json_array_foreach(conditions, i, condition)
+    {
+        const char *reason = json_string_value(json_object_get(condition, "reason"));
+        failing = failing || json_is_true(json_object_get(condition, "failing"));
+        json_array_foreach(nodes, k, node)
+        {
+            if (strcmp(reason, "NOT_READY") == 0 &&
+                json_equal(json_object_get(node, "node_id"),
+                           json_object_get(condition, "node_id"))) {
+                json_object_set_new(node, "ready", json_false());
+            }
+        }
+    }
+    return failing;
+}
+
+static void status_print_conditions(struct cli *cli, const json_t *conditions)
+{
+    json_t *condition;
+    size_t i;
+    json_array_foreach(conditions, i, condition)
+    {
+        fprintf(cli->output.data, "%s%s: node %lld: %s: %s\n", i == 0 ? "\n" : "",
+                json_is_true(json_object_get(condition, "failing")) ? "error" : "warning",
+                (long long)json_integer_value(json_object_get(condition, "node_id")),
+                json_string_value(json_object_get(condition, "reason")),
+                json_string_value(json_object_get(condition, "message")));
+    }
+}
+
 static void status_tables(struct cli *cli, json_t *nodes, json_t *shards)
 {
     static const struct output_column placed_columns[] = {
@@ -233,6 +283,11 @@ enum command_exit cli_status(struct cli *cli)
     if (souk_cluster_get(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
         return cli_failed(cli);
     }
+    json_t *conditions = status_conditions(cli);
+    if (conditions == NULL) {
+        souk_reply_free(reply);
+        return cli_failed(cli);
+    }
     for (size_t i = 0; i < reply->node_count; i++) {
         result = reply->nodes[i].ready ? result : COMMAND_UNHEALTHY;
     }
@@ -242,6 +297,7 @@ enum command_exit cli_status(struct cli *cli)
     }
     json_t *placement = status_placement(cli, reply);
     json_t *nodes = status_placed_nodes(reply, placement);
+    result = status_apply_conditions(conditions, nodes) ? COMMAND_UNHEALTHY : result;
     size_t short_count =
         json_array_size(json_object_get(placement, "under_replicated_shard_ids"));
     object = json_object();
@@ -251,7 +307,9 @@ enum command_exit cli_status(struct cli *cli)
         output_object(&cli->output, object);
         status_tables(cli, nodes, status_shards(reply));
         status_manifest(cli, placement, short_count);
+        status_print_conditions(cli, conditions);
     } else {
+        json_object_set(object, "conditions", conditions);
         json_object_set_new(object, "nodes", nodes);
         if (placement != NULL) {
             json_object_set(object, "placement", placement);
@@ -270,6 +328,7 @@ enum command_exit cli_status(struct cli *cli)
     }
     souk_reply_free(reply);
     json_decref(placement);
+    json_decref(conditions);
     return unled > 0 || short_count > 0 ? COMMAND_UNHEALTHY : result;
 }
 

@@ -32,6 +32,8 @@ void backup_service_register(struct service *service, struct rpc_server *server)
 void purge_service_register(struct service *service, struct rpc_server *server);
 /* As shard_call_desk.serve; false if the question is not about a purge. */
 bool purge_desk_serve(struct service *service, struct shard_call *call);
+/* Likewise for the question about a node's conditions. */
+bool conditions_desk_serve(struct service *service, struct shard_call *call);
 void import_service_register(struct service *service, struct rpc_server *server);
 void cluster_service_register(struct service *service, struct rpc_server *server);
 

@@ -4,6 +4,7 @@
 #include "proto/souk/v1/cluster.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/cluster_change.h"
+#include "server/service/cluster/cluster_conditions.h"
 #include "server/service/cluster/cluster_spec.h"
 #include "server/service/convert/reply.h"
 #include "shard/base/metric.h"
@@ -334,6 +335,10 @@ static void cluster_get(struct rpc_call *rpc, const Souk__V1__GetClusterRequest 
                         void *context)
 {
     struct service *service = context;
+    if (request->conditions_only) {
+        cluster_get_conditions(service, rpc);
+        return;
+    }
     struct edge_many *many = edge_many_new(service, rpc, request);
     unsigned shards = cluster_shard_count(service->map);
     struct fan_groups groups = {.count = 2 * shards + 1};

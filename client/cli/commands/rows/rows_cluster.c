@@ -30,8 +30,9 @@ static const struct command rows[] = {
     {"status", "", 0, 0, "show nodes, shards and totals",
      "APPLIED is a shard's last log entry that is durable and visible to reads. FLUSHED is the last\n"
      "entry that a restart need not replay; it catches up within 30 seconds (setting\n"
-     "persist_interval_ms). Exit 3: a node is not ready, a shard has no leader, or a shard has fewer\n"
-     "responsive voters than the manifest's replication factor.\n",
+     "persist_interval_ms). Errors and warnings of each node follow the tables. Exit 3: a node is not\n"
+     "ready, a node rejects writes because its disk or memory is full, a shard has no leader, or a shard\n"
+     "has fewer responsive voters than the manifest's replication factor.\n",
      "  souk status\n  souk status -o json\n", {{NULL, NULL, NULL}}, cli_status},
 
     {"top", "", 0, 0, "monitor all nodes live",

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/replica/replica_room.h"
+
+#include "shard/replica/replica_private.h"
+
+enum status replica_room(const struct replica *replica)
+{
+    enum replica_kind kind = replica->options.kind;
+    const struct command_peek peek = {.kind = kind == REPLICA_SKU
+                                                  ? (uint32_t)INVENTORY_HOLD_CREATE
+                                                  : (uint32_t)CUSTOMER_UPSERT,
+                                      .has_request = true};
+    if (kind == REPLICA_DIRECTORY || !replica_leads(replica) ||
+        replica->failed != STATUS_OK) {
+        return STATUS_OK;
+    }
+    enum status status = replica->machine->ops->admit(replica->machine, &peek, false);
+    return status == STATUS_OK && replica->pressure.store_stall ? STATUS_OVERLOADED
+                                                                : status;
+}
