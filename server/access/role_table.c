@@ -90,6 +90,7 @@ static const struct role_rule role_table[] = {
     {"RecommendService/BatchRecommend",      RULE_STOREFRONT | RULE_ANALYST},
     {"RecommendService/RankItems",           RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},
     {"RecommendService/ExplainAnswer",       RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},
+    {"SecretService/RotateSecret",           OPERATOR},
     {"ShardService/SplitShard",              OPERATOR},
     {"StockService/GetStockLevel",           EVERYONE},
     {"StockService/BatchGetStockLevels",     EVERYONE},

@@ -27,15 +27,11 @@ static int page_token_digit(char c)
     return found ? (int)(found - page_token_digits) : -1;
 }
 
-char *page_token_print(const uint8_t *bytes, size_t size, struct arena *arena)
+void page_token_write(const uint8_t *bytes, size_t size, char *text)
 {
-    char *text = arena_alloc(arena, size * 4 / 3 + 4);
     size_t length = 0;
     uint32_t held = 0;
     unsigned bits = 0;
-    if (text == NULL) {
-        return NULL;
-    }
     for (size_t i = 0; i < size; i++) {
         held = (held << 8 | bytes[i]) & 0xffff;
         for (bits += 8; bits >= 6; bits -= 6) {
@@ -46,6 +42,14 @@ char *page_token_print(const uint8_t *bytes, size_t size, struct arena *arena)
         text[length++] = page_token_digits[held << (6 - bits) & 63];
     }
     text[length] = '\0';
+}
+
+char *page_token_print(const uint8_t *bytes, size_t size, struct arena *arena)
+{
+    char *text = arena_alloc(arena, size * 4 / 3 + 4);
+    if (text != NULL) {
+        page_token_write(bytes, size, text);
+    }
     return text;
 }
 

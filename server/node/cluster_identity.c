@@ -65,6 +65,7 @@ static void identity_from_folder(struct cluster *cluster)
     identity->hash_seed = stored->hash_seed;
     identity->node_id = stored->node_id;
     identity->pseudonym_mask = stored->pseudonym_mask;
+    identity->secrets = stored->secrets;
     identity->sku_shards = stored->sku_shards;
     identity->customer_shards = stored->customer_shards;
     identity->first_feature_level = stored->first_feature_level;
@@ -77,6 +78,7 @@ static struct folder_identity identity_for_folder(const struct peers_identity *i
                                      .node_id = identity->node_id,
                                      .first_feature_level = identity->first_feature_level,
                                      .pseudonym_mask = identity->pseudonym_mask,
+                                     .secrets = identity->secrets,
                                      .sku_shards = identity->sku_shards,
                                      .customer_shards = identity->customer_shards};
     memcpy(stored.cluster_id, identity->cluster_id, sizeof stored.cluster_id);

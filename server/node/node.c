@@ -159,7 +159,9 @@ static void node_draw_identity(const struct settings *settings,
                                struct folder_identity *fresh)
 {
     struct rng rng;
+    node_random(&fresh->secrets.token, sizeof fresh->secrets.token);
     if (settings->hash_seed == 0) {
+        node_random(&fresh->secrets.pseudonym, sizeof fresh->secrets.pseudonym);
         node_random(fresh->cluster_id, sizeof fresh->cluster_id);
         node_random(&fresh->hash_seed, sizeof fresh->hash_seed);
         return;
@@ -360,6 +362,7 @@ static void node_make_service(struct node *node)
                                       .runtime = node->runtime,
                                       .node_id = identity->node_id,
                                       .pseudonym_mask = identity->pseudonym_mask,
+                                      .secrets = identity->secrets,
                                       .version = node_version(),
                                       .start_ms = system_clock_wall_ms(),
                                       .ready = node_is_ready,

@@ -37,7 +37,9 @@ static enum status join_take(const PB(JoinResponse) * response,
                              struct peers_identity *out_identity,
                              struct directory *out_directory, struct problem *problem)
 {
-    if (response->cluster_id.len != PEERS_CLUSTER_ID_BYTES || response->node_id == 0) {
+    bool has_secrets = response->first_feature_level >= FEATURE_LEVEL_3;
+    if (response->cluster_id.len != PEERS_CLUSTER_ID_BYTES || response->node_id == 0 ||
+        (has_secrets && response->secrets.len != sizeof out_identity->secrets)) {
         return problem_set(problem, STATUS_INVALID, "join",
                            "%.100s did not answer as a node of a cluster does",
                            joining->address);
@@ -61,6 +63,9 @@ static enum status join_take(const PB(JoinResponse) * response,
         .settings_digest = joining->settings_digest,
     };
     memcpy(out_identity->cluster_id, response->cluster_id.data, PEERS_CLUSTER_ID_BYTES);
+    if (has_secrets) {
+        memcpy(&out_identity->secrets, response->secrets.data, response->secrets.len);
+    }
     return STATUS_OK;
 }
 

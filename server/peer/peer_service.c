@@ -437,6 +437,7 @@ static void join_done(struct shard_call *call)
     PB(JoinResponse) response = SOUK__INTERNAL__V1__JOIN_RESPONSE__INIT;
     const struct directory_outcome *outcome = &join->outcome.directory;
     uint8_t cluster_id[PEERS_CLUSTER_ID_BYTES];
+    struct cluster_secrets secrets = identity->secrets;
     enum status status = call->status == STATUS_OK ? join->outcome.status : call->status;
     if (status != STATUS_OK) {
         join_refuse(join, status);
@@ -447,6 +448,7 @@ static void join_done(struct shard_call *call)
     response.hash_seed = identity->hash_seed;
     response.node_id = outcome->node_id;
     response.pseudonym_mask = identity->pseudonym_mask;
+    response.secrets = (ProtobufCBinaryData){sizeof secrets, (uint8_t *)&secrets};
     response.first_feature_level = identity->first_feature_level;
     response.sku_shards = identity->sku_shards;
     response.customer_shards = identity->customer_shards;

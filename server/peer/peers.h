@@ -24,6 +24,7 @@
 #include "server/peer/seeds.h"
 #include "server/runtime/runtime.h"
 #include "shard/base/hash.h"
+#include "shard/base/secret.h"
 #include "shard/base/setting.h"
 #include "shard/placement/directory.h"
 
@@ -50,6 +51,7 @@ struct peers_identity {
     uint64_t node_id;
     uint32_t sku_shards;
     uint32_t customer_shards;
+    struct cluster_secrets secrets;
     uint64_t pseudonym_mask;      /* as in folder_identity */
     uint32_t first_feature_level; /* at which the cluster was created */
     uint64_t settings_digest;     /* peers_settings_digest */

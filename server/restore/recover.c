@@ -162,6 +162,7 @@ static void recover_list_shards(struct recovery *recovery)
     store_le64(header->pseudonym_id,
                load_le64(header->pseudonym_id) ^ identity->pseudonym_mask);
     header->hash_seed = identity->hash_seed;
+    header->pseudonym_secret = identity->secrets.pseudonym;
     recover_find_layout(recovery);
     header->shards = memory_zalloc((layout->shard_count + 1) * sizeof *header->shards);
     for (size_t i = 0; i < layout->shard_count; i++) {

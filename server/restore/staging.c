@@ -16,6 +16,7 @@
 #include "shard/base/encode.h"
 #include "shard/base/log.h"
 #include "shard/replica/replica_split.h"
+#include "shard/replica/token_keys.h"
 #include "shard/storage/meta_row.h"
 
 /* Etags and ledger positions derive from log indexes. The old cluster may have handed out
@@ -93,10 +94,13 @@ static struct folder_identity staging_identity(const struct backup_header *heade
 {
     struct folder_identity identity = {.hash_seed = header->hash_seed,
                                        .node_id = 1,
-                                       .first_feature_level = FEATURE_LEVEL_NEWEST};
+                                       .first_feature_level = FEATURE_LEVEL_NEWEST,
+                                       .secrets.pseudonym = header->pseudonym_secret};
     ssize_t drawn =
         getrandom(&identity.pseudonym_mask, sizeof identity.pseudonym_mask, 0);
     ASSERT(drawn == (ssize_t)sizeof identity.pseudonym_mask);
+    drawn = getrandom(&identity.secrets.token, SECRET_BYTES, 0);
+    ASSERT(drawn == SECRET_BYTES);
     memcpy(identity.cluster_id, header->pseudonym_id, sizeof identity.cluster_id);
     store_le64(identity.cluster_id,
                load_le64(identity.cluster_id) ^ identity.pseudonym_mask);
@@ -204,7 +208,7 @@ enum status staging_place(struct staging *staging, const struct backup_shard *sh
     return staging_unwritten(staging, status);
 }
 
-/* The new directory has no members. It names the shards unless they are those of a new store,
+/* The new directory has no members and none of the old token keys. It names the shards unless they are those of a new store,
  * which the identity's counts describe. No shard stays frozen. */
 static void staging_put_layout(const struct staging *staging,
                                const struct backup_header *header,
@@ -233,6 +237,9 @@ static void staging_put_layout(const struct staging *staging,
         store_batch_delete(batch, buffer_slice(&key));
         buffer_clear(&key);
     }
+    token_keys_row_key(&key);
+    store_batch_delete(batch, buffer_slice(&key));
+    buffer_clear(&key);
     replica_membership_key(&key);
     store_batch_delete(batch, buffer_slice(&key));
     if (directory.layout.revision > 0) {

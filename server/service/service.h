@@ -16,6 +16,7 @@
 
 #include "server/coordinator/shard_map.h"
 #include "server/runtime/runtime.h"
+#include "shard/base/secret.h"
 #include "shard/base/setting.h"
 #include "shard/placement/directory.h"
 
@@ -41,6 +42,7 @@ struct service_options {
     struct runtime *runtime;
     uint8_t cluster_id[SERVICE_CLUSTER_ID_BYTES];
     uint64_t pseudonym_mask; /* as in folder_identity */
+    struct cluster_secrets secrets;
     uint64_t node_id;
     const char *version;
     int64_t start_ms;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/service_state.h"
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
@@ -15,7 +13,6 @@
 
 enum {
     SERVICE_NONCES = 32, /* drawn from the system at once, per thread */
-    SERVICE_DIGEST_BYTES = 32,
 };
 
 struct service *service_newest(struct service *service)
@@ -33,33 +30,28 @@ void service_pseudonym_id(const struct service *service,
     store_le64(out_id, load_le64(out_id) ^ service->options.pseudonym_mask);
 }
 
-/* The cluster's secret is its random hash seed and id, stretched to a key. */
-void service_make_secret(struct service *service)
+/* A store without a pseudonym secret stretches its cluster id and hash seed to one. */
+void service_make_pseudonym_key(struct service *service)
 {
-    uint8_t material[SERVICE_CLUSTER_ID_BYTES + 8];
-    unsigned size = SERVICE_SECRET_BYTES;
-    static const char label[] = "souk pseudonym v1";
-    service_pseudonym_id(service, material);
-    store_be64(material + SERVICE_CLUSTER_ID_BYTES, service->map->hash_seed);
-    if (HMAC(EVP_sha256(), material, sizeof material, (const uint8_t *)label,
-             sizeof label - 1, service->secret, &size) == NULL) {
-        UNREACHABLE();
+    struct secret secret = service->options.secrets.pseudonym;
+    if (!secret_is_set(&secret)) {
+        struct slice label = slice_from_string("souk pseudonym v1");
+        uint8_t material[SERVICE_CLUSTER_ID_BYTES + 8];
+        struct mac_key stretch;
+        service_pseudonym_id(service, material);
+        store_be64(material + SERVICE_CLUSTER_ID_BYTES, service->map->hash_seed);
+        mac_key_init(&stretch, slice_of(material, sizeof material));
+        mac_compute(&stretch, label.data[0], slice_of(label.data + 1, label.size - 1),
+                    secret.bytes);
     }
+    mac_key_init(&service->pseudonym_key, slice_of(secret.bytes, SECRET_BYTES));
 }
 
 struct hash128 service_pseudonym(const struct service *service, enum service_actor kind,
                                  struct slice id)
 {
-    uint8_t text[IDENTIFIER_BYTES_MAX + 1];
-    uint8_t digest[SERVICE_DIGEST_BYTES];
-    unsigned size = sizeof digest;
-    ASSERT(id.size <= IDENTIFIER_BYTES_MAX);
-    text[0] = (uint8_t)kind;
-    memcpy(text + 1, id.data, id.size);
-    if (HMAC(EVP_sha256(), service->secret, SERVICE_SECRET_BYTES, text, id.size + 1,
-             digest, &size) == NULL) {
-        UNREACHABLE();
-    }
+    uint8_t digest[MAC_BYTES];
+    mac_compute(&service->pseudonym_key, (uint8_t)kind, id, digest);
     return (struct hash128){.high = load_be64(digest), .low = load_be64(digest + 8)};
 }
 

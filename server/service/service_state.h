@@ -4,6 +4,7 @@
 #define SOUK_SERVER_SERVICE_SERVICE_STATE_H
 
 #include "server/service/log_limit.h"
+#include "server/service/mac.h"
 #include "server/service/service.h"
 #include "shard/base/hash.h"
 
@@ -12,10 +13,10 @@ struct erasures;
 struct hedge;
 struct rpc_server;
 struct scan_gate;
+struct token_signer;
 
 enum {
     SERVICE_ADDRESS_BYTES = 128,
-    SERVICE_SECRET_BYTES = 32,
 };
 
 /*
@@ -34,9 +35,10 @@ struct service {
     const struct settings *settings;
     const struct shard_map *map;
     struct runtime *runtime;
-    const struct rpc_server *server;      /* that serves this */
-    uint64_t incarnation;                 /* of the cluster, for tokens */
-    uint8_t secret[SERVICE_SECRET_BYTES]; /* of pseudonyms */
+    const struct rpc_server *server; /* that serves this */
+    uint64_t incarnation;            /* of the cluster, for tokens */
+    struct mac_key pseudonym_key;
+    struct token_signer *signer;
     char cluster_id[SERVICE_CLUSTER_ID_BYTES * 2 + 1];
     char address[SERVICE_ADDRESS_BYTES];
     struct answer_memory *answers;
@@ -71,10 +73,9 @@ MUST_USE enum status service_require_id(const struct service *service, const cha
 /* The id of the cluster that this data was first written by, also after a restore. */
 void service_pseudonym_id(const struct service *service,
                           uint8_t out_id[SERVICE_CLUSTER_ID_BYTES]);
-/* Derives `secret` from the cluster id and the hash seed. */
-void service_make_secret(struct service *service);
+void service_make_pseudonym_key(struct service *service);
 
-/* 128 bits of HMAC-SHA-256 of a customer's or visitor's id under the cluster's secret;
+/* 128 bits of HMAC-SHA-256 of a customer's or visitor's id under the pseudonym key;
  * the two kinds never meet. */
 enum service_actor {
     SERVICE_ACTOR_CUSTOMER = 'c',

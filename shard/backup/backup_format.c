@@ -10,6 +10,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/hash.h"
 #include "shard/base/memory.h"
 
@@ -25,8 +26,7 @@ enum {
     COMPRESSION_LEVEL = 1, /* pages are packed on a shard's loop */
 };
 
-static const uint8_t backup_magic[8] = {'S', 'O', 'U', 'K',
-                                        'B', 'A', 'K', BACKUP_VERSION};
+static const uint8_t backup_magic[7] = {'S', 'O', 'U', 'K', 'B', 'A', 'K'};
 
 void backup_header_encode(const struct backup_header *header, struct buffer *out)
 {
@@ -43,6 +43,10 @@ void backup_header_encode(const struct backup_header *header, struct buffer *out
         encode_varint(out, shard->index);
         encode_varint(out, shard->term);
         encode_zigzag(out, shard->log_time_ms);
+    }
+    if (header->feature_level >= FEATURE_LEVEL_3) {
+        encode_varint(out, header->feature_level);
+        buffer_append(out, header->pseudonym_secret.bytes, SECRET_BYTES);
     }
 }
 
@@ -70,6 +74,16 @@ static enum status backup_header_decode(struct slice bytes, struct backup_header
         shard->index = read_varint(&reader);
         shard->term = read_varint(&reader);
         shard->log_time_ms = read_zigzag(&reader);
+    }
+    if (reader_left(&reader) > 0) {
+        uint64_t level = read_varint(&reader);
+        if (level > FEATURE_LEVEL_NEWEST) {
+            return STATUS_VERSION;
+        }
+        header->feature_level = (uint32_t)level;
+        for (size_t i = 0; i < SECRET_BYTES; i++) {
+            header->pseudonym_secret.bytes[i] = read_u8(&reader);
+        }
     }
     return reader_finish(&reader);
 }
@@ -116,7 +130,13 @@ static enum status backup_write(struct backup_writer *writer, uint8_t kind,
 
 enum status backup_write_header(struct backup_writer *writer, struct slice payload)
 {
+    struct backup_header header = {0};
+    bool first =
+        backup_header_decode(payload, &header) == STATUS_OK && header.feature_level == 0;
+    const uint8_t version = first ? 1 : BACKUP_VERSION;
+    backup_header_close(&header);
     TRY(backup_put(writer, backup_magic, sizeof backup_magic));
+    TRY(backup_put(writer, &version, 1));
     return backup_write(writer, FRAME_HEADER, payload);
 }
 
@@ -205,25 +225,33 @@ static const struct backup_shard *backup_unpack_page(struct backup_reader *reade
 
 static enum status backup_read_header(struct backup_reader *reader)
 {
-    uint8_t magic[sizeof backup_magic];
+    uint8_t magic[sizeof backup_magic + 1];
     uint8_t kind = 0;
     TRY(backup_get(reader, magic, sizeof magic));
-    if (memcmp(magic, backup_magic, sizeof magic - 1) != 0) {
+    if (memcmp(magic, backup_magic, sizeof backup_magic) != 0) {
         return problem_set(reader->problem, STATUS_CHECKSUM, "",
                            "%.200s is not a Souk backup; souk backup create writes one",
                            reader->path);
     }
-    if (magic[sizeof magic - 1] != BACKUP_VERSION) {
+    uint8_t version = magic[sizeof backup_magic];
+    if (version == 0 || version > BACKUP_VERSION) {
         return problem_set(reader->problem, STATUS_VERSION, "",
                            "%.200s has backup format %u; use the release that wrote it",
-                           reader->path, magic[sizeof magic - 1]);
+                           reader->path, version);
     }
     TRY(backup_read_frame(reader, &kind));
-    return kind == FRAME_HEADER &&
-                   backup_header_decode(buffer_slice(&reader->frame),
-                                        &reader->summary->header) == STATUS_OK
-               ? STATUS_OK
-               : backup_damaged(reader, "damaged");
+    /* The souk of release 0.2 writes version 1 before any header, so the header decides. */
+    enum status status =
+        kind == FRAME_HEADER
+            ? backup_header_decode(buffer_slice(&reader->frame), &reader->summary->header)
+            : STATUS_CHECKSUM;
+    if (status == STATUS_VERSION) {
+        return problem_set(reader->problem, status, "",
+                           "%.200s is of a later feature level; use the release that "
+                           "wrote it",
+                           reader->path);
+    }
+    return status == STATUS_OK ? STATUS_OK : backup_damaged(reader, "damaged");
 }
 
 static enum status backup_read_frames(struct backup_reader *reader,

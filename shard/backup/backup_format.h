@@ -6,6 +6,7 @@
  *
  *     frame    kind u8 | size le32 | payload | checksum le64
  *     HEADER   pseudonym id (16) | hash seed le64 | time zigzag | shard count varint | shards
+ *              in version 2 also: feature level varint | pseudonym secret (32)
  *     shard    id varint | table u8 | range start le64, end le64 | index, term varint |
  *              log time zigzag
  *     PAGE     shard id varint | one zstd frame of rows (store_rows_add)
@@ -21,13 +22,14 @@
 #include <stdio.h>
 
 #include "shard/base/buffer.h"
+#include "shard/base/secret.h"
 #include "shard/base/status.h"
 
 /* Of the stream inside a backup directory. */
 #define BACKUP_FILE_NAME "backup.souk"
 
 enum {
-    BACKUP_VERSION = 1,
+    BACKUP_VERSION = 2, /* from feature level 3 on; else 1 */
     BACKUP_ID_BYTES = 16,
     BACKUP_SHARDS_MAX = 4096,
     BACKUP_FRAME_BYTES_MAX = 32 << 20, /* also of a page's rows, uncompressed */
@@ -44,7 +46,9 @@ struct backup_shard {
 };
 
 struct backup_header {
-    /* With hash_seed, the key of customers' pseudonyms: a backup is a secret. */
+    uint32_t feature_level; /* 0 in version 1 */
+    /* The key of customers' pseudonyms. If there is none, it derives from the next two. */
+    struct secret pseudonym_secret;
     uint8_t pseudonym_id[BACKUP_ID_BYTES];
     uint64_t hash_seed;
     int64_t created_ms;

@@ -104,5 +104,6 @@ struct machine *machine_directory_new(const struct replica_options *options);
 const struct directory *machine_directory_state(const struct machine *machine);
 const struct merchandising_row *
 machine_directory_merchandising(const struct machine *machine);
+const struct token_keys *machine_directory_token_keys(const struct machine *machine);
 
 #endif

@@ -8,6 +8,7 @@
 #include "shard/replica/cluster_limits.h"
 #include "shard/replica/machine.h"
 #include "shard/replica/merchandising_row.h"
+#include "shard/replica/token_keys.h"
 
 enum {
     DIRECTORY_ROW_KIND = 1, /* of table 'd', under the hash 0 */
@@ -23,6 +24,8 @@ struct machine_directory {
     struct cluster_limits limits;
     bool limits_dirty;
     struct merchandising_row merchandising;
+    struct token_keys token_keys;
+    bool token_keys_dirty;
 };
 
 static struct machine_directory *directory_of(struct machine *machine)
@@ -85,11 +88,40 @@ static void directory_limits_read(const struct machine_directory *directory,
     buffer_close(&bytes);
 }
 
+static enum status directory_token_keys_load(struct machine_directory *directory)
+{
+    struct buffer key = {0}, value = {0};
+    token_keys_row_key(&key);
+    enum status status = store_get(directory->store, NULL, buffer_slice(&key), &value);
+    if (status == STATUS_OK) {
+        status = token_keys_decode(buffer_slice(&value), &directory->token_keys);
+    }
+    buffer_close(&key);
+    buffer_close(&value);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static void directory_token_keys_collect(struct machine_directory *directory,
+                                         struct store_batch *batch)
+{
+    struct buffer key = {0}, value = {0};
+    if (!directory->token_keys_dirty) {
+        return;
+    }
+    directory->token_keys_dirty = false;
+    token_keys_row_key(&key);
+    token_keys_encode(&directory->token_keys, &value);
+    store_batch_put(batch, buffer_slice(&key), buffer_slice(&value));
+    buffer_close(&key);
+    buffer_close(&value);
+}
+
 /* Whether it changes a row beside the directory's. */
 static bool directory_row_command(const struct command_peek *peek)
 {
     return peek->kind == CLUSTER_LIMITS_COMMAND_KIND ||
-           peek->kind == MERCHANDISING_COMMAND_KIND;
+           peek->kind == MERCHANDISING_COMMAND_KIND ||
+           peek->kind == TOKEN_KEYS_COMMAND_KIND;
 }
 
 /* False when the command is another one. */
@@ -101,7 +133,13 @@ static bool directory_rows_apply(struct machine_directory *directory, struct sli
         return false;
     }
     out->kind = REPLICA_DIRECTORY;
-    if (directory->feature_level < FEATURE_LEVEL_2) {
+    out->directory = (struct directory_outcome){0};
+    if (peek.kind == TOKEN_KEYS_COMMAND_KIND) {
+        /* At any level: finalizing adds the first key just before it raises this group. */
+        out->status = token_keys_apply(&directory->token_keys, peek.payload, decode);
+        out->directory.replica_id = directory->token_keys.signing_id;
+        directory->token_keys_dirty |= out->status == STATUS_OK;
+    } else if (directory->feature_level < FEATURE_LEVEL_2) {
         out->status = STATUS_VERSION;
     } else if (peek.kind == MERCHANDISING_COMMAND_KIND) {
         out->status =
@@ -110,7 +148,7 @@ static bool directory_rows_apply(struct machine_directory *directory, struct sli
         out->status = cluster_limits_apply(&directory->limits, peek.payload, decode);
         directory->limits_dirty = directory->limits_dirty || out->status == STATUS_OK;
     }
-    out->directory = (struct directory_outcome){.status = out->status};
+    out->directory.status = out->status;
     return true;
 }
 
@@ -127,6 +165,7 @@ static enum status directory_machine_load(struct machine *machine, uint64_t inde
     struct buffer key, value;
     (void)index;
     TRY(directory_limits_load(directory));
+    TRY(directory_token_keys_load(directory));
     TRY(merchandising_row_load(&directory->merchandising, directory->store));
     buffer_init(&key);
     buffer_init(&value);
@@ -272,6 +311,7 @@ static void directory_machine_collect(struct machine *machine, struct store_batc
     struct machine_directory *directory = directory_of(machine);
     struct buffer key, value;
     directory_limits_collect(directory, batch);
+    directory_token_keys_collect(directory, batch);
     merchandising_row_collect(&directory->merchandising, batch);
     if (!directory->dirty) {
         return;
@@ -307,7 +347,8 @@ static uint64_t directory_machine_digest(const struct machine *machine)
     for (uint64_t i = 0; i < CLUSTER_LIMIT_COUNT; i++) {
         digest += (uint64_t)directory->limits.values[i] * hash_mix(i + 1);
     }
-    return digest + merchandising_row_digest(&directory->merchandising);
+    return digest + merchandising_row_digest(&directory->merchandising) +
+           token_keys_digest(&directory->token_keys);
 }
 
 static void directory_machine_counters(const struct machine *machine,
@@ -354,4 +395,9 @@ const struct merchandising_row *
 machine_directory_merchandising(const struct machine *machine)
 {
     return &directory_of_const(machine)->merchandising;
+}
+
+const struct token_keys *machine_directory_token_keys(const struct machine *machine)
+{
+    return &directory_of_const(machine)->token_keys;
 }

@@ -16,10 +16,13 @@
  *      0 magic "SOUK"   4 version   5 zero (3)   8 cluster id (16)   24 hash seed
  *     32 node id   40 SKU shards (4)   44 customer shards (4)   48 pseudonym mask
  *     56 checksum
- * The checksum (XXH3-64 of bytes 0 to 55) stays where it is in all versions.
+ * The checksum (XXH3-64 of bytes 0 to 55) stays where it is in all versions. From version 3 on:
+ *     64 pseudonym secret (32)   96 token secret (32)   128 checksum of all before it
  */
 enum {
-    IDENTITY_CHECKED_BYTES = FOLDER_IDENTITY_BYTES - 8,
+    IDENTITY_CHECKED_BYTES = 56,
+    IDENTITY_HEAD_BYTES = 64,
+    IDENTITY_SECRETS_END = IDENTITY_HEAD_BYTES + sizeof(struct cluster_secrets),
     FOLDER_SUFFIX_BYTES = 32,
 };
 
@@ -38,10 +41,15 @@ struct folder {
     char lock_path[FILE_PATH_BYTES_MAX];
 };
 
-void folder_identity_encode(const struct folder_identity *identity,
-                            uint8_t out_bytes[FOLDER_IDENTITY_BYTES])
+static uint64_t identity_checksum(const uint8_t *bytes, size_t size)
 {
-    memset(out_bytes, 0, FOLDER_IDENTITY_BYTES);
+    return hash64(slice_of(bytes, size), identity_seed);
+}
+
+size_t folder_identity_encode(const struct folder_identity *identity,
+                              uint8_t out_bytes[FOLDER_IDENTITY_BYTES_MAX])
+{
+    memset(out_bytes, 0, IDENTITY_HEAD_BYTES);
     memcpy(out_bytes, identity_magic, sizeof identity_magic);
     out_bytes[4] = identity->first_feature_level != 0
                        ? (uint8_t)identity->first_feature_level
@@ -53,17 +61,24 @@ void folder_identity_encode(const struct folder_identity *identity,
     store_le32(out_bytes + 44, identity->customer_shards);
     store_le64(out_bytes + 48, identity->pseudonym_mask);
     store_le64(out_bytes + IDENTITY_CHECKED_BYTES,
-               hash64(slice_of(out_bytes, IDENTITY_CHECKED_BYTES), identity_seed));
+               identity_checksum(out_bytes, IDENTITY_CHECKED_BYTES));
+    if (identity->first_feature_level < FEATURE_LEVEL_3) {
+        return IDENTITY_HEAD_BYTES;
+    }
+    memcpy(out_bytes + IDENTITY_HEAD_BYTES, &identity->secrets, sizeof identity->secrets);
+    store_le64(out_bytes + IDENTITY_SECRETS_END,
+               identity_checksum(out_bytes, IDENTITY_SECRETS_END));
+    return FOLDER_IDENTITY_BYTES_MAX;
 }
 
 enum status folder_identity_decode(struct slice bytes,
                                    struct folder_identity *out_identity)
 {
-    struct folder_identity identity;
-    if (bytes.size < FOLDER_IDENTITY_BYTES ||
+    struct folder_identity identity = {0};
+    if (bytes.size < IDENTITY_HEAD_BYTES ||
         memcmp(bytes.data, identity_magic, sizeof identity_magic) != 0 ||
         load_le64(bytes.data + IDENTITY_CHECKED_BYTES) !=
-            hash64(slice_of(bytes.data, IDENTITY_CHECKED_BYTES), identity_seed)) {
+            identity_checksum(bytes.data, IDENTITY_CHECKED_BYTES)) {
         return STATUS_CHECKSUM;
     }
     if (bytes.data[4] > FOLDER_FORMAT_VERSION) {
@@ -76,8 +91,16 @@ enum status folder_identity_decode(struct slice bytes,
     identity.sku_shards = load_le32(bytes.data + 40);
     identity.customer_shards = load_le32(bytes.data + 44);
     identity.pseudonym_mask = load_le64(bytes.data + 48);
-    if (bytes.size != FOLDER_IDENTITY_BYTES || identity.node_id == 0) {
+    bool has_secrets = identity.first_feature_level >= FEATURE_LEVEL_3;
+    if (bytes.size != (has_secrets ? FOLDER_IDENTITY_BYTES_MAX : IDENTITY_HEAD_BYTES) ||
+        identity.node_id == 0 ||
+        (has_secrets && load_le64(bytes.data + IDENTITY_SECRETS_END) !=
+                            identity_checksum(bytes.data, IDENTITY_SECRETS_END))) {
         return STATUS_CHECKSUM;
+    }
+    if (has_secrets) {
+        memcpy(&identity.secrets, bytes.data + IDENTITY_HEAD_BYTES,
+               sizeof identity.secrets);
     }
     *out_identity = identity;
     return STATUS_OK;
@@ -94,7 +117,7 @@ static enum status folder_problem(struct problem *problem, enum status status,
 
 static enum status folder_read_identity(struct folder *folder)
 {
-    uint8_t bytes[FOLDER_IDENTITY_BYTES + 1];
+    uint8_t bytes[FOLDER_IDENTITY_BYTES_MAX + 1];
     struct file *file;
     size_t got;
     enum status status;
@@ -108,11 +131,10 @@ static enum status folder_read_identity(struct folder *folder)
 static enum status folder_write_identity(struct folder *folder,
                                          const struct folder_identity *identity)
 {
-    uint8_t bytes[FOLDER_IDENTITY_BYTES];
+    uint8_t bytes[FOLDER_IDENTITY_BYTES_MAX];
     ASSERT(identity->node_id != 0);
-    folder_identity_encode(identity, bytes);
     return file_system_replace(folder->fs, folder->path, "identity",
-                               slice_of(bytes, sizeof bytes));
+                               slice_of(bytes, folder_identity_encode(identity, bytes)));
 }
 
 /* What a start that did not get far may have left, and nothing else. */

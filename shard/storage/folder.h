@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "shard/base/feature_level.h"
+#include "shard/base/secret.h"
 #include "shard/base/slice.h"
 #include "shard/base/status.h"
 #include "shard/storage/file.h"
@@ -26,7 +27,7 @@ enum {
     FOLDER_CLUSTER_ID_BYTES = 16,
     /* Of the folder as a whole. The version in a folder is its first_feature_level. */
     FOLDER_FORMAT_VERSION = FEATURE_LEVEL_NEWEST,
-    FOLDER_IDENTITY_BYTES = 64,
+    FOLDER_IDENTITY_BYTES_MAX = 136,
 };
 
 struct folder_identity {
@@ -39,6 +40,7 @@ struct folder_identity {
     /* A restored cluster has a new id but must derive the old pseudonyms: XOR of the first 8
      * bytes of cluster_id (little endian) with this gives the original id. Else 0. */
     uint64_t pseudonym_mask;
+    struct cluster_secrets secrets; /* stored if first_feature_level is 3 or more */
 };
 
 struct folder;
@@ -80,9 +82,9 @@ MUST_USE enum status folder_set_log_id(const struct folder *folder, uint64_t log
 MUST_USE enum status folder_has(const struct folder *folder, const char *name,
                                 bool *out_has);
 
-/* The bytes of the identity file; public for golden and fuzz tests. */
-void folder_identity_encode(const struct folder_identity *identity,
-                            uint8_t out_bytes[FOLDER_IDENTITY_BYTES]);
+/* The bytes of the identity file, and their number; public for golden and fuzz tests. */
+size_t folder_identity_encode(const struct folder_identity *identity,
+                              uint8_t out_bytes[FOLDER_IDENTITY_BYTES_MAX]);
 MUST_USE enum status folder_identity_decode(struct slice bytes,
                                             struct folder_identity *out_identity);
 

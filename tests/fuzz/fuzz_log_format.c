@@ -50,7 +50,7 @@ static void fuzz_rows(struct slice input)
     struct folder_identity identity;
     struct meta_descriptor descriptor;
     struct meta_applied applied;
-    uint8_t bytes[FOLDER_IDENTITY_BYTES];
+    uint8_t bytes[FOLDER_IDENTITY_BYTES_MAX];
     if (folder_identity_decode(input, &identity) == STATUS_OK) {
         folder_identity_encode(&identity, bytes);
         ASSERT(identity.node_id != 0);

@@ -115,6 +115,7 @@ enum command_exit cli_backup_create(struct cli *cli);
 enum command_exit cli_backup_verify(struct cli *cli);
 enum command_exit cli_cluster_init(struct cli *cli);
 enum command_exit cli_cluster_finalize(struct cli *cli);
+enum command_exit cli_cluster_rotate_secret(struct cli *cli);
 enum command_exit cli_cluster_remove_node(struct cli *cli);
 enum command_exit cli_limit_list(struct cli *cli);
 enum command_exit cli_limit_set(struct cli *cli);

@@ -7,6 +7,7 @@
 
 #include "server/runtime/system_clock.h"
 #include "server/service/call/service_private.h"
+#include "server/service/token.h"
 #include "shard/base/assert.h"
 #include "shard/base/identifier.h"
 #include "shard/base/log.h"
@@ -195,7 +196,8 @@ void edge_trailers(struct edge *edge, const struct replica_stamp *stamps, unsign
     for (unsigned i = 0; i < count; i++) {
         session_token_add(&token, stamps[i].shard_id, stamps[i].log_index);
     }
-    bytes = session_token_encode(&token, edge->arena);
+    bytes = token_sign(edge->service, TOKEN_SESSION,
+                       session_token_encode(&token, edge->arena), edge->arena);
     if (bytes.size > 0) {
         rpc_call_add_trailer(edge->rpc, EDGE_SESSION_KEY, bytes);
     }
@@ -211,6 +213,7 @@ static enum status edge_take_token(struct edge *edge, struct slice bytes,
 {
     struct session_token token;
     const struct service *service = edge->service;
+    TRY(token_open(service, TOKEN_SESSION, &bytes, NULL, problem));
     /* Another node may know of a split sooner. Its marks are by shard id, so they hold. */
     TRY(session_token_decode(bytes, service->incarnation, UINT64_MAX, &token, problem));
     if (edge->seen == NULL) {

@@ -5,6 +5,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/refusal.h"
 #include "server/service/convert/reply.h"
+#include "server/service/token.h"
 #include "shard/base/assert.h"
 
 enum {
@@ -330,17 +331,15 @@ static void edge_list_ask(struct edge_list *list)
 
 void edge_list_start(struct edge_list *list, const struct edge_listing *listing)
 {
-    const struct shard_map *map = list->edge.service->map;
-    struct list_question question = {.query = {.list = listing->list,
-                                               .fingerprint = listing->fingerprint,
-                                               .secret = map->hash_seed},
-                                     .only = listing->only,
-                                     .page_token = listing->page_token};
+    struct list_question question = {
+        .query = {.list = listing->list, .fingerprint = listing->fingerprint},
+        .only = listing->only,
+        .page_token = listing->page_token};
     struct problem problem;
     if (edge_read_options(&list->edge, listing->read, &problem) != STATUS_OK ||
         check_page_size(listing->page_size, &question.page_size, &problem) != STATUS_OK ||
-        list_walk_begin(&list->walk, map, &question, list->edge.arena, &problem) !=
-            STATUS_OK) {
+        token_walk_begin(list->edge.service, &list->walk, question, list->edge.arena,
+                         &problem) != STATUS_OK) {
         edge_fail(&list->edge, &problem);
         return;
     }
@@ -366,7 +365,7 @@ Souk__V1__ReadStamp **edge_list_stamps(const struct edge_list *list, struct repl
 
 char *edge_list_token(const struct edge_list *list, struct reply *reply)
 {
-    const char *token = list_walk_token(&list->walk);
+    const char *token = token_walk_next(list->edge.service, &list->walk);
     if (token == NULL) {
         reply->failed = true;
     }

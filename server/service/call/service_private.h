@@ -28,6 +28,7 @@ void route_service_register(struct service *service, struct rpc_server *server);
 void limit_service_register(struct service *service, struct rpc_server *server);
 void shard_service_register(struct service *service, struct rpc_server *server);
 void upgrade_service_register(struct service *service, struct rpc_server *server);
+void secret_service_register(struct service *service, struct rpc_server *server);
 void backup_service_register(struct service *service, struct rpc_server *server);
 void purge_service_register(struct service *service, struct rpc_server *server);
 /* As shard_call_desk.serve; false if the question is not about a purge. */

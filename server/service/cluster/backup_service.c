@@ -7,6 +7,7 @@
 #include "proto/souk/internal/v1/backup.pb-c.h"
 #include "proto/souk/v1/backup.grpc-c.h"
 #include "server/service/call/service_private.h"
+#include "server/service/token.h"
 #include "shard/backup/backup_format.h"
 #include "shard/base/encode.h"
 #include "shard/base/log.h"
@@ -69,6 +70,15 @@ static ProtobufCBinaryData backup_keep(struct arena *arena, struct buffer *bytes
     return (ProtobufCBinaryData){kept.size, (uint8_t *)(uintptr_t)kept.data};
 }
 
+static ProtobufCBinaryData backup_sign(const struct service *service, struct arena *arena,
+                                       struct buffer *body, bool *out_failed)
+{
+    struct slice token = token_sign(service, TOKEN_BACKUP, buffer_slice(body), arena);
+    *out_failed = *out_failed || token.size == 0;
+    buffer_close(body);
+    return (ProtobufCBinaryData){token.size, (uint8_t *)(uintptr_t)token.data};
+}
+
 static struct buffer backup_token(uint64_t backup_id, uint64_t shard_id, uint64_t node_id,
                                   struct slice key)
 {
@@ -85,7 +95,9 @@ static void backup_reply(struct backup_run *run, struct moment now)
     const struct service *service = run->edge.service;
     struct arena *arena = run->edge.arena;
     Souk__V1__BeginBackupResponse response = SOUK__V1__BEGIN_BACKUP_RESPONSE__INIT;
-    struct backup_header header = {.hash_seed = service->map->hash_seed,
+    struct backup_header header = {.feature_level = service_cluster_level(service),
+                                   .pseudonym_secret = service->options.secrets.pseudonym,
+                                   .hash_seed = service->map->hash_seed,
                                    .created_ms = run->started.wall_ms,
                                    .shard_count = run->part_count};
     struct buffer bytes = {0};
@@ -100,7 +112,7 @@ static void backup_reply(struct backup_run *run, struct moment now)
                                            part->node_id, slice_from_string(""));
         header.shards[i] = part->shard;
         response.page_tokens[response.n_page_tokens++] =
-            backup_keep(arena, &token, &failed);
+            backup_sign(service, arena, &token, &failed);
     }
     if (!failed) {
         backup_header_encode(&header, &bytes);
@@ -318,7 +330,8 @@ static void backup_page_read(struct shard_call *call)
         struct buffer token =
             backup_token(reading->backup_id, call->shard_id, call->at_node,
                          slice_of(shard->next_key.data, shard->next_key.len));
-        response.next_page_token = backup_keep(call->arena, &token, &failed);
+        response.next_page_token =
+            backup_sign(reading->edge.service, call->arena, &token, &failed);
     }
     if (failed) {
         edge_fail_memory(&reading->edge);
@@ -368,8 +381,13 @@ static void backup_read_page(struct rpc_call *rpc,
         return;
     }
     reading->edge = edge;
-    enum status status = backup_ask_page(
-        reading, slice_of(request->page_token.data, request->page_token.len));
+    struct slice token = slice_of(request->page_token.data, request->page_token.len);
+    struct problem problem;
+    if (token_open(edge.service, TOKEN_BACKUP, &token, NULL, &problem) != STATUS_OK) {
+        edge_fail(&edge, &problem);
+        return;
+    }
+    enum status status = backup_ask_page(reading, token);
     if (status != STATUS_OK) {
         edge_fail_status(&edge, status);
     }

@@ -4,13 +4,16 @@
  *
  *     the directory, whose members are all nodes: do they support the level?
  *     each data shard: raise it, and wait until that is applied
- *     the directory: the same, last, so that its level is the cluster's
+ *     the directory: add the first token secret, if the store has none
+ *     the directory: the same as the data shards, last, so that its level is the cluster's
  *
  * Nothing is remembered: a call that is repeated passes over the shards that are done.
  */
 #include "proto/souk/internal/v1/upgrade.pb-c.h"
 #include "proto/souk/v1/upgrade.grpc-c.h"
 #include "server/service/call/service_private.h"
+#include "server/service/cluster/secret_rotation.h"
+#include "server/service/token.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
@@ -31,6 +34,7 @@ struct upgrade {
     struct replica_query query;
     struct replica_answer answer;
     struct runtime_timer timer;
+    struct secret_rotation rotation;
 };
 
 static void upgrade_ask(struct runtime_timer *timer, struct moment now);
@@ -89,6 +93,27 @@ static void upgrade_ask_later(struct upgrade *upgrade, struct moment now)
                       now.monotonic_us + UPGRADE_PAUSE_US);
 }
 
+static void upgrade_has_secret(struct secret_rotation *rotation)
+{
+    struct upgrade *upgrade = CONTAINER_OF(rotation, struct upgrade, rotation);
+    upgrade->step_started_us = service_now().monotonic_us;
+    upgrade_ask(&upgrade->timer, service_now());
+}
+
+static void upgrade_next_step(struct upgrade *upgrade, struct moment now)
+{
+    const struct service *service = upgrade->edge.service;
+    upgrade->step++;
+    upgrade->step_started_us = now.monotonic_us;
+    if (upgrade->step == upgrade_last_step(service->map) && !token_has_secret(service)) {
+        upgrade->rotation.edge = &upgrade->edge;
+        upgrade->rotation.done = upgrade_has_secret;
+        secret_rotation_start(&upgrade->rotation);
+    } else {
+        upgrade_ask(&upgrade->timer, now);
+    }
+}
+
 static void upgrade_go_on(struct upgrade *upgrade,
                           const Souk__Internal__V1__FeatureLevelResponse *shard)
 {
@@ -111,9 +136,7 @@ static void upgrade_go_on(struct upgrade *upgrade,
     } else if (last || upgrade->validate_only) {
         upgrade_reply(upgrade);
     } else {
-        upgrade->step++;
-        upgrade->step_started_us = now.monotonic_us;
-        upgrade_ask(&upgrade->timer, now);
+        upgrade_next_step(upgrade, now);
     }
 }
 

@@ -4,6 +4,7 @@
 #include "proto/souk/v1/customer.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
+#include "server/service/token.h"
 #include "shard/replica/profile_page.h"
 
 struct customer_list {
@@ -21,7 +22,7 @@ static void customer_list_reply(struct customer_list *list,
     Souk__V1__ListCustomersResponse response = SOUK__V1__LIST_CUSTOMERS_RESPONSE__INIT;
     const char *token;
     list_walk_answered(&list->walk, page->count, page->next);
-    token = list_walk_token(&list->walk);
+    token = token_walk_next(list->edge.service, &list->walk);
     response.customers = reply_alloc(&reply, (page->count + 1) * sizeof(void *));
     for (uint32_t i = 0; i < page->count && !reply.failed; i++) {
         response.customers[response.n_customers++] =
@@ -79,10 +80,9 @@ void customer_list_call(struct rpc_call *rpc,
                         const Souk__V1__ListCustomersRequest *request, void *context)
 {
     const struct service *service = context;
-    struct list_question question = {
-        .query = {.list = PAGE_LIST_CUSTOMERS, .secret = service->map->hash_seed},
-        .table = SHARD_MAP_CUSTOMER,
-        .page_token = request->page_token};
+    struct list_question question = {.query = {.list = PAGE_LIST_CUSTOMERS},
+                                     .table = SHARD_MAP_CUSTOMER,
+                                     .page_token = request->page_token};
     struct edge edge;
     struct customer_list *list;
     struct problem problem;
@@ -100,7 +100,7 @@ void customer_list_call(struct rpc_call *rpc,
             STATUS_OK ||
         edge_read_options(&list->edge, request->read, &problem) != STATUS_OK ||
         check_page_size(request->page_size, &question.page_size, &problem) != STATUS_OK ||
-        list_walk_begin(&list->walk, service->map, &question, edge.arena, &problem) !=
+        token_walk_begin(service, &list->walk, question, edge.arena, &problem) !=
             STATUS_OK) {
         edge_fail(&list->edge, &problem);
         return;

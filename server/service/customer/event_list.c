@@ -7,6 +7,7 @@
 #include "proto/souk/v1/event.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
+#include "server/service/token.h"
 #include "shard/base/encode.h"
 
 enum {
@@ -80,7 +81,7 @@ static void event_list_reply(struct event_list *list)
     struct reply reply = {.arena = list->edge.arena};
     struct replica_stamp stamps[SESSION_TOKEN_SHARDS_MAX];
     unsigned stamp_count = 0;
-    const char *token = list_walk_token(&list->walk);
+    const char *token = token_walk_next(list->edge.service, &list->walk);
     Souk__V1__ListEventsResponse response = SOUK__V1__LIST_EVENTS_RESPONSE__INIT;
     response.events =
         reply_alloc(&reply, (list->event_count + 1) * sizeof *response.events);
@@ -170,10 +171,9 @@ void event_list_call(struct rpc_call *rpc, const Souk__V1__ListEventsRequest *re
                      void *context)
 {
     const struct service *service = context;
-    struct list_question question = {
-        .query = {.list = PAGE_LIST_EVENTS, .secret = service->map->hash_seed},
-        .table = SHARD_MAP_CUSTOMER,
-        .page_token = request->page_token};
+    struct list_question question = {.query = {.list = PAGE_LIST_EVENTS},
+                                     .table = SHARD_MAP_CUSTOMER,
+                                     .page_token = request->page_token};
     struct edge edge;
     struct event_list *list;
     struct problem problem;
@@ -189,7 +189,7 @@ void event_list_call(struct rpc_call *rpc, const Souk__V1__ListEventsRequest *re
     list->last = &list->first;
     if (edge_read_options(&list->edge, request->read, &problem) != STATUS_OK ||
         check_page_size(request->page_size, &question.page_size, &problem) != STATUS_OK ||
-        list_walk_begin(&list->walk, service->map, &question, edge.arena, &problem) !=
+        token_walk_begin(service, &list->walk, question, edge.arena, &problem) !=
             STATUS_OK) {
         edge_fail(&list->edge, &problem);
         return;

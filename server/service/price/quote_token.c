@@ -2,12 +2,10 @@
 #include "server/service/price/quote_token.h"
 
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
 
 #include "server/coordinator/page_token.h"
+#include "server/service/token.h"
 #include "shard/base/arena.h"
-#include "shard/base/assert.h"
 #include "shard/base/encode.h"
 #include "shard/base/feature_level.h"
 
@@ -18,49 +16,50 @@ enum {
 
 /* The signed bytes begin with the high byte of a time, which is 0. Those of a pseudonym begin
  * with a letter, so neither can stand in for the other. */
-static void token_sign(const struct service *service, struct slice bytes,
-                       uint8_t out_mac[EVP_MAX_MD_SIZE])
+static void quote_check(const struct service *service, struct slice bytes,
+                        uint8_t out_mac[MAC_BYTES])
 {
-    const uint8_t *mac = HMAC(EVP_sha256(), service->secret, SERVICE_SECRET_BYTES,
-                              bytes.data, bytes.size, out_mac, NULL);
-    ASSERT(mac != NULL);
+    mac_compute(&service->pseudonym_key, bytes.data[0],
+                slice_of(bytes.data + 1, bytes.size - 1), out_mac);
 }
 
 char *quote_token_make(const struct service *service, struct slice prices,
                        int64_t expire_ms, struct arena *arena)
 {
     struct buffer bytes = {0};
-    uint8_t mac[EVP_MAX_MD_SIZE];
+    uint8_t mac[MAC_BYTES];
     encode_be64(&bytes, (uint64_t)expire_ms);
     buffer_append_slice(&bytes, prices);
-    token_sign(service, buffer_slice(&bytes), mac);
+    quote_check(service, buffer_slice(&bytes), mac);
     buffer_append(&bytes, mac, TOKEN_MAC_BYTES);
     char *text = page_token_print(bytes.data, bytes.size, arena);
     buffer_close(&bytes);
-    return text;
+    return token_sign_text(service, TOKEN_QUOTE, text, arena);
 }
 
 enum status quote_token_read(const struct service *service, const char *text,
                              struct arena *arena, struct inventory_hold_create *hold,
                              struct problem *problem)
 {
-    size_t length = strlen(text);
-    uint8_t mac[EVP_MAX_MD_SIZE];
-    if (length == 0) {
+    struct slice body = slice_from_string(text);
+    uint8_t mac[MAC_BYTES];
+    bool retired;
+    if (body.size == 0) {
         return STATUS_OK;
     }
     TRY(service_require_level(service, FEATURE_LEVEL_2, "quote_token", problem));
-    uint8_t *bytes = arena_alloc(arena, length);
+    TRY(token_open(service, TOKEN_QUOTE, &body, &retired, problem));
+    uint8_t *bytes = arena_alloc(arena, body.size);
     if (bytes == NULL) {
         return problem_set(problem, STATUS_TOO_LARGE, "quote_token", "%s",
                            status_text(STATUS_TOO_LARGE));
     }
-    size_t size = page_token_scan(text, length, bytes);
+    size_t size = page_token_scan((const char *)body.data, body.size, bytes);
     if (size > TOKEN_TIME_BYTES + TOKEN_MAC_BYTES && bytes[0] == 0) {
         size -= TOKEN_MAC_BYTES;
-        token_sign(service, slice_of(bytes, size), mac);
+        quote_check(service, slice_of(bytes, size), mac);
         if (CRYPTO_memcmp(mac, bytes + size, TOKEN_MAC_BYTES) == 0) {
-            hold->quote_expire_ms = (int64_t)load_be64(bytes);
+            hold->quote_expire_ms = retired ? 0 : (int64_t)load_be64(bytes);
             hold->prices = slice_of(bytes + TOKEN_TIME_BYTES, size - TOKEN_TIME_BYTES);
             return STATUS_OK;
         }

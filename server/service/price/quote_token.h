@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A signed price list, as base64url of: be64 expire_ms, the prices (shard/inventory/prices.h), and
- * 128 bits of HMAC-SHA-256 under the cluster's secret. Any node accepts any node's token.
+ * A price list, signed like every token (keyring.h). Its body is the token of release 0.2: base64url
+ * of be64 expire_ms, the prices (shard/inventory/prices.h), and 128 bits of HMAC-SHA-256 under the
+ * pseudonym key. Any node accepts any node's token.
  */
 #ifndef SOUK_SERVER_SERVICE_PRICE_QUOTE_TOKEN_H
 #define SOUK_SERVER_SERVICE_PRICE_QUOTE_TOKEN_H
@@ -13,7 +14,8 @@
 char *quote_token_make(const struct service *service, struct slice prices,
                        int64_t expire_ms, struct arena *arena);
 /* Sets the prices of `hold`, unless the text is empty. BAD_TOKEN if it was not made by this
- * cluster. Expiry is left to apply, so that a retry still gets the first outcome. */
+ * cluster. Expiry is left to apply, so that a retry still gets the first outcome. A quote of a
+ * retired secret has expired. */
 MUST_USE enum status quote_token_read(const struct service *service, const char *text,
                                       struct arena *arena,
                                       struct inventory_hold_create *hold,

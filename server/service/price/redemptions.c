@@ -6,6 +6,7 @@
 #include "server/service/price/price_run.h"
 #include "server/service/price/price_service.h"
 #include "server/service/price/redemption_read.h"
+#include "server/service/token.h"
 #include "shard/base/feature_level.h"
 
 struct listing {
@@ -45,8 +46,10 @@ static void listing_reply(struct listing *listing)
     if (page->more) {
         uint8_t last[REDEMPTION_ID_BYTES];
         redemption_id_encode(&page->found[page->count - 1].id, last);
-        response.next_page_token =
-            page_token_make(&listing->paging, slice_of(last, sizeof last), reply.arena);
+        response.next_page_token = token_sign_text(
+            listing->edge.service, TOKEN_PAGE,
+            page_token_make(&listing->paging, slice_of(last, sizeof last), reply.arena),
+            reply.arena);
     }
     response.total_uses = page->total_uses;
     scatter_close(&listing->read.scatter);
@@ -163,8 +166,10 @@ static enum status listing_check_page(struct listing *listing, struct problem *p
                            "required");
     }
     if (request->page_token[0] != '\0') {
-        TRY(page_token_read(&listing->paging, request->page_token,
-                            &listing->read.scatter.arena, &after, problem));
+        struct arena *arena = &listing->read.scatter.arena;
+        const char *token = request->page_token;
+        TRY(token_open_text(listing->edge.service, TOKEN_PAGE, &token, arena, problem));
+        TRY(page_token_read(&listing->paging, token, arena, &after, problem));
     }
     listing->read.query.after = redemption_id_decode(after);
     return check_page_size(request->page_size, &listing->read.query.count, problem);

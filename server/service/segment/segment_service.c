@@ -8,6 +8,7 @@
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/label_loader.h"
 #include "server/service/price/linked_facts.h"
+#include "server/service/token.h"
 #include "shard/base/encode.h"
 #include "shard/merchandising/segment.h"
 #include "shard/replica/facts_message.h"
@@ -162,7 +163,7 @@ static enum status members_fill(struct edge_one *one,
     store_be64(next + sizeof page.last.high, page.last.low);
     list_walk_answered(&members->walk, page.count,
                        slice_of(next, page.complete ? 0 : sizeof next));
-    const char *token = list_walk_token(&members->walk);
+    const char *token = token_walk_next(one->edge.service, &members->walk);
     if (token != NULL) {
         response->next_page_token = reply_text(&reply, slice_from_string(token));
     }
@@ -210,10 +211,9 @@ static enum status members_begin(struct edge_one *one, struct members *members,
 {
     const Souk__V1__ListSegmentMembersRequest *request = one->request;
     const struct service *service = one->edge.service;
-    struct list_question question = {
-        .query = {.list = PAGE_LIST_SEGMENT_MEMBERS, .secret = service->map->hash_seed},
-        .table = SHARD_MAP_CUSTOMER,
-        .page_token = request->page_token};
+    struct list_question question = {.query = {.list = PAGE_LIST_SEGMENT_MEMBERS},
+                                     .table = SHARD_MAP_CUSTOMER,
+                                     .page_token = request->page_token};
     struct slice text = {0};
     TRY(service_require_level(service, FEATURE_LEVEL_2, "ListSegmentMembers", problem));
     TRY(members_condition(&one->edge, request, &text, problem));
@@ -227,8 +227,7 @@ static enum status members_begin(struct edge_one *one, struct members *members,
                               problem));
     question.query.fingerprint = hash64(text, 0);
     TRY(check_page_size(request->page_size, &question.page_size, problem));
-    return list_walk_begin(&members->walk, service->map, &question, one->edge.arena,
-                           problem);
+    return token_walk_begin(service, &members->walk, question, one->edge.arena, problem);
 }
 
 static enum status members_ask(struct edge_one *one, const struct members *members)

@@ -15,6 +15,7 @@
 #include "server/coordinator/watch_token.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply_trigger.h"
+#include "server/service/token.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
 
@@ -116,8 +117,10 @@ static enum status watch_send(struct trigger_watch *watch,
     }
     response.triggers = reply_triggers(&reply, page);
     response.n_triggers = page->count;
-    response.resume_token =
-        watch_token_make(watch->service->incarnation ^ TOKEN_SALT, places, count, arena);
+    response.resume_token = token_sign_text(
+        watch->service, TOKEN_RESUME,
+        watch_token_make(watch->service->incarnation ^ TOKEN_SALT, places, count, arena),
+        arena);
     enum status status = rpc_stream_send(watch->stream, &response.base);
     if (status == STATUS_OK) {
         watch->sent_us = service_now().monotonic_us;
@@ -300,10 +303,11 @@ static enum status watch_take_request(struct trigger_watch *watch,
             false);
         return STATUS_OK;
     }
-    bool valid =
-        watch_token_read(request->resume_token, watch->service->incarnation ^ TOKEN_SALT,
-                         rpc_call_arena(rpc_stream_call(watch->stream)), &places, &count,
-                         problem) == STATUS_OK;
+    struct arena *arena = rpc_call_arena(rpc_stream_call(watch->stream));
+    const char *token = request->resume_token;
+    TRY(token_open_text(watch->service, TOKEN_RESUME, &token, arena, problem));
+    bool valid = watch_token_read(token, watch->service->incarnation ^ TOKEN_SALT, arena,
+                                  &places, &count, problem) == STATUS_OK;
     for (unsigned i = 0; valid && i < count; i++) {
         valid = places[i].shard_id < PARTS_MAX &&
                 (i == 0 ? places[i].shard_id == 0

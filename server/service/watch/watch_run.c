@@ -6,6 +6,7 @@
 
 #include "server/coordinator/watch_token.h"
 #include "server/service/convert/refusal.h"
+#include "server/service/token.h"
 #include "server/service/watch/watch_private.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
@@ -57,6 +58,7 @@ char *watch_token(struct watch *watch, struct arena *arena)
                       ? watch_token_make(watch_token_cluster(watch), watch->places,
                                          watch->part_count, arena)
                       : NULL;
+    token = token_sign_text(watch->service, TOKEN_RESUME, token, arena);
     return token != NULL ? token : none;
 }
 
@@ -495,6 +497,7 @@ enum status watch_take_token(struct watch *watch, const char *token,
     if (token[0] == '\0') {
         return STATUS_OK;
     }
+    TRY(token_open_text(watch->service, TOKEN_RESUME, &token, arena, problem));
     TRY(watch_token_read(token, watch_token_cluster(watch), arena, &places, &count,
                          problem));
     for (unsigned p = 0; p < watch->part_count; p++) {

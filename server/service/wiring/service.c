@@ -20,6 +20,7 @@
 #include "server/service/explain/erasures.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/label_loader.h"
+#include "server/service/token.h"
 #include "server/service/trigger/trigger_scanner.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
@@ -58,7 +59,8 @@ struct service *service_new(const struct service_options *options)
     for (unsigned i = 0; i < SERVICE_CLUSTER_ID_BYTES; i++) {
         snprintf(service->cluster_id + 2 * i, 3, "%02x", options->cluster_id[i]);
     }
-    service_make_secret(service);
+    service_make_pseudonym_key(service);
+    service->signer = token_signer_start(service->runtime, &options->secrets.token);
     service_init_own(service);
     service->hedge_count = runtime_loop_count(service->runtime);
     service->hedges = memory_zalloc(service->hedge_count * sizeof *service->hedges);
@@ -100,6 +102,7 @@ void service_stop(struct service *service)
     if (service != NULL) {
         erasures_stop(service_newest(service)->erasures);
         merchandising_holder_stop(service->merchandising);
+        token_signer_stop(service->signer);
     }
 }
 
@@ -114,6 +117,7 @@ void service_free(struct service *service)
         }
         service_close_own(service);
         merchandising_holder_free(service->merchandising);
+        token_signer_free(service->signer);
         label_loader_free(service->labels);
         trigger_scanners_free(service->trigger_scanners);
         answer_memory_free(service->answers);
@@ -159,6 +163,7 @@ void service_register(struct service *service, struct rpc_server *server)
     limit_service_register(service, server);
     route_service_register(service, server);
     upgrade_service_register(service, server);
+    secret_service_register(service, server);
     shard_service_register(service, server);
     backup_service_register(service, server);
     purge_service_register(service, server);

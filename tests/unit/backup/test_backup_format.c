@@ -4,7 +4,9 @@
 #include <unistd.h>
 
 #include "shard/backup/backup_format.h"
+#include "shard/base/feature_level.h"
 #include "tests/lib/test.h"
+#include "tests/unit/customer/golden.h"
 
 /* Two pages of one shard, in format 1. */
 static const char golden[] =
@@ -21,6 +23,8 @@ static enum status collect(void *context, const struct backup_summary *summary,
                            const struct backup_shard *shard, struct slice rows)
 {
     EXPECT_EQ(summary->header.hash_seed, 7);
+    EXPECT_EQ(summary->header.pseudonym_secret.bytes[0],
+              summary->header.feature_level == FEATURE_LEVEL_3 ? 9 : 0);
     EXPECT_EQ(shard->index, 300);
     buffer_append_slice(context, rows);
     return STATUS_OK;
@@ -42,7 +46,7 @@ static enum status read_bytes(struct slice bytes, struct buffer *out_rows,
     return status;
 }
 
-static struct buffer write_sample(void)
+static struct buffer write_sample(uint32_t feature_level)
 {
     struct backup_shard shard = {.shard_id = 2,
                                  .table = 's',
@@ -50,7 +54,9 @@ static struct buffer write_sample(void)
                                  .index = 300,
                                  .term = 3,
                                  .log_time_ms = 1000};
-    const struct backup_header header = {.pseudonym_id = {1, 2},
+    const struct backup_header header = {.feature_level = feature_level,
+                                         .pseudonym_secret = {{9}},
+                                         .pseudonym_id = {1, 2},
                                          .hash_seed = 7,
                                          .created_ms = 2000,
                                          .shard_count = 1,
@@ -84,9 +90,27 @@ TEST(backup_format, golden_bytes_are_read)
     buffer_close(&rows);
 }
 
+TEST(backup_format, version_2_begins_with_feature_level_3)
+{
+    struct buffer two = write_sample(FEATURE_LEVEL_2),
+                  three = write_sample(FEATURE_LEVEL_3);
+    struct buffer later = write_sample(FEATURE_LEVEL_NEWEST + 1), rows = {0};
+    struct problem problem;
+    EXPECT_SLICE(buffer_slice(&two), slice_of(golden, sizeof golden - 1));
+    golden_expect("golden/storage/backup_2.bin", buffer_slice(&three));
+    EXPECT_EQ(three.data[7], 2);
+    three.data[7] = 1; /* as the souk of release 0.2 saves it */
+    EXPECT_OK(read_bytes(buffer_slice(&three), &rows, &problem));
+    EXPECT_STATUS(read_bytes(buffer_slice(&later), &rows, &problem), STATUS_VERSION);
+    buffer_close(&two);
+    buffer_close(&three);
+    buffer_close(&later);
+    buffer_close(&rows);
+}
+
 TEST(backup_format, every_truncation_and_every_flipped_bit_is_refused)
 {
-    struct buffer bytes = write_sample(), rows = {0};
+    struct buffer bytes = write_sample(FEATURE_LEVEL_3), rows = {0};
     struct problem problem;
     EXPECT_OK(read_bytes(buffer_slice(&bytes), &rows, &problem));
     EXPECT_SLICE(buffer_slice(&rows), slice_from_string("first second"));

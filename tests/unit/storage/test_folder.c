@@ -108,9 +108,10 @@ TEST(folder, damage_and_later_versions_are_named)
     struct file_system *fs = crash_files_system(files);
     struct folder *folder = NULL;
     struct problem problem = {0};
-    uint8_t bytes[FOLDER_IDENTITY_BYTES];
+    uint8_t all[FOLDER_IDENTITY_BYTES_MAX], bytes[64];
     EXPECT_OK(file_system_make_folder(fs, "/data"));
-    folder_identity_encode(&fresh, bytes);
+    EXPECT_EQ(folder_identity_encode(&fresh, all), sizeof bytes);
+    memcpy(bytes, all, sizeof bytes);
     for (size_t bit = 0; bit < 8 * sizeof bytes; bit++) {
         bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
         crash_files_set(files, "/data/identity", slice_of(bytes, sizeof bytes));

@@ -164,6 +164,28 @@ TEST(golden, the_log_of_the_first_version_opens_and_goes_on)
     crash_files_free(files);
 }
 
+TEST(golden, an_identity_of_format_3_has_its_secrets_under_a_checksum)
+{
+    const struct folder_identity identity = {
+        .cluster_id = "cluster-id-byte",
+        .node_id = 5,
+        .first_feature_level = FEATURE_LEVEL_3,
+        .secrets = {.pseudonym = {"pseudonym"}, .token = {"token"}}};
+    struct folder_identity back;
+    uint8_t bytes[FOLDER_IDENTITY_BYTES_MAX];
+    struct slice encoded = slice_of(bytes, folder_identity_encode(&identity, bytes));
+    golden_expect("folder_identity_3.bin", encoded);
+    EXPECT_OK(folder_identity_decode(encoded, &back));
+    EXPECT(memcmp(&back.secrets, &identity.secrets, sizeof back.secrets) == 0);
+    for (size_t at = 0; at < encoded.size; at++) {
+        EXPECT_STATUS(folder_identity_decode(slice_of(bytes, at), &back),
+                      STATUS_CHECKSUM);
+        bytes[at] ^= 1;
+        EXPECT_STATUS(folder_identity_decode(encoded, &back), STATUS_CHECKSUM);
+        bytes[at] ^= 1;
+    }
+}
+
 TEST(golden, the_identity_of_a_folder_is_what_it_was)
 {
     const struct folder_identity identity = {.cluster_id = "cluster-id-byte",
@@ -172,10 +194,10 @@ TEST(golden, the_identity_of_a_folder_is_what_it_was)
                                              .sku_shards = 1,
                                              .customer_shards = 4};
     struct folder_identity back;
-    uint8_t bytes[FOLDER_IDENTITY_BYTES];
+    uint8_t bytes[FOLDER_IDENTITY_BYTES_MAX];
     struct buffer golden;
-    folder_identity_encode(&identity, bytes);
-    golden_expect("folder_identity.bin", slice_of(bytes, sizeof bytes));
+    golden_expect("folder_identity.bin",
+                  slice_of(bytes, folder_identity_encode(&identity, bytes)));
     buffer_init(&golden);
     golden_read("folder_identity.bin", &golden);
     EXPECT_OK(folder_identity_decode(buffer_slice(&golden), &back));

@@ -89,6 +89,10 @@ static const struct command rows[] = {
      "features fail with UPGRADE_PENDING. It cannot be undone. It is safe to repeat.\n",
      "  souk cluster finalize --dry-run\n  souk cluster finalize\n",
      {{"dry-run", NULL, "check that every node is ready, and change nothing"}}, cli_cluster_finalize},
+    {"cluster rotate-secret", "", 0, 0, "replace the secret that signs tokens",
+     "Earlier quotes fail with QUOTE_EXPIRED. Page, resume and session tokens stay valid. Rotate when a\n"
+     "backup or a data directory may have leaked.\n",
+     "  souk cluster rotate-secret\n", {{NULL, NULL, NULL}}, cli_cluster_rotate_secret},
     {"cluster status", "", 0, 0, "show nodes and each shard's leader and followers",
      "Same as souk status. LAG is the number of log entries by which the slowest replica is behind.\n",
      "  souk cluster status\n  souk cluster status -o json | jq '.shards[].replicas'\n", {{NULL, NULL, NULL}}, cli_status},

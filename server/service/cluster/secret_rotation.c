@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The rotation, and souk.v1.SecretService. */
+#include "server/service/cluster/secret_rotation.h"
+
+#include <sys/random.h>
+
+#include "proto/souk/v1/secret.grpc-c.h"
+#include "server/service/call/service_private.h"
+#include "shard/base/assert.h"
+#include "shard/base/log.h"
+#include "shard/base/memory.h"
+#include "shard/replica/token_keys.h"
+
+static void rotation_propose(struct secret_rotation *rotation);
+
+static void rotation_confirmed(struct confirm *confirm)
+{
+    struct secret_rotation *rotation =
+        CONTAINER_OF(confirm, struct secret_rotation, confirm);
+    if (!rotation->activates) {
+        rotation->activates = true;
+        rotation_propose(rotation);
+        return;
+    }
+    log_event(LOG_INFO, "token secret rotated",
+              LOG_U64("secret_id", rotation->secret_id));
+    rotation->done(rotation);
+}
+
+static void rotation_applied(struct shard_call *call)
+{
+    struct secret_rotation *rotation = CONTAINER_OF(call, struct secret_rotation, call);
+    enum status status =
+        call->status == STATUS_OK ? rotation->outcome.status : call->status;
+    if (status != STATUS_OK) {
+        edge_fail_status(rotation->edge, status);
+        return;
+    }
+    rotation->secret_id = rotation->outcome.directory.replica_id;
+    rotation->confirm = (struct confirm){.edge = rotation->edge,
+                                         .shard_id = DIRECTORY_SHARD_ID,
+                                         .index = call->stamp.log_index,
+                                         .done = rotation_confirmed};
+    confirm_start(&rotation->confirm);
+}
+
+static void rotation_propose(struct secret_rotation *rotation)
+{
+    struct edge *edge = rotation->edge;
+    shard_call_init_propose(&rotation->call, DIRECTORY_SHARD_ID, &rotation->command, 1,
+                            &rotation->outcome);
+    rotation->call.arena = edge->arena;
+    rotation->call.deadline_us = edge->deadline_us;
+    rotation->call.done = rotation_applied;
+    enum status status = token_keys_command(&rotation->secret, rotation->activates,
+                                            edge->arena, &rotation->command);
+    if (status == STATUS_OK) {
+        status = runtime_submit(edge->service->runtime, &rotation->call);
+    }
+    if (status != STATUS_OK) {
+        edge_fail_status(edge, status);
+    }
+}
+
+void secret_rotation_start(struct secret_rotation *rotation)
+{
+    ssize_t drawn = getrandom(rotation->secret.bytes, SECRET_BYTES, 0);
+    ASSERT(drawn == SECRET_BYTES);
+    rotation_propose(rotation);
+}
+
+struct secret_call {
+    struct edge edge;
+    struct secret_rotation rotation;
+};
+
+static void secret_rotated(struct secret_rotation *rotation)
+{
+    Souk__V1__RotateSecretResponse response = SOUK__V1__ROTATE_SECRET_RESPONSE__INIT;
+    response.secret_id = rotation->secret_id;
+    response.confirmed_node_ids = rotation->confirm.node_ids;
+    response.n_confirmed_node_ids = rotation->confirm.node_count;
+    souk__v1__secret_service__rotate_secret__reply(rotation->edge->rpc, &response);
+}
+
+static void secret_rotate(struct rpc_call *rpc,
+                          const Souk__V1__RotateSecretRequest *request, void *context)
+{
+    struct edge edge;
+    struct problem problem;
+    (void)request;
+    if (!edge_begin(&edge, context, rpc)) {
+        return;
+    }
+    if (service_require_level(context, FEATURE_LEVEL_3, "RotateSecret", &problem) !=
+        STATUS_OK) {
+        edge_fail(&edge, &problem);
+        return;
+    }
+    struct secret_call *call = arena_zalloc(edge.arena, sizeof *call);
+    if (call == NULL) {
+        edge_fail_memory(&edge);
+        return;
+    }
+    call->edge = edge;
+    call->rotation.edge = &call->edge;
+    call->rotation.done = secret_rotated;
+    secret_rotation_start(&call->rotation);
+}
+
+void secret_service_register(struct service *service, struct rpc_server *server)
+{
+    static const struct souk__v1__secret_service__handlers handlers = {.rotate_secret =
+                                                                           secret_rotate};
+    souk__v1__secret_service__register(server, &handlers, service);
+}
