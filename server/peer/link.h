@@ -36,7 +36,9 @@ enum peer_lane {
 enum {
     LINK_RETRY_FIRST_US = 100 * 1000,
     LINK_RETRY_MAX_US = 2000 * 1000,
-    LINK_SILENCE_US = 900 * 1000, /* after a ping; then the link no longer works */
+    /* Silence after a ping from which the link no longer works: the longer of the two. */
+    LINK_SILENCE_US = 900 * 1000,
+    LINK_SILENCE_TICKS = 9,
 };
 
 struct link_options {

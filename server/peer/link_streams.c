@@ -224,8 +224,11 @@ static void link_ping(struct peer_link *link, uint64_t now_us)
 
 static bool link_works(const struct peer_link *link, uint64_t now_us)
 {
+    uint64_t ticks_us =
+        LINK_SILENCE_TICKS * (uint64_t)link->options.settings->raft_tick_ms * 1000;
+    uint64_t silence_us = ticks_us > LINK_SILENCE_US ? ticks_us : LINK_SILENCE_US;
     return link->told_connected && !link->stale &&
-           (link->pinged_us == 0 || now_us < link->pinged_us + LINK_SILENCE_US);
+           (link->pinged_us == 0 || now_us < link->pinged_us + silence_us);
 }
 
 struct link_state link_state(struct peer_link *link, uint64_t now_us)

@@ -86,7 +86,7 @@ recommends() { # NODE
 import json, sys
 response = json.load(sys.stdin)
 print(response)
-sys.exit(len(response["items"]) != 8 or response["coverage"]["fraction"] != 1)'
+sys.exit(len(response["items"]) != 8 or response["coverage"] != 1)'
 }
 leaders() {
   cluster_is 3 True | python -c '
@@ -116,6 +116,43 @@ case_relay() {
   [ "$(leaders)" = "$before" ] || fail "leaders moved from $before to $(leaders)"
   judged relay 3
   echo "ok - both ends of a cut link serve through the third node, and no leader moves"
+}
+
+# 240 KB each.
+put_wide_skus() { # NODE PREFIX COUNT
+  python -c '
+import json, sys
+attributes = [{"name": f"a{i}", "text": "x" * 4000} for i in range(60)]
+print(json.dumps({"sku": {"skuId": "@", "attributes": attributes}}))' > "$folder/wide.json"
+  local writers=() i
+  for i in $(seq "$3"); do
+    sed "s/@/$2$i/" "$folder/wide.json" | souk_at "$1" call UpsertSku > /dev/null &
+    writers+=($!)
+  done
+  for i in "${writers[@]}"; do wait "$i" || fail "a wide SKU through node $1"; done
+}
+case_bulk() {
+  begin
+  spread_leaders 1
+  node_stop 2
+  lead 1 1 2 3 4
+  put_wide_skus 1 missed 40
+  cut_1_from_2
+  # Slower than the way in, so that the relay's queues fill.
+  ip netns exec "$net-0" tc qdisc add dev port2 root tbf rate 100mbit burst 64kb latency 20ms ||
+    echo "# no tc: the relay is not slowed"
+  node_up 2
+  await_settled 3 "1, 2, 3"
+  put_wide_skus 2 relayed 40
+  await_settled 3 "1, 2, 3"
+  verified 2 1 2 3 4
+  node_stop 3
+  node_up 3
+  keeps_serving 1 2
+  node_stop 2
+  ip netns exec "$net-0" tc qdisc delete dev port2 root || true
+  heal 1 2
+  echo "ok - a node catches up through a slow relay, which may restart"
 }
 
 case_manifest() {
@@ -185,7 +222,7 @@ case_old_relay() {
   echo "ok - if the third node cannot relay, the end that misses a leader is not ready"
 }
 
-[ $# -gt 0 ] || set -- relay manifest outbound old_end_2 old_end_1 old_relay
+[ $# -gt 0 ] || set -- relay bulk manifest outbound old_end_2 old_end_1 old_relay
 for name; do
   rm -f "$folder"/node?.log
   "case_$name"

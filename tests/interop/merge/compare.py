@@ -7,6 +7,7 @@ import sys
 
 from google.protobuf.descriptor import FieldDescriptor as Field
 from souk.v1 import catalog_pb2, hold_pb2, import_pb2, merchandising_pb2
+
 from tests.unit.json import sample_pb2
 
 TYPES = [sample_pb2.Sample, catalog_pb2.UpsertSkuRequest, import_pb2.ImportRow,

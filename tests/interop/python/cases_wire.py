@@ -212,8 +212,8 @@ def test_an_invalid_message_ends_its_stream_with_the_reason(world):
 def test_a_submessage_in_two_parts_is_merged(world):
     server, sku_id = world.shared, world.name()
     request = catalog_pb2.UpsertSkuRequest
-    parts = [request(request_id=uuid7(), sku={"sku_id": sku_id, "price": {"currency_code": "EUR", "units": 999}}),
+    parts = [request(request_id=uuid7(), sku={"sku_id": sku_id, "price": {"currency": "EUR", "units": 999}}),
              request(sku={"price": {"nanos": 500000000}})]
     raw(server, "CatalogService/UpsertSku", b"".join(part.SerializeToString() for part in parts))
     price = server.catalog.GetSku(catalog_pb2.GetSkuRequest(sku_id=sku_id)).sku.price
-    same((price.currency_code, price.units, price.nanos), ("EUR", 999, 500000000))
+    same((price.currency, price.units, price.nanos), ("EUR", 999, 500000000))

@@ -100,7 +100,7 @@ TEST(detour, after_any_history_a_working_path_is_in_use)
             network.direct_works = rng_below(&rng, 2) == 0;
             network.silent = rng_below(&rng, 2) == 0;
             network.good_relay = rng_below(&rng, 4) == 0 ? 0 : 3 + rng_below(&rng, 3);
-            run(&network, (unsigned)rng_below(&rng, 4 * SECOND_TICKS));
+            run(&network, (unsigned)rng_below(&rng, (uint64_t)4 * SECOND_TICKS));
         }
         run(&network, 11 * SECOND_TICKS);
         if (network.detour.diverted !=
