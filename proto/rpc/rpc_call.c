@@ -52,6 +52,7 @@ static void call_free(struct rpc_call *call)
 {
     struct rpc_worker *worker = rpc_worker_current();
     ASSERT(call->magic == RPC_CALL_MAGIC);
+    rpc_memory_discharge(call);
     if (worker == NULL || worker != call->worker ||
         worker->pool_count >= RPC_WORKER_POOL_MAX) {
         call_destroy(call);
@@ -223,6 +224,7 @@ static enum status call_admit(struct rpc_call *call, const ProtobufCMessage **ou
                            "the deadline had passed when the call arrived");
     }
     TRY(rpc_guard_admit(call, problem));
+    TRY(rpc_memory_admit(call, problem));
     if (call->binding->method->kind == RPC_CLIENT_STREAM ||
         call->binding->method->kind == RPC_BIDI_STREAM) {
         return STATUS_OK;
@@ -567,6 +569,7 @@ void rpc_call_reply(struct rpc_call *call, const ProtobufCMessage *response)
     if (call_claim(call)) {
         ASSERT(response->descriptor == call->method->response);
         call->response = rpc_bytes_pack(response);
+        rpc_memory_charge(call, grpc_byte_buffer_length(call->response));
         call->ending = (struct rpc_ending){.status = STATUS_OK, .message = ""};
         call_hand_in(call);
     }

@@ -248,6 +248,7 @@ struct rpc_call {
     struct rpc_pass pass;  /* `call` is NULL unless the guard has seen it */
     struct rpc_gate *gate; /* that has let it in; NULL: none */
     uint64_t request_bytes;
+    size_t charged_bytes; /* of working memory, besides the arena */
     grpc_byte_buffer *response;
     int close_cancelled;
     int64_t arrived_us;
@@ -283,6 +284,10 @@ MUST_USE enum status rpc_guard_admit(struct rpc_call *call, struct problem *prob
 MUST_USE enum status rpc_guard_inspect(struct rpc_call *call,
                                        const ProtobufCMessage *request,
                                        struct problem *problem);
+/* rpc_memory.c. These do nothing unless the server has `charges_memory`. */
+MUST_USE enum status rpc_memory_admit(struct rpc_call *call, struct problem *problem);
+void rpc_memory_charge(struct rpc_call *call, size_t bytes);
+void rpc_memory_discharge(struct rpc_call *call);
 /* Counts and reports the end of a call; on the worker's thread. */
 void rpc_call_account(struct rpc_call *call);
 /* Drops the grpc side of a call whose batches are all done. */

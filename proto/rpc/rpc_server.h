@@ -59,6 +59,7 @@ struct rpc_server_options {
     uint32_t handshake_timeout_ms;  /* 10000 */
     uint32_t connection_age_max_ms; /* then GOAWAY, and open calls go on; 0: never */
     uint32_t memory_max_bytes;     /* 256 MiB: what gRPC may buffer for all connections */
+    bool charges_memory;           /* false; else see rpc_memory.c */
     bool known_enums_only;         /* true: an enum number that has no name is INVALID */
     const struct rpc_items *items; /* rpc_message.h; with known_enums_only. NULL: none */
     bool reflection;               /* true */

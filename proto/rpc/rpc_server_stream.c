@@ -55,6 +55,7 @@ void rpc_stream_accept(struct rpc_call *call, const ProtobufCMessage *request)
     stream->ended.run = server_ended;
     stream->queue_max_bytes = options->queue_max_bytes;
     stream->arena_max_bytes = options->arena_max_bytes;
+    stream->queue.charged = options->charges_memory;
     stream->stall_ms = options->stream_stall_ms;
     stream->rules = rpc_server_rules(options);
     rpc_stream_enlist(stream);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/rpc/rpc_stream_private.h"
+#include "shard/base/working_memory.h"
 
 static void stream_sent(struct rpc_tag *tag, bool ok);
 static void stream_received(struct rpc_tag *tag, bool ok);
@@ -38,6 +39,19 @@ void rpc_stream_enlist(struct rpc_stream *stream)
     pthread_mutex_unlock(&stream->worker->lock);
 }
 
+static void queue_discharge(struct rpc_send_queue *queue, size_t bytes)
+{
+    queue->bytes -= bytes;
+    if (queue->charged) {
+        working_memory_remove(bytes);
+    }
+}
+
+static bool stream_lacks_memory(const struct rpc_stream *stream)
+{
+    return stream->queue.charged && working_memory_level() != WORKING_MEMORY_AMPLE;
+}
+
 static void queue_drop(struct rpc_send_queue *queue)
 {
     while (queue->count > 0) {
@@ -45,7 +59,7 @@ static void queue_drop(struct rpc_send_queue *queue)
         queue->head = (queue->head + 1) & (queue->capacity - 1);
         queue->count--;
     }
-    queue->bytes = 0;
+    queue_discharge(queue, queue->bytes);
 }
 
 struct rpc_stream *rpc_stream_ref(struct rpc_stream *stream)
@@ -127,7 +141,11 @@ static void queue_append(struct rpc_send_queue *queue, grpc_slice slice)
     }
     queue->slices[(queue->head + queue->count) & (queue->capacity - 1)] = slice;
     queue->count++;
-    queue->bytes += GRPC_SLICE_LENGTH(slice) + RPC_STREAM_MESSAGE_OVERHEAD_BYTES;
+    size_t bytes = GRPC_SLICE_LENGTH(slice) + RPC_STREAM_MESSAGE_OVERHEAD_BYTES;
+    queue->bytes += bytes;
+    if (queue->charged) {
+        working_memory_add(bytes);
+    }
 }
 
 static grpc_slice queue_pop(struct rpc_send_queue *queue)
@@ -230,7 +248,7 @@ void rpc_stream_end_send(struct rpc_stream *stream)
         stream->sending_buffer = NULL;
     }
     if (!stream->end_reached) {
-        stream->queue.bytes -= stream->sending_bytes;
+        queue_discharge(&stream->queue, stream->sending_bytes);
     }
     stream->sending_bytes = 0;
 }
@@ -297,7 +315,9 @@ enum status rpc_stream_send(struct rpc_stream *stream, const ProtobufCMessage *m
     if (stream->finishing) {
         status = STATUS_CANCELLED;
     } else if (stream->queue.bytes > 0 &&
-               stream->queue.bytes + size > stream->queue_max_bytes) {
+               (stream->queue.bytes + size > stream->queue_max_bytes ||
+                (stream->queue.bytes + size > WORKING_MEMORY_SMALL_BYTES &&
+                 stream_lacks_memory(stream)))) {
         stream->want_writable = true;
         status = STATUS_OVERLOADED;
     } else {
@@ -343,6 +363,10 @@ void rpc_stream_receive(struct rpc_stream *stream)
         stream->pauses >= stream->window) {
         return;
     }
+    /* While memory is short, large messages are taken one at a time. */
+    if (stream->pauses > 0 && stream->large_input && stream_lacks_memory(stream)) {
+        return;
+    }
     op = rpc_op(GRPC_OP_RECV_MESSAGE);
     op.data.recv_message.recv_message = &stream->incoming_buffer;
     stream->receiving = true;
@@ -356,6 +380,9 @@ static struct rpc_taken *stream_room(struct rpc_stream *stream)
         room = memory_alloc(sizeof *room);
         arena_init(&room->arena, room->inline_arena, sizeof room->inline_arena,
                    stream->arena_max_bytes);
+        if (stream->queue.charged) {
+            arena_charge(&room->arena, stream->call);
+        }
         stream->message = room;
     } else {
         arena_reset(&room->arena);
@@ -397,6 +424,9 @@ static void stream_deliver(struct rpc_stream *stream, grpc_byte_buffer *buffer)
     }
     room->message = message;
     stream->deliver(stream, message, stream->table);
+    if (stream->queue.charged && stream->message != NULL) {
+        arena_reset(&stream->message->arena); /* the stream may be idle for long */
+    }
 }
 
 static void stream_received(struct rpc_tag *tag, bool ok)
@@ -412,7 +442,9 @@ static void stream_received(struct rpc_tag *tag, bool ok)
     closed = buffer == NULL || !ok;
     stream->input_closed = stream->input_closed || closed;
     stream->delivering = true;
-    stream->unreported_bytes += closed ? 0 : grpc_byte_buffer_length(buffer);
+    size_t bytes = closed ? 0 : grpc_byte_buffer_length(buffer);
+    stream->unreported_bytes += bytes;
+    stream->large_input = bytes > WORKING_MEMORY_SMALL_BYTES;
     stream_unlock(stream);
     if (closed && buffer != NULL) {
         grpc_byte_buffer_destroy(buffer);
@@ -477,6 +509,7 @@ void rpc_taken_free(struct rpc_taken *taken)
 {
     if (taken != NULL) {
         arena_close(&taken->arena);
+        working_memory_release(taken->arena.request);
         free(taken);
     }
 }

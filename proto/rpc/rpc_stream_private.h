@@ -39,6 +39,7 @@ struct rpc_send_queue {
     size_t head;
     size_t count;
     size_t bytes; /* of the slice on its way too, each with its overhead */
+    bool charged; /* `bytes` count as working memory, and so do received messages */
 };
 
 struct rpc_stream {
@@ -93,6 +94,7 @@ struct rpc_stream {
     bool input_closed; /* no message will come */
     bool draining;
     bool frequent;
+    bool large_input;        /* the last message was not small */
     size_t unreported_bytes; /* received since the last update without a mark */
     unsigned pauses;
     unsigned window;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "shard/base/block_cache.h"
+#include "shard/base/working_memory.h"
 
 enum {
     ARENA_ALIGNMENT = 16,
@@ -35,15 +36,57 @@ void arena_init_scratch(struct arena *scratch, const struct arena *of, void *inl
     arena_init(scratch, inline_block, inline_size, 0);
     scratch->limit_bytes = of->limit_bytes;
     scratch->used_bytes = of->used_bytes;
+    scratch->charged = of->charged;
+    scratch->request = of->request;
+}
+
+/* Frees the blocks that are newer than `kept`. */
+static void arena_free_blocks(struct arena *arena, const struct arena_block *kept)
+{
+    size_t bytes = 0;
+    while (arena->blocks != kept) {
+        struct arena_block *older = arena->blocks->older;
+        bytes += arena->blocks->size;
+        block_cache_give(arena->blocks, arena->blocks->size);
+        arena->blocks = older;
+    }
+    if (arena->charged && bytes > 0) {
+        working_memory_remove(bytes);
+    }
+}
+
+void arena_charge(struct arena *arena, const void *request)
+{
+    for (const struct arena_block *block = arena->charged ? NULL : arena->blocks;
+         block != NULL; block = block->older) {
+        working_memory_add(block->size);
+    }
+    arena->charged = true;
+    arena->request = request;
+}
+
+void arena_rewind(struct arena *arena, const struct arena *mark)
+{
+    arena_free_blocks(arena, mark->blocks);
+    arena->next = mark->next;
+    arena->end = mark->end;
+    arena->used_bytes = mark->used_bytes;
+}
+
+bool arena_keep(struct arena *arena, const struct arena *mark)
+{
+    bool keeps =
+        !arena->charged ||
+        working_memory_keeps(arena->request, arena->used_bytes - mark->used_bytes);
+    if (!keeps) {
+        arena_rewind(arena, mark);
+    }
+    return keeps;
 }
 
 void arena_reset(struct arena *arena)
 {
-    while (arena->blocks != NULL) {
-        struct arena_block *older = arena->blocks->older;
-        block_cache_give(arena->blocks, arena->blocks->size);
-        arena->blocks = older;
-    }
+    arena_free_blocks(arena, NULL);
     arena->next = arena->inline_start;
     arena->end = arena->inline_start ? arena->inline_start + arena->inline_size : NULL;
     arena->used_bytes = 0;
@@ -66,6 +109,9 @@ static void arena_grow(struct arena *arena, size_t size)
     }
     bytes = bytes < needed ? needed : bytes;
     struct arena_block *block = block_cache_take(bytes);
+    if (arena->charged) {
+        working_memory_add(bytes);
+    }
     block->older = arena->blocks;
     block->size = bytes;
     arena->blocks = block;

@@ -6,6 +6,7 @@
 #ifndef SOUK_SHARD_BASE_ARENA_H
 #define SOUK_SHARD_BASE_ARENA_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -19,8 +20,10 @@ struct arena {
     struct arena_block *blocks; /* newest first */
     uint8_t *inline_start;      /* caller's own first block, or NULL */
     size_t inline_size;
-    size_t used_bytes;  /* asked for so far */
-    size_t limit_bytes; /* arena_alloc answers NULL past it */
+    size_t used_bytes;   /* asked for so far */
+    size_t limit_bytes;  /* arena_alloc answers NULL past it */
+    bool charged;        /* its blocks count as working memory */
+    const void *request; /* that they are charged to; may be NULL */
 };
 
 /* `inline_block` (may be NULL) is used first and stays the caller's. limit 0 = none. */
@@ -29,6 +32,12 @@ void arena_init(struct arena *arena, void *inline_block, size_t inline_size,
 /* For what a step of the work in `of` needs only while it runs; limited to what `of` has left. */
 void arena_init_scratch(struct arena *scratch, const struct arena *of, void *inline_block,
                         size_t inline_size);
+/* Counts its blocks, present and future, as working memory (working_memory.h) of `request`. */
+void arena_charge(struct arena *arena, const void *request);
+/* Frees what was allocated since `mark` was copied from the arena. */
+void arena_rewind(struct arena *arena, const struct arena *mark);
+/* Whether working memory has room for what was allocated since `mark`. If not, that is freed. */
+bool arena_keep(struct arena *arena, const struct arena *mark);
 void arena_close(struct arena *arena);
 /* Frees everything but keeps the inline block, ready for the next request. */
 void arena_reset(struct arena *arena);

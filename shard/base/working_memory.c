@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/base/working_memory.h"
+
+#include <stdatomic.h>
+
+#include "shard/base/metric.h"
+
+enum {
+    CRITICAL_FACTOR = 2,
+    CEILING_FACTOR = 4,
+};
+
+static struct {
+    _Alignas(64) _Atomic(size_t) used_bytes;
+    _Alignas(64) _Atomic(size_t) limit_bytes;
+    _Atomic(const void *) overdrawn;
+} working;
+
+void working_memory_set_limit(size_t limit_bytes)
+{
+    atomic_store_explicit(&working.limit_bytes, limit_bytes, memory_order_relaxed);
+}
+
+void working_memory_add(size_t bytes)
+{
+    atomic_fetch_add_explicit(&working.used_bytes, bytes, memory_order_relaxed);
+}
+
+void working_memory_remove(size_t bytes)
+{
+    atomic_fetch_sub_explicit(&working.used_bytes, bytes, memory_order_relaxed);
+}
+
+size_t working_memory_used(void)
+{
+    return atomic_load_explicit(&working.used_bytes, memory_order_relaxed);
+}
+
+enum working_memory_level working_memory_level(void)
+{
+    size_t limit = atomic_load_explicit(&working.limit_bytes, memory_order_relaxed);
+    size_t used = limit > 0 ? working_memory_used() : 0;
+    return used <= limit                     ? WORKING_MEMORY_AMPLE
+           : used <= CRITICAL_FACTOR * limit ? WORKING_MEMORY_SHORT
+           : used <= CEILING_FACTOR * limit  ? WORKING_MEMORY_CRITICAL
+                                             : WORKING_MEMORY_EXHAUSTED;
+}
+
+bool working_memory_claim(const void *request)
+{
+    const void *holder = NULL;
+    return working_memory_level() == WORKING_MEMORY_AMPLE ||
+           (request != NULL &&
+            (atomic_compare_exchange_strong(&working.overdrawn, &holder, request) ||
+             holder == request));
+}
+
+void working_memory_release(const void *request)
+{
+    if (request != NULL &&
+        atomic_load_explicit(&working.overdrawn, memory_order_relaxed) == request) {
+        (void)atomic_compare_exchange_strong(&working.overdrawn, &request, NULL);
+    }
+}
+
+bool working_memory_keeps(const void *request, size_t bytes)
+{
+    bool keeps = bytes <= WORKING_MEMORY_SMALL_BYTES ||
+                 (working_memory_level() != WORKING_MEMORY_EXHAUSTED &&
+                  working_memory_claim(request));
+    if (!keeps) {
+        metric_add(METRIC_RPC_SHED_MEMORY, 1);
+    }
+    return keeps;
+}
