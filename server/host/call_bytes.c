@@ -4,7 +4,7 @@
 #include "server/host/call_bytes_private.h"
 #include "shard/base/assert.h"
 
-WIRE_KNOWS(replica_query, 360);
+WIRE_KNOWS(replica_query, 376);
 WIRE_KNOWS(replica_status, 1464);
 WIRE_KNOWS(replica_stamp, 40);
 WIRE_KNOWS(raft_follower, 40);

@@ -90,6 +90,8 @@ struct inventory_movements_wanted {
     int64_t end_ms;         /* before this log time; 0: no end */
 };
 
+struct location_set;
+
 struct inventory_query {
     enum inventory_query_kind kind;
     const struct slice *sku_ids;
@@ -98,6 +100,7 @@ struct inventory_query {
     uint32_t sku_hash_count;
     const struct slice *location_ids;
     uint32_t location_count;
+    const struct location_set *location_set; /* the shard's own, of many location_ids */
     bool locations_known; /* NOT_FOUND, and in missing, when one of them is not there */
     struct inventory_demand demand;
     const struct inventory_check_line *check_lines; /* sku_count of them */

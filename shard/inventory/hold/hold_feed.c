@@ -24,12 +24,13 @@ enum {
     HOLD_EVENT_COUNTED = 8,
     HOLD_EVENT_PRICES = 16, /* `bytes prices` follow the channel */
     HOLD_EVENT_FLAGS = 31,
-    HOLD_EVENT_BLOCK_BYTES = 2048,      /* enough for the view of most holds */
-    HOLD_FEED_ROWS_MAX = 8000,          /* passed over for one page */
-    HOLD_OPEN_PASSED_MAX = 20000,       /* holds that one page looks at */
-    HOLD_PAGE_BYTES_MAX = 2 << 20,      /* about: a page ends behind so many */
-    HOLD_BYTES_ABOUT = 256,             /* of a hold in an answer, without its lines */
-    HOLD_LINE_BYTES_ABOUT = 2 * 64 + 32 /* of one of them */
+    HOLD_EVENT_BLOCK_BYTES = 2048,        /* enough for the view of most holds */
+    HOLD_FEED_READ_BYTES_MAX = 512 << 10, /* of events decoded for one page */
+    HOLD_FEED_ROWS_MAX = 8000,            /* passed over for one page */
+    HOLD_OPEN_PASSED_MAX = 20000,         /* holds that one page looks at */
+    HOLD_PAGE_BYTES_MAX = 2 << 20,        /* about: a page ends behind so many */
+    HOLD_BYTES_ABOUT = 256,               /* of a hold in an answer, without its lines */
+    HOLD_LINE_BYTES_ABOUT = 2 * 64 + 32   /* of one of them */
 };
 
 /* --- Telling ------------------------------------------------------------------------------ */
@@ -311,6 +312,7 @@ struct hold_feed {
     uint32_t count;
     uint32_t size;
     uint32_t rows;
+    size_t bytes_read;
     size_t bytes_before;
     bool begun;
     struct ledger_position next; /* index 0: the end was reached */
@@ -370,13 +372,15 @@ static enum status hold_feed_visit(void *context, const struct key_order *key,
     struct hold_feed *feed = context;
     struct hold_events events;
     enum status status;
-    if (feed->rows++ == HOLD_FEED_ROWS_MAX) {
+    if (feed->rows++ == HOLD_FEED_ROWS_MAX ||
+        feed->bytes_read >= HOLD_FEED_READ_BYTES_MAX) {
         feed->next = (struct ledger_position){key->shard_id, key->index, 0};
         return STATUS_CANCELLED;
     }
     if (key->sub != LEDGER_SUB_HOLDS) {
         return STATUS_OK;
     }
+    feed->bytes_read += row.size;
     TRY(hold_events_init(&events, key, row));
     if (!feed->begun && events.log_ms < feed->cutoff_ms) {
         return STATUS_RESUME_POINT_COMPACTED;
@@ -402,13 +406,15 @@ enum status read_hold_feed(const struct inventory *inventory,
     if (query->keep_ms > 0) {
         feed.cutoff_ms = inventory->log_ms - query->keep_ms;
     }
-    feed.events = arena_zalloc(arena, feed.size * sizeof *feed.events);
-    if (feed.events == NULL) {
-        return STATUS_TOO_LARGE;
-    }
+    feed.events = memory_alloc(feed.size * sizeof *feed.events);
     arena_init(&feed.scratch, NULL, 0, 0);
     status = ledger_scan(inventory, query->from.index, hold_feed_visit, &feed);
     arena_close(&feed.scratch);
+    out->hold_events = arena_copy(arena, feed.events, feed.count * sizeof *feed.events);
+    free(feed.events);
+    if (out->hold_events == NULL) {
+        return STATUS_TOO_LARGE;
+    }
     if (status == STATUS_RESUME_POINT_COMPACTED) {
         TRY(feed_oldest(inventory, query->from.index, feed.cutoff_ms, &out->next));
         return status;
@@ -416,7 +422,6 @@ enum status read_hold_feed(const struct inventory *inventory,
     if (status != STATUS_OK && status != STATUS_CANCELLED) {
         return status;
     }
-    out->hold_events = feed.events;
     out->hold_event_count = feed.count;
     out->next = feed.next;
     return STATUS_OK;

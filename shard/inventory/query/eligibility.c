@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "shard/inventory/query/filter_private.h"
+#include "shard/inventory/query/location_set.h"
 #include "shard/inventory/query/row_scan.h"
 #include "shard/inventory/state/rows.h"
 
@@ -290,7 +291,9 @@ enum status inventory_eligible(const struct inventory *inventory,
                               .candidates = roaring_bitmap_create(),
                               .exact = true,
                               .out = out};
+    struct location_set locations;
     ASSERT(reading.candidates != NULL);
+    location_set_attach(&locations, inventory->options.hash_seed, &reading.stock);
     *out = (struct eligibility_slice){0};
     enum status status = row_scan_init(&reading.scan, query->filter);
     if (status == STATUS_OK) {

@@ -4,8 +4,11 @@
  * old. A watcher asks again whenever the shard has applied something, so that nothing is
  * kept for it here.
  */
+#include <stdlib.h>
+
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/query/location_set.h"
 
 enum {
     FEED_SCAN_MAX = 4000, /* movements passed over for one page */
@@ -20,6 +23,7 @@ struct feed {
     uint32_t count;
     uint32_t size;
     uint32_t scanned;
+    size_t serial_bytes; /* which alone can make a page large */
     bool begun;
     struct ledger_position next; /* index 0: the end was reached */
 };
@@ -48,15 +52,10 @@ static bool feed_of_sku(const struct feed *feed, struct slice sku_id)
 static bool feed_of_location(const struct feed *feed,
                              const struct inventory_movement *movement)
 {
-    for (uint32_t i = 0; i < feed->query->location_count; i++) {
-        struct slice wanted = feed->query->location_ids[i];
-        if (slice_equal(wanted, movement->location_id) ||
-            (movement->to.location_id.size > 0 &&
-             slice_equal(wanted, movement->to.location_id))) {
-            return true;
-        }
-    }
-    return feed->query->location_count == 0;
+    return feed->query->location_count == 0 ||
+           location_set_has(feed->query, movement->location_id) ||
+           (movement->to.location_id.size > 0 &&
+            location_set_has(feed->query, movement->to.location_id));
 }
 
 static enum status feed_visit(void *context, struct ledger_page *page)
@@ -73,7 +72,8 @@ static enum status feed_visit(void *context, struct ledger_page *page)
             return STATUS_RESUME_POINT_COMPACTED;
         }
         feed->begun = true;
-        if (feed->count == feed->size || feed->scanned == FEED_SCAN_MAX) {
+        if (feed->count == feed->size || feed->scanned == FEED_SCAN_MAX ||
+            feed->serial_bytes >= READ_ANSWER_BYTES_MAX / 2) {
             feed->next = movement->position;
             return STATUS_CANCELLED; /* the page is full */
         }
@@ -81,6 +81,7 @@ static enum status feed_visit(void *context, struct ledger_page *page)
         if (feed_of_location(feed, movement) && feed_of_sku(feed, movement->sku_id) &&
             ledger_owns(feed->inventory, movement)) {
             ledger_copy(movement, feed->arena, &feed->movements[feed->count++]);
+            feed->serial_bytes += movement->trace.serials.size;
         }
     }
     return STATUS_OK;
@@ -163,11 +164,15 @@ enum status read_feed(const struct inventory *inventory,
     if (query->keep_ms > 0) {
         feed.cutoff_ms = inventory->log_ms - query->keep_ms;
     }
-    feed.movements = arena_zalloc(arena, feed.size * sizeof *feed.movements);
-    if (feed.movements == NULL) {
+    /* Most pages are nearly empty, so the arena gets only what there is. */
+    feed.movements = memory_alloc(feed.size * sizeof *feed.movements);
+    status = ledger_walk(inventory, query->from.index, feed_visit, &feed);
+    out->movements =
+        arena_copy(arena, feed.movements, feed.count * sizeof *feed.movements);
+    free(feed.movements);
+    if (out->movements == NULL) {
         return STATUS_TOO_LARGE;
     }
-    status = ledger_walk(inventory, query->from.index, feed_visit, &feed);
     if (status == STATUS_RESUME_POINT_COMPACTED) {
         TRY(feed_oldest(inventory, query->from.index, feed.cutoff_ms, &out->next));
         return status;
@@ -175,7 +180,6 @@ enum status read_feed(const struct inventory *inventory,
     if (status != STATUS_OK && status != STATUS_CANCELLED) {
         return status;
     }
-    out->movements = feed.movements;
     out->movement_count = feed.count;
     out->next = feed.next;
     return STATUS_OK;

@@ -521,14 +521,23 @@ static bool filter_ordered(enum filter_compare compare, int order)
     UNREACHABLE();
 }
 
+/* memchr is fastest while the first byte is rare. memmem stays linear when it is not. */
 static bool filter_holds(struct slice text, struct slice part)
 {
+    enum {
+        MISSES_MAX = 4,
+    };
+    unsigned misses = 0;
     if (part.size == 0 || part.size > text.size) {
         return part.size == 0;
     }
     const uint8_t *end = text.data + (text.size - part.size) + 1;
     for (const uint8_t *at = text.data;
          (at = memchr(at, part.data[0], (size_t)(end - at))) != NULL; at++) {
+        if (++misses > MISSES_MAX) {
+            return memmem(at, (size_t)(text.data + text.size - at), part.data,
+                          part.size) != NULL;
+        }
         if (memcmp(at, part.data, part.size) == 0) {
             return true;
         }

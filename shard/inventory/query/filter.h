@@ -121,6 +121,25 @@ struct filter_measures {
 };
 struct filter_measures filter_measure(const struct filter *filter);
 
+/* --- Cost ------------------------------------------------------------------------------ */
+
+enum {
+    /* A unit of work takes up to about 20 ns, so this is about a millisecond. */
+    FILTER_SLICE_WORK = 50000,
+};
+
+/* Upper bounds, summed over filters. */
+struct filter_cost {
+    uint32_t tests;
+    uint32_t searches; /* the tests that may search a text for a substring */
+};
+
+void filter_cost_add(struct filter_cost *cost, struct slice text);
+/* The most work that the filters take on a subject with so many attributes and list entries, and
+ * with a longest text of this size. */
+uint64_t filter_work(struct filter_cost cost, size_t entries, size_t text_bytes);
+uint64_t filter_sku_work(struct filter_cost cost, const struct inventory_sku *sku);
+
 enum filter_text_field {
     FILTER_TEXT_SKU_ID = 1,
     FILTER_TEXT_PRODUCT_ID = 2,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Queries: pure functions of the applied log. */
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/query/location_set.h"
 #include "shard/inventory/query/row_scan.h"
 
 uint32_t read_page_size(const struct inventory_query *query)
@@ -535,6 +536,13 @@ enum status inventory_read(const struct inventory *inventory,
                            struct inventory_answer *out)
 {
     *out = (struct inventory_answer){.status = STATUS_OK};
+    struct inventory_query own;
+    struct location_set locations;
+    if (query->location_count >= LOCATION_SET_COUNT_MIN) {
+        own = *query;
+        location_set_attach(&locations, inventory->options.hash_seed, &own);
+        query = &own;
+    }
     out->status = read_answer(inventory, query, arena, out);
     return out->status;
 }

@@ -16,6 +16,7 @@ struct check_group {
     wide room;      /* of the level, before this group claims */
     wide available; /* over all levels that count */
     enum status status;
+    struct check_group *sibling; /* the groups of one SKU form a ring */
 };
 
 struct check_plan {
@@ -43,14 +44,13 @@ static bool check_counts(const struct inventory_query *query,
            read_channel_served(level->location->view, query->demand.channel);
 }
 
-static wide check_room(const struct check_plan *plan, const struct level_row *level,
-                       bool backorders)
+static wide check_room(const struct check_plan *plan, const struct check_group *group,
+                       const struct level_row *level, bool backorders)
 {
     wide room = level_room(level, plan->query->demand.channel, backorders);
-    for (uint32_t i = 0; i < plan->group_count; i++) {
-        if (plan->groups[i].level == level) {
-            room -= plan->groups[i].claimed;
-        }
+    for (const struct check_group *other = group->sibling; other != group;
+         other = other->sibling) {
+        room -= other->level == level ? other->claimed : 0;
     }
     return room > 0 ? room : 0;
 }
@@ -81,10 +81,10 @@ static void check_decide(struct check_plan *plan, struct check_group *group)
         if (!check_counts(plan->query, group, level)) {
             continue;
         }
-        wide room = check_room(plan, level, demand->allow_backorder);
+        wide room = check_room(plan, group, level, demand->allow_backorder);
         group->available += room;
         level_source_offer(&source, level, room,
-                           apart ? check_room(plan, level, false) : room);
+                           apart ? check_room(plan, group, level, false) : room);
         if (demand->allow_split) {
             check_keep_largest(largest, room);
         }
@@ -104,14 +104,17 @@ static void check_decide(struct check_plan *plan, struct check_group *group)
 static uint32_t check_group_get(struct check_plan *plan, const struct sku_row *sku,
                                 const struct location_row *location, enum status status)
 {
+    struct check_group *added = &plan->groups[plan->group_count], *sibling = added;
     for (uint32_t i = 0; sku != NULL && i < plan->group_count; i++) {
-        const struct check_group *group = &plan->groups[i];
+        struct check_group *group = &plan->groups[i];
+        sibling = group->sku == sku ? group : sibling;
         if (group->sku == sku && group->location == location && group->status == status) {
             return i;
         }
     }
-    plan->groups[plan->group_count] =
-        (struct check_group){.sku = sku, .location = location, .status = status};
+    *added = (struct check_group){
+        .sku = sku, .location = location, .status = status, .sibling = sibling->sibling};
+    sibling->sibling = added;
     return plan->group_count++;
 }
 

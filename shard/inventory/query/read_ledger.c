@@ -9,6 +9,10 @@ enum {
     READ_LINKS_MAX = 10000, /* movements passed over for one page */
     READ_SEEKS_MAX = 64,    /* of a search for a time: halves of an index */
     READ_INDEXED_MAX = 256, /* entries that the index names for one page */
+    /* A log entry is decoded whole to reach one of its movements. A page ends after this much work,
+     * counted in decoded movements, which takes about two milliseconds. */
+    READ_WORK_MAX = 20000,
+    READ_WORK_LOAD = 32, /* of fetching an entry */
 };
 
 static void ledger_page_close(struct ledger_page *page)
@@ -85,6 +89,16 @@ static enum status ledger_page_load(struct ledger_page *page,
     return status == STATUS_OK ? ledger_page_decode(page, &parts) : status;
 }
 
+static enum status ledger_page_load_counted(struct ledger_page *page,
+                                            const struct inventory *inventory,
+                                            uint64_t index, size_t *work)
+{
+    bool known = page->loaded && page->index == index;
+    enum status status = ledger_page_load(page, inventory, index);
+    *work += known ? 0 : READ_WORK_LOAD + page->count;
+    return status;
+}
+
 void ledger_copy(const struct inventory_movement *movement, struct arena *arena,
                  struct inventory_movement *out)
 {
@@ -154,24 +168,27 @@ static bool ledger_wanted(const struct inventory_query *query,
 /* Follows the links from `at`; leaves `at` where the next page begins. */
 static enum status ledger_follow(const struct inventory *inventory,
                                  const struct inventory_query *query, struct arena *arena,
-                                 struct ledger_position *at, struct inventory_answer *out)
+                                 struct ledger_position *at,
+                                 struct inventory_movement *movements,
+                                 uint32_t *out_count)
 {
     uint32_t size = read_page_size(query);
-    struct inventory_movement *movements = arena_zalloc(arena, size * sizeof *movements);
     struct ledger_page page = {.loaded = false};
-    enum status status = movements != NULL ? STATUS_OK : STATUS_TOO_LARGE;
+    enum status status = STATUS_OK;
     uint32_t count = 0;
+    size_t work = 0;
     size_t bytes = 0; /* of serial numbers, which alone can make a page large */
     buffer_init(&page.bytes);
     for (uint32_t links = 0; status == STATUS_OK && at->index != 0 && count < size &&
-                             links < READ_LINKS_MAX && bytes < READ_ANSWER_BYTES_MAX / 2;
+                             links < READ_LINKS_MAX && work < READ_WORK_MAX &&
+                             bytes < READ_ANSWER_BYTES_MAX / 2;
          links++) {
         const struct inventory_movement *movement;
         if (at->index < inventory->retention.ledger_floor) {
             *at = (struct ledger_position){0, 0, 0};
             break;
         }
-        status = ledger_page_load(&page, inventory, at->index);
+        status = ledger_page_load_counted(&page, inventory, at->index, &work);
         if (status == STATUS_NOT_FOUND ||
             (status == STATUS_OK && at->sub >= page.count)) {
             /* The first position may be the caller's own, the others are the ledger's. */
@@ -192,8 +209,7 @@ static enum status ledger_follow(const struct inventory *inventory,
         }
     }
     ledger_page_close(&page);
-    out->movements = movements;
-    out->movement_count = count;
+    *out_count = count;
     return status;
 }
 
@@ -223,54 +239,62 @@ static bool ledger_take_down(const struct ledger_page *page,
 /* As ledger_follow, through the index. */
 static enum status ledger_follow_term(const struct inventory *inventory,
                                       const struct inventory_query *query,
-                                      struct ledger_search *search, struct arena *arena,
-                                      struct ledger_position *at,
-                                      struct inventory_answer *out)
+                                      struct arena *arena, struct ledger_position *at,
+                                      struct inventory_movement *movements,
+                                      uint32_t *count)
 {
-    struct inventory_movement *movements =
-        arena_zalloc(arena, read_page_size(query) * sizeof *movements);
+    uint64_t found[READ_INDEXED_MAX];
+    struct ledger_search search = {.found = found,
+                                   .capacity = READ_INDEXED_MAX,
+                                   .descending = true,
+                                   .from = at->index};
     struct ledger_page page = {.loaded = false};
     bool room = true;
-    search->descending = true;
-    search->from = at->index;
-    enum status status =
-        movements != NULL ? ledger_index_find(inventory, search) : STATUS_TOO_LARGE;
+    size_t work = 0;
+    uint32_t i = 0;
+    (void)ledger_query_term(inventory, query, &search);
+    enum status status = ledger_index_find(inventory, &search);
     buffer_init(&page.bytes);
-    for (uint32_t i = 0; status == STATUS_OK && room && i < search->count; i++) {
-        status = ledger_page_load(&page, inventory, search->found[i]);
+    for (; status == STATUS_OK && room && i < search.count && work < READ_WORK_MAX; i++) {
+        status = ledger_page_load_counted(&page, inventory, found[i], &work);
         room = status != STATUS_OK ||
-               ledger_take_down(&page, query, arena, at, movements, &out->movement_count);
+               ledger_take_down(&page, query, arena, at, movements, count);
         status =
             status == STATUS_NOT_FOUND ? STATUS_OK : status; /* a collision of hashes */
     }
-    if (room) {
-        at->index =
-            search->count == search->capacity ? search->found[search->count - 1] - 1 : 0;
+    if (status == STATUS_OK && room) {
+        at->index = i < search.count || i == search.capacity ? found[i - 1] - 1 : 0;
         at->sub = UINT32_MAX;
     }
     ledger_page_close(&page);
-    out->movements = movements;
     return status;
 }
 
-/* By the links, unless the index can answer. */
+/* By the links, unless the index can answer. A page may be short, so the arena gets only what
+ * it has. */
 static enum status ledger_of_sku(const struct inventory *inventory,
                                  const struct sku_row *sku,
                                  const struct inventory_query *query, struct arena *arena,
                                  struct ledger_position *at, struct inventory_answer *out)
 {
-    uint64_t found[READ_INDEXED_MAX];
-    struct ledger_search search = {.found = found, .capacity = READ_INDEXED_MAX};
+    bool indexed = query->wanted.serial.size > 0 || query->wanted.lot.size > 0;
     struct inventory_query own = *query;
     struct inventory_sku view;
-    if (ledger_query_term(inventory, query, &search) != 1) {
-        return ledger_follow(inventory, query, arena, at, out);
+    if (indexed) {
+        TRY(view_sku(sku, arena, &view));
+        if (own.wanted.start_ms <
+            view.create_ms) { /* not of a deleted SKU with this id */
+            own.wanted.start_ms = view.create_ms;
+        }
     }
-    TRY(view_sku(sku, arena, &view));
-    if (own.wanted.start_ms < view.create_ms) { /* not of a deleted SKU with this id */
-        own.wanted.start_ms = view.create_ms;
-    }
-    return ledger_follow_term(inventory, &own, &search, arena, at, out);
+    struct inventory_movement *movements =
+        memory_alloc(read_page_size(query) * sizeof *movements);
+    enum status status = (indexed ? ledger_follow_term : ledger_follow)(
+        inventory, &own, arena, at, movements, &out->movement_count);
+    out->movements =
+        arena_copy(arena, movements, out->movement_count * sizeof *movements);
+    free(movements);
+    return status == STATUS_OK && out->movements == NULL ? STATUS_TOO_LARGE : status;
 }
 
 enum status read_movements(const struct inventory *inventory,
@@ -469,15 +493,16 @@ static enum status ledger_list_term(const struct inventory *inventory,
     search->from = list->from.index;
     enum status status = ledger_index_find(inventory, search);
     buffer_init(&page.bytes);
-    for (uint32_t i = 0; status == STATUS_OK && i < search->count; i++) {
-        status = ledger_page_load(&page, inventory, search->found[i]);
+    size_t work = 0;
+    uint32_t i = 0;
+    for (; status == STATUS_OK && i < search->count && work < READ_WORK_MAX; i++) {
+        status = ledger_page_load_counted(&page, inventory, search->found[i], &work);
         status = status == STATUS_OK ? ledger_list_visit(list, &page) : status;
         status =
             status == STATUS_NOT_FOUND ? STATUS_OK : status; /* a collision of hashes */
     }
-    if (status == STATUS_OK && search->count == search->capacity) {
-        list->next =
-            (struct ledger_position){.index = search->found[search->count - 1] + 1};
+    if (status == STATUS_OK && (i < search->count || i == search->capacity)) {
+        list->next = (struct ledger_position){.index = search->found[i - 1] + 1};
     }
     ledger_page_close(&page);
     return status;
@@ -598,15 +623,17 @@ enum status read_ledger(const struct inventory *inventory,
             list.from = (struct ledger_position){.index = index};
         }
     }
-    list.movements = arena_zalloc(arena, list.size * sizeof *list.movements);
-    if (list.movements == NULL) {
+    list.movements = memory_alloc(list.size * sizeof *list.movements);
+    status = ledger_list_fill(inventory, &list);
+    out->movements =
+        arena_copy(arena, list.movements, list.count * sizeof *list.movements);
+    free(list.movements);
+    if (out->movements == NULL) {
         return STATUS_TOO_LARGE;
     }
-    status = ledger_list_fill(inventory, &list);
     if (status != STATUS_OK && status != STATUS_CANCELLED) {
         return status;
     }
-    out->movements = list.movements;
     out->movement_count = list.count;
     if (list.next.index != 0) {
         out->next_page_token = token_encode(

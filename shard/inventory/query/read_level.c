@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Queries about levels, and what of a SKU can be had. */
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/query/location_set.h"
 
 enum {
     READ_SKUS_AHEAD = 4,   /* whose levels are asked of the memory, */
@@ -56,12 +57,8 @@ enum status read_level(const struct inventory *inventory,
 bool read_location_wanted(const struct inventory_query *query,
                           const struct level_row *level)
 {
-    for (uint32_t i = 0; i < query->location_count; i++) {
-        if (slice_equal(level->location->node.id, query->location_ids[i])) {
-            return true;
-        }
-    }
-    return query->location_count == 0;
+    return query->location_count == 0 ||
+           location_set_has(query, level->location->node.id);
 }
 
 static void read_prefetch(const struct sku_row *row)

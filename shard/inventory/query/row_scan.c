@@ -5,8 +5,8 @@
 
 enum {
     WORK_ROW = 8, /* the cache misses of reaching a row's levels or document */
-    WORK_LOCATIONS_PER_UNIT = 4,
-    WORK_BYTES_PER_UNIT = 128, /* of a document, decoded or searched once */
+    WORK_LEVEL = 2,
+    WORK_BYTES_PER_UNIT = 128, /* of a document, decoded once */
 };
 
 enum status row_scan_init(struct row_scan *scan, struct slice filter)
@@ -17,7 +17,8 @@ enum status row_scan_init(struct row_scan *scan, struct slice filter)
     arena_init(&scan->parsed, NULL, 0, 0);
     arena_init(&scan->scratch, scan->block, sizeof scan->block, 0);
     enum status status = filter_parse(filter, &scan->parsed, &scan->filter, &problem);
-    scan->filter_tests = filter_measure(scan->filter).tests;
+    scan->cost = (struct filter_cost){0};
+    filter_cost_add(&scan->cost, filter);
     return status;
 }
 
@@ -29,7 +30,7 @@ void row_scan_close(struct row_scan *scan)
 
 bool row_scan_exhausted(const struct row_scan *scan)
 {
-    return scan->work >= ROW_SCAN_SLICE_WORK;
+    return scan->work >= FILTER_SLICE_WORK;
 }
 
 bool row_scan_sellable(struct row_scan *scan, const struct inventory_query *query,
@@ -39,7 +40,7 @@ bool row_scan_sellable(struct row_scan *scan, const struct inventory_query *quer
     scan->work += WORK_ROW;
     for (uint32_t i = 0; i < row->level_count && row->state == SKU_STATE_ACTIVE; i++) {
         const struct level_row *level = row->levels[i];
-        scan->work += 1 + query->location_count / WORK_LOCATIONS_PER_UNIT;
+        scan->work += WORK_LEVEL;
         if (read_location_wanted(query, level) &&
             read_channel_served(level->location->view, demand->channel) &&
             level_room(level, demand->channel, demand->allow_backorder) >=
@@ -74,6 +75,6 @@ bool row_scan_match(struct row_scan *scan, const struct sku_row *row)
         return true;
     }
     row_scan_decode(scan, row, &sku);
-    scan->work += scan->filter_tests * document_work(row, &sku);
+    scan->work += filter_sku_work(scan->cost, &sku);
     return filter_match(scan->filter, &sku);
 }

@@ -10,14 +10,12 @@
 #include "shard/inventory/query/filter.h"
 
 enum {
-    /* A unit of work takes about 20 ns, so a slice takes about a millisecond. */
-    ROW_SCAN_SLICE_WORK = 50000,
     ROW_SCAN_SCRATCH_BYTES = 2048,
 };
 
 struct row_scan {
     const struct filter *filter;
-    uint32_t filter_tests;
+    struct filter_cost cost;
     uint64_t work;
     struct arena parsed;  /* the filter */
     struct arena scratch; /* one document */

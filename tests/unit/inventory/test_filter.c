@@ -252,3 +252,30 @@ TEST(filter, needs_memory_and_says_so)
                   STATUS_TOO_LARGE);
     arena_close(&arena);
 }
+
+TEST(filter, a_substring_is_found_after_any_number_of_near_misses)
+{
+    char name[64];
+    for (size_t size = 3; size < sizeof name; size++) {
+        struct inventory_sku sku = {.name = slice_of(name, size)};
+        memset(name, 'a', sizeof name);
+        name[size] = 'b';
+        EXPECT(!says("name:aab", &sku));
+        name[size - 1] = 'b';
+        EXPECT(says("name:aab", &sku));
+    }
+}
+
+TEST(filter, work_grows_with_the_tests_and_with_the_text_that_they_search)
+{
+    static const uint8_t name[INVENTORY_TEXT_BYTES_MAX];
+    struct filter_cost equal = {0}, search = {0};
+    struct inventory_sku sku = *mug();
+    filter_cost_add(&equal, slice_from_string("name = a OR price < 2"));
+    filter_cost_add(&search, slice_from_string("name:a OR name:b"));
+    uint64_t before = filter_sku_work(equal, &sku);
+    sku.name = slice_of(name, sizeof name);
+    EXPECT(before >= 2);
+    EXPECT_EQ(filter_sku_work(equal, &sku), before);
+    EXPECT(filter_sku_work(search, &sku) > 50 * before);
+}

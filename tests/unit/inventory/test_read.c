@@ -477,3 +477,60 @@ TEST(read, after_a_restart_the_ledger_is_found_by_time_as_before)
     EXPECT_EQ(ledger_count(&world, query), 0);
     world_close(&world);
 }
+
+TEST(read, a_long_search_of_the_ledger_ends_its_pages_early_and_misses_nothing)
+{
+    struct world world;
+    const struct slice sku = S("A"), location = S("L2");
+    struct inventory_query query = {.kind = INVENTORY_QUERY_MOVEMENTS,
+                                    .sku_ids = &sku,
+                                    .sku_count = 1,
+                                    .location_ids = &location,
+                                    .location_count = 1,
+                                    .page_size = INVENTORY_PAGE_SIZE_MAX};
+    uint32_t found = 0, pages = 0;
+    world_open(&world);
+    world_stock(&world, "A", "L1", 1);
+    world_location(&world, "L2");
+    for (int i = 0; i < 1500; i++) {
+        EXPECT_OK(world_adjust(&world, "A", i % 3 == 0 ? "L2" : "L1", 1)->status);
+    }
+    do {
+        EXPECT_OK(world_read(&world, query)->status);
+        found += world.answer.movement_count;
+        query.page_token = world.answer.next_page_token;
+        pages++;
+    } while (query.page_token.size > 0);
+    EXPECT_EQ(found, 500);
+    EXPECT_EQ(pages, 3);
+    world_close(&world);
+}
+
+TEST(read, many_wanted_locations_select_the_same_levels_as_few)
+{
+    enum {
+        COUNT = 40
+    };
+    struct world world;
+    const struct slice sku = S("A");
+    char ids[COUNT][8];
+    struct slice wanted[COUNT / 2];
+    world_open(&world);
+    for (int i = 0; i < COUNT; i++) {
+        (void)snprintf(ids[i], sizeof ids[i], "L%02d", i);
+        world_stock(&world, "A", ids[i], 1 + i);
+        wanted[i / 2] = S(ids[i]);
+    }
+    for (uint32_t count = 1; count <= COUNT / 2; count++) {
+        EXPECT_OK(
+            world_read(&world,
+                       (struct inventory_query){.kind = INVENTORY_QUERY_AVAILABILITY,
+                                                .sku_ids = &sku,
+                                                .sku_count = 1,
+                                                .location_ids = wanted,
+                                                .location_count = count})
+                ->status);
+        EXPECT_EQ(world.answer.availabilities[0].available, count * (count + 1));
+    }
+    world_close(&world);
+}
