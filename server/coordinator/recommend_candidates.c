@@ -136,7 +136,7 @@ static bool candidate_given(const struct recommend_flow *flow, uint64_t sku_hash
 
 /* What the long lists add stands behind, so it is scored no higher than what is there. */
 static enum status candidates_take(struct recommend_flow *flow,
-                                   struct recommend_ranked *ranked)
+                                   struct recommend_ranked *ranked, bool copies)
 {
     double floor = 1.0;
     if (flow->candidate_count > flow->name_count) {
@@ -149,11 +149,29 @@ static enum status candidates_take(struct recommend_flow *flow,
             continue;
         }
         item->score = item->score < floor ? item->score : floor;
-        if (!candidate_add(flow, item, item->tier > 0)) {
+        item = copies ? arena_copy(flow->arena, item, sizeof *item) : item;
+        if (item == NULL || !candidate_add(flow, item, item->tier > 0)) {
             return STATUS_TOO_LARGE;
         }
     }
     return STATUS_OK;
+}
+
+/* Ranks the tiers at hand, and adds the new candidates. Long lists are ranked in scratch memory,
+ * since most of their items are known already or are dropped by the blend. */
+static enum status candidates_rank(struct recommend_flow *flow, bool whole)
+{
+    struct arena *own = flow->arena, scratch;
+    struct recommend_ranked ranked;
+    arena_init_scratch(&scratch, own, NULL, 0);
+    flow->arena = whole ? &scratch : own;
+    enum status status = recommend_sources_rank(flow, whole, &ranked);
+    flow->arena = own;
+    if (status == STATUS_OK) {
+        status = candidates_take(flow, &ranked, whole);
+    }
+    arena_close(&scratch);
+    return status;
 }
 
 /* --- Given items ------------------------------------------------------------------- */
@@ -178,14 +196,11 @@ static bool given_all_known(const struct recommend_flow *flow)
 /* As the placement shows them: tier by tier, the short lists and what the long ones add. */
 static enum status given_take_tiers(struct recommend_flow *flow)
 {
-    struct recommend_ranked ranked;
     for (uint32_t tier = 0; tier < flow->tier_count && !given_all_known(flow); tier++) {
         recommend_tier_narrow(flow, tier);
-        TRY(recommend_sources_rank(flow, false, &ranked));
-        TRY(candidates_take(flow, &ranked));
+        TRY(candidates_rank(flow, false));
         if (flow->lists_cut && !given_all_known(flow)) {
-            TRY(recommend_sources_rank(flow, true, &ranked));
-            TRY(candidates_take(flow, &ranked));
+            TRY(candidates_rank(flow, true));
         }
     }
     return STATUS_OK;
@@ -194,19 +209,16 @@ static enum status given_take_tiers(struct recommend_flow *flow)
 /* What the placement would leave out, or not come to, by what speaks for it. */
 static enum status given_take_rest(struct recommend_flow *flow)
 {
-    struct recommend_ranked ranked;
     if (given_all_known(flow)) {
         return STATUS_OK;
     }
     flow->excluded_count = 0;
-    TRY(recommend_sources_rank(flow, true, &ranked));
-    return candidates_take(flow, &ranked);
+    return candidates_rank(flow, true);
 }
 
 /* What the sources rank behind their longest lists, such as the 1,001st best seller. */
 static enum status given_take_beyond(struct recommend_flow *flow)
 {
-    struct recommend_ranked ranked;
     uint64_t *hashes = arena_alloc(flow->arena, flow->plan.given_count * sizeof *hashes);
     struct sku_set rest = {.hashes = hashes};
     if (hashes == NULL) {
@@ -223,9 +235,9 @@ static enum status given_take_beyond(struct recommend_flow *flow)
     recommend_hashes_sort(hashes, rest.count);
     flow->eligible.depth = RECOMMEND_DEPTH_LONG;
     flow->eligible.within = &rest;
-    enum status status = recommend_sources_rank(flow, true, &ranked);
+    enum status status = candidates_rank(flow, true);
     flow->eligible.within = NULL;
-    return status == STATUS_OK ? candidates_take(flow, &ranked) : status;
+    return status;
 }
 
 /* Those that nothing speaks for, as they were given. */
@@ -250,7 +262,6 @@ static enum status given_take_others(struct recommend_flow *flow)
 
 enum status recommend_candidates_add(struct recommend_flow *flow, bool whole)
 {
-    struct recommend_ranked ranked;
     if (flow->plan.given_count > 0) {
         uint32_t asked = flow->asked;
         if (!given_make(flow)) {
@@ -264,8 +275,7 @@ enum status recommend_candidates_add(struct recommend_flow *flow, bool whole)
         TRY(given_take_beyond(flow));
         return given_take_others(flow);
     }
-    TRY(recommend_sources_rank(flow, whole, &ranked));
-    return candidates_take(flow, &ranked);
+    return candidates_rank(flow, whole);
 }
 
 /* Of which no more is known than that it is listed. False past the arena's limit. */
@@ -334,6 +344,14 @@ static bool candidate_sellable(const struct recommend_flow *flow,
     return stock->sellable;
 }
 
+bool recommend_candidate_offered(const struct recommend_flow *flow,
+                                 const struct recommend_candidate *candidate)
+{
+    const struct inventory_availability *stock = candidate->stock;
+    return stock->found && stock->sku->state == SKU_STATE_ACTIVE &&
+           candidate_sellable(flow, stock);
+}
+
 /* What makes the SKU itself ineligible: counted there. NULL: nothing. */
 static uint32_t *candidate_flaw(struct recommend_flow *flow,
                                 const struct recommend_candidate *candidate)
@@ -348,8 +366,7 @@ static uint32_t *candidate_flaw(struct recommend_flow *flow,
     if (!candidate_sellable(flow, stock)) {
         return &flow->dropped.not_sellable;
     }
-    if (flow->plan.filter != NULL &&
-        !flow->plan.filter(flow->plan.filter_context, stock->sku)) {
+    if (!candidate->match.passes) {
         return &flow->dropped.filtered;
     }
     return flow->rules.no_upgrade || !filter_match(flow->rules.upgrade, stock->sku)
@@ -440,6 +457,7 @@ static void candidate_show(struct recommend_flow *flow,
         .item = candidate->item,
         .score = candidate->item->score,
         .verdict = candidate->verdict,
+        .favours = candidate->match.favours,
         .fallback = candidate->fallback,
         .sellable = candidate_listed_sellable(flow, candidate),
         .left_out = reasons_left_out(flow, candidate->item),

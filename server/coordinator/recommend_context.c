@@ -358,7 +358,7 @@ bool recommend_withheld_make(struct recommend_flow *flow, const uint64_t **out_h
     return true;
 }
 
-bool recommend_context_close(struct recommend_flow *flow)
+void recommend_context_seed(struct recommend_flow *flow)
 {
     recommend_trial_confirm(flow);
     if (!flow->context_heard) {
@@ -366,9 +366,9 @@ bool recommend_context_close(struct recommend_flow *flow)
     }
     recommend_seeds_make(flow, context_needs(flow, RECOMMEND_NEEDS_HISTORY));
     query_make(flow);
-    if (!recommend_segments_close(flow)) {
-        return false;
-    }
-    recommend_rules_begin(flow);
+}
+
+bool recommend_context_close(struct recommend_flow *flow)
+{
     return excluded_make(flow);
 }

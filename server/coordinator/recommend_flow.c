@@ -100,6 +100,7 @@ static void recommend_stage_begin(struct recommend_flow *flow, enum recommend_st
     uint64_t limit_us = recommend_limit_us(flow);
     flow->state = state;
     flow->round++;
+    flow->work = RECOMMEND_WORK_NONE;
     flow->ask_count = flow->ask_next = 0;
     flow->stage_start_us = flow->now_us;
     flow->stage_end_us = recommend_stage_end(flow, state);
@@ -267,6 +268,9 @@ static void recommend_next_given(struct recommend_flow *flow)
         return;
     }
     flow->candidate_next = flow->candidate_count;
+    if (recommend_match_begin(flow)) {
+        return;
+    }
     if (!recommend_rules_apply(flow)) {
         recommend_fail(flow, STATUS_TOO_LARGE);
         return;
@@ -338,7 +342,9 @@ static void recommend_next(struct recommend_flow *flow)
 {
     bool entered = false;
     bool late = flow->now_us >= recommend_limit_us(flow);
-    if (!late && flow->state == RECOMMEND_RANK && recommend_products_enter(flow)) {
+    if ((!late && flow->state == RECOMMEND_RANK && flow->work == RECOMMEND_WORK_NONE &&
+         recommend_products_enter(flow)) ||
+        recommend_match_begin(flow)) {
         return;
     }
     if (!recommend_rules_apply(flow)) {
@@ -396,23 +402,34 @@ static void recommend_merge_step(struct recommend_flow *flow)
     }
 }
 
+/* The work is done: what comes after it. */
+static void recommend_work_step(struct recommend_flow *flow)
+{
+    if (flow->work_failed ||
+        (flow->work == RECOMMEND_WORK_SHOPPER && !recommend_context_close(flow))) {
+        recommend_fail(flow, STATUS_TOO_LARGE);
+    } else if (flow->work == RECOMMEND_WORK_PERSONA) {
+        recommend_context_seed(flow);
+        recommend_work_begin(flow, RECOMMEND_WORK_SHOPPER);
+    } else if (flow->work == RECOMMEND_WORK_MATCH) {
+        (flow->plan.given_count > 0 ? recommend_next_given : recommend_next)(flow);
+    } else if (flow->trial.holdout && flow->plan.given_count == 0) {
+        recommend_move(flow, RECOMMEND_DONE);
+    } else if (recommend_pushes_down(flow) && flow->plan.filter_narrows) {
+        recommend_eligible_enter(flow, false);
+    } else {
+        recommend_tier_enter(flow);
+    }
+}
+
 /* The stage is over: what comes after it. */
 static void recommend_step(struct recommend_flow *flow)
 {
     switch (flow->state) {
     case RECOMMEND_CONTEXT:
-        if (recommend_persona_enter(flow)) {
-            return;
-        }
-        recommend_lookup_close(flow);
-        if (!recommend_persona_close(flow) || !recommend_context_close(flow)) {
-            recommend_fail(flow, STATUS_TOO_LARGE);
-        } else if (flow->trial.holdout && flow->plan.given_count == 0) {
-            recommend_move(flow, RECOMMEND_DONE);
-        } else if (recommend_pushes_down(flow) && flow->plan.filter_narrows) {
-            recommend_eligible_enter(flow, false);
-        } else {
-            recommend_tier_enter(flow);
+        if (!recommend_persona_enter(flow)) {
+            recommend_lookup_close(flow);
+            recommend_work_begin(flow, RECOMMEND_WORK_PERSONA);
         }
         return;
     case RECOMMEND_TOKENS:
@@ -450,8 +467,23 @@ static void recommend_step(struct recommend_flow *flow)
 
 static void recommend_run(struct recommend_flow *flow)
 {
-    while (flow->state != RECOMMEND_DONE && flow->asks_open == 0) {
-        recommend_step(flow);
+    while (flow->state != RECOMMEND_DONE && flow->asks_open == 0 && !flow->paused) {
+        (flow->work != RECOMMEND_WORK_NONE ? recommend_work_step : recommend_step)(flow);
+    }
+}
+
+void recommend_flow_resume(struct recommend_flow *flow, struct moment now)
+{
+    flow->paused = false;
+    flow->now_us = now.monotonic_us;
+    recommend_run(flow);
+}
+
+void recommend_flow_abort(struct recommend_flow *flow, enum status status)
+{
+    if (flow->state != RECOMMEND_DONE) {
+        flow->paused = false;
+        recommend_fail(flow, status);
     }
 }
 

@@ -47,6 +47,9 @@
  *     while not done: recommend_flow_next -> send; recommend_flow_answer; at
  *                     recommend_flow_due: recommend_flow_tick
  *
+ * Between stages it evaluates conditions (recommend_work.c). If the driver `offloads`, it pauses
+ * before costly ones: recommend_flow_work on any thread, then recommend_flow_resume.
+ *
  * Everything an answer points at has to live as long as the flow.
  */
 #ifndef SOUK_SERVER_COORDINATOR_RECOMMEND_FLOW_H
@@ -186,8 +189,9 @@ struct recommend_shown {
                                                * for it (given items, the catalogue) */
     double score; /* the item's, unless rules have reordered the answer */
     struct recommend_verdict verdict;
-    bool fallback; /* of every reason: from a later tier, or the catalogue */
-    bool sellable; /* as the stock filter asks; always, but for given items */
+    uint32_t favours; /* bit i: preference i is a reason to show it */
+    bool fallback;    /* of every reason: from a later tier, or the catalogue */
+    bool sellable;    /* as the stock filter asks; always, but for given items */
     /* Bit i: reason i counts people, some of whose older actions are not kept. */
     uint32_t left_out;
     /* NULL only for given items whose owner did not answer. */
@@ -253,14 +257,17 @@ struct recommend_tables {
     struct trending *trending;
     struct rule_cache *rule_cache; /* may be NULL */
     uint64_t lacking; /* customer shards that they do not follow: a bit per place */
+    bool offloads;    /* the driver handles pauses */
 };
 
 struct recommend_candidate {
-    const struct recommend_ranked_item *item; /* NULL: its name alone is wanted */
+    const struct recommend_ranked_item *item; /* NULL: a name that no pin tried */
     uint64_t sku_hash;
     bool fallback;
     bool deferred; /* a further variant of a product that is shown */
     bool product_excluded;
+    bool unpinnable; /* it is pinned, or the answer has no room for it */
+    struct recommend_match match;
     struct recommend_verdict verdict;
     const struct inventory_availability *stock;
     const struct recommend_reply *reply;
@@ -306,10 +313,18 @@ struct recommend_catalogue {
     uint32_t looked;
 };
 
+/* What the flow does between stages without its tables, in this order. */
+enum recommend_work {
+    RECOMMEND_WORK_NONE,
+    RECOMMEND_WORK_PERSONA, /* merges linked visitors, and applies preferences */
+    RECOMMEND_WORK_SHOPPER, /* evaluates segments, and selects rules */
+    RECOMMEND_WORK_MATCH,   /* tests the candidates that RANK has read */
+};
+
 struct recommend_flow {
     /* The result, once DONE. */
     enum status status; /* OK, or COVERAGE_BELOW_MINIMUM, TOO_LARGE (arena),
-                         * QUANTITY_OVERFLOW (a false peer) */
+                         * QUANTITY_OVERFLOW (a false peer), or that of an abort */
     struct recommend_shown *shown;
     uint32_t shown_count;
     struct coverage coverage;
@@ -337,6 +352,9 @@ struct recommend_flow {
     uint64_t stage_start_us;
     uint64_t stage_end_us;
     bool grace_used;
+    enum recommend_work work; /* the last that was begun in this stage */
+    bool paused;
+    bool work_failed; /* past the arena's limit */
 
     struct recommend_ask *asks; /* of this stage */
     bool *answered;
@@ -385,6 +403,7 @@ struct recommend_flow {
     uint32_t candidate_capacity;
     uint32_t name_count;
     uint32_t candidate_next;         /* not asked yet */
+    uint32_t candidate_match;        /* not matched yet */
     uint32_t candidate_judge;        /* not judged yet */
     struct recommend_hash_set known; /* candidates, but for names */
     struct recommend_hash_set given;
@@ -416,6 +435,14 @@ void recommend_flow_tick(struct recommend_flow *flow, struct moment now);
 uint64_t recommend_flow_due(const struct recommend_flow *flow);
 /* Whether asks wait to be handed out that are slices of a long scan. */
 bool recommend_flow_scans(const struct recommend_flow *flow);
+/* While it is paused, answers are ignored, and the driver must not tick it. */
+bool recommend_flow_paused(const struct recommend_flow *flow);
+/* Does a slice of the work that it paused for; true: all is done. Any thread, as it reads no table
+ * and allocates only from `arena`, which must live as long as the flow. */
+bool recommend_flow_work(struct recommend_flow *flow, struct arena *arena);
+void recommend_flow_resume(struct recommend_flow *flow, struct moment now);
+/* Ends a flow with this status, unless it is done. Not during recommend_flow_work. */
+void recommend_flow_abort(struct recommend_flow *flow, enum status status);
 bool recommend_flow_done(const struct recommend_flow *flow);
 /* Whether a cut-off was met where the reason's evidence was counted: then there are at
  * least so many. */

@@ -65,8 +65,9 @@ enum recommend_actions recommend_actions_wanted(const struct recommend_flow *flo
 /* False past the arena's limit. */
 bool recommend_context_take(struct recommend_flow *flow,
                             const struct recommend_reply *reply);
-/* CONTEXT is over: what was used and why not, the seeds, what is never shown. False past
- * the arena's limit. */
+/* CONTEXT is over: what was used and why not, and the seeds. */
+void recommend_context_seed(struct recommend_flow *flow);
+/* Then, what is never shown. False past the arena's limit. */
 bool recommend_context_close(struct recommend_flow *flow);
 
 enum recommend_seed_origin recommend_clicks_origin(const struct recommend_flow *flow);
@@ -186,9 +187,6 @@ bool recommend_closed_terms_update(struct recommend_flow *flow);
 /* --- recommend_rules.c: merchandising rules ------------------------------------------ */
 /* Functions that return bool return false past the arena's limit, unless they are questions. */
 
-/* Boosts the items of this request alone; at most RECOMMEND_BOOSTS_MAX times. */
-bool recommend_boost_add(struct recommend_flow *flow, const struct filter *items,
-                         double factor);
 /* Selects the rules. The visit, the placement and the request's filter must be final. */
 void recommend_rules_begin(struct recommend_flow *flow);
 /* Has the SKUs that pins name read with the names. */
@@ -201,6 +199,13 @@ void recommend_rules_note_dropped(struct recommend_flow *flow,
                                   const struct recommend_verdict *verdict);
 /* Moves the pins to their positions, and sorts the scores. */
 bool recommend_rules_close(struct recommend_flow *flow);
+
+/* --- recommend_work.c ---------------------------------------------------------------- */
+
+/* Does the work, or pauses the flow for it. The flow's next step follows it either way. */
+void recommend_work_begin(struct recommend_flow *flow, enum recommend_work work);
+/* Begins MATCH if candidates await it. */
+bool recommend_match_begin(struct recommend_flow *flow);
 
 /* --- recommend_segments.c ------------------------------------------------------------ */
 
@@ -256,6 +261,9 @@ MUST_USE enum status recommend_sources_rank(struct recommend_flow *flow, bool wh
 /* Asks for the names of what reasons may relate to, once. False past the arena's limit. */
 bool recommend_names_add(struct recommend_flow *flow);
 bool recommend_name_add(struct recommend_flow *flow, uint64_t sku_hash);
+/* Whether it is ACTIVE and in stock. Its SKU must have been read. */
+bool recommend_candidate_offered(const struct recommend_flow *flow,
+                                 const struct recommend_candidate *candidate);
 /* Whether it is in stock and passes the filters, whatever the rules say. */
 bool recommend_candidate_eligible(struct recommend_flow *flow,
                                   const struct recommend_candidate *candidate);

@@ -204,10 +204,31 @@ static bool members_merge(struct recommend_flow *flow)
     return recommend_context_take(flow, &reply);
 }
 
+uint64_t recommend_persona_events(const struct recommend_flow *flow)
+{
+    const struct recommend_members *members = flow->persona.members;
+    uint64_t events = 0;
+    for (uint32_t i = 0; members != NULL && i < members->count; i++) {
+        events += members->impressions[i].count;
+    }
+    if (members == NULL || members->facts == NULL) {
+        return events;
+    }
+    for (uint32_t i = 0; i < flow->facts->digest->link_count; i++) {
+        const struct facts *linked = members->facts[i];
+        events +=
+            linked != NULL && linked->digest != NULL ? linked->digest->event_count : 0;
+    }
+    return events + flow->facts->digest->event_count;
+}
+
 bool recommend_persona_close(struct recommend_flow *flow)
 {
-    return members_merge(flow) && members_merge_facts(flow) &&
-           recommend_preferences_apply(flow);
+    if (!members_merge(flow) || !members_merge_facts(flow)) {
+        return false;
+    }
+    recommend_preferences_apply(flow);
+    return true;
 }
 
 void recommend_persona_note_unheard(struct recommend_flow *flow)

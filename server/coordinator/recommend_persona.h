@@ -37,6 +37,8 @@ bool recommend_persona_enter(struct recommend_flow *flow);
 void recommend_persona_take_linked(struct recommend_flow *flow,
                                    const struct recommend_ask *ask,
                                    const struct recommend_reply *reply);
+/* The events of linked visitors that recommend_persona_close has to merge. */
+uint64_t recommend_persona_events(const struct recommend_flow *flow);
 bool recommend_persona_close(struct recommend_flow *flow);
 void recommend_persona_note_unheard(struct recommend_flow *flow);
 

@@ -2,12 +2,8 @@
 #include "server/coordinator/recommend_preference.h"
 
 #include "server/coordinator/recommend_flow_private.h"
-#include "shard/inventory/query/filter.h"
 
-#define PREFER_FACTOR 2.0
-
-_Static_assert((int)PERSONA_PREFERENCES_MAX <= (int)RECOMMEND_BOOSTS_MAX,
-               "each may be a boost");
+_Static_assert(PERSONA_PREFERENCES_MAX <= 32, "a bit for each");
 
 bool recommend_preferences_take(struct recommend_flow *flow,
                                 const struct persona *persona)
@@ -23,6 +19,7 @@ bool recommend_preferences_take(struct recommend_flow *flow,
         struct problem problem;
         *entry = (struct recommend_preference){stored->name, stored->effect,
                                                stored->filter, NULL};
+        filter_cost_add(&all->cost, entry->text);
         /* SetPreference has checked the syntax. */
         if (filter_parse(entry->text, flow->arena, &entry->items, &problem) !=
             STATUS_OK) {
@@ -33,10 +30,18 @@ bool recommend_preferences_take(struct recommend_flow *flow,
     return all != NULL;
 }
 
-bool recommend_preference_favours(const struct recommend_preference *preference,
-                                  const struct inventory_sku *sku)
+uint32_t recommend_preferences_favours(const struct recommend_preferences *all,
+                                       const struct inventory_sku *sku, bool allowed)
 {
-    return preference->effect != PERSONA_NEVER && filter_match(preference->items, sku);
+    uint32_t favours = 0;
+    for (uint32_t i = 0; i < all->count; i++) {
+        enum persona_effect effect = all->entries[i].effect;
+        favours |= (uint32_t)(effect != PERSONA_NEVER &&
+                              ((effect == PERSONA_ONLY && allowed) ||
+                               filter_match(all->entries[i].items, sku)))
+                   << i;
+    }
+    return favours;
 }
 
 static bool preferences_allow(const void *context, const struct inventory_sku *sku)
@@ -88,32 +93,28 @@ static void preferences_push_down(struct recommend_flow *flow,
     buffer_close(&text);
 }
 
-bool recommend_preferences_apply(struct recommend_flow *flow)
+void recommend_preferences_apply(struct recommend_flow *flow)
 {
     struct recommend_preferences *all = flow->persona.preferences;
     bool filters = false;
     if (all == NULL) {
-        return true;
+        return;
     }
     flow->personal = RECOMMEND_PERSONAL_USED;
     for (uint32_t i = 0; i < all->count; i++) {
-        const struct recommend_preference *entry = &all->entries[i];
-        filters |= entry->effect != PERSONA_PREFER;
-        if (entry->effect == PERSONA_PREFER &&
-            !recommend_boost_add(flow, entry->items, PREFER_FACTOR)) {
-            return false;
-        }
+        bool prefers = all->entries[i].effect == PERSONA_PREFER;
+        filters |= !prefers;
+        flow->rules.preferred |= (uint32_t)prefers << i;
     }
+    /* Given items are not dropped. Reordering puts the ineligible last. */
+    flow->rules.reorders |= flow->rules.preferred != 0 || flow->plan.given_count > 0;
     if (filters) {
         all->request_filter = flow->plan.filter;
         all->request_context = flow->plan.filter_context;
         flow->plan.filter = preferences_allow;
         flow->plan.filter_context = all;
-        if (flow->plan.given_count > 0) {
-            /* Given items are not dropped. Any boost sorts them, with the ineligible last. */
-            return recommend_boost_add(flow, NULL, 1);
-        }
+    }
+    if (filters && flow->plan.given_count == 0) {
         preferences_push_down(flow, all);
     }
-    return true;
 }

@@ -5,8 +5,8 @@
 
 #include "server/coordinator/recommend_plan.h"
 #include "shard/customer/persona.h"
+#include "shard/inventory/query/filter.h"
 
-struct filter;
 struct recommend_flow;
 
 struct recommend_preference {
@@ -19,6 +19,7 @@ struct recommend_preference {
 struct recommend_preferences {
     recommend_filter *request_filter; /* the plan's, before they took its place */
     const void *request_context;
+    struct filter_cost cost;
     uint32_t count;
     struct recommend_preference entries[];
 };
@@ -26,10 +27,10 @@ struct recommend_preferences {
 /* Keeps the persona's preferences, which must outlive the flow. False past the arena's limit. */
 bool recommend_preferences_take(struct recommend_flow *flow,
                                 const struct persona *persona);
-/* Puts them into effect when CONTEXT ends. False past the arena's limit. */
-bool recommend_preferences_apply(struct recommend_flow *flow);
-/* Whether the preference is a reason to show the SKU. */
-bool recommend_preference_favours(const struct recommend_preference *preference,
-                                  const struct inventory_sku *sku);
+/* Puts them into effect when CONTEXT ends. */
+void recommend_preferences_apply(struct recommend_flow *flow);
+/* Bit i: preference i is a reason to show the SKU. `allowed`: it is known to pass them. */
+uint32_t recommend_preferences_favours(const struct recommend_preferences *all,
+                                       const struct inventory_sku *sku, bool allowed);
 
 #endif

@@ -3,28 +3,11 @@
 #include <stdlib.h>
 
 #include "server/coordinator/recommend_flow_private.h"
-#include "shard/base/assert.h"
 #include "shard/merchandising/document.h"
-#include "shard/merchandising/rule_cache.h"
+
+#define PREFER_FACTOR 2.0
 
 /* --- Selecting ------------------------------------------------------------------------- */
-
-bool recommend_boost_add(struct recommend_flow *flow, const struct filter *items,
-                         double factor)
-{
-    struct recommend_rules *state = &flow->rules;
-    ASSERT(state->boost_count < RECOMMEND_BOOSTS_MAX);
-    if (state->boosts == NULL) {
-        state->boosts =
-            arena_alloc(flow->arena, RECOMMEND_BOOSTS_MAX * sizeof *state->boosts);
-    }
-    if (state->boosts == NULL) {
-        return false;
-    }
-    state->boosts[state->boost_count++] = (struct recommend_boost){items, factor};
-    state->reorders = true;
-    return true;
-}
 
 static bool rule_fits(const struct recommend_flow *flow, const struct rule *rule)
 {
@@ -83,34 +66,29 @@ static bool verdict_make(struct recommend_flow *flow,
                          struct recommend_candidate *candidate, double *factor)
 {
     const struct recommend_rules *state = &flow->rules;
-    const struct inventory_sku *sku = candidate->stock->sku;
     struct recommend_verdict *verdict = &candidate->verdict;
-    uint16_t matches[RULES_MAX], kept = 0;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < state->boost_count; i++) {
-        *factor *=
-            filter_match(state->boosts[i].items, sku) ? state->boosts[i].factor : 1;
-    }
-    if (state->rules != NULL) {
-        visit_set_stock(&flow->visit, candidate->stock->available);
-        const struct rule_match match = {flow->plan.merchandising, &state->selected,
-                                         &flow->visit, candidate->sku_hash, sku};
-        count = rule_cache_match(flow->tables.rule_cache, &match, matches);
+    const uint16_t *matches = candidate->match.rules;
+    uint32_t count = candidate->match.rule_count;
+    uint16_t acting[RULES_MAX], kept = 0;
+    for (uint32_t left = candidate->match.favours & state->preferred; left != 0;
+         left &= left - 1) {
+        *factor *= PREFER_FACTOR;
     }
     for (uint32_t i = 0; i < count && !verdict->excluded; i++) {
         const struct rule *rule = &state->rules->entries[matches[i]];
         verdict->excluded = rule_drops(flow, rule, candidate->sku_hash);
         kept = verdict->excluded ? 0 : kept;
         if (verdict->excluded || rule->action != RULE_CAP) {
-            matches[kept++] = matches[i];
+            acting[kept++] = matches[i];
         }
         *factor *= rule->action == RULE_BOOST  ? rule->factor
                    : rule->action == RULE_BURY ? 1 / rule->factor
                                                : 1;
     }
     verdict->rule_count = kept;
-    verdict->rules =
-        kept > 0 ? arena_copy(flow->arena, matches, kept * sizeof *matches) : NULL;
+    verdict->rules = kept == 0 || kept == count
+                         ? matches
+                         : arena_copy(flow->arena, acting, kept * sizeof *acting);
     return kept == 0 || verdict->rules != NULL;
 }
 
@@ -247,47 +225,57 @@ static bool pin_position_taken(const struct recommend_flow *flow, uint32_t posit
     return false;
 }
 
-/* Shows the candidate if the rule matches it and the answer has room for it. */
+/* Shows the candidate if the rule matches it and the answer has room for it. Rules are tried in
+ * ascending order. */
 static bool pin_try(struct recommend_flow *flow, uint32_t rule,
-                    struct recommend_candidate candidate)
+                    struct recommend_candidate *candidate)
 {
-    const struct recommend_verdict verdict = candidate.verdict;
-    for (uint32_t i = 0; i < verdict.rule_count; i++) {
-        if (verdict.rules[i] == rule && !recommend_is_pinned(flow, candidate.sku_hash)) {
-            candidate.verdict = (struct recommend_verdict){
-                .rules = &verdict.rules[i], .rule_count = 1, .pinned = true};
-            bool shown = recommend_candidate_pin(flow, &candidate);
-            flow->rules.pinned_count += shown;
-            return shown;
-        }
+    struct recommend_verdict *verdict = &candidate->verdict;
+    while (verdict->pin_next < verdict->rule_count &&
+           verdict->rules[verdict->pin_next] < rule) {
+        verdict->pin_next++;
     }
-    return false;
+    if (candidate->unpinnable || verdict->pin_next == verdict->rule_count ||
+        verdict->rules[verdict->pin_next] != rule) {
+        return false;
+    }
+    struct recommend_candidate pinned = *candidate;
+    pinned.verdict = (struct recommend_verdict){
+        .rules = &verdict->rules[verdict->pin_next], .rule_count = 1, .pinned = true};
+    bool shown = !recommend_is_pinned(flow, pinned.sku_hash) &&
+                 recommend_candidate_pin(flow, &pinned);
+    candidate->unpinnable = true;
+    flow->rules.pinned_count += shown;
+    return shown;
 }
 
-/* A SKU that a pin names, as a candidate. It has no verdict unless it is eligible. False past
- * the arena's limit. */
+/* The name of a SKU that a pin names, as a candidate; NULL unless it is eligible. False past the
+ * arena's limit. */
 static bool pin_named(struct recommend_flow *flow, uint64_t sku_hash,
-                      struct recommend_candidate *out)
+                      struct recommend_candidate **out)
 {
     uint32_t place = 0;
     double factor = 1;
     while (place < flow->name_count && flow->candidates[place].sku_hash != sku_hash) {
         place++;
     }
-    *out = place < flow->name_count ? flow->candidates[place]
-                                    : (struct recommend_candidate){0};
-    if (!recommend_candidate_eligible(flow, out) ||
-        recommend_hashes_has(flow->excluded, flow->excluded_count, sku_hash)) {
+    struct recommend_candidate *name =
+        place < flow->name_count ? &flow->candidates[place] : NULL;
+    *out = name != NULL && recommend_candidate_eligible(flow, name) &&
+                   !recommend_hashes_has(flow->excluded, flow->excluded_count, sku_hash)
+               ? name
+               : NULL;
+    if (*out == NULL || name->item != NULL) {
         return true;
     }
     if (recommend_hashes_find(&flow->known, sku_hash, &place)) {
-        out->item = flow->candidates[place].item;
-        out->fallback = flow->candidates[place].fallback;
+        name->item = flow->candidates[place].item;
+        name->fallback = flow->candidates[place].fallback;
     } else {
         const struct recommend_ranked_item item = {.sku_hash = sku_hash};
-        out->item = arena_copy(flow->arena, &item, sizeof item);
+        name->item = arena_copy(flow->arena, &item, sizeof item);
     }
-    return out->item != NULL && verdict_make(flow, out, &factor);
+    return name->item != NULL && verdict_make(flow, name, &factor);
 }
 
 /* Named SKUs come in the order of the condition, other matches in the order of their rank. */
@@ -297,15 +285,15 @@ static bool pin_apply(struct recommend_flow *flow, uint32_t index)
     bool named = rule->sku_id_count > 0 && flow->plan.given_count == 0;
     bool done = pin_position_taken(flow, rule->position);
     for (uint32_t i = 0; named && !done && i < rule->sku_id_count; i++) {
-        struct recommend_candidate candidate;
+        struct recommend_candidate *candidate;
         if (!pin_named(flow, pin_hash(flow, rule->sku_ids[i]), &candidate)) {
             return false;
         }
-        done = pin_try(flow, index, candidate);
+        done = candidate != NULL && pin_try(flow, index, candidate);
     }
     for (uint32_t i = flow->name_count; !named && !done && i < flow->candidate_next;
          i++) {
-        done = pin_try(flow, index, flow->candidates[i]);
+        done = pin_try(flow, index, &flow->candidates[i]);
     }
     return true;
 }
@@ -344,7 +332,7 @@ bool recommend_rules_apply(struct recommend_flow *flow)
             return false;
         }
     }
-    if (state->rules == NULL && state->boost_count == 0 && state->upgrade == NULL) {
+    if (state->rules == NULL && !state->reorders && state->upgrade == NULL) {
         return true;
     }
     return candidates_reorder(flow, first, flow->candidate_next - first) &&

@@ -20,7 +20,6 @@ struct customer_impression;
 enum {
     /* The first round of RANK reads WINDOW + 2 * count candidates if rules may reorder them. */
     RECOMMEND_RULES_WINDOW = 10,
-    RECOMMEND_BOOSTS_MAX = 32,
     RECOMMEND_NAMED_SKUS_MAX = 256, /* of all pins of one request */
 };
 
@@ -28,14 +27,17 @@ enum {
 struct recommend_verdict {
     const uint16_t *rules; /* indexes into the document's, ascending */
     uint16_t rule_count;
-    bool excluded; /* then `rules` has only the first that excludes it */
-    bool pinned;   /* then it has only the pin; otherwise its pins did not act */
+    uint16_t pin_next; /* rules before it have been tried as pins */
+    bool excluded;     /* then `rules` has only the first that excludes it */
+    bool pinned;       /* then it has only the pin; otherwise its pins did not act */
 };
 
-/* A boost of this request alone. */
-struct recommend_boost {
-    const struct filter *items;
-    double factor;
+/* The results of the request's conditions for one candidate. */
+struct recommend_match {
+    const uint16_t *rules; /* the selected ones whose items match, ascending */
+    uint16_t rule_count;
+    bool passes;      /* the plan's filter */
+    uint32_t favours; /* bit i: preference i is a reason to show it */
 };
 
 struct recommend_rules {
@@ -43,8 +45,7 @@ struct recommend_rules {
     struct rule_set selected;
     bool reorders;
     bool has_pins;
-    struct recommend_boost *boosts;
-    uint32_t boost_count;
+    uint32_t preferred;                            /* bit i: preference i boosts */
     const struct customer_impression *impressions; /* by SKU hash */
     uint32_t impression_count;
     uint32_t applied;      /* candidates that they have been applied to */

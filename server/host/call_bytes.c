@@ -471,7 +471,7 @@ static enum status decode_results(struct wire *wire, struct shard_call *call,
     return reader_finish(wire->in);
 }
 
-enum status call_decode_answer(struct slice bytes, struct shard_call *call)
+static enum status decode_answer(struct slice bytes, struct shard_call *call)
 {
     struct slice copy = arena_slice(call->arena, bytes);
     struct reader reader;
@@ -505,5 +505,17 @@ enum status call_decode_answer(struct slice bytes, struct shard_call *call)
     call->appended_count = (size_t)appended;
     call->decided_count = (size_t)decided;
     call->stamp = stamp;
+    return STATUS_OK;
+}
+
+enum status call_decode_answer(struct slice bytes, struct shard_call *call)
+{
+    const struct arena mark = *call->arena;
+    TRY(decode_answer(bytes, call));
+    if (call->kind == SHARD_CALL_READ && call->status == STATUS_OK &&
+        replica_query_is_bulk(call->query) && !arena_keep(call->arena, &mark)) {
+        memset(call->answer, 0, sizeof *call->answer);
+        call->status = call->answer->status = STATUS_OVERLOADED;
+    }
     return STATUS_OK;
 }

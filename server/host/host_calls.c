@@ -46,6 +46,7 @@ void host_harvest(struct shard_host *host, struct host_shard *shard)
         call->stamp = read->stamp;
         host_end_call(host, call);
     }
+    host->has_paced = host->has_paced || replica_has_paced(shard->replica);
 }
 
 static enum status host_propose(struct shard_host *host, struct host_shard *shard,
@@ -95,8 +96,29 @@ static struct replica_read *host_read_of(const struct shard_host *host,
         .arena = call->arena,
         .tokens = host->degrees[RECOMMEND_DEGREES_TOKENS],
         .deadline_us = call->deadline_us,
+        .paced = host->paces_reads && replica_query_is_bulk(call->query),
     };
     return &call->work.read;
+}
+
+void host_pace_reads(struct shard_host *host)
+{
+    host->paces_reads = true;
+}
+
+bool host_serve_paced(struct shard_host *host, struct moment now)
+{
+    for (size_t i = 0; host->has_paced && i < host->shard_count; i++) {
+        struct host_shard *shard = host->shards[host->paced_next++ % host->shard_count];
+        if (replica_has_paced(shard->replica)) {
+            replica_serve_paced(shard->replica, now);
+            host_harvest(host, shard);
+            host_follow(host, shard);
+            return true;
+        }
+    }
+    host->has_paced = false;
+    return false;
 }
 
 bool host_read_at(struct shard_host *host, struct moment now, struct shard_call *call)

@@ -191,6 +191,11 @@ struct degree_table *host_degrees(struct shard_host *host, enum recommend_degree
 /* What rises in them; as host_degrees. */
 struct trending *host_trending(struct shard_host *host);
 
+/* From now on, bulk reads (replica_query_is_bulk) are served by host_serve_paced alone. */
+void host_pace_reads(struct shard_host *host);
+/* Serves one of them; the shards take turns. False: none is ready. */
+bool host_serve_paced(struct shard_host *host, struct moment now);
+
 /* Runs `done` of every call that has ended; returns what they weighed (shard_call_bytes),
  * 0 when there was none. */
 size_t host_finish(struct shard_host *host);

@@ -97,6 +97,9 @@ struct shard_host {
     struct list retired; /* not in `shards` any more, and not closed yet */
     struct list done;    /* calls that have ended */
     size_t call_count;
+    bool paces_reads;
+    bool has_paced;    /* some replica may have a paced read that is ready */
+    size_t paced_next; /* the place in `shards` whose turn is next */
     size_t queued_bytes;
     struct degree_table *degrees[RECOMMEND_DEGREES_KINDS];
     struct trending *trending;

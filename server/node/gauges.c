@@ -11,11 +11,13 @@
 #include "server/runtime/runtime.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
+#include "shard/base/working_memory.h"
 #include "shard/placement/directory.h"
 
 enum {
     GAUGES_INTERVAL_US = 1000000,
     GAUGES_IDLE_US = 10000000,
+    GAUGES_TURN_WINDOW_US = 60000000,
     GAUGES_LOOP = 0, /* where the timer lives */
 };
 
@@ -39,6 +41,8 @@ struct gauges {
     int64_t shards_leaderless;
     uint64_t lag;
     struct gauges_shards shards;
+    uint64_t turn_us[2]; /* the longest of this window, and of the one before */
+    uint64_t turn_window;
 };
 
 static void gauges_ask(struct gauges *gauges);
@@ -130,12 +134,29 @@ static void gauges_show_memory(void)
     }
 }
 
+static void gauges_show_turns(struct gauges *gauges, struct moment now)
+{
+    uint64_t *longest_us = gauges->turn_us;
+    uint64_t took_us = runtime_take_longest_turn_us(gauges->runtime);
+    uint64_t window = now.monotonic_us / GAUGES_TURN_WINDOW_US;
+    if (window != gauges->turn_window) {
+        gauges->turn_window = window;
+        longest_us[1] = longest_us[0];
+        longest_us[0] = 0;
+    }
+    longest_us[0] = took_us > longest_us[0] ? took_us : longest_us[0];
+    metric_gauge_set(METRIC_LOOP_TURN_MAX,
+                     (int64_t)longest_us[longest_us[1] > longest_us[0]]);
+}
+
 static void gauges_tick(struct gauges *gauges, struct moment now)
 {
     if (atomic_load(&gauges->stopped)) {
         return;
     }
     gauges_show_memory();
+    gauges_show_turns(gauges, now);
+    metric_gauge_set(METRIC_MEMORY_WORKING, (int64_t)working_memory_used());
     if (!runtime_idle_since(gauges->runtime, gauges->asked_us, GAUGES_IDLE_US, now) &&
         !atomic_exchange(&gauges->asking, true)) {
         gauges->asked_us = now.monotonic_us;

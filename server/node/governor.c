@@ -19,6 +19,7 @@
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
+#include "shard/base/working_memory.h"
 
 enum {
     GOVERNOR_INTERVAL_US = 1000 * 1000,
@@ -227,6 +228,8 @@ static void governor_watch_process(struct governor *governor)
         percent = memory_use_read(share->budget_bytes);
     }
     memory_share_observe(share, percent);
+    working_memory_set_limit(
+        memory_working_limit(share->budget_bytes, percent, working_memory_used()));
     metric_gauge_set(METRIC_MEMORY_FULL, share->full);
     if (share->full != was_full) {
         log_event(
@@ -393,6 +396,7 @@ struct governor *governor_start(const struct governor_options *options)
     governor->limits.governor = governor;
     arena_init(&governor->limits.arena, NULL, 0, 0);
     metric_gauge_set(METRIC_MEMORY_BUDGET, (int64_t)options->budget_bytes);
+    working_memory_set_limit(memory_working_limit(options->budget_bytes, 0, 0));
     runtime_post(options->runtime, GOVERNOR_LOOP, &governor->start);
     return governor;
 }

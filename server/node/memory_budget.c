@@ -13,6 +13,8 @@ enum {
     SHARE_REQUESTS_PERCENT = 30,
     SHARE_ENDED_PERCENT = 15,
     SHARE_EVIDENCE_LEAST_PERCENT = 5,
+    SHARE_WORKING_PERCENT = 10,
+    SHARE_WORKING_LEAST_PERCENT = 2,
     SHARE_CACHE_PARTS = 32, /* of the budget: each cache or queue gets one */
     SHARE_RETURN_S = 60,    /* for one percent of what was withheld to come back */
     STORE_WRITE_BUFFERS = 4,
@@ -113,6 +115,17 @@ unsigned memory_use_read(uint64_t budget_bytes)
 }
 
 /* --- The division ---------------------------------------------------------------------- */
+
+uint64_t memory_working_limit(uint64_t budget_bytes, unsigned used_percent,
+                              uint64_t working_bytes)
+{
+    uint64_t percent = budget_bytes / 100;
+    uint64_t others = left_of(used_percent * percent, working_bytes);
+    uint64_t room = left_of(MEMORY_FULL_PERCENT * percent, others) / 2;
+    return room < SHARE_WORKING_LEAST_PERCENT * percent
+               ? SHARE_WORKING_LEAST_PERCENT * percent
+               : least_of(room, SHARE_WORKING_PERCENT * percent);
+}
 
 static uint64_t share_part(uint64_t pool, unsigned replicas, uint64_t used_by_others)
 {

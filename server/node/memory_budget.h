@@ -5,7 +5,8 @@
  *     65%  less 64 MiB, shard state: request ids up to 30%, ended holds up to 15%, catalogue,
  *          levels, open holds and profiles what they need, and evidence the rest, but at least 5%
  *     15%  caches and queues
- *     20%  requests in flight, the allocator's slack and a reserve
+ *     10%  working memory of requests in flight (shard/base/working_memory.h)
+ *     10%  the allocator's slack and a reserve
  */
 #ifndef SOUK_SERVER_NODE_MEMORY_BUDGET_H
 #define SOUK_SERVER_NODE_MEMORY_BUDGET_H
@@ -43,6 +44,11 @@ MUST_USE enum status memory_budget_find(struct settings *settings,
 /* Anonymous resident memory in percent of the budget, or address space in percent of its
  * limit if that is more. */
 unsigned memory_use_read(uint64_t budget_bytes);
+
+/* The limit of working memory, when the process uses `used_percent` of the budget and
+ * `working_bytes` of that are working memory. It shrinks when the rest leaves too little room. */
+uint64_t memory_working_limit(uint64_t budget_bytes, unsigned used_percent,
+                              uint64_t working_bytes);
 
 /* What a node divides among its replicas. */
 struct memory_share {

@@ -389,6 +389,7 @@ static void loop_turn(struct loop *loop)
     struct moment now = system_clock_now();
     loop_judge_pressure(loop);
     loop_run_tasks(loop, now);
+    loop_run_paced_tasks(loop, now);
     if (!loop_is_stopping(loop)) {
         loop_fire_timers(loop, now);
     }
@@ -420,6 +421,7 @@ static void loop_turn(struct loop *loop)
     if (moved) {
         loop_serve_subscriptions(loop, now);
     }
+    loop_serve_paced_reads(loop, now); /* they need the degrees of what was applied */
     loop_send_letters(loop);
     if (host_ready(loop->host) && loop_free_log_job(loop) != NULL) {
         loop->again = true; /* what was applied has made more to write */
@@ -429,6 +431,7 @@ static void loop_turn(struct loop *loop)
     if (loop->network != NULL) {
         loop->network->flush(loop->network->context); /* answers to other nodes */
     }
+    loop_note_turn(loop, system_clock_monotonic_us() - now.monotonic_us);
 }
 
 /* --- libuv ------------------------------------------------------------------------- */
@@ -534,6 +537,7 @@ void loop_init(struct loop *loop, struct runtime *runtime, unsigned index,
         (size_t)(settings->apply_queue_max_bytes / settings_loop_count(settings));
     mailbox_init(&loop->calls);
     mailbox_init(&loop->tasks);
+    mailbox_init(&loop->paced_tasks);
     mailbox_init(&loop->synced);
     mailbox_init(&loop->written);
     mailbox_init(&loop->persisted);
@@ -545,6 +549,7 @@ void loop_init(struct loop *loop, struct runtime *runtime, unsigned index,
     atomic_init(&loop->disk_full, false);
     atomic_init(&loop->stopping, false);
     loop->host = host_new(settings);
+    host_pace_reads(loop->host);
     heap_init(&loop->timers, loop_timer_less);
     list_init(&loop->watchers);
     for (size_t i = 0; i < LOOP_LOG_JOBS; i++) {

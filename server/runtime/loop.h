@@ -64,6 +64,7 @@ struct loop {
     /* Posted to by any thread. */
     struct mailbox calls;
     struct mailbox tasks;
+    struct mailbox paced_tasks;
     struct mailbox synced;    /* log jobs that came back */
     struct mailbox written;   /* the state job that came back */
     struct mailbox persisted; /* struct loop_persisted */
@@ -72,6 +73,7 @@ struct loop {
     struct mailbox returned;  /* struct loop_return */
     uv_async_t wake;
     _Atomic(size_t) queued_bytes; /* of all calls between submit and done; 0: none */
+    _Atomic(uint64_t) longest_turn_us;
     _Atomic(bool) disk_full;
     _Atomic(bool) stopping;
     _Atomic(uint64_t)
@@ -85,7 +87,8 @@ struct loop {
     pthread_t thread;
     struct shard_host *host;
     struct heap timers;
-    struct heap waiting; /* calls, for their next attempt: travel.waits */
+    struct mailbox_node *paced_next; /* taken from paced_tasks, and not run yet */
+    struct heap waiting;             /* calls, for their next attempt: travel.waits */
     const struct runtime_network *network; /* or NULL */
     uint64_t node_id;
     struct list watchers; /* struct runtime_watcher */
@@ -152,6 +155,11 @@ MUST_USE enum status loop_take_replica(struct loop *loop, struct replica **repli
 /* loop_reads.c: host_advance_reads and host_serve_reads. */
 void loop_advance_reads(struct loop *loop, struct moment now);
 bool loop_serve_reads(struct loop *loop, struct moment now);
+
+/* loop_pace.c. Each runs as many as fit into its share of a turn, and at least one. */
+void loop_run_paced_tasks(struct loop *loop, struct moment now);
+void loop_serve_paced_reads(struct loop *loop, struct moment now);
+void loop_note_turn(struct loop *loop, uint64_t took_us);
 
 /* After a state batch was written. */
 void loop_start_loads(struct loop *loop);

@@ -98,6 +98,8 @@ static void runtime_start_threads(struct runtime *runtime,
     search_pool_start(&runtime->search_pool, workers >= 0 ? (unsigned)workers : 1,
                       (uint64_t)options->settings->search_hand_over_postings,
                       loop_post_searched);
+    job_pool_start(&runtime->job_pool, workers > 0 ? (unsigned)workers : 1,
+                   &runtime->tasks_pending);
     free(shard_ids);
     for (unsigned i = 0; i < runtime->loop_count; i++) {
         runtime->loops[i].log_writer = &runtime->log_writer;
@@ -174,6 +176,7 @@ void runtime_stop(struct runtime *runtime)
         loop_join(&runtime->loops[i]);
     }
     search_pool_stop(&runtime->search_pool);
+    job_pool_stop(&runtime->job_pool);
     log_writer_stop(&runtime->log_writer);
     apply_writer_stop(&runtime->apply_writer);
     purger_free(runtime->purger);
@@ -205,6 +208,9 @@ enum status runtime_submit(struct runtime *runtime, struct shard_call *call)
         return status;
     }
     call->queued_bytes = bytes;
+    if (call->arena != NULL && !call->arena->charged) {
+        arena_charge(call->arena, NULL);
+    }
     if (runtime->network != NULL && !call->travel.from_elsewhere) {
         call->travel = (struct call_travel){.done = call->done, .home = loop};
         call->done = loop_call_ended;

@@ -54,6 +54,13 @@ struct runtime_task {
     void (*run)(struct runtime_task *task, struct moment now);
 };
 
+/* Work of a request that is too long for a loop, and needs nothing that a loop owns. */
+struct runtime_job {
+    struct list link;
+    /* Does a slice of it. True: it has ended, and its memory may be gone. */
+    bool (*run)(struct runtime_job *job);
+};
+
 struct runtime_shard {
     uint64_t shard_id;
     enum replica_kind kind;
@@ -258,6 +265,14 @@ bool runtime_on_loop(const struct runtime *runtime, unsigned loop);
  * before runtime_stop are all run.
  */
 void runtime_post(struct runtime *runtime, unsigned loop, struct runtime_task *task);
+/* The same for a step of a read. A loop spends only a share of each turn on these, so other tasks
+ * may overtake them. */
+void runtime_post_paced(struct runtime *runtime, unsigned loop,
+                        struct runtime_task *task);
+/* Runs the job on a thread that is no loop. Any thread; runtime_stop waits for it. */
+void runtime_offload(struct runtime *runtime, struct runtime_job *job);
+/* The longest turn of any loop since the last call. Any thread. */
+uint64_t runtime_take_longest_turn_us(struct runtime *runtime);
 
 /* A timer of a loop; those that have not fired by runtime_stop never do. Embedded, zeroed before its first use. That loop's thread only. */
 struct runtime_timer {

@@ -3,6 +3,7 @@
 #ifndef SOUK_SERVER_RUNTIME_RUNTIME_PRIVATE_H
 #define SOUK_SERVER_RUNTIME_RUNTIME_PRIVATE_H
 
+#include "server/runtime/job_pool.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/purger.h"
 #include "server/runtime/subscription.h"
@@ -46,6 +47,7 @@ struct runtime {
     struct log_writer log_writer;
     struct apply_writer apply_writer;
     struct search_pool search_pool;
+    struct job_pool job_pool;
     struct purger *purger;
     size_t queue_share_bytes;              /* proposal_queue_max_bytes, of each loop */
     const struct runtime_network *network; /* or NULL */

@@ -22,7 +22,11 @@ static void search_worker_answer(struct search_worker *worker, struct shard_call
         replica_search_drop(search);
         call->status = STATUS_OUTCOME_UNKNOWN;
     } else {
+        const struct arena mark = *call->arena;
         replica_search_run(search, call->arena, call->answer);
+        if (!arena_keep(call->arena, &mark)) {
+            *call->answer = (struct replica_answer){.status = STATUS_OVERLOADED};
+        }
         call->status = call->answer->status;
     }
     call->stamp = search->stamp;

@@ -104,6 +104,9 @@ enum status compiler_condition(struct compiler *compiler, const char *field,
         /* Without the leading "filter, " or "filter: ". */
         return compiler_fail(compiler, field, "%s", problem.message + strlen("filter, "));
     }
+    filter_cost_add(scopes & CONDITION_ITEM ? &compiler->document->item_cost
+                                            : &compiler->document->shopper_cost,
+                    slice_from_string(text));
     compiler->document->facts_used |= filter_measure(*out_condition).facts;
     return STATUS_OK;
 }

@@ -36,6 +36,8 @@ struct merchandising {
     uint64_t facts_used;              /* bit i: enum fact i, in any condition */
     struct segment_set segments_used; /* by any targeting */
     bool personal;                    /* some targeting asks about the shopper */
+    struct filter_cost item_cost;     /* of the conditions on items */
+    struct filter_cost shopper_cost;  /* of all others */
 
     const struct placement_table *built_in;
     struct label_source *labels; /* NULL: nobody has favourites */

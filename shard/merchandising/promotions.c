@@ -168,13 +168,23 @@ static bool offer_beaten(const struct offer *best, const struct promotion *promo
 struct offer promotions_best(const struct promotions *promotions, uint64_t open,
                              const struct visit *visit, const struct inventory_sku *sku)
 {
-    struct offer best = {0};
+    uint64_t matching = 0;
     for (; open != 0 && sku->price.currency[0] != '\0'; open &= open - 1) {
         int i = __builtin_ctzll(open);
+        matching |= (uint64_t)condition_match(promotions->all[i].items, visit, sku) << i;
+    }
+    return promotions_best_of(promotions, matching, sku);
+}
+
+struct offer promotions_best_of(const struct promotions *promotions, uint64_t matching,
+                                const struct inventory_sku *sku)
+{
+    struct offer best = {0};
+    for (; matching != 0; matching &= matching - 1) {
+        int i = __builtin_ctzll(matching);
         const struct promotion *promotion = &promotions->all[i];
         struct discounted discounted;
-        if (!condition_match(promotion->items, visit, sku) ||
-            !discount_apply(&promotion->discount, &sku->price, &sku->cost, &discounted)) {
+        if (!discount_apply(&promotion->discount, &sku->price, &sku->cost, &discounted)) {
             continue;
         }
         best.matching |= UINT64_C(1) << i;

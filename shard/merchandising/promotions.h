@@ -48,5 +48,8 @@ struct offer {
  * then to the first. The visit has the item's stock. */
 struct offer promotions_best(const struct promotions *promotions, uint64_t open,
                              const struct visit *visit, const struct inventory_sku *sku);
+/* The same among promotions whose conditions are known to hold. */
+struct offer promotions_best_of(const struct promotions *promotions, uint64_t matching,
+                                const struct inventory_sku *sku);
 
 #endif

@@ -214,3 +214,18 @@ enum status segments_visit(const struct merchandising *document,
     }
     return STATUS_OK;
 }
+
+uint64_t segments_work(const struct merchandising *document, const struct facts *facts)
+{
+    size_t entries = 0, longest = CUSTOMER_ID_BYTES_MAX;
+    if (document == NULL) {
+        return 0;
+    }
+    for (uint32_t i = 0; facts != NULL && i < facts->profile.attribute_count; i++) {
+        size_t size = facts->profile.attributes[i].text.size;
+        longest = size > longest ? size : longest;
+        entries++;
+    }
+    entries += facts != NULL ? facts->sku_count : 0;
+    return filter_work(document->shopper_cost, entries, longest);
+}

@@ -28,4 +28,8 @@ MUST_USE enum status segments_visit(const struct merchandising *document,
                                     const struct facts *facts, struct arena *arena,
                                     struct visit *visit);
 
+/* The most work (filter.h) that the document's segments and targeting take for this shopper, apart
+ * from merging linked visitors. Both may be NULL. */
+uint64_t segments_work(const struct merchandising *document, const struct facts *facts);
+
 #endif

@@ -50,6 +50,7 @@ enum status replica_open(const struct replica_options *options, struct moment no
     list_init(&replica->confirmed_reads);
     list_init(&replica->digest_reads);
     list_init(&replica->index_reads);
+    list_init(&replica->paced_reads);
     list_init(&replica->outcome_reads);
     list_init(&replica->done_reads);
     buffer_init(&replica->key);

@@ -202,6 +202,9 @@ MUST_USE enum status replica_propose(struct replica *replica,
 
 /* Taken always: answered at once, or after the TICK it waits for. */
 void replica_read(struct replica *replica, struct moment now, struct replica_read *read);
+bool replica_has_paced(const struct replica *replica);
+/* Ends the oldest of the paced reads that are ready. There must be one. */
+void replica_serve_paced(struct replica *replica, struct moment now);
 
 /*
  * A SEARCH may run beside the replica's thread. _work tells how long it might be: about

@@ -166,6 +166,7 @@ void replica_abandon(struct replica *replica)
     replica_end_reads(replica, &replica->confirmed_reads);
     replica_end_reads(replica, &replica->digest_reads);
     replica_end_reads(replica, &replica->index_reads);
+    replica_end_reads(replica, &replica->paced_reads);
 }
 
 struct replica_proposal *replica_done_proposal(struct replica *replica)
@@ -196,6 +197,10 @@ static bool replica_is_method(const struct replica_query *query, uint32_t method
 void replica_serve_read(struct replica *replica, struct moment now,
                         struct replica_read *read)
 {
+    if (read->paced) {
+        list_append(&replica->paced_reads, &read->link);
+        return;
+    }
     memset(read->answer, 0, sizeof *read->answer);
     if (replica_freeze_refuses(replica, read->query)) {
         read->answer->status = STATUS_SHARD_MOVING;
@@ -218,9 +223,7 @@ void replica_serve_read(struct replica *replica, struct moment now,
                read->query->message.method == REPLICA_METHOD_BACKUP) {
         read->answer->status = replica_backup_serve(replica, now, read);
     } else {
-        replica->machine->ops->read(
-            replica->machine, read,
-            read->clock_ms != 0 ? read->clock_ms : replica_bounded_ms(replica, now));
+        replica_read_machine(replica, now, read);
     }
     replica_end_read(replica, read, read->answer->status);
     replica_unreadable(replica, read->answer->status);

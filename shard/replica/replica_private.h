@@ -139,6 +139,7 @@ struct replica {
     struct list index_reads;  /* likewise, or a later one: searches at any replica */
     /* Reads that wait for what becomes of a request: until it is known, or their deadline. */
     struct list outcome_reads;
+    struct list paced_reads; /* ready, in the order in which they became so */
     uint64_t outcomes_index; /* they were looked at with this one applied */
     uint64_t read_id;
     size_t read_count;
@@ -244,6 +245,9 @@ void replica_unreadable(struct replica *replica, enum status status);
 /* Those that wait for the state as it is at this very index. */
 void replica_serve_digests(struct replica *replica);
 /* Searches that any replica answers from the index on that they name. */
+/* The part of replica_serve_read that reads the state machine. */
+void replica_read_machine(struct replica *replica, struct moment now,
+                          struct replica_read *read);
 void replica_serve_indexed(struct replica *replica, struct moment now);
 void replica_serve_waiting(struct replica *replica, struct moment now);
 /* Answers who waits for an outcome that is known by now, or cannot wait any longer. */

@@ -188,6 +188,10 @@ struct replica_query {
     };
 };
 
+/* Whether a query of a data shard reads rows in bulk or for a shopper. Such a read may wait for
+ * writes, and may be shed. The others are cheap, or are steps of a write or of administration. */
+bool replica_query_is_bulk(const struct replica_query *query);
+
 /* `status` is that of the answer inside; the member of the query's kind is set when it is
  * OK (of INVENTORY always). A query for the other kind of shard is INVALID. */
 struct replica_answer {
@@ -251,6 +255,7 @@ struct replica_read {
     uint64_t
         deadline_us;  /* monotonic; a read that waits for a TICK ends at it; 0: none */
     int64_t clock_ms; /* the time that it is made at; 0: the replica's bounded clock */
+    bool paced;       /* once it may be served, it waits for replica_serve_paced */
     /* out */
     enum status status; /* equals answer->status when the query was looked at */
     struct replica_stamp stamp;

@@ -206,6 +206,25 @@ void edge_trailers(struct edge *edge, const struct replica_stamp *stamps, unsign
     }
 }
 
+static bool edge_run_job(struct runtime_job *job)
+{
+    const struct edge *edge = CONTAINER_OF(job, struct edge, job);
+    edge->next(edge->next_user);
+    return true;
+}
+
+void edge_continue(struct edge *edge, bool costly, void (*next)(void *user), void *user)
+{
+    if (!costly) {
+        next(user);
+        return;
+    }
+    edge->next = next;
+    edge->next_user = user;
+    edge->job.run = edge_run_job;
+    runtime_offload(edge->service->runtime, &edge->job);
+}
+
 /* --- Beginnings -------------------------------------------------------------------- */
 
 static enum status edge_take_token(struct edge *edge, struct slice bytes,
@@ -490,6 +509,12 @@ static void edge_fail_missing(struct edge_one *one)
     edge_fail(&one->edge, &problem);
 }
 
+static void edge_ask_finish(void *user)
+{
+    struct edge_one *one = user;
+    one->finish(one);
+}
+
 static void edge_ask_done(struct shard_call *call)
 {
     struct edge_one *one = CONTAINER_OF(call, struct edge_one, call);
@@ -510,7 +535,10 @@ static void edge_ask_done(struct shard_call *call)
         edge_fail(&one->edge, &problem);
         return;
     }
-    one->finish(one);
+    edge_continue(&one->edge,
+                  one->edge.arena->used_bytes - one->bytes_before >
+                      EDGE_ON_LOOP_BYTES_MAX,
+                  edge_ask_finish, one);
 }
 
 void edge_ask(struct edge_one *one, enum shard_map_table table, uint64_t hash,
@@ -522,5 +550,6 @@ void edge_ask(struct edge_one *one, enum shard_map_table table, uint64_t hash,
     one->finish = finish;
     shard_call_init_read(&one->call, range->shard_id, &one->query, &one->answer);
     one->call.fresh = one->edge.fresh;
+    one->bytes_before = one->edge.arena->used_bytes;
     edge_submit(&one->edge, &one->call, edge_ask_done);
 }

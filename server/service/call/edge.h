@@ -2,7 +2,7 @@
 /*
  * A call on its way through the shards and back. Everything lies in the call's arena; the
  * handler fills an edge, submits it and touches it no more; `finish` runs on the loop of
- * the shard that answered (last) and replies.
+ * the shard that answered (last), or in a job if a read's answer is large, and replies.
  *
  *     edge_one    one shard: one command, or one question
  *     edge_many   several shards at once: batches
@@ -24,6 +24,7 @@
 #include "server/coordinator/list_walk.h"
 #include "server/coordinator/session_token.h"
 #include "server/host/shard_call.h"
+#include "server/runtime/runtime.h"
 #include "server/service/convert/check.h"
 #include "server/service/convert/refusal.h"
 #include "shard/inventory/command.h"
@@ -34,6 +35,7 @@ struct service;
 
 enum {
     EDGE_NOTES_MAX = 4,
+    EDGE_ON_LOOP_BYTES_MAX = 128 << 10, /* of answers that a loop turns into a response */
 };
 
 struct edge {
@@ -46,7 +48,13 @@ struct edge {
     struct call_freshness fresh; /* for its reads; zero unless it accepts stale ones */
     const struct rpc_detail *notes; /* up to EDGE_NOTES_MAX more for a decided refusal */
     size_t note_count;
+    struct runtime_job job; /* of edge_continue, with the next two */
+    void (*next)(void *user);
+    void *next_user;
 };
+
+/* Runs `next` at once or, if it is too `costly` for a shard loop, as a job. */
+void edge_continue(struct edge *edge, bool costly, void (*next)(void *user), void *user);
 
 /* Reads the request header souk-session-bin too. When it is refused, the call has been
  * answered and the edge is gone. */
@@ -94,7 +102,8 @@ struct edge_one {
     struct replica_outcome *outcome;
     struct replica_query query;
     struct replica_answer answer;
-    void *user; /* of whoever goes on in several steps */
+    void *user;          /* of whoever goes on in several steps */
+    size_t bytes_before; /* of the call's arena, before the shard was asked */
 };
 
 /* NULL when the call has been answered already. */
@@ -200,7 +209,8 @@ struct edge_list {
     struct edge_page **last;
     unsigned page_count;
     uint32_t item_count;
-    size_t bytes_before; /* of the call's arena, before the first shard was asked */
+    uint32_t empty_slices; /* of the ledger */
+    size_t bytes_before;   /* of the call's arena, before the first shard was asked */
 };
 
 struct edge_list *edge_list_new(struct service *service, struct rpc_call *rpc,

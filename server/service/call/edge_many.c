@@ -14,6 +14,8 @@ enum {
     /* A page asks no further shard past this. With that shard's part, whose last item may have
      * 1 MiB, it stays below the 4 MiB that gRPC clients accept by default. */
     EDGE_PAGE_BYTES = 5 << 18,
+    /* A shard reads its ledger in short slices. A page ends after so many without a match. */
+    EDGE_EMPTY_SLICES_MAX = 64,
 };
 
 /* --- Several shards at once -------------------------------------------------------- */
@@ -59,10 +61,28 @@ bool edge_many_parts(struct edge_many *many, const struct fan_groups *groups,
     return true;
 }
 
+static void edge_many_finish(void *user)
+{
+    struct edge_many *many = user;
+    many->finish(many);
+}
+
+static bool edge_many_read_much(const struct edge_many *many)
+{
+    size_t bytes = many->edge.arena->used_bytes;
+    for (unsigned i = 0; i < many->part_count; i++) {
+        if (many->parts[i].commands != NULL) {
+            return false;
+        }
+        bytes += many->parts[i].own_arena.used_bytes;
+    }
+    return bytes > EDGE_ON_LOOP_BYTES_MAX;
+}
+
 static void edge_many_ended(struct edge_many *many)
 {
     if (atomic_fetch_sub_explicit(&many->open, 1, memory_order_acq_rel) == 1) {
-        many->finish(many);
+        edge_continue(&many->edge, edge_many_read_much(many), edge_many_finish, many);
     }
 }
 
@@ -82,6 +102,7 @@ void edge_many_submit(struct edge_many *many, void (*finish)(struct edge_many *m
         struct edge_part *part = &many->parts[i];
         uint64_t shard_id = part->call.shard_id;
         arena_init(&part->own_arena, NULL, 0, EDGE_PART_ARENA_BYTES_MAX);
+        arena_charge(&part->own_arena, many->edge.rpc);
         if (part->commands != NULL) {
             shard_call_init_propose(&part->call, shard_id, part->commands,
                                     part->group.count, part->outcomes);
@@ -261,8 +282,16 @@ static void edge_list_ask(struct edge_list *list);
 
 static void edge_list_take(struct edge_list *list)
 {
-    struct edge_page *page = arena_zalloc(list->edge.arena, sizeof *page);
     uint32_t count = list->count(&list->answer.inventory);
+    struct slice token = list->answer.inventory.next_page_token;
+    if (count == 0 && token.size > 0 &&
+        list->query.inventory.kind == INVENTORY_QUERY_MOVEMENTS &&
+        ++list->empty_slices < EDGE_EMPTY_SLICES_MAX) {
+        list->walk.inner = token;
+        edge_list_ask(list);
+        return;
+    }
+    struct edge_page *page = arena_zalloc(list->edge.arena, sizeof *page);
     if (page == NULL) {
         edge_fail_memory(&list->edge);
         return;
@@ -273,7 +302,7 @@ static void edge_list_take(struct edge_list *list)
     list->last = &page->next;
     list->page_count++;
     list->item_count += count;
-    list_walk_answered(&list->walk, count, page->answer.next_page_token);
+    list_walk_answered(&list->walk, count, token);
     edge_list_ask(list);
 }
 
@@ -305,14 +334,21 @@ static void edge_list_done(struct shard_call *call)
     }
 }
 
+static void edge_list_finish(void *user)
+{
+    struct edge_list *list = user;
+    list->finish(list);
+}
+
 static void edge_list_ask(struct edge_list *list)
 {
     struct list_ask ask;
     enum status status;
+    size_t bytes = list->edge.arena->used_bytes - list->bytes_before;
     if (!list_walk_next(&list->walk, &ask) ||
-        (list->item_count > 0 &&
-         list->edge.arena->used_bytes - list->bytes_before > EDGE_PAGE_BYTES)) {
-        list->finish(list);
+        (list->item_count > 0 && bytes > EDGE_PAGE_BYTES)) {
+        edge_continue(&list->edge, bytes > EDGE_ON_LOOP_BYTES_MAX, edge_list_finish,
+                      list);
         return;
     }
     list->query.inventory.page_size = ask.page_size;
@@ -349,6 +385,12 @@ void edge_list_start(struct edge_list *list, const struct edge_listing *listing)
     edge_list_ask(list);
 }
 
+/* A shard may have been read in several slices. The last has its newest stamp. */
+static bool edge_page_ends_shard(const struct edge_page *page)
+{
+    return page->next == NULL || page->next->stamp.shard_id != page->stamp.shard_id;
+}
+
 Souk__V1__ReadStamp **edge_list_stamps(const struct edge_list *list, struct reply *reply,
                                        size_t *out_count)
 {
@@ -357,7 +399,9 @@ Souk__V1__ReadStamp **edge_list_stamps(const struct edge_list *list, struct repl
     size_t count = 0;
     for (const struct edge_page *page = list->first; page != NULL && stamps != NULL;
          page = page->next) {
-        stamps[count++] = reply_stamp(reply, &page->stamp);
+        if (edge_page_ends_shard(page)) {
+            stamps[count++] = reply_stamp(reply, &page->stamp);
+        }
     }
     *out_count = count;
     return stamps;
@@ -378,7 +422,9 @@ void edge_list_trailers(struct edge_list *list)
     unsigned count = 0;
     for (const struct edge_page *page = list->first;
          page != NULL && count < SESSION_TOKEN_SHARDS_MAX; page = page->next) {
-        stamps[count++] = page->stamp;
+        if (edge_page_ends_shard(page)) {
+            stamps[count++] = page->stamp;
+        }
     }
     edge_trailers(&list->edge, stamps, count, false);
 }

@@ -186,9 +186,10 @@ static bool report_is_over(const struct report_call *call)
            rpc_call_cancelled(call->edge.rpc);
 }
 
-static void report_answered(struct shard_call *done)
+static void report_take_answer(void *user)
 {
-    struct report_call *call = CONTAINER_OF(done, struct report_call, call);
+    struct report_call *call = user;
+    const struct shard_call *done = &call->call;
     enum status status = done->status;
     struct problem problem;
     if (status == STATUS_EPOCH_CHANGED &&
@@ -221,6 +222,12 @@ static void report_answered(struct shard_call *done)
     }
 }
 
+static void report_answered(struct shard_call *done)
+{
+    struct report_call *call = CONTAINER_OF(done, struct report_call, call);
+    edge_continue(&call->edge, true, report_take_answer, call);
+}
+
 void report_get(struct rpc_call *rpc, const Souk__V1__GetReportRequest *request,
                 void *context)
 {
@@ -240,6 +247,9 @@ void report_get(struct rpc_call *rpc, const Souk__V1__GetReportRequest *request,
     arena_init(&call->arena, NULL, 0, 0);
     sku_cache_init(&call->skus, service->map->hash_seed);
     exposure_init(&call->exposure, service->map->hash_seed);
+    arena_charge(&call->arena, rpc);
+    arena_charge(&call->skus.arena, rpc);
+    arena_charge(&call->exposure.arena, rpc);
     if (atomic_fetch_add(&reports_running, 1) >= REPORTS_MAX) {
         problem_set(&problem, STATUS_OVERLOADED, "",
                     "this node is running %d reports; retry later", REPORTS_MAX);

@@ -16,6 +16,9 @@ enum {
     LEVELS_MAX = 100,
     LEDGER_PAGE_SIZE = 1000,
     MOVEMENTS_MAX = 200000,
+    MOVEMENTS_BEYOND =
+        1000, /* older ones that are read to tell where the history is cut */
+    FIT_DAYS_ON_LOOP_MAX = 2000, /* levels times days; more are fitted by a job */
 };
 #define SERVICE_LEVEL_DEFAULT 0.95
 
@@ -149,7 +152,8 @@ static void forecast_take(struct forecast_call *run,
 static bool forecast_take_page(struct forecast_call *run,
                                const struct inventory_answer *page)
 {
-    for (uint32_t i = 0; i < page->movement_count; i++) {
+    const size_t most = MOVEMENTS_MAX + MOVEMENTS_BEYOND;
+    for (uint32_t i = 0; i < page->movement_count && run->movement_count < most; i++) {
         const struct inventory_movement *movement = &page->movements[i];
         if (movement->log_ms < run->levels[0].demand.start_ms) {
             run->extent.reaches_start = true;
@@ -159,14 +163,20 @@ static bool forecast_take_page(struct forecast_call *run,
         if (run->movement_count++ < MOVEMENTS_MAX) {
             forecast_take(run, movement);
         } else if (movement_time_ms(movement) > run->extent.cut_ms) {
-            /* The latest of this page, since any one of them may have been reported late. */
+            /* The latest of them, since any one of them may have been reported late. */
             run->extent.cut_ms = movement_time_ms(movement);
         }
     }
-    return run->extent.cut_ms == 0 && page->next_page_token.size > 0;
+    return run->movement_count < most && page->next_page_token.size > 0;
 }
 
 static void forecast_read_page(struct forecast_call *run);
+
+static void forecast_fit_all(void *user)
+{
+    struct forecast_call *run = user;
+    forecast_reply(run, &run->call.stamp);
+}
 
 static void forecast_page_done(struct shard_call *call)
 {
@@ -185,7 +195,9 @@ static void forecast_page_done(struct shard_call *call)
     } else if (more) {
         forecast_read_page(run);
     } else {
-        forecast_reply(run, &call->stamp);
+        edge_continue(run->edge,
+                      run->level_count * run->history_days > FIT_DAYS_ON_LOOP_MAX,
+                      forecast_fit_all, run);
     }
 }
 
@@ -195,6 +207,7 @@ static void forecast_read_page(struct forecast_call *run)
     const struct shard_range *range = shard_map_range(
         map, SHARD_MAP_SKU, shard_map_find(map, SHARD_MAP_SKU, run->sku_hash));
     arena_init(&run->page, NULL, 0, 0);
+    arena_charge(&run->page, run->edge->rpc);
     run->answer = (struct replica_answer){0};
     shard_call_init_read(&run->call, range->shard_id, &run->query, &run->answer);
     run->call.fresh = run->edge->fresh;

@@ -20,6 +20,7 @@ enum {
     CURRENCIES_MAX = 200, /* more than ISO 4217 has */
     SKUS_MAX = 250,
     FAVOURITES_MAX = 5,
+    EVENTS_ON_LOOP_MAX = 1000, /* more are summarized by a job */
 };
 
 struct insight_call {
@@ -325,6 +326,13 @@ static enum status insight_take(struct insight_call *run, bool *out_more)
 
 static void insight_read(struct insight_call *run);
 
+static void insight_settle(void *user)
+{
+    struct insight_call *run = user;
+    activity_settle(run->events, run->event_count);
+    insight_read_skus(run);
+}
+
 static void insight_answered(struct shard_call *call)
 {
     struct insight_call *run = CONTAINER_OF(call, struct insight_call, call);
@@ -345,8 +353,8 @@ static void insight_answered(struct shard_call *call)
     } else if (run->withdrawn) {
         insight_reply(run);
     } else {
-        activity_settle(run->events, run->event_count);
-        insight_read_skus(run);
+        edge_continue(run->edge, run->event_count > EVENTS_ON_LOOP_MAX, insight_settle,
+                      run);
     }
 }
 
@@ -357,6 +365,7 @@ static void insight_read(struct insight_call *run)
     const struct shard_range *range = shard_map_range(
         map, SHARD_MAP_CUSTOMER, shard_map_find(map, SHARD_MAP_CUSTOMER, hash));
     arena_init(&run->page, NULL, 0, 0);
+    arena_charge(&run->page, run->edge->rpc);
     run->answer = (struct replica_answer){0};
     shard_call_init_read(&run->call, range->shard_id, &run->query, &run->answer);
     run->call.fresh = run->edge->fresh;

@@ -6,16 +6,32 @@
 #include "shard/price/buyer.h"
 #include "shard/replica/redemption_message.h"
 
+enum {
+    DISCOUNT_WORK = 3, /* in the units of filter_work */
+};
+
 static uint64_t promotion_bit(const struct price_run *run,
                               const struct promotion *promotion)
 {
     return promotion != NULL ? UINT64_C(1) << (promotion - run->promotions->all) : 0;
 }
 
-static void line_choose(struct price_run *run, struct price_line *line, uint64_t among)
+static void run_open(struct price_run *run)
 {
-    visit_set_stock(run->visit, line->available);
-    line->offer = promotions_best(run->promotions, among, run->visit, line->sku);
+    run->open =
+        promotions_open(run->promotions, run->visit, run->is_customer) & run->allowed;
+}
+
+static void run_choose_next(struct price_run *run)
+{
+    struct price_line *line = &run->lines[run->chosen_count++];
+    if (line->sku != NULL) {
+        visit_set_stock(run->visit, line->available);
+        line->offer = promotions_best(run->promotions, run->open, run->visit, line->sku);
+    }
+    if (promotion_bit(run, line->offer.promotion) & run->promotions->limited) {
+        run->unchecked |= line->offer.matching & run->promotions->limited;
+    }
 }
 
 bool price_run_choose(struct price_run *run)
@@ -23,18 +39,65 @@ bool price_run_choose(struct price_run *run)
     if (run->promotions == NULL) {
         return true;
     }
-    run->open =
-        promotions_open(run->promotions, run->visit, run->is_customer) & run->allowed;
-    for (uint32_t i = 0; i < run->line_count && run->open != 0; i++) {
-        struct price_line *line = &run->lines[i];
-        if (line->sku != NULL) {
-            line_choose(run, line, run->open);
-        }
-        if (promotion_bit(run, line->offer.promotion) & run->promotions->limited) {
-            run->unchecked |= line->offer.matching & run->promotions->limited;
-        }
+    run_open(run);
+    while (run->open != 0 && run->chosen_count < run->line_count) {
+        run_choose_next(run);
     }
     return run->unchecked == 0;
+}
+
+static uint64_t line_work(const struct price_run *run,
+                          const struct merchandising *document, uint32_t line)
+{
+    const struct inventory_sku *sku = run->lines[line].sku;
+    return sku != NULL ? filter_sku_work(document->item_cost, sku) +
+                             (uint64_t)run->promotions->count * DISCOUNT_WORK
+                       : 0;
+}
+
+bool price_run_is_costly(const struct price_run *run,
+                         const struct merchandising *document)
+{
+    if (run->promotions == NULL) {
+        return false;
+    }
+    uint64_t work = run->shopper_work;
+    for (uint32_t i = 0; i < run->line_count && work <= FILTER_SLICE_WORK; i++) {
+        work += line_work(run, document, i);
+    }
+    return work > FILTER_SLICE_WORK;
+}
+
+static bool run_choose_slice(struct runtime_job *job)
+{
+    struct price_run *run = CONTAINER_OF(job, struct price_run, job);
+    if (run->chosen_count == 0) {
+        run_open(run);
+    }
+    for (uint64_t work = 0;
+         work < FILTER_SLICE_WORK && run->chosen_count < run->line_count;) {
+        work += line_work(run, run->document, run->chosen_count);
+        run_choose_next(run);
+    }
+    if (run->chosen_count < run->line_count) {
+        if (!rpc_call_cancelled(run->caller)) {
+            return false;
+        }
+        run->status = STATUS_OUTCOME_UNKNOWN;
+    }
+    run->chosen(run);
+    return true;
+}
+
+void price_run_offload(struct price_run *run, const struct merchandising *document,
+                       const struct rpc_call *caller,
+                       void (*chosen)(struct price_run *run))
+{
+    run->document = document;
+    run->caller = caller;
+    run->chosen = chosen;
+    run->job.run = run_choose_slice;
+    runtime_offload(run->scatter.service->runtime, &run->job);
 }
 
 /* --- The buyer ----------------------------------------------------------------------------- */
@@ -105,7 +168,8 @@ static void run_got_uses(struct scatter *scatter)
     for (uint32_t i = 0; i < run->line_count; i++) {
         struct price_line *line = &run->lines[i];
         if (promotion_bit(run, line->offer.promotion) & ~run->open) {
-            line_choose(run, line, line->offer.matching & run->open);
+            line->offer = promotions_best_of(run->promotions,
+                                             line->offer.matching & run->open, line->sku);
         }
     }
     run->finish(run);

@@ -7,6 +7,8 @@
 #ifndef SOUK_SERVER_SERVICE_PRICE_PRICE_RUN_H
 #define SOUK_SERVER_SERVICE_PRICE_PRICE_RUN_H
 
+#include "proto/rpc/rpc_call.h"
+#include "server/runtime/runtime.h"
 #include "server/service/convert/reply.h"
 #include "server/service/price/scatter.h"
 #include "shard/inventory/prices.h"
@@ -24,7 +26,8 @@ struct price_run {
     struct scatter scatter;
     const struct promotions *promotions; /* NULL: none */
     struct visit *visit;
-    uint64_t allowed; /* the promotions that this actor may get */
+    uint64_t allowed;      /* the promotions that this actor may get */
+    uint64_t shopper_work; /* segments_work of the visit's shopper */
     bool is_customer;
     struct hash128 actor;
     const struct inventory_hold_id *replaced;
@@ -39,11 +42,24 @@ struct price_run {
     enum status status;
 
     uint64_t open;
-    uint64_t unchecked; /* limited promotions that would lower a price */
+    uint64_t unchecked;    /* limited promotions that would lower a price */
+    uint32_t chosen_count; /* lines that have their offer */
+    struct runtime_job job;
+    const struct merchandising *document; /* of the job, as are the next two */
+    const struct rpc_call *caller;
+    void (*chosen)(struct price_run *run);
 };
 
 /* Sets each line's offer. True: they are final. False: call price_run_check. */
 bool price_run_choose(struct price_run *run);
+/* Whether choosing takes too long for a shard loop. */
+bool price_run_is_costly(const struct price_run *run,
+                         const struct merchandising *document);
+/* price_run_choose as a job, which then calls `chosen`; the offers are final if `unchecked` is 0.
+ * If the caller gives up, the job sets `status` and prices no further line. */
+void price_run_offload(struct price_run *run, const struct merchandising *document,
+                       const struct rpc_call *caller,
+                       void (*chosen)(struct price_run *run));
 /* Checks the limits and corrects the offers. `finish` runs once, on any thread. */
 void price_run_check(struct price_run *run);
 

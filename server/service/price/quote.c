@@ -16,6 +16,7 @@
 
 enum {
     QUOTE_VALID_MS = 10 * 60 * 1000,
+    QUOTE_LINES_ON_LOOP_MAX = 200,
 };
 
 struct quote {
@@ -214,9 +215,19 @@ static enum status quote_take(struct quote *quote, const struct scatter_call *ca
                : problem_set(problem, status, "", "%s", status_text(status));
 }
 
-static void quote_choose(struct scatter *scatter)
+static void quote_chosen(struct price_run *run)
 {
-    struct quote *quote = quote_of(scatter);
+    if (run->unchecked == 0) {
+        quote_priced(run);
+    } else {
+        price_run_check(run);
+    }
+}
+
+static void quote_visit(void *user)
+{
+    struct quote *quote = user;
+    struct scatter *scatter = &quote->run.scatter;
     enum status status = quote->shopper.digest != NULL
                              ? linked_facts_take(scatter, &quote->query, &quote->shopper)
                              : STATUS_OK;
@@ -230,11 +241,22 @@ static void quote_choose(struct scatter *scatter)
     }
     quote->run.allowed = experiments_promotions(
         quote->document, customer_hash(quote->run.actor), quote->visit.now_ms);
-    if (price_run_choose(&quote->run)) {
-        quote_priced(&quote->run);
+    quote->run.shopper_work = segments_work(quote->document, &quote->shopper);
+    if (price_run_is_costly(&quote->run, quote->document)) {
+        price_run_offload(&quote->run, quote->document, quote->edge.rpc, quote_chosen);
     } else {
-        price_run_check(&quote->run);
+        (void)price_run_choose(&quote->run);
+        quote_chosen(&quote->run);
     }
+}
+
+static void quote_choose(struct scatter *scatter)
+{
+    struct quote *quote = quote_of(scatter);
+    bool costly = quote->run.line_count > QUOTE_LINES_ON_LOOP_MAX ||
+                  quote->shopper.digest != NULL ||
+                  segments_work(quote->document, &quote->shopper) > FILTER_SLICE_WORK;
+    edge_continue(&quote->edge, costly, quote_visit, quote);
 }
 
 static void quote_got_inputs(struct scatter *scatter)
@@ -413,6 +435,7 @@ void price_quote(struct rpc_call *rpc, const Souk__V1__QuotePricesRequest *reque
     quote->request = request;
     quote->document = merchandising_pin(service->merchandising);
     scatter_init(&quote->run.scatter, service, edge.deadline_us);
+    arena_charge(&quote->run.scatter.arena, rpc);
     quote->run.promotions = quote->document != NULL ? quote->document->promotions : NULL;
     quote->run.visit = &quote->visit;
     quote->run.finish = quote_priced;

@@ -12,6 +12,7 @@ void scatter_init(struct scatter *scatter, struct service *service, uint64_t dea
 {
     *scatter = (struct scatter){.service = service, .deadline_us = deadline_us};
     arena_init(&scatter->arena, NULL, 0, 0);
+    arena_charge(&scatter->arena, NULL);
 }
 
 void scatter_close(struct scatter *scatter)
@@ -39,6 +40,7 @@ struct scatter_call *scatter_add(struct scatter *scatter, enum shard_map_table t
     call->table = table;
     call->place = shard_map_find(scatter->service->map, table, hash);
     arena_init(&call->arena, NULL, 0, SCATTER_ANSWER_BYTES_MAX);
+    arena_charge(&call->arena, scatter->arena.request);
     call->next = scatter->round;
     call->older = scatter->all;
     scatter->round = scatter->all = call;

@@ -28,6 +28,7 @@ enum {
     BATCH_WINDOW_MAX = 4, /* messages open on one stream */
     BATCH_SCRATCH_BYTES_MAX = 256 << 20, /* of a wave */
     BATCH_REPLY_BYTES_MAX = 64 << 20,    /* of a wave's answers */
+    BATCH_ITEMS_BYTES_MAX = 32 << 20,    /* of one large answer's items */
 };
 
 struct batch_stream {
@@ -47,6 +48,7 @@ struct batch_item {
     struct call_freshness fresh;
     bool wants_fresh;
     Souk__V1__RecommendResponse answer;
+    struct arena items; /* of a large answer */
 };
 
 struct batch_run {
@@ -70,6 +72,9 @@ struct batch_message {
     uint64_t sequence;
     uint64_t intake_us;
     struct problem lost; /* of questions that are not answered yet */
+    struct problem too_large;
+    _Atomic(size_t) reply_bytes;  /* the memory of its answers so far */
+    _Atomic(size_t) packed_bytes; /* of those since that passed message_max_bytes */
     uint32_t count;
     struct batch_item *items;
     uint32_t wave_size;
@@ -91,6 +96,9 @@ static void batch_message_unref(struct batch_message *message)
     }
     for (uint32_t i = 0; i < message->wave_count; i++) {
         arena_close(&message->waves[i].replies);
+    }
+    for (uint32_t i = 0; i < message->count; i++) {
+        arena_close(&message->items[i].items);
     }
     rpc_taken_free(message->taken);
 }
@@ -119,24 +127,17 @@ static void batch_refuse(struct batch_item *item, struct reply *reply,
 
 /* Answers past what one message may hold are refused one by one; most messages are far
  * from it, and are not measured. */
-static void batch_fit(struct batch_message *message, struct reply *reply)
+static void batch_fit(struct batch_message *message)
 {
     size_t most = (size_t)message->stream->service->settings->message_max_bytes;
-    size_t used = 0, packed = 0;
-    struct problem problem;
-    for (uint32_t i = 0; i < message->wave_count; i++) {
-        used += message->waves[i].replies.used_bytes;
-    }
+    size_t used = message->reply_bytes, packed = 0;
     for (uint32_t i = 0; i < message->count && used > most; i++) {
         struct batch_item *item = &message->items[i];
         size_t size = item->problem != NULL
                           ? sizeof *item->problem
                           : protobuf_c_message_get_packed_size(&item->answer.base);
         if (packed + size > most - most / 8) {
-            problem_set(&problem, STATUS_TOO_LARGE, "",
-                        "the answers of this message are larger than the setting "
-                        "message_max_bytes; ask fewer questions in one message");
-            batch_refuse(item, reply, &problem);
+            item->problem = &message->too_large;
             size = 256;
         }
         packed += size;
@@ -152,7 +153,7 @@ static enum status batch_send(struct ordered_stream *ordered, void *user,
     Souk__V1__BatchRecommendResult *results =
         reply_alloc(&reply, message->count * sizeof *results);
     response.results = reply_alloc(&reply, message->count * sizeof *response.results);
-    batch_fit(message, &reply);
+    batch_fit(message);
     for (uint32_t i = 0; i < message->count && !reply.failed; i++) {
         struct batch_item *item = &message->items[i];
         souk__v1__batch_recommend_result__init(&results[i]);
@@ -179,11 +180,22 @@ static void batch_wave_end(struct batch_message *message)
     }
 }
 
+static void batch_measure(struct batch_message *message, const struct batch_item *item,
+                          size_t bytes)
+{
+    size_t most = (size_t)message->service->settings->message_max_bytes;
+    bytes += item->items.used_bytes;
+    if (atomic_fetch_add(&message->reply_bytes, bytes) > most && item->problem == NULL) {
+        message->packed_bytes += protobuf_c_message_get_packed_size(&item->answer.base);
+    }
+}
+
 static void batch_run_finish(struct recommend_run *run)
 {
     struct batch_run *mine = CONTAINER_OF(run, struct batch_run, run);
     struct batch_wave *wave = mine->wave;
     struct reply reply = {.arena = &wave->replies};
+    size_t bytes_before = wave->replies.used_bytes;
     struct problem problem;
     if (recommend_check(run, &problem) == STATUS_OK) {
         recommend_reply_answer(run, &reply, &mine->item->answer);
@@ -193,6 +205,7 @@ static void batch_run_finish(struct recommend_run *run)
     } else {
         batch_refuse(mine->item, &reply, &problem);
     }
+    batch_measure(wave->message, mine->item, wave->replies.used_bytes - bytes_before);
     if (--wave->open == 0) {
         batch_advance(wave->message);
         batch_wave_end(wave->message);
@@ -221,6 +234,8 @@ static struct batch_run *batch_run_new(struct batch_wave *wave, struct batch_ite
     }
     mine->wave = wave;
     mine->item = item;
+    arena_init(&item->items, NULL, 0, BATCH_ITEMS_BYTES_MAX);
+    arena_charge(&item->items, wave->scratch.request);
     mine->run = (struct recommend_run){
         .edge = {.service = message->service,
                  .arena = &wave->scratch,
@@ -228,6 +243,8 @@ static struct batch_run *batch_run_new(struct batch_wave *wave, struct batch_ite
                  .deadline_us = message->stream->deadline_us,
                  .seen = item->seen,
                  .fresh = item->fresh},
+        .caller = rpc_stream_call(message->stream->ordered.stream),
+        .items_arena = &item->items,
         .plan = item->plan,
         .wants_fresh = item->wants_fresh || message->stream->bears_token,
         .finish = batch_run_finish,
@@ -248,6 +265,12 @@ static struct recommend_run *batch_wave_runs(struct batch_wave *wave, uint32_t f
         struct batch_item *item = &message->items[i];
         struct batch_run *mine;
         if (item->problem != NULL) {
+            continue;
+        }
+        /* Earlier answers fill the response, so this one would only be thrown away. */
+        if (message->packed_bytes >
+            (size_t)message->service->settings->message_max_bytes) {
+            item->problem = &message->too_large;
             continue;
         }
         mine = batch_run_new(wave, item, now_us);
@@ -335,6 +358,8 @@ static bool batch_make_waves(struct batch_message *message)
         wave->message = message;
         arena_init(&wave->scratch, NULL, 0, BATCH_SCRATCH_BYTES_MAX);
         arena_init(&wave->replies, NULL, 0, BATCH_REPLY_BYTES_MAX);
+        arena_charge(&wave->scratch, rpc_taken_arena(message->taken)->request);
+        arena_charge(&wave->replies, wave->scratch.request);
     }
     return message->waves != NULL;
 }
@@ -353,6 +378,9 @@ static enum status batch_make(struct batch_message *message,
     message->items = arena_zalloc(arena, message->count * sizeof *message->items);
     problem_set(&message->lost, STATUS_TOO_LARGE, "",
                 "the answer needs more memory than one question may take");
+    problem_set(&message->too_large, STATUS_TOO_LARGE, "",
+                "the answers of this message are larger than the setting "
+                "message_max_bytes; ask fewer questions in one message");
     if (run == NULL || message->items == NULL || !batch_make_waves(message)) {
         return problem_set(problem, STATUS_TOO_LARGE, "requests",
                            "the questions need more memory than one message may take");

@@ -5,6 +5,7 @@
 #include "server/service/recommend/recommend_run_private.h"
 #include "server/service/service_state.h"
 #include "shard/merchandising/experiments.h"
+#include "shard/merchandising/segment.h"
 
 enum {
     /* How long limits may take to read: what is left of the budget, within these bounds. */
@@ -25,7 +26,7 @@ static void prices_back(struct runtime_task *task, struct moment now)
     struct recommend_run *run = state->run;
     scatter_close(&state->prices.scatter);
     run->met_split |= state->prices.status == STATUS_EPOCH_CHANGED;
-    run->finish(run);
+    recommend_job_finish(run);
     run->asks_open--;
     recommend_run_go_on(run, now);
 }
@@ -35,7 +36,7 @@ static void prices_checked(struct price_run *prices)
     struct recommend_prices *state =
         CONTAINER_OF(prices, struct recommend_prices, prices);
     state->back.run = prices_back;
-    runtime_post(state->run->edge.service->runtime, state->run->home, &state->back);
+    runtime_post_paced(state->run->edge.service->runtime, state->run->home, &state->back);
 }
 
 static uint64_t prices_deadline_us(const struct recommend_run *run, uint64_t now_us)
@@ -65,6 +66,7 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
     state->prices.visit = &flow->visit;
     state->prices.allowed =
         experiments_promotions(document, customer_hash(run->plan.actor), flow->wall_ms);
+    state->prices.shopper_work = segments_work(document, flow->facts);
     state->prices.is_customer = run->plan.is_customer;
     state->prices.actor = run->plan.actor;
     state->prices.lines = state->lines;
@@ -79,18 +81,40 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
     return state;
 }
 
+static void prices_check(struct recommend_prices *state, uint64_t now_us)
+{
+    state->prices.scatter.deadline_us = prices_deadline_us(state->run, now_us);
+    state->prices.scatter.fresh.since_us = state->run->edge.fresh.since_us;
+    price_run_check(&state->prices);
+}
+
+static void prices_chosen(struct price_run *prices)
+{
+    if (prices->unchecked == 0) {
+        prices_checked(prices);
+    } else {
+        prices_check(CONTAINER_OF(prices, struct recommend_prices, prices),
+                     service_now().monotonic_us);
+    }
+}
+
 void recommend_price_finish(struct recommend_run *run, struct moment now)
 {
+    const struct merchandising *document = run->plan.merchandising;
     run->prices = prices_new(run);
-    if (run->prices == NULL || price_run_choose(&run->prices->prices)) {
-        run->finish(run);
+    struct price_run *prices = run->prices != NULL ? &run->prices->prices : NULL;
+    bool costly = prices != NULL && price_run_is_costly(prices, document);
+    if (prices == NULL || (!costly && price_run_choose(prices))) {
+        recommend_job_finish(run);
         return;
     }
     run->asks_open++; /* keeps the run's memory */
-    scatter_init(&run->prices->prices.scatter, run->edge.service,
-                 prices_deadline_us(run, now.monotonic_us));
-    run->prices->prices.scatter.fresh.since_us = run->edge.fresh.since_us;
-    price_run_check(&run->prices->prices);
+    scatter_init(&prices->scatter, run->edge.service, 0);
+    if (costly) {
+        price_run_offload(prices, document, run->caller, prices_chosen);
+    } else {
+        prices_check(run->prices, now.monotonic_us);
+    }
 }
 
 Souk__V1__ItemPrice *recommend_price_reply(const struct recommend_run *run,

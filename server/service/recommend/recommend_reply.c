@@ -105,15 +105,14 @@ static void recommend_rule_reasons(const struct recommend_flow *flow,
 }
 
 static void recommend_preference_reasons(const struct recommend_preferences *preferences,
-                                         const struct inventory_sku *sku,
+                                         uint32_t favours,
                                          Souk__V1__RecommendedItem *message,
                                          struct reply *reply)
 {
     for (uint32_t i = 0; i < preferences->count && !reply->failed; i++) {
         const struct recommend_preference *each = &preferences->entries[i];
-        Souk__V1__Reason *reason = recommend_preference_favours(each, sku)
-                                       ? recommend_reason(reply, message)
-                                       : NULL;
+        Souk__V1__Reason *reason =
+            (favours >> i & 1) != 0 ? recommend_reason(reply, message) : NULL;
         if (reason != NULL) {
             reason->kind = SOUK__V1__REASON_KIND__REASON_KIND_PREFERRED;
             reason->rule = reply_text(reply, each->name);
@@ -168,12 +167,25 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run
         recommend_no_evidence(message, reply);
     }
     recommend_rule_reasons(flow, shown, message, reply);
-    if (flow->persona.preferences != NULL && shown->stock != NULL &&
-        shown->stock->sku != NULL) {
-        recommend_preference_reasons(flow->persona.preferences, shown->stock->sku,
-                                     message, reply);
+    if (shown->favours != 0) {
+        recommend_preference_reasons(flow->persona.preferences, shown->favours, message,
+                                     reply);
     }
     return message;
+}
+
+Souk__V1__RecommendedItem **recommend_reply_items(const struct recommend_run *run,
+                                                  struct reply *reply)
+{
+    if (run->items != NULL) {
+        return run->items;
+    }
+    Souk__V1__RecommendedItem **items =
+        reply_alloc(reply, (run->flow.shown_count + 1) * sizeof *items);
+    for (uint32_t i = 0; i < run->flow.shown_count && !reply->failed; i++) {
+        items[i] = recommend_item(run, i, reply);
+    }
+    return items;
 }
 
 /* The caller's own spelling of a given SKU that nobody knows, or whose owner is late. */
@@ -189,7 +201,9 @@ static char *recommend_given_id(const struct recommend_run *run, uint64_t sku_ha
 }
 
 static Souk__V1__RankedItem *recommend_ranked(const struct recommend_run *run,
-                                              uint32_t place, struct reply *reply)
+                                              uint32_t place,
+                                              Souk__V1__RecommendedItem *item,
+                                              struct reply *reply)
 {
     const struct recommend_shown *shown = &run->flow.shown[place];
     Souk__V1__RankedItem *message = reply_alloc(reply, sizeof *message);
@@ -197,10 +211,10 @@ static Souk__V1__RankedItem *recommend_ranked(const struct recommend_run *run,
         return NULL;
     }
     souk__v1__ranked_item__init(message);
-    message->item = recommend_item(run, place, reply);
+    message->item = item;
     message->found = shown->stock != NULL && shown->stock->found;
     message->sellable = shown->sellable;
-    if (message->item != NULL && message->item->sku_id[0] == '\0') {
+    if (item->sku_id[0] == '\0') {
         message->item->sku_id = recommend_given_id(run, shown->item->sku_hash);
     }
     return message;
@@ -259,13 +273,8 @@ void recommend_reply_answer(struct recommend_run *run, struct reply *reply,
                             Souk__V1__RecommendResponse *answer)
 {
     const struct recommend_flow *flow = &run->flow;
-    answer->items = reply_alloc(reply, (flow->shown_count + 1) * sizeof *answer->items);
-    for (uint32_t i = 0; i < flow->shown_count && !reply->failed; i++) {
-        Souk__V1__RecommendedItem *item = recommend_item(run, i, reply);
-        if (item != NULL) {
-            answer->items[answer->n_items++] = item;
-        }
-    }
+    answer->items = recommend_reply_items(run, reply);
+    answer->n_items = reply->failed ? 0 : flow->shown_count;
     answer->coverage = recommend_reply_coverage(reply, &flow->coverage, flow->wall_ms);
     answer->consent_used =
         recommend_reply_consent(recommend_consent(run), &answer->n_consent_used);
@@ -282,13 +291,11 @@ void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
                           Souk__V1__RankItemsResponse *answer)
 {
     const struct recommend_flow *flow = &run->flow;
-    Souk__V1__RecommendedItem **items =
-        reply_alloc(reply, (flow->shown_count + 1) * sizeof *items);
+    Souk__V1__RecommendedItem **items = recommend_reply_items(run, reply);
     answer->items = reply_alloc(reply, (flow->shown_count + 1) * sizeof *answer->items);
     for (uint32_t i = 0; i < flow->shown_count && !reply->failed; i++) {
-        Souk__V1__RankedItem *item = recommend_ranked(run, i, reply);
-        if (item != NULL && item->item != NULL) {
-            items[answer->n_items] = item->item;
+        Souk__V1__RankedItem *item = recommend_ranked(run, i, items[i], reply);
+        if (item != NULL) {
             answer->items[answer->n_items++] = item;
         }
     }

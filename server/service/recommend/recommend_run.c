@@ -8,6 +8,7 @@
 #include "server/service/recommend/recommend_price.h"
 #include "shard/base/assert.h"
 #include "shard/base/metric.h"
+#include "shard/base/working_memory.h"
 
 enum {
     RECOMMEND_ANSWER_BYTES_MAX = 32 << 20, /* of one shard */
@@ -32,6 +33,7 @@ static void recommend_run_leave(struct recommend_run *run)
         question = older;
     }
     arena_close(&run->hedges);
+    arena_close(&run->job_arena);
     merchandising_unpin(run->plan.merchandising);
     run->leave(run);
 }
@@ -151,6 +153,16 @@ static void recommend_run_look_late(struct recommend_run *run, struct moment now
     }
 }
 
+/* Between steps: a run that has no room for another ends as OVERLOADED. */
+static void recommend_run_check_memory(struct recommend_run *run)
+{
+    if (!run->working && !recommend_flow_done(&run->flow) &&
+        !working_memory_claim(run->edge.arena->request)) {
+        metric_add(METRIC_RPC_SHED_MEMORY, 1);
+        recommend_flow_abort(&run->flow, STATUS_OVERLOADED);
+    }
+}
+
 static void recommend_run_take(struct recommend_question *question, struct moment now)
 {
     struct recommend_run *run = question->run;
@@ -173,6 +185,7 @@ static void recommend_run_take(struct recommend_question *question, struct momen
         reply.status = recommend_call_reply(question->ask, answer, call->arena, &reply);
     }
     if (!run->finished) {
+        recommend_run_check_memory(run);
         recommend_flow_answer(&run->flow, question->ask, &reply, now);
         recommend_question_recycle(question);
         recommend_run_pump(run, now);
@@ -191,8 +204,8 @@ static void recommend_question_done(struct shard_call *call)
     struct recommend_question *question =
         CONTAINER_OF(call, struct recommend_question, call);
     question->back.run = recommend_question_back;
-    runtime_post(question->run->edge.service->runtime, question->run->home,
-                 &question->back);
+    runtime_post_paced(question->run->edge.service->runtime, question->run->home,
+                       &question->back);
 }
 
 /* Where a shard's answer goes. In a batch, small ones of a shard on the home loop share the
@@ -238,6 +251,7 @@ static struct recommend_question *recommend_question_new(struct recommend_run *r
     }
     *question = (struct recommend_question){.run = run, .ask = ask};
     arena_init(&question->arena, NULL, 0, RECOMMEND_ANSWER_BYTES_MAX);
+    arena_charge(&question->arena, run->edge.arena->request);
     if (recommend_call_query(&run->plan, ask, &question->arena, &question->query) !=
         STATUS_OK) {
         arena_close(&question->arena);
@@ -339,12 +353,28 @@ static void recommend_run_finish(struct recommend_run *run, struct moment now)
     recommend_price_finish(run, now);
 }
 
+static void recommend_run_tick(struct runtime_task *task, struct moment now)
+{
+    struct recommend_run *run = CONTAINER_OF(task, struct recommend_run, step);
+    run->ticks = false;
+    run->asks_open--;
+    if (!run->working) {
+        recommend_flow_tick(&run->flow, now);
+    }
+    recommend_run_go_on(run, now);
+}
+
+/* The tick queues behind the answers that have arrived. */
 static void recommend_run_fire(struct runtime_timer *timer, struct moment now)
 {
     struct recommend_run *run = CONTAINER_OF(timer, struct recommend_run, timer);
-    recommend_flow_tick(&run->flow, now);
-    recommend_run_pump(run, now);
-    recommend_run_leave(run);
+    (void)now;
+    if (!run->ticks) {
+        run->ticks = true;
+        run->asks_open++;
+        run->step.run = recommend_run_tick;
+        runtime_post_paced(run->edge.service->runtime, run->home, &run->step);
+    }
 }
 
 /* Whether the flow's asks may be sent. A round of a scan waits for its turn, and gives the
@@ -365,12 +395,19 @@ static bool recommend_run_admitted(struct recommend_run *run, struct moment now)
 static void recommend_run_pump(struct recommend_run *run, struct moment now)
 {
     const struct recommend_ask *ask;
+    if (run->working) {
+        return;
+    }
     while (recommend_run_admitted(run, now) &&
            (ask = recommend_flow_next(&run->flow)) != NULL) {
         recommend_run_send(run, ask, now);
     }
     if (recommend_flow_done(&run->flow)) {
         recommend_run_finish(run, now);
+        return;
+    }
+    if (recommend_flow_paused(&run->flow)) {
+        recommend_job_work(run);
         return;
     }
     if (now.monotonic_us >= run->hedge_us) {
@@ -407,31 +444,30 @@ static uint64_t recommend_shards_lacking(const struct service *service)
 
 static void recommend_run_begin(struct runtime_task *task, struct moment now)
 {
-    struct recommend_run *run = CONTAINER_OF(task, struct recommend_run, start);
+    struct recommend_run *run = CONTAINER_OF(task, struct recommend_run, step);
     struct runtime *runtime = run->edge.service->runtime;
     struct recommend_tables tables = {.trending = runtime_trending(runtime, run->home),
                                       .lacking =
-                                          recommend_shards_lacking(run->edge.service)};
+                                          recommend_shards_lacking(run->edge.service),
+                                      .offloads = true};
     tables.rule_cache =
         merchandising_rule_cache(run->edge.service->merchandising, run->home);
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         tables.degrees[kind] =
             runtime_degrees(runtime, run->home, (enum recommend_degrees)kind);
     }
-    while (run != NULL) {
-        struct recommend_run *next = run->next;
-        if (run->edge.rpc != NULL) {
-            timeline_mark(rpc_call_timeline(run->edge.rpc), TIMELINE_SHARD,
-                          now.monotonic_us);
-        }
-        run->hedge_us = UINT64_MAX;
-        arena_init(&run->hedges, NULL, 0, RECOMMEND_HEDGES_BYTES_MAX);
-        run->plan.merchandising = merchandising_pin(run->edge.service->merchandising);
-        recommend_flow_start(&run->flow, &run->plan, &tables, run->edge.arena, now);
-        recommend_run_pump(run, now);
-        recommend_run_leave(run);
-        run = next;
+    if (run->edge.rpc != NULL) {
+        timeline_mark(rpc_call_timeline(run->edge.rpc), TIMELINE_SHARD, now.monotonic_us);
     }
+    run->hedge_us = UINT64_MAX;
+    arena_init(&run->hedges, NULL, 0, RECOMMEND_HEDGES_BYTES_MAX);
+    run->plan.merchandising = merchandising_pin(run->edge.service->merchandising);
+    arena_init(&run->job_arena, NULL, 0, RECOMMEND_ANSWER_BYTES_MAX);
+    arena_charge(&run->job_arena, run->edge.arena->request);
+    recommend_flow_start(&run->flow, &run->plan, &tables, run->edge.arena, now);
+    recommend_run_check_memory(run);
+    recommend_run_pump(run, now);
+    recommend_run_leave(run);
 }
 
 void recommend_run_start(struct recommend_run *first)
@@ -448,6 +484,9 @@ void recommend_run_start(struct recommend_run *first)
         run->edge.fresh.since_us = since_us;
         run->home = turn % runtime_loop_count(service->runtime);
     }
-    first->start.run = recommend_run_begin;
-    runtime_post(service->runtime, first->home, &first->start);
+    for (struct recommend_run *run = first, *next; run != NULL; run = next) {
+        next = run->next;
+        run->step.run = recommend_run_begin;
+        runtime_post_paced(service->runtime, run->home, &run->step);
+    }
 }

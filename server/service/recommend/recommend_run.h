@@ -7,6 +7,7 @@
 #ifndef SOUK_SERVER_SERVICE_RECOMMEND_RUN_H
 #define SOUK_SERVER_SERVICE_RECOMMEND_RUN_H
 
+#include "proto/souk/v1/recommend.pb-c.h"
 #include "server/coordinator/recommend_flow.h"
 #include "server/coordinator/scan_gate.h"
 #include "server/runtime/runtime.h"
@@ -15,6 +16,7 @@
 struct recommend_run {
     struct edge edge; /* rpc is NULL inside a batch */
     const void *request;
+    const struct rpc_call *caller; /* the call or the batch's stream; until `finish` */
     struct recommend_plan plan;
     bool wants_fresh; /* it says `strong`, or its stream bears a session token */
     /* Both on the home loop, once each. The answer is there; answers that come later are
@@ -22,12 +24,22 @@ struct recommend_run {
     void (*finish)(struct recommend_run *run);
     /* Nobody touches the run any more: its memory may go. */
     void (*leave)(struct recommend_run *run);
+    /* Takes the items of a large response, on any thread. Nothing else may use it meanwhile. */
+    struct arena *items_arena;
     struct recommend_run *next; /* of those that start together; NULL: the last */
 
     unsigned home;
     struct recommend_flow flow;
     struct recommend_prices *prices; /* NULL: list prices */
-    struct runtime_task start;
+    Souk__V1__RecommendedItem *
+        *items;               /* of a large response, built by a job; else NULL */
+    struct runtime_task step; /* its start, or a tick */
+    bool ticks;               /* `step` is posted for a tick */
+    bool working;             /* a job has the flow */
+    struct runtime_job job;
+    struct runtime_task job_back;
+    enum status job_status;
+    struct arena job_arena; /* the flow's, while it is paused */
     struct runtime_timer timer;
     uint64_t hedge_us;   /* when the next question is late */
     struct arena hedges; /* apart: a batch has no room for those of all its runs */

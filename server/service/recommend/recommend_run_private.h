@@ -32,6 +32,11 @@ void recommend_run_unhedged(struct recommend_question *late, struct moment now);
 /* After something that a run waited for is back: what comes next. The run may be gone. */
 void recommend_run_go_on(struct recommend_run *run, struct moment now);
 
+/* recommend_job.c: does the work that the flow has paused for, and resumes it. */
+void recommend_job_work(struct recommend_run *run);
+/* Calls `finish` once the prices are known; if the items are large, a job builds them first. */
+void recommend_job_finish(struct recommend_run *run);
+
 /* recommend_hedge.c: finds out from which index on a replica may answer, and which is to. */
 void recommend_hedge_begin(struct recommend_question *late, struct moment now);
 

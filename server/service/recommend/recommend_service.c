@@ -8,16 +8,24 @@
 #include "server/service/recommend/recommend_intake.h"
 #include "server/service/recommend/recommend_reply.h"
 
+struct recommend_response {
+    struct rpc_call *rpc;
+    union {
+        Souk__V1__RecommendResponse answer;
+        Souk__V1__RankItemsResponse ranking;
+    };
+};
+
+static void recommend_finish(struct recommend_run *run);
+
 static void recommend_leave(struct recommend_run *run)
 {
     rpc_call_unref(run->edge.rpc);
 }
 
 /* A run for a call; NULL when the call has been answered already. */
-static struct recommend_run *recommend_run_new(struct rpc_call *rpc,
-                                               struct service *service,
-                                               const void *request,
-                                               void (*finish)(struct recommend_run *run))
+static struct recommend_run *
+recommend_run_new(struct rpc_call *rpc, struct service *service, const void *request)
 {
     struct edge edge;
     struct recommend_run *run;
@@ -31,7 +39,9 @@ static struct recommend_run *recommend_run_new(struct rpc_call *rpc,
     }
     run->edge = edge;
     run->request = request;
-    run->finish = finish;
+    run->caller = rpc;
+    run->items_arena = edge.arena;
+    run->finish = recommend_finish;
     run->leave = recommend_leave;
     return run;
 }
@@ -63,54 +73,50 @@ static bool recommend_responds(struct recommend_run *run)
     return true;
 }
 
+static void recommend_send(void *user)
+{
+    const struct recommend_response *response = user;
+    rpc_call_reply(response->rpc, &response->answer.base);
+}
+
+/* Large items were built by a job, and another packs them. The call's arena holds all of it. */
 static void recommend_finish(struct recommend_run *run)
 {
     struct reply reply = {.arena = run->edge.arena};
-    Souk__V1__RecommendResponse response = SOUK__V1__RECOMMEND_RESPONSE__INIT;
     if (!recommend_responds(run)) {
         return;
     }
-    recommend_reply_answer(run, &reply, &response);
-    if (reply.failed) {
+    struct recommend_response *response = reply_alloc(&reply, sizeof *response);
+    if (response != NULL && run->plan.given_count > 0) {
+        souk__v1__rank_items_response__init(&response->ranking);
+        recommend_reply_rank(run, &reply, &response->ranking);
+    } else if (response != NULL) {
+        souk__v1__recommend_response__init(&response->answer);
+        recommend_reply_answer(run, &reply, &response->answer);
+    }
+    if (response == NULL || reply.failed) {
         edge_fail_memory(&run->edge);
         return;
     }
+    response->rpc = run->edge.rpc;
     recommend_trailers(run);
-    souk__v1__recommend_service__recommend__reply(run->edge.rpc, &response);
+    edge_continue(&run->edge, run->items != NULL, recommend_send, response);
 }
 
 static void recommend_serve(struct rpc_call *rpc,
                             const Souk__V1__RecommendRequest *request, void *context)
 {
-    struct recommend_run *run =
-        recommend_run_new(rpc, context, request, recommend_finish);
+    struct recommend_run *run = recommend_run_new(rpc, context, request);
     struct problem problem;
     if (run != NULL) {
         recommend_go(run, recommend_intake(run, request, &problem), &problem);
     }
 }
 
-static void recommend_rank_finish(struct recommend_run *run)
-{
-    struct reply reply = {.arena = run->edge.arena};
-    Souk__V1__RankItemsResponse response = SOUK__V1__RANK_ITEMS_RESPONSE__INIT;
-    if (!recommend_responds(run)) {
-        return;
-    }
-    recommend_reply_rank(run, &reply, &response);
-    if (reply.failed) {
-        edge_fail_memory(&run->edge);
-        return;
-    }
-    recommend_trailers(run);
-    souk__v1__recommend_service__rank_items__reply(run->edge.rpc, &response);
-}
-
 static void recommend_serve_rank(struct rpc_call *rpc,
                                  const Souk__V1__RankItemsRequest *request, void *context)
 {
-    struct recommend_run *run =
-        recommend_run_new(rpc, context, request, recommend_rank_finish);
+    struct recommend_run *run = recommend_run_new(rpc, context, request);
     struct problem problem;
     if (run != NULL) {
         recommend_go(run, recommend_intake_rank(run, request, &problem), &problem);

@@ -58,9 +58,10 @@ static enum status segments_fill(struct segments *call,
     return reply.failed ? STATUS_TOO_LARGE : STATUS_OK;
 }
 
-static void segments_reply(struct scatter *scatter)
+static void segments_reply(void *user)
 {
-    struct segments *call = CONTAINER_OF(scatter, struct segments, scatter);
+    struct segments *call = user;
+    struct scatter *scatter = &call->scatter;
     struct edge_one *one = call->one;
     Souk__V1__GetSegmentsResponse response = SOUK__V1__GET_SEGMENTS_RESPONSE__INIT;
     const struct merchandising *document =
@@ -76,10 +77,22 @@ static void segments_reply(struct scatter *scatter)
     souk__v1__segment_service__get_segments__reply(one->edge.rpc, &response);
 }
 
+static void segments_got_links(struct scatter *scatter)
+{
+    struct segments *call = CONTAINER_OF(scatter, struct segments, scatter);
+    const struct merchandising *document =
+        merchandising_pin(scatter->service->merchandising);
+    bool costly = call->facts.digest != NULL ||
+                  segments_work(document, &call->facts) > FILTER_SLICE_WORK;
+    merchandising_unpin(document);
+    edge_continue(&call->one->edge, costly, segments_reply, call);
+}
+
 static void segments_got(struct edge_one *one)
 {
     struct segments *call = one->user;
     scatter_init(&call->scatter, one->edge.service, one->edge.deadline_us);
+    arena_charge(&call->scatter.arena, one->edge.rpc);
     enum status status =
         facts_response_unpack(one->answer.response, one->edge.arena, &call->facts);
     if (status == STATUS_OK && call->facts.digest != NULL) {
@@ -90,7 +103,7 @@ static void segments_got(struct edge_one *one)
         edge_fail_status(&one->edge, status);
         return;
     }
-    scatter_run(&call->scatter, segments_reply);
+    scatter_run(&call->scatter, segments_got_links);
 }
 
 /* It reads all facts, so that they suit whichever document is current when they arrive. */
@@ -170,8 +183,9 @@ static enum status members_fill(struct edge_one *one,
     return token == NULL || reply.failed ? STATUS_TOO_LARGE : STATUS_OK;
 }
 
-static void members_got(struct edge_one *one)
+static void members_reply(void *user)
 {
+    struct edge_one *one = user;
     Souk__V1__ListSegmentMembersResponse response =
         SOUK__V1__LIST_SEGMENT_MEMBERS_RESPONSE__INIT;
     enum status status = members_fill(one, &response);
@@ -181,6 +195,11 @@ static void members_got(struct edge_one *one)
     }
     edge_trailers(&one->edge, &one->call.stamp, 1, false);
     souk__v1__segment_service__list_segment_members__reply(one->edge.rpc, &response);
+}
+
+static void members_got(struct edge_one *one)
+{
+    edge_continue(&one->edge, true, members_reply, one);
 }
 
 /* A segment's condition is copied, so that the call need not pin the document. */

@@ -285,6 +285,8 @@ static void watch_answered(struct shard_call *call)
         go_on = watch_take(part);
     } else if (status == STATUS_RESUME_POINT_COMPACTED) {
         watch_finish_compacted(watch, part);
+    } else if (status == STATUS_OVERLOADED) {
+        part->moved = true; /* memory is short; the timer asks again */
     } else {
         const struct inventory_answer *answer = &part->answer.inventory;
         struct problem problem;
@@ -296,6 +298,7 @@ static void watch_answered(struct shard_call *call)
         watch_finish(watch, &problem);
     }
     pthread_mutex_unlock(&watch->mutex);
+    arena_reset(&part->arena);
     if (go_on) {
         watch_pump(part);
     }
@@ -341,7 +344,6 @@ static void watch_pump(struct watch_part *part)
     }
     part->busy = true;
     part->moved = false;
-    arena_reset(&part->arena);
     watch_query(part);
     shard_call_init_read(&part->call, part->shard_id, &part->query, &part->answer);
     part->call.arena = &part->arena;

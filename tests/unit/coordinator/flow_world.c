@@ -542,6 +542,12 @@ void world_run(struct world *world, struct recommend_flow *flow)
     for (unsigned step = 0; step < 10000; step++) {
         const struct recommend_ask *ask;
         unsigned next = 0;
+        while (recommend_flow_paused(flow)) {
+            world->work_slices++;
+            if (recommend_flow_work(flow, &world->arena)) {
+                recommend_flow_resume(flow, world->now);
+            }
+        }
         while ((ask = recommend_flow_next(flow)) != NULL) {
             world_send(world, flow, ask);
         }

@@ -66,6 +66,7 @@ struct world {
     struct shard_map map;
     struct arena arena;
     struct recommend_tables tables;
+    unsigned work_slices; /* that paused flows have done */
     struct evidence *evidence[WORLD_SHARDS_MAX];
     struct histories *histories[WORLD_SHARDS_MAX];
     struct content_index *content[WORLD_SHARDS_MAX];

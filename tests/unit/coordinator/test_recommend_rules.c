@@ -194,3 +194,45 @@ TEST(recommend_rules, an_upsell_costs_more_but_at_most_twice_as_much_in_one_cate
     EXPECT_STRING(shop_ask(&shop), "2");
     shop_close(&shop);
 }
+
+/* 1,000 rules of 36 tests each. The first three act. */
+static void shop_costly_rules(struct shop *shop)
+{
+    static const char *const actions[] = {"'boost': 1000", "'pin': 3", "'exclude': true"};
+    static const unsigned places[] = {15, 12, 1};
+    struct buffer json = {0};
+    struct problem problem = {0};
+    buffer_append_slice(&json, slice_from_string("{'rules': ["));
+    for (unsigned rule = 0; rule < RULES_MAX; rule++) {
+        char text[128];
+        (void)snprintf(text, sizeof text, "%s{'name': 'r%u', %s, 'items': 'sku_id = %s",
+                       rule > 0 ? "," : "", rule, actions[rule % 3],
+                       rule < 3 ? id_at(shop, places[rule]) : "none");
+        buffer_append_slice(&json, slice_from_string(text));
+        for (unsigned test = 0; test < 35; test++) {
+            buffer_append_slice(&json, slice_from_string(" OR name:zz"));
+        }
+        buffer_append(&json, "'}", 2);
+    }
+    buffer_append(&json, "]}", 3);
+    shop->plan.merchandising = document_from_json((const char *)json.data, &problem);
+    EXPECT_STRING(problem.message, "");
+    buffer_close(&json);
+}
+
+TEST(recommend_rules, costly_rules_pause_the_flow_and_give_the_same_answer)
+{
+    struct shop shop;
+    shop_open(&shop, 3);
+    shop.world.tables.offloads = true;
+    EXPECT_STRING(shop_ask(&shop), "0 1 2 3 4 5 6 7 8 9");
+    EXPECT_EQ(shop.world.work_slices, 0);
+    shop_costly_rules(&shop);
+    EXPECT_STRING(shop_ask(&shop), "15 0 12 2 3 4 5 6 7 8");
+    EXPECT(shop.world.work_slices > 10); /* of 30 candidates, two fit into one */
+    shop.world.tables.offloads = false;
+    shop.world.work_slices = 0;
+    EXPECT_STRING(shop_ask(&shop), "15 0 12 2 3 4 5 6 7 8");
+    EXPECT_EQ(shop.world.work_slices, 0);
+    shop_close(&shop);
+}

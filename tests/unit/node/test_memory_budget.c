@@ -152,3 +152,12 @@ TEST(memory_budget, a_full_node_stays_full_until_it_has_real_room)
     memory_share_observe(&share, 50);
     EXPECT(share.withheld_bytes < withheld);
 }
+
+TEST(memory_budget, working_memory_gets_a_tenth_unless_the_rest_leaves_less_room)
+{
+    const uint64_t budget = 1000 * MIB;
+    EXPECT_EQ(memory_working_limit(budget, 50, 0), 100 * MIB);
+    EXPECT_EQ(memory_working_limit(budget, 85, 100 * MIB), 100 * MIB);
+    EXPECT_EQ(memory_working_limit(budget, 85, 0), 50 * MIB);
+    EXPECT_EQ(memory_working_limit(budget, 99, 0), 20 * MIB);
+}

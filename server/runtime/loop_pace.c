@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Keeps reads from delaying writes. Each turn of a loop gives LOOP_PACE_US to bulk reads and as
+ * much to the steps of coordinators, so a write waits for a few of them however many are queued.
+ */
+#include "server/runtime/runtime_private.h"
+#include "server/runtime/system_clock.h"
+#include "shard/base/assert.h"
+#include "shard/base/memory.h"
+#include "shard/base/metric.h"
+
+enum {
+    LOOP_PACE_US = 500, /* after which no further read or step is begun */
+};
+
+void runtime_post_paced(struct runtime *runtime, unsigned loop, struct runtime_task *task)
+{
+    ASSERT(loop < runtime->loop_count);
+    atomic_fetch_add(&runtime->tasks_pending, 1);
+    if (mailbox_post(&runtime->loops[loop].paced_tasks, &task->node)) {
+        loop_wake(&runtime->loops[loop]);
+    }
+}
+
+void runtime_offload(struct runtime *runtime, struct runtime_job *job)
+{
+    job_pool_post(&runtime->job_pool, job);
+}
+
+void loop_run_paced_tasks(struct loop *loop, struct moment now)
+{
+    bool resumes = loop->paced_next != NULL;
+    if (!resumes) {
+        loop->paced_next = mailbox_take(&loop->paced_tasks);
+    }
+    if (loop->paced_next == NULL) {
+        return;
+    }
+    uint64_t until_us = system_clock_monotonic_us() + LOOP_PACE_US;
+    do {
+        struct runtime_task *task =
+            CONTAINER_OF(loop->paced_next, struct runtime_task, node);
+        loop->paced_next = loop->paced_next->next;
+        task->run(task, now);
+        atomic_fetch_sub(loop->tasks_pending, 1);
+    } while (loop->paced_next != NULL && system_clock_monotonic_us() < until_us);
+    /* The wake-up of what was posted meanwhile may have been spent on this turn. */
+    loop->again = loop->again || resumes || loop->paced_next != NULL;
+}
+
+void loop_serve_paced_reads(struct loop *loop, struct moment now)
+{
+    uint64_t until_us = system_clock_monotonic_us() + LOOP_PACE_US;
+    while (host_serve_paced(loop->host, now)) {
+        if (system_clock_monotonic_us() >= until_us) {
+            loop->again = true;
+            return;
+        }
+    }
+}
+
+void loop_note_turn(struct loop *loop, uint64_t took_us)
+{
+    metric_observe_us(METRIC_LOOP_TURN, took_us);
+    if (took_us > atomic_load_explicit(&loop->longest_turn_us, memory_order_relaxed)) {
+        atomic_store_explicit(&loop->longest_turn_us, took_us, memory_order_relaxed);
+    }
+}
+
+uint64_t runtime_take_longest_turn_us(struct runtime *runtime)
+{
+    uint64_t longest_us = 0;
+    for (unsigned i = 0; i < runtime->loop_count; i++) {
+        uint64_t took_us = atomic_exchange(&runtime->loops[i].longest_turn_us, 0);
+        longest_us = took_us > longest_us ? took_us : longest_us;
+    }
+    return longest_us;
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Bulk reads: they wait for a share of the loop's time, and need room in working memory. */
+#include "shard/replica/replica_private.h"
+
+static bool inventory_query_is_bulk(enum inventory_query_kind kind)
+{
+    return kind != INVENTORY_QUERY_LOCATION && kind != INVENTORY_QUERY_LEVEL &&
+           kind != INVENTORY_QUERY_HOLD && kind != INVENTORY_QUERY_ORDER &&
+           kind != INVENTORY_QUERY_OUTCOME && kind != INVENTORY_QUERY_CODES &&
+           kind != INVENTORY_QUERY_COUNTERS;
+}
+
+static bool method_is_bulk(uint32_t method)
+{
+    switch (method) {
+    case REPLICA_METHOD_ELIGIBLE:
+    case REPLICA_METHOD_IDENTIFY:
+    case REPLICA_METHOD_SIMILAR:
+    case REPLICA_METHOD_PROFILES:
+    case REPLICA_METHOD_IMPRESSIONS:
+    case REPLICA_METHOD_REPORT:
+    case REPLICA_METHOD_FACTS:
+    case REPLICA_METHOD_TRIGGER_SCAN:
+    case REPLICA_METHOD_TRIGGER_FEED:
+    case REPLICA_METHOD_REDEMPTIONS:
+        return true;
+    default:
+        return false;
+    }
+}
+
+bool replica_query_is_bulk(const struct replica_query *query)
+{
+    switch (query->kind) {
+    case REPLICA_QUERY_INVENTORY:
+        return inventory_query_is_bulk(query->inventory.kind);
+    case REPLICA_QUERY_MESSAGE:
+        return method_is_bulk(query->message.method);
+    case REPLICA_QUERY_PROFILE:
+    case REPLICA_QUERY_CONTEXT:
+    case REPLICA_QUERY_HISTORY:
+    case REPLICA_QUERY_SEARCH:
+    case REPLICA_QUERY_TOGETHER:
+    case REPLICA_QUERY_SKU_SEARCH:
+    case REPLICA_QUERY_TOKENS:
+    case REPLICA_QUERY_EVENTS:
+        return true;
+    case REPLICA_QUERY_STATUS:
+    case REPLICA_QUERY_DIRECTORY:
+    case REPLICA_QUERY_DIGEST:
+    case REPLICA_QUERY_MEMBERS:
+        break;
+    }
+    return false;
+}
+
+void replica_read_machine(struct replica *replica, struct moment now,
+                          struct replica_read *read)
+{
+    bool sheddable = read->arena != NULL && replica_query_is_bulk(read->query);
+    const struct arena mark = sheddable ? *read->arena : (struct arena){0};
+    replica->machine->ops->read(replica->machine, read,
+                                read->clock_ms != 0 ? read->clock_ms
+                                                    : replica_bounded_ms(replica, now));
+    if (sheddable && read->answer->status == STATUS_OK &&
+        !arena_keep(read->arena, &mark)) {
+        memset(read->answer, 0, sizeof *read->answer);
+        read->answer->status = STATUS_OVERLOADED;
+    }
+}
+
+bool replica_has_paced(const struct replica *replica)
+{
+    return !list_empty(&replica->paced_reads);
+}
+
+/* The state has only become newer since the read was ready, unless it is being replaced. */
+void replica_serve_paced(struct replica *replica, struct moment now)
+{
+    struct list *link = replica->paced_reads.next;
+    struct replica_read *read = LIST_ENTRY(link, struct replica_read, link);
+    list_remove(link);
+    read->paced = false;
+    if (read->clock_ms != 0 && read->clock_ms < replica->applied_log_ms) {
+        read->clock_ms = replica->applied_log_ms;
+    }
+    if (replica->failed != STATUS_OK || install_freezes(&replica->install)) {
+        replica_end_read(replica, read, STATUS_NOT_LEADER);
+    } else if (replica_past(read->deadline_us, now)) {
+        replica_end_read(replica, read, STATUS_OUTCOME_UNKNOWN);
+    } else {
+        replica_serve_read(replica, now, read);
+    }
+}
