@@ -35,8 +35,12 @@ static bool detour_should_try(const struct detour *detour, const struct detour_v
         return view->relay_count > 0 &&
                now_us >= detour->direct_changed_us + DETOUR_GRACE_US;
     }
-    return detour->diverted ||
-           now_us >= detour->tried_us +
+    if (detour->diverted) {
+        /* One that is only silent may be busy, and leaving it would fail its pending calls. */
+        return view->relay_failed ||
+               now_us >= detour->relay_changed_us + DETOUR_RETRY_MAX_US;
+    }
+    return now_us >= detour->tried_us +
                          (view->relay_failed ? detour->pause_us : DETOUR_RETRY_MAX_US);
 }
 

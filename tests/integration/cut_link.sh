@@ -119,31 +119,33 @@ case_relay() {
 }
 
 # 240 KB each.
-put_wide_skus() { # NODE PREFIX COUNT
+put_wide_skus() { # NODE PREFIX COUNT, for each of six writers
   python -c '
 import json, sys
 attributes = [{"name": f"a{i}", "text": "x" * 4000} for i in range(60)]
 print(json.dumps({"sku": {"skuId": "@", "attributes": attributes}}))' > "$folder/wide.json"
-  local writers=() i
-  for i in $(seq "$3"); do
-    sed "s/@/$2$i/" "$folder/wide.json" | souk_at "$1" call UpsertSku > /dev/null &
+  local writers=() writer i
+  for writer in 1 2 3 4 5 6; do
+    for i in $(seq "$3"); do
+      sed "s/@/$2$writer-$i/" "$folder/wide.json" | souk_at "$1" --deadline 30s call UpsertSku - > /dev/null
+    done &
     writers+=($!)
   done
-  for i in "${writers[@]}"; do wait "$i" || fail "a wide SKU through node $1"; done
+  for writer in "${writers[@]}"; do wait "$writer" || fail "a wide SKU through node $1"; done
 }
 case_bulk() {
   begin
   spread_leaders 1
   node_stop 2
   lead 1 1 2 3 4
-  put_wide_skus 1 missed 40
+  put_wide_skus 1 missed 12
   cut_1_from_2
   # Slower than the way in, so that the relay's queues fill.
   ip netns exec "$net-0" tc qdisc add dev port2 root tbf rate 100mbit burst 64kb latency 20ms ||
     echo "# no tc: the relay is not slowed"
   node_up 2
   await_settled 3 "1, 2, 3"
-  put_wide_skus 2 relayed 40
+  put_wide_skus 2 relayed 3
   await_settled 3 "1, 2, 3"
   verified 2 1 2 3 4
   node_stop 3

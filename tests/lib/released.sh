@@ -31,7 +31,8 @@ if [ ! -e "$work/done" ]; then
     git -C "$top" archive "$commit" | tar -x -C "$work/source"
     {
         cmake -S "$work/source" -B "$work/build" -G Ninja -DCMAKE_C_FLAGS=-O1 \
-            -DSOUK_TESTS=OFF -DSOUK_BENCH=OFF && ninja -C "$work/build" soukd souk
+            -DSOUK_TESTS=OFF -DSOUK_BENCH=OFF -DGRPC_PROTO_ROOT="$top/proto" &&
+            ninja -C "$work/build" soukd souk
     } > "$work/log" 2>&1 || {
         tail -n 20 "$work/log" >&2
         exit 1

@@ -37,7 +37,7 @@ static void run(struct network *network, unsigned ticks)
         network->redirects += step.redirect;
         network->reconnects += step.reconnect;
         network->direct_greetings += step.greet && !network->detour.diverted;
-        EXPECT(!network->detour.diverted || good);
+        EXPECT(!step.reconnect || good);
     }
 }
 
@@ -62,6 +62,21 @@ TEST(detour, the_only_relay_that_reaches_the_node_is_found_and_replaced)
     EXPECT_EQ(network.reconnects, 1);
     network.good_relay = 4;
     run(&network, SECOND_TICKS);
+    EXPECT(network.detour.diverted);
+    EXPECT_EQ(network.detour.relay_node_id, 4);
+}
+
+TEST(detour, a_busy_relay_is_kept_and_a_lost_one_is_not)
+{
+    struct network network = {.good_relay = 3, .silent = true};
+    run(&network, SECOND_TICKS);
+    network.good_relay = 0;
+    run(&network, 2 * SECOND_TICKS);
+    network.good_relay = 3;
+    run(&network, 2 * SECOND_TICKS);
+    EXPECT_EQ(network.redirects, 1);
+    network.good_relay = 4;
+    run(&network, 4 * SECOND_TICKS);
     EXPECT(network.detour.diverted);
     EXPECT_EQ(network.detour.relay_node_id, 4);
 }
@@ -102,7 +117,7 @@ TEST(detour, after_any_history_a_working_path_is_in_use)
             network.good_relay = rng_below(&rng, 4) == 0 ? 0 : 3 + rng_below(&rng, 3);
             run(&network, (unsigned)rng_below(&rng, (uint64_t)4 * SECOND_TICKS));
         }
-        run(&network, 11 * SECOND_TICKS);
+        run(&network, 14 * SECOND_TICKS);
         if (network.detour.diverted !=
             (!network.direct_works && network.good_relay != 0)) {
             test_fail(__FILE__, __LINE__, "seed %" PRIu64, seed);
