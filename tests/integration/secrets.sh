@@ -16,7 +16,7 @@ python_with secret_cases.py 1 2 3
 token=$(souk_at 1 price quote S0 --for-hold -o json | jq -r .quote_token)
 souk_at 1 customer put ada club=gold > /dev/null
 node_stop 2
-souk_at 1 cluster rotate-secret -o json | jq -e '.confirmed_node_ids | length == 2' > /dev/null ||
+[ "$(souk_at 1 cluster rotate-secret -o json | jq '.confirmed_node_ids | length')" = 2 ] ||
   fail "a rotation with a node down"
 fresh=$(souk_at 1 price quote S0 --for-hold -o json | jq -r .quote_token)
 node_up 2

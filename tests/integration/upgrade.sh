@@ -3,10 +3,12 @@
 # presets: release
 # timeout: 900
 # all: only
-# A cluster of release 0.1 is upgraded, rolled back, upgraded and finalized, under load.
+# A cluster of an earlier release is upgraded, rolled back, upgraded and finalized, under load.
+#     upgrade.sh BUILD [0.1|0.2]
 # shellcheck source=tests/integration/shoppers.bash
 . "$(dirname "$0")/shoppers.bash"
-old=$("$(dirname "$0")/../lib/released.sh" "$1") || {
+from=${2:-0.1}
+old=$("$(dirname "$0")/../lib/released.sh" "$1" "$from") || {
   code=$?
   echo "$old"
   exit $code
@@ -49,13 +51,26 @@ refuses_to_finalize() { # NODE WORDS
 
 level_is() { souk_at "$1" cluster finalize --dry-run -o json | grep -q "\"feature_level\": $2"; }
 
+first_page() { bin=$new souk_at "$1" call ListSkus '{"pageSize": 1}' | jq -r '.nextPageToken // .next_page_token'; }
+page_continues() { # NODE TOKEN
+  bin=$new souk_at "$1" call ListSkus "{\"pageToken\": \"$2\"}" | grep -qE "CUP|JUG|POT" ||
+    fail "node $1 does not continue a list"
+}
+quote() { souk_at "$1" price quote TEA --for-hold -o json | jq -r .quote_token; }
+holds_at() { souk_at "$1" hold release "$(souk_at "$1" hold create TEA --quote "$2" -o json | jq -r .hold_id)"; }
+
 bin=$old cluster_form
 {
-  souk_at 1 location put shop && souk_at 1 sku put TEA --name Tea && souk_at 1 stock set TEA shop 5
+  souk_at 1 location put shop && souk_at 1 sku put TEA --name Tea --price '6.00 EUR' &&
+    souk_at 1 stock set TEA shop 5
 } > /dev/null
 for sku in CUP JUG POT; do souk_at 1 sku put $sku && souk_at 1 stock set $sku shop 5; done > /dev/null
 order=$(bin=$old souk_at 1 hold create CUP:2 JUG:2 POT:2 | awk '$1 == "hold_id" { print $2 }')
 bin=$old souk_at 1 hold commit "$order" > /dev/null || fail "hold commit"
+page=$(first_page 1)
+timeout -s INT 2 "$old/souk" --address "$(address 1)" stock watch TEA > "$folder/watch.out" 2>&1 || true
+resume=$(sed -n 's/.*--token \([^ ]*\).*/\1/p' "$folder/watch.out")
+[ -n "$resume" ] || fail "the watch gave no token"
 while_shopping mixed restart_as "$new" 2 3
 judged mixed 3
 for leader in 1 2; do
@@ -63,6 +78,8 @@ for leader in 1 2; do
   lead $leader $(shard_ids 1)
   shop_works "mixed-$leader"
   all_verified 2
+  page_continues 1 "$(first_page 2)"
+  [ "$from" = 0.1 ] || holds_at 1 "$(quote 2)" > /dev/null || fail "the older node refuses a quote"
   refuses_to_finalize 3 "node 1 runs an earlier release"
 done
 echo "ok - nodes of both releases work together, and finalize names the older one"
@@ -70,9 +87,11 @@ echo "ok - nodes of both releases work together, and finalize names the older on
 while_shopping upgraded restart_as "$new" 1
 judged upgraded 3
 shop_works upgraded
-level_is 1 1 || fail "the level rose by itself"
-for words in "hold fulfil $order JUG" "hold return $order JUG" "hold create CUP --split" \
-  "stock adjust CUP shop +1 --lot L7" "stock movements --lot L7" "sku tracking CUP untracked"; do
+level_is 1 "${from#0.}" || fail "the level rose by itself"
+pending=("cluster rotate-secret")
+[ "$from" != 0.1 ] || pending+=("hold fulfil $order JUG" "hold return $order JUG" "hold create CUP --split"
+  "stock adjust CUP shop +1 --lot L7" "stock movements --lot L7" "sku tracking CUP untracked")
+for words in "${pending[@]}"; do
   # shellcheck disable=SC2086
   { souk_at 2 $words 2>&1 || true; } | grep -q UPGRADE_PENDING || fail "souk $words does not wait for the upgrade"
 done
@@ -89,9 +108,10 @@ refuses_to_finalize 1 "node 3 does not respond"
 node_up 3
 await_settled 1 "1, 2, 3" 1000
 finalize() { souk_at 2 cluster finalize > /dev/null || fail "cluster finalize"; }
+[ "$from" = 0.1 ] || forgeable=$(quote 1)
 while_shopping final finalize
 judged final 3
-for node in 1 2 3; do await "node $node to reach level 2" 10 level_is $node 2; done
+for node in 1 2 3; do await "node $node to reach level 3" 10 level_is $node 3; done
 finalize
 shop_works final
 souk_at 1 hold fulfil "$order" CUP JUG POT > /dev/null || fail "an order of the release does not ship in parts"
@@ -99,10 +119,22 @@ souk_at 2 hold return "$order" JUG POT > /dev/null || fail "an order of the rele
 all_verified 1
 echo "ok - finalize raises the level under load, and can be repeated"
 
+if [ "$from" != 0.1 ]; then
+  { holds_at 3 "$forgeable" 2>&1 || true; } | grep -q QUOTE_EXPIRED || fail "a quote without a secret is accepted"
+fi
+holds_at 3 "$(quote 1)" > /dev/null || fail "a new quote is refused"
+souk_at 1 cluster rotate-secret > /dev/null
+page_continues 3 "$page"
+souk_at 1 stock adjust TEA shop +1 > /dev/null
+timeout 20 "$new/souk" --address "$(address 3)" stock watch TEA --token "$resume" --limit 1 > /dev/null ||
+  fail "a watch of the release does not resume"
+echo "ok - page and resume tokens of the release outlast finalizing and a rotation; its quotes do not"
+
 ! timeout 20 "$old/soukd" --dir "$folder/node4" --port 0 --join "$(peer_address 1)" 2> "$folder/join.out" ||
   fail "a node of the earlier release joined"
 grep -q "upgrade the joining node" "$folder/join.out" || fail "the join said: $(cat "$folder/join.out")"
 node_up 5 --join "$(peer_address 1)"
 await_settled 1 "1, 2, 3, 4"
-await "the new node to reach level 2" 10 level_is 5 2
+await "the new node to reach level 3" 10 level_is 5 3
+await "the new node to have the secret" 10 holds_at 5 "$(quote 1)"
 echo "ok - a finalized cluster refuses the earlier release and takes this one"

@@ -1,0 +1,7 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# presets: release
+# timeout: 900
+# all: only
+# upgrade.sh, from release 0.2.
+exec "$(dirname "$0")/upgrade.sh" "$1" 0.2
