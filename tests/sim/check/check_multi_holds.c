@@ -76,8 +76,12 @@ struct check_multi {
     struct check_facts requests; /* (0, request) -> struct multi_request */
     struct multi_told *told;
     size_t told_count, told_capacity;
-    int64_t newest_ms;         /* of any row */
-    struct history_row before; /* the last one */
+    int64_t newest_ms; /* of any row */
+    /* By level: what holds let go in its latest entry, and no other has taken over yet. */
+    struct multi_freed {
+        uint64_t index;
+        int64_t units;
+    } freed[CHECK_SKUS_MAX][CHECK_LOCATIONS_MAX];
 };
 
 struct check_multi *check_multi_new(struct check_report *report)
@@ -191,12 +195,20 @@ static struct multi_level *multi_level_of(struct multi_hold *hold,
     return &hold->levels[hold->level_count++];
 }
 
-/* Units that another hold has just let go, at this level and in this entry. */
-static bool multi_follows(const struct history_row *before, const struct history_row *row)
+/* Counts the row. True if it takes only units that other holds have let go, at this level and in
+ * this entry, however many rows lie in between. */
+static bool multi_follows(struct check_multi *multi, const struct history_row *row)
 {
-    return before->sku == row->sku && before->location == row->location &&
-           before->index == row->index &&
-           (before->reason == REASON_RELEASE || before->reason == REASON_EXPIRE);
+    struct multi_freed *freed = &multi->freed[row->sku][row->location];
+    int64_t taken = row->after[HISTORY_HELD] - row->before[HISTORY_HELD];
+    if (freed->index != row->index) {
+        *freed = (struct multi_freed){.index = row->index};
+    }
+    bool follows = row->reason == REASON_HOLD && taken <= freed->units;
+    if (follows || row->reason == REASON_RELEASE || row->reason == REASON_EXPIRE) {
+        freed->units -= taken;
+    }
+    return follows;
 }
 
 void check_multi_late(struct check_multi *multi, struct history_hold_id id)
@@ -227,11 +239,10 @@ static void multi_live_again(struct multi_level *level)
 
 void check_multi_movement(struct check_multi *multi, const struct history_row *row)
 {
-    const struct history_row before = multi->before;
+    bool follows = multi_follows(multi, row);
     struct multi_hold *hold;
     struct multi_level *level;
     bool is_new;
-    multi->before = *row;
     multi->newest_ms = row->log_ms > multi->newest_ms ? row->log_ms : multi->newest_ms;
     if (row->reason < REASON_HOLD || row->reason > REASON_CANCEL) {
         return;
@@ -248,8 +259,8 @@ void check_multi_movement(struct check_multi *multi, const struct history_row *r
     hold->request = row->reason == REASON_HOLD && row->multi_request != 0 && !level->late
                         ? row->multi_request
                         : hold->request;
-    level->again = level->again || (row->reason == REASON_HOLD && level->holds > 0 &&
-                                    !multi_follows(&before, row));
+    level->again =
+        level->again || (row->reason == REASON_HOLD && level->holds > 0 && !follows);
     level->back += row->reason == REASON_RELEASE
                        ? row->before[HISTORY_HELD] - row->after[HISTORY_HELD]
                        : 0;

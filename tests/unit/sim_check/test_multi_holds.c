@@ -295,6 +295,34 @@ TEST(multi_holds, who_takes_the_place_of_a_hold_leaves_nothing_of_it)
     EXPECT(caught(&torn));
 }
 
+/* The old hold has two lines at one level. The new one takes it over in `takes` rows. */
+static bool merged_hold_is_caught(unsigned takes)
+{
+    const struct history_hold_id old = {7, 9};
+    struct torn torn;
+    begin(&torn);
+    taken(&torn);
+    for (unsigned i = 0; i < 4 + takes; i++) {
+        row(&torn, 0, i == 2 || i == 3 ? RELEASE : HOLD, 0);
+        struct history_row *last = &torn.events[torn.count - 1].row;
+        last->hold = i < 4 ? old : the_hold;
+        if (i > 2) {
+            last->index = --torn.index[0];
+            last->sub = i - 2;
+        }
+    }
+    const struct history_call merge = {
+        .number = 1, .op = HISTORY_OP_MULTI_MERGE, .hold = old};
+    torn_event(&torn, HISTORY_INVOKE)->call = merge;
+    return caught(&torn);
+}
+
+TEST(multi_holds, a_replacement_takes_over_all_lines_of_a_merged_hold_and_no_more)
+{
+    EXPECT(!merged_hold_is_caught(2));
+    EXPECT(merged_hold_is_caught(3));
+}
+
 TEST(multi_holds, a_cancel_beside_what_has_left_is_sound)
 {
     struct torn torn;
