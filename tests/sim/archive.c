@@ -80,7 +80,15 @@ static void archive_copy(struct sim_world *world, const struct replica *replica)
     arena_init(&arena, NULL, 0, 0);
     while (query.from.index != 0) {
         const struct inventory_answer *page = archive_read(replica, &query, &arena);
-        if (page->status != STATUS_OK && page->status != STATUS_RESUME_POINT_COMPACTED) {
+        if (page->status == STATUS_RESUME_POINT_COMPACTED) {
+            world_violation(world, "retention",
+                            "shard %llu trimmed its ledger up to index %llu, and no "
+                            "replica was seen with the rows after %llu",
+                            (unsigned long long)shard_id,
+                            (unsigned long long)page->next.index,
+                            (unsigned long long)*copied);
+        }
+        if (page->status != STATUS_OK) {
             break; /* a damaged replica; another one will do */
         }
         for (uint32_t i = 0; i < page->movement_count; i++) {
@@ -90,6 +98,11 @@ static void archive_copy(struct sim_world *world, const struct replica *replica)
         *copied = query.from.index == 0 ? applied : *copied;
     }
     arena_close(&arena);
+}
+
+void archive_born(struct sim_world *world, unsigned place, uint64_t index)
+{
+    world->archive.copied[place] = index;
 }
 
 void archive_follow(struct sim_node *node)

@@ -22,7 +22,9 @@ struct sim_archive {
 
 void archive_init(struct sim_archive *archive);
 void archive_close(struct sim_archive *archive);
-/* After each entry that the node applies. */
+/* The rows of a split child up to this index were copied from its parent. */
+void archive_born(struct sim_world *world, unsigned place, uint64_t index);
+/* After whatever may have applied entries on the node: a write, a message or a turn. */
 void archive_follow(struct sim_node *node);
 /* A page of the final listing. */
 void archive_list(struct sim_world *world, const struct inventory_movement *movements,

@@ -4,6 +4,7 @@
 #include "server/coordinator/shard_layout.h"
 #include "shard/base/assert.h"
 #include "shard/replica/replica_split.h"
+#include "tests/sim/archive.h"
 #include "tests/sim/judge.h"
 #include "tests/sim/members_private.h"
 #include "tests/sim/world.h"
@@ -57,6 +58,8 @@ void lineage_opened(struct sim_world *world, const struct replica *replica)
     if (shard->parent_id != 0 && !shard->birth_told &&
         replica_applied_index(replica) > 0) {
         shard->birth_told = true;
+        archive_born(world, (unsigned)(shard - world->shards),
+                     replica_applied_index(replica));
         judge_event(
             &world->history,
             &(struct history_event){.type = HISTORY_SPLIT,

@@ -6,6 +6,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/replica/command.h"
+#include "tests/sim/archive.h"
 #include "tests/sim/reconciler.h"
 #include "tests/sim/world.h"
 
@@ -399,6 +400,7 @@ static void node_take_peer(struct sim_node *node, const struct sim_packet *packe
                                          .bytes = buffer_slice(&packet->bytes)};
     host_receive(node->host, node_now(node), &message);
     if (!node_failed(node)) {
+        archive_follow(node);
         node_post(node);
         node_wake(node);
     }
