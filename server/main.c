@@ -141,8 +141,8 @@ static int main_serve(const struct settings *settings, char **argv)
 static bool main_restore(const struct settings *settings,
                          const struct config_flags *flags)
 {
-    const struct recover_options options = {flags->recover_from,
-                                            flags->accept_missing_shards};
+    const struct recover_options options = {
+        flags->recover_from, flags->accept_missing_shards, flags->rewind_time};
     struct problem problem;
     enum status status;
     if ((flags->restore == NULL && !flags->recover) ||
@@ -154,7 +154,8 @@ static bool main_restore(const struct settings *settings,
                              "name the data directory with --dir DIR");
     } else {
         status = flags->recover ? restore_survivors(settings, &options, &problem)
-                                : restore_backup(settings, flags->restore, &problem);
+                                : restore_backup(settings, flags->restore,
+                                                 flags->rewind_time, &problem);
     }
     if (status != STATUS_OK) {
         fprintf(stderr, "soukd: cannot %s: %s\n", flags->recover ? "recover" : "restore",

@@ -303,6 +303,8 @@ static bool config_take_switch(const struct config_flag *flag, struct config_fla
         out->recover = true;
     } else if (strcmp(flag->name, "accept_missing_shards") == 0) {
         out->accept_missing_shards = true;
+    } else if (strcmp(flag->name, "rewind_time") == 0) {
+        out->rewind_time = true;
     } else if (strcmp(flag->name, "no_serve") == 0) {
         out->no_serve = true;
     } else {
@@ -390,8 +392,10 @@ enum status config_read_flags(struct settings *settings, int argc, char *const a
         return config_fail(error,
                            "--recover-from and --accept-missing-shards need --recover");
     }
-    if (out_flags->no_serve && !out_flags->recover && out_flags->restore == NULL) {
-        return config_fail(error, "--no-serve needs --restore or --recover");
+    if ((out_flags->no_serve || out_flags->rewind_time) && !out_flags->recover &&
+        out_flags->restore == NULL) {
+        return config_fail(error, "%s needs --restore or --recover",
+                           out_flags->no_serve ? "--no-serve" : "--rewind-time");
     }
     return config_pass(settings, argc, argv, false, out_flags, error);
 }

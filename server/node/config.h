@@ -34,6 +34,7 @@ struct config_flags {
     const char *recover_from; /* likewise */
     bool recover;
     bool accept_missing_shards;
+    bool rewind_time;
     bool no_serve;
 };
 

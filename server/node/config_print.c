@@ -33,20 +33,23 @@ void config_print_help(struct buffer *out)
 {
     char line[1024], range[256];
     config_say(
-        out, "soukd: run a Souk node.\n\n"
-             "    soukd --dir DIR [--port N] [--config FILE] [--SETTING VALUE ...]\n\n"
-             "  --config FILE     settings as YAML, one 'name: value' per line; flags "
-             "override it\n"
-             "  --print-config    print the effective settings as YAML and exit\n"
-             "  --restore BACKUP  restore a backup into the empty DIR, as a new cluster\n"
-             "  --recover         make a new cluster from DIR, after a majority was lost "
-             "for good\n"
-             "    --recover-from A,B       also read these surviving data directories\n"
-             "    --accept-missing-shards  start shards that no survivor has as empty\n"
-             "  --no-serve        exit after --restore or --recover\n"
-             "  --version         print the version and exit\n"
-             "  --help            print this help and exit\n\n"
-             "Settings:\n");
+        out,
+        "soukd: run a Souk node.\n\n"
+        "    soukd --dir DIR [--port N] [--config FILE] [--SETTING VALUE ...]\n\n"
+        "  --config FILE     settings as YAML, one 'name: value' per line; flags "
+        "override it\n"
+        "  --print-config    print the effective settings as YAML and exit\n"
+        "  --restore BACKUP  restore a backup into the empty DIR, as a new cluster\n"
+        "  --recover         make a new cluster from DIR, after a majority was lost "
+        "for good\n"
+        "    --recover-from A,B       also read these surviving data directories\n"
+        "    --accept-missing-shards  start shards that no survivor has as empty\n"
+        "  --rewind-time     with --restore or --recover: move times that are in the "
+        "future to now\n"
+        "  --no-serve        exit after --restore or --recover\n"
+        "  --version         print the version and exit\n"
+        "  --help            print this help and exit\n\n"
+        "Settings:\n");
     for (unsigned i = 0; i < setting_count(); i++) {
         const struct setting_info *info = setting_info(i);
         char flag[64];

@@ -4,4 +4,5 @@ souk_sources(sources)
 souk_library(souk_restore
   SOURCES ${sources}
   PUBLIC souk_base
-  PRIVATE souk_backup souk_coordinator souk_node souk_replica souk_runtime souk_storage)
+  PRIVATE souk_backup souk_coordinator souk_customer souk_inventory souk_node souk_replica
+          souk_runtime souk_storage)

@@ -377,7 +377,8 @@ enum status restore_survivors(const struct settings *settings,
                               struct problem *problem)
 {
     struct recovery *recovery = memory_zalloc(sizeof *recovery);
-    recovery->staging = (struct staging){.settings = settings, .problem = problem};
+    recovery->staging = (struct staging){
+        .settings = settings, .problem = problem, .rewinds = options->rewind_time};
     enum status status = recover_all(recovery, options);
     for (size_t i = 0; i < recovery->survivor_count; i++) {
         survivor_close(&recovery->survivors[i]);

@@ -73,9 +73,10 @@ static enum status restore_copy(struct staging *staging, const char *backup,
 }
 
 enum status restore_backup(const struct settings *settings, const char *backup,
-                           struct problem *problem)
+                           bool rewind_time, struct problem *problem)
 {
-    struct staging staging = {.settings = settings, .problem = problem};
+    struct staging staging = {
+        .settings = settings, .problem = problem, .rewinds = rewind_time};
     struct backup_summary summary;
     if (strcmp(backup, "-") == 0) {
         return problem_set(problem, STATUS_INVALID, "restore",

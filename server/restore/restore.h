@@ -14,11 +14,12 @@
 
 /* settings->dir must be empty. Nothing is written unless the whole backup is sound. */
 MUST_USE enum status restore_backup(const struct settings *settings, const char *backup,
-                                    struct problem *problem);
+                                    bool rewind_time, struct problem *problem);
 
 struct recover_options {
     const char *others; /* further survivors' directories, separated by commas; or NULL */
     bool accept_missing_shards;
+    bool rewind_time;
 };
 /* settings->dir is a survivor. Its old contents move to the subdirectory before-recovery. */
 MUST_USE enum status restore_survivors(const struct settings *settings,

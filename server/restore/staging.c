@@ -11,6 +11,7 @@
 
 #include "server/coordinator/shard_layout.h"
 #include "server/node/disk.h"
+#include "server/restore/rewind.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
@@ -255,9 +256,12 @@ static void staging_put_layout(const struct staging *staging,
 
 enum status staging_seal(struct staging *staging, const struct backup_header *header)
 {
+    int64_t now_ms = system_clock_wall_ms();
     struct store_batch batch;
+    TRY(rewind_ledger(staging, header, now_ms));
     for (size_t i = 0; i < header->shard_count; i++) {
         struct backup_shard shard = header->shards[i];
+        TRY(rewind_shard(staging, &shard, now_ms));
         shard.index += STAGING_INDEX_GAP;
         shard.term++;
         TRY(staging_place(staging, &shard, FEATURE_LEVEL_NEWEST));

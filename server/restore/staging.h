@@ -19,6 +19,7 @@
 struct staging {
     const struct settings *settings;
     struct problem *problem;
+    bool rewinds; /* rewind.h */
     struct folder *folder;
     struct store *store;
     struct log_store *log;

@@ -45,6 +45,8 @@ void level_history_change(struct inventory *inventory, struct level_row *level,
 /* Records a value and adds the changes since to it. False: it is superseded. */
 bool level_history_value(struct inventory *inventory, struct level_row *level,
                          enum stock_bucket bucket, int64_t occurred_ms, int64_t *value);
+/* Appends the stored form with no time after `now_ms`. False: the bytes are no history. */
+bool level_history_rewind(struct slice bytes, int64_t now_ms, struct buffer *out);
 /* NULL: the bytes are no history. */
 struct level_history *level_history_load(struct slice bytes);
 size_t level_history_memory(const struct level_history *history);

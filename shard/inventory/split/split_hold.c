@@ -34,42 +34,17 @@ static bool split_may_cross(const struct division *division, uint64_t anchor,
     return crosses;
 }
 
-static void split_add_stand_ins(struct inventory *scratch,
-                                const struct inventory_hold_line *line)
-{
-    uint64_t hash = state_hash(scratch, line->sku_id);
-    if (!state_owns(scratch, hash) || line->location_id.size == 0) {
-        return;
-    }
-    struct sku_row *sku = state_sku_find(scratch, line->sku_id);
-    struct location_row *location = state_location_find(scratch, line->location_id);
-    sku = sku != NULL ? sku : state_sku_add(scratch, hash, line->sku_id);
-    location =
-        location != NULL ? location : state_location_add(scratch, line->location_id);
-    if (state_level_find(sku, line->location_id) == NULL) {
-        (void)state_level_add(scratch, sku, location);
-    }
-}
-
 /* `*out_hold` stays NULL if the hold need not change. */
 static enum status split_load(struct division *division, const struct key_state *key,
                               struct slice value, struct hold_row **out_hold)
 {
-    struct inventory *scratch = division->scratch;
     struct stored_hold stored;
     TRY(rows_hold_decode(value, &division->arena, &stored));
     hold_home_free(stored.home);
     if (!split_may_cross(division, key->hash, &stored)) {
         return STATUS_OK;
     }
-    for (uint32_t i = 0; i < stored.hold.line_count; i++) {
-        split_add_stand_ins(scratch, &stored.hold.lines[i]);
-    }
-    scratch->hold_sequence = scratch->end_sequence = UINT64_MAX;
-    TRY(load_hold(scratch, key, value));
-    *out_hold = state_hold_find(
-        scratch, (struct inventory_hold_id){key->hash, load_be64(key->id.data)});
-    return STATUS_OK;
+    return load_hold_alone(division->scratch, key, value, &stored.hold, out_hold);
 }
 
 /* --- Parts ----------------------------------------------------------------------------- */

@@ -413,14 +413,39 @@ static enum status load_hold_link(struct load *load, const struct key_state *key
     return load_hold_enter(inventory, hold, &stored);
 }
 
-enum status load_hold(struct inventory *inventory, const struct key_state *key,
-                      struct slice value)
+static void load_stand_ins(struct inventory *scratch,
+                           const struct inventory_hold_line *line)
 {
-    struct load load = {.inventory = inventory};
+    uint64_t hash = state_hash(scratch, line->sku_id);
+    if (!state_owns(scratch, hash) || line->location_id.size == 0) {
+        return;
+    }
+    struct sku_row *sku = state_sku_find(scratch, line->sku_id);
+    struct location_row *location = state_location_find(scratch, line->location_id);
+    sku = sku != NULL ? sku : state_sku_add(scratch, hash, line->sku_id);
+    location =
+        location != NULL ? location : state_location_add(scratch, line->location_id);
+    if (state_level_find(sku, line->location_id) == NULL) {
+        (void)state_level_add(scratch, sku, location);
+    }
+}
+
+enum status load_hold_alone(struct inventory *scratch, const struct key_state *key,
+                            struct slice value, const struct inventory_hold *decoded,
+                            struct hold_row **out_hold)
+{
+    struct load load = {.inventory = scratch};
+    for (uint32_t i = 0; i < decoded->line_count; i++) {
+        load_stand_ins(scratch, &decoded->lines[i]);
+    }
+    scratch->hold_sequence = scratch->end_sequence = UINT64_MAX;
     arena_init(&load.arena, NULL, 0, 0);
     enum status status = load_hold_link(&load, key, value);
     arena_close(&load.arena);
-    return status;
+    TRY(status);
+    *out_hold = state_hold_find(
+        scratch, (struct inventory_hold_id){key->hash, load_be64(key->id.data)});
+    return STATUS_OK;
 }
 
 /* --- Orders: owners' lists by creation, the ended by ending ------------------------------- */

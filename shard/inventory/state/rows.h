@@ -98,9 +98,12 @@ MUST_USE enum status rows_shard_decode(struct slice value,
                                        struct stored_shard *out_shard);
 
 /* --- load.c ------------------------------------------------------------------------------- */
-/* One ROW_HOLD, after the rows that its lines name. */
-MUST_USE enum status load_hold(struct inventory *inventory, const struct key_state *key,
-                               struct slice value);
+/* One ROW_HOLD into an inventory that serves only to rewrite rows. It gets stand-ins for the
+ * levels that the lines name. The caller forgets the hold. */
+MUST_USE enum status load_hold_alone(struct inventory *scratch,
+                                     const struct key_state *key, struct slice value,
+                                     const struct inventory_hold *decoded,
+                                     struct hold_row **out_hold);
 
 /* --- flush.c ------------------------------------------------------------------------------ */
 /* Encodes the levels and holds that an entry has changed, at its end: they are still in the

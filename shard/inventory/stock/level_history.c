@@ -96,14 +96,11 @@ static struct level_history *history_alloc(size_t capacity)
     return history;
 }
 
-static void history_append(struct inventory *inventory, struct level_row *level,
-                           const struct record *record)
+static void record_encode(struct buffer *bytes, const struct record *record,
+                          int64_t before_ms)
 {
-    struct level_history *history = level->history;
-    struct buffer *bytes = &inventory->scratch.key;
-    buffer_clear(bytes);
     encode_u8(bytes, (uint8_t)(record->kind << 4 | record->bucket));
-    encode_zigzag(bytes, record->first_ms - (history != NULL ? history->last_ms : 0));
+    encode_zigzag(bytes, record->first_ms - before_ms);
     if (record->kind >= RECORD_CHANGE) {
         encode_zigzag(bytes, record->sum);
     }
@@ -111,6 +108,30 @@ static void history_append(struct inventory *inventory, struct level_row *level,
         encode_varint(bytes, (uint64_t)(record->last_ms - record->first_ms));
         encode_varint(bytes, (uint64_t)record->decreases);
     }
+}
+
+bool level_history_rewind(struct slice bytes, int64_t now_ms, struct buffer *out)
+{
+    struct record_reader from = {0};
+    struct record record;
+    int64_t before_ms = 0;
+    reader_init(&from.reader, bytes);
+    while (record_next(&from, &record)) {
+        record.first_ms = record.first_ms < now_ms ? record.first_ms : now_ms;
+        record.last_ms = record.last_ms < now_ms ? record.last_ms : now_ms;
+        record_encode(out, &record, before_ms);
+        before_ms = record.first_ms;
+    }
+    return !from.reader.failed;
+}
+
+static void history_append(struct inventory *inventory, struct level_row *level,
+                           const struct record *record)
+{
+    struct level_history *history = level->history;
+    struct buffer *bytes = &inventory->scratch.key;
+    buffer_clear(bytes);
+    record_encode(bytes, record, history != NULL ? history->last_ms : 0);
     size_t size = (history != NULL ? history->size : 0) + bytes->size;
     if (history == NULL || size > history->capacity) {
         level->history = history_alloc(size + size / 2);
