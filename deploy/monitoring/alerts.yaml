@@ -83,6 +83,19 @@ groups:
         annotations:
           summary: "Log syncs on {{ $labels.instance }} take {{ $value | humanizeDuration }} at p99."
           runbook: docs/monitoring.md#soukdiskslow
+      - alert: SoukClockWrong
+        expr: abs(souk_clock_step_seconds) > 30 or souk_clock_skew_seconds > 30
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} sees a clock that is wrong by {{ $value | humanizeDuration }}."
+          runbook: docs/monitoring.md#soukclockwrong
+      - alert: SoukLogTimeAhead
+        expr: souk_log_time_ahead_seconds > 60
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Log time is {{ $value | humanizeDuration }} ahead of the clock of {{ $labels.instance }}."
+          runbook: docs/monitoring.md#souklogtimeahead
       - alert: SoukMemoryFilling
         expr: souk_memory_fixed_bytes > 0.7 * (souk_memory_budget_bytes > 0)
         for: 15m

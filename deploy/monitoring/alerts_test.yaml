@@ -130,6 +130,29 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukDiskSlow",alertstate="firing"})
         eval_time: 12m
         exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+  - name: SoukClockWrong
+    interval: 1m
+    input_series:
+      - {series: 'souk_clock_step_seconds{instance="a"}', values: 0 -7200 0}
+      - {series: 'souk_clock_skew_seconds{instance="b"}', values: 1 1 45}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukClockWrong",alertstate="firing"}', eval_time: 0m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukClockWrong",alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukClockWrong",alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{instance="b",severity="warning"}', value: 1}]
+  - name: SoukLogTimeAhead
+    interval: 1m
+    input_series:
+      - {series: 'souk_log_time_ahead_seconds{instance="a"}', values: 7200x5}
+      - {series: 'souk_log_time_ahead_seconds{instance="b"}', values: 2x5}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukLogTimeAhead",alertstate="firing"}', eval_time: 0m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukLogTimeAhead",alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{instance="a",severity="critical"}', value: 1}]
   - name: SoukMemoryFilling
     interval: 1m
     input_series:

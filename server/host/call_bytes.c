@@ -5,9 +5,9 @@
 #include "shard/base/assert.h"
 
 WIRE_KNOWS(replica_query, 376);
-WIRE_KNOWS(replica_status, 1464);
+WIRE_KNOWS(replica_status, 1592);
 WIRE_KNOWS(replica_stamp, 40);
-WIRE_KNOWS(raft_follower, 40);
+WIRE_KNOWS(raft_follower, 48); /* clock_offset_ms stays on its node */
 WIRE_KNOWS(raft_members, 400);
 
 enum {

@@ -9,7 +9,7 @@ souk_library(souk_config
 souk_library(souk_roster SOURCES roster.c PUBLIC souk_placement souk_storage souk_base)
 souk_library(souk_memory_budget SOURCES cgroup.c memory_budget.c thread_counts.c PUBLIC souk_base)
 souk_library(souk_node
-  SOURCES blocking_call.c client_tls.c cluster.c cluster_identity.c cluster_join.c
+  SOURCES blocking_call.c client_tls.c clock_monitor.c cluster.c cluster_identity.c cluster_join.c
           conductor.c descriptors.c disk.c gauges.c gauges_files.c gauges_shards.c governor.c health.c
           liveness.c newcomers.c node.c node_console.c peer_tls.c ports.c reconciler.c splitter.c
   PUBLIC souk_base souk_config souk_memory_budget souk_roster

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "server/coordinator/shard_map.h"
+#include "server/node/clock_monitor.h"
 #include "server/node/gauges_shards.h"
 #include "server/runtime/runtime.h"
 #include "shard/base/memory.h"
@@ -40,6 +41,7 @@ struct gauges {
     int64_t shards_led;
     int64_t shards_leaderless;
     uint64_t lag;
+    struct clock_skew skew;
     struct gauges_shards shards;
     uint64_t turn_us[2]; /* the longest of this window, and of the one before */
     uint64_t turn_window;
@@ -50,6 +52,7 @@ static void gauges_ask(struct gauges *gauges);
 static void gauges_add(struct gauges *gauges, const struct replica_status *status)
 {
     gauges_shards_add(&gauges->shards, status);
+    clock_skew_add(&gauges->skew, status);
     if (status->kind == REPLICA_DIRECTORY) {
         return;
     }
@@ -102,6 +105,7 @@ static void gauges_ask(struct gauges *gauges)
     }
     if (shard_id == 0) {
         gauges_shards_publish(&gauges->shards);
+        clock_skew_publish(&gauges->skew);
         metric_gauge_set(METRIC_HOLDS_OPEN, (int64_t)gauges->holds_open);
         metric_gauge_set(METRIC_SHARDS_LED, gauges->shards_led);
         metric_gauge_set(METRIC_SHARDS_LEADERLESS, gauges->shards_leaderless);

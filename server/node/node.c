@@ -16,6 +16,7 @@
 #include "server/admin/console.h"
 #include "server/coordinator/shard_layout.h"
 #include "server/node/client_tls.h"
+#include "server/node/clock_monitor.h"
 #include "server/node/cluster.h"
 #include "server/node/config.h"
 #include "server/node/descriptors.h"
@@ -59,6 +60,7 @@ struct node {
     struct rpc_threads *threads; /* of both ports, and of the way to other nodes */
     struct cluster *cluster;
     struct runtime *runtime;
+    struct clock_monitor *clock_monitor;
     struct liveness *liveness;
     struct gauges *gauges;
     struct memory_budget budget;
@@ -483,6 +485,7 @@ static enum status node_run(struct node *node, struct problem *problem)
     node->cluster = cluster_new(&node->settings, node->threads);
     TRY(node_open_folder(node, problem));
     ports_remove(node->settings.dir);
+    node->clock_monitor = clock_monitor_start(&node->settings);
     TRY(disk_open_within(node->folder,
                          (uint64_t)node->settings.log_segment_bytes / 4096 * 4096,
                          &node->budget, problem, &node->store, &node->log));
@@ -519,8 +522,8 @@ static void node_discard_files(const char *folder)
  * the data in it is this start's own, and nobody was ever told of it. */
 static void node_discard(const char *dir, bool made, bool fresh)
 {
-    static const char *const files[] = {"identity", "log_identity", "ports.json",
-                                        "cluster", "LOCK"};
+    static const char *const files[] = {"identity", "log_identity",  "ports.json",
+                                        "cluster",  CLOCK_FILE_NAME, "LOCK"};
     char path[NODE_PATH_BYTES];
     if (fresh) {
         snprintf(path, sizeof path, "%s/log", dir);
@@ -638,6 +641,7 @@ void node_stop(struct node *node)
     log_store_close(node->log);
     store_close(node->store);
     shard_map_close(&node->map);
+    clock_monitor_stop(node->clock_monitor);
     if (node->folder != NULL) {
         ports_remove(node->settings.dir);
     }

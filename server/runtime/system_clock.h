@@ -7,12 +7,18 @@
 #define SOUK_SERVER_RUNTIME_SYSTEM_CLOCK_H
 
 #include "shard/base/clock.h"
+#include "shard/base/steady_clock.h"
 
-/* CLOCK_MONOTONIC in microseconds and CLOCK_REALTIME in milliseconds. */
+/* CLOCK_MONOTONIC in microseconds, and CLOCK_REALTIME in milliseconds as a steady clock. */
 struct moment system_clock_now(void);
 /* The monotonic half alone, for measuring. */
 uint64_t system_clock_monotonic_us(void);
-/* The wall half alone, for `log_options.wall_ms`. */
+/* CLOCK_REALTIME with its steps, for `log_options.wall_ms`. */
 int64_t system_clock_wall_ms(void);
+
+/* Until this is called, every step is followed. `earlier` is the state of a process of the same
+ * boot, or zeroed; it can hold the time back, but never moves it forward. */
+void system_clock_steady(int64_t wait_ms, struct steady_clock earlier);
+struct steady_clock system_clock_state(void);
 
 #endif

@@ -38,7 +38,9 @@
     X(RPC_SHED_MEMORY,      COUNTER,   "souk_rpc_shed_memory_total",      "Requests that failed with OVERLOADED because their working memory did not fit in the budget") \
     X(LOOP_TURN,            HISTOGRAM, "souk_loop_turn_us",               "Time for which one iteration kept a shard loop busy") \
     X(LOOP_TURN_MAX,        GAUGE,     "souk_loop_turn_max_microseconds", "Longest iteration of a shard loop in the last minute or two, in microseconds; stock writes on that loop wait that long") \
-    X(CLOCK_SKEW,           GAUGE,     "souk_clock_skew_seconds",         "This node's wall clock minus log time, on the shard where they differ most; positive if the clock is ahead") \
+    X(CLOCK_STEP,           GAUGE,     "souk_clock_step_seconds",         "Step of the system clock that this node has not followed; positive if the system clock is ahead") \
+    X(CLOCK_SKEW,           GAUGE,     "souk_clock_skew_seconds",         "Largest difference between this node's clock and that of a follower of a shard that it leads") \
+    X(LOG_TIME_AHEAD,       GAUGE,     "souk_log_time_ahead_seconds",     "Lead of log time over this node's clock, on the shard where it is largest; 0 if log time is not ahead") \
     X(EVIDENCE_WINDOW,      GAUGE,     "souk_evidence_window_seconds",    "Idle time after which an actor leaves the recommendation evidence, on the shard where it is shortest; 0 while no actor has left") \
     X(EVENT_ID_WINDOW,      GAUGE,     "souk_event_id_window_seconds",    "Time for which a repeated event id is a duplicate, on the shard where it is shortest; 604800 unless memory is short") \
     X(REQUEST_WINDOW,       GAUGE,     "souk_request_id_window_seconds",  "Length of the idempotency window on the shard where it is shortest; 86400 unless memory is short") \

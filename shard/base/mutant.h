@@ -24,6 +24,7 @@
     X(hold_freed_twice,  "a release gives its units back twice")                        \
     X(read_without_tick, "a read of a due hold does not wait for the log")              \
     X(expiry_by_own_clock, "holds end by the newest time a replica knows, not the entry's") \
+    X(clock_step_followed, "a node's time follows every step of its wall clock")        \
     X(read_by_follower,  "a replica that does not lead answers reads for itself")       \
     X(read_index_without_quorum, "a follower read takes its index from a minority")     \
     X(staleness_unbounded, "a stale read is served however old its read index is")      \

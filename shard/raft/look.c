@@ -81,14 +81,15 @@ uint32_t raft_followers(const struct raft *raft,
 {
     for (uint32_t i = 0; i < raft->progress_count; i++) {
         const struct raft_progress *progress = &raft->progress[i];
-        out_followers[i] =
-            (struct raft_follower){.replica_id = progress->replica_id,
-                                   .voter = progress->voter,
-                                   .active = raft_progress_answers(progress),
-                                   .state = progress->state,
-                                   .match = progress->match,
-                                   .next = progress->next,
-                                   .in_flight = progress->in_flight_count};
+        out_followers[i] = (struct raft_follower){
+            .replica_id = progress->replica_id,
+            .voter = progress->voter,
+            .active = raft_progress_answers(progress),
+            .state = progress->state,
+            .match = progress->match,
+            .next = progress->next,
+            .in_flight = progress->in_flight_count,
+            .clock_offset_ms = progress->sampled ? progress->offset_ms : 0};
     }
     return raft->progress_count;
 }

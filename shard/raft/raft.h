@@ -436,6 +436,8 @@ struct raft_follower {
     uint64_t match; /* durable there */
     uint64_t next;
     uint32_t in_flight;
+    /* Its wall clock less the leader's monotonic one, in milliseconds; 0: not heard yet. */
+    int64_t clock_offset_ms;
 };
 /* A leader's followers; returns how many (none when it does not lead). */
 uint32_t raft_followers(const struct raft *raft,

@@ -6,7 +6,8 @@
  *     max(previous + half the monotonic time since, this machine's clock)
  *
  * so it never goes back, follows the clock when that runs ahead, and keeps moving, slower,
- * when that was set back. Unix milliseconds; owner: the replica.
+ * when that was set back. The clock is a steady one (shard/base/steady_clock.h). Unix
+ * milliseconds; owner: the replica.
  */
 #ifndef SOUK_SHARD_REPLICA_LOG_TIME_H
 #define SOUK_SHARD_REPLICA_LOG_TIME_H

@@ -26,6 +26,7 @@ enum sim_stream {
     SIM_STREAM_SPANS, /* holds over several shards: whether, and of which SKUs */
     SIM_STREAM_TURN,  /* how much of what is durable a loop applies at once */
     SIM_STREAM_SPLITS,
+    SIM_STREAM_LEAPS,
     SIM_STREAM_NODE = 100,     /* + node */
     SIM_STREAM_CLIENT = 200,   /* + client */
     SIM_STREAM_STREAMER = 300, /* + streamer */
@@ -54,6 +55,8 @@ static inline uint64_t sim_wait(struct rng *rng, uint64_t mean_us)
 }
 
 #define SIM_WALL_START_MS INT64_C(1780000000000)
+
+#define SIM_STEP_WAIT_MS  INT64_C(300000) /* as clock_step_wait_s */
 
 /* A node's clocks over the world's time. */
 struct sim_clock {

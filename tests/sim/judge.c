@@ -8,6 +8,7 @@
 #include "shard/storage/log_record.h"
 #include "shard/storage/meta_row.h"
 #include "tests/sim/check/history_file.h"
+#include "tests/sim/nemesis.h"
 
 enum {
     SIM_EXPIRY_SLACK_MS = 3000,
@@ -129,7 +130,7 @@ static void judge_question(const struct sim_operation *operation,
 /* Whatever expires by then has to count as expired. A lone node has no excuse; members of
  * a group judge by log time alone until a quorum has told its clocks, and that goes at half
  * pace while nobody leads. */
-static int64_t judge_past_ms(const struct sim_world *world)
+static int64_t judge_past_ms(struct sim_world *world)
 {
     int64_t least_ms = INT64_MAX;
     for (unsigned i = 0; i < world->node_count; i++) {
@@ -187,6 +188,17 @@ static void judge_answer(const struct sim_result *result, struct history_call *c
     }
 }
 
+/* Only a leap of a wall clock is that large. */
+static void judge_log_time(struct sim_world *world, const struct replica_stamp *stamp)
+{
+    int64_t ahead_ms =
+        stamp->log_time_ms - SIM_WALL_START_MS - (int64_t)(world->now_us / 1000);
+    if (ahead_ms > SIM_LEAP_LEAST_MS / 2) {
+        world_violation(world, "log_time", "shard %llu is %lld s ahead of the true time",
+                        (unsigned long long)stamp->shard_id, (long long)ahead_ms / 1000);
+    }
+}
+
 void judge_end(struct sim_history *history, const struct sim_operation *operation,
                const struct sim_result *result)
 {
@@ -194,6 +206,7 @@ void judge_end(struct sim_history *history, const struct sim_operation *operatio
     judge_question(operation, &event.call);
     if (result != NULL) {
         judge_answer(result, &event.call);
+        judge_log_time(history->world, &result->stamp);
     } else {
         event.type = sim_operation_writes(operation->kind) ? HISTORY_INFO : HISTORY_FAIL;
     }

@@ -119,8 +119,27 @@ static void clock_jump(struct sim_node *node, const struct sim_fault *fault)
     int64_t jump_us =
         (int64_t)(fault->detail % (2 * SIM_JUMP_MOST_US)) - SIM_JUMP_MOST_US;
     sim_clock_set(&node->clock, node->world->now_us, jump_us, node->clock.drift_ppm);
+    node->steady.offset_ms +=
+        jump_us / 1000; /* a step that has lasted, and is followed now */
     if (node->up) {
         node_wake(node);
+    }
+}
+
+/* By an hour to a year, either way; on the target and any others, in half of the cases on all. */
+static void clock_leap(struct sim_world *world, const struct sim_fault *fault, bool on)
+{
+    int64_t leap_ms = (int64_t)SIM_LEAP_LEAST_MS << (fault->detail >> 32) % 14;
+    uint64_t hit =
+        fault->detail & 1 ? UINT64_MAX : fault->detail >> 2 | 1u << fault->target;
+    leap_ms = fault->detail & 2 ? leap_ms : -leap_ms;
+    for (unsigned i = 0; i < world->node_count; i++) {
+        struct sim_node *node = &world->nodes[i];
+        (void)node_now(node);
+        node->leap_ms = on && (hit >> i & 1) != 0 ? leap_ms : 0;
+        if (node->up) {
+            node_wake(node);
+        }
     }
 }
 
@@ -167,6 +186,9 @@ static void node_strike(struct sim_world *world, const struct sim_fault *fault)
         break;
     case SIM_FAULT_CLOCK_JUMP:
         clock_jump(node, fault);
+        break;
+    case SIM_FAULT_CLOCK_LEAP:
+        clock_leap(world, fault, true);
         break;
     case SIM_FAULT_CLOCK_DRIFT:
         clock_drift(node, fault, true);
@@ -258,6 +280,8 @@ void nemesis_relent(struct sim_world *world, size_t place)
         node->slow_disk_factor = 1;
     } else if (fault->kind == SIM_FAULT_CLOCK_DRIFT) {
         clock_drift(node, fault, false);
+    } else if (fault->kind == SIM_FAULT_CLOCK_LEAP) {
+        clock_leap(world, fault, false);
     } else if (fault->kind == SIM_FAULT_DISK_FULL) {
         node_set_full(node, false);
     } else if ((fault->kind >= SIM_FAULT_CUT_AT_VOTE &&
@@ -281,6 +305,7 @@ void nemesis_heal(struct sim_world *world)
         struct sim_node *node = &world->nodes[i];
         node->slow_turn_factor = 1;
         node->slow_disk_factor = 1;
+        node->leap_ms = 0;
         node_set_full(node, false);
         crash_files_limit(node->files, 0);
         crash_files_fail_at(node->files, 0, STATUS_OK, false);

@@ -8,6 +8,7 @@
 enum {
     SIM_SKEW_MOST_US = 300000, /* of wall clocks, as they start */
     SIM_JUMP_MOST_US = 2000000,
+    SIM_LEAP_LEAST_MS = 60 * 60 * 1000,
     SIM_DRIFT_MOST_PPM = 200,
     SIM_DRIFT_FAULT_PPM = 20000,
 };

@@ -47,9 +47,13 @@ uint64_t node_log_id(const struct sim_node *node)
     return hash_mix(node->world->options.seed + log) | 1;
 }
 
-struct moment node_now(const struct sim_node *node)
+struct moment node_now(struct sim_node *node)
 {
-    return sim_clock_read(&node->clock, node->world->now_us);
+    struct moment now = sim_clock_read(&node->clock, node->world->now_us);
+    const struct clock_reading reading = {(int64_t)(now.monotonic_us / 1000),
+                                          now.wall_ms + node->leap_ms};
+    now.wall_ms = steady_clock_read(&node->steady, reading, SIM_STEP_WAIT_MS);
+    return now;
 }
 
 void node_plan(struct sim_node *node, uint64_t after_us, enum sim_event_kind kind,
@@ -383,12 +387,14 @@ void node_die(struct sim_node *node, enum sim_death how)
     memory_store_crash(node->store, &node->disk_rng);
     judge_crash(&node->world->history, node);
     node_forget(node);
-    if (how == SIM_DEATH_POWER) {
+    if (how == SIM_DEATH_POWER) { /* the hardware clock did not leap */
+        node->leap_ms = 0;
         node->clock = (struct sim_clock){
             .anchor_us = node->world->now_us,
             .monotonic_us = 1000000,
             .wall_us = (node_now(node).wall_ms - SIM_WALL_START_MS) * 1000,
             .drift_ppm = node->clock.drift_ppm};
+        node->steady.started = false;
     }
     if (!node->boot_held) {
         node_plan_boot(node);
@@ -718,6 +724,7 @@ void node_turn(struct sim_node *node)
     if (node_failed(node)) {
         return;
     }
+    archive_follow(node);
     node_post(node);
     node_carry(node);
     node_note_leaders(node);

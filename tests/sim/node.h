@@ -13,6 +13,7 @@
 #include "server/coordinator/recommend_flow.h"
 #include "server/host/reconcile.h"
 #include "server/host/shard_host.h"
+#include "shard/base/steady_clock.h"
 #include "shard/placement/directory.h"
 #include "tests/lib/crash_files.h"
 #include "tests/lib/memory_store.h"
@@ -79,6 +80,8 @@ struct sim_node {
     struct rng disk_rng;
     struct rng turn_rng;
     struct sim_clock clock;
+    int64_t leap_ms; /* by which its wall clock is wrong for some seconds */
+    struct steady_clock steady;
     struct crash_files *files;
     struct store *store;
     struct log_store *log;
@@ -136,7 +139,7 @@ struct sim_node {
 void node_init(struct sim_node *node, struct sim_world *world, unsigned id);
 void node_close(struct sim_node *node);
 
-struct moment node_now(const struct sim_node *node);
+struct moment node_now(struct sim_node *node);
 /* Opens log, host and the replicas that it is to run, as it remembers the cluster. */
 void node_boot(struct sim_node *node);
 /* While it runs: discards what was let go at this place, and opens what is to be there. The

@@ -159,6 +159,20 @@ static void plot_splits(struct plot *plot)
     }
 }
 
+/* At most one a minute, so that the clocks are right in between. */
+static void plot_leaps(struct plot *plot)
+{
+    sim_stream_init(&plot->rng, plot->schedule->seed, SIM_STREAM_LEAPS);
+    for (uint64_t from_us = 0; from_us < plot->end_us; from_us += 60 * SECOND_US) {
+        if (sim_percent(&plot->rng, 30)) {
+            plot_add(plot, SIM_FAULT_CLOCK_LEAP,
+                     (uint32_t)rng_below(&plot->rng, plot->schedule->nodes),
+                     from_us + rng_below(&plot->rng, 50 * SECOND_US),
+                     sim_between(&plot->rng, SECOND_US, 6 * SECOND_US));
+        }
+    }
+}
+
 void plot_draw(struct sim_schedule *schedule)
 {
     static void (*const plots[])(struct plot *) = {plot_succession, plot_votes,
@@ -171,6 +185,9 @@ void plot_draw(struct sim_schedule *schedule)
     }
     if ((schedule->profile & SIM_PROFILE_SPLITS) != 0) {
         plot_splits(&plot);
+    }
+    if ((schedule->profile & SIM_PROFILE_CRASH) != 0) {
+        plot_leaps(&plot);
     }
     if (!variant.stormy) {
         return;

@@ -66,7 +66,8 @@ enum sim_profile {
     X(CUT_AT_INSTALL, "cut_at_install", DISK, 8000)                                      \
     X(FLUSH_OTHERS, "flush_others", DISK, 0)                                             \
     X(SPLIT, "split", SPLITS, 0) /* from here on, only plots add them */                 \
-    X(CUT_AT_SPLIT, "cut_at_split", SPLITS, 8000)
+    X(CUT_AT_SPLIT, "cut_at_split", SPLITS, 8000)                                        \
+    X(CLOCK_LEAP, "clock_leap", CRASH, 6000)
 
 enum sim_fault_kind {
 #define SIM_FAULT_ENUM(name, text, profile, longest) SIM_FAULT_##name,

@@ -10,6 +10,7 @@
 #include "server/service/convert/reply.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
+#include "shard/base/steady_clock.h"
 #include "shard/replica/message.h"
 #include "shard/replica/replica_room.h"
 
@@ -19,7 +20,7 @@
 
 enum {
     CONDITIONS_WAIT_US = 1000 * 1000,
-    CONDITIONS_OF_NODE_MAX = 8 + DIRECTORY_NODES_MAX,
+    CONDITIONS_OF_NODE_MAX = 11 + DIRECTORY_NODES_MAX,
     CONDITIONS_MESSAGE_BYTES = 400,
     CONDITIONS_ARENA_BYTES_MAX = 1 << 20,
 };
@@ -110,6 +111,32 @@ static void conditions_of_writes(const struct conditions_desk *desk,
     }
 }
 
+static void conditions_of_clocks(struct conditions *list)
+{
+    long long step_s = metric_value(METRIC_CLOCK_STEP);
+    long long skew_s = metric_value(METRIC_CLOCK_SKEW);
+    long long ahead_s = metric_value(METRIC_LOG_TIME_AHEAD);
+    if (step_s != 0) {
+        conditions_add(
+            list, "CLOCK_STEP", false,
+            "the system clock has stepped by %lld s, and the node follows that "
+            "only if it lasts; check the clock",
+            step_s);
+    }
+    if (skew_s * 1000 > CLOCK_SKEW_HARMFUL_MS) {
+        conditions_add(list, "CLOCK_SKEW", false,
+                       "another node's clock differs from this one's by %lld s; "
+                       "synchronize the clocks",
+                       skew_s);
+    }
+    if (ahead_s * 1000 > CLOCK_SKEW_HARMFUL_MS) {
+        conditions_add(list, "LOG_TIME_AHEAD", false,
+                       "log time is %lld s ahead of this node's clock; if the clock is "
+                       "right, repair the store with soukd --recover --rewind-time",
+                       ahead_s);
+    }
+}
+
 static enum status conditions_of_node(const struct conditions_desk *desk)
 {
     const struct service_options *options = &desk->service->options;
@@ -123,6 +150,7 @@ static enum status conditions_of_node(const struct conditions_desk *desk)
         conditions_add(&list, "NOT_READY", true, "%s", state.why_unready);
     }
     conditions_of_writes(desk, &list);
+    conditions_of_clocks(&list);
     for (size_t i = 0; i < state.unreachable_count; i++) {
         conditions_add(&list, "PEER_UNREACHABLE", false,
                        "no direct connection with node %llu in both directions; if that "
