@@ -62,9 +62,12 @@ static void *requests_chunk_alloc(struct inventory *inventory,
 {
     struct request_slab *slab = chunk->slabs;
     void *space;
-    size = (size + 15) & ~(size_t)15;
+    const size_t alignment = _Alignof(struct request_record);
+    size = (size + alignment - 1) / alignment * alignment;
     if (slab == NULL || slab->size - slab->used < size) {
-        size_t slab_size = size > REQUEST_SLAB_BYTES ? size : REQUEST_SLAB_BYTES;
+        /* Records of one size tend to come in runs, which then leave nothing unused. */
+        size_t slab_size =
+            size > REQUEST_SLAB_BYTES ? size : REQUEST_SLAB_BYTES / size * size;
         slab = memory_alloc(sizeof *slab + slab_size);
         *slab = (struct request_slab){.next = chunk->slabs, .size = slab_size};
         chunk->slabs = slab;
@@ -82,8 +85,8 @@ static struct request_record *requests_chunk_append(struct inventory *inventory,
 {
     struct hash128 id = {.high = values->id_high, .low = id_low};
     struct request_record *earlier = requests_find(inventory, id);
-    struct request_record *record =
-        requests_chunk_alloc(inventory, chunk, sizeof *record + result.size);
+    struct request_record *record = requests_chunk_alloc(
+        inventory, chunk, offsetof(struct request_record, result) + result.size);
     if (earlier != NULL) {
         earlier->replaced = true;
         map_remove(&inventory->requests, &earlier->node);

@@ -27,6 +27,24 @@ TEST(request, the_same_id_a_thousand_times_has_one_effect_and_one_answer)
     world_close(&world);
 }
 
+TEST(request, an_adjustment_of_a_large_level_is_remembered_in_120_bytes)
+{
+    enum {
+        WRITES = 1000
+    };
+    const struct inventory_query counters = {.kind = INVENTORY_QUERY_COUNTERS};
+    struct world world;
+    world_open(&world);
+    world_stock(&world, "A", "L1", INT64_C(1000000000000));
+    uint64_t before = world_read(&world, counters)->counters.request_bytes;
+    for (int i = 0; i < WRITES; i++) {
+        EXPECT_OK(world_adjust(&world, "A", "L1", 1)->status);
+    }
+    EXPECT((world_read(&world, counters)->counters.request_bytes - before) / WRITES <=
+           120);
+    world_close(&world);
+}
+
 TEST(request, the_same_id_with_another_payload_is_refused)
 {
     struct world world;
