@@ -17,7 +17,7 @@ static bool memory_refuses(const struct rpc_call *call, enum working_memory_leve
     bool large = call->payload != NULL &&
                  grpc_byte_buffer_length(call->payload) > WORKING_MEMORY_SMALL_BYTES;
     if (call->payload == NULL || call->binding->context == call->seat->server->health) {
-        return false; /* a client stream is slowed down instead */
+        return false; /* a client stream is judged by its messages */
     }
     switch (call->pass.priority) {
     case RPC_PRIORITY_LOW:
@@ -30,6 +30,21 @@ static bool memory_refuses(const struct rpc_call *call, enum working_memory_leve
     UNREACHABLE();
 }
 
+static enum status memory_refuse(struct problem *problem)
+{
+    return problem_set(problem, STATUS_OVERLOADED, "",
+                       "requests in flight use all of this node's working memory; "
+                       "retry after a pause");
+}
+
+enum status rpc_memory_admit_message(const struct arena *arena, struct problem *problem)
+{
+    return working_memory_level() < WORKING_MEMORY_CRITICAL ||
+                   working_memory_keeps(arena->request, arena->used_bytes)
+               ? STATUS_OK
+               : memory_refuse(problem);
+}
+
 enum status rpc_memory_admit(struct rpc_call *call, struct problem *problem)
 {
     if (!call->seat->server->options.charges_memory) {
@@ -38,9 +53,7 @@ enum status rpc_memory_admit(struct rpc_call *call, struct problem *problem)
     enum working_memory_level level = working_memory_level();
     if (level != WORKING_MEMORY_AMPLE && memory_refuses(call, level)) {
         metric_add(METRIC_RPC_SHED_MEMORY, 1);
-        return problem_set(problem, STATUS_OVERLOADED, "",
-                           "requests in flight use all of this node's working memory; "
-                           "nothing was done, retry after a pause");
+        return memory_refuse(problem);
     }
     /* A stream may stay open for days, so only its messages can have the overdraft. */
     bool unary = call->method->kind == RPC_UNARY;

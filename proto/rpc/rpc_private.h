@@ -286,6 +286,9 @@ MUST_USE enum status rpc_guard_inspect(struct rpc_call *call,
                                        struct problem *problem);
 /* rpc_memory.c. These do nothing unless the server has `charges_memory`. */
 MUST_USE enum status rpc_memory_admit(struct rpc_call *call, struct problem *problem);
+/* For a stream's message, once it is decoded into the arena. */
+MUST_USE enum status rpc_memory_admit_message(const struct arena *arena,
+                                              struct problem *problem);
 void rpc_memory_charge(struct rpc_call *call, size_t bytes);
 void rpc_memory_discharge(struct rpc_call *call);
 /* Counts and reports the end of a call; on the worker's thread. */

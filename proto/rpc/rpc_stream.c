@@ -391,7 +391,7 @@ static struct rpc_taken *stream_room(struct rpc_stream *stream)
     return room;
 }
 
-/* What came is malformed: the server refuses the call, the client gives it up. */
+/* What came is malformed or has no room: the server refuses the call, the client gives it up. */
 static void stream_reject(struct rpc_stream *stream, const struct problem *problem)
 {
     stream_lock(stream);
@@ -418,7 +418,11 @@ static void stream_deliver(struct rpc_stream *stream, grpc_byte_buffer *buffer)
     if (status == STATUS_OK && stream->call != NULL) {
         status = rpc_guard_inspect(stream->call, message, &problem);
     }
+    if (status == STATUS_OK && stream->queue.charged) {
+        status = rpc_memory_admit_message(&room->arena, &problem);
+    }
     if (status != STATUS_OK) {
+        arena_reset(&room->arena);
         stream_reject(stream, &problem);
         return;
     }

@@ -4,6 +4,7 @@
 
 #include "shard/base/encode.h"
 #include "shard/customer/customer_private.h"
+#include "shard/customer/history_walk.h"
 #include "shard/storage/key.h"
 #include "shard/storage/store.h"
 
@@ -240,6 +241,11 @@ struct history {
     bool more;       /* a wanted event found no room */
     struct hash128 customer;
     struct arena *arena;
+    /* Of a walk, which takes no page. */
+    history_visit *visit;
+    void *context;
+    struct row_event *block; /* the events of one block */
+    size_t block_capacity;
 };
 
 /* Takes what is wanted of one block, whose bytes live in the arena. */
@@ -278,11 +284,35 @@ static enum status history_block(struct history *history, uint64_t ordinal,
     return STATUS_OK;
 }
 
+static enum status history_visit_block(struct history *history, uint64_t ordinal,
+                                       struct slice bytes)
+{
+    struct row_events_reader reader;
+    size_t count = 0;
+    enum status status = row_events_open(&reader, bytes);
+    while (status == STATUS_OK && ordinal + count < history->before) {
+        memory_reserve((void **)&history->block, &history->block_capacity, count + 1,
+                       sizeof *history->block);
+        status = row_events_next(&reader, &history->block[count]);
+        count += status == STATUS_OK;
+    }
+    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+    history->before = count > 0 ? ordinal : history->before;
+    while (count-- > 0 && !history->more) {
+        const struct row_event *row = &history->block[count];
+        history->more = !history->visit(history->context, &row->event, row->log_ms);
+    }
+    return STATUS_OK;
+}
+
 static enum status history_copy_block(struct history *history, uint64_t ordinal,
                                       struct slice bytes)
 {
     if (ordinal >= history->before) {
         return STATUS_OK;
+    }
+    if (history->visit != NULL) {
+        return history_visit_block(history, ordinal, bytes);
     }
     if (history->count == history->count_max) {
         history->more = true;
@@ -390,17 +420,52 @@ enum status customer_event_count(const struct customer_shard *shard,
     return status;
 }
 
+static uint64_t history_end(const struct customer_shard *shard,
+                            const struct customer_row *row)
+{
+    if (row != NULL && row->event_count > 0) {
+        return row->first_ordinal + row->event_count;
+    }
+    return customer_has_cold(shard) ? shard->trimmed.ordinal_base : 0;
+}
+
+/* The blocks in memory, then the stored ones. */
+static enum status history_read(const struct customer_shard *shard,
+                                const struct customer_row *row, struct history *history)
+{
+    for (const struct list *node = row != NULL ? row->blocks.previous : NULL;
+         row != NULL && node != &row->blocks && !history->more; node = node->previous) {
+        const struct event_block *block = LIST_ENTRY(node, struct event_block, blocks);
+        TRY(history_copy_block(history, block->ordinal, buffer_slice(&block->bytes)));
+    }
+    uint64_t stored_below = history_stored_below(shard, history->customer, row);
+    return stored_below > 0 && !history->more
+               ? history_stored(shard, history, stored_below)
+               : STATUS_OK;
+}
+
+enum status customer_history_walk(const struct customer_shard *shard,
+                                  struct hash128 customer, history_visit *visit,
+                                  void *context)
+{
+    const struct customer_row *row = customer_find(shard, customer);
+    struct history history = {.customer = customer,
+                              .before = history_end(shard, row),
+                              .visit = visit,
+                              .context = context};
+    enum status status = history_read(shard, row, &history);
+    free(history.block);
+    return status;
+}
+
 enum status customer_history(const struct customer_shard *shard, struct hash128 customer,
                              uint64_t before, uint32_t count, struct arena *arena,
                              struct customer_history *out_history)
 {
     const struct customer_row *row = customer_find(shard, customer);
     struct history history = {.customer = customer, .arena = arena};
-    uint64_t end = customer_has_cold(shard) ? shard->trimmed.ordinal_base : 0;
+    uint64_t end = history_end(shard, row);
     uint64_t total = 0;
-    if (row != NULL && row->event_count > 0) {
-        end = row->first_ordinal + row->event_count;
-    }
     TRY(before == 0 ? customer_event_count(shard, customer, &total) : STATUS_OK);
     history.count_max = count < CUSTOMER_HISTORY_MAX ? count : CUSTOMER_HISTORY_MAX;
     if (before == 0 && total < history.count_max) {
@@ -414,15 +479,7 @@ enum status customer_history(const struct customer_shard *shard, struct hash128 
         return STATUS_TOO_LARGE;
     }
     out_history->before = before == 0 ? total : history.before;
-    for (const struct list *node = row != NULL ? row->blocks.previous : NULL;
-         row != NULL && node != &row->blocks && !history.more; node = node->previous) {
-        const struct event_block *block = LIST_ENTRY(node, struct event_block, blocks);
-        TRY(history_copy_block(&history, block->ordinal, buffer_slice(&block->bytes)));
-    }
-    uint64_t stored_below = history_stored_below(shard, customer, row);
-    if (stored_below > 0 && !history.more) {
-        TRY(history_stored(shard, &history, stored_below));
-    }
+    TRY(history_read(shard, row, &history));
     if (history.count == 0 && !history.more && (row == NULL || customer_row_empty(row))) {
         return STATUS_NOT_FOUND;
     }

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "shard/insight/sku_places.h"
+
 #define NANOS_PER_UNIT      1000000000
 #define NANOS_PER_HUNDREDTH 10000000
 
@@ -20,42 +22,65 @@ static int activity_by_time(const void *left, const void *right)
     return a->order < b->order ? -1 : a->order > b->order;
 }
 
-static int activity_by_sku(const void *left, const void *right)
+/* A history is read newest first, and most were recorded in order. */
+static void activity_sort(struct activity_event *events, size_t count)
 {
-    const struct activity_event *a = left, *b = right;
-    if (a->sku_hash != b->sku_hash) {
-        return a->sku_hash < b->sku_hash ? -1 : 1;
+    for (size_t i = 1; i < count; i++) {
+        if (activity_by_time(&events[i - 1], &events[i]) < 0) {
+            qsort(events, count, sizeof *events, activity_by_time);
+            return;
+        }
     }
-    return activity_by_time(a, b);
+    for (size_t i = 0; i < count / 2; i++) {
+        struct activity_event newer = events[i];
+        events[i] = events[count - 1 - i];
+        events[count - 1 - i] = newer;
+    }
+}
+
+/* What later events of a SKU have yet to undo. */
+struct undoing {
+    int64_t returned;
+    size_t removed;
+};
+
+static void activity_undo(struct activity_event *event, struct undoing *left)
+{
+    if (event->kind == CUSTOMER_EVENT_RETURN) {
+        if (__builtin_add_overflow(left->returned, event->quantity, &left->returned)) {
+            left->returned = INT64_MAX;
+        }
+    } else if (event->kind == CUSTOMER_EVENT_PURCHASE) {
+        int64_t undone =
+            left->returned < event->quantity ? left->returned : event->quantity;
+        event->quantity -= undone;
+        left->returned -= undone;
+    } else if (event->kind == CUSTOMER_EVENT_CART_REMOVE) {
+        left->removed++;
+    } else if (event->kind == CUSTOMER_EVENT_CART_ADD && left->removed > 0) {
+        event->quantity = 0;
+        left->removed--;
+    }
 }
 
 void activity_settle(struct activity_event *events, size_t count)
 {
-    int64_t returned = 0;
-    size_t removed = 0;
-    qsort(events, count, sizeof *events, activity_by_sku);
-    for (size_t i = count; i-- > 0;) {
-        struct activity_event *event = &events[i];
-        if (i + 1 < count && event->sku_hash != events[i + 1].sku_hash) {
-            returned = 0;
-            removed = 0;
-        }
-        if (event->kind == CUSTOMER_EVENT_RETURN) {
-            if (__builtin_add_overflow(returned, event->quantity, &returned)) {
-                returned = INT64_MAX;
-            }
-        } else if (event->kind == CUSTOMER_EVENT_PURCHASE) {
-            int64_t undone = returned < event->quantity ? returned : event->quantity;
-            event->quantity -= undone;
-            returned -= undone;
-        } else if (event->kind == CUSTOMER_EVENT_CART_REMOVE) {
-            removed++;
-        } else if (event->kind == CUSTOMER_EVENT_CART_ADD && removed > 0) {
-            event->quantity = 0;
-            removed--;
-        }
+    struct sku_places places;
+    activity_sort(events, count);
+    while (count > 0 && events[count - 1].kind != CUSTOMER_EVENT_RETURN &&
+           events[count - 1].kind != CUSTOMER_EVENT_CART_REMOVE) {
+        count--;
     }
-    qsort(events, count, sizeof *events, activity_by_time);
+    if (count == 0) {
+        return;
+    }
+    struct undoing *skus = memory_zalloc(count * sizeof *skus);
+    sku_places_init(&places, count);
+    for (size_t i = count; i-- > 0;) {
+        activity_undo(&events[i], &skus[sku_places_add(&places, events[i].sku_hash)]);
+    }
+    sku_places_close(&places);
+    free(skus);
 }
 
 static bool activity_is_browsing(enum customer_event_kind kind)

@@ -5,12 +5,16 @@
 #include <string.h>
 
 #include "shard/base/memory.h"
+#include "shard/customer/history_walk.h"
 #include "shard/customer/peek.h"
 #include "shard/customer/persona.h"
+#include "shard/insight/sku_places.h"
 
 #define FACTS_OF_EVENTS (FACTS_ACTIVITY | FACTS_EXPECTED | FACTS_SKUS)
 
 enum {
+    WALK_EVENTS_MIN = 48,
+    WALK_GROWTH = 8,
     CACHE_SLOTS = 65536,
     CACHE_BYTES_MAX = 24 * 1024 * 1024,
 };
@@ -50,39 +54,49 @@ static struct activity_event facts_event(const struct customer_shard *shard,
     return taken;
 }
 
+struct facts_walk {
+    const struct customer_shard *shard;
+    const struct facts_query *query;
+    struct arena *arena; /* has no limit */
+    struct activity_event *events;
+    size_t count;
+    size_t capacity;
+    uint32_t left; /* that may still be read */
+};
+
+static bool facts_visit(void *context, const struct customer_event *event,
+                        int64_t recorded_ms)
+{
+    struct facts_walk *walk = context;
+    (void)recorded_ms;
+    if (walk->count == walk->capacity) {
+        walk->capacity = walk->count * WALK_GROWTH + WALK_EVENTS_MIN;
+        walk->capacity =
+            walk->capacity < FACTS_EVENTS_MAX ? walk->capacity : FACTS_EVENTS_MAX;
+        struct activity_event *grown =
+            arena_alloc(walk->arena, walk->capacity * sizeof *grown);
+        walk->events = walk->count > 0
+                           ? memcpy(grown, walk->events, walk->count * sizeof *grown)
+                           : grown;
+    }
+    if (!walk->query->as_of || event->occurred_ms <= walk->query->now_ms) {
+        walk->events[walk->count++] = facts_event(walk->shard, event, walk->left);
+    }
+    return --walk->left > 0;
+}
+
 /* Most recently recorded first. */
 static enum status facts_history(const struct customer_shard *shard,
                                  const struct facts_query *query, struct arena *arena,
                                  struct activity_event **out_events, size_t *out_count)
 {
-    struct activity_event *events = NULL;
-    struct customer_history page = {0};
-    enum status status = STATUS_NOT_FOUND;
-    size_t count = 0;
-    uint32_t left = 0;
-    struct arena scratch;
-    arena_init(&scratch, NULL, 0, 0);
-    bool more = customer_peek(shard, query->customer).has_events;
-    while (more && (status = customer_history(shard, query->customer, page.next_before,
-                                              CUSTOMER_HISTORY_MAX, &scratch, &page)) ==
-                       STATUS_OK) {
-        if (events == NULL) {
-            left = (uint32_t)(page.before < FACTS_EVENTS_MAX ? page.before
-                                                             : FACTS_EVENTS_MAX);
-            events = arena_alloc(arena, (left + 1) * sizeof *events);
-        }
-        for (uint32_t i = 0; i < page.event_count && left > 0; i++, left--) {
-            if (!query->as_of || page.events[i].occurred_ms <= query->now_ms) {
-                events[count++] = facts_event(shard, &page.events[i], left);
-            }
-        }
-        more = page.next_before > 0 && left > 0;
-        arena_reset(&scratch);
+    struct facts_walk walk = {
+        .shard = shard, .query = query, .arena = arena, .left = FACTS_EVENTS_MAX};
+    if (customer_peek(shard, query->customer).has_events) {
+        TRY(customer_history_walk(shard, query->customer, facts_visit, &walk));
     }
-    arena_close(&scratch);
-    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
-    *out_events = events;
-    *out_count = count;
+    *out_events = walk.events;
+    *out_count = walk.count;
     return STATUS_OK;
 }
 
@@ -101,14 +115,19 @@ static void facts_summarize_skus(const struct activity_event *events, size_t cou
                                  struct arena *arena, struct facts *facts)
 {
     struct favourite *skus = arena_alloc(arena, count * sizeof *skus);
-    size_t purchases = 0;
+    struct sku_places places;
+    sku_places_init(&places, count);
     for (size_t i = 0; i < count; i++) {
         if (activity_is_purchase(&events[i])) {
-            skus[purchases++] = (struct favourite){events[i].sku_id, 1};
+            uint32_t known = places.count,
+                     place = sku_places_add(&places, events[i].sku_hash);
+            uint32_t before = place < known ? skus[place].purchases : 0;
+            skus[place] = (struct favourite){events[i].sku_id, before + 1};
         }
     }
     facts->skus = skus;
-    facts->sku_count = (uint32_t)favourite_rank(skus, purchases, FACTS_SKUS_MAX);
+    facts->sku_count = (uint32_t)favourite_best(skus, places.count, FACTS_SKUS_MAX);
+    sku_places_close(&places);
 }
 
 void facts_summarize(const struct activity_event *events, size_t count,

@@ -32,3 +32,22 @@ size_t favourite_rank(struct favourite *items, size_t count, size_t limit)
     qsort(items, kept, sizeof *items, favourite_by_purchases);
     return kept < limit ? kept : limit;
 }
+
+size_t favourite_best(struct favourite *items, size_t count, size_t limit)
+{
+    size_t kept = 0;
+    bool cut = false; /* then items[limit - 1] is the worst that can be among the best */
+    for (size_t i = 0; i < count; i++) {
+        if (items[i].name.size > 0 &&
+            (!cut || favourite_by_purchases(&items[i], &items[limit - 1]) < 0)) {
+            items[kept++] = items[i];
+        }
+        if (kept == 2 * limit) {
+            qsort(items, kept, sizeof *items, favourite_by_purchases);
+            kept = limit;
+            cut = true;
+        }
+    }
+    qsort(items, kept, sizeof *items, favourite_by_purchases);
+    return kept < limit ? kept : limit;
+}

@@ -13,5 +13,7 @@ struct favourite {
 /* Merges equal names, drops empty ones, and sorts by purchases, then by name. Returns how many
  * are left, at most `limit`. */
 size_t favourite_rank(struct favourite *items, size_t count, size_t limit);
+/* The same for names that are distinct, without sorting them all. */
+size_t favourite_best(struct favourite *items, size_t count, size_t limit);
 
 #endif

@@ -12,6 +12,8 @@
 enum {
     LOG_BITS = 16,
     TOKEN_CACHE_SIZE = 1024,
+    SQUARE_CACHE_SIZE = 256,
+    SEED_FILTER_SIZE = 4096,
 };
 
 uint32_t content_log2(uint64_t value)
@@ -29,18 +31,6 @@ uint32_t content_log2(uint64_t value)
         }
     }
     return whole << LOG_BITS | part;
-}
-
-/* w(t)^2; 0 for a token that every SKU has, or that nobody has published yet. */
-static uint64_t token_square(const struct degree_table *degrees, uint64_t token)
-{
-    int64_t all = degree_table_items(degrees, CONTENT_TOKEN_SKUS);
-    int64_t with = degree_table_items(degrees, token);
-    if (with < 1 || with >= all) {
-        return 0;
-    }
-    uint64_t weight = content_log2((uint64_t)all) - content_log2((uint64_t)with);
-    return weight * weight;
 }
 
 /* --- Query ----------------------------------------------------------------------------- */
@@ -183,6 +173,14 @@ struct content_search {
         uint64_t square;
         uint32_t seeds; /* bit s: seed s has it */
     } tokens[TOKEN_CACHE_SIZE];
+    /* These make a miss there cheap. Many tokens have the same number of SKUs. */
+    int64_t all;
+    struct known_square {
+        int64_t with; /* 0: free */
+        uint64_t square;
+    } squares[SQUARE_CACHE_SIZE];
+    uint16_t
+        seed_filter[SEED_FILTER_SIZE]; /* by low bits; bit s: seed s may have the token */
 };
 
 struct content_match {
@@ -191,6 +189,24 @@ struct content_match {
     uint32_t common[CONTENT_SEEDS_MAX];
 };
 
+_Static_assert(CONTENT_SEEDS_MAX <= 16, "a bit of seed_filter for each");
+
+/* w(t)^2; 0 for a token that every SKU has, or that nobody has published yet. */
+static uint64_t token_square(struct content_search *search, uint64_t token)
+{
+    int64_t with = degree_table_items(search->degrees, token);
+    if (with < 1 || with >= search->all) {
+        return 0;
+    }
+    struct known_square *known = &search->squares[with % SQUARE_CACHE_SIZE];
+    if (known->with != with) {
+        uint64_t weight =
+            content_log2((uint64_t)search->all) - content_log2((uint64_t)with);
+        *known = (struct known_square){with, weight * weight};
+    }
+    return known->square;
+}
+
 static const struct token_facts *token_facts(struct content_search *search,
                                              uint64_t token)
 {
@@ -198,9 +214,10 @@ static const struct token_facts *token_facts(struct content_search *search,
     if (facts->token == token) {
         return facts;
     }
-    *facts = (struct token_facts){.token = token,
-                                  .square = token_square(search->degrees, token)};
-    for (uint32_t s = 0; s < search->query->seed_count; s++) {
+    *facts = (struct token_facts){.token = token, .square = token_square(search, token)};
+    for (uint32_t left = search->seed_filter[token % SEED_FILTER_SIZE]; left != 0;
+         left &= left - 1) {
+        int s = __builtin_ctz(left);
         const struct content_seed *seed = &search->query->seeds[s];
         const struct sku_set tokens = {.hashes = seed->tokens,
                                        .count = seed->token_count};
@@ -259,10 +276,13 @@ static bool sku_wanted(const struct content_query *query, uint64_t sku_hash)
 
 static void content_prepare(struct content_search *search)
 {
+    search->all = degree_table_items(search->degrees, CONTENT_TOKEN_SKUS);
     for (uint32_t s = 0; s < search->query->seed_count; s++) {
         const struct content_seed *seed = &search->query->seeds[s];
         for (uint32_t i = 0; i < seed->token_count; i++) {
-            uint64_t square = token_square(search->degrees, seed->tokens[i]);
+            uint64_t square = token_square(search, seed->tokens[i]);
+            search->seed_filter[seed->tokens[i] % SEED_FILTER_SIZE] |=
+                (uint16_t)(1U << s);
             search->seed_squares[s][i] = square;
             search->seed_norms[s] += square;
         }

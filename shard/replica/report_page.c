@@ -6,6 +6,7 @@
 #include "proto/souk/internal/v1/report.pb-c.h"
 #include "shard/base/memory.h"
 #include "shard/base/uuid.h"
+#include "shard/customer/history_walk.h"
 #include "shard/customer/persona.h"
 #include "shard/replica/command_private.h"
 #include "shard/replica/facts_message.h"
@@ -14,7 +15,7 @@
 
 /* A page ends with the customer who reaches one of these, to keep the shard's loop responsive. */
 enum {
-    PAGE_ACTORS = 64,
+    PAGE_ACTORS = 32,
     PAGE_EVENTS = 2048,
     PAGE_FACTS_BYTES = 128 * 1024,
     PAGE_CURRENCIES = 2,
@@ -106,7 +107,7 @@ static void scan_event(struct scan *scan, const struct customer_event *event)
     scan->events[scan->count++] =
         (struct activity_event){.at_ms = event->occurred_ms,
                                 .sku_hash = event->sku_hash,
-                                .sku_id = event->sku_id,
+                                .sku_id = arena_slice(&scan->histories, event->sku_id),
                                 .quantity = event->quantity > 0 ? event->quantity : 1,
                                 .price = event->price,
                                 .kind = event->kind};
@@ -114,29 +115,19 @@ static void scan_event(struct scan *scan, const struct customer_event *event)
 
 /* Stops at the first event that was recorded too early to have occurred in the period, unless the
  * facts read the whole history anyway, which must count as work. */
-static enum status scan_actor(struct scan *scan, struct hash128 actor)
+static bool scan_visit(void *context, const struct customer_event *event,
+                       int64_t recorded_ms)
 {
-    struct customer_history page = {.next_before = UINT64_MAX};
-    for (uint32_t wanted = 64; page.next_before > 0; wanted = CUSTOMER_HISTORY_MAX) {
-        enum status status = customer_history(scan->shard, actor, page.next_before,
-                                              wanted, &scan->histories, &page);
-        if (status != STATUS_OK) {
-            return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-        }
-        scan->events_read += page.event_count;
-        for (uint32_t i = 0; i < page.event_count; i++) {
-            bool early =
-                page.recorded_ms[i] + CUSTOMER_CLOCK_AHEAD_MS < scan->request->start_ms;
-            if (scan->read == REPORT_EVENTS_MAX ||
-                (early && scan->request->facts_wants == 0)) {
-                scan->truncated = scan->truncated || !early;
-                return STATUS_OK;
-            }
-            scan->read++;
-            scan_event(scan, &page.events[i]);
-        }
+    struct scan *scan = context;
+    bool early = recorded_ms + CUSTOMER_CLOCK_AHEAD_MS < scan->request->start_ms;
+    scan->events_read++;
+    if (scan->read == REPORT_EVENTS_MAX || (early && scan->request->facts_wants == 0)) {
+        scan->truncated = scan->truncated || !early;
+        return false;
     }
-    return STATUS_OK;
+    scan->read++;
+    scan_event(scan, event);
+    return true;
 }
 
 static PB(ReportSums) *
@@ -248,8 +239,9 @@ static enum status scan_customer(struct scan *scan, const struct hash128 *actors
     scan->count = scan->read = 0;
     scan->truncated = false;
     for (size_t i = 0; i < count; i++) {
-        TRY(persona_withdrawn(scan->shard, actors[i]) != 0 ? STATUS_OK
-                                                           : scan_actor(scan, actors[i]));
+        TRY(persona_withdrawn(scan->shard, actors[i]) != 0
+                ? STATUS_OK
+                : customer_history_walk(scan->shard, actors[i], scan_visit, scan));
     }
     return scan->count > 0 ? scan_emit(scan, actors[0]) : STATUS_OK;
 }

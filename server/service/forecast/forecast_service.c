@@ -5,6 +5,7 @@
 #include "proto/souk/v1/forecast.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
+#include "shard/base/working_memory.h"
 #include "shard/forecast/demand.h"
 #include "shard/forecast/forecast.h"
 #include "shard/forecast/movement.h"
@@ -238,6 +239,10 @@ static bool forecast_add_levels(struct forecast_call *run,
         one->level = &answer->levels[i];
         demand_init(&one->demand, days, run->history_days, now_ms,
                     one->level->available > 0);
+    }
+    if (!working_memory_keeps(run->edge->rpc, run->edge->arena->used_bytes)) {
+        edge_fail_status(run->edge, STATUS_OVERLOADED);
+        return false;
     }
     return true;
 }

@@ -22,6 +22,7 @@
 #include "server/service/recommend/recommend_reply.h"
 #include "server/service/recommend/recommend_service.h"
 #include "shard/base/memory.h"
+#include "shard/base/working_memory.h"
 
 enum {
     BATCH_WAVE_MAX = 12,  /* questions at once, per loop: more leave the caches */
@@ -384,6 +385,10 @@ static enum status batch_make(struct batch_message *message,
     if (run == NULL || message->items == NULL || !batch_make_waves(message)) {
         return problem_set(problem, STATUS_TOO_LARGE, "requests",
                            "the questions need more memory than one message may take");
+    }
+    if (!working_memory_keeps(arena->request, arena->used_bytes)) {
+        return problem_set(problem, STATUS_OVERLOADED, "", "%s",
+                           status_text(STATUS_OVERLOADED));
     }
     for (uint32_t i = 0; i < message->count; i++) {
         batch_intake(message, run, &message->items[i], request->requests[i]);

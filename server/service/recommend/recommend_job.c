@@ -9,7 +9,9 @@
 #include "shard/base/working_memory.h"
 
 enum {
-    JOB_REASONS_ON_LOOP_MAX = 3000, /* of rules and preferences, in one response */
+    JOB_REASON_BYTES = 64,
+    JOB_ON_LOOP_BYTES_MAX = 256
+                            << 10, /* of names and of reasons by rules and preferences */
 };
 
 static void job_begin(struct recommend_run *run, bool (*work)(struct runtime_job *job))
@@ -79,7 +81,7 @@ static bool items_build(struct runtime_job *job)
     if (!working_memory_keeps(reply.arena->request, SIZE_MAX)) {
         run->job_status = STATUS_OVERLOADED;
     } else {
-        run->items = recommend_reply_items(run, &reply);
+        recommend_reply_prepare(run, &reply);
         run->job_status = reply.failed ? STATUS_TOO_LARGE : STATUS_OK;
     }
     return job_end(run, items_back);
@@ -88,12 +90,17 @@ static bool items_build(struct runtime_job *job)
 void recommend_job_finish(struct recommend_run *run)
 {
     const struct recommend_flow *flow = &run->flow;
-    uint32_t reasons = 0;
+    size_t bytes = 0;
     for (uint32_t i = 0; i < flow->shown_count; i++) {
-        reasons += flow->shown[i].verdict.rule_count +
-                   (uint32_t)__builtin_popcount(flow->shown[i].favours);
+        const struct recommend_shown *shown = &flow->shown[i];
+        size_t reasons =
+            shown->verdict.rule_count + (size_t)__builtin_popcount(shown->favours);
+        bytes += reasons * JOB_REASON_BYTES;
+        bytes += shown->stock != NULL && shown->stock->sku != NULL
+                     ? shown->stock->sku->name.size
+                     : 0;
     }
-    if (reasons > JOB_REASONS_ON_LOOP_MAX && flow->status == STATUS_OK) {
+    if (bytes > JOB_ON_LOOP_BYTES_MAX && flow->status == STATUS_OK) {
         job_begin(run, items_build);
     } else {
         run->finish(run);

@@ -174,20 +174,6 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run
     return message;
 }
 
-Souk__V1__RecommendedItem **recommend_reply_items(const struct recommend_run *run,
-                                                  struct reply *reply)
-{
-    if (run->items != NULL) {
-        return run->items;
-    }
-    Souk__V1__RecommendedItem **items =
-        reply_alloc(reply, (run->flow.shown_count + 1) * sizeof *items);
-    for (uint32_t i = 0; i < run->flow.shown_count && !reply->failed; i++) {
-        items[i] = recommend_item(run, i, reply);
-    }
-    return items;
-}
-
 /* The caller's own spelling of a given SKU that nobody knows, or whose owner is late. */
 static char *recommend_given_id(const struct recommend_run *run, uint64_t sku_hash)
 {
@@ -198,6 +184,34 @@ static char *recommend_given_id(const struct recommend_run *run, uint64_t sku_ha
         }
     }
     UNREACHABLE();
+}
+
+static Souk__V1__RecommendedItem **recommend_reply_items(const struct recommend_run *run,
+                                                         struct reply *reply)
+{
+    if (run->items != NULL) {
+        return run->items;
+    }
+    Souk__V1__RecommendedItem **items =
+        reply_alloc(reply, (run->flow.shown_count + 1) * sizeof *items);
+    for (uint32_t i = 0; i < run->flow.shown_count && !reply->failed; i++) {
+        items[i] = recommend_item(run, i, reply);
+        if (items[i] != NULL && items[i]->sku_id[0] == '\0' &&
+            run->plan.given_count > 0) {
+            items[i]->sku_id = recommend_given_id(run, run->flow.shown[i].item->sku_hash);
+        }
+    }
+    return items;
+}
+
+void recommend_reply_prepare(struct recommend_run *run, struct reply *reply)
+{
+    run->items = recommend_reply_items(run, reply);
+    const struct rule_effects effects = rule_effects_of(&run->flow, reply);
+    if (!reply->failed) {
+        run->record = answer_record_new(&run->flow, run->items, run->flow.shown_count,
+                                        &effects, service_now().monotonic_us);
+    }
 }
 
 static Souk__V1__RankedItem *recommend_ranked(const struct recommend_run *run,
@@ -214,9 +228,6 @@ static Souk__V1__RankedItem *recommend_ranked(const struct recommend_run *run,
     message->item = item;
     message->found = shown->stock != NULL && shown->stock->found;
     message->sellable = shown->sellable;
-    if (item->sku_id[0] == '\0') {
-        message->item->sku_id = recommend_given_id(run, shown->item->sku_hash);
-    }
     return message;
 }
 
@@ -261,8 +272,10 @@ static char *recommend_remember(struct recommend_run *run,
     bool erasable = !run->plan.has_actor ||
                     erasures_heard(run->edge.service->erasures, run->plan.actor);
     if (erasable && answer_ring_keeps(ring) && !reply->failed) {
-        head = answer_record_new(&run->flow, items, count, effects,
-                                 service_now().monotonic_us);
+        head = run->record != NULL ? run->record
+                                   : answer_record_new(&run->flow, items, count, effects,
+                                                       service_now().monotonic_us);
+        run->record = NULL;
         head->id = id;
         answer_ring_put(ring, head);
     }

@@ -22,8 +22,7 @@ void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
 /* What was read counts as seen. */
 void recommend_trailers(struct recommend_run *run);
 
-/* The items of either response. Any thread: it reads the finished run and nothing of its loop. */
-Souk__V1__RecommendedItem **recommend_reply_items(const struct recommend_run *run,
-                                                  struct reply *reply);
+/* Sets run->items and run->record for either response. Any thread: it uses nothing of the loop. */
+void recommend_reply_prepare(struct recommend_run *run, struct reply *reply);
 
 #endif

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/recommend/recommend_run_private.h"
 
+#include <stdlib.h>
+
 #include "server/coordinator/hedge.h"
 #include "server/coordinator/recommend_call.h"
 #include "server/service/call/service_private.h"
@@ -34,6 +36,7 @@ static void recommend_run_leave(struct recommend_run *run)
     }
     arena_close(&run->hedges);
     arena_close(&run->job_arena);
+    free(run->record);
     merchandising_unpin(run->plan.merchandising);
     run->leave(run);
 }

@@ -32,10 +32,11 @@ struct recommend_run {
     struct recommend_flow flow;
     struct recommend_prices *prices; /* NULL: list prices */
     Souk__V1__RecommendedItem *
-        *items;               /* of a large response, built by a job; else NULL */
-    struct runtime_task step; /* its start, or a tick */
-    bool ticks;               /* `step` is posted for a tick */
-    bool working;             /* a job has the flow */
+        *items;                 /* of a large response, built by a job; else NULL */
+    struct answer_head *record; /* likewise, for ExplainAnswer, until the ring takes it */
+    struct runtime_task step;   /* its start, or a tick */
+    bool ticks;                 /* `step` is posted for a tick */
+    bool working;               /* a job has the flow */
     struct runtime_job job;
     struct runtime_task job_back;
     enum status job_status;

@@ -11,7 +11,7 @@ enum {
     READ_INDEXED_MAX = 256, /* entries that the index names for one page */
     /* A log entry is decoded whole to reach one of its movements. A page ends after this much work,
      * counted in decoded movements, which takes about two milliseconds. */
-    READ_WORK_MAX = 20000,
+    READ_WORK_MAX = 8000,
     READ_WORK_LOAD = 32, /* of fetching an entry */
 };
 

@@ -502,7 +502,7 @@ TEST(read, a_long_search_of_the_ledger_ends_its_pages_early_and_misses_nothing)
         pages++;
     } while (query.page_token.size > 0);
     EXPECT_EQ(found, 500);
-    EXPECT_EQ(pages, 3);
+    EXPECT_EQ(pages, 7);
     world_close(&world);
 }
 
