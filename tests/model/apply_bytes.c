@@ -395,7 +395,8 @@ static void source_open(struct log_maker *maker)
     struct inventory_outcome outcome;
     struct shard *home = &maker->shards[0];
     maker->source = (struct inventory_source){.id = {7, 8}, .epoch = 1};
-    command.source_open = (struct inventory_source_open){maker->source, 0, 4};
+    command.source_open =
+        (struct inventory_source_open){.source = maker->source, .sources_max = 4};
     shard_apply(maker, home, &command, &outcome);
     maker->source.incarnation = outcome.source.incarnation;
     command.source_open.source = maker->source;
@@ -429,9 +430,11 @@ static void source_send(struct log_maker *maker)
     shard_apply(maker, shard, &command, &outcome);
     shard->sequence = item.sequence;
     if (maker->sequence % 16 == 0) {
-        command = (struct inventory_command){
-            .kind = INVENTORY_SOURCE_THROUGH,
-            .source_through = {maker->source, 0, maker->sequence, pick(maker, 3)}};
+        command =
+            (struct inventory_command){.kind = INVENTORY_SOURCE_THROUGH,
+                                       .source_through = {.source = maker->source,
+                                                          .through = maker->sequence,
+                                                          .mark = pick(maker, 3)}};
         shard_apply(maker, &maker->shards[0], &command, &outcome);
     }
 }

@@ -204,10 +204,11 @@ static const struct inventory_source sample_source = {{0x61, 0x62}, 3, 9};
 static void sample_source_payload(struct inventory_command *command)
 {
     if (command->kind == INVENTORY_SOURCE_OPEN) {
-        command->source_open = (struct inventory_source_open){sample_source, 0x63, 1024};
+        command->source_open = (struct inventory_source_open){
+            .source = sample_source, .home_hash = 0x63, .sources_max = 1024};
     } else if (command->kind == INVENTORY_SOURCE_THROUGH) {
-        command->source_through =
-            (struct inventory_source_through){sample_source, 0x63, 70, 0};
+        command->source_through = (struct inventory_source_through){
+            .source = sample_source, .home_hash = 0x63, .through = 70};
     } else {
         command->source_update =
             (struct inventory_source_update){.source = sample_source,
