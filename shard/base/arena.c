@@ -99,12 +99,14 @@ void arena_close(struct arena *arena)
     }
 }
 
-/* Each block is larger than the one before, so that large work takes few blocks. */
+/* Blocks grow with what is used, so that large work takes few of them and small work wastes little. */
 static void arena_grow(struct arena *arena, size_t size)
 {
     size_t needed = sizeof(struct arena_block) + size, bytes = BLOCK_CACHE_BYTES_MIN;
     while (bytes < BLOCK_CACHE_BYTES_MAX &&
-           (bytes < needed || (arena->blocks != NULL && bytes <= arena->blocks->size))) {
+           (bytes < needed || (arena->blocks != NULL &&
+                               (bytes == BLOCK_CACHE_BYTES_MIN ||
+                                bytes * BLOCK_CACHE_FACTOR <= arena->used_bytes)))) {
         bytes *= BLOCK_CACHE_FACTOR;
     }
     bytes = bytes < needed ? needed : bytes;

@@ -23,6 +23,8 @@ static bool method_is_bulk(uint32_t method)
     case REPLICA_METHOD_TRIGGER_SCAN:
     case REPLICA_METHOD_TRIGGER_FEED:
     case REPLICA_METHOD_REDEMPTIONS:
+    case REPLICA_METHOD_PERSONA:
+    case REPLICA_METHOD_MERCHANDISING:
         return true;
     default:
         return false;

@@ -8,6 +8,7 @@
 #include "server/service/explain/answer_memory.h"
 #include "server/service/explain/answer_record.h"
 #include "shard/base/memory.h"
+#include "shard/base/working_memory.h"
 
 struct desk;
 typedef void desk_step(struct desk *desk, const struct answer_head *head);
@@ -76,7 +77,7 @@ static void desk_call_done(struct shard_call *call)
 {
     struct desk *desk = CONTAINER_OF(call, struct desk, call);
     desk->subscribed = runtime_is_subscribed(desk->service->runtime, call->shard_id);
-    runtime_post(desk->service->runtime, desk->loop, &desk->task);
+    runtime_post_paced(desk->service->runtime, desk->loop, &desk->task);
 }
 
 /* Asks desk->query of a customer shard: of the replica here, if it names an index. */
@@ -95,7 +96,7 @@ static void desk_ask(struct desk *desk, unsigned shard, desk_step *next)
     enum status status = runtime_submit(service->runtime, call);
     if (status != STATUS_OK) {
         call->status = status;
-        runtime_post(service->runtime, desk->loop, &desk->task);
+        runtime_post_paced(service->runtime, desk->loop, &desk->task);
     }
 }
 
@@ -106,6 +107,10 @@ static void desk_tell(struct desk *desk, const struct answer_head *head)
     struct reply reply = {.arena = desk->asked->arena};
     Souk__V1__ExplainAnswerResponse response = SOUK__V1__EXPLAIN_ANSWER_RESPONSE__INIT;
     uint8_t *bytes = NULL;
+    if (!working_memory_keeps(reply.arena->request, head->bytes)) {
+        desk_end(desk, STATUS_OVERLOADED);
+        return;
+    }
     answer_record_explain(head, desk->totals, &reply, &response);
     if (!reply.failed) {
         bytes = reply_alloc(&reply, protobuf_c_message_get_packed_size(&response.base));
@@ -223,5 +228,5 @@ void answer_desk_serve(void *context, struct shard_call *call)
         !answer_memory_loop(desk->service->answers, &desk->id, &desk->loop)) {
         desk->loop = 0; /* any of them knows nothing of it */
     }
-    runtime_post(desk->service->runtime, desk->loop, &desk->task);
+    runtime_post_paced(desk->service->runtime, desk->loop, &desk->task);
 }

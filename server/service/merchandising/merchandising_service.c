@@ -135,9 +135,9 @@ static enum status document_decode(struct document_call *call)
     return STATUS_OK;
 }
 
-static void document_was_read(struct shard_call *done)
+static void document_take(void *user)
 {
-    struct document_call *call = CONTAINER_OF(done, struct document_call, call);
+    struct document_call *call = user;
     Souk__V1__GetMerchandisingResponse response =
         SOUK__V1__GET_MERCHANDISING_RESPONSE__INIT;
     enum status status = document_decode(call);
@@ -151,6 +151,12 @@ static void document_was_read(struct shard_call *done)
         souk__v1__merchandising_service__get_merchandising__reply(call->edge.rpc,
                                                                   &response);
     }
+}
+
+static void document_was_read(struct shard_call *done)
+{
+    struct document_call *call = CONTAINER_OF(done, struct document_call, call);
+    edge_continue(&call->edge, true, document_take, call);
 }
 
 static void document_read(struct document_call *call)

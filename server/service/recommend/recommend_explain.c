@@ -30,9 +30,10 @@ static void explain_refuse(struct explain *explain)
     edge_fail(&explain->edge, &problem);
 }
 
-static void explain_told(struct shard_call *call)
+static void explain_reply(void *user)
 {
-    struct explain *explain = CONTAINER_OF(call, struct explain, call);
+    struct explain *explain = user;
+    const struct shard_call *call = &explain->call;
     if (call->status != STATUS_OK) {
         explain_refuse(explain);
         return;
@@ -45,6 +46,13 @@ static void explain_told(struct shard_call *call)
     }
     souk__v1__recommend_service__explain_answer__reply(explain->edge.rpc, response);
     souk__v1__explain_answer_response__free_unpacked(response, NULL);
+}
+
+static void explain_told(struct shard_call *call)
+{
+    struct explain *explain = CONTAINER_OF(call, struct explain, call);
+    edge_continue(&explain->edge, call->reply.size > EDGE_ON_LOOP_BYTES_MAX,
+                  explain_reply, explain);
 }
 
 static void explain_submit(struct explain *explain, shard_call_done *done)
