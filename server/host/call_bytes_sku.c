@@ -537,7 +537,9 @@ static void wire_source(struct wire *wire, struct inventory_source_outcome *sour
     wire_u32(wire, &source->duplicates);
     wire_u32(wire, &source->superseded);
     wire_u32(wire, &source->skipped);
-    wire_bool(wire, &source->stopped);
+    if (wire_bool_extended(wire, &source->stopped, source->restored)) {
+        wire_bool(wire, &source->restored);
+    }
     WIRE_LIST(wire, source, failures, failure_count, inventory_source_failure,
               wire_source_failure);
 }

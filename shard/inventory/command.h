@@ -40,6 +40,8 @@ struct inventory_identity {
     int64_t request_ms;        /* from the UUIDv7, or request_time */
     uint32_t
         attempt; /* 0 first; a higher one replaces what inventory_outcome_again says */
+    /* Level 3. The caller's own key space, if it has one (requests_key); else 0. */
+    uint64_t scope;
     /* IMPORT: line > prev_line >= 0 are the place of this item, and of the import's item
      * before it that went to the same key range (0: none) */
     struct hash128 import_id;
@@ -457,8 +459,17 @@ struct inventory_source {
 
 struct inventory_source_open {
     struct inventory_source source;
-    uint64_t home_hash;   /* key_hash(source_id): whoever owns it is the home */
-    uint32_t sources_max; /* lanes of one shard */
+    uint64_t home_hash; /* key_hash(source_id): whoever owns it is the home */
+    uint32_t
+        sources_max; /* lanes of one shard; from level 3 on, of one warehouse there */
+    /* Level 3. */
+    uint64_t acked;         /* the sender's acked_sequence */
+    struct slice name;      /* source_id */
+    struct slice warehouse; /* the bound warehouse that opens it; empty: another caller */
+};
+
+struct inventory_source_delete {
+    struct hash128 id;
 };
 
 /* What becomes of an update whose SKU is not there. */
@@ -509,7 +520,41 @@ struct inventory_source_through {
     struct inventory_source source;
     uint64_t home_hash;
     uint64_t through;
-    uint64_t mark; /* the caller's, of all up to `through`; 0: none */
+    uint64_t mark;      /* the caller's, of all up to `through`; 0: none */
+    uint64_t confirmed; /* level 3: source_lane.h */
+};
+
+enum claim_kind {
+    CLAIM_UNITS = 1,     /* a part: held, committed or backordered units of one SKU */
+    CLAIM_STEP = 2,      /* a prepared step */
+    CLAIM_PROMOTION = 3, /* a use of a promotion */
+};
+
+struct inventory_claim_line {
+    uint32_t place; /* with the location, names the line in its hold */
+    struct slice location_id;
+    int64_t quantity;
+    int64_t shipped; /* of `quantity`, what the hold's shard knows to have shipped */
+};
+
+/* What a shard keeps for a hold that another shard coordinates (orphan.h). */
+struct inventory_claim {
+    enum claim_kind kind;
+    struct inventory_hold_id hold_id;
+    uint64_t key; /* the hash that it is stored under */
+    uint64_t step;
+    uint64_t fingerprint; /* changes whenever the claim does */
+    enum hold_state state;
+    enum hold_state hold_state; /* at the hold's shard; 0: it has no such hold */
+    struct slice name;          /* of the SKU or the promotion */
+    struct slice reference;
+    const struct inventory_claim_line *lines;
+    uint32_t line_count;
+};
+
+struct inventory_orphan_release {
+    struct inventory_claim claim;
+    bool shipped; /* all its units have left the shelf */
 };
 
 struct inventory_command {
@@ -534,6 +579,8 @@ struct inventory_command {
         struct inventory_source_open source_open;
         struct inventory_source_update source_update;
         struct inventory_source_through source_through;
+        struct inventory_source_delete source_delete;
+        struct inventory_orphan_release orphan_release;
         struct inventory_hold_message hold_message; /* all five */
         struct inventory_alias_reserve alias_reserve;
         struct inventory_alias_settle alias_settle;
@@ -551,6 +598,14 @@ static inline bool inventory_command_of_source(enum inventory_command_kind kind)
 {
     return kind >= INVENTORY_SOURCE_OPEN && kind <= INVENTORY_SOURCE_THROUGH;
 }
+enum {
+    INVENTORY_CATALOG_SOURCE_SEED = 1, /* of the id of a catalogue source; stock: 0 */
+    INVENTORY_WAREHOUSE_BYTES_MAX = 256,
+};
+/* The import whose lines are the updates of a catalogue source in one epoch. */
+struct hash128 inventory_source_import(const struct inventory_source *source);
+/* The id under which a request is remembered in a key space. */
+struct hash128 inventory_request_scoped(struct hash128 request_id, uint64_t scope);
 /* What the movements of an item carry in place of a request id. */
 struct hash128 inventory_source_request(const struct inventory_source *source,
                                         uint64_t sequence);

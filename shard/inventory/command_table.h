@@ -103,7 +103,13 @@
     X(INVENTORY_SOURCE_UPDATE, 81, source_update, source_update, NONE, HASH(range.start), \
       check_source_update, command_put_nothing, source_update) \
     X(INVENTORY_SOURCE_THROUGH, 82, source_through, source_through, NONE, HASH(home_hash), \
-      check_nothing, command_put_nothing, apply_source_through)
+      check_nothing, command_put_nothing, apply_source_through) \
+    /* Level 3. Sent to every shard. */ \
+    X(INVENTORY_SOURCE_DELETE, 83, source_delete, source_delete, NONE, GIVEN, \
+      check_source_delete, command_put_nothing, source_delete) \
+    /* Level 3. Ends a claim that no hold accounts for (orphan.h). */ \
+    X(INVENTORY_ORPHAN_RELEASE, 90, orphan_release, orphan_release, NONE, HASH(claim.key), \
+      check_orphan_release, command_put_nothing, orphan_release)
 /* clang-format on */
 
 #endif

@@ -17,6 +17,7 @@
 #include "shard/base/map.h"
 #include "shard/base/memory.h"
 #include "shard/inventory/allot.h"
+#include "shard/inventory/heritage.h"
 #include "shard/inventory/hold.h"
 #include "shard/inventory/inventory.h"
 #include "shard/inventory/ledger_index.h"
@@ -51,6 +52,7 @@ enum row_kind {
     ROW_PRODUCT = 71,    /* the product; id = product_id */
     ROW_SOURCE = 80,     /* the shard; id = source id, 16 bytes: its lane */
     ROW_LEDGER_FLOOR = 90, /* the shard; no id: retention.h */
+    ROW_HERITAGE = 91,     /* the shard; no id: heritage.h */
 };
 
 enum {
@@ -272,6 +274,7 @@ struct inventory {
     struct retention retention;
     struct import_lanes lanes;
     struct source_lanes sources;
+    struct heritage heritage;
     struct map requests;
     struct list chunks; /* oldest first */
     uint64_t chunk_next;
@@ -308,6 +311,7 @@ struct inventory {
     } scratch;
     uint64_t dirty_bytes; /* of all that is not staged, about */
     bool dirty_shard;
+    bool dirty_heritage;
     struct list blocks; /* not yet known to be in the store */
     struct map block_map;
     struct apply_context apply;
@@ -464,6 +468,11 @@ bool ledger_owns(const struct inventory *inventory,
 /* --- requests.c ----------------------------------------------------------------------- */
 struct request_record *requests_find(const struct inventory *inventory,
                                      struct hash128 id);
+/* The id under which the command's request is remembered, or will be. */
+struct hash128 requests_key(const struct inventory *inventory,
+                            const struct inventory_command *command);
+/* Before a request is applied: notes, once, which requests predate key spaces. */
+void requests_begin_scopes(struct inventory *inventory);
 /* Is its outcome remembered, and for good? Nothing is written when it is asked for again. */
 bool requests_stands(const struct inventory *inventory, struct hash128 id);
 /* Sets out->next_attempt for the outcome of this attempt. */
@@ -748,6 +757,12 @@ void source_update(struct inventory *inventory,
                    struct inventory_outcome *out);
 void source_through(struct inventory *inventory,
                     const struct inventory_source_through *command,
+                    struct inventory_outcome *out);
+void source_delete(struct inventory *inventory,
+                   const struct inventory_source_delete *command, struct arena *arena,
+                   struct inventory_outcome *out);
+void orphan_release(struct inventory *inventory,
+                    const struct inventory_orphan_release *command, struct arena *arena,
                     struct inventory_outcome *out);
 /* Refuses: status, field, line. */
 static inline void outcome_refuse(struct inventory_outcome *out, enum status status,

@@ -70,6 +70,7 @@ struct inventory_source_outcome {
     uint32_t superseded;  /* a later one of this source had come before */
     uint32_t skipped;     /* their SKU is not there, and that is no refusal */
     bool stopped;         /* the last failure is not settled, nor is what follows it */
+    bool restored;        /* OPEN: acknowledgements must be confirmed (source_lane.h) */
     const struct inventory_source_failure *failures;
     uint32_t failure_count;
 };

@@ -13,6 +13,14 @@
  * The lane of a source's home, too, keeps `through`: every shard has decided all items up to
  * there. It is never ahead of them, and may be behind.
  *
+ * A sender may claim a later position, which it has from an acknowledgement. In a restored store
+ * that acknowledgement may be the old cluster's. So there the home logs `confirmed` before each
+ * acknowledgement, and rejects any claim above it. `through` cannot serve for that, because
+ * failures up to it are forgotten and so must have been reported.
+ *
+ * A deleted source stays as a tombstone that rejects its epoch, so that old items are not
+ * applied twice.
+ *
  * Pure and deterministic; limits come with the commands. One thread.
  */
 #ifndef SOUK_SHARD_INVENTORY_SOURCE_LANE_H
@@ -31,7 +39,8 @@ enum {
     /* Refused items that a lane remembers; the stream's coordinator logs `through` long
      * before. One more is not decided. */
     SOURCE_FAILURES_MAX = 65536,
-    SOURCE_LANE_BYTES_ABOUT = 64, /* of a row, for the measure of a flush */
+    SOURCE_TOMBSTONES_MAX = 16384, /* beyond, the oldest is forgotten */
+    SOURCE_LANE_BYTES_ABOUT = 64,  /* of a row, for the measure of a flush */
 };
 
 struct source_failure {
@@ -55,12 +64,26 @@ struct source_lane {
     struct source_failure *failures; /* ascending, above what is through */
     uint32_t failure_count;
     size_t failure_capacity;
+    /* Level 3. */
+    uint64_t confirmed;
+    int64_t open_ms;        /* of the latest opening; 0: before level 3 */
+    int64_t delete_ms;      /* 0: it is no tombstone */
+    struct slice name;      /* owned, as is the next; empty: not opened since level 3 */
+    struct slice warehouse; /* against whose quota it counts; empty: the shared one */
 };
 
 struct source_lanes {
     struct map lanes;
     struct list dirty;
+    uint64_t shared_count; /* lanes that are neither a warehouse's nor tombstones */
+    uint64_t tombstone_count;
 };
+
+/* The highest sequence that the sender may have been told of by this store. */
+static inline uint64_t source_lane_acknowledged(const struct source_lane *lane)
+{
+    return lane->confirmed > lane->through ? lane->confirmed : lane->through;
+}
 
 void source_lanes_init(struct source_lanes *lanes);
 void source_lanes_close(struct source_lanes *lanes);
@@ -69,6 +92,15 @@ struct source_lane *source_lanes_find(const struct source_lanes *lanes,
                                       struct hash128 id);
 /* Empty, of epoch 0. The id must be absent. */
 struct source_lane *source_lanes_add(struct source_lanes *lanes, struct hash128 id);
+/* Frees it. */
+void source_lanes_remove(struct source_lanes *lanes, struct source_lane *lane);
+/* Copies the texts, which may be the lane's own. */
+void source_lane_describe(struct source_lanes *lanes, struct source_lane *lane,
+                          struct slice name, struct slice warehouse, int64_t delete_ms);
+/* Lanes that count against the quota of this warehouse, or with none, the shared one. */
+uint64_t source_lanes_count(const struct source_lanes *lanes, struct slice warehouse);
+/* NULL: there is none. */
+struct source_lane *source_lanes_oldest_tombstone(const struct source_lanes *lanes);
 /* It is to be written with the next flush; after every change. */
 void source_lane_mark(struct source_lanes *lanes, struct source_lane *lane);
 
@@ -93,5 +125,9 @@ const struct source_lane *source_lanes_collect(struct source_lanes *lanes);
 /* CHECKSUM, VERSION. */
 MUST_USE enum status source_lanes_load(struct source_lanes *lanes, struct hash128 id,
                                        struct slice value);
+
+struct inventory;
+/* Valid until the next entry is applied. */
+const struct source_lanes *inventory_sources(const struct inventory *inventory);
 
 #endif

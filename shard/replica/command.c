@@ -15,6 +15,7 @@ enum {
     FIELD_IDENTITY = 2,
     FIELD_IDENTITY_KIND = 1, /* of CommandIdentity */
     FIELD_IDENTITY_ID = 2,
+    FIELD_IDENTITY_SCOPE = 10,
     FIELD_HASH_HIGH = 1, /* of Hash128 */
     FIELD_HASH_LOW = 2,
     FIELD_EVENTS = 1, /* of EventRecord */
@@ -168,6 +169,7 @@ enum status command_peek(struct slice bytes, struct command_peek *out_peek)
             peek.anchor = field.fixed;
         } else if (field.number == FIELD_IDENTITY) {
             peek.has_request = peek_identity(field.bytes, &peek.request_id);
+            peek.identity = field.bytes;
         }
         if (field.number > COMMAND_KIND_FIELD_BASE && field.number <= UINT32_MAX) {
             peek.kind = (uint32_t)(field.number - COMMAND_KIND_FIELD_BASE);
@@ -177,6 +179,19 @@ enum status command_peek(struct slice bytes, struct command_peek *out_peek)
         }
     }
     return STATUS_CHECKSUM;
+}
+
+uint64_t command_peek_scope(const struct command_peek *peek)
+{
+    struct reader reader;
+    struct wire_field field;
+    reader_init(&reader, peek->identity);
+    while (wire_next(&reader, &field)) {
+        if (field.number == FIELD_IDENTITY_SCOPE) {
+            return field.fixed;
+        }
+    }
+    return 0;
 }
 
 uint32_t command_peek_events(struct slice payload)

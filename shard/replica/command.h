@@ -60,10 +60,13 @@ struct command_peek {
     uint64_t anchor;  /* the key that has to lie in the shard's range */
     bool has_request; /* its outcome is remembered under a request id */
     struct hash128 request_id;
-    struct slice payload; /* the message of the kind, borrowed */
+    struct slice identity; /* its message, borrowed */
+    struct slice payload;  /* the message of the kind, borrowed */
 };
 /* CHECKSUM, VERSION. */
 MUST_USE enum status command_peek(struct slice bytes, struct command_peek *out_peek);
+/* inventory_identity.scope */
+uint64_t command_peek_scope(const struct command_peek *peek);
 /* Events in the payload of a CUSTOMER_RECORD. */
 uint32_t command_peek_events(struct slice payload);
 

@@ -55,6 +55,8 @@ struct sku_draft {
         PB(ProductUpsert) product_upsert;
         PB(ProductDelete) product_delete;
         PB(ProductGenerate) product_generate;
+        PB(SourceDelete) source_delete;
+        PB(OrphanRelease) orphan_release;
     };
     int64_t buckets[STOCK_BUCKET_COUNT];
 };
@@ -70,7 +72,7 @@ enum status encode_order(struct sku_draft *draft, const struct inventory_order *
 enum status decode_order(const PB(Order) * in, struct arena *arena,
                          struct inventory_order *out);
 
-/* command_source.c: the three commands of streams. */
+/* command_source.c: the commands of streams. */
 enum status encode_source_open(struct sku_draft *draft,
                                const struct inventory_source_open *in,
                                struct arena *arena);
@@ -86,6 +88,18 @@ enum status encode_source_through(struct sku_draft *draft,
                                   struct arena *arena);
 enum status decode_source_through(const PB(SourceThrough) * in, struct arena *arena,
                                   struct inventory_source_through *out);
+enum status encode_source_delete(struct sku_draft *draft,
+                                 const struct inventory_source_delete *in,
+                                 struct arena *arena);
+enum status decode_source_delete(const PB(SourceDelete) * in, struct arena *arena,
+                                 struct inventory_source_delete *out);
+
+/* claim_message.c */
+enum status encode_orphan_release(struct sku_draft *draft,
+                                  const struct inventory_orphan_release *in,
+                                  struct arena *arena);
+enum status decode_orphan_release(const PB(OrphanRelease) * in, struct arena *arena,
+                                  struct inventory_orphan_release *out);
 
 /* persona_message.c */
 void encode_persona(const struct persona_command *in, PB(PersonaCommand) * out);

@@ -23,6 +23,7 @@ static void decode_identity(const PB(SkuCommand) * in, struct inventory_identity
     out->fingerprint = identity->fingerprint;
     out->request_ms = identity->request_ms;
     out->attempt = identity->attempt;
+    out->scope = identity->scope;
     out->line = identity->line;
     out->prev_line = identity->prev_line;
     out->imports_max = identity->imports_max;

@@ -18,6 +18,7 @@ static void encode_identity(struct sku_draft *draft, const struct inventory_iden
     out->request_ms = in->request_ms;
     out->attempt = in->attempt;
     out->line = in->line;
+    out->scope = in->scope;
     out->prev_line = in->prev_line;
     out->imports_max = in->imports_max;
     out->imports_refused_max = in->imports_refused_max;

@@ -35,6 +35,9 @@ enum status encode_source_open(struct sku_draft *draft,
     out->source = encode_source(&in->source, arena);
     out->home_hash = in->home_hash;
     out->sources_max = in->sources_max;
+    out->acked = in->acked;
+    out->name = command_bytes(in->name);
+    out->warehouse = command_bytes(in->warehouse);
     return out->source != NULL ? STATUS_OK : STATUS_TOO_LARGE;
 }
 
@@ -52,7 +55,21 @@ enum status encode_source_through(struct sku_draft *draft,
     out->home_hash = in->home_hash;
     out->through = in->through;
     out->mark = in->mark;
+    out->confirmed = in->confirmed;
     return out->source != NULL ? STATUS_OK : STATUS_TOO_LARGE;
+}
+
+enum status encode_source_delete(struct sku_draft *draft,
+                                 const struct inventory_source_delete *in,
+                                 struct arena *arena)
+{
+    PB(SourceDelete) *out = &draft->source_delete;
+    (void)arena;
+    souk__internal__v1__source_delete__init(out);
+    draft->command.source_delete = out;
+    out->id_high = in->id.high;
+    out->id_low = in->id.low;
+    return STATUS_OK;
 }
 
 static void encode_item(const struct inventory_source_item *in, uint64_t before,
@@ -178,6 +195,9 @@ enum status decode_source_open(const PB(SourceOpen) * in, struct arena *arena,
     decode_source(in->source, &out->source);
     out->home_hash = in->home_hash;
     out->sources_max = in->sources_max;
+    out->acked = in->acked;
+    out->name = command_slice(in->name);
+    out->warehouse = command_slice(in->warehouse);
     return STATUS_OK;
 }
 
@@ -189,5 +209,14 @@ enum status decode_source_through(const PB(SourceThrough) * in, struct arena *ar
     out->home_hash = in->home_hash;
     out->through = in->through;
     out->mark = in->mark;
+    out->confirmed = in->confirmed;
+    return STATUS_OK;
+}
+
+enum status decode_source_delete(const PB(SourceDelete) * in, struct arena *arena,
+                                 struct inventory_source_delete *out)
+{
+    (void)arena;
+    out->id = (struct hash128){.high = in->id_high, .low = in->id_low};
     return STATUS_OK;
 }

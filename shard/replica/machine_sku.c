@@ -10,9 +10,11 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/inventory/retention.h"
+#include "shard/replica/claim_message.h"
 #include "shard/replica/eligibility_message.h"
 #include "shard/replica/machine.h"
 #include "shard/replica/redemption_message.h"
+#include "shard/replica/source_page.h"
 
 enum {
     /* A SKU's attributes and options, its path of categories, product and brand. */
@@ -194,6 +196,12 @@ static enum status sku_read_message(const struct machine_sku *sku,
         return uses_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_REDEMPTIONS:
         return redemptions_serve(sku->inventory, request, read->arena, response);
+    case REPLICA_METHOD_SOURCES:
+        return source_page_serve(sku->inventory, request, read->arena, response);
+    case REPLICA_METHOD_CLAIMS_SCAN:
+    case REPLICA_METHOD_CLAIMS_JUDGE:
+    case REPLICA_METHOD_CLAIMS_STAND:
+        return claims_serve(sku->inventory, &read->query->message, read->arena, response);
     case REPLICA_METHOD_SIMILAR:
         return similar_serve(sku->content,
                              sku_tokens_known(sku, read->tokens) ? read->tokens : NULL,
@@ -296,6 +304,17 @@ static void sku_allow(struct machine *machine, const struct shard_allowance *all
                         .ledger_retention_ms = allowance->ledger_retention_ms});
 }
 
+/* A request that is remembered needs no room, whichever key space it is in. */
+static enum status sku_request_room(const struct inventory *inventory,
+                                    const struct command_peek *peek)
+{
+    enum status status = inventory_room(inventory, peek->request_id);
+    uint64_t scope = status != STATUS_OK ? command_peek_scope(peek) : 0;
+    return scope != 0 ? inventory_room(inventory,
+                                       inventory_request_scoped(peek->request_id, scope))
+                      : status;
+}
+
 static enum status sku_admit(const struct machine *machine,
                              const struct command_peek *peek, bool disk_full)
 {
@@ -311,9 +330,11 @@ static enum status sku_admit(const struct machine *machine,
         return STATUS_MEMORY_FULL;
     }
     /* What a line or a home is told only ends what is there already; but a line begins. */
-    return (peek->has_request && !message) || peek->kind == INVENTORY_HOLD_PREPARE
-               ? inventory_room(sku_of_const(machine)->inventory,
-                                message ? (struct hash128){0, 0} : peek->request_id)
+    if (peek->kind == INVENTORY_HOLD_PREPARE) {
+        return inventory_room(sku_of_const(machine)->inventory, (struct hash128){0, 0});
+    }
+    return peek->has_request && !message
+               ? sku_request_room(sku_of_const(machine)->inventory, peek)
                : STATUS_OK;
 }
 

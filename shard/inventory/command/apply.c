@@ -211,10 +211,10 @@ static void apply_seal(struct inventory *inventory, const struct request_record 
 
 /* True when the memory of requests has the answer. */
 static bool apply_remembered(struct inventory *inventory,
-                             const struct inventory_command *command, struct arena *arena,
-                             struct inventory_outcome *out)
+                             const struct inventory_command *command,
+                             const struct inventory_identity *identity,
+                             struct arena *arena, struct inventory_outcome *out)
 {
-    const struct inventory_identity *identity = &command->identity;
     const struct request_record *record = requests_find(inventory, identity->request_id);
     if (record == NULL) {
         if (identity->request_ms > inventory->floor_ms || MUTANT(floor_ignored)) {
@@ -259,7 +259,9 @@ static void apply_request(struct inventory *inventory,
         outcome_refuse(out, STATUS_EPOCH_CHANGED, INVENTORY_FIELD_NONE);
         return;
     }
-    if (apply_remembered(inventory, command, arena, out)) {
+    requests_begin_scopes(inventory);
+    identity.request_id = requests_key(inventory, command);
+    if (apply_remembered(inventory, command, &identity, arena, out)) {
         return;
     }
     if (identity.fingerprint == APPLY_SEALED) {

@@ -357,8 +357,40 @@ static bool check_create(const struct inventory_hold_create *command,
 static bool check_source_open(const struct inventory_source_open *command,
                               struct check_fault *fault)
 {
+    if (fault->feature_level >= FEATURE_LEVEL_3 &&
+        (!check_utf8(command->name, INVENTORY_ID_BYTES_MAX) ||
+         !check_utf8(command->warehouse, INVENTORY_WAREHOUSE_BYTES_MAX))) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "source_id",
+                            "too long, or not UTF-8");
+    }
     return command->source.epoch != 0 ||
            check_refuse(fault, INVENTORY_FIELD_OTHER, "source_epoch", "not above 0");
+}
+
+static bool check_level_3(const char *path, struct check_fault *fault)
+{
+    return fault->feature_level >= FEATURE_LEVEL_3 ||
+           check_refuse(fault, INVENTORY_FIELD_OTHER, path, "needs feature level 3");
+}
+
+static bool check_source_delete(const struct inventory_source_delete *command,
+                                struct check_fault *fault)
+{
+    (void)command;
+    return check_level_3("source_id", fault);
+}
+
+static bool check_orphan_release(const struct inventory_orphan_release *command,
+                                 struct check_fault *fault)
+{
+    for (uint32_t i = 0; i < command->claim.line_count; i++) {
+        const struct inventory_claim_line *line = &command->claim.lines[i];
+        if (line->shipped < 0 || line->shipped > line->quantity) {
+            return check_refuse(fault, INVENTORY_FIELD_QUANTITY, "lines",
+                                "a quantity is out of range");
+        }
+    }
+    return check_level_3("hold_ids", fault);
 }
 
 /* Items are looked at one by one as they are decided: each may be refused by itself. */

@@ -570,6 +570,14 @@ static void home_ack(struct inventory *inventory, struct hold_row *hold,
                      const struct inventory_hold_message *message)
 {
     struct hold_home *home = hold->home;
+    /* A recovery has lost versions that the share has seen. It would ignore this one for ever. */
+    if (state_level_3(inventory) && message->version > home->version &&
+        message->version != UINT64_MAX && share->acked < home->version &&
+        hold->state != HOLD_STATE_TENTATIVE) {
+        home->version = message->version;
+        hold_home_changed(inventory, hold);
+        return;
+    }
     if (message->version <= share->acked || message->version > home->version) {
         return;
     }

@@ -604,6 +604,13 @@ void hold_part_append(struct inventory *inventory,
         state_part_link(inventory, part);
         hold_ask_plan(inventory, part);
     }
+    /* A recovery has lost the step that added a line in this place. That line moves to a place
+     * which no hold has, where it is found as an orphan. */
+    for (uint32_t i = 0; state_level_3(inventory) && i < part->line_count; i++) {
+        if (part->lines[i].place == line->place) {
+            part->lines[i].place = INVENTORY_HOLD_LINES_MAX + i;
+        }
+    }
     state_part_grow(inventory, part, line);
     part_dirty(inventory, part);
 }

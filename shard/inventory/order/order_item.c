@@ -341,6 +341,30 @@ static void item_end(struct inventory *inventory, const struct inventory_order_i
     item_reduce(inventory, &line, item->action != ORDER_CANCEL);
 }
 
+/* A recovery has lost the line, so nothing is committed for it; but its units do leave the
+ * shelf. A tombstone means that they have left before, and the hold's shard lost that. */
+static void item_ship_unreserved(struct inventory *inventory,
+                                 const struct order_step *step,
+                                 const struct inventory_order_item *item)
+{
+    const struct item_rows rows = item_rows(inventory, item);
+    const struct level_change change = {.reason = STOCK_REASON_FULFIL,
+                                        .reference = step->reference,
+                                        .hold_id = step->hold_id,
+                                        .trace = item->trace,
+                                        .keeps_allotments = true};
+    int64_t buckets[STOCK_BUCKET_COUNT];
+    if (rows.level == NULL ||
+        requests_find(inventory, requests_tombstone_id(step->hold_id,
+                                                       rows.sku->node.hash)) != NULL) {
+        return;
+    }
+    memcpy(buckets, rows.level->buckets, sizeof buckets);
+    int64_t *on_hand = &buckets[STOCK_BUCKET_ON_HAND];
+    *on_hand -= item->quantity < *on_hand ? item->quantity : *on_hand;
+    level_write(inventory, rows.level, buckets, &change);
+}
+
 /* The units were held without a line; they join the queue as of now. */
 static void item_add(struct inventory *inventory, const struct order_step *step,
                      const struct inventory_order_item *item,
@@ -385,6 +409,11 @@ static void item_adopt(struct inventory *inventory, const struct order_step *ste
         backorder_restore(line, waiting, sequence, false);
         backorder_changed(inventory, line->hold, line->part);
     }
+    /* A recovery has lost the commit at the hold's shard only. A part has one state. */
+    if (line->part != NULL && line->part->state == HOLD_STATE_COMMITTED &&
+        state_level_3(inventory)) {
+        hold_move(inventory, line, STOCK_REASON_COMMIT);
+    }
     if (from.part != NULL) {
         hold_part_end_if_empty(inventory, from.part);
     }
@@ -408,6 +437,8 @@ void order_items_apply(struct inventory *inventory, const struct order_step *ste
             item_adopt(inventory, step, item, &line);
         } else if (line.level != NULL) {
             item_end(inventory, item, line);
+        } else if (item->action == ORDER_SHIP && state_level_3(inventory)) {
+            item_ship_unreserved(inventory, step, item);
         }
     }
 }

@@ -168,9 +168,29 @@ static void peer_confirm(struct inventory *inventory, const struct order_step *s
     hold_part_commit(inventory, part, &sold);
 }
 
+/* Only a committed hold ships, cancels or adds units. A part that a recovery has left behind
+ * catches up first, or the step would take other orders' committed units. */
+static void peer_catch_up(struct inventory *inventory, const struct order_step *step)
+{
+    struct part_row *part = state_part_find(inventory, step->hold_id, step->key);
+    if (!state_level_3(inventory) || part == NULL ||
+        part->state == HOLD_STATE_COMMITTED) {
+        return;
+    }
+    for (uint32_t i = 0; i < step->item_count; i++) {
+        enum order_action action = step->items[i].action;
+        if (action == ORDER_SHIP || action == ORDER_CLOSE || action == ORDER_CANCEL ||
+            (action == ORDER_ADD && part->state == HOLD_STATE_HELD)) {
+            hold_part_commit(inventory, part, &(struct inventory_hold_message){0});
+            return;
+        }
+    }
+}
+
 static void peer_apply(struct inventory *inventory, const struct order_step *step,
                        const struct inventory_hold_message *message, struct arena *arena)
 {
+    peer_catch_up(inventory, step);
     peer_append_lines(inventory, step, message);
     order_items_apply(inventory, step);
     struct part_row *part = state_part_find(inventory, step->hold_id, step->key);

@@ -349,8 +349,8 @@ static enum status read_outcome(const struct inventory *inventory,
                                 const struct inventory_query *query, struct arena *arena,
                                 struct inventory_answer *out)
 {
-    const struct inventory_identity *identity = &query->asked->identity;
-    const struct request_record *record = requests_find(inventory, identity->request_id);
+    const struct request_record *record =
+        requests_find(inventory, requests_key(inventory, query->asked));
     struct inventory_outcome *outcome = arena_zalloc(arena, sizeof *outcome);
     const struct hold_row *hold;
     uint64_t *hashes;

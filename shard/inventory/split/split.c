@@ -55,6 +55,7 @@ static enum status split_row(struct division *division, struct key_state key,
     case ROW_COUNT:
     case ROW_SOURCE:
     case ROW_LEDGER_FLOOR:
+    case ROW_HERITAGE:
         if (!MUTANT(split_lane_uncopied) || key.kind != ROW_SOURCE) {
             split_put(division, SPLIT_UPPER, key, value);
         }

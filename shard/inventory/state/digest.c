@@ -144,6 +144,10 @@ uint64_t inventory_digest(const struct inventory *inventory)
     sum += digest_counts(inventory, &row);
     sum += redemptions_digest(inventory);
     sum += inventory->retention.ledger_floor * hash_mix(ROW_LEDGER_FLOOR);
+    if (inventory->heritage.restored || inventory->heritage.scoped) {
+        heritage_encode(&row, &inventory->heritage);
+        sum += digest_row(ROW_HERITAGE, 0, slice_of(NULL, 0), &row);
+    }
     flush_shard_stored(inventory, &stored);
     rows_shard_encode(&row, &stored);
     encode_zigzag(&row, level_clip(inventory->units_on_hand));

@@ -165,6 +165,14 @@ void flush_delete_prepared(struct inventory *inventory, const struct order_step 
     flush_delete(inventory, &inventory->scratch.key);
 }
 
+void flush_delete_source(struct inventory *inventory, const struct source_lane *lane)
+{
+    flush_key(inventory, &inventory->scratch.key, ROW_SOURCE, 0);
+    encode_be64(&inventory->scratch.key, lane->id.high);
+    encode_be64(&inventory->scratch.key, lane->id.low);
+    flush_delete(inventory, &inventory->scratch.key);
+}
+
 void flush_delete_chunk(struct inventory *inventory, const struct request_chunk *chunk)
 {
     struct buffer key;
@@ -478,6 +486,12 @@ void inventory_collect(struct inventory *inventory, struct store_batch *batch)
     flush_ledger(inventory, batch, scratch);
     retention_collect(inventory, batch);
     ledger_index_sweep(inventory, batch);
+    if (inventory->dirty_heritage) {
+        flush_key(inventory, &scratch->key, ROW_HERITAGE, 0);
+        heritage_encode(&scratch->value, &inventory->heritage);
+        flush_put(batch, scratch);
+        inventory->dirty_heritage = false;
+    }
     if (inventory->dirty_shard) {
         struct stored_shard stored;
         flush_shard_stored(inventory, &stored);

@@ -519,6 +519,9 @@ static enum status load_row(struct load *load, enum load_pass pass,
     case ROW_REFUSED:
     case ROW_SOURCE:
         return pass == LOAD_SHARD ? load_shard_row(load, key, value) : STATUS_OK;
+    case ROW_HERITAGE:
+        return pass == LOAD_SHARD ? heritage_decode(value, &load->inventory->heritage)
+                                  : STATUS_OK;
     case ROW_LEDGER_FLOOR:
         return pass == LOAD_SHARD ? retention_load(load->inventory, value) : STATUS_OK;
     case ROW_SKU:

@@ -125,7 +125,7 @@ struct inventory_usage inventory_usage(const struct inventory *inventory)
                 ? inventory->floor_ms
                 : 0,
         .expired_from_ms = expired_from_ms > day_ago_ms ? expired_from_ms : 0,
-        .sources = inventory->sources.lanes.count,
+        .sources = inventory->sources.shared_count,
         .unowned_holds = nobody != NULL ? nobody->open_count : 0,
     };
 }

@@ -121,6 +121,7 @@ void flush_delete_part(struct inventory *inventory, const struct part_row *part)
 /* A prepared step never changes, so it is staged once. */
 void flush_put_prepared(struct inventory *inventory, const struct order_step *step);
 void flush_delete_prepared(struct inventory *inventory, const struct order_step *step);
+void flush_delete_source(struct inventory *inventory, const struct source_lane *lane);
 void flush_delete_chunk(struct inventory *inventory, const struct request_chunk *chunk);
 void flush_sku_stored(const struct sku_row *sku, struct buffer *out);
 void flush_hold_stored(const struct hold_row *hold, struct buffer *out);

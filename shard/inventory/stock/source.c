@@ -7,6 +7,7 @@
 #include "shard/base/identifier.h"
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/state/rows.h"
 
 enum {
     SOURCE_ITEM_BYTES = 1024, /* scratch of one item's outcome */
@@ -30,20 +31,42 @@ static void source_open_home(struct inventory *inventory,
     lane->incarnation++;
 }
 
+/* False: refused in `out`. Changes nothing, so a sender that is refused disturbs no other. */
+static bool source_may_open(const struct inventory *inventory,
+                            const struct inventory_source_open *command,
+                            const struct source_lane *lane, struct inventory_outcome *out)
+{
+    const struct inventory_source *source = &command->source;
+    bool deleted = lane != NULL && lane->delete_ms != 0;
+    bool resumes = lane != NULL && lane->epoch == source->epoch;
+    struct slice warehouse =
+        state_level_3(inventory) ? command->warehouse : slice_of(NULL, 0);
+    if (deleted && source->epoch <= lane->epoch) {
+        outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_OTHER);
+    } else if ((lane == NULL || deleted) &&
+               source_lanes_count(&inventory->sources, warehouse) >=
+                   command->sources_max) {
+        outcome_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_OTHER);
+    } else if (lane != NULL &&
+               (source->epoch < lane->epoch ||
+                (source->incarnation != 0 && source->incarnation < lane->incarnation))) {
+        outcome_refuse(out, STATUS_SOURCE_SUPERSEDED, INVENTORY_FIELD_OTHER);
+        out->source.incarnation = lane->incarnation;
+    } else if (inventory->heritage.restored && source->incarnation == 0 &&
+               state_owns(inventory, command->home_hash) &&
+               command->acked > (resumes ? source_lane_acknowledged(lane) : 0)) {
+        outcome_refuse(out, STATUS_SEQUENCE_GAP, INVENTORY_FIELD_OTHER);
+        out->source.through = resumes ? lane->through : 0;
+    }
+    return out->status == STATUS_OK;
+}
+
 void source_open(struct inventory *inventory, const struct inventory_source_open *command,
                  struct inventory_outcome *out)
 {
     const struct inventory_source *source = &command->source;
     struct source_lane *lane = source_lanes_find(&inventory->sources, source->id);
-    if (lane == NULL && inventory->sources.lanes.count >= command->sources_max) {
-        outcome_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_OTHER);
-        return;
-    }
-    if (lane != NULL &&
-        (source->epoch < lane->epoch ||
-         (source->incarnation != 0 && source->incarnation < lane->incarnation))) {
-        outcome_refuse(out, STATUS_SOURCE_SUPERSEDED, INVENTORY_FIELD_OTHER);
-        out->source.incarnation = lane->incarnation;
+    if (!source_may_open(inventory, command, lane, out)) {
         return;
     }
     if (lane == NULL) {
@@ -58,6 +81,13 @@ void source_open(struct inventory *inventory, const struct inventory_source_open
         }
         lane->incarnation = source->incarnation;
     }
+    if (state_level_3(inventory)) {
+        source_lane_describe(
+            &inventory->sources, lane, command->name,
+            lane->warehouse.size > 0 ? lane->warehouse : command->warehouse, 0);
+        lane->open_ms = inventory->log_ms;
+    }
+    out->source.restored = inventory->heritage.restored;
     out->source.incarnation = lane->incarnation;
     out->source.through = lane->through;
     out->source.mark = lane->mark;
@@ -73,7 +103,7 @@ static struct source_lane *source_current(struct inventory *inventory,
                                           struct inventory_outcome *out)
 {
     struct source_lane *lane = source_lanes_find(&inventory->sources, source->id);
-    if (lane == NULL || lane->epoch != source->epoch ||
+    if (lane == NULL || lane->delete_ms != 0 || lane->epoch != source->epoch ||
         lane->incarnation != source->incarnation) {
         outcome_refuse(out, STATUS_SOURCE_SUPERSEDED, INVENTORY_FIELD_OTHER);
         out->source.incarnation = lane != NULL ? lane->incarnation : 0;
@@ -103,8 +133,44 @@ void source_through(struct inventory *inventory,
         source_lane_mark(&inventory->sources, lane);
         inventory->dirty_bytes += SOURCE_LANE_BYTES_ABOUT;
     }
+    if (inventory->heritage.restored && command->confirmed > lane->confirmed) {
+        lane->confirmed = command->confirmed;
+        source_lane_mark(&inventory->sources, lane);
+        inventory->dirty_bytes += SOURCE_LANE_BYTES_ABOUT;
+    }
     out->source.through = lane->through;
     out->source.last = lane->last;
+}
+
+void source_delete(struct inventory *inventory,
+                   const struct inventory_source_delete *command, struct arena *arena,
+                   struct inventory_outcome *out)
+{
+    struct source_lanes *lanes = &inventory->sources;
+    struct source_lane *lane = source_lanes_find(lanes, command->id);
+    (void)arena;
+    if (lane == NULL) {
+        outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_OTHER);
+        return;
+    }
+    if (lane->delete_ms != 0) {
+        return;
+    }
+    if (lanes->tombstone_count >= SOURCE_TOMBSTONES_MAX) {
+        struct source_lane *oldest = source_lanes_oldest_tombstone(lanes);
+        flush_delete_source(inventory, oldest);
+        source_lanes_remove(lanes, oldest);
+    }
+    source_lane_restart(lane, lane->epoch);
+    source_lane_describe(lanes, lane, slice_of(NULL, 0), slice_of(NULL, 0),
+                         inventory->log_ms != 0 ? inventory->log_ms : 1);
+    source_lane_mark(lanes, lane);
+    inventory->dirty_bytes += SOURCE_LANE_BYTES_ABOUT;
+}
+
+const struct source_lanes *inventory_sources(const struct inventory *inventory)
+{
+    return &inventory->sources;
 }
 
 /* --- One item ------------------------------------------------------------------------- */
@@ -392,4 +458,13 @@ struct hash128 inventory_source_request(const struct inventory_source *source,
 {
     return (struct hash128){source->id.high ^ hash_mix(source->id.low ^ source->epoch),
                             sequence};
+}
+
+struct hash128 inventory_source_import(const struct inventory_source *source)
+{
+    uint8_t bytes[3 * sizeof(uint64_t)];
+    store_le64(bytes, source->id.high);
+    store_le64(bytes + 8, source->id.low);
+    store_le64(bytes + 16, source->epoch);
+    return hash128(slice_of(bytes, sizeof bytes), INVENTORY_CATALOG_SOURCE_SEED);
 }

@@ -3,7 +3,8 @@
  * Row of a lane: version, varint epoch, varint incarnation, varint last, u8 home,
  * varint through, varint count, then of each refused item: varint distance from the one
  * before it (the first: from 0), u8 code of its status (result.c), u8 field. With a mark of
- * the caller's: le64 mark, varint marked.
+ * the caller's: le64 mark, varint marked. Version 2 always has those two, and then: varint
+ * confirmed, zigzag open_ms, zigzag delete_ms, bytes name, bytes warehouse.
  */
 #include "shard/inventory/source_lane.h"
 
@@ -13,10 +14,20 @@
 
 enum {
     LANE_VERSION = 1,
+    LANE_VERSION_NAMED = 2,
 };
+
+static void lane_free(struct source_lane *lane)
+{
+    free((void *)(uintptr_t)lane->name.data);
+    free((void *)(uintptr_t)lane->warehouse.data);
+    free(lane->failures);
+    free(lane);
+}
 
 void source_lanes_init(struct source_lanes *lanes)
 {
+    *lanes = (struct source_lanes){0};
     map_init(&lanes->lanes);
     list_init(&lanes->dirty);
 }
@@ -27,8 +38,7 @@ void source_lanes_close(struct source_lanes *lanes)
     while (node != NULL) {
         struct source_lane *lane = CONTAINER_OF(node, struct source_lane, node);
         node = map_next(&lanes->lanes, node);
-        free(lane->failures);
-        free(lane);
+        lane_free(lane);
     }
     map_close(&lanes->lanes);
 }
@@ -52,7 +62,80 @@ struct source_lane *source_lanes_add(struct source_lanes *lanes, struct hash128 
     lane->id = id;
     list_init(&lane->dirty);
     map_insert(&lanes->lanes, &lane->node, id.low);
+    lanes->shared_count++;
     return lane;
+}
+
+static void lane_count(struct source_lanes *lanes, const struct source_lane *lane,
+                       int sign)
+{
+    if (lane->delete_ms != 0) {
+        lanes->tombstone_count += (uint64_t)sign;
+    } else if (lane->warehouse.size == 0) {
+        lanes->shared_count += (uint64_t)sign;
+    }
+}
+
+void source_lanes_remove(struct source_lanes *lanes, struct source_lane *lane)
+{
+    lane_count(lanes, lane, -1);
+    list_remove(&lane->dirty);
+    map_remove(&lanes->lanes, &lane->node);
+    lane_free(lane);
+}
+
+static void lane_keep_text(struct slice *kept, struct slice text)
+{
+    void *before = (void *)(uintptr_t)kept->data;
+    *kept = slice_of(text.size > 0 ? memory_copy(text.data, text.size) : NULL, text.size);
+    free(before);
+}
+
+void source_lane_describe(struct source_lanes *lanes, struct source_lane *lane,
+                          struct slice name, struct slice warehouse, int64_t delete_ms)
+{
+    lane_count(lanes, lane, -1);
+    lane_keep_text(&lane->name, name);
+    lane_keep_text(&lane->warehouse, warehouse);
+    lane->delete_ms = delete_ms;
+    lane_count(lanes, lane, 1);
+}
+
+uint64_t source_lanes_count(const struct source_lanes *lanes, struct slice warehouse)
+{
+    uint64_t count = 0;
+    if (warehouse.size == 0) {
+        return lanes->shared_count;
+    }
+    for (const struct map_node *node = map_next(&lanes->lanes, NULL); node != NULL;
+         node = map_next(&lanes->lanes, node)) {
+        count += slice_equal(
+            CONTAINER_OF(node, const struct source_lane, node)->warehouse, warehouse);
+    }
+    return count;
+}
+
+/* Ties go by id, because the order of the map differs between replicas. */
+static bool lane_deleted_before(const struct source_lane *a, const struct source_lane *b)
+{
+    if (a->delete_ms != b->delete_ms) {
+        return a->delete_ms < b->delete_ms;
+    }
+    return a->id.high != b->id.high ? a->id.high < b->id.high : a->id.low < b->id.low;
+}
+
+struct source_lane *source_lanes_oldest_tombstone(const struct source_lanes *lanes)
+{
+    struct source_lane *oldest = NULL;
+    for (struct map_node *node = map_next(&lanes->lanes, NULL); node != NULL;
+         node = map_next(&lanes->lanes, node)) {
+        struct source_lane *lane = CONTAINER_OF(node, struct source_lane, node);
+        if (lane->delete_ms != 0 &&
+            (oldest == NULL || lane_deleted_before(lane, oldest))) {
+            oldest = lane;
+        }
+    }
+    return oldest;
 }
 
 void source_lane_mark(struct source_lanes *lanes, struct source_lane *lane)
@@ -66,6 +149,7 @@ void source_lane_restart(struct source_lane *lane, uint64_t epoch)
     lane->epoch = epoch;
     lane->last = 0;
     lane->through = 0;
+    lane->confirmed = 0;
     lane->mark = 0;
     lane->marked = 0;
     lane->failure_count = 0;
@@ -142,7 +226,9 @@ const struct source_failure *source_lane_failure(const struct source_lane *lane,
 void source_lane_encode(struct buffer *value, const struct source_lane *lane)
 {
     uint64_t before = 0;
-    encode_u8(value, LANE_VERSION);
+    bool named = lane->confirmed != 0 || lane->open_ms != 0 || lane->delete_ms != 0 ||
+                 lane->name.size > 0 || lane->warehouse.size > 0;
+    encode_u8(value, named ? LANE_VERSION_NAMED : LANE_VERSION);
     encode_varint(value, lane->epoch);
     encode_varint(value, lane->incarnation);
     encode_varint(value, lane->last);
@@ -156,9 +242,16 @@ void source_lane_encode(struct buffer *value, const struct source_lane *lane)
         encode_u8(value, failure->field);
         before = failure->sequence;
     }
-    if (lane->mark != 0) {
+    if (lane->mark != 0 || named) {
         encode_le64(value, lane->mark);
-        encode_varint(value, lane->marked);
+        encode_varint(value, lane->mark != 0 ? lane->marked : 0);
+    }
+    if (named) {
+        encode_varint(value, lane->confirmed);
+        encode_zigzag(value, lane->open_ms);
+        encode_zigzag(value, lane->delete_ms);
+        encode_bytes(value, lane->name);
+        encode_bytes(value, lane->warehouse);
     }
 }
 
@@ -191,6 +284,16 @@ static void lane_read_failures(struct reader *reader, struct source_lane *lane)
     }
 }
 
+static void lane_read_names(struct reader *reader, struct source_lanes *lanes,
+                            struct source_lane *lane)
+{
+    lane->confirmed = read_varint(reader);
+    lane->open_ms = read_zigzag(reader);
+    int64_t delete_ms = read_zigzag(reader);
+    struct slice name = read_bytes(reader);
+    source_lane_describe(lanes, lane, name, read_bytes(reader), delete_ms);
+}
+
 enum status source_lanes_load(struct source_lanes *lanes, struct hash128 id,
                               struct slice value)
 {
@@ -201,7 +304,8 @@ enum status source_lanes_load(struct source_lanes *lanes, struct hash128 id,
     if (value.size == 0 || source_lanes_find(lanes, id) != NULL) {
         return STATUS_CHECKSUM;
     }
-    if (read_u8(&reader) != LANE_VERSION) {
+    uint8_t version = read_u8(&reader);
+    if (version != LANE_VERSION && version != LANE_VERSION_NAMED) {
         return STATUS_VERSION;
     }
     lane = source_lanes_add(lanes, id);
@@ -215,9 +319,12 @@ enum status source_lanes_load(struct source_lanes *lanes, struct hash128 id,
     if (reader_left(&reader) > 0) {
         lane->mark = read_le64(&reader);
         lane->marked = read_varint(&reader);
-        if (lane->mark == 0) {
+        if (lane->mark == 0 && version == LANE_VERSION) {
             reader_fail(&reader); /* a lane without one ends before it */
         }
+    }
+    if (version == LANE_VERSION_NAMED) {
+        lane_read_names(&reader, lanes, lane);
     }
     if (home > 1 || (!lane->home && lane->through != 0)) {
         return STATUS_CHECKSUM;

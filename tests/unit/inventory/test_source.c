@@ -532,7 +532,7 @@ TEST(source, a_damaged_lane_is_refused)
         source_lanes_close(&lanes);
     }
     memcpy(bytes, golden_lane, sizeof bytes);
-    bytes[0] = 2;
+    bytes[0] = 3;
     struct source_lanes lanes;
     source_lanes_init(&lanes);
     EXPECT_STATUS(source_lanes_load(&lanes, source_id, slice_of(bytes, sizeof bytes)),

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Key spaces of request ids (feature level 3). A bound warehouse's requests are remembered under
+ * an id mixed with its scope, so two warehouses may use the same key.
+ *
+ * A command carries the plain id and the scope at every level, and apply chooses. So it does not
+ * matter which level the node that took a retry believed the cluster to have.
+ */
+#include "shard/inventory/inventory_private.h"
+
+struct hash128 inventory_request_scoped(struct hash128 request_id, uint64_t scope)
+{
+    uint8_t bytes[2 * sizeof(uint64_t)];
+    store_le64(bytes, request_id.high);
+    store_le64(bytes + sizeof(uint64_t), request_id.low);
+    return hash128(slice_of(bytes, sizeof bytes), scope);
+}
+
+void requests_begin_scopes(struct inventory *inventory)
+{
+    struct heritage *heritage = &inventory->heritage;
+    if (heritage->scoped || !state_level_3(inventory)) {
+        return;
+    }
+    int64_t *until_ms = &heritage->unscoped_until_ms;
+    const struct request_chunk *chunk = NULL;
+    for (const struct list *node = inventory->chunks.next; node != &inventory->chunks;
+         node = node->next) {
+        chunk = LIST_ENTRY(node, const struct request_chunk, chunks);
+        *until_ms = chunk->due_ms > *until_ms ? chunk->due_ms : *until_ms;
+    }
+    /* due_ms leaves out requests of clocks that are ahead. */
+    for (const struct request_record *record = chunk != NULL ? chunk->first : NULL;
+         record != NULL; record = record->next_in_chunk) {
+        *until_ms = record->request_ms > *until_ms ? record->request_ms : *until_ms;
+    }
+    heritage->scoped = true;
+    inventory->dirty_heritage = true;
+}
+
+/* Whether a record under the plain id is of this request. The same payload says so, because it
+ * names the caller's location. A seal has no payload, on either side: then the record must
+ * predate key spaces and have the request's time. */
+static bool scope_inherits(const struct inventory *inventory,
+                           const struct request_record *record,
+                           const struct inventory_command *command)
+{
+    const struct inventory_identity *identity = &command->identity;
+    bool predates = record->request_ms <= inventory->heritage.unscoped_until_ms &&
+                    record->request_ms == identity->request_ms;
+    if (record->fingerprint == REQUEST_MATCHES_ANY) {
+        return predates;
+    }
+    return record->anchor == identity->anchor &&
+           (command->kind == INVENTORY_REQUEST_SEAL
+                ? predates
+                : record->fingerprint == identity->fingerprint);
+}
+
+struct hash128 requests_key(const struct inventory *inventory,
+                            const struct inventory_command *command)
+{
+    const struct inventory_identity *identity = &command->identity;
+    if (identity->scope == 0 || !inventory->heritage.scoped) {
+        return identity->request_id;
+    }
+    struct hash128 scoped =
+        inventory_request_scoped(identity->request_id, identity->scope);
+    const struct request_record *plain = requests_find(inventory, identity->request_id);
+    return plain != NULL && requests_find(inventory, scoped) == NULL &&
+                   scope_inherits(inventory, plain, command)
+               ? identity->request_id
+               : scoped;
+}
