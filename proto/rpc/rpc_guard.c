@@ -43,6 +43,11 @@ struct slice rpc_pass_certificate(const struct rpc_pass *pass)
     return bytes;
 }
 
+const void *rpc_call_guard_state(const struct rpc_call *call)
+{
+    return call->pass.state;
+}
+
 const char *rpc_pass_request_id(const struct rpc_pass *pass)
 {
     const char *id = atomic_load_explicit(&pass->call->request_id, memory_order_acquire);

@@ -45,6 +45,8 @@ struct rpc_guard {
 /* The client certificate that the handshake verified, in PEM; empty if there is none. It lives
  * as long as the call. */
 struct slice rpc_pass_certificate(const struct rpc_pass *pass);
+/* rpc_pass.state; NULL without a guard. */
+const void *rpc_call_guard_state(const struct rpc_call *call);
 /* Of a unary call, as set by rpc_call_set_request_id; else "". */
 const char *rpc_pass_request_id(const struct rpc_pass *pass);
 

@@ -38,7 +38,8 @@ struct access {
 struct access_call {
     struct caller *caller;
     const char *peer;
-    uint64_t audit_number; /* 0 until its start is recorded */
+    uint64_t audit_number;             /* 0 until its start is recorded */
+    const struct warehouse *warehouse; /* NULL: the caller is not bound */
     bool denied;
 };
 
@@ -219,6 +220,14 @@ static enum status access_admit(void *user, struct rpc_pass *pass,
         access_authorize(access, pass, &call->caller->credential, problem) != STATUS_OK) {
         return access_deny(access, pass, problem);
     }
+    if (call->caller->credential.locations.size > 0) {
+        call->warehouse =
+            warehouse_new(&call->caller->credential, rpc_call_arena(pass->call));
+        if (call->warehouse == NULL) {
+            return problem_set(problem, STATUS_TOO_LARGE, "", "%s",
+                               status_text(STATUS_TOO_LARGE));
+        }
+    }
     return access_limit(access, pass, call->caller, problem);
 }
 
@@ -239,8 +248,8 @@ static enum status access_inspect(void *user, struct rpc_pass *pass,
                    ? STATUS_OK
                    : access_deny(access, pass, problem);
     }
-    if (credential->locations.size > 0 && (rule->flags & RULE_LOCATED) != 0 &&
-        location_check(credential, request,
+    if (call->warehouse != NULL && (rule->flags & RULE_LOCATED) != 0 &&
+        location_check(call->warehouse, request,
                        rpc_call_method(pass->call)->kind == RPC_UNARY,
                        problem) != STATUS_OK) {
         return access_deny(access, pass, problem);
@@ -270,6 +279,12 @@ static void access_ended(void *user, struct rpc_pass *pass, enum status outcome)
     pthread_mutex_lock(&access->lock);
     callers_release(&access->callers, call->caller);
     pthread_mutex_unlock(&access->lock);
+}
+
+const struct warehouse *warehouse_of(const struct rpc_call *call)
+{
+    const struct access_call *state = call != NULL ? rpc_call_guard_state(call) : NULL;
+    return state != NULL ? state->warehouse : NULL;
 }
 
 /* --- Life ------------------------------------------------------------------------------ */

@@ -10,7 +10,7 @@
 #include "shard/base/log.h"
 
 enum {
-    AUDIT_FIELDS_MAX = 14,
+    AUDIT_FIELDS_MAX = 16,
 };
 
 struct audit_fields {
@@ -68,6 +68,25 @@ static void audit_target(struct audit_fields *fields, const ProtobufCMessage *re
     }
 }
 
+/* The stream source that the call is about, by either of its names. */
+static void audit_source(struct audit_fields *fields, const ProtobufCMessage *request)
+{
+    static const char *const names[] = {"source_id", "key"};
+    for (size_t i = 0; request != NULL && i < sizeof names / sizeof names[0]; i++) {
+        const ProtobufCFieldDescriptor *field =
+            protobuf_c_message_descriptor_get_field_by_name(request->descriptor,
+                                                            names[i]);
+        if (field == NULL || field->type != PROTOBUF_C_TYPE_STRING ||
+            field->label != PROTOBUF_C_LABEL_NONE ||
+            (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0) {
+            return;
+        }
+        const char *text;
+        memcpy(&text, (const char *)request + field->offset, sizeof text);
+        audit_text(fields, names[i], text);
+    }
+}
+
 static bool audit_append(const char *path, const struct audit_fields *fields)
 {
     char line[LOG_LINE_BYTES_MAX];
@@ -105,6 +124,7 @@ void audit_write(const char *path, const struct audit_record *record)
     audit_text(&fields, "caller", record->credential->name);
     audit_text(&fields, "why", record->why);
     audit_text(&fields, "request_id", record->request_id);
+    audit_source(&fields, record->request);
     if (path[0] == '\0') {
         log_write(LOG_INFO, "audit", fields.at, fields.count);
     } else if (!audit_append(path, &fields)) {

@@ -110,16 +110,3 @@ void credential_close(struct credential *credential)
     X509_free(credential->certificate);
     buffer_close(&credential->locations);
 }
-
-bool credential_has_location(const struct credential *credential, struct slice id)
-{
-    for (size_t at = 0; at < credential->locations.size;) {
-        struct slice own =
-            slice_from_string((const char *)credential->locations.data + at);
-        if (slice_equal(own, id)) {
-            return true;
-        }
-        at += own.size + 1;
-    }
-    return false;
-}

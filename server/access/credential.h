@@ -25,6 +25,5 @@ struct credential {
 void credential_init(struct credential *credential, struct slice bytes);
 /* Also accepts a zeroed one. */
 void credential_close(struct credential *credential);
-bool credential_has_location(const struct credential *credential, struct slice id);
 
 #endif

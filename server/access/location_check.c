@@ -4,23 +4,10 @@
 #include <string.h>
 
 struct location_walk {
-    const struct credential *credential;
+    const struct warehouse *warehouse;
     struct problem *problem;
     size_t checked;
 };
-
-static bool location_owns_name(const struct credential *credential, struct slice id)
-{
-    for (size_t size = 1; size <= id.size; size++) {
-        struct slice prefix = slice_of(id.data, size);
-        if ((size == id.size || id.data[size] == ':') &&
-            (credential_has_location(credential, prefix) ||
-             slice_equal(prefix, slice_from_string(credential->name)))) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static enum status location_check_text(struct location_walk *walk, const char *field,
                                        const char *text)
@@ -28,13 +15,13 @@ static enum status location_check_text(struct location_walk *walk, const char *f
     struct slice id = slice_from_string(text != NULL ? text : "");
     if (strcmp(field, "count_id") == 0 || strcmp(field, "source_id") == 0) {
         walk->checked++;
-        return location_owns_name(walk->credential, id)
+        return warehouse_owns_id(walk->warehouse, id)
                    ? STATUS_OK
                    : problem_set(
                          walk->problem, STATUS_PERMISSION_DENIED, field,
                          "%s: must begin with one of this certificate's locations or "
                          "its name, and a colon, as in '%.64s:1'",
-                         field, (const char *)walk->credential->locations.data);
+                         field, (const char *)walk->warehouse->locations.data);
     }
     /* An empty destination defaults to the origin, which is checked. */
     if (strstr(field, "location_id") == NULL ||
@@ -42,7 +29,7 @@ static enum status location_check_text(struct location_walk *walk, const char *f
         return STATUS_OK;
     }
     walk->checked++;
-    return credential_has_location(walk->credential, id)
+    return warehouse_has_location(walk->warehouse, id)
                ? STATUS_OK
                : problem_set(walk->problem, STATUS_PERMISSION_DENIED, field,
                              "%s: must be one of the locations in this certificate",
@@ -84,11 +71,11 @@ static enum status location_check_message(struct location_walk *walk,
     return STATUS_OK;
 }
 
-enum status location_check(const struct credential *credential,
+enum status location_check(const struct warehouse *warehouse,
                            const ProtobufCMessage *request, bool required,
                            struct problem *problem)
 {
-    struct location_walk walk = {.credential = credential, .problem = problem};
+    struct location_walk walk = {.warehouse = warehouse, .problem = problem};
     TRY(location_check_message(&walk, request));
     if (required && walk.checked == 0) {
         return problem_set(problem, STATUS_PERMISSION_DENIED, "",

@@ -8,16 +8,16 @@
 
 #include <protobuf-c/protobuf-c.h>
 
-#include "server/access/credential.h"
+#include "server/access/warehouse.h"
 #include "shard/base/status.h"
 
 /*
- * PERMISSION_DENIED unless every location in the request is the credential's own. Counts and
+ * PERMISSION_DENIED unless every location in the request is the warehouse's own. Counts and
  * stream sources are addressed by id alone, so such an id must be an own location or the
- * credential's name, optionally followed by ':' and more. With `required`, the request must
+ * warehouse's name, optionally followed by ':' and more. With `required`, the request must
  * have at least one such field: one that names no location could affect any.
  */
-MUST_USE enum status location_check(const struct credential *credential,
+MUST_USE enum status location_check(const struct warehouse *warehouse,
                                     const ProtobufCMessage *request, bool required,
                                     struct problem *problem);
 

@@ -33,6 +33,8 @@ enum page_list {
     PAGE_LIST_CUSTOMERS = 80,
     PAGE_LIST_SEGMENT_MEMBERS = 90,
     PAGE_LIST_REDEMPTIONS = 100,
+    PAGE_LIST_SOURCES = 110,
+    PAGE_LIST_ORPHANS = 111,
 };
 
 struct page_query {

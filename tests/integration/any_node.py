@@ -73,6 +73,38 @@ def holds_live_and_end(node):
         assert {movement.lot for movement in node.ListMovements(lot="L7").movements} == {"L7"}
 
 
+def pages(call, field, **fields):
+    found, token = [], ""
+    while True:
+        page = call(page_token=token, **fields)
+        found += getattr(page, field)
+        token = page.next_page_token
+        if not token:
+            return found
+
+
+def live_holds_are_no_orphans(node):
+    """More reservations than one page of any shard."""
+    batch = node.BatchCreateHolds(requests=[dict(once(), lines=lines(SKUS)) for _ in range(200)])
+    assert not pages(node.ListOrphans, "orphans")
+    assert not pages(node.ReleaseOrphans, "orphans", all=True)
+    assert node.GetStockLevel(sku_id="S5", location_id="a").level.held == 200
+    for result in batch.results:
+        node.ReleaseHold(hold_id=result.hold_id)
+
+
+def sources_are_listed_and_deleted(node):
+    """More of them than one page."""
+    names = sorted(f"till-{number}" for number in range(600))
+    for name in names:
+        stream = node.StreamStockUpdates()
+        stream.ask(open={"source_id": name})
+        stream.outgoing.put(None)
+    node.DeleteStreamSource(source_id=names[0])
+    assert refusal(node.DeleteStreamSource, source_id=names[1], catalog=True) == "NOT_FOUND"
+    assert sorted(each.source_id for each in pages(node.ListStreamSources, "sources")) == names[1:]
+
+
 def customers_come_and_go(node):
     assert node.UpsertCustomer(customer={"customer_id": "ann"}).created
     assert node.RecordEvents(events=purchases("ann", SKUS[:3])).stored == 3
@@ -407,6 +439,8 @@ def main():
     run(the_catalogue_is_kept, third)
     run(stock_is_kept, third)
     run(holds_live_and_end, third)
+    run(live_holds_are_no_orphans, third)
+    run(sources_are_listed_and_deleted, third)
     run(customers_come_and_go, third)
     run(the_cluster_is_looked_after, third)
     run(a_token_shows_its_write_on_another_node, first, third)

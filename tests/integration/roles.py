@@ -4,7 +4,7 @@
 import re
 import subprocess
 
-from nodes import METHODS
+from nodes import METHODS, once
 from secured import (
     AUDIT,
     CERTS,
@@ -21,6 +21,7 @@ from secured import (
 )
 
 DENIED = "PERMISSION_DENIED"
+APPLIED, NOT_APPLIED = 1, 3
 ROLES = ["storefront", "warehouse", "analyst", "operator"]
 FOREIGN = {  # certificates as another CA would write them
     "own-ca": "URI:spiffe://shop/web,URI:souk://role/storefront",
@@ -64,6 +65,8 @@ def issue():
     for role in ROLES:
         cert("client", CERTS, role, "--role", role)
     cert("client", CERTS, "wms", "--role", "warehouse", "--location", "berlin,Köln 1/a")
+    for location in "north", "south":
+        cert("client", CERTS, f"wms-{location}", "--role", "warehouse", "--location", location)
     cert("client", CERTS, "roleless")
     for name, uris in FOREIGN.items():
         request = f"req -x509 -newkey ec -pkeyopt group:P-256 -nodes -subj /CN={name}"
@@ -162,6 +165,94 @@ def a_warehouse_stays_at_its_locations(address):
     assert [wms.GetStockLevel(**line).level.on_hand for line in (own, other)] == [14, 10]
 
 
+def two_warehouses(address):
+    """The operator, and the warehouses of north and south, which stock TEA and POT."""
+    operator = client(address, "operator")
+    for location in "north", "south":
+        operator.UpsertLocation(location={"location_id": location})
+        for sku in "TEA", "POT":
+            operator.UpsertSku(sku={"sku_id": sku, "name": sku, "price": {"currency": "EUR", "units": 5}})
+            operator.SetStock(sku_id=sku, location_id=location, on_hand=10)
+    return operator, client(address, "wms-north"), client(address, "wms-south")
+
+
+def line_at(location, sku="TEA"):
+    return {"sku_id": sku, "location_id": location, "quantity": 1}
+
+
+def a_warehouse_has_its_own_keys(address):
+    operator, north, south = two_warehouses(address)
+    key = {**once(), "request_id": "delivery-1"}
+    north.AdjustStock(**key, adjustment=line_at("north"))
+    south.AdjustStock(**key, adjustment=line_at("south"))
+    cert("client", CERTS, "wms-north", "--role", "warehouse", "--location", "east,north", "--replace")
+    client(address, "wms-north").BatchAdjustStock(requests=[{**key, "adjustment": line_at("north")}])
+    assert [level.on_hand for level in operator.ListStockLevels(sku_id="TEA").levels] == [11, 11]
+    key["request_id"] = "delivery-2"
+    operator.CreateHold(**key, lines=[line_at("south")])
+    fenced = north.GetOutcome(**key, sku_id="TEA")
+    assert (fenced.outcome, fenced.hold_id) == (NOT_APPLIED, "")
+    assert south.AdjustStock(**key, adjustment=line_at("south")).level.on_hand == 12
+    assert south.GetOutcome(**key, sku_id="TEA").outcome == APPLIED
+    key["request_id"] = "count-1"
+    for caller, location in (north, "north"), (south, "south"):
+        caller.StartCount(**key, count_id=f"{location}:1", location_id=location)
+    assert north.GetCount(count_id="north:1").location_id == "north"
+    assert failure(north.GetCount, count_id="south:1") == "NOT_FOUND"
+
+
+def a_warehouse_sees_only_its_orders(address):
+    operator, north, _ = two_warehouses(address)
+
+    def sell(reference, *lines):
+        items = [{"sku_id": line["sku_id"], "quantity": 1} for line in lines]
+        token = operator.QuotePrices(lines=items, for_hold=True).quote_token
+        hold = operator.CreateHold(lines=lines, reference=reference, quote_token=token).hold
+        operator.CommitHold(hold_id=hold.hold_id)
+        return hold.hold_id
+
+    def own_part(hold):
+        return [line.location_id for line in hold.lines] == ["north"] and [p.sku_id for p in hold.prices] == ["TEA"]
+
+    foreign, shared = sell("foreign", line_at("south")), sell("shared", line_at("north"), line_at("south", "POT"))
+    holds, stock, seen = north.WatchHolds(), north.WatchStock(sku_ids=["TEA"], changes_only=True), []
+    for message in holds:
+        seen += message.snapshot.holds
+        if message.snapshot.complete:
+            break
+    assert [hold.hold_id for hold in seen] == [shared] and own_part(seen[0])
+    assert own_part(north.GetHold(hold_id=shared).hold)
+    next(stock)
+    operator.CancelHold(hold_id=foreign)
+    for call in north.FulfilHold, north.ReturnHold:
+        assert failure(call, hold_id=foreign, lines=[line_at("north")]) == "NOT_FOUND"
+        assert own_part(call(hold_id=shared, lines=[line_at("north")]).hold)
+    assert failure(north.GetHold, hold_id=foreign) == "NOT_FOUND"
+    change = next(each for each in holds if each.changes.changes).changes.changes[0]
+    assert change.hold.hold_id == shared and own_part(change.hold)
+    moved = next(each for each in stock if each.changes.changes).changes.changes[0].movement
+    assert (moved.location_id, moved.hold_id, moved.reference) == ("south", "", "")
+    traced = {each.location_id for each in north.ListMovements().movements if each.hold_id or each.reference}
+    assert traced == {"north"}
+    assert not north.ListMovements(sku_id="TEA", reference="foreign").movements
+    assert operator.ListMovements(sku_id="TEA", reference="foreign").movements
+
+
+def a_warehouse_has_its_own_sources(address):
+    operator, north, south = two_warehouses(address)
+
+    def opens(caller, source, **more):
+        return failure(caller.StreamStockUpdates().ask, open={"source_id": source, **more})
+
+    assert [opens(north, f"north:{n}") for n in range(4)] == [None, None, None, "FAILED_PRECONDITION"]
+    assert opens(south, "south") is None and opens(operator, "erp") is None
+    assert [(each.source_id, each.warehouse) for each in south.ListStreamSources().sources] == [("south", "wms-south")]
+    operator.DeleteStreamSource(source_id="north:0")
+    assert opens(north, "north:0") == "NOT_FOUND"
+    assert opens(north, "north:0", source_epoch=2) is None
+    assert any(each.get("source_id") == "north:0" and each["caller"] == "operator" for each in audit())
+
+
 def operator_calls_are_audited_without_customer_ids(address):
     operator = client(address, "operator")
     AUDIT.rename(FOLDER / "audit.1")
@@ -212,9 +303,12 @@ def check(case, *arguments):
 issue()
 check(souk_cert_refuses_what_would_not_work)
 check(unusable_settings_stop_the_start)
-with node("--require-roles=true", f"--tls-client-crl={CERTS}/revoked.pem") as running:
+with node("--require-roles=true", "--sources-max=3", f"--tls-client-crl={CERTS}/revoked.pem") as running:
     check(every_cell_is_as_documented, running)
     check(a_warehouse_stays_at_its_locations, running)
+    check(a_warehouse_has_its_own_keys, running)
+    check(a_warehouse_sees_only_its_orders, running)
+    check(a_warehouse_has_its_own_sources, running)
     check(operator_calls_are_audited_without_customer_ids, running)
     check(revocation_ends_open_connections_and_streams, running)
 with node() as running:

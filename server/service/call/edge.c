@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "server/access/warehouse.h"
 #include "server/runtime/system_clock.h"
 #include "server/service/call/service_private.h"
 #include "server/service/token.h"
@@ -312,6 +313,7 @@ enum status edge_identity(struct edge *edge, const char *request_id,
                           const Google__Protobuf__Timestamp *request_time,
                           struct inventory_identity *out, struct problem *problem)
 {
+    const struct warehouse *warehouse = warehouse_of(edge->rpc);
     struct check_identity identity;
     edge->request_id = request_id;
     if (edge->rpc != NULL) {
@@ -321,7 +323,8 @@ enum status edge_identity(struct edge *edge, const char *request_id,
                        problem));
     *out = (struct inventory_identity){.kind = INVENTORY_IDENTITY_REQUEST,
                                        .request_id = identity.request_id,
-                                       .request_ms = identity.request_ms};
+                                       .request_ms = identity.request_ms,
+                                       .scope = warehouse != NULL ? warehouse->scope : 0};
     return STATUS_OK;
 }
 

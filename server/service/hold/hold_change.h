@@ -26,6 +26,9 @@ struct edge_one *hold_change_begin(struct rpc_call *rpc, struct service *service
                                    const char *request_id,
                                    const Google__Protobuf__Timestamp *request_time,
                                    const char *hold_id);
+/* After a hold was read: may the caller see it? If not, the call has been answered as if there
+ * were no such hold. */
+bool hold_found(struct edge_one *one);
 /* The hold for the response. NULL: the call has been answered. */
 Souk__V1__Hold *hold_changed(struct edge_one *one, Souk__V1__ReadStamp **out_stamp);
 

@@ -6,10 +6,12 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
+#include "server/service/convert/warehouse_view.h"
 #include "server/service/hold/hold_change.h"
 #include "server/service/hold/hold_many.h"
 #include "server/service/hold/hold_run.h"
 #include "server/service/hold/hold_substitutes.h"
+#include "server/service/hold/orphan_service.h"
 #include "server/service/watch/watch_run.h"
 
 /* --- On the way ---------------------------------------------------------------------- */
@@ -129,7 +131,8 @@ Souk__V1__Hold *hold_changed(struct edge_one *one, Souk__V1__ReadStamp **out_sta
 {
     const struct inventory_outcome *outcome = &one->outcome->inventory;
     struct reply reply = {.arena = one->edge.arena};
-    Souk__V1__Hold *hold = reply_hold(&reply, &outcome->hold);
+    Souk__V1__Hold *hold =
+        warehouse_reply_hold(warehouse_of(one->edge.rpc), &reply, &outcome->hold);
     *out_stamp = reply_stamp(&reply, &one->call.stamp);
     if (reply.failed) {
         edge_fail_memory(&one->edge);
@@ -271,13 +274,28 @@ static void hold_extend(struct rpc_call *rpc, const Souk__V1__ExtendHoldRequest 
 
 /* --- Reading ----------------------------------------------------------------------- */
 
+bool hold_found(struct edge_one *one)
+{
+    const struct inventory_answer *answer = &one->answer.inventory;
+    struct problem problem;
+    if (answer->hold_count > 0 &&
+        warehouse_sees_hold(warehouse_of(one->edge.rpc), &answer->holds[0])) {
+        return true;
+    }
+    refusal_missing(&problem, "hold_id", "hold", one->named, NULL);
+    edge_fail(&one->edge, &problem);
+    return false;
+}
+
 static void hold_got(struct edge_one *one)
 {
     struct reply reply = {.arena = one->edge.arena};
     Souk__V1__GetHoldResponse response = SOUK__V1__GET_HOLD_RESPONSE__INIT;
-    if (one->answer.inventory.hold_count > 0) {
-        response.hold = reply_hold(&reply, &one->answer.inventory.holds[0]);
+    if (!hold_found(one)) {
+        return;
     }
+    response.hold = warehouse_reply_hold(warehouse_of(one->edge.rpc), &reply,
+                                         &one->answer.inventory.holds[0]);
     response.stamp = reply_stamp(&reply, &one->call.stamp);
     if (reply.failed) {
         edge_fail_memory(&one->edge);
@@ -383,6 +401,8 @@ void hold_service_register(struct service *service, struct rpc_server *server)
         .list_holds = hold_list,
         .extend_hold = hold_extend,
         .commit_hold = hold_commit,
+        .list_orphans = orphan_service_list,
+        .release_orphans = orphan_service_release,
         .release_hold = hold_release,
         .fulfil_hold = order_service_fulfil,
         .cancel_hold = order_service_cancel,

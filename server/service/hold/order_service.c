@@ -2,6 +2,7 @@
 /* souk.v1.HoldService: shipping, cancelling, editing, returning and merging. */
 #include <stdio.h>
 
+#include "server/access/warehouse.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/hold/hold_change.h"
@@ -109,6 +110,43 @@ static void order_propose(struct edge_one *one, struct inventory_command *comman
     hold_propose(one, command, finish);
 }
 
+struct order_deferred {
+    struct inventory_command command;
+    edge_finish *finish;
+};
+
+static void order_found(struct edge_one *one)
+{
+    struct order_deferred *deferred = one->user;
+    if (hold_found(one)) {
+        deferred->command.order.copy = one->answer.inventory.order_copy;
+        hold_propose(one, &deferred->command, deferred->finish);
+    }
+}
+
+/* order_propose, after the order has been read with a query of this kind. */
+static void order_read_first(struct edge_one *one, struct inventory_command *command,
+                             const struct order_lines *lines,
+                             enum inventory_query_kind kind, edge_finish *finish)
+{
+    struct order_deferred *deferred = arena_alloc(one->edge.arena, sizeof *deferred);
+    struct problem problem;
+    if (deferred == NULL) {
+        edge_fail_memory(&one->edge);
+        return;
+    }
+    if (order_take(&one->edge, lines, &command->order, &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+        return;
+    }
+    *deferred = (struct order_deferred){.command = *command, .finish = finish};
+    one->user = deferred;
+    one->query = (struct replica_query){
+        .kind = REPLICA_QUERY_INVENTORY,
+        .inventory = {.kind = kind, .hold_id = command->order.hold_id}};
+    edge_ask(one, SHARD_MAP_SKU, command->order.hold_id.anchor, order_found);
+}
+
 /* --- Shipping and cancelling ----------------------------------------------------------- */
 
 static struct order_line order_shipment_line(const void *message, size_t index)
@@ -139,6 +177,9 @@ void order_service_fulfil(struct rpc_call *rpc,
     if (one != NULL && whole) {
         command.hold_change.prepare_ms = service->settings->hold_prepare_ms;
         hold_propose(one, &command, fulfil_hold_done);
+    } else if (one != NULL && warehouse_of(rpc) != NULL) {
+        /* It has named lines. No error may reveal the state of another warehouse's order. */
+        order_read_first(one, &command, &lines, INVENTORY_QUERY_HOLD, fulfil_hold_done);
     } else if (one != NULL) {
         command.order.close_all = request->n_lines == 0;
         order_propose(one, &command, &lines, fulfil_hold_done);
@@ -221,13 +262,6 @@ static struct order_line order_return_line(const void *message, size_t index)
                                .to_location_id = line->to_location_id};
 }
 
-static void order_return_found(struct edge_one *one)
-{
-    struct inventory_command *command = one->user;
-    command->order.copy = one->answer.inventory.order_copy;
-    hold_propose(one, command, return_hold_done);
-}
-
 /* The order may have left memory by the time the command is applied, and applying never reads
  * the disk. So the order is read first, and the command carries a copy of it. */
 void order_service_return(struct rpc_call *rpc,
@@ -235,28 +269,12 @@ void order_service_return(struct rpc_call *rpc,
 {
     const struct order_lines lines = {"ReturnHold", request, request->n_lines,
                                       order_return_line};
-    struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE}, *kept;
+    struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE};
     struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
                                              request->request_time, request->hold_id);
-    struct problem problem;
-    if (one == NULL) {
-        return;
+    if (one != NULL) {
+        order_read_first(one, &command, &lines, INVENTORY_QUERY_ORDER, return_hold_done);
     }
-    if (order_take(&one->edge, &lines, &command.order, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
-    kept = arena_alloc(one->edge.arena, sizeof *kept);
-    if (kept == NULL) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    *kept = command;
-    one->user = kept;
-    one->query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_ORDER, .hold_id = command.order.hold_id}};
-    edge_ask(one, SHARD_MAP_SKU, command.order.hold_id.anchor, order_return_found);
 }
 
 /* --- Merging ---------------------------------------------------------------------------- */

@@ -4,11 +4,13 @@
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
+#include "server/service/convert/warehouse_view.h"
 #include "server/service/hold/hold_run.h"
 
 struct outcome_call {
     struct edge edge;
     struct hold_run run;
+    bool by_hold; /* the caller has named the hold */
 };
 
 /* Where the request is remembered. */
@@ -65,7 +67,10 @@ static void outcome_told(struct hold_run *run)
         inventory_outcome_problem(outcome, &problem);
     }
     response.status = reply_item_status(&reply, &problem);
-    if (outcome->has_hold) {
+    /* From before key spaces, a bound warehouse can get another caller's outcome. */
+    if (outcome->has_hold &&
+        (call->by_hold ||
+         warehouse_sees_hold(warehouse_of(call->edge.rpc), &outcome->hold))) {
         response.hold_id = reply_hold_id(&reply, outcome->hold.hold_id);
     }
     response.stamp = reply_stamp(&reply, &run->call.stamp);
@@ -94,6 +99,7 @@ static void outcome_get(struct rpc_call *rpc, const Souk__V1__GetOutcomeRequest 
         return;
     }
     call->edge = edge;
+    call->by_hold = request->anchor_case == SOUK__V1__GET_OUTCOME_REQUEST__ANCHOR_HOLD_ID;
     if (edge_identity(&call->edge, request->request_id, request->request_time,
                       &seal.identity, &problem) != STATUS_OK ||
         outcome_anchor(service, request, &seal.identity.anchor, &problem) != STATUS_OK) {

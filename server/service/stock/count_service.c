@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "proto/souk/v1/stock.grpc-c.h"
+#include "server/access/warehouse.h"
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
@@ -501,7 +502,8 @@ static bool count_get_fill(const struct edge_many *many, struct reply *reply,
     for (unsigned p = 0; p < many->part_count && !reply->failed; p++) {
         const struct inventory_open_count *count =
             many->parts[p].answer.inventory.open_count;
-        if (count == NULL) {
+        if (count == NULL ||
+            !warehouse_has_location(warehouse_of(many->edge.rpc), count->location_id)) {
             continue;
         }
         found = true;

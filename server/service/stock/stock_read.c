@@ -4,6 +4,7 @@
 #include "proto/souk/v1/stock.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
+#include "server/service/convert/warehouse_view.h"
 
 /* --- One level --------------------------------------------------------------------- */
 
@@ -277,6 +278,10 @@ static uint32_t stock_count_movements(const struct inventory_answer *answer)
 
 static void stock_listed_movements(struct edge_list *list)
 {
+    const struct warehouse *warehouse = warehouse_of(list->edge.rpc);
+    const struct inventory_movements_wanted *wanted = &list->query.inventory.wanted;
+    /* A match would reveal what a foreign movement leaves out. */
+    bool own_only = wanted->reference.size + wanted->lot.size + wanted->serial.size > 0;
     struct reply reply = {.arena = list->edge.arena};
     Souk__V1__ListMovementsResponse response = SOUK__V1__LIST_MOVEMENTS_RESPONSE__INIT;
     response.movements =
@@ -285,8 +290,11 @@ static void stock_listed_movements(struct edge_list *list)
     for (const struct edge_page *page = list->first; page != NULL && !reply.failed;
          page = page->next) {
         for (uint32_t i = 0; i < page->answer.movement_count; i++) {
-            response.movements[response.n_movements++] =
-                reply_movement(&reply, &page->answer.movements[i]);
+            const struct inventory_movement *movement = &page->answer.movements[i];
+            if (!own_only || warehouse_owns_movement(warehouse, movement)) {
+                response.movements[response.n_movements++] =
+                    warehouse_reply_movement(warehouse, &reply, movement);
+            }
         }
         response.stamp = reply_stamp(&reply, &page->stamp);
     }

@@ -6,6 +6,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
+#include "server/service/ingest/source_admin.h"
 #include "server/service/ingest/source_run.h"
 #include "server/service/stock/allot_service.h"
 #include "server/service/stock/count_service.h"
@@ -231,6 +232,8 @@ void stock_service_register(struct service *service, struct rpc_server *server)
                                    .draining = watch_run_draining,
                                    .done = watch_run_done}},
         .list_movements = stock_list_movements,
+        .list_stream_sources = source_admin_list,
+        .delete_stream_source = source_admin_delete,
     };
     souk__v1__stock_service__register(server, &handlers, service);
 }

@@ -5,6 +5,7 @@
 
 #include "proto/souk/v1/hold.grpc-c.h"
 #include "server/service/convert/check.h"
+#include "server/service/convert/warehouse_view.h"
 #include "server/service/watch/watch_private.h"
 
 enum {
@@ -56,12 +57,16 @@ static enum status holds_send_snapshot(struct watch *watch, struct watch_part *p
     struct reply reply = {.arena = &part->arena};
     Souk__V1__WatchHoldsResponse message = SOUK__V1__WATCH_HOLDS_RESPONSE__INIT;
     Souk__V1__HoldSnapshot snapshot = SOUK__V1__HOLD_SNAPSHOT__INIT;
-    if (answer->hold_count == 0) {
-        return STATUS_OK;
-    }
-    snapshot.holds = reply_alloc(&reply, answer->hold_count * sizeof *snapshot.holds);
+    snapshot.holds =
+        reply_alloc(&reply, (answer->hold_count + 1) * sizeof *snapshot.holds);
     for (uint32_t i = 0; i < answer->hold_count && !reply.failed; i++) {
-        snapshot.holds[snapshot.n_holds++] = reply_hold(&reply, &answer->holds[i]);
+        if (warehouse_sees_hold(watch_warehouse(watch), &answer->holds[i])) {
+            snapshot.holds[snapshot.n_holds++] =
+                warehouse_reply_hold(watch_warehouse(watch), &reply, &answer->holds[i]);
+        }
+    }
+    if (snapshot.n_holds == 0 && !reply.failed) {
+        return STATUS_OK;
     }
     snapshot.stamp = reply_stamp(&reply, &part->call.stamp);
     message.message_case = SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_SNAPSHOT;
@@ -69,14 +74,14 @@ static enum status holds_send_snapshot(struct watch *watch, struct watch_part *p
     return holds_send(watch, &message, &reply);
 }
 
-static Souk__V1__HoldChange *holds_change(struct reply *reply,
+static Souk__V1__HoldChange *holds_change(const struct watch *watch, struct reply *reply,
                                           const struct inventory_hold_event *event)
 {
     Souk__V1__HoldChange *change = reply_alloc(reply, sizeof *change);
     if (change != NULL) {
         souk__v1__hold_change__init(change);
         change->kind = (Souk__V1__HoldChangeKind)event->kind;
-        change->hold = reply_hold(reply, &event->hold);
+        change->hold = warehouse_reply_hold(watch_warehouse(watch), reply, &event->hold);
         change->log_time = reply_time(reply, event->log_ms);
         change->shard_id = event->position.shard_id;
         change->log_index = event->position.index;
@@ -91,14 +96,16 @@ static enum status holds_send_changes(struct watch *watch, struct watch_part *pa
     struct reply reply = {.arena = &part->arena};
     Souk__V1__WatchHoldsResponse message = SOUK__V1__WATCH_HOLDS_RESPONSE__INIT;
     Souk__V1__HoldChanges changes = SOUK__V1__HOLD_CHANGES__INIT;
-    if (answer->hold_event_count == 0) {
-        return STATUS_OK;
-    }
     changes.changes =
-        reply_alloc(&reply, answer->hold_event_count * sizeof *changes.changes);
+        reply_alloc(&reply, (answer->hold_event_count + 1) * sizeof *changes.changes);
     for (uint32_t i = 0; i < answer->hold_event_count && !reply.failed; i++) {
-        changes.changes[changes.n_changes++] =
-            holds_change(&reply, &answer->hold_events[i]);
+        if (warehouse_sees_hold(watch_warehouse(watch), &answer->hold_events[i].hold)) {
+            changes.changes[changes.n_changes++] =
+                holds_change(watch, &reply, &answer->hold_events[i]);
+        }
+    }
+    if (changes.n_changes == 0 && !reply.failed) {
+        return STATUS_OK;
     }
     message.message_case = SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_CHANGES;
     message.changes = &changes;

@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "server/access/warehouse.h"
 #include "server/runtime/runtime.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
@@ -96,6 +97,12 @@ struct watch {
     uint64_t sent_us;
     uint64_t blocked_us; /* since when a message finds no room; 0: it does */
 };
+
+/* NULL: the watcher is not bound to locations. */
+static inline const struct warehouse *watch_warehouse(const struct watch *watch)
+{
+    return warehouse_of(rpc_stream_call(watch->stream));
+}
 
 /* --- Opening: new; the request's parts; start ------------------------------------------- */
 

@@ -5,6 +5,7 @@
 
 #include "proto/souk/v1/stock.grpc-c.h"
 #include "server/service/convert/check.h"
+#include "server/service/convert/warehouse_view.h"
 #include "server/service/watch/watch_private.h"
 
 enum {
@@ -136,7 +137,7 @@ static Souk__V1__StockChange *watch_change(const struct watch *watch,
         return NULL;
     }
     souk__v1__stock_change__init(change);
-    change->movement = reply_movement(reply, movement);
+    change->movement = warehouse_reply_movement(watch_warehouse(watch), reply, movement);
     change->alerts = watch_alerts(reply, alerts, &change->n_alerts);
     change->to_alerts = watch_alerts(reply, to_alerts, &change->n_to_alerts);
     return change;

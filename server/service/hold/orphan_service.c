@@ -1,0 +1,378 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One call takes one page of one shard's claims through the reads of shard/inventory/orphan.h:
+ * scan, judge, and then either the last read or the release. */
+#include "server/service/hold/orphan_service.h"
+
+#include "server/coordinator/page_token.h"
+#include "server/service/call/service_private.h"
+#include "server/service/convert/reply.h"
+#include "server/service/hold/hold_change.h"
+#include "server/service/price/scatter.h"
+#include "server/service/token.h"
+#include "shard/base/encode.h"
+#include "shard/base/feature_level.h"
+#include "shard/base/log.h"
+#include "shard/replica/claim_message.h"
+#include "shard/replica/command.h"
+
+enum {
+    ORPHAN_HOLDS_MAX = 1000,
+    /* be64 of a hash of the shard, u8 kind, be64 rank. After a split the lower half goes on
+     * from the cursor and the upper one starts over. */
+    ORPHAN_TOKEN_BYTES = 17,
+};
+
+struct orphan_run {
+    struct scatter scatter;
+    struct edge edge;
+    const Souk__V1__ReleaseOrphansRequest *release; /* NULL: a listing */
+    struct inventory_hold_id *hold_ids;             /* of `release` */
+    struct page_query paging;
+    uint64_t shard_hash;
+    struct claim_page page; /* each round narrows its claims */
+};
+
+static struct orphan_run *orphan_run_of(struct scatter *scatter)
+{
+    return CONTAINER_OF(scatter, struct orphan_run, scatter);
+}
+
+static void orphan_fail(struct orphan_run *run, enum status status)
+{
+    scatter_close(&run->scatter);
+    /* A node of an earlier release does not know the reads. */
+    edge_fail_status(&run->edge,
+                     status == STATUS_UNIMPLEMENTED ? STATUS_UPGRADE_PENDING : status);
+}
+
+/* --- The response -------------------------------------------------------------------------- */
+
+static Souk__V1__OrphanKind orphan_kind(const struct inventory_claim *claim)
+{
+    if (claim->kind != CLAIM_UNITS) {
+        return claim->kind == CLAIM_STEP ? SOUK__V1__ORPHAN_KIND__ORPHAN_KIND_PREPARED
+                                         : SOUK__V1__ORPHAN_KIND__ORPHAN_KIND_PROMOTION;
+    }
+    return claim->state == HOLD_STATE_HELD ? SOUK__V1__ORPHAN_KIND__ORPHAN_KIND_HELD
+                                           : SOUK__V1__ORPHAN_KIND__ORPHAN_KIND_COMMITTED;
+}
+
+static void orphan_fill(struct reply *reply, const struct inventory_claim *claim,
+                        bool shipped, Souk__V1__Orphan *out)
+{
+    souk__v1__orphan__init(out);
+    out->kind = orphan_kind(claim);
+    out->hold_id = reply_hold_id(reply, claim->hold_id);
+    out->reference = reply_text(reply, claim->reference);
+    out->hold_state = (Souk__V1__HoldState)claim->hold_state;
+    *(claim->kind == CLAIM_PROMOTION ? &out->promotion : &out->sku_id) =
+        reply_text(reply, claim->name);
+    out->lines = (Souk__V1__OrphanLine **)reply_array(reply, claim->line_count,
+                                                      sizeof **out->lines);
+    out->n_lines = out->lines != NULL ? claim->line_count : 0;
+    for (size_t i = 0; i < out->n_lines; i++) {
+        const struct inventory_claim_line *line = &claim->lines[i];
+        souk__v1__orphan_line__init(out->lines[i]);
+        out->lines[i]->location_id = reply_text(reply, line->location_id);
+        out->lines[i]->quantity = line->quantity;
+        out->lines[i]->shipped =
+            shipped && claim->kind == CLAIM_UNITS ? line->quantity : line->shipped;
+    }
+}
+
+static char *orphan_next_token(const struct orphan_run *run, struct reply *reply)
+{
+    const struct shard_map *map = run->edge.service->map;
+    struct claim_cursor cursor = run->page.cursor;
+    uint64_t shard_hash = run->shard_hash;
+    uint8_t key[ORPHAN_TOKEN_BYTES];
+    if (cursor.kind > CLAIM_PROMOTION) {
+        unsigned next = shard_map_find(map, SHARD_MAP_SKU, shard_hash) + 1;
+        if (next == shard_map_count(map, SHARD_MAP_SKU)) {
+            return reply_text(reply, slice_of(NULL, 0));
+        }
+        shard_hash = shard_map_range(map, SHARD_MAP_SKU, next)->start;
+        cursor = (struct claim_cursor){.kind = CLAIM_UNITS};
+    }
+    store_be64(key, shard_hash);
+    key[8] = (uint8_t)cursor.kind;
+    store_be64(key + 9, cursor.rank);
+    char *token = token_sign_text(
+        run->edge.service, TOKEN_PAGE,
+        page_token_make(&run->paging, slice_of(key, sizeof key), reply->arena),
+        reply->arena);
+    reply->failed = reply->failed || token == NULL;
+    return token;
+}
+
+static void orphan_reply(struct orphan_run *run)
+{
+    struct reply reply = {.arena = run->edge.arena};
+    size_t count = run->page.count;
+    Souk__V1__Orphan **orphans =
+        (Souk__V1__Orphan **)reply_array(&reply, count, sizeof **orphans);
+    for (size_t i = 0; i < count && !reply.failed; i++) {
+        orphan_fill(&reply, &run->page.claims[i],
+                    run->release != NULL && run->release->shipped, orphans[i]);
+    }
+    char *token = orphan_next_token(run, &reply);
+    scatter_close(&run->scatter);
+    if (reply.failed) {
+        edge_fail_memory(&run->edge);
+    } else if (run->release != NULL) {
+        Souk__V1__ReleaseOrphansResponse response =
+            SOUK__V1__RELEASE_ORPHANS_RESPONSE__INIT;
+        response.orphans = orphans;
+        response.n_orphans = count;
+        response.next_page_token = token;
+        souk__v1__hold_service__release_orphans__reply(run->edge.rpc, &response);
+    } else {
+        Souk__V1__ListOrphansResponse response = SOUK__V1__LIST_ORPHANS_RESPONSE__INIT;
+        response.orphans = orphans;
+        response.n_orphans = count;
+        response.next_page_token = token;
+        souk__v1__hold_service__list_orphans__reply(run->edge.rpc, &response);
+    }
+}
+
+/* --- The rounds ---------------------------------------------------------------------------- */
+
+/* Keeps the claims that the round's reads returned, which are among those sent. */
+static enum status orphan_narrow(struct orphan_run *run)
+{
+    uint32_t sent = run->page.count;
+    run->page.count = 0;
+    for (struct scatter_call *call = run->scatter.round; call != NULL;
+         call = call->next) {
+        struct claim_page kept;
+        TRY(scatter_status(call));
+        TRY(claims_unpack(call->answer.response, &run->scatter.arena, &kept));
+        if (kept.count > sent - run->page.count) {
+            return STATUS_CHECKSUM;
+        }
+        for (uint32_t i = 0; i < kept.count; i++) {
+            run->page.claims[run->page.count++] = kept.claims[i];
+        }
+    }
+    return STATUS_OK;
+}
+
+/* Sends each claim to its hold's shard to be judged, or else to its own. */
+static void orphan_ask(struct orphan_run *run, enum replica_method method,
+                       void (*finish)(struct scatter *scatter))
+{
+    struct scatter *scatter = &run->scatter;
+    size_t room = (size_t)run->page.count + 1;
+    uint64_t *hashes = arena_alloc(&scatter->arena, room * sizeof *hashes);
+    struct claim_page some = {
+        .claims = arena_alloc(&scatter->arena, room * sizeof *some.claims)};
+    for (uint32_t i = 0; i < run->page.count; i++) {
+        const struct inventory_claim *claim = &run->page.claims[i];
+        hashes[i] =
+            method == REPLICA_METHOD_CLAIMS_JUDGE ? claim->hold_id.anchor : claim->key;
+    }
+    scatter_group(scatter, SHARD_MAP_SKU, hashes, run->page.count);
+    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
+        for (some.count = 0; some.count < call->item_count; some.count++) {
+            some.claims[some.count] = run->page.claims[call->items[some.count]];
+        }
+        enum status status =
+            claims_request_pack(method, &some, &scatter->arena, &call->query);
+        if (status != STATUS_OK) {
+            orphan_fail(run, status);
+            return;
+        }
+    }
+    scatter_run(scatter, finish);
+}
+
+static void orphan_verified(struct scatter *scatter)
+{
+    struct orphan_run *run = orphan_run_of(scatter);
+    enum status status = orphan_narrow(run);
+    if (status != STATUS_OK) {
+        orphan_fail(run, status);
+        return;
+    }
+    orphan_reply(run);
+}
+
+static void orphan_released(struct scatter *scatter)
+{
+    struct orphan_run *run = orphan_run_of(scatter);
+    enum status failed = STATUS_OK;
+    uint32_t at = 0, count = 0;
+    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
+        enum status status = scatter_status(call);
+        if (status == STATUS_OK) {
+            run->page.claims[count++] = run->page.claims[at];
+        } else if (status != STATUS_NOT_FOUND) { /* which means that it has changed */
+            failed = status;
+        }
+        at++;
+    }
+    run->page.count = count;
+    if (count > 0) {
+        log_event(LOG_WARN, "orphans released", LOG_U64("count", count));
+    }
+    if (failed != STATUS_OK) {
+        orphan_fail(run, failed);
+        return;
+    }
+    orphan_reply(run);
+}
+
+static void orphan_release(struct orphan_run *run)
+{
+    /* Backwards, because a round lists its calls from the last one added. */
+    for (uint32_t i = run->page.count; i-- > 0;) {
+        const struct inventory_command command = {
+            .kind = INVENTORY_ORPHAN_RELEASE,
+            .identity.anchor = run->page.claims[i].key,
+            .orphan_release = {run->page.claims[i], run->release->shipped}};
+        struct scatter_call *call =
+            scatter_add(&run->scatter, SHARD_MAP_SKU, command.identity.anchor);
+        enum status status =
+            command_encode_sku(&command, &run->scatter.arena, &call->command);
+        if (status != STATUS_OK) {
+            orphan_fail(run, status);
+            return;
+        }
+    }
+    scatter_run(&run->scatter, orphan_released);
+}
+
+static void orphan_judged(struct scatter *scatter)
+{
+    struct orphan_run *run = orphan_run_of(scatter);
+    enum status status = orphan_narrow(run);
+    if (status != STATUS_OK) {
+        orphan_fail(run, status);
+    } else if (run->release != NULL) {
+        orphan_release(run);
+    } else {
+        orphan_ask(run, REPLICA_METHOD_CLAIMS_STAND, orphan_verified);
+    }
+}
+
+static bool orphan_wanted(const struct orphan_run *run, struct inventory_hold_id id)
+{
+    for (size_t i = 0; run->release != NULL && i < run->release->n_hold_ids; i++) {
+        if (run->hold_ids[i].anchor == id.anchor &&
+            run->hold_ids[i].unique == id.unique) {
+            return true;
+        }
+    }
+    return run->release == NULL || run->release->all;
+}
+
+static void orphan_scanned(struct scatter *scatter)
+{
+    struct orphan_run *run = orphan_run_of(scatter);
+    enum status status = scatter_status(scatter->round);
+    uint32_t count = 0;
+    if (status == STATUS_OK) {
+        status =
+            claims_unpack(scatter->round->answer.response, &scatter->arena, &run->page);
+    }
+    if (status != STATUS_OK) {
+        orphan_fail(run, status);
+        return;
+    }
+    for (uint32_t i = 0; i < run->page.count; i++) {
+        if (orphan_wanted(run, run->page.claims[i].hold_id)) {
+            run->page.claims[count++] = run->page.claims[i];
+        }
+    }
+    run->page.count = count;
+    orphan_ask(run, REPLICA_METHOD_CLAIMS_JUDGE, orphan_judged);
+}
+
+/* --- The request --------------------------------------------------------------------------- */
+
+static enum status orphan_take_release(struct orphan_run *run, struct problem *problem)
+{
+    const Souk__V1__ReleaseOrphansRequest *request = run->release;
+    TRY(service_require_level(run->edge.service, FEATURE_LEVEL_3, "ReleaseOrphans",
+                              problem));
+    if (request->all == (request->n_hold_ids > 0) || (request->all && request->shipped)) {
+        return problem_set(problem, STATUS_INVALID, "hold_ids",
+                           "give either hold_ids or all; shipped needs hold_ids");
+    }
+    TRY(check_count("hold_ids", request->n_hold_ids, 0, ORPHAN_HOLDS_MAX, problem));
+    run->hold_ids = arena_alloc(&run->scatter.arena,
+                                (request->n_hold_ids + 1) * sizeof *run->hold_ids);
+    for (size_t i = 0; i < request->n_hold_ids; i++) {
+        TRY(hold_id_take("hold_ids", request->hold_ids[i], &run->hold_ids[i], problem));
+        run->paging.fingerprint =
+            hash64(slice_from_string(request->hold_ids[i]), run->paging.fingerprint);
+    }
+    return STATUS_OK;
+}
+
+static enum status orphan_take(struct orphan_run *run, const char *token,
+                               struct problem *problem)
+{
+    struct slice key;
+    run->paging =
+        (struct page_query){PAGE_LIST_ORPHANS, 0, run->edge.service->map->hash_seed};
+    run->page.cursor.kind = CLAIM_UNITS;
+    if (run->release != NULL) {
+        TRY(orphan_take_release(run, problem));
+    }
+    if (token[0] != '\0') {
+        TRY(token_open_text(run->edge.service, TOKEN_PAGE, &token, &run->scatter.arena,
+                            problem));
+        TRY(page_token_read(&run->paging, token, &run->scatter.arena, &key, problem));
+        if (key.size != ORPHAN_TOKEN_BYTES || key.data[8] < CLAIM_UNITS) {
+            return problem_set(problem, STATUS_BAD_TOKEN, "page_token", "%s",
+                               status_text(STATUS_BAD_TOKEN));
+        }
+        run->shard_hash = load_be64(key.data);
+        run->page.cursor = (struct claim_cursor){key.data[8], load_be64(key.data + 9)};
+    }
+    struct scatter_call *call =
+        scatter_add(&run->scatter, SHARD_MAP_SKU, run->shard_hash);
+    enum status status = claims_request_pack(REPLICA_METHOD_CLAIMS_SCAN, &run->page,
+                                             &run->scatter.arena, &call->query);
+    return status == STATUS_OK
+               ? status
+               : problem_set(problem, status, "", "%s", status_text(status));
+}
+
+static void orphan_start(struct rpc_call *rpc, struct service *service,
+                         const Souk__V1__ReleaseOrphansRequest *release,
+                         const char *token)
+{
+    struct problem problem;
+    struct edge edge;
+    if (!edge_begin(&edge, service, rpc)) {
+        return;
+    }
+    struct orphan_run *run = arena_zalloc(edge.arena, sizeof *run);
+    if (run == NULL) {
+        edge_fail_memory(&edge);
+        return;
+    }
+    run->edge = edge;
+    run->release = release;
+    scatter_init(&run->scatter, service, edge.deadline_us);
+    if (orphan_take(run, token, &problem) != STATUS_OK) {
+        scatter_close(&run->scatter);
+        edge_fail(&edge, &problem);
+        return;
+    }
+    scatter_run(&run->scatter, orphan_scanned);
+}
+
+void orphan_service_list(struct rpc_call *rpc,
+                         const Souk__V1__ListOrphansRequest *request, void *context)
+{
+    orphan_start(rpc, context, NULL, request->page_token);
+}
+
+void orphan_service_release(struct rpc_call *rpc,
+                            const Souk__V1__ReleaseOrphansRequest *request, void *context)
+{
+    orphan_start(rpc, context, request, request->page_token);
+}

@@ -1,0 +1,316 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Every SKU shard has a row of each source, so both calls ask all of them. */
+#include "server/service/ingest/source_admin.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/souk/internal/v1/source.pb-c.h"
+#include "server/access/warehouse.h"
+#include "server/coordinator/page_token.h"
+#include "server/service/call/service_private.h"
+#include "server/service/convert/reply.h"
+#include "server/service/price/scatter.h"
+#include "server/service/token.h"
+#include "shard/base/encode.h"
+#include "shard/base/feature_level.h"
+#include "shard/replica/command.h"
+#include "shard/replica/message.h"
+
+enum {
+    SOURCE_KEY_DIGITS = 32,
+};
+
+struct source_admin {
+    struct scatter scatter;
+    struct edge edge;
+    struct page_query paging;
+};
+
+static struct source_admin *admin_new(struct service *service, struct rpc_call *rpc)
+{
+    struct edge edge;
+    if (!edge_begin(&edge, service, rpc)) {
+        return NULL;
+    }
+    struct source_admin *admin = arena_zalloc(edge.arena, sizeof *admin);
+    if (admin == NULL) {
+        edge_fail_memory(&edge);
+        return NULL;
+    }
+    admin->edge = edge;
+    scatter_init(&admin->scatter, service, edge.deadline_us);
+    return admin;
+}
+
+static void admin_refuse(struct source_admin *admin, const struct problem *problem)
+{
+    scatter_close(&admin->scatter);
+    edge_fail(&admin->edge, problem);
+}
+
+static void admin_fail(struct source_admin *admin, enum status status)
+{
+    scatter_close(&admin->scatter);
+    /* A node of an earlier release does not know the read. */
+    edge_fail_status(&admin->edge,
+                     status == STATUS_UNIMPLEMENTED ? STATUS_UPGRADE_PENDING : status);
+}
+
+/* Sends the command to every SKU shard, or if it is empty, the query. */
+static void admin_ask_all(struct source_admin *admin, struct slice command,
+                          const struct replica_query *query,
+                          void (*finish)(struct scatter *scatter))
+{
+    const struct shard_map *map = admin->edge.service->map;
+    for (unsigned s = 0; s < shard_map_count(map, SHARD_MAP_SKU); s++) {
+        struct scatter_call *call =
+            scatter_add(&admin->scatter, SHARD_MAP_SKU,
+                        shard_map_range(map, SHARD_MAP_SKU, s)->start);
+        call->command = command;
+        call->query = *query;
+    }
+    scatter_run(&admin->scatter, finish);
+}
+
+/* --- Listing ------------------------------------------------------------------------------- */
+
+/* The rows of all shards. */
+struct source_rows {
+    Souk__Internal__V1__ListedSource **rows;
+    size_t count;
+    uint64_t end_rank; /* where the shortest of the shards' pages ends; 0: none does */
+};
+
+/* By source, and for each the row that knows most first. */
+static int source_row_order(const void *left, const void *right)
+{
+    const Souk__Internal__V1__ListedSource *a = *(const void *const *)left;
+    const Souk__Internal__V1__ListedSource *b = *(const void *const *)right;
+    const uint64_t x[] = {a->id_high, a->id_low, a->epoch, a->through, a->name.len};
+    const uint64_t y[] = {b->id_high, b->id_low, b->epoch, b->through, b->name.len};
+    for (size_t i = 0; i < sizeof x / sizeof x[0]; i++) {
+        if (x[i] != y[i]) {
+            return x[i] > y[i] ? -1 : 1;
+        }
+    }
+    return 0;
+}
+
+static enum status source_rows_gather(struct scatter *scatter, struct source_rows *out)
+{
+    struct buffer rows = {0};
+    enum status status = STATUS_OK;
+    for (struct scatter_call *call = scatter->round; call != NULL && status == STATUS_OK;
+         call = call->next) {
+        ProtobufCMessage *message = NULL;
+        status = scatter_status(call);
+        if (status == STATUS_OK) {
+            status = message_unpack(&souk__internal__v1__source_page__descriptor,
+                                    call->answer.response, &scatter->arena, &message);
+        }
+        if (status == STATUS_OK) {
+            const Souk__Internal__V1__SourcePage *page = (const void *)message;
+            buffer_append(&rows, page->sources, page->n_sources * sizeof(void *));
+            if (page->rank != 0 && (out->end_rank == 0 || page->rank < out->end_rank)) {
+                out->end_rank = page->rank;
+            }
+        }
+    }
+    out->count = rows.size / sizeof(void *);
+    if (out->count > 0) {
+        out->rows = arena_copy(&scatter->arena, rows.data, rows.size);
+        qsort(out->rows, out->count, sizeof(void *), source_row_order);
+    }
+    buffer_close(&rows);
+    return status;
+}
+
+static Souk__V1__StreamSource *source_reply(struct reply *reply,
+                                            const Souk__Internal__V1__ListedSource *row)
+{
+    Souk__V1__StreamSource *source = reply_alloc(reply, sizeof *source);
+    struct slice name = slice_of(row->name.data, row->name.len);
+    char key[SOURCE_KEY_DIGITS + 1];
+    if (source == NULL) {
+        return NULL;
+    }
+    snprintf(key, sizeof key, "%016" PRIx64 "%016" PRIx64, row->id_high, row->id_low);
+    souk__v1__stream_source__init(source);
+    source->source_id = reply_text(reply, name);
+    source->key = reply_text(reply, slice_from_string(key));
+    source->catalog = hash128(name, INVENTORY_CATALOG_SOURCE_SEED).high == row->id_high;
+    source->source_epoch = row->epoch;
+    source->last_sequence = row->through;
+    source->warehouse =
+        reply_text(reply, slice_of(row->warehouse.data, row->warehouse.len));
+    source->open_time = reply_time(reply, row->open_ms);
+    return source;
+}
+
+/* Those that a bound warehouse may open, and those that count against its quota. */
+static bool source_visible(const struct warehouse *warehouse,
+                           const Souk__V1__StreamSource *source)
+{
+    return warehouse == NULL ||
+           slice_equal(slice_from_string(source->warehouse), warehouse->name) ||
+           (!source->catalog &&
+            warehouse_owns_id(warehouse, slice_from_string(source->source_id)));
+}
+
+static void admin_listed(struct scatter *scatter)
+{
+    struct source_admin *admin = CONTAINER_OF(scatter, struct source_admin, scatter);
+    Souk__V1__ListStreamSourcesResponse response =
+        SOUK__V1__LIST_STREAM_SOURCES_RESPONSE__INIT;
+    struct reply reply = {.arena = admin->edge.arena};
+    struct source_rows all = {0};
+    enum status status = source_rows_gather(scatter, &all);
+    if (status != STATUS_OK) {
+        admin_fail(admin, status);
+        return;
+    }
+    response.sources = reply_alloc(&reply, (all.count + 1) * sizeof(void *));
+    for (size_t i = 0; i < all.count && !reply.failed; i++) {
+        const Souk__Internal__V1__ListedSource *row = all.rows[i];
+        bool repeated = i > 0 && all.rows[i - 1]->id_high == row->id_high &&
+                        all.rows[i - 1]->id_low == row->id_low;
+        if (repeated || (all.end_rank != 0 && map_rank(row->id_low) >= all.end_rank)) {
+            continue;
+        }
+        Souk__V1__StreamSource *source = source_reply(&reply, row);
+        if (source != NULL && source_visible(warehouse_of(admin->edge.rpc), source)) {
+            response.sources[response.n_sources++] = source;
+        }
+    }
+    if (all.end_rank != 0) {
+        uint8_t rank[sizeof all.end_rank];
+        store_be64(rank, all.end_rank);
+        response.next_page_token = token_sign_text(
+            admin->edge.service, TOKEN_PAGE,
+            page_token_make(&admin->paging, slice_of(rank, sizeof rank), reply.arena),
+            reply.arena);
+    }
+    scatter_close(scatter);
+    if (reply.failed || response.next_page_token == NULL) {
+        edge_fail_memory(&admin->edge);
+        return;
+    }
+    souk__v1__stock_service__list_stream_sources__reply(admin->edge.rpc, &response);
+}
+
+static enum status admin_take_token(struct source_admin *admin, const char *token,
+                                    uint64_t *out_rank, struct problem *problem)
+{
+    const struct service *service = admin->edge.service;
+    struct slice rank = {0};
+    admin->paging = (struct page_query){PAGE_LIST_SOURCES, 0, service->map->hash_seed};
+    if (token[0] != '\0') {
+        TRY(token_open_text(service, TOKEN_PAGE, &token, &admin->scatter.arena, problem));
+        TRY(page_token_read(&admin->paging, token, &admin->scatter.arena, &rank,
+                            problem));
+    }
+    *out_rank = rank.size == sizeof *out_rank ? load_be64(rank.data) : 0;
+    return STATUS_OK;
+}
+
+void source_admin_list(struct rpc_call *rpc,
+                       const Souk__V1__ListStreamSourcesRequest *request, void *context)
+{
+    struct source_admin *admin = admin_new(context, rpc);
+    Souk__Internal__V1__SourcePage page = SOUK__INTERNAL__V1__SOURCE_PAGE__INIT;
+    struct replica_query query = {.kind = REPLICA_QUERY_MESSAGE,
+                                  .message.method = REPLICA_METHOD_SOURCES};
+    struct problem problem;
+    if (admin == NULL) {
+        return;
+    }
+    if (admin_take_token(admin, request->page_token, &page.rank, &problem) != STATUS_OK) {
+        admin_refuse(admin, &problem);
+        return;
+    }
+    enum status status =
+        message_pack(&page.base, &admin->scatter.arena, &query.message.request);
+    if (status != STATUS_OK) {
+        admin_fail(admin, status);
+        return;
+    }
+    admin_ask_all(admin, slice_of(NULL, 0), &query, admin_listed);
+}
+
+/* --- Deleting ------------------------------------------------------------------------------ */
+
+static void admin_deleted(struct scatter *scatter)
+{
+    struct source_admin *admin = CONTAINER_OF(scatter, struct source_admin, scatter);
+    Souk__V1__DeleteStreamSourceResponse response =
+        SOUK__V1__DELETE_STREAM_SOURCE_RESPONSE__INIT;
+    struct problem problem;
+    bool found = false;
+    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
+        enum status status = scatter_status(call);
+        if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+            admin_fail(admin, status);
+            return;
+        }
+        found = found || status == STATUS_OK;
+    }
+    if (!found) {
+        problem_set(&problem, STATUS_NOT_FOUND, "source_id",
+                    "there is no such source; ListStreamSources lists them, and one of a "
+                    "catalogue stream needs `catalog`");
+        admin_refuse(admin, &problem);
+        return;
+    }
+    scatter_close(scatter);
+    souk__v1__stock_service__delete_stream_source__reply(admin->edge.rpc, &response);
+}
+
+static enum status admin_take_source(const Souk__V1__DeleteStreamSourceRequest *request,
+                                     struct hash128 *out_id, struct problem *problem)
+{
+    char half[SOURCE_KEY_DIGITS / 2 + 1] = "";
+    struct slice name;
+    if (request->key[0] == '\0') {
+        TRY(check_plain_id("source_id", request->source_id, &name, problem));
+        *out_id = hash128(name, request->catalog ? INVENTORY_CATALOG_SOURCE_SEED : 0);
+        return STATUS_OK;
+    }
+    if (request->source_id[0] != '\0' || request->catalog ||
+        strlen(request->key) != SOURCE_KEY_DIGITS ||
+        strspn(request->key, "0123456789abcdef") != SOURCE_KEY_DIGITS) {
+        return problem_set(problem, STATUS_INVALID, "key",
+                           "key: must be 32 hexadecimal digits from ListStreamSources, "
+                           "without source_id and catalog");
+    }
+    memcpy(half, request->key, sizeof half - 1);
+    out_id->high = strtoull(half, NULL, 16);
+    out_id->low = strtoull(request->key + sizeof half - 1, NULL, 16);
+    return STATUS_OK;
+}
+
+void source_admin_delete(struct rpc_call *rpc,
+                         const Souk__V1__DeleteStreamSourceRequest *request,
+                         void *context)
+{
+    struct source_admin *admin = admin_new(context, rpc);
+    struct inventory_command command = {.kind = INVENTORY_SOURCE_DELETE};
+    struct problem problem;
+    struct slice bytes;
+    if (admin == NULL) {
+        return;
+    }
+    if (service_require_level(context, FEATURE_LEVEL_3, "DeleteStreamSource", &problem) !=
+            STATUS_OK ||
+        admin_take_source(request, &command.source_delete.id, &problem) != STATUS_OK) {
+        admin_refuse(admin, &problem);
+        return;
+    }
+    enum status status = command_encode_sku(&command, &admin->scatter.arena, &bytes);
+    if (status != STATUS_OK) {
+        admin_fail(admin, status);
+        return;
+    }
+    admin_ask_all(admin, bytes, &(struct replica_query){0}, admin_deleted);
+}
