@@ -81,6 +81,11 @@ static void source_opened(struct source_stream *stream,
         stream->last_sequence = opened->last_sequence;
         stream->mark = opened->mark;
         stream->marked_sequence = opened->marked_sequence;
+    } else if (opened->last_sequence < stream->last_sequence) {
+        window_refuse(&stream->window, STATUS_SEQUENCE_GAP,
+                      "the store has fewer updates than when the stream was opened, as "
+                      "after a restore; open a new stream and resend from its position");
+        return;
     }
     window_greeted(&stream->window, opened->credit);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk.v1.ImportService. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,6 +17,8 @@ struct souk_import {
     struct souk_import_options options;
     char import_id[IDENTIFIER_BYTES_MAX + 1];
     _Atomic uint32_t feature_level;
+    char cluster_id[SOUK_IMPORT_CLUSTER_ID_BYTES]; /* of the first connection */
+    bool greeted;
     Souk__V1__ImportOpen open;
     Souk__V1__ImportRowsRequest greeting;
 };
@@ -48,13 +51,29 @@ static void import_acked(struct souk_import *import, const Souk__V1__ImportAck *
     arena_close(&arena);
 }
 
+static void import_opened(struct souk_import *import,
+                          const Souk__V1__ImportOpened *opened)
+{
+    if (!import->greeted) {
+        import->greeted = true;
+        snprintf(import->cluster_id, sizeof import->cluster_id, "%s", opened->cluster_id);
+    } else if (import->cluster_id[0] != '\0' && opened->cluster_id[0] != '\0' &&
+               strcmp(import->cluster_id, opened->cluster_id) != 0) {
+        window_refuse(&import->window, STATUS_SEQUENCE_GAP,
+                      "the store was restored or replaced during the import and may lack "
+                      "acknowledged rows; import again from the first row");
+        return;
+    }
+    import->feature_level = opened->feature_level;
+    window_greeted(&import->window, opened->credit);
+}
+
 static void import_message(struct rpc_stream *stream,
                            const Souk__V1__ImportRowsResponse *message, void *user)
 {
     struct window *window = user;
     if (message->message_case == SOUK__V1__IMPORT_ROWS_RESPONSE__MESSAGE_OPENED) {
-        import_of(window)->feature_level = message->opened->feature_level;
-        window_greeted(window, message->opened->credit);
+        import_opened(import_of(window), message->opened);
     } else if (message->message_case == SOUK__V1__IMPORT_ROWS_RESPONSE__MESSAGE_ACK) {
         /* Told first, so that nobody sees the import drained before its last ack. */
         import_acked(import_of(window), message->ack);
@@ -129,6 +148,11 @@ uint32_t souk_import_feature_level(const struct souk_import *import)
 {
     uint32_t level = import->feature_level;
     return level > 0 ? level : 1;
+}
+
+const char *souk_import_cluster_id(const struct souk_import *import)
+{
+    return import->cluster_id;
 }
 
 /* A oneof of one field, so that 0 is told from nothing. */

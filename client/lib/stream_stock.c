@@ -120,6 +120,12 @@ enum souk_code souk_stock_stream_drain(struct souk_stock_stream *stream,
     return window_drain(&stream->source.window, out_error);
 }
 
+enum souk_code souk_stock_stream_status(struct souk_stock_stream *stream,
+                                        struct souk_error *out_error)
+{
+    return window_status(&stream->source.window, out_error);
+}
+
 uint64_t souk_stock_stream_mark(const struct souk_stock_stream *stream,
                                 uint64_t *out_sequence)
 {

@@ -163,6 +163,11 @@ static bool window_plan(struct window *window, const struct rpc_status *status)
 {
     uint64_t now_us = client_now(window->client).monotonic_us;
     uint64_t pause_ms;
+    /* An outage begins when the connection is lost, however long it was idle before. */
+    if (window->state == WINDOW_READY && window->failures == 0 &&
+        window->unanswered_count == 0) {
+        window->progress_us = now_us;
+    }
     window->failures++;
     if (window->closing || window->state == WINDOW_FAILED) {
         return false;
@@ -235,6 +240,16 @@ void window_greeted(struct window *window, uint32_t limit)
         window_progress(window);
         window_pump(window);
     }
+    pthread_mutex_unlock(&window->mutex);
+}
+
+void window_refuse(struct window *window, enum status status, const char *message)
+{
+    pthread_mutex_lock(&window->mutex);
+    window_fail(window, &(struct rpc_status){.status = status,
+                                             .code = status_code(status),
+                                             .message = message,
+                                             .reason = status_name(status)});
     pthread_mutex_unlock(&window->mutex);
 }
 
@@ -404,6 +419,15 @@ enum souk_code window_drain(struct window *window, struct souk_error *out_error)
     if (window->state == WINDOW_FAILED) {
         code = window_error_copy(window, out_error);
     }
+    pthread_mutex_unlock(&window->mutex);
+    return code;
+}
+
+enum souk_code window_status(struct window *window, struct souk_error *out_error)
+{
+    pthread_mutex_lock(&window->mutex);
+    enum souk_code code =
+        window->state == WINDOW_FAILED ? window_error_copy(window, out_error) : SOUK_OK;
     pthread_mutex_unlock(&window->mutex);
     return code;
 }

@@ -102,9 +102,13 @@ enum souk_code window_send_items(struct window *window, const ProtobufCMessage *
                                  uint64_t first, uint32_t count,
                                  struct souk_error *out_error);
 enum souk_code window_drain(struct window *window, struct souk_error *out_error);
+/* The error that ended the window, or OK. Does not wait. */
+enum souk_code window_status(struct window *window, struct souk_error *out_error);
 
 /* For the callbacks of the two kinds, on the callback thread. */
 void window_greeted(struct window *window, uint32_t limit);
+/* Ends the window for good, with this error. */
+void window_refuse(struct window *window, enum status status, const char *message);
 /* The server takes so many unanswered messages from now on, up to what was asked for. */
 void window_credit(struct window *window, uint32_t limit);
 /* The oldest message is answered. False when there was none: a broken server. */

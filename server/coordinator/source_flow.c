@@ -18,6 +18,7 @@ void source_flow_init(struct source_flow *flow, const struct source_flow_options
     list_init(&flow->batches);
     list_init(&flow->released);
     flow->through = flow->logged = options->through;
+    flow->confirmed = options->through;
     flow->credit = flow->credit_told = options->credit_max;
 }
 
@@ -213,6 +214,8 @@ void source_flow_logged(struct source_flow *flow, uint64_t value, enum status st
     if (status == STATUS_OK) {
         flow->logged = value > flow->logged ? value : flow->logged;
         flow->mark = flow->mark_logging != 0 ? flow->mark_logging : flow->mark;
+        flow->confirmed =
+            flow->confirming > flow->confirmed ? flow->confirming : flow->confirmed;
         flow->logged_us = now_us;
         flow->log_failures = 0;
         flow->log_wanted = false;
@@ -335,6 +338,8 @@ static uint64_t flow_log_mark(const struct source_flow *flow)
     return mark != 0 || flow->through <= flow->logged ? mark : flow->through_mark;
 }
 
+static uint64_t flow_unconfirmed(const struct source_flow *flow);
+
 static bool flow_log_urgent(const struct source_flow *flow)
 {
     const struct source_batch *first = source_flow_first(flow);
@@ -349,6 +354,9 @@ static uint64_t flow_log_at(const struct source_flow *flow)
     if (flow->logging || flow->over_at_once) {
         return UINT64_MAX;
     }
+    if (flow_unconfirmed(flow) != 0) {
+        return flow->log_again_us;
+    }
     if (flow->logged >= flow->through && flow_mark(flow) == 0) {
         return flow->ending || flow->look_us == 0 ? UINT64_MAX : flow->look_us;
     }
@@ -358,14 +366,14 @@ static uint64_t flow_log_at(const struct source_flow *flow)
 
 /* --- What to do: telling -------------------------------------------------------------- */
 
-/* The newest batch that an Ack may cover now; NULL: none. */
-static struct source_batch *flow_ack_last(const struct source_flow *flow)
+/* The newest batch that an Ack up to `limit` may cover now; NULL: none. */
+static struct source_batch *flow_ack_last(const struct source_flow *flow, uint64_t limit)
 {
     struct source_batch *last = NULL;
     uint64_t failures = 0, updates = 0;
     struct source_batch *batch = source_flow_first(flow);
     for (; batch != NULL && !batch->is_barrier && batch->open == 0 &&
-           failures < SOURCE_ACK_FAILURES_MAX;
+           batch->last <= limit && failures < SOURCE_ACK_FAILURES_MAX;
          batch = source_flow_after(flow, batch)) {
         if (flow->stopped_at != 0 && batch->last >= flow->stopped_at) {
             break; /* told by flow_stop_ack */
@@ -394,15 +402,35 @@ static struct source_batch *flow_stop_ack(const struct source_flow *flow)
     return batch;
 }
 
+/* The sequence that could be acknowledged once it is confirmed; 0: none waits for that. */
+static uint64_t flow_unconfirmed(const struct source_flow *flow)
+{
+    uint64_t decided = 0;
+    if (!flow->options.confirms) {
+        return 0;
+    }
+    const struct source_batch *last = flow_ack_last(flow, UINT64_MAX);
+    /* A sender may repeat earlier batches, so the last one need not be the highest. */
+    for (const struct source_batch *batch = last != NULL ? source_flow_first(flow) : NULL;
+         batch != NULL; batch = batch != last ? source_flow_after(flow, batch) : NULL) {
+        decided = batch->last > decided ? batch->last : decided;
+    }
+    if (last == NULL && flow_stop_ack(flow) != NULL) {
+        decided = flow->stopped_at - 1;
+    }
+    return decided > flow->confirmed ? decided : 0;
+}
+
 static bool flow_tell(struct source_flow *flow, struct source_step *out)
 {
     struct source_batch *first = source_flow_first(flow);
-    struct source_batch *last = flow_ack_last(flow);
+    uint64_t limit = flow->options.confirms ? flow->confirmed : UINT64_MAX;
+    struct source_batch *last = flow_ack_last(flow, limit);
     struct source_batch *stop = last == NULL ? flow_stop_ack(flow) : NULL;
     if (last != NULL) {
         uint64_t through = last->last > flow->through ? last->last : flow->through;
         *out = (struct source_step){SOURCE_STEP_ACK, NULL, last, through, 0};
-    } else if (stop != NULL) {
+    } else if (stop != NULL && flow->stopped_at - 1 <= limit) {
         *out = (struct source_step){SOURCE_STEP_ACK, NULL, stop, flow->stopped_at - 1, 0};
     } else if (first != NULL && first->is_barrier && flow->logged >= flow->through &&
                flow_mark(flow) == 0) {
@@ -502,6 +530,7 @@ bool source_flow_next(struct source_flow *flow, uint64_t now_us,
                                          flow_log_mark(flow)};
         flow->logging = true;
         flow->mark_logging = out_step->mark;
+        flow->confirming = flow_unconfirmed(flow);
         return true;
     }
     if (flow_tell(flow, out_step)) {

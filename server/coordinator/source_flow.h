@@ -18,7 +18,8 @@
  *       +--- a newer stream, a split, a defect --+--> OVER at once
  *
  * `through` is the highest sequence up to which every update is decided and acknowledged.
- * The source's home logs it now and then, at a barrier and at the end.
+ * The source's home logs it now and then, at a barrier and at the end. With `confirms`, it also
+ * logs what is decided before that is acknowledged (shard/inventory/source_lane.h).
  *
  * Pure and pull-style: time is an argument, memory is the caller's. One thread.
  */
@@ -100,6 +101,7 @@ struct source_flow_options {
     unsigned credit_max; /* messages unanswered at a time */
     uint32_t ack_window; /* updates per Ack at least, while more is on its way; 0: 1 */
     uint64_t through;    /* as the home had it at the opening */
+    bool confirms;
 };
 
 enum source_step_kind {
@@ -140,6 +142,8 @@ struct source_flow {
     uint64_t logged_us;
     uint64_t mark;         /* as logged last */
     uint64_t mark_logging; /* 0: none */
+    uint64_t confirmed;    /* with `confirms`: no acknowledgement goes beyond it */
+    uint64_t confirming;   /* to be logged with the LOG step; 0: nothing */
     uint64_t log_again_us;
     uint64_t look_us; /* when `through` is logged though it stands there; 0: not begun */
     unsigned log_failures; /* in a row */

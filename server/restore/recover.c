@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "server/coordinator/shard_layout.h"
+#include "server/restore/fence.h"
 #include "server/restore/restore.h"
 #include "server/restore/staging.h"
 #include "server/restore/survivor.h"
@@ -28,6 +29,7 @@ struct recovery {
     size_t survivor_count;
     struct layout layout;
     struct backup_header header;
+    bool *behind; /* of each shard of the header: it may lack acknowledged writes */
 };
 
 static enum status recover_add_survivor(struct recovery *recovery, const char *dir)
@@ -324,13 +326,15 @@ static bool recover_is_complete(const struct survivor *survivor, uint64_t shard_
     return copies > 0 && copies + replicas / 2 >= replicas;
 }
 
-static enum status recover_shard(struct recovery *recovery, struct backup_shard *shard)
+static enum status recover_shard(struct recovery *recovery, struct backup_shard *shard,
+                                 bool *out_behind)
 {
     struct replica_options options = staging_replica(&recovery->staging, shard);
     struct replica_row_ranges ranges;
     unsigned copies;
     const struct survivor_copy copy = recover_choose(recovery, shard->shard_id, &copies);
     if (copy.survivor == NULL) {
+        *out_behind = true;
         return STATUS_OK;
     }
     options.store = copy.survivor->store;
@@ -349,6 +353,7 @@ static enum status recover_shard(struct recovery *recovery, struct backup_shard 
     TRY(recover_replay(&recovery->staging, shard));
     bool complete = recover_is_complete(copy.survivor, shard->shard_id, copies) &&
                     layout_children(&recovery->layout, shard->shard_id) == NULL;
+    *out_behind = !complete;
     log_event(complete ? LOG_INFO : LOG_WARN,
               complete ? "shard recovered with every acknowledged write"
                        : "shard recovered; writes after last_write_ms may be missing",
@@ -366,9 +371,11 @@ static enum status recover_all(struct recovery *recovery,
     recover_list_shards(recovery);
     TRY(recover_check_missing(recovery, options->accept_missing_shards));
     TRY(staging_open(&recovery->staging, &recovery->header));
+    recovery->behind = memory_zalloc(recovery->header.shard_count * sizeof(bool));
     for (size_t i = 0; i < recovery->header.shard_count; i++) {
-        TRY(recover_shard(recovery, &recovery->header.shards[i]));
+        TRY(recover_shard(recovery, &recovery->header.shards[i], &recovery->behind[i]));
     }
+    TRY(fence_sources(&recovery->staging, &recovery->header, recovery->behind));
     return staging_seal(&recovery->staging, &recovery->header);
 }
 
@@ -393,6 +400,7 @@ enum status restore_survivors(const struct settings *settings,
     staging_close(&recovery->staging);
     backup_header_close(&recovery->header);
     layout_close(&recovery->layout);
+    free(recovery->behind);
     free(recovery);
     return status;
 }

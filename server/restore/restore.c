@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <string.h>
 
+#include "server/restore/fence.h"
 #include "server/restore/staging.h"
 #include "shard/base/log.h"
 
@@ -68,6 +69,7 @@ static enum status restore_copy(struct staging *staging, const char *backup,
         backup_read(backup, restore_page, staging, &copied, staging->problem);
     backup_header_close(&copied.header);
     TRY(status);
+    TRY(fence_sources(staging, header, NULL));
     TRY(staging_seal(staging, header));
     return staging_commit(staging);
 }

@@ -21,8 +21,10 @@
 #include "shard/storage/meta_row.h"
 
 /* Etags and ledger positions derive from log indexes. The old cluster may have handed out
- * indexes after the copy was made, and those must not come up again. */
-#define STAGING_INDEX_GAP (UINT64_C(1) << 32)
+ * indexes after the copy was made, and those must not come up again. Nor must those of an
+ * earlier restore of the same copy, so the gap has a random part. */
+#define STAGING_INDEX_GAP    (UINT64_C(1) << 32)
+#define STAGING_INDEX_SPREAD (UINT64_C(1) << 35)
 
 enum {
     STAGING_PROGRESS_US = 5 * 1000 * 1000,
@@ -257,12 +259,13 @@ static void staging_put_layout(const struct staging *staging,
 enum status staging_seal(struct staging *staging, const struct backup_header *header)
 {
     int64_t now_ms = system_clock_wall_ms();
+    uint64_t random = load_le64(folder_identity(staging->folder)->cluster_id);
     struct store_batch batch;
     TRY(rewind_ledger(staging, header, now_ms));
     for (size_t i = 0; i < header->shard_count; i++) {
         struct backup_shard shard = header->shards[i];
         TRY(rewind_shard(staging, &shard, now_ms));
-        shard.index += STAGING_INDEX_GAP;
+        shard.index += STAGING_INDEX_GAP + random % STAGING_INDEX_SPREAD;
         shard.term++;
         TRY(staging_place(staging, &shard, FEATURE_LEVEL_NEWEST));
     }

@@ -62,6 +62,11 @@ static uint64_t sku_mark(const void *stream, uint64_t *out_sequence)
     return souk_catalog_stream_mark(stream, out_sequence);
 }
 
+static enum souk_code sku_status(void *stream, struct souk_error *out_error)
+{
+    return souk_catalog_stream_status(stream, out_error);
+}
+
 static void sku_close(void *stream)
 {
     souk_catalog_stream_close(stream);
@@ -77,6 +82,7 @@ enum command_exit cli_sku_stream(struct cli *cli)
         .send = sku_send,
         .barrier = sku_barrier,
         .mark = sku_mark,
+        .status = sku_status,
         .close = sku_close,
     };
     struct import_rules rules = {

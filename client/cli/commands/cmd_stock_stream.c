@@ -39,6 +39,11 @@ static uint64_t stock_mark(const void *stream, uint64_t *out_sequence)
     return souk_stock_stream_mark(stream, out_sequence);
 }
 
+static enum souk_code stock_status(void *stream, struct souk_error *out_error)
+{
+    return souk_stock_stream_status(stream, out_error);
+}
+
 static void stock_close(void *stream)
 {
     souk_stock_stream_close(stream);
@@ -54,6 +59,7 @@ enum command_exit cli_stock_stream(struct cli *cli)
         .send = stock_send,
         .barrier = stock_barrier,
         .mark = stock_mark,
+        .status = stock_status,
         .close = stock_close,
     };
     return stream_job(cli, &stream_rows_schema, &kind, NULL);

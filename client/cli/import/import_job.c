@@ -213,6 +213,24 @@ bool import_feature_level(struct souk_client *client, int64_t outage_ms,
     return true;
 }
 
+/* libsouk notices a restore within one stream; this is for one between two passes. */
+static bool import_job_same_cluster(struct import_job *job)
+{
+    const char *id = souk_import_cluster_id(job->stream);
+    if (job->cluster_id[0] == '\0') {
+        snprintf(job->cluster_id, sizeof job->cluster_id, "%s", id);
+    } else if (id[0] != '\0' && strcmp(job->cluster_id, id) != 0) {
+        job->cli->error = (struct souk_error){
+            .code = SOUK_FAILED_PRECONDITION,
+            .reason = "SEQUENCE_GAP",
+            .message =
+                "the store was restored or replaced during the import and may lack "
+                "the rows of earlier passes"};
+        return false;
+    }
+    return true;
+}
+
 bool import_job_resume(struct import_job *job)
 {
     const char *prefix = job->prefix != NULL ? job->prefix : "",
@@ -233,7 +251,8 @@ bool import_job_resume(struct import_job *job)
                  job->digest, job->variant, prefix, pass);
     }
     return souk_import_open(job->cli->client, &options, &job->stream, &job->cli->error) ==
-           SOUK_OK;
+               SOUK_OK &&
+           import_job_same_cluster(job);
 }
 
 bool import_job_begin(struct import_job *job, const char *pass, uint64_t total)

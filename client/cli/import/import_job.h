@@ -60,6 +60,7 @@ struct import_job {
     size_t skip_count;
 
     struct souk_import *stream;
+    char cluster_id[SOUK_IMPORT_CLUSTER_ID_BYTES]; /* that the earlier streams went to */
     struct souk_import_row rows[SOUK_BATCH_MAX];
     size_t row_count;
     struct arena arena; /* of the rows */

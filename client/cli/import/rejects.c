@@ -101,6 +101,7 @@ const char *rejects_open(struct rejects *rejects)
 
 void rejects_columns(struct rejects *rejects, const char *columns)
 {
+    free(rejects->columns);
     rejects->columns = memory_string(columns);
 }
 
@@ -160,6 +161,29 @@ void rejects_add(struct rejects *rejects, uint64_t line, const char *reason,
         (struct reject){line, rejects->count++, memory_string(reason),
                         memory_string(message), row != NULL ? memory_string(row) : NULL};
     pthread_mutex_unlock(&rejects->mutex);
+}
+
+size_t rejects_retract(struct rejects *rejects,
+                       bool (*outdated)(const void *context, uint64_t line),
+                       const void *context)
+{
+    size_t kept = 0;
+    pthread_mutex_lock(&rejects->mutex);
+    for (size_t i = 0; i < rejects->kept_count; i++) {
+        struct reject *reject = &rejects->kept[i];
+        if (outdated(context, reject->line)) {
+            free(reject->reason);
+            free(reject->message);
+            free(reject->row);
+        } else {
+            rejects->kept[kept++] = *reject;
+        }
+    }
+    size_t retracted = rejects->kept_count - kept;
+    rejects->kept_count = kept;
+    rejects->count -= retracted;
+    pthread_mutex_unlock(&rejects->mutex);
+    return retracted;
 }
 
 /* What was collected becomes the file, or nothing stays of it. */

@@ -47,6 +47,11 @@ void rejects_columns(struct rejects *rejects, const char *columns);
 /* `row`: its own text, or NULL. */
 void rejects_add(struct rejects *rejects, uint64_t line, const char *reason,
                  const char *message, const char *row);
+/* Takes back the rows for whose line `outdated` is true, unless they are written already, and
+ * returns their number. */
+size_t rejects_retract(struct rejects *rejects,
+                       bool (*outdated)(const void *context, uint64_t line),
+                       const void *context);
 /*
  * Writes what is kept. `whole`: the file was read to its end, so that without a refused
  * row an older file of rejects is no longer true and goes. 0, or the errno of what went

@@ -24,6 +24,7 @@ enum {
     STREAM_LINGER_MS = 20,  /* more may come for the batch at hand */
     STREAM_FOLLOW_MS = 200, /* between two looks at the end of a file */
     STREAM_BATCH_DEFAULT = 500,
+    STREAM_REWINDS_MAX = 100,   /* one for each restore */
     STREAM_BATCH_STOPPING = 50, /* with --stop-on-error: its rows are taken one by one */
 };
 
@@ -39,6 +40,9 @@ struct stream_job {
     void *rows; /* the kind's */
     const char *path;
     int fd;
+    off_t origin; /* where reading began; -1: the input is no file */
+    unsigned rewinds;
+    uint64_t rewound_from; /* rows that had been read before a rewind */
     bool follow;
     bool cut; /* the last line has no end yet, and was not taken */
     bool stop_on_error;
@@ -67,6 +71,7 @@ struct stream_job {
     pthread_mutex_t mutex; /* of what follows: acks come on the library's thread */
     uint64_t through;
     uint64_t applied;
+    uint64_t judged; /* rows up to here had a result before the store was restored */
     uint64_t duplicates;
     uint64_t superseded;
     uint64_t skipped;
@@ -104,11 +109,36 @@ static void stream_reject(struct stream_job *job,
     rejects_add(&job->rejects, failure->sequence, failure->status.reason, advice, row);
 }
 
+struct stream_verdicts {
+    const struct souk_stock_ack *ack;
+    uint64_t after;
+};
+
+/* Whether the ack replaces a row's earlier rejection. One that counts as a duplicate was
+ * rejected for good, and the server may not say so again. */
+static bool stream_rejudged(const void *context, uint64_t sequence)
+{
+    const struct stream_verdicts *verdicts = context;
+    const struct souk_stock_ack *ack = verdicts->ack;
+    bool covered = sequence > verdicts->after && sequence <= ack->through_sequence;
+    for (size_t i = 0; covered && i < ack->failure_count; i++) {
+        if (ack->failures[i].sequence == sequence) {
+            return true;
+        }
+    }
+    return covered && ack->duplicates == 0;
+}
+
 static void stream_acked(void *context, const struct souk_stock_ack *ack)
 {
     struct stream_job *job = context;
     pthread_mutex_lock(&job->mutex);
     job->outage_told = false;
+    uint64_t after = job->through > job->last ? job->through : job->last;
+    if (after < job->judged) {
+        job->refused -= rejects_retract(&job->rejects, stream_rejudged,
+                                        &(struct stream_verdicts){ack, after});
+    }
     job->through = ack->through_sequence;
     job->applied += ack->applied;
     job->duplicates += ack->duplicates;
@@ -301,7 +331,8 @@ static ssize_t stream_read(struct stream_job *job, uint8_t *block)
         if (size != 0 || !job->follow) {
             return size;
         }
-        if (!stream_flush(job)) {
+        if (!stream_flush(job) ||
+            job->kind->status(job->stream, &job->cli->error) != SOUK_OK) {
             errno = 0;
             return -1;
         }
@@ -438,7 +469,12 @@ static void stream_say(struct stream_job *job, bool whole)
                 "taken. If it is whole, end it with a line feed\n",
                 job->path);
     }
-    if (job->problem.status == STATUS_OK && !whole) {
+    if (strcmp(job->cli->error.reason, "SEQUENCE_GAP") == 0) {
+        fputs(
+            "souk: acknowledged rows may be missing; run the command again with all rows "
+            "from the first\n",
+            stderr);
+    } else if (job->problem.status == STATUS_OK && !whole) {
         fprintf(
             stderr,
             "souk: rows up to %llu are applied; the same command resumes after them\n",
@@ -470,21 +506,71 @@ static bool stream_short(struct stream_job *job)
     return less;
 }
 
+/* Sends the file from the server's position on, up to a barrier. False: the file or a row
+ * ended it, or an error in cli->error. */
+static bool stream_pass(struct stream_job *job)
+{
+    bool read = stream_all(job) && !stream_short(job);
+    if (job->cli->error.code == SOUK_OK && stream_flush(job)) {
+        (void)job->kind->barrier(
+            job->stream,
+            read && job->count >= job->last && job->update_count == 0 ? job->mark : 0,
+            &job->cli->error);
+    }
+    return read;
+}
+
+static bool stream_open(struct stream_job *job,
+                        const struct souk_stock_stream_options *options)
+{
+    if (job->kind->open(job->rows, job->cli->client, options, &job->stream, &job->last,
+                        &job->cli->error) != SOUK_OK) {
+        return false;
+    }
+    if (job->last > 0) {
+        fprintf(stderr, "%s is applied up to row %llu; resuming after it\n",
+                options->source_id, (unsigned long long)job->last);
+    }
+    job->server_mark = job->kind->mark(job->stream, &job->server_marked);
+    job->texts.first = job->last + 1;
+    return true;
+}
+
+/* After a restore has lost acknowledged rows: forgets the pass, and goes back to the first row
+ * if the input allows it. False: there is nothing to resend, or no way to. */
+static bool stream_rewind(struct stream_job *job)
+{
+    if (strcmp(job->cli->error.reason, "SEQUENCE_GAP") != 0 ||
+        job->rewinds++ == STREAM_REWINDS_MAX || job->origin < 0 ||
+        lseek(job->fd, job->origin, SEEK_SET) < 0) {
+        return false;
+    }
+    fputs("souk: the store was restored and may lack acknowledged rows; sending them "
+          "again\n",
+          stderr);
+    job->kind->close(job->stream);
+    souk_error_clear(&job->cli->error);
+    job->cli->error = (struct souk_error)SOUK_ERROR_INIT;
+    job->judged = job->through > job->judged ? job->through : job->judged;
+    job->rewound_from = job->count > job->rewound_from ? job->count : job->rewound_from;
+    job->stream = NULL;
+    job->count = job->last = job->through = job->hash = job->mark = 0;
+    job->update_count = job->bad_first = job->bad_count = 0;
+    job->problem = (struct problem){.status = STATUS_OK};
+    job->warnings.count = 0;
+    stream_texts_close(&job->texts);
+    job->texts = (struct stream_texts){0};
+    arena_reset(&job->arena);
+    return true;
+}
+
 static enum command_exit stream_end(struct stream_job *job, bool read)
 {
     enum souk_code code = job->cli->error.code;
     enum command_exit result = COMMAND_OK;
     bool whole;
-    read = read && !stream_short(job);
-    if (code == SOUK_OK &&
-        (!stream_flush(job) ||
-         job->kind->barrier(
-             job->stream,
-             read && job->count >= job->last && job->update_count == 0 ? job->mark : 0,
-             &job->cli->error) != SOUK_OK)) {
-        code = job->cli->error.code;
-    }
-    whole = code == SOUK_OK && read && !job->cut && (!cli_interrupted() || job->follow);
+    whole = code == SOUK_OK && read && !job->cut && (!cli_interrupted() || job->follow) &&
+            job->count >= job->rewound_from;
     progress_end(&job->progress, stream_through(job), progress_now_us());
     (void)rejects_close(&job->rejects, whole && job->last == 0);
     stream_say(job, whole);
@@ -510,22 +596,20 @@ static enum command_exit stream_run(struct stream_job *job,
                          "--rejects",
                          job->rejects.path, failed);
     }
-    if (job->kind->open(job->rows, job->cli->client, options, &job->stream, &job->last,
-                        &job->cli->error) != SOUK_OK) {
+    if (!stream_open(job, options)) {
         (void)rejects_close(&job->rejects, false);
         return cli_failed(job->cli);
     }
-    if (job->last > 0) {
-        fprintf(stderr, "%s is applied up to row %llu; resuming after it\n",
-                options->source_id, (unsigned long long)job->last);
-    }
-    job->server_mark = job->kind->mark(job->stream, &job->server_marked);
-    job->texts.first = job->last + 1;
     cli_catch_interrupts();
     job->start_us = progress_now_us();
     progress_init(&job->progress, stderr, isatty(STDERR_FILENO) == 1);
     progress_begin(&job->progress, "stream", stream_count_rows(job->fd), job->start_us);
-    result = stream_end(job, stream_all(job));
+    job->origin = lseek(job->fd, 0, SEEK_CUR);
+    bool read = stream_pass(job);
+    while (stream_rewind(job) && stream_open(job, options)) {
+        read = stream_pass(job);
+    }
+    result = stream_end(job, read);
     job->kind->close(job->stream);
     return result;
 }

@@ -27,6 +27,7 @@ struct stream_kind {
                            struct souk_error *out_error);
     enum souk_code (*barrier)(void *stream, uint64_t mark, struct souk_error *out_error);
     uint64_t (*mark)(const void *stream, uint64_t *out_sequence);
+    enum souk_code (*status)(void *stream, struct souk_error *out_error);
     void (*close)(void *stream);
 };
 

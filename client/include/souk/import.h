@@ -122,6 +122,10 @@ SOUK_API enum souk_code souk_import_open(struct souk_client *client,
                                          struct souk_error *out_error);
 /* The feature level that the cluster reported when the import was opened; 1 or more. */
 SOUK_API uint32_t souk_import_feature_level(const struct souk_import *import);
+#define SOUK_IMPORT_CLUSTER_ID_BYTES 65
+/* The id of the cluster that the import was opened on, valid until it is closed; empty from
+ * nodes of 0.1 and 0.2. A restore changes it and ends the import with the reason SEQUENCE_GAP. */
+SOUK_API const char *souk_import_cluster_id(const struct souk_import *import);
 /* Up to SOUK_BATCH_MAX rows in one message; waits while the credit is used up. */
 SOUK_API enum souk_code souk_import_send(struct souk_import *import,
                                          const struct souk_import_row *rows,

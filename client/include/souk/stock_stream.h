@@ -92,6 +92,10 @@ SOUK_API enum souk_code souk_stock_stream_barrier(struct souk_stock_stream *stre
  * else than was taken, and is about to have something new skipped. */
 SOUK_API uint64_t souk_stock_stream_mark(const struct souk_stock_stream *stream,
                                          uint64_t *out_sequence);
+/* The error that has ended the stream, or SOUK_OK; does not wait. After the reason SEQUENCE_GAP,
+ * a restore has lost updates: open a new stream with acked_sequence 0 and resend. */
+SOUK_API enum souk_code souk_stock_stream_status(struct souk_stock_stream *stream,
+                                                 struct souk_error *out_error);
 /* Abandons what is not acknowledged. NULL is fine. */
 SOUK_API void souk_stock_stream_close(struct souk_stock_stream *stream);
 

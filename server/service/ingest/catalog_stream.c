@@ -11,12 +11,7 @@
 #include "server/service/convert/refusal.h"
 #include "server/service/ingest/import_names.h"
 #include "server/service/ingest/source_names.h"
-#include "shard/base/encode.h"
 #include "shard/replica/command.h"
-
-enum {
-    CATALOG_SOURCE_SEED = 1, /* apart from sources of stock */
-};
 
 /* --- One update ------------------------------------------------------------------------ */
 
@@ -59,16 +54,6 @@ struct catalog_cut {
     struct inventory_source_failure *wrong;
     uint32_t wrong_count;
 };
-
-/* Sequences begin anew with the epoch, and so do the lanes that know them. */
-static struct hash128 catalog_import_id(const struct inventory_source *source)
-{
-    uint8_t bytes[24];
-    store_le64(bytes, source->id.high);
-    store_le64(bytes + 8, source->id.low);
-    store_le64(bytes + 16, source->epoch);
-    return hash128(slice_of(bytes, sizeof bytes), CATALOG_SOURCE_SEED);
-}
 
 /* One that is wrong in itself goes nowhere; with `stop` it ends the stream. */
 static enum status catalog_cut_update(struct catalog_cut *cut, size_t place,
@@ -161,7 +146,7 @@ static enum status catalog_take(struct source_intake *intake,
                               .message = message,
                               .batch = batch,
                               .arena = rpc_taken_arena(message->taken),
-                              .import_id = catalog_import_id(&intake->source)};
+                              .import_id = inventory_source_import(&intake->source)};
     TRY(check_count("batch.updates", batch->n_updates, 1,
                     (size_t)intake->service->settings->batch_max_items, problem));
     TRY(source_message_follows(intake, batch->first_sequence, batch->n_updates, problem));
@@ -338,7 +323,7 @@ static enum status catalog_send(struct rpc_stream *stream,
 
 void catalog_stream_open(struct rpc_stream *stream, void *context)
 {
-    static const struct source_kind kind = {.id_seed = CATALOG_SOURCE_SEED,
+    static const struct source_kind kind = {.id_seed = INVENTORY_CATALOG_SOURCE_SEED,
                                             .take = catalog_take,
                                             .collect = catalog_collect,
                                             .explain = catalog_explain,

@@ -43,6 +43,7 @@ static enum status import_answer(struct ordered_stream *ordered, void *user,
     if (turn->is_open) {
         opened.credit = (uint32_t)stream->service->settings->stream_credit_max;
         opened.feature_level = service_cluster_level(stream->service);
+        opened.cluster_id = stream->service->cluster_id;
         response.message_case = SOUK__V1__IMPORT_ROWS_RESPONSE__MESSAGE_OPENED;
         response.opened = &opened;
     } else if (turn->message.failed == STATUS_QUANTITY_LIMIT) {

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The opening of a stream: at the source's home, which gives it an incarnation, then on all
  * other shards. */
+#include <inttypes.h>
+
+#include "server/access/warehouse.h"
 #include "server/service/call/service_private.h"
 #include "server/service/ingest/source_run_private.h"
 #include "shard/base/assert.h"
@@ -61,15 +64,30 @@ enum status source_ask_status(const struct source_ask *ask)
     return ask->call.status != STATUS_OK ? ask->call.status : ask->outcome.status;
 }
 
-static void source_open_failed(struct source_run *run, enum status status)
+static void source_open_failed(struct source_run *run, const struct source_ask *ask)
 {
+    enum status status = source_ask_status(ask);
     if (run->open_problem.status != STATUS_OK) {
         return;
     }
     if (status == STATUS_QUANTITY_LIMIT) {
         problem_set(&run->open_problem, status, "open.source_id",
                     "the number of sources has reached the setting sources_max; use an "
-                    "existing source_id, or raise the setting");
+                    "existing source_id, delete one (souk source delete), or raise the "
+                    "setting");
+    } else if (status == STATUS_NOT_FOUND && ask->call.status == STATUS_OK) {
+        problem_set(
+            &run->open_problem, status, "open.source_id",
+            "this source was deleted, and its updates may be applied already; send "
+            "only new ones, numbered from 1, with a higher source_epoch");
+    } else if (status == STATUS_SEQUENCE_GAP) {
+        run->gap_expected = ask->outcome.inventory.source.through + 1;
+        problem_set(
+            &run->open_problem, status, "open.acked_sequence",
+            "the store was restored or recovered and may lack updates up to %" PRIu64
+            " that were acknowledged; open the stream with acked_sequence 0 and "
+            "resend from %" PRIu64,
+            run->acked, run->gap_expected);
     } else {
         problem_set(&run->open_problem, status,
                     status == STATUS_SOURCE_SUPERSEDED ? "open.source_epoch" : "", "%s",
@@ -88,11 +106,16 @@ static void source_open_done(struct shard_call *call)
 
 static void source_open_shard(struct source_run *run, unsigned shard)
 {
+    const struct warehouse *warehouse = warehouse_of(rpc_stream_call(run->stream));
     const struct inventory_command command = {
         .kind = INVENTORY_SOURCE_OPEN,
         .source_open = {.source = run->intake.source,
                         .home_hash = run->home_hash,
-                        .sources_max = (uint32_t)run->service->settings->sources_max}};
+                        .sources_max = (uint32_t)run->service->settings->sources_max,
+                        .acked = run->acked,
+                        .name = slice_from_string(run->source_id),
+                        .warehouse =
+                            warehouse != NULL ? warehouse->name : slice_of(NULL, 0)}};
     run->asks_open++;
     source_ask_submit(run, &run->asks[shard],
                       shard_map_range(run->service->map, SHARD_MAP_SKU, shard)->shard_id,
@@ -106,6 +129,8 @@ static void source_open_others(struct source_run *run, const struct source_ask *
     run->intake.source.incarnation = home->outcome.inventory.source.incarnation;
     run->flow.logged = home->outcome.inventory.source.through;
     run->flow.through = run->acked > run->flow.logged ? run->acked : run->flow.logged;
+    run->flow.confirmed = run->flow.through;
+    run->flow.options.confirms = run->restored = home->outcome.inventory.source.restored;
     for (unsigned s = 0; s < run->flow.options.shard_count; s++) {
         if (s != run->home_shard) {
             source_open_shard(run, s);
@@ -133,7 +158,7 @@ static void source_open_back(struct runtime_task *task, struct moment now)
     run->calls--;
     run->asks_open--;
     if (status != STATUS_OK) {
-        source_open_failed(run, status);
+        source_open_failed(run, ask);
     } else {
         source_open_mark(run, &ask->outcome.inventory.source);
         if (first && !run->gone) {

@@ -261,7 +261,8 @@ static void source_log_through(struct source_run *run, uint64_t value, uint64_t 
         .source_through = {.source = run->intake.source,
                            .home_hash = run->home_hash,
                            .through = value,
-                           .mark = mark}};
+                           .mark = mark,
+                           .confirmed = run->flow.confirming}};
     run->log_value = value;
     source_ask_submit(
         run, &run->log,
@@ -587,6 +588,22 @@ static void source_arrive(struct runtime_task *task, struct moment now)
     source_pump(run, now);
 }
 
+/* A sender that resumed in the old cluster and was never sent an acknowledgement claims no
+ * position. If it has nothing more to send, only its barrier's mark shows that it is ahead. */
+static enum status source_check_barrier(const struct source_run *run, uint64_t mark,
+                                        struct problem *problem)
+{
+    if (run->restored && run->acked == 0 && run->marked + 1 == run->intake.next &&
+        mark != 0 && mark != run->mark) {
+        return problem_set(
+            problem, STATUS_SEQUENCE_GAP, "barrier.mark",
+            "barrier.mark: it is not that of the updates which this restored "
+            "store has; resend from %" PRIu64,
+            run->intake.next);
+    }
+    return STATUS_OK;
+}
+
 static enum status source_take(struct source_run *run, struct source_message *message,
                                const struct source_request *request,
                                struct problem *problem)
@@ -599,7 +616,7 @@ static enum status source_take(struct source_run *run, struct source_message *me
         message->batch.is_barrier = true;
         message->batch.barrier_id = request->barrier->barrier_id;
         message->batch.mark = request->barrier->mark;
-        return STATUS_OK;
+        return source_check_barrier(run, request->barrier->mark, problem);
     }
     if (request->batch != NULL) {
         return run->kind->take(&run->intake, message, request->batch, problem);

@@ -596,3 +596,40 @@ TEST(source_flow, a_lane_full_of_refusals_has_what_is_through_logged_first)
     expect_ask(&stream, 1, 1);
     source_flow_close(&stream.flow);
 }
+
+TEST(source_flow, with_confirms_an_ack_waits_until_the_home_has_logged_its_sequence)
+{
+    const struct source_answer taken = {.status = STATUS_OK, .sent = true};
+    const struct source_answer stopped = {
+        .status = STATUS_OK, .sent = true, .stopped_at = 26};
+    struct stream stream;
+    stream_open(&stream, 8, 0);
+    stream.flow.options.confirms = true;
+    for (unsigned i = 0; i < 3; i++) {
+        stream_batch(&stream, 10 * i + 1, 10 * i + 10, 1u << i);
+        expect_ask(&stream, i, i);
+    }
+    source_flow_answered(&stream.flow, &stream.parts[0][0], &taken, stream.now_us);
+    EXPECT(next(&stream));
+    EXPECT_EQ(stream.step.kind, SOURCE_STEP_LOG);
+    source_flow_logged(&stream.flow, 0, STATUS_QUORUM_LOST, stream.now_us);
+    EXPECT(!next(&stream));
+    stream.now_us = source_flow_due(&stream.flow);
+    EXPECT(next(&stream));
+    EXPECT_EQ(stream.flow.confirming, 10);
+    /* What is decided meanwhile does not hold back what is confirmed. */
+    source_flow_answered(&stream.flow, &stream.parts[1][1], &taken, stream.now_us);
+    EXPECT(!next(&stream));
+    source_flow_logged(&stream.flow, 0, STATUS_OK, stream.now_us);
+    EXPECT(next(&stream));
+    EXPECT_EQ(stream.flow.confirming, 20);
+    expect_ack(&stream, 10);
+    EXPECT(!next(&stream));
+    source_flow_logged(&stream.flow, 0, STATUS_OK, stream.now_us);
+    expect_ack(&stream, 20);
+    source_flow_answered(&stream.flow, &stream.parts[2][2], &stopped, stream.now_us);
+    expect_log(&stream, 20);
+    EXPECT_EQ(stream.flow.confirmed, 25);
+    expect_ack(&stream, 25);
+    source_flow_close(&stream.flow);
+}
