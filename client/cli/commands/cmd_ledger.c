@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/cli/commands/cmd_orphan.h"
 #include "client/cli/commands/ledger_audit.h"
 #include "client/cli/commands/stock_json.h"
 #include "client/cli/core/cli_rpc.h"
@@ -163,6 +164,7 @@ struct audit_run {
     struct ledger_audit *audit;
     struct progress progress;
     uint64_t done;
+    json_t *orphans; /* NULL: they were not checked */
 };
 
 static void audit_step(struct audit_run *run, size_t rows)
@@ -216,6 +218,44 @@ static bool audit_movements(struct audit_run *run)
     return true;
 }
 
+/* A server of an earlier release cannot list orphans, and a bound warehouse may not. */
+static bool audit_orphans(struct audit_run *run)
+{
+    struct cli *cli = run->cli;
+    run->orphans = json_array();
+    if (orphans_list(cli, run->orphans) == COMMAND_OK) {
+        return true;
+    }
+    json_decref(run->orphans);
+    run->orphans = NULL;
+    if (cli->error.code != SOUK_UNIMPLEMENTED &&
+        cli->error.code != SOUK_PERMISSION_DENIED &&
+        strcmp(cli->error.reason, "UPGRADE_PENDING") != 0) {
+        return false;
+    }
+    fprintf(stderr, "reservations are not checked against their holds: %s\n",
+            cli->error.message);
+    souk_error_clear(&cli->error);
+    return true;
+}
+
+/* After the drift, which in JSON has them as a member. */
+static bool audit_show_orphans(struct audit_run *run)
+{
+    size_t count = json_array_size(run->orphans);
+    if (count == 0) {
+        return false;
+    }
+    if (run->cli->output.format != OUTPUT_JSON) {
+        orphans_show(run->cli, json_incref(run->orphans));
+    }
+    fprintf(
+        stderr,
+        "%zu reservations belong to no hold; end them with souk hold release-orphans\n",
+        count);
+    return true;
+}
+
 static void audit_drift(void *context, const struct ledger_drift *drift)
 {
     json_t *object = json_object();
@@ -242,6 +282,9 @@ static enum command_exit audit_show(struct audit_run *run)
     output_number(extra, "levels", (int64_t)totals.levels);
     output_number(extra, "movements", (int64_t)totals.movements);
     output_number(extra, "broken_links", (int64_t)totals.broken);
+    if (run->orphans != NULL) {
+        json_object_set(extra, "orphans", run->orphans);
+    }
     drifted = json_array_size(rows);
     fprintf(stderr, "%llu levels, %llu movements: %s\n",
             (unsigned long long)totals.levels, (unsigned long long)totals.movements,
@@ -258,7 +301,9 @@ static enum command_exit audit_show(struct audit_run *run)
         fprintf(stderr, "%llu movements do not begin where the one before them ended\n",
                 (unsigned long long)totals.broken);
     }
-    return drifted == 0 && totals.broken == 0 ? COMMAND_OK : COMMAND_UNHEALTHY;
+    bool orphaned = audit_show_orphans(run);
+    return drifted == 0 && totals.broken == 0 && !orphaned ? COMMAND_OK
+                                                           : COMMAND_UNHEALTHY;
 }
 
 static uint64_t audit_size(struct cli *cli)
@@ -314,7 +359,7 @@ enum command_exit cli_stock_audit(struct cli *cli)
     progress_begin(&run.progress, "audit", audit_size(cli), progress_now_us());
     read = audit_levels(&run) && audit_movements(&run);
     progress_end(&run.progress, run.done, progress_now_us());
-    if (!read) {
+    if (!read || !audit_orphans(&run)) {
         result = cli_failed(cli);
     } else if (ledger_audit_full(run.audit)) {
         result = cli_problem(cli, "more than %d levels: too many for one audit",
@@ -323,5 +368,6 @@ enum command_exit cli_stock_audit(struct cli *cli)
         result = audit_show(&run);
     }
     ledger_audit_free(run.audit);
+    json_decref(run.orphans);
     return result;
 }

@@ -48,3 +48,23 @@ enum command_exit cli_rpc(struct cli *cli, const char *method, json_t *request,
     enum command_exit result = cli_rpc_try(cli, method, request, out_response);
     return result == COMMAND_FAILED ? cli_failed(cli) : result;
 }
+
+enum command_exit cli_rpc_pages(struct cli *cli, const char *method, json_t *request,
+                                const char *key, json_t *rows)
+{
+    enum command_exit result;
+    json_t *response;
+    while ((result = cli_rpc_try(cli, method, json_incref(request), &response)) ==
+           COMMAND_OK) {
+        json_t *token = json_object_get(response, "next_page_token");
+        bool more = json_string_length(token) > 0;
+        json_array_extend(rows, json_object_get(response, key));
+        json_object_set(request, "page_token", token);
+        json_decref(response);
+        if (!more) {
+            break;
+        }
+    }
+    json_decref(request);
+    return result;
+}

@@ -21,5 +21,9 @@ enum command_exit cli_rpc_try(struct cli *cli, const char *method, json_t *reque
 /* As cli_rpc_try, with the response in another format: a sum of SOUK_JSON_ flags. */
 enum command_exit cli_rpc_as(struct cli *cli, const char *method, unsigned format,
                              json_t *request, json_t **out_response);
+/* Calls a paged RPC to its end, and appends the array `key` of each response to `rows`. Takes the
+ * reference to `request`. Fails as cli_rpc_try. */
+enum command_exit cli_rpc_pages(struct cli *cli, const char *method, json_t *request,
+                                const char *key, json_t *rows);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The hold and order commands. */
+#include "client/cli/commands/cmd_orphan.h"
 #include "client/cli/commands/rows/rows.h"
 
 /* clang-format off */
@@ -91,6 +92,19 @@ static const struct command rows[] = {
     {"hold batch", "FILE|-", 1, 1, "create many holds in batches of up to 1000",
      "Reads the same rows as souk hold stream. Results are in row order.\n",
      "  souk hold batch carts.csv -o json | jq .held\n", {READER_OPTIONS}, cli_hold_batch},
+
+    {"hold orphans", "", 0, 0, "list what is reserved for holds that a recovery lost",
+     "Lists held and committed units, prepared changes and promotion uses that their hold does not\n"
+     "account for. Only soukd --recover leaves them, when it loses a shard or recent writes.\n",
+     "  souk hold orphans\n", {{NULL, NULL, NULL}}, cli_hold_orphans},
+    {"hold release-orphans", "[HOLD...]", 0, COMMAND_ARGUMENTS_MAX, "end what souk hold orphans lists",
+     "Makes the units available again and gives the promotion uses back, with rows in the ledger.\n"
+     "Units that the order records as shipped leave on_hand instead. What a hold accounts for is\n"
+     "never touched, so the command is safe to repeat.\n",
+     "  souk hold release-orphans HOLD --shipped     the warehouse has shipped this order\n"
+     "  souk hold release-orphans --all\n",
+     {{"all", NULL, "release the orphans of every hold"},
+      {"shipped", NULL, "deduct the units from on_hand, and keep the promotion uses"}}, cli_hold_release_orphans},
 };
 /* clang-format on */
 

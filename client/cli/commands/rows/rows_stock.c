@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The stock commands. */
+#include "client/cli/commands/cmd_source.h"
 #include "client/cli/commands/rows/rows.h"
 
 /* clang-format off */
@@ -114,8 +115,8 @@ static const struct command rows[] = {
      {{"discard", NULL, "discard the count without posting"}, OPTION_REQUEST_ID}, cli_stock_count_close},
     {"stock audit", "", 0, 0, "recompute every level from the ledger",
      "Reads every level, sums its movements up to the same log position on the client, and compares\n"
-     "each bucket. Writes can continue meanwhile. Prints the differences and exits with 3 if there are\n"
-     "any.\n",
+     "each bucket. Writes can continue meanwhile. It also looks for units that are reserved for no hold\n"
+     "(souk hold orphans). Prints the differences and the orphans, and exits with 3 if there are any.\n",
      "  souk stock audit\n  souk stock audit -o json | jq .drift\n",
      {{"truncated", NULL, "old movements were deleted; implied while ledger_retention_s is set"}}, cli_stock_audit},
 
@@ -152,6 +153,17 @@ static const struct command rows[] = {
       {"low-stock", "N", "raise low_stock when available falls to N (0)"},
       {"reorder-point", "N", "raise reorder_point when available + incoming falls to N"},
       {"limit", "N", "exit after N changes"}, {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_stock_watch},
+
+    {"source", "", 0, 0, "list and delete the senders of stock and catalogue streams", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
+    {"source list", "", 0, 0, "list stream sources and their positions",
+     "A source that was last opened before feature level 3 has a key but no name. A warehouse that\n"
+     "is bound to locations sees only its own.\n",
+     "  souk source list\n", {{NULL, NULL, NULL}}, cli_source_list},
+    {"source delete", "SOURCE", 1, 1, "delete a stream source to free its place under sources_max",
+     "Ends the source's stream and forgets its position. Stock does not change. The source opens\n"
+     "again only with a higher --epoch, so that an old file is not applied twice by accident.\n",
+     "  souk source delete wms-berlin-mended-1\n  souk source delete erp --catalog\n",
+     {{"catalog", NULL, "SOURCE is one of souk sku stream"}, {"key", NULL, "SOURCE is a key from souk source list"}}, cli_source_delete},
 };
 /* clang-format on */
 

@@ -1,0 +1,86 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# presets: release
+# targets: soukd souk
+# timeout: 300
+# parallel: yes
+# all: only
+# Orders and streams after a recovery that lost a shard, by this release and by 0.2.
+# shellcheck source=tests/integration/cluster.bash
+. "$(dirname "$0")/cluster.bash"
+old=$("$(dirname "$0")/../lib/released.sh" "$1" 0.2) || skip "release 0.2 cannot be built"
+cluster_begin "$1"
+new=$bin
+node_settings="--log-segment-bytes $((2 << 20))"
+
+souk() { souk_at 3 "$@"; }
+value() { python -c 'import json, sys; c = json.load(sys.stdin); print(eval(sys.argv[1]))' "$1"; }
+level() { souk stock get "$1" -o json | value '"{on_hand}/{committed}".format(**c["levels"][0])'; }
+expect() { [ "$(level "$1")" = "$2" ] || fail "$1 is $(level "$1"), not $2"; }
+sell() {
+  local hold
+  hold=$(souk hold create "$@" -o json | value 'c["hold_id"]')
+  souk hold commit "$hold" > /dev/null && echo "$hold"
+}
+
+# Leaves node 3 with all shards but 2, to which the SKU $lost belongs, and recovers it with $bin.
+lose_a_shard() {
+  cluster_form
+  souk location put a > /dev/null
+  echo sku_id,location_id,delta > "$folder/stock.csv"
+  for number in $(seq 24); do
+    souk sku put "S$number" --name item > /dev/null
+    echo "S$number,a,10" >> "$folder/stock.csv"
+  done
+  souk stock stream "$folder/stock.csv" --source wms > /dev/null
+  lost=$(souk stock movements -o json | value '[m["sku_id"] for m in c["movements"] if m["shard_id"] == 2][0]')
+  kept=$(souk stock movements -o json | value '[m["sku_id"] for m in c["movements"] if m["shard_id"] != 2][0]')
+  sell "$lost:1" "$kept:3" --reference cancelled > /dev/null
+  shipped=$(sell "$lost:1" "$kept:2")
+  survivor=$(sell "$kept:1" "$lost:4")
+  "$new/souk" --address "$(address 3)" stock audit > /dev/null 2>&1 || fail "the audit of a whole store"
+  lead 1 2
+  souk_at 1 shard remove-replica 2 3 > /dev/null 2>&1 || fail "remove-replica"
+  await "node 3 to drop shard 2" 30 grep -q 'a replica was discarded' "$folder/node3.log"
+  node_kill 1 2 3
+  node_up 3 --recover --accept-missing-shards
+}
+
+release_the_orphans() {
+  local status=0
+  souk stock audit -o json > "$folder/audit.json" 2> /dev/null || status=$?
+  [ $status = 3 ] || fail "the audit exits with $status"
+  [ "$(value 'sorted((o["quantity"], o["hold_state"], o["kind"]) for o in c["orphans"])' < "$folder/audit.json")" = \
+    "[(2, 'lost', 'committed'), (3, 'lost', 'committed')]" ] || fail "the audit: $(cat "$folder/audit.json")"
+  souk hold release-orphans "$shipped" "$survivor" --shipped > /dev/null || fail "release-orphans --shipped"
+  expect "$kept" 8/4
+  souk hold release-orphans --all | grep -q cancelled || fail "release-orphans --all"
+  expect "$kept" 8/1
+  souk stock movements "$kept" --limit 1 | grep -q 'cancel .* cancelled' || fail "no row in the ledger"
+  souk stock audit > /dev/null 2>&1 || fail "the audit after the release"
+  souk location put a > /dev/null
+  souk sku put "$lost" --name item > /dev/null
+}
+
+lose_a_shard
+release_the_orphans
+souk stock stream "$folder/stock.csv" --source wms > /dev/null 2>&1 || true # other lost SKUs are rejected
+souk hold fulfil "$survivor" > /dev/null || fail "an order whose other part was lost does not ship"
+expect "$kept" 7/0
+expect "$lost" 6/0
+echo "ok - the audit lists the units of lost orders, they are released, and the stream refills the lost shard"
+
+node_kill 3
+rm -r "$folder"/node? "$folder"/node?.log
+bin=$old
+lose_a_shard
+node_stop 3
+bin=$new
+node_up 3
+souk cluster finalize > /dev/null 2>&1 || fail "cluster finalize"
+release_the_orphans
+key=$(souk source list -o json | value 'c["sources"][0]["key"]')
+souk source delete "$key" --key > /dev/null || fail "source delete"
+souk stock stream "$folder/stock.csv" --source wms 2>&1 | grep -q "was deleted" || fail "a deleted source opens"
+expect "$kept" 8/1
+echo "ok - the same in a store that 0.2 recovered, whose unnamed source can be deleted"
