@@ -250,3 +250,40 @@ TEST(source_fence, a_named_lane_is_stored_as_ever)
     buffer_close(&row);
     source_lanes_close(&lanes);
 }
+
+static void expect_logged(struct inventory_command command, const char *golden,
+                          size_t size)
+{
+    struct arena arena;
+    struct slice bytes;
+    arena_init(&arena, NULL, 0, 0);
+    EXPECT_OK(command_encode_sku(&command, &arena, &bytes));
+    EXPECT_SLICE(bytes, slice_of(golden, size));
+    arena_close(&arena);
+}
+
+TEST(source_fence, the_fields_of_level_3_are_logged_as_ever)
+{
+    static const char open[] =
+        "\x01\xd2\x05\x0c\x0a\x02\x0a\x00\x20\x07\x2a\x01w\x32\x01z";
+    static const char through[] = "\x01\xe2\x05\x06\x0a\x02\x0a\x00\x28\x07";
+    static const char deletion[] = "\x01\xea\x05\x09\x11\x07\0\0\0\0\0\0\0";
+    static const char scope[] =
+        "\x01\x12\x0d\x08\x01\x12\x00\x51\x07\0\0\0\0\0\0\0\xc2\x01\x00";
+    expect_logged(
+        (struct inventory_command){
+            .kind = INVENTORY_SOURCE_OPEN,
+            .source_open = {.acked = 7, .name = S("w"), .warehouse = S("z")}},
+        open, sizeof open - 1);
+    expect_logged((struct inventory_command){.kind = INVENTORY_SOURCE_THROUGH,
+                                             .source_through.confirmed = 7},
+                  through, sizeof through - 1);
+    expect_logged((struct inventory_command){.kind = INVENTORY_SOURCE_DELETE,
+                                             .source_delete.id.low = 7},
+                  deletion, sizeof deletion - 1);
+    expect_logged(
+        (struct inventory_command){
+            .kind = INVENTORY_REQUEST_SEAL,
+            .identity = {.kind = INVENTORY_IDENTITY_REQUEST, .scope = 7}},
+        scope, sizeof scope - 1);
+}
