@@ -17,6 +17,7 @@
 
 #include "shard/inventory/types.h"
 
+struct buffer;
 struct inventory;
 struct level_row;
 

@@ -244,6 +244,7 @@ static enum status rewind_state_row(struct inventory_rewind *rewind, struct slic
         return rewind_redemption(rewind, key, value, batch);
     case ROW_ALIAS:
     case ROW_COUNT_LINE:
+    case ROW_HERITAGE:
     case ROW_LANE:
     case ROW_LEDGER_FLOOR:
     case ROW_ORDER_STEP:
