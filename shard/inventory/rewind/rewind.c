@@ -118,6 +118,19 @@ static enum status rewind_count(struct inventory_rewind *rewind, struct slice va
     return STATUS_OK;
 }
 
+static enum status rewind_source(struct inventory_rewind *rewind, struct slice value)
+{
+    struct source_lanes *lanes = &rewind->scratch->sources;
+    const struct hash128 any = {0, 0};
+    TRY(source_lanes_load(lanes, any, value));
+    struct source_lane *lane = source_lanes_find(lanes, any);
+    rewind_time(rewind, &lane->open_ms);
+    rewind_time(rewind, &lane->delete_ms);
+    source_lane_encode(&rewind->value, lane);
+    source_lanes_remove(lanes, lane);
+    return STATUS_OK;
+}
+
 static enum status rewind_shard(struct inventory_rewind *rewind, struct slice value)
 {
     struct stored_shard shard;
@@ -242,6 +255,8 @@ static enum status rewind_state_row(struct inventory_rewind *rewind, struct slic
         return rewind_part(rewind, value);
     case ROW_REDEMPTION:
         return rewind_redemption(rewind, key, value, batch);
+    case ROW_SOURCE:
+        return rewind_source(rewind, value);
     case ROW_ALIAS:
     case ROW_COUNT_LINE:
     case ROW_HERITAGE:
@@ -249,7 +264,6 @@ static enum status rewind_state_row(struct inventory_rewind *rewind, struct slic
     case ROW_LEDGER_FLOOR:
     case ROW_ORDER_STEP:
     case ROW_REFUSED:
-    case ROW_SOURCE:
         return STATUS_OK;
     }
     return STATUS_VERSION;
