@@ -74,8 +74,26 @@ def memory_is_returned():
     raise AssertionError(f"{working:.0f} bytes of working memory stay in use")
 
 
+def substitutes_under_costly_exclusions():
+    boosts = costly.DOCUMENTS["substring rules"]["rules"]
+    rules = [{**rule, "boost": None, "exclude": True} for rule in boosts]
+    CLIENT.call("ApplyMerchandising", spec={"rules": rules})
+    line = {"sku_id": costly.WIDE[0], "location_id": costly.LOCATIONS[1], "quantity": 1}
+    lines = [{**line, "quantity": 900_000}]
+    CLIENT.call("CreateHold", lines=lines)
+    try:
+        CLIENT.call("CreateHold", lines=lines, substitutes=3)
+    except grpc.RpcError as error:
+        trailers = dict(error.trailing_metadata())
+        assert trailers["souk-reason"] == "INSUFFICIENT_STOCK", error
+    else:
+        raise AssertionError("the hold took more than there is")
+    print("ok - a hold's search for substitutes survives rules that leave the loop")
+
+
 costly.fill(CLIENT)
 print(f"# {resident_mib()} MiB with the shop loaded", flush=True)
+substitutes_under_costly_exclusions()
 for read in (read for read in costly.READS if any(part in str(read) for part in WANTED)):
     request = costly.prepare(CLIENT, read)
     size = succeeds_alone(read, request)

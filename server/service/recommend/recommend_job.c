@@ -100,7 +100,8 @@ void recommend_job_finish(struct recommend_run *run)
                      ? shown->stock->sku->name.size
                      : 0;
     }
-    if (bytes > JOB_ON_LOOP_BYTES_MAX && flow->status == STATUS_OK) {
+    if (bytes > JOB_ON_LOOP_BYTES_MAX && flow->status == STATUS_OK &&
+        run->items_arena != NULL) {
         job_begin(run, items_build);
     } else {
         run->finish(run);

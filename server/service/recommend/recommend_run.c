@@ -484,6 +484,8 @@ void recommend_run_start(struct recommend_run *first)
                               ? first->edge.fresh.staleness_us
                               : 0);
     for (struct recommend_run *run = first; run != NULL; run = run->next) {
+        run->caller = run->edge.rpc != NULL ? run->edge.rpc : run->caller;
+        ASSERT(run->caller != NULL);
         run->edge.fresh.since_us = since_us;
         run->home = turn % runtime_loop_count(service->runtime);
     }

@@ -16,7 +16,7 @@
 struct recommend_run {
     struct edge edge; /* rpc is NULL inside a batch */
     const void *request;
-    const struct rpc_call *caller; /* the call or the batch's stream; until `finish` */
+    const struct rpc_call *caller; /* inside a batch, its stream's; until `finish` */
     struct recommend_plan plan;
     bool wants_fresh; /* it says `strong`, or its stream bears a session token */
     /* Both on the home loop, once each. The answer is there; answers that come later are
@@ -24,7 +24,8 @@ struct recommend_run {
     void (*finish)(struct recommend_run *run);
     /* Nobody touches the run any more: its memory may go. */
     void (*leave)(struct recommend_run *run);
-    /* Takes the items of a large response, on any thread. Nothing else may use it meanwhile. */
+    /* Takes the items of a large response, on any thread. Nothing else may use it meanwhile.
+     * NULL: `finish` builds no response. */
     struct arena *items_arena;
     struct recommend_run *next; /* of those that start together; NULL: the last */
 

@@ -39,7 +39,6 @@ recommend_run_new(struct rpc_call *rpc, struct service *service, const void *req
     }
     run->edge = edge;
     run->request = request;
-    run->caller = rpc;
     run->items_arena = edge.arena;
     run->finish = recommend_finish;
     run->leave = recommend_leave;

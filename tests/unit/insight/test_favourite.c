@@ -32,8 +32,9 @@ TEST(favourite, the_best_of_distinct_names_are_those_of_a_full_ranking)
     for (size_t count = 1; count <= COUNT; count += 13) {
         for (size_t i = 0; i < count; i++) {
             (void)snprintf(names[i], sizeof names[i], "%u", (unsigned)(i % COUNT));
-            all[i] = some[i] = (struct favourite){slice_from_string(i == 5 ? "" : names[i]),
-                                                  1 + (uint32_t)rng_below(&rng, 9)};
+            all[i] = some[i] =
+                (struct favourite){slice_from_string(i == 5 ? "" : names[i]),
+                                   1 + (uint32_t)rng_below(&rng, 9)};
         }
         size_t kept = favourite_rank(all, count, LIMIT);
         EXPECT_EQ(favourite_best(some, count, LIMIT), kept);
