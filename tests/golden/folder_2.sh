@@ -6,16 +6,9 @@
 # parallel: yes
 # Format 2 has to open in every later release, and say what it said: a data directory left by
 # kill -9, the same after SIGTERM, and a backup. folder.sh does this for format 1.
-#     folder_2.sh BUILD            the test
-#     folder_2.sh BUILD --write    writes folder_2/; never again once format 2 is released
-golden=$(cd "$(dirname "$0")" && pwd)/folder_2
-# shellcheck source=tests/integration/cluster.bash
-. "$(dirname "$0")/../integration/cluster.bash"
-cluster_begin "$1"
-node_settings="--log-segment-bytes 1048576"
-
-souk() { souk_at 1 "$@"; }
-held() { souk hold create "$@" -o json | jq -r .hold_id; }
+format=2
+# shellcheck source=tests/golden/format.bash
+. "$(dirname "$0")/format.bash"
 
 merchandise() {
   local token answer
@@ -86,36 +79,4 @@ look() {
   souk stock audit
 }
 
-pack() { # NAME; without the files that name directories
-  tar -C "$folder/node1" --owner 0 --group 0 --numeric-owner --exclude ports.json --exclude 'LOG*' \
-    --exclude 'OPTIONS-*' -cJf "$golden/$1.tar.xz" .
-}
-
-if [ "${2:-}" = --write ]; then
-  loopback=127.0.0.1
-  node_up 1
-  fill > /dev/null
-  souk backup create - > "$golden/backup.souk"
-  node_kill 1
-  pack killed
-  node_up 1
-  look > "$golden/expected.txt"
-  node_stop 1
-  pack stopped
-  exit 0
-fi
-
-for name in killed stopped backup; do
-  rm -rf "$folder/node1"
-  mkdir "$folder/node1"
-  if [ $name = backup ]; then
-    node_up 1 --restore "$golden/backup.souk"
-  else
-    tar -C "$folder/node1" -xJf "$golden/$name.tar.xz"
-    node_up 1
-  fi
-  look > "$folder/$name.txt" 2> "$folder/look.err" || fail "$name: $(cat "$folder/look.err")"
-  diff -u "$golden/expected.txt" "$folder/$name.txt" >&2 || fail "$name says something else now"
-  node_stop 1
-  echo "ok - format 2, $name, opens and says what it said"
-done
+check_format

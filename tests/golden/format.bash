@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: Apache-2.0
+# What the tests of the stored formats share. A test sets `format`, sources this, and defines `fill`,
+# which writes the data, and `look`, which prints what it says.
+# shellcheck source=tests/integration/cluster.bash
+. "$(dirname "$0")/../integration/cluster.bash"
+golden=$(cd "$(dirname "$0")" && pwd)/folder_${format:?}
+cluster_begin "$1"
+node_settings="--log-segment-bytes 1048576"
+
+souk() { souk_at 1 "$@"; }
+held() { souk hold create "$@" -o json | jq -r .hold_id; }
+
+pack() { # NAME; without the files that name directories or this machine
+  tar -C "$folder/node1" --owner 0 --group 0 --numeric-owner --exclude ports.json --exclude clock \
+    --exclude 'LOG*' --exclude 'OPTIONS-*' -cJf "$golden/$1.tar.xz" .
+}
+
+# Never again once the format is released.
+write_format() {
+  loopback=127.0.0.1
+  node_up 1
+  fill > /dev/null
+  souk backup create - > "$golden/backup.souk"
+  node_kill 1
+  pack killed
+  node_up 1
+  look > "$golden/expected.txt"
+  node_stop 1
+  pack stopped
+}
+
+check_format() {
+  for name in killed stopped backup; do
+    rm -rf "$folder/node1"
+    mkdir "$folder/node1"
+    if [ $name = backup ]; then
+      node_up 1 --restore "$golden/backup.souk"
+    else
+      tar -C "$folder/node1" -xJf "$golden/$name.tar.xz"
+      node_up 1
+    fi
+    look > "$folder/$name.txt" 2> "$folder/look.err" || fail "$name: $(cat "$folder/look.err")"
+    diff -u "$golden/expected.txt" "$folder/$name.txt" >&2 || fail "$name says something else now"
+    node_stop 1
+    echo "ok - format $format, $name, opens and says what it said"
+  done
+}
