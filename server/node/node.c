@@ -386,6 +386,7 @@ static enum status node_start_server(struct node *node, struct problem *problem)
     TRY(access_open(settings, &node->access, problem));
     rpc_server_options_init(&options);
     options.guard = access_guard(node->access);
+    options.charges_memory = true;
     options.tls = node->tls;
     options.address = settings->listen;
     options.port = (uint16_t)settings->port;
