@@ -19,8 +19,11 @@ curl() { $clients_in curl "$@"; }
 declare -A node_bin
 node_flags() {
   echo "$(listen_flags "$1") $(tls_flags "$certs" "node$1") --peer-port 7401"
-  echo "--admin-listen ${node_host[$1]} --admin-port $((7410 + $1))"
+  is_old "$1" || echo "--admin-listen ${node_host[$1]} --admin-port $((7410 + $1))"
 }
+# The probes of release 0.1 listen on loopback only.
+is_old() { [ -n "${node_bin[$1]:-}" ]; }
+is_ready() { is_old "$1" || probe_says "$1" /health/ready "ready 200"; }
 eval "start_this_build() $(declare -f node_start | tail -n +2)"
 node_start() { bin=${node_bin[$1]:-$bin} start_this_build "$@"; }
 
@@ -63,7 +66,7 @@ serves() { # NODE
   done
   souk_at "$1" --deadline 1500ms hold create "${skus[@]/%/:1}" &&
     souk_at "$1" --deadline 1500ms stock list &&
-    souk_at "$1" --deadline 1500ms call ListCustomers '{}'
+    souk_at "$1" --deadline 1500ms call UpsertCustomer '{"customer": {"customerId": "ada"}}'
 }
 keeps_serving() { # NODE...
   local node
@@ -205,7 +208,7 @@ case_old_end_1() { case_old_end 0.1; }
 case_old_end_2() { case_old_end 0.2; }
 
 case_old_relay() {
-  # Nodes 1 and 2 create the cluster at a level that node 3 supports.
+  # Node 1 creates the cluster at a level that node 3 supports, and is then upgraded.
   old=$("$(dirname "$0")/../lib/released.sh" "$build" 0.2) || skip "no release 0.2"
   node_bin=([1]=$old [3]=$old)
   begin
