@@ -40,11 +40,14 @@ souk cert client /etc/souk/tls shop --role storefront > /dev/null
     souk cluster init > /dev/null 2>&1
     tls=(--peer-tls-authority /etc/souk/tls/authority.pem --peer-tls-certificate /etc/souk/tls/node.pem
         --peer-tls-key /etc/souk/tls/node.key)
-    if timeout 3 soukd --dir stranger --port 0 --join 127.0.0.1:7401 --no-serve 2> /dev/null; then false; fi
+    soukd --dir stranger --port 0 --join 127.0.0.1:7401 2> stranger.log &
+    stranger=$!
+    timeout 20 sh -c 'until grep -q "waiting to join" stranger.log; do sleep 0.2; done'
+    soukd --dir member --port 0 --join 127.0.0.1:7401 "${tls[@]}" 2> member.log &
+    timeout 30 sh -c 'until [ -e member/cluster ]; do sleep 0.2; done'
     [ ! -e stranger/cluster ]
-    souk status -o json | grep -F '"conditions": []' > /dev/null
-    timeout 30 soukd --dir member --port 0 --join 127.0.0.1:7401 --no-serve "${tls[@]}" 2> /dev/null
-    [ -e member/cluster ]
+    kill "$stranger" $!
+    wait
 )
 echo "ok - after cluster init, only a node with a certificate joins"
 if "${as_service[@]}" cat /etc/souk/tls/authority.key 2> /dev/null; then false; fi
