@@ -26,6 +26,8 @@ restore() {
   rm -r "$folder/node1"
   node_up 1 --restore "$folder/$1"
 }
+ended() { ! kill -0 "$1"; }
+resumed() { grep -q resuming "$folder/$1.err"; }
 finished() { kill -INT "$1" && wait "$1" && grep -q '"complete": true' "$folder/$2.out"; }
 failed_loudly() { ! wait "$1" && grep -q SEQUENCE_GAP "$folder/$2.err"; }
 
@@ -49,14 +51,14 @@ follow "$old" stock unknown && unknown_sender=$!
 souk stock stream "$folder/quiet.csv" --source quiet > /dev/null 2>&1
 follow "$old" stock quiet && quiet_sender=$!
 await "the second rows" 20 eval 'on_hand_is new 11 && on_hand_is old 11 && on_hand_is unknown 10 &&
-  named C2 second && grep -q resuming "$folder/quiet.err"'
+  named C2 second && resumed quiet'
 
 restore first
 await "the lost rows to be resent" 30 eval 'on_hand_is new 11 && named C2 second'
 for source in new old unknown; do add "$source" "$source" +100; done
 await "the third row" 20 on_hand_is new 111
 kill -INT "$quiet_sender"
-await "the senders of 0.2 to be refused" 30 eval '! kill -0 $quiet_sender'
+await "the senders of 0.2 to be refused" 30 ended "$quiet_sender"
 kill -INT "$old_sender" "$unknown_sender" 2> /dev/null || true
 failed_loudly "$old_sender" old || fail "a sender of 0.2: $(cat "$folder"/old.{out,err})"
 failed_loudly "$unknown_sender" unknown || fail "a source that the backup lacks: $(cat "$folder"/unknown.{out,err})"
@@ -66,7 +68,7 @@ for source in old unknown quiet; do
   "$old/souk" --address "$(address 1)" stock stream "$folder/$source.csv" --source "$source" > /dev/null 2>&1 ||
     fail "resending $source"
 done
-on_hand_is old 111 && on_hand_is unknown 110 && on_hand_is quiet 11 || fail "the stock after resending"
+{ on_hand_is old 111 && on_hand_is unknown 110 && on_hand_is quiet 11; } || fail "the stock after resending"
 echo "ok - after a backup of 0.2 is restored, rows are resent or the sender fails"
 
 follow "$old" stock old && old_sender=$!
@@ -88,7 +90,7 @@ for backup in second first; do
   restore "$backup"
   await "the rows after restoring $backup" 30 eval 'on_hand_is new 1111 && named C1 renamed && named C2 second'
 done
-finished "$sender" new && finished "$catalogue" erp || fail "the senders: $(cat "$folder"/{new,erp}.err)"
+{ finished "$sender" new && finished "$catalogue" erp; } || fail "the senders: $(cat "$folder"/{new,erp}.err)"
 echo "ok - the same senders follow a split and two more restores"
 
 # The same write at the same distance from the same backup.
@@ -101,12 +103,16 @@ echo "ok - etags of one restore do not come up in the next"
 
 rows=20000
 { echo sku_id,name && seq -f 'I%.0f,item' $rows; } > "$folder/items.csv"
-import() { "$new/souk" --address "$(address 1)" import catalog "$folder/items.csv" "$@"; }
+{ echo sku_id,location_id,delta && yes unknown,a,1 | head -n $rows; } > "$folder/long.csv"
+"$new/souk" --address "$(address 1)" stock stream "$folder/long.csv" --source long --batch 2 > "$folder/long.out" 2>&1 &
+sender=$!
 "$new/souk" --address "$(address 1)" import catalog "$folder/items.csv" --batch 2 > "$folder/import.err" 2>&1 &
 importer=$!
 await "the import to begin" 20 named I50 item
 restore first
+{ wait "$sender" && on_hand_is unknown $rows; } || fail "a stream without --follow: $(cat "$folder/long.out")"
+echo "ok - a stream without --follow resends too"
 failed_loudly "$importer" import || fail "an import across a restore: $(cat "$folder/import.err")"
-import > /dev/null 2>&1 || fail "the import, again"
+souk import catalog "$folder/items.csv" > /dev/null 2>&1 || fail "the import, again"
 [ "$(souk sku list -o jsonl | grep -c '"item"')" = $rows ] || fail "rows of the import are missing"
 echo "ok - an import across a restore fails, and running it again completes it"
