@@ -309,6 +309,9 @@ session_gap_s: 1800
 # Time within which an erased customer's bytes leave this node's files; a purge starts after half of it (2..2592000 s)
 erase_purge_s: 3600
 
+# Time for which a step of the system clock must last before this node follows it; a step back waits 60 s at most. 0 follows every step at once (0..86400 s)
+clock_step_wait_s: 300
+
 # Unary requests slower than this are logged with per-stage timings; 0 disables the slow log (0..3600000 ms)
 slow_call_ms: 1000
 
