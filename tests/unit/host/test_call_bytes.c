@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/host/call_bytes.h"
+#include "shard/base/working_memory.h"
 #include "shard/inventory/command.h"
 #include "shard/recommend/sources.h"
 #include "tests/lib/test.h"
@@ -442,5 +443,31 @@ TEST(call_bytes, a_question_to_a_node_gets_its_reply_whatever_the_status)
     come_back(&world);
     EXPECT_STATUS(world.call.status, STATUS_NOT_FOUND);
     EXPECT(slice_equal(world.call.reply, world.served.reply));
+    world_close(&world);
+}
+
+TEST(call_bytes, a_large_answer_from_another_node_needs_room_in_working_memory)
+{
+    static const uint8_t page[2 * WORKING_MEMORY_SMALL_BYTES];
+    const struct replica_query query = {.kind = REPLICA_QUERY_MESSAGE,
+                                        .message.method = REPLICA_METHOD_PROFILES};
+    struct replica_answer answer;
+    struct world world;
+    world_open(&world);
+    shard_call_init_read(&world.call, 5, &query, &answer);
+    go(&world);
+    *world.served.answer =
+        (struct replica_answer){.response = slice_of(page, sizeof page)};
+    buffer_clear(&world.bytes);
+    call_encode_answer(&world.served, &world.bytes);
+    arena_charge(&world.here, NULL);
+    working_memory_set_limit(1);
+    EXPECT_OK(call_decode_answer(buffer_slice(&world.bytes), &world.call));
+    EXPECT_STATUS(world.call.status, STATUS_OVERLOADED);
+    EXPECT_EQ(working_memory_used(), 0);
+    working_memory_set_limit(0);
+    EXPECT_OK(call_decode_answer(buffer_slice(&world.bytes), &world.call));
+    EXPECT_OK(world.call.status);
+    EXPECT_EQ(answer.response.size, sizeof page);
     world_close(&world);
 }
