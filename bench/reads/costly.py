@@ -185,7 +185,8 @@ DOCUMENTS: dict[str, Fields] = {
     "none": {},
     "substring rules": {
         "rules": [
-            {"name": f"r{n}", "items": searches("name", 480, n), "boost": 2} for n in range(1000)
+            {"name": f"r{n}", "items": searches(field, 480, n), "boost": 2}
+            for n, field in enumerate(["name", *["attributes.about"] * 4] * 200)
         ]
     },
     "matching rules": {
