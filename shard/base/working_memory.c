@@ -46,13 +46,25 @@ enum working_memory_level working_memory_level(void)
                                              : WORKING_MEMORY_EXHAUSTED;
 }
 
+/* An overdraft begins only while the others' memory is not critical. Otherwise one request after
+ * the other would leave an unread response behind, up to the ceiling. */
+static bool working_claim(const void *request, size_t own_bytes)
+{
+    if (working_memory_level() == WORKING_MEMORY_AMPLE) {
+        return true;
+    }
+    const void *holder = atomic_load(&working.overdrawn);
+    if (request == NULL || holder != NULL) {
+        return request != NULL && holder == request;
+    }
+    return working_memory_used() <= CRITICAL_FACTOR * working.limit_bytes + own_bytes &&
+           (atomic_compare_exchange_strong(&working.overdrawn, &holder, request) ||
+            holder == request);
+}
+
 bool working_memory_claim(const void *request)
 {
-    const void *holder = NULL;
-    return working_memory_level() == WORKING_MEMORY_AMPLE ||
-           (request != NULL &&
-            (atomic_compare_exchange_strong(&working.overdrawn, &holder, request) ||
-             holder == request));
+    return working_claim(request, 0);
 }
 
 void working_memory_release(const void *request)
@@ -67,7 +79,7 @@ bool working_memory_keeps(const void *request, size_t bytes)
 {
     bool keeps = bytes <= WORKING_MEMORY_SMALL_BYTES ||
                  (working_memory_level() != WORKING_MEMORY_EXHAUSTED &&
-                  working_memory_claim(request));
+                  working_claim(request, bytes));
     if (!keeps) {
         metric_add(METRIC_RPC_SHED_MEMORY, 1);
     }

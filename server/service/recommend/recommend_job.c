@@ -78,7 +78,7 @@ static bool items_build(struct runtime_job *job)
 {
     struct recommend_run *run = CONTAINER_OF(job, struct recommend_run, job);
     struct reply reply = {.arena = run->items_arena};
-    if (!working_memory_keeps(reply.arena->request, SIZE_MAX)) {
+    if (!working_memory_keeps(reply.arena->request, JOB_ON_LOOP_BYTES_MAX)) {
         run->job_status = STATUS_OVERLOADED;
     } else {
         recommend_reply_prepare(run, &reply);

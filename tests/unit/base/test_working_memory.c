@@ -46,9 +46,15 @@ TEST(working_memory, one_request_at_a_time_may_exceed_the_limit_up_to_the_ceilin
     EXPECT(working_memory_keeps(&first, LARGE));
     working_memory_release(&first);
     EXPECT(working_memory_keeps(&second, LARGE));
-    working_memory_add((size_t)3 * LIMIT);
-    EXPECT(!working_memory_keeps(&second, LARGE));
+    working_memory_add(LIMIT);
+    EXPECT(working_memory_keeps(&second, LARGE));
     working_memory_release(&second);
+    EXPECT(
+        !working_memory_keeps(&first, LARGE)); /* the second has left too much behind */
+    EXPECT(working_memory_keeps(&first, (size_t)2 * LIMIT));
+    working_memory_add((size_t)2 * LIMIT);
+    EXPECT(!working_memory_keeps(&first, LARGE));
+    working_memory_release(&first);
     working_memory_remove((size_t)5 * LIMIT);
     working_memory_set_limit(0);
 }
