@@ -4,8 +4,9 @@
 
     tests/check/lint.py [FILE|DIRECTORY...]     without arguments, the whole tree
 
-C goes to clang-tidy, shell scripts to shellcheck, Python to ruff, and Python outside tests/
-also to mypy. lint_exempt.txt lists the files of the release, so no git history is needed.
+C goes to clang-tidy, shell scripts to shellcheck, JavaScript to ESLint, Go to gofmt, Python to ruff,
+and Python outside tests/ also to mypy.
+lint_exempt.txt lists the files of the release, so no git history is needed.
 """
 import collections
 import os
@@ -19,7 +20,8 @@ import tools
 
 EXEMPT = "tests/check/lint_exempt.txt"
 RELEASE = "154885e"
-LANGUAGES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".bash": "shell"}
+LANGUAGES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".bash": "shell",
+             ".js": "javascript", ".mjs": "javascript", ".go": "go"}
 SHEBANGS = {"python": r"#!.*\bpython3?\b", "shell": r"#!.*\b(ba)?sh\b"}
 
 
@@ -68,6 +70,19 @@ def shellcheck(tree, paths):
     return findings_of(tree, tools.installed("shellcheck"), "--format=gcc", *paths)
 
 
+def eslint(tree, paths):
+    program = tools.npm("eslint", *tools.ESLINT_PACKAGES)
+    os.environ["NODE_PATH"] = str(program.parents[1])  # for the configuration
+    return findings_of(tree, str(program), "--max-warnings=0",
+                       f"--config={common.TOP / 'tests/check/eslint.config.cjs'}", *paths)
+
+
+def gofmt(tree, paths):
+    """Syntax and format only: go vet would need the modules and the generated stubs."""
+    done = lint_c.run([tools.installed("gofmt"), "-e", "-s", "-l", *paths], tree.root)
+    return done.stderr.splitlines() + [f"{path}: run gofmt -s -w" for path in done.stdout.split()]
+
+
 def mypy(tree, paths):
     """One run per directory, because scripts in different directories share their names."""
     runs = collections.defaultdict(list)
@@ -82,7 +97,8 @@ def mypy(tree, paths):
 
 
 LINTERS = {"clang-tidy": ("c", lint_c.clang_tidy), "ruff": ("python", ruff),
-           "shellcheck": ("shell", shellcheck), "mypy": ("python", mypy)}
+           "shellcheck": ("shell", shellcheck), "mypy": ("python", mypy),
+           "eslint": ("javascript", eslint), "gofmt": ("go", gofmt)}
 
 
 def lint(name, tree, wanted=(".",)):
@@ -122,6 +138,10 @@ SELF_TESTS = {
         "same name as a moved file": (
             {"a/x.sh": BAD_SHELL, "b/c/x.sh": BAD_SHELL, EXEMPT: "b/x.sh\n"}, "a/x.sh"),
     }, {"moved/x.sh": BAD_SHELL, "renamed.sh": BAD_SHELL, EXEMPT: "a/x.sh\ny.sh renamed.sh\n"}),
+    "eslint": ({"undefined": ({"a.js": "console.log(missing);\n"}, "no-undef")},
+               {"a.js": "console.log(1);\n"}),
+    "gofmt": ({"format": ({"a.go": "package  a\n"}, "a.go"), "syntax": ({"a.go": "func (\n"}, "a.go:1")},
+              {"a.go": "package a\n"}),
     "mypy": ({"untyped": ({"a.py": UNTYPED}, "a.py:1")}, {"tests/a.py": UNTYPED}),
 }
 

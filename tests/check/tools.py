@@ -7,12 +7,16 @@ import re
 import shutil
 import subprocess
 import sys
+import time
 
 import common
 
 BUILD_ROOT = pathlib.Path(os.environ.get("SOUK_BUILD_ROOT") or common.TOP / "build").resolve()
 LLVM_VERSION = 14
 RUFF_VERSION = "0.17.8"
+ESLINT_PACKAGES = ("eslint@9.39.1", "@eslint/js@9.39.1", "globals@16.5.0")
+NPM_TRIES = 2
+NPM_FAILURE_KEPT_S = 300
 
 
 def installed(name):
@@ -46,3 +50,38 @@ def ruff():
                 cause = (done.stderr.strip().splitlines() or ["no output"])[-1]
                 raise common.Skip(f"probe failed: pip install ruff=={RUFF_VERSION}: {cause}")
     return str(program)
+
+
+def npm_install(directory, program, packages):
+    """Why npm could not install them, or an empty string."""
+    cause = ""
+    for number in range(NPM_TRIES):
+        done = subprocess.run(
+            ["npm", "install", "--no-audit", "--no-fund", "--fetch-retries=1",
+             "--fetch-timeout=30000", "--prefix", str(directory), *packages],
+            capture_output=True, text=True, check=False)
+        if done.returncode == 0 and program.exists():
+            return ""
+        cause = (done.stderr.strip().splitlines() or ["no output"])[0]
+        time.sleep(number)
+    return cause
+
+
+def npm(name, *packages):
+    """The program of pinned npm packages, installed on first use."""
+    directory = BUILD_ROOT / "tools" / f"{name}-{packages[0].rpartition('@')[2]}"
+    program = directory / "node_modules" / ".bin" / name
+    failure = directory / "failure"
+    installed("npm")
+    directory.mkdir(parents=True, exist_ok=True)
+    # A check and its self-test run side by side, and ask an absent registry only once.
+    with open(directory / "lock", "w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if program.exists():
+            return program
+        if not failure.exists() or time.time() - failure.stat().st_mtime > NPM_FAILURE_KEPT_S:
+            failure.write_text(npm_install(directory, program, packages), encoding="utf-8")
+        cause = failure.read_text(encoding="utf-8")
+    if cause:
+        raise common.Skip(f"probe failed: npm install {packages[0]}: {cause}")
+    return program

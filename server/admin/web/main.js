@@ -15,7 +15,8 @@ const valuesOf = (form) => Object.fromEntries(new FormData(form));
 
 // A customer id stays out of the address, and so out of the browser's history.
 function address(changes) {
-  const { customer, ...values } = Object.assign({}, ...[...document.forms].map(valuesOf), changes);
+  const values = Object.assign({}, ...[...document.forms].map(valuesOf), changes);
+  delete values.customer;
   return `#${new URLSearchParams(Object.entries(values).filter(([, value]) => value))}`;
 }
 

@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+// ESLint's recommended rules. The console runs in a browser, everything else in Node.js.
+const js = require("@eslint/js");
+const globals = require("globals");
+
+module.exports = [
+  js.configs.recommended,
+  { files: ["server/admin/web/**"], languageOptions: { globals: globals.browser } },
+  { ignores: ["server/admin/web/**"], languageOptions: { globals: globals.node } },
+];
