@@ -90,9 +90,14 @@ static bool ledger_reason_fits(const struct history_row *row,
     case REASON_RELEASE:
     case REASON_EXPIRE:
         return !others && on_hand == 0 && held < 0 && committed == 0;
-    case REASON_FULFIL: /* an order may be closed without leaving on_hand */
+    case REASON_FULFIL:
+        /* An order may be closed without leaving on_hand. A shipment over several shards
+         * also completes if units vanish after it was prepared; on_hand then stops at 0. */
         return !others && held == 0 && committed < 0 &&
-               (on_hand == committed || (on_hand == 0 && row->request == 0));
+               (on_hand == committed ||
+                (row->request == 0 &&
+                 (on_hand == 0 ||
+                  (on_hand > committed && row->after[HISTORY_ON_HAND] == 0))));
     case REASON_CANCEL:
         return !others && on_hand == 0 && held == 0 && committed < 0;
     default:
