@@ -15,6 +15,7 @@
 #include "server/node/config.h"
 #include "server/node/node.h"
 #include "server/restore/restore.h"
+#include "shard/base/build_info.h"
 #include "shard/base/log.h"
 #include "shard/base/mutant.h"
 
@@ -39,7 +40,7 @@ static bool main_only_prints(const struct settings *settings,
     if (flags->help) {
         config_print_help(&text);
     } else if (flags->version) {
-        printf("soukd %s\n", node_version());
+        printf("soukd %s (%s)\n", build_info()->version, build_info()->commit);
     } else if (flags->print_config) {
         config_print(settings, &text);
     }

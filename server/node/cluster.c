@@ -371,6 +371,11 @@ bool cluster_connected(struct cluster *cluster, uint64_t node_id)
     return peers_connected(cluster->peers, node_id);
 }
 
+struct build_info cluster_build_of(struct cluster *cluster, uint64_t node_id)
+{
+    return peers_build_of(cluster->peers, node_id);
+}
+
 bool cluster_reaches(struct cluster *cluster, uint64_t node_id)
 {
     return peers_reaches(cluster->peers, node_id);

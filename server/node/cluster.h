@@ -22,6 +22,7 @@
 
 #include "server/peer/peers.h"
 #include "server/runtime/runtime.h"
+#include "shard/base/build_info.h"
 #include "shard/base/setting.h"
 #include "shard/storage/folder.h"
 
@@ -78,7 +79,8 @@ bool cluster_is_formed(const struct cluster *cluster);
 bool cluster_is_creating(const struct cluster *cluster);
 /* Replaces `out` (initialised) by the directory as it is known now. Any thread, once it runs. */
 void cluster_directory(struct cluster *cluster, struct directory *out);
-/* As peers_connected, peers_reaches and peers_unreachable. */
+/* As the functions of peers.h. */
+struct build_info cluster_build_of(struct cluster *cluster, uint64_t node_id);
 bool cluster_connected(struct cluster *cluster, uint64_t node_id);
 bool cluster_reaches(struct cluster *cluster, uint64_t node_id);
 size_t cluster_unreachable(struct cluster *cluster,

@@ -37,6 +37,7 @@
 #include "server/service/service.h"
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
+#include "shard/base/exposition.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/base/rng.h"
@@ -74,11 +75,6 @@ struct node {
     struct health *health;
     _Atomic bool serving;
 };
-
-const char *node_version(void)
-{
-    return SOUK_VERSION;
-}
 
 void node_setup_log(const struct settings *settings)
 {
@@ -346,6 +342,12 @@ static bool node_is_connected(void *user, uint64_t node_id)
     return cluster_connected(node->cluster, node_id);
 }
 
+static struct build_info node_build_of(void *user, uint64_t node_id)
+{
+    const struct node *node = user;
+    return cluster_build_of(node->cluster, node_id);
+}
+
 static void node_inspect(void *user, struct service_node_state *out_state)
 {
     const struct node *node = user;
@@ -365,12 +367,12 @@ static void node_make_service(struct node *node)
                                       .node_id = identity->node_id,
                                       .pseudonym_mask = identity->pseudonym_mask,
                                       .secrets = identity->secrets,
-                                      .version = node_version(),
                                       .start_ms = system_clock_wall_ms(),
                                       .ready = node_is_ready,
                                       .begin_cluster = node_begin_cluster,
                                       .connected = node_is_connected,
                                       .inspect = node_inspect,
+                                      .build_of = node_build_of,
                                       .user = node};
     memcpy(options.cluster_id, identity->cluster_id, sizeof options.cluster_id);
     node->service = service_new(&options);
@@ -421,6 +423,20 @@ static bool node_legacy_names(const struct node *node)
     return strcmp(node->settings.metrics_legacy_names, "on") == 0;
 }
 
+static void node_render_build(const struct node *node, struct buffer *out)
+{
+    char labels[2 * BUILD_TEXT_BYTES + sizeof "version=\"\",commit=\"\""];
+    snprintf(labels, sizeof labels, "version=\"%s\",commit=\"%s\"", build_info()->version,
+             build_info()->commit);
+    exposition_family(out, "souk_build_info", METRIC_KIND_GAUGE,
+                      "Always 1; the labels name this node's version and commit");
+    exposition_sample(out, "souk_build_info", labels, 1);
+    exposition_family(out, "souk_feature_level", METRIC_KIND_GAUGE,
+                      "Feature level of the cluster, as this node knows it");
+    exposition_sample(out, "souk_feature_level", "",
+                      runtime_cluster_level(node->runtime));
+}
+
 /* The admin door opens before the server is there, and closes before it goes. */
 static void node_add_metrics(void *user, struct buffer *out)
 {
@@ -428,6 +444,7 @@ static void node_add_metrics(void *user, struct buffer *out)
     if (atomic_load(&node->serving)) {
         rpc_metrics_render(node->server, node_legacy_names(node), out);
         gauges_render(node->gauges, out);
+        node_render_build(node, out);
         gauges_files_render(&node->settings, node->store, node->log, out);
     }
 }
@@ -568,7 +585,9 @@ enum status node_start(const struct settings *settings, struct problem *problem,
     log_event(LOG_INFO, "serving", LOG_STRING("listen", settings->listen),
               LOG_U64("port", node_client_port(node)),
               LOG_U64("admin_port", node_admin_port(node)),
-              LOG_STRING("dir", settings->dir), LOG_STRING("version", node_version()));
+              LOG_STRING("dir", settings->dir),
+              LOG_STRING("version", build_info()->version),
+              LOG_STRING("commit", build_info()->commit));
     *out_node = node;
     return STATUS_OK;
 }

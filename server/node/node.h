@@ -36,7 +36,4 @@ bool node_wants_restart(const struct node *node);
  */
 void node_stop(struct node *node);
 
-/* "0.1.0" */
-const char *node_version(void);
-
 #endif

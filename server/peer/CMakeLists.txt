@@ -5,7 +5,7 @@ souk_library(souk_peer
           peer_queue.c peer_service.c peers.c presence.c probe.c probe_service.c relay.c seeds.c
           window_updates.c
   PUBLIC souk_base souk_host souk_runtime souk_replica souk_placement souk_rpc souk_stubs
-  PRIVATE ${CMAKE_DL_LIBS})
+  PRIVATE souk_build_info ${CMAKE_DL_LIBS})
 # Generated headers are not held to our warnings.
 target_include_directories(souk_peer SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
 set_source_files_properties(link.c link_streams.c peer_service.c join.c probe.c probe_service.c relay.c

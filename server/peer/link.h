@@ -92,6 +92,8 @@ struct link_state {
     bool heartbeats; /* the node keeps its own link to this one busy; 0.1 does not */
 };
 struct link_state link_state(struct peer_link *link, uint64_t now_us);
+/* Of the process that welcomed it last. */
+struct build_info link_build(struct peer_link *link);
 
 /* Ends the streams, and with them the pending calls, and connects again. */
 void link_reconnect(struct peer_link *link);

@@ -34,12 +34,13 @@ struct peer_link {
     bool closing;
     bool told_connected;
     bool told_refused;
-    bool forwarded;    /* a call, since the last tick */
-    bool spoke;        /* any frame, since a ping was last due */
-    bool answered;     /* any call, since then */
-    bool relays;       /* the process that welcomed a lane last can */
-    bool resting;      /* the last tick returned true */
-    uint64_t instance; /* of the process that welcomed a lane last; 0: not known */
+    bool forwarded;          /* a call, since the last tick */
+    bool spoke;              /* any frame, since a ping was last due */
+    bool answered;           /* any call, since then */
+    bool relays;             /* the process that welcomed a lane last can */
+    struct build_info build; /* likewise */
+    bool resting;            /* the last tick returned true */
+    uint64_t instance;       /* of the process that welcomed a lane last; 0: not known */
     uint64_t ping_due_us;
     uint64_t pinged_us;     /* of the oldest ping that nothing has followed; 0: none */
     uint64_t relay_node_id; /* of a detour */

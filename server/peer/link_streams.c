@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The streams of a link: opening them, their callbacks, and the pings that test them. */
+#include <stdio.h>
 #include <string.h>
 
 #include "proto/souk/internal/v1/peer.grpc-c.h"
@@ -52,6 +53,17 @@ static void link_take_answers(struct peer_link *link, struct slice frame)
     }
 }
 
+/* Releases 0.1 and 0.2 name no version, but only 0.2 names its process. */
+static struct build_info link_build_in(const PB(Welcome) * welcome)
+{
+    struct build_info build;
+    const char *earlier = welcome->instance != 0 ? "0.2" : "0.1";
+    snprintf(build.version, sizeof build.version, "%s",
+             welcome->build_version[0] != '\0' ? welcome->build_version : earlier);
+    snprintf(build.commit, sizeof build.commit, "%s", welcome->build_commit);
+    return build;
+}
+
 static void lane_on_message(struct rpc_stream *stream, const PB(TalkResponse) * message,
                             void *user)
 {
@@ -67,6 +79,7 @@ static void lane_on_message(struct rpc_stream *stream, const PB(TalkResponse) * 
     } else if (message->content_case ==
                SOUK__INTERNAL__V1__TALK_RESPONSE__CONTENT_WELCOME) {
         link->relays = message->welcome->relays;
+        link->build = link_build_in(message->welcome);
         lane->welcome = true;
         lane->failures = 0;
         link->instance = message->welcome->instance;
@@ -241,6 +254,14 @@ struct link_state link_state(struct peer_link *link, uint64_t now_us)
                                .heartbeats = link->instance != 0};
     link_unlock(link);
     return state;
+}
+
+struct build_info link_build(struct peer_link *link)
+{
+    link_lock(link);
+    struct build_info build = link->build;
+    link_unlock(link);
+    return build;
 }
 
 void link_greet(struct peer_link *link)

@@ -47,6 +47,16 @@ bool peers_reaches(struct peers *peers, uint64_t node_id)
     return reaches;
 }
 
+struct build_info peers_build_of(struct peers *peers, uint64_t node_id)
+{
+    pthread_rwlock_rdlock(&peers->lock);
+    struct peer_link *link = peers_link_of_node(peers, node_id);
+    struct build_info build =
+        link != NULL ? link_build(link_current(link)) : (struct build_info){0};
+    pthread_rwlock_unlock(&peers->lock);
+    return build;
+}
+
 static void paths_redirect(struct peers *peers, const struct peers_detour *detour)
 {
     char address[DIRECTORY_ADDRESS_BYTES_MAX + 1] = "";

@@ -291,6 +291,9 @@ static void talk_greet(struct talk *talk, const PB(TalkRequest) * message)
     talk->process = (struct presence_process){greeting.from_node_id, greeting.instance};
     talk->letters = greeting.lane != PEER_LANE_CALLS;
     talk->relayed = greeting.relayed;
+    struct build_info build = *build_info();
+    welcome.build_version = build.version;
+    welcome.build_commit = build.commit;
     welcome.relays = true;
     welcome.version = PEERS_VERSION;
     welcome.instance = talk->peers->instance;

@@ -23,6 +23,7 @@
 #include "server/host/tend.h"
 #include "server/peer/seeds.h"
 #include "server/runtime/runtime.h"
+#include "shard/base/build_info.h"
 #include "shard/base/hash.h"
 #include "shard/base/secret.h"
 #include "shard/base/setting.h"
@@ -101,6 +102,8 @@ void peers_set_counted(struct peers *peers, const struct tend_counted *counted);
 bool peers_connected(struct peers *peers, uint64_t node_id);
 /* Does it also respond? */
 bool peers_reaches(struct peers *peers, uint64_t node_id);
+/* What the node ran when it was last connected; empty if it has not been. */
+struct build_info peers_build_of(struct peers *peers, uint64_t node_id);
 /* The members without a working direct connection in both directions; returns their number. */
 size_t peers_unreachable(struct peers *peers,
                          uint64_t out_node_ids[static DIRECTORY_NODES_MAX]);

@@ -16,6 +16,7 @@
 
 #include "server/coordinator/shard_map.h"
 #include "server/runtime/runtime.h"
+#include "shard/base/build_info.h"
 #include "shard/base/secret.h"
 #include "shard/base/setting.h"
 #include "shard/placement/directory.h"
@@ -44,7 +45,6 @@ struct service_options {
     uint64_t pseudonym_mask; /* as in folder_identity */
     struct cluster_secrets secrets;
     uint64_t node_id;
-    const char *version;
     int64_t start_ms;
     /* What ClusterService says of this node; asked on rpc workers. */
     bool (*ready)(void *user);
@@ -53,6 +53,7 @@ struct service_options {
                                  struct problem *problem);
     /* Another node, or this one. */
     bool (*connected)(void *user, uint64_t node_id);
+    struct build_info (*build_of)(void *user, uint64_t node_id);
     void (*inspect)(void *user, struct service_node_state *out_state); /* on loops */
     void *user;
 };

@@ -6,3 +6,15 @@ souk_library(souk_base
           steady_clock.c timeline.c uuid.c wake.c
           working_memory.c
   PRIVATE PkgConfig::XXHASH)
+
+souk_library(souk_build_info SOURCES build_info.c)
+target_compile_definitions(souk_build_info PRIVATE SOUK_VERSION="${PROJECT_VERSION}")
+# Looked up by each build; compiled only when it is another one.
+add_custom_command(OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/commit_looked_up
+                   BYPRODUCTS ${CMAKE_CURRENT_BINARY_DIR}/commit.h
+                   COMMAND ${CMAKE_COMMAND} -D TOP=${CMAKE_SOURCE_DIR}
+                           -D HEADER=${CMAKE_CURRENT_BINARY_DIR}/commit.h
+                           -P ${CMAKE_CURRENT_SOURCE_DIR}/commit.cmake
+                   COMMENT "Looking up the commit")
+add_custom_target(souk_commit DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/commit_looked_up)
+add_dependencies(souk_build_info souk_commit)

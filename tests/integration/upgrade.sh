@@ -73,6 +73,9 @@ resume=$(sed -n 's/.*--token \([^ ]*\).*/\1/p' "$folder/watch.out")
 [ -n "$resume" ] || fail "the watch gave no token"
 while_shopping mixed restart_as "$new" 2 3
 judged mixed 3
+versions=$(souk_at 2 cluster status -o json | jq -r '[.feature_level, .nodes[].version, .nodes[2].commit] | join(" ")')
+read -r _ version commit < <("$new/soukd" --version | tr -d '()')
+[ "$versions" = "${from#0.} $from $version $version $commit" ] || fail "status shows $versions"
 for leader in 1 2; do
   # shellcheck disable=SC2046
   lead $leader $(shard_ids 1)

@@ -13,16 +13,7 @@ add_library(souk_sim STATIC
   streamer.c watch.c world.c
   ../lib/crash_files.c ../lib/memory_store.c)
 target_link_libraries(souk_sim PUBLIC souk_sim_check souk_coordinator souk_host souk_roster souk_replica souk_storage
-                                      m PRIVATE souk_warnings)
-# Looked up by each build, for the reports; compiled only when it is another one.
-add_custom_command(OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/commit_looked_up
-                   BYPRODUCTS ${CMAKE_CURRENT_BINARY_DIR}/commit.h
-                   COMMAND ${CMAKE_COMMAND} -D TOP=${CMAKE_SOURCE_DIR}
-                           -D HEADER=${CMAKE_CURRENT_BINARY_DIR}/commit.h
-                           -P ${CMAKE_CURRENT_SOURCE_DIR}/commit.cmake
-                   COMMENT "Looking up the commit")
-add_custom_target(souk_sim_commit DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/commit_looked_up)
-add_dependencies(souk_sim souk_sim_commit)
+                                      m PRIVATE souk_build_info souk_warnings)
 souk_program(souk-sim SOURCES main.c LINKS souk_sim)
 target_link_options(souk-sim PRIVATE -Wl,--as-needed)
 

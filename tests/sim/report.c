@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "shard/base/build_info.h"
 #include "tests/sim/check/history_file.h"
-#include "tests/sim/commit.h" /* made by each build */
 
 enum {
     /* Of an hour that counts. */
@@ -137,7 +137,7 @@ void report_json(const struct sim_report *report, double seconds, FILE *file)
             ",\"leader_changes\":%" PRIu64 ",\"worlds\":%" PRIu64
             ",\"thin_worlds\":%" PRIu64 ",\"full_hours\":%" PRIu64
             ",\"qualifying_hours\":%" PRIu64 ",\"operations\":{",
-            SOUK_COMMIT, report->first_seed, report->last_seed,
+            build_info()->commit, report->first_seed, report->last_seed,
             sim_profile_name(report->profile), report->nodes, report->minutes,
             hours(counts->virtual_us),
             seconds > 0 ? (double)counts->virtual_us / 1e6 / seconds : 0, seconds,

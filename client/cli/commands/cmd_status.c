@@ -141,23 +141,42 @@ static json_t *status_placement(struct cli *cli,
     return placement;
 }
 
-/* Adds each node's name, zone, state and counts of replicas and leaders. */
-static json_t *status_placed_nodes(const struct souk_cluster_get_reply *reply,
-                                   const json_t *placement)
+/* Gives each node the members that it lacks and the node of the same id in `source` has. */
+static void status_merge_nodes(json_t *nodes, const json_t *source)
 {
-    json_t *nodes = status_nodes(reply), *node, *placed;
+    json_t *node, *other;
     size_t i, k;
     json_array_foreach(nodes, i, node)
     {
-        json_array_foreach(json_object_get(placement, "nodes"), k, placed)
+        json_array_foreach(json_object_get(source, "nodes"), k, other)
         {
             if (json_equal(json_object_get(node, "node_id"),
-                           json_object_get(placed, "node_id"))) {
-                json_object_update_missing(node, placed);
+                           json_object_get(other, "node_id"))) {
+                json_object_update_missing(node, other);
             }
         }
     }
-    return nodes;
+}
+
+/* Adds the nodes' commits and the feature levels, for which libsouk's reply has no members.
+ * A server of an earlier release reports no levels. */
+static void status_add_builds(struct cli *cli, json_t *object, json_t *nodes)
+{
+    static const char *const levels[] = {"feature_level", "newest_feature_level"};
+    json_t *response = NULL;
+    if (cli_rpc_try(cli, "ClusterService/GetCluster", json_object(), &response) !=
+        COMMAND_OK) {
+        souk_error_clear(&cli->error);
+        return;
+    }
+    status_merge_nodes(nodes, response);
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        json_t *level = json_object_get(response, levels[i]);
+        if (json_integer_value(level) != 0) {
+            json_object_set(object, levels[i], level);
+        }
+    }
+    json_decref(response);
 }
 
 static void status_manifest(struct cli *cli, const json_t *placement, size_t short_count)
@@ -230,20 +249,23 @@ static void status_print_conditions(struct cli *cli, const json_t *conditions)
 static void status_tables(struct cli *cli, json_t *nodes, json_t *shards)
 {
     static const struct output_column placed_columns[] = {
-        {"NODE", "node_id", true},       {"NAME", "name", false},
-        {"ZONE", "zone", false},         {"STATE", "state", false},
-        {"ADDRESS", "address", false},   {"READY", "ready", false},
-        {"VERSION", "version", false},   {"SINCE", "start_time", false},
-        {"PEER", "peer_address", false}, {NULL, NULL, false},
-    };
-    static const struct output_column node_columns[] = {
         {"NODE", "node_id", true},
+        {"NAME", "name", false},
+        {"ZONE", "zone", false},
+        {"STATE", "state", false},
         {"ADDRESS", "address", false},
         {"READY", "ready", false},
         {"VERSION", "version", false},
+        {"COMMIT", "commit", false},
         {"SINCE", "start_time", false},
         {"PEER", "peer_address", false},
         {NULL, NULL, false},
+    };
+    static const struct output_column node_columns[] = {
+        {"NODE", "node_id", true},       {"ADDRESS", "address", false},
+        {"READY", "ready", false},       {"VERSION", "version", false},
+        {"COMMIT", "commit", false},     {"SINCE", "start_time", false},
+        {"PEER", "peer_address", false}, {NULL, NULL, false},
     };
     static const struct output_column shard_columns[] = {
         {"SHARD", "shard_id", true},
@@ -296,12 +318,14 @@ enum command_exit cli_status(struct cli *cli)
         unled += !reply->shards[i].from_leader;
     }
     json_t *placement = status_placement(cli, reply);
-    json_t *nodes = status_placed_nodes(reply, placement);
+    json_t *nodes = status_nodes(reply);
+    status_merge_nodes(nodes, placement); /* name, zone, state, replicas and leaders */
     result = status_apply_conditions(conditions, nodes) ? COMMAND_UNHEALTHY : result;
     size_t short_count =
         json_array_size(json_object_get(placement, "under_replicated_shard_ids"));
     object = json_object();
     output_text(object, "cluster_id", reply->cluster_id);
+    status_add_builds(cli, object, nodes);
     status_totals(object, &reply->totals);
     if (cli->output.format == OUTPUT_TABLE) {
         output_object(&cli->output, object);

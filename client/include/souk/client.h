@@ -53,7 +53,7 @@ SOUK_API enum souk_code souk_client_open(const struct souk_client_options *optio
  * from a callback. */
 SOUK_API void souk_client_close(struct souk_client *client);
 
-/* "0.1.0" */
+/* "0.3.0" */
 SOUK_API const char *souk_version(void);
 
 /* grpc.health.v1: is the server, or one service of it, ready? */

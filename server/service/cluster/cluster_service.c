@@ -7,6 +7,7 @@
 #include "server/service/cluster/cluster_conditions.h"
 #include "server/service/cluster/cluster_spec.h"
 #include "server/service/convert/reply.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/metric.h"
 #include "shard/placement/directory.h"
 
@@ -227,13 +228,17 @@ static Souk__V1__Node *cluster_node(const struct service *service, uint64_t node
     node->connected =
         node_id == options->node_id ||
         (options->connected != NULL && options->connected(options->user, node_id));
+    const struct build_info build = node_id == options->node_id
+                                        ? *build_info()
+                                        : options->build_of(options->user, node_id);
+    node->version = reply_text(reply, slice_from_string(build.version));
+    node->commit = reply_text(reply, slice_from_string(build.commit));
     if (known != NULL) {
         node->address = reply_text(reply, slice_from_string(known->client_address));
         node->peer_address = reply_text(reply, slice_from_string(known->peer_address));
     }
     if (node_id == options->node_id) {
         node->address = reply_text(reply, slice_from_string(service->address));
-        node->version = reply_text(reply, slice_from_string(options->version));
         node->start_time = reply_time(reply, options->start_ms);
         node->ready = options->ready(options->user);
     } else {
@@ -288,6 +293,8 @@ static void cluster_reply(struct edge_many *many, const struct directory *direct
     Souk__V1__ClusterTotals totals = SOUK__V1__CLUSTER_TOTALS__INIT;
     response.cluster_id = reply_text(&reply, slice_from_string(service->cluster_id));
     response.map_version = service->map->version;
+    response.feature_level = service_cluster_level(service);
+    response.newest_feature_level = FEATURE_LEVEL_NEWEST;
     cluster_nodes(service, directory, &reply, &response);
     response.totals = &totals;
     response.shards = reply_alloc(&reply, (shards + 1) * sizeof *response.shards);
@@ -438,7 +445,7 @@ static void cluster_activity(struct rpc_call *rpc,
     }
     response.node_id = service->options.node_id;
     response.start_time = reply_time(&reply, service->options.start_ms);
-    response.version = reply_text(&reply, slice_from_string(service->options.version));
+    response.version = reply_text(&reply, slice_from_string(build_info()->version));
     response.clock_us = service_now().monotonic_us;
     response.latency_edges_us = edges_us;
     response.n_latency_edges_us = METRIC_BUCKETS;
