@@ -79,6 +79,17 @@ static void exposition_duration(uint64_t microseconds, enum exposition_unit unit
     out[out[size - 1] == '.' ? size - 1 : size] = '\0';
 }
 
+void exposition_duration_gauge(struct buffer *out, const char *name, const char *help,
+                               uint64_t microseconds)
+{
+    char full[EXPOSITION_NAME_BYTES];
+    char number[EXPOSITION_NUMBER_BYTES];
+    exposition_name(name, EXPOSITION_SECONDS, full);
+    exposition_family(out, full, METRIC_KIND_GAUGE, help);
+    exposition_duration(microseconds, EXPOSITION_SECONDS, number);
+    exposition_line(out, full, "", "", number);
+}
+
 void exposition_histogram_family(struct buffer *out, const char *name,
                                  enum exposition_unit unit, const char *help)
 {

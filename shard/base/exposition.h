@@ -29,6 +29,10 @@ void exposition_family(struct buffer *out, const char *name, enum metric_kind ki
 void exposition_sample(struct buffer *out, const char *name, const char *labels,
                        int64_t value);
 
+/* A whole gauge NAME_us, as NAME_seconds. */
+void exposition_duration_gauge(struct buffer *out, const char *name, const char *help,
+                               uint64_t microseconds);
+
 /* Starts a histogram. The unit is appended to `help`. */
 void exposition_histogram_family(struct buffer *out, const char *name,
                                  enum exposition_unit unit, const char *help);

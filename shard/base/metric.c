@@ -2,6 +2,7 @@
 #include "shard/base/metric.h"
 
 #include <stdatomic.h>
+#include <string.h>
 
 #include "shard/base/assert.h"
 #include "shard/base/exposition.h"
@@ -114,6 +115,12 @@ void metric_render(struct buffer *out, bool legacy_names)
 {
     for (unsigned i = 0; i < METRIC_COUNT; i++) {
         const struct metric_row *row = &metric_rows[i];
+        if (row->kind == METRIC_KIND_GAUGE &&
+            strcmp(strrchr(row->name, '_'), "_us") == 0) {
+            exposition_duration_gauge(out, row->name, row->help,
+                                      (uint64_t)metric_value((enum metric)i));
+            continue;
+        }
         if (row->kind != METRIC_KIND_HISTOGRAM) {
             exposition_family(out, row->name, row->kind, row->help);
             exposition_sample(out, row->name, "", metric_value((enum metric)i));

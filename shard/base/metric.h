@@ -37,7 +37,7 @@
     X(MEMORY_WORKING,       GAUGE,     "souk_memory_working_bytes",       "Working memory of the requests in flight, in bytes") \
     X(RPC_SHED_MEMORY,      COUNTER,   "souk_rpc_shed_memory_total",      "Requests that failed with OVERLOADED because their working memory did not fit in the budget") \
     X(LOOP_TURN,            HISTOGRAM, "souk_loop_turn_us",               "Time for which one iteration kept a shard loop busy") \
-    X(LOOP_TURN_MAX,        GAUGE,     "souk_loop_turn_max_microseconds", "Longest iteration of a shard loop in the last minute or two, in microseconds; stock writes on that loop wait that long") \
+    X(LOOP_TURN_MAX,        GAUGE,     "souk_loop_turn_max_us",           "Longest iteration of a shard loop in the last minute or two; stock writes on that loop wait that long") \
     X(CLOCK_STEP,           GAUGE,     "souk_clock_step_seconds",         "Step of the system clock that this node has not followed; positive if the system clock is ahead") \
     X(CLOCK_SKEW,           GAUGE,     "souk_clock_skew_seconds",         "Largest difference between this node's clock and that of a follower of a shard that it leads") \
     X(LOG_TIME_AHEAD,       GAUGE,     "souk_log_time_ahead_seconds",     "Lead of log time over this node's clock, on the shard where it is largest; 0 if log time is not ahead") \

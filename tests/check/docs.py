@@ -69,7 +69,7 @@ def setting_line(row):
 
 def metric_line(row):
     _, name, kind, text = row
-    if kind == "HISTOGRAM":
+    if name.endswith("_us"):
         name = name.rpartition("_")[0] + "_seconds"
     return [f"`{name}`", kind.lower(), text]
 

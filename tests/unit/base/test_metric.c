@@ -99,6 +99,19 @@ TEST(metric, microseconds_appear_only_with_legacy_names)
     buffer_close(&buffer);
 }
 
+TEST(metric, a_gauge_of_microseconds_is_served_in_seconds)
+{
+    struct buffer buffer;
+    buffer_init(&buffer);
+    metric_gauge_set(METRIC_LOOP_TURN_MAX, 2500);
+    metric_render(&buffer, true);
+    buffer_append(&buffer, "", 1);
+    EXPECT(strstr((const char *)buffer.data, "\nsouk_loop_turn_max_seconds 0.0025\n") !=
+           NULL);
+    EXPECT(strstr((const char *)buffer.data, "souk_loop_turn_max_us") == NULL);
+    buffer_close(&buffer);
+}
+
 static void *count_many(void *argument)
 {
     (void)argument;
