@@ -128,6 +128,8 @@ def the_cluster_is_looked_after(node):
     assert node.ApplyClusterSpec(spec=spec, validate_only=True).changed
     assert [each.name for each in node.GetPlacement().nodes] == ["1", "2", "3"]
     assert node.GetRoutes().hash_seed
+    first, second = node.RotateSecret(), node.RotateSecret()
+    assert second.secret_id == first.secret_id + 1 and 3 in second.confirmed_node_ids
     assert node.SetLimit(name="event_retention_s", value=86400).limit.value == 86400
     assert {each.name: each.value for each in node.ListLimits().limits}["event_retention_s"] == 86400
     document = {"placements": [{"name": "home", "extends": "trending"}]}
