@@ -147,7 +147,7 @@ apply_queue_max_bytes: 67108864
 # Memory that this node may use, at least 256 MiB; it sizes caches, request ids and recommendation evidence. 0: the cgroup's limit, or else the machine's memory (0..281474976710656 bytes)
 memory_budget_bytes: 0
 
-# Most memory per shard for the idempotency window, about 150 bytes per write. The window is 24 hours, or shorter if this or its share of the memory budget fills. Change it online with souk limit set (1048576..68719476736 bytes)
+# Most memory per shard for the idempotency window, about 130 bytes per write. The window is 24 hours, or shorter if this or its share of the memory budget fills. Change it online with souk limit set (1048576..68719476736 bytes)
 request_id_memory_max_bytes: 1073741824
 
 # Longest time before an applied change is written to RocksDB; the Raft log already holds it durably (1..60000 ms)
@@ -198,7 +198,7 @@ watch_heartbeat_ms: 5000
 # Time a watch may be blocked by a slow client before it ends with WATCH_TOO_SLOW (10..600000 ms)
 watch_slow_max_ms: 10000
 
-# Maximum number of stream sources (warehouse systems) (1..1000000)
+# Maximum number of stream sources (warehouse systems); each bound warehouse has a quota of its own of this size (1..1000000)
 sources_max: 1024
 
 # Imports that a shard tracks for deduplication; beyond it, the longest idle is forgotten (1..100000000)

@@ -65,7 +65,7 @@
     N(proposal_queue_max_bytes, 16777216, 65536, 1073741824, "bytes", "Size of the proposal queue of each shard loop; when it is full, writes fail with OVERLOADED") \
     N(apply_queue_max_bytes, 67108864, 1048576, 1073741824, "bytes", "Size of the queue of state writes waiting for RocksDB; when it is full, writes fail with OVERLOADED") \
     N(memory_budget_bytes,  0, 0, 281474976710656, "bytes",         "Memory that this node may use, at least 256 MiB; it sizes caches, request ids and recommendation evidence. 0: the cgroup's limit, or else the machine's memory") \
-    N(request_id_memory_max_bytes, 1073741824, 1048576, 68719476736, "bytes", "Most memory per shard for the idempotency window, about 150 bytes per write. The window is 24 hours, or shorter if this or its share of the memory budget fills. Change it online with souk limit set") \
+    N(request_id_memory_max_bytes, 1073741824, 1048576, 68719476736, "bytes", "Most memory per shard for the idempotency window, about 130 bytes per write. The window is 24 hours, or shorter if this or its share of the memory budget fills. Change it online with souk limit set") \
     N(flush_interval_ms,   2000, 1, 60000,  "ms",                   "Longest time before an applied change is written to RocksDB; the Raft log already holds it durably") \
     N(persist_interval_ms,  30000, 1, 3600000, "ms",               "Longest time before RocksDB's memtable is flushed to disk; bounds how much of the log a restart replays") \
     N(log_segment_bytes,    67108864, 1048576, 1073741824, "bytes", "Size of one log segment file") \
@@ -82,7 +82,7 @@
     N(watch_keep_s,         604800, 0, 315360000, "s",              "Maximum age of a watch resume token; 0: as old as the ledger") \
     N(watch_heartbeat_ms,   5000, 10, 600000, "ms",                 "Idle time after which a watch sends a heartbeat with a fresh resume token") \
     N(watch_slow_max_ms,    10000, 10, 600000, "ms",                "Time a watch may be blocked by a slow client before it ends with WATCH_TOO_SLOW") \
-    N(sources_max,          1024, 1, 1000000, "",                   "Maximum number of stream sources (warehouse systems)") \
+    N(sources_max,          1024, 1, 1000000, "",                   "Maximum number of stream sources (warehouse systems); each bound warehouse has a quota of its own of this size") \
     N(imports_max,      1000000, 1, 100000000, "",                  "Imports that a shard tracks for deduplication; beyond it, the longest idle is forgotten") \
     N(imports_refused_max, 100000000, 1, 1000000000, "rows",         "Maximum rejected import rows that one shard tracks so that a rerun can apply them") \
     N(neighbours_candidates, 1500, 1, 100000, "sessions",           "Session kNN: candidate sessions sampled (m), across all buckets") \
