@@ -5,8 +5,8 @@
  * command.proto and the functions that the row names.
  *
  *   kind, number  the enum constant; field 10 + number of SkuCommand carries it
- *   payload       its member of struct inventory_command; encode_<payload> and
- *                 decode_<payload> in shard/replica are its codec
+ *   payload       its member of struct inventory_command, and the name of its mapping in
+ *                 shard/replica/codec_sku.c
  *   field         its member of SkuCommand
  *   identity      CLIENT: needs a request id or an import line. NONE: repeating it changes
  *                 nothing. MESSAGE: sent between shards, to the key in identity.anchor

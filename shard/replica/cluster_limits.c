@@ -2,7 +2,7 @@
 #include "shard/replica/cluster_limits.h"
 
 #include "shard/base/encode.h"
-#include "shard/replica/command_private.h"
+#include "shard/replica/codec.h"
 #include "shard/replica/message.h"
 
 enum {

@@ -3,8 +3,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
-#include "shard/replica/command_private.h"
-#include "shard/replica/message.h"
+#include "shard/replica/codec.h"
 
 enum {
     WIRE_VARINT = 0,
@@ -20,42 +19,6 @@ enum {
     FIELD_HASH_LOW = 2,
     FIELD_EVENTS = 1, /* of EventRecord */
 };
-
-ProtobufCBinaryData command_bytes(struct slice slice)
-{
-    return (ProtobufCBinaryData){.len = slice.size,
-                                 .data = (uint8_t *)(uintptr_t)slice.data};
-}
-
-struct slice command_slice(ProtobufCBinaryData bytes)
-{
-    return slice_of(bytes.data, bytes.len);
-}
-
-void *command_array(struct arena *arena, size_t count, size_t item_size)
-{
-    return arena_alloc(arena, count > 0 ? count * item_size : 1);
-}
-
-ProtobufCBinaryData *command_bytes_array(const struct slice *slices, uint32_t count,
-                                         struct arena *arena)
-{
-    ProtobufCBinaryData *items = command_array(arena, count, sizeof *items);
-    for (uint32_t i = 0; items != NULL && i < count; i++) {
-        items[i] = command_bytes(slices[i]);
-    }
-    return items;
-}
-
-const struct slice *command_slice_array(const ProtobufCBinaryData *items, size_t count,
-                                        struct arena *arena)
-{
-    struct slice *slices = command_array(arena, count, sizeof *slices);
-    for (size_t i = 0; slices != NULL && i < count; i++) {
-        slices[i] = command_slice(items[i]);
-    }
-    return slices;
-}
 
 enum status command_pack(const ProtobufCMessage *message, struct arena *arena,
                          struct slice *out_bytes)

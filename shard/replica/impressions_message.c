@@ -2,7 +2,7 @@
 #include "shard/replica/impressions_message.h"
 
 #include "proto/souk/internal/v1/merchandising.pb-c.h"
-#include "shard/replica/command_private.h"
+#include "shard/replica/codec.h"
 #include "shard/replica/message.h"
 
 enum status impressions_request_pack(struct hash128 actor, int64_t after_ms,
@@ -27,8 +27,8 @@ enum status impressions_serve(const struct customer_shard *shard, struct slice r
     const PB(ImpressionsRequest) *in = (const void *)message;
     const struct hash128 actor = {.high = in->actor_high, .low = in->actor_low};
     TRY(customer_impressions(shard, actor, in->after_ms, arena, &found, &count));
-    response.sku_hashes = command_array(arena, count, sizeof *response.sku_hashes);
-    response.times_ms = command_array(arena, count, sizeof *response.times_ms);
+    response.sku_hashes = mapping_array(arena, count, sizeof *response.sku_hashes);
+    response.times_ms = mapping_array(arena, count, sizeof *response.times_ms);
     if (response.sku_hashes == NULL || response.times_ms == NULL) {
         return STATUS_TOO_LARGE;
     }
@@ -53,7 +53,7 @@ impressions_response_unpack(struct slice response, struct arena *arena,
         return STATUS_CHECKSUM;
     }
     struct customer_impression *found =
-        command_array(arena, in->n_sku_hashes, sizeof *found);
+        mapping_array(arena, in->n_sku_hashes, sizeof *found);
     if (found == NULL) {
         return STATUS_TOO_LARGE;
     }

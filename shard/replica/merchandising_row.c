@@ -2,7 +2,7 @@
 #include "shard/replica/merchandising_row.h"
 
 #include "proto/souk/internal/v1/merchandising.pb-c.h"
-#include "shard/replica/command_private.h"
+#include "shard/replica/codec.h"
 #include "shard/replica/message.h"
 #include "shard/replica/replica_private.h"
 
@@ -23,12 +23,12 @@ enum status merchandising_row_command(const struct merchandising_stored *stored,
     PB(MerchandisingRow) row = SOUK__INTERNAL__V1__MERCHANDISING_ROW__INIT;
     struct slice payload;
     row.version = stored->version;
-    row.spec = command_bytes(stored->spec);
-    row.zone_file = command_bytes(stored->zone_file);
+    row.spec = mapping_bytes(stored->spec);
+    row.zone_file = mapping_bytes(stored->zone_file);
     TRY(message_pack(&row.base, arena, &payload));
     command.command_case =
         SOUK__INTERNAL__V1__DIRECTORY_COMMAND__COMMAND_SET_MERCHANDISING;
-    command.set_merchandising = command_bytes(payload);
+    command.set_merchandising = mapping_bytes(payload);
     return command_pack(&command.base, arena, out_command);
 }
 
@@ -39,8 +39,8 @@ enum status merchandising_row_decode(struct slice bytes, struct arena *arena,
     TRY(message_unpack(&souk__internal__v1__merchandising_row__descriptor, bytes, arena,
                        &message));
     const PB(MerchandisingRow) *row = (const void *)message;
-    *out_stored = (struct merchandising_stored){row->version, command_slice(row->spec),
-                                                command_slice(row->zone_file)};
+    *out_stored = (struct merchandising_stored){row->version, mapping_slice(row->spec),
+                                                mapping_slice(row->zone_file)};
     return STATUS_OK;
 }
 

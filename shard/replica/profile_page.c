@@ -4,7 +4,7 @@
 #include "proto/souk/internal/v1/profiles.pb-c.h"
 #include "shard/base/encode.h"
 #include "shard/customer/row.h"
-#include "shard/replica/command_private.h"
+#include "shard/replica/codec.h"
 #include "shard/replica/message.h"
 
 enum {
@@ -15,7 +15,7 @@ enum status profile_page_request(struct slice after, uint32_t count, struct aren
                                  struct slice *out_request)
 {
     PB(ProfilesRequest) request = SOUK__INTERNAL__V1__PROFILES_REQUEST__INIT;
-    request.after = command_bytes(after);
+    request.after = mapping_bytes(after);
     request.count = count;
     return message_pack(&request.base, arena, out_request);
 }
@@ -36,20 +36,20 @@ enum status profile_page_serve(const struct customer_shard *shard, struct slice 
             (struct hash128){load_be64(in->after.data), load_be64(in->after.data + 8)};
     }
     TRY(customer_profiles(shard, after, in->count, arena, &found));
-    PB(StoredProfile) *items = command_array(arena, found.count, sizeof *items);
-    response.profiles = command_array(arena, found.count, sizeof(void *));
+    PB(StoredProfile) *items = mapping_array(arena, found.count, sizeof *items);
+    response.profiles = mapping_array(arena, found.count, sizeof(void *));
     if (items == NULL || response.profiles == NULL) {
         return STATUS_TOO_LARGE;
     }
     for (uint32_t i = 0; i < found.count; i++) {
         souk__internal__v1__stored_profile__init(&items[i]);
-        items[i].row = command_bytes(found.profiles[i].row);
+        items[i].row = mapping_bytes(found.profiles[i].row);
         items[i].event_count = found.profiles[i].event_count;
         response.profiles[response.n_profiles++] = &items[i];
     }
     store_be64(next, found.last.high);
     store_be64(next + 8, found.last.low);
-    response.next = command_bytes(slice_of(next, found.complete ? 0 : sizeof next));
+    response.next = mapping_bytes(slice_of(next, found.complete ? 0 : sizeof next));
     return message_pack(&response.base, arena, out_response);
 }
 
@@ -61,15 +61,15 @@ enum status profile_page_read(struct slice response, struct arena *arena,
                        arena, &message));
     const PB(ProfilesResponse) *in = (const void *)message;
     struct customer_profile *profiles =
-        command_array(arena, in->n_profiles, sizeof *profiles);
+        mapping_array(arena, in->n_profiles, sizeof *profiles);
     if (profiles == NULL) {
         return STATUS_TOO_LARGE;
     }
     for (size_t i = 0; i < in->n_profiles; i++) {
-        TRY(row_profile_decode(command_slice(in->profiles[i]->row), arena, &profiles[i]));
+        TRY(row_profile_decode(mapping_slice(in->profiles[i]->row), arena, &profiles[i]));
         profiles[i].event_count = in->profiles[i]->event_count;
     }
     *out_page = (struct profile_page){profiles, (uint32_t)in->n_profiles,
-                                      command_slice(in->next)};
+                                      mapping_slice(in->next)};
     return STATUS_OK;
 }

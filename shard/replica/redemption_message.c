@@ -3,17 +3,9 @@
 
 #include "proto/souk/internal/v1/redemption.pb-c.h"
 #include "shard/price/buyer.h"
-#include "shard/replica/command_private.h"
+#include "shard/replica/codec.h"
 #include "shard/replica/message.h"
 #include "shard/replica/work.h"
-
-static enum status query_pack(enum replica_method method, const ProtobufCMessage *request,
-                              struct arena *arena, struct replica_query *out_query)
-{
-    *out_query =
-        (struct replica_query){.kind = REPLICA_QUERY_MESSAGE, .message.method = method};
-    return message_pack(request, arena, &out_query->message.request);
-}
 
 /* --- Uses ---------------------------------------------------------------------------------- */
 
@@ -31,7 +23,8 @@ enum status uses_request_pack(const struct uses_query *query, struct arena *aren
     request.n_keys = query->key_count;
     request.buyer_high = query->buyer.high;
     request.buyer_low = query->buyer.low;
-    return query_pack(REPLICA_METHOD_PROMOTION_USES, &request.base, arena, out_query);
+    return message_pack(&request.base, arena,
+                        codec_query(REPLICA_METHOD_PROMOTION_USES, out_query));
 }
 
 enum status uses_serve(const struct inventory *inventory, struct slice request,
@@ -50,7 +43,7 @@ enum status uses_serve(const struct inventory *inventory, struct slice request,
         replaced[count++] =
             (struct inventory_hold_id){in->replaced[i], in->replaced[i + 1]};
     }
-    response.uses = command_array(arena, 2 * in->n_keys, sizeof *response.uses);
+    response.uses = mapping_array(arena, 2 * in->n_keys, sizeof *response.uses);
     if (response.uses == NULL) {
         return STATUS_TOO_LARGE;
     }
@@ -101,106 +94,59 @@ struct redemption_id redemption_id_decode(struct slice bytes)
         .key = load_be64(bytes.data + 24)};
 }
 
+/* clang-format off */
+/* (REDEMPTION_ID, field): a struct redemption_id as bytes. */
+#define MAPPING_ENCODE_REDEMPTION_ID(field) \
+    MAPPING_ALLOCATE(out->field.data, REDEMPTION_ID_BYTES) \
+    out->field.len = REDEMPTION_ID_BYTES; \
+    redemption_id_encode(&in->field, out->field.data);
+#define MAPPING_DECODE_REDEMPTION_ID(field) out->field = redemption_id_decode(mapping_slice(in->field));
+
+CODEC_FRAMED(message, redemptions_request, RedemptionsRequest, struct redemption_query,
+    (CHECK, in->count > 0 && in->count <= REDEMPTION_PAGE_MAX, STATUS_INVALID)
+    (NUMBER, key) (HALVES, buyer, buyer) (HOLD_ID, hold, hold_id) (BYTES, reference)
+    (REDEMPTION_ID, after) (NUMBER, count))
+
+CODEC(stored_redemption, StoredRedemption, struct redemption,
+    (CHECK, in->state <= HOLD_STATE_CANCELLED, STATUS_CHECKSUM)
+    (REDEMPTION_ID, id) (ENUM, state) (NUMBER, given_back) (BYTES, reference) (BYTES, prices))
+
+CODEC_FRAMED(message, redemptions_response, RedemptionsResponse, struct redemption_page,
+    (CHECK, !in->more || in->n_redemptions > 0, STATUS_CHECKSUM)
+    (LIST, redemptions, found, count, UINT32_MAX, stored_redemption)
+    (NUMBER, more) (NUMBER, total_uses))
+/* clang-format on */
+
 enum status redemptions_request_pack(const struct redemption_query *query,
                                      struct arena *arena, struct replica_query *out_query)
 {
-    PB(RedemptionsRequest) request = SOUK__INTERNAL__V1__REDEMPTIONS_REQUEST__INIT;
-    uint8_t after[REDEMPTION_ID_BYTES];
-    redemption_id_encode(&query->after, after);
-    request.key = query->key;
-    request.buyer_high = query->buyer.high;
-    request.buyer_low = query->buyer.low;
-    request.hold_anchor = query->hold_id.anchor;
-    request.hold_unique = query->hold_id.unique;
-    request.reference = command_bytes(query->reference);
-    request.after = command_bytes(slice_of(after, sizeof after));
-    request.count = query->count;
-    return query_pack(REPLICA_METHOD_REDEMPTIONS, &request.base, arena, out_query);
-}
-
-static enum status page_pack(const struct redemption *found, uint32_t count,
-                             uint32_t most, PB(RedemptionsResponse) * response,
-                             struct arena *arena)
-{
-    PB(StoredRedemption) *items = command_array(arena, count, sizeof *items);
-    uint8_t *ids = command_array(arena, count, REDEMPTION_ID_BYTES);
-    size_t i = 0;
-    response->redemptions = command_array(arena, count, sizeof(void *));
-    if (items == NULL || ids == NULL || response->redemptions == NULL) {
-        return STATUS_TOO_LARGE;
-    }
-    for (size_t bytes = 0; i < count && i < most && bytes < REDEMPTION_PAGE_BYTES; i++) {
-        uint8_t *id = ids + i * REDEMPTION_ID_BYTES;
-        redemption_id_encode(&found[i].id, id);
-        souk__internal__v1__stored_redemption__init(&items[i]);
-        items[i].id = command_bytes(slice_of(id, REDEMPTION_ID_BYTES));
-        items[i].state = found[i].state;
-        items[i].given_back = found[i].given_back;
-        items[i].reference = command_bytes(found[i].reference);
-        items[i].prices = command_bytes(found[i].prices);
-        response->redemptions[i] = &items[i];
-        bytes += found[i].prices.size;
-    }
-    response->n_redemptions = i;
-    response->more = i < count;
-    return STATUS_OK;
+    return redemptions_request_to_bytes(
+        query, arena, codec_query(REPLICA_METHOD_REDEMPTIONS, out_query));
 }
 
 enum status redemptions_serve(const struct inventory *inventory, struct slice request,
                               struct arena *arena, struct slice *out_response)
 {
-    PB(RedemptionsResponse) response = SOUK__INTERNAL__V1__REDEMPTIONS_RESPONSE__INIT;
-    struct redemption *found;
-    uint32_t count;
-    ProtobufCMessage *message;
-    TRY(message_unpack(&souk__internal__v1__redemptions_request__descriptor, request,
-                       arena, &message));
-    const PB(RedemptionsRequest) *in = (const void *)message;
-    if (in->count == 0 || in->count > REDEMPTION_PAGE_MAX) {
-        return STATUS_INVALID;
+    struct redemption_query query;
+    struct redemption_page page = {0};
+    uint32_t found;
+    TRY(redemptions_request_from_bytes(request, arena, &query));
+    const uint32_t wanted = query.count++; /* one more shows whether the list goes on */
+    TRY(redemption_list(inventory, &query, arena, &page.found, &found));
+    for (size_t bytes = 0;
+         page.count < found && page.count < wanted && bytes < REDEMPTION_PAGE_BYTES;
+         page.count++) {
+        bytes += page.found[page.count].prices.size;
     }
-    const struct redemption_query query = {
-        .key = in->key,
-        .buyer = {.high = in->buyer_high, .low = in->buyer_low},
-        .hold_id = {in->hold_anchor, in->hold_unique},
-        .reference = command_slice(in->reference),
-        .after = redemption_id_decode(command_slice(in->after)),
-        .count = in->count + 1};
-    TRY(redemption_list(inventory, &query, arena, &found, &count));
-    TRY(page_pack(found, count, in->count, &response, arena));
-    response.total_uses = redemption_uses(inventory, in->key, query.buyer, NULL, 0).total;
-    return message_pack(&response.base, arena, out_response);
+    page.more = page.count < found;
+    page.total_uses = redemption_uses(inventory, query.key, query.buyer, NULL, 0).total;
+    return redemptions_response_to_bytes(&page, arena, out_response);
 }
 
 enum status redemptions_response_unpack(struct slice response, struct arena *arena,
                                         struct redemption_page *out_page)
 {
-    ProtobufCMessage *message;
-    TRY(message_unpack(&souk__internal__v1__redemptions_response__descriptor, response,
-                       arena, &message));
-    const PB(RedemptionsResponse) *in = (const void *)message;
-    struct redemption *found = command_array(arena, in->n_redemptions, sizeof *found);
-    if (found == NULL) {
-        return STATUS_TOO_LARGE;
-    }
-    if (in->more && in->n_redemptions == 0) {
-        return STATUS_CHECKSUM;
-    }
-    for (size_t i = 0; i < in->n_redemptions; i++) {
-        const PB(StoredRedemption) *item = in->redemptions[i];
-        if (item->state > HOLD_STATE_CANCELLED) {
-            return STATUS_CHECKSUM;
-        }
-        found[i] =
-            (struct redemption){.id = redemption_id_decode(command_slice(item->id)),
-                                .state = (enum hold_state)item->state,
-                                .given_back = item->given_back,
-                                .reference = command_slice(item->reference),
-                                .prices = command_slice(item->prices)};
-    }
-    *out_page = (struct redemption_page){found, (uint32_t)in->n_redemptions, in->more,
-                                         in->total_uses};
-    return STATUS_OK;
+    return redemptions_response_from_bytes(response, arena, out_page);
 }
 
 /* --- Buyers -------------------------------------------------------------------------------- */
@@ -209,7 +155,7 @@ enum status buyers_request_pack(const struct hash128 *buyers, uint32_t count,
                                 struct arena *arena, struct replica_query *out_query)
 {
     PB(BuyersRequest) request = SOUK__INTERNAL__V1__BUYERS_REQUEST__INIT;
-    request.buyers = command_array(arena, 2 * (size_t)count, sizeof *request.buyers);
+    request.buyers = mapping_array(arena, 2 * (size_t)count, sizeof *request.buyers);
     if (request.buyers == NULL) {
         return STATUS_TOO_LARGE;
     }
@@ -217,7 +163,8 @@ enum status buyers_request_pack(const struct hash128 *buyers, uint32_t count,
         request.buyers[request.n_buyers++] = buyers[i].high;
         request.buyers[request.n_buyers++] = buyers[i].low;
     }
-    return query_pack(REPLICA_METHOD_BUYERS, &request.base, arena, out_query);
+    return message_pack(&request.base, arena,
+                        codec_query(REPLICA_METHOD_BUYERS, out_query));
 }
 
 enum status buyers_serve(const struct customer_shard *shard, struct slice request,
@@ -230,7 +177,7 @@ enum status buyers_serve(const struct customer_shard *shard, struct slice reques
     const PB(BuyersRequest) *in = (const void *)message;
     response.n_customer_ids = in->n_buyers / 2;
     response.customer_ids =
-        command_array(arena, response.n_customer_ids, sizeof *response.customer_ids);
+        mapping_array(arena, response.n_customer_ids, sizeof *response.customer_ids);
     if (response.customer_ids == NULL || response.n_customer_ids > REDEMPTION_PAGE_MAX) {
         return STATUS_TOO_LARGE;
     }
@@ -246,7 +193,7 @@ enum status buyers_serve(const struct customer_shard *shard, struct slice reques
         if (status != STATUS_OK || copy.size != id.size) {
             return status != STATUS_OK ? status : STATUS_TOO_LARGE;
         }
-        response.customer_ids[i] = command_bytes(copy);
+        response.customer_ids[i] = mapping_bytes(copy);
     }
     return message_pack(&response.base, arena, out_response);
 }
@@ -262,7 +209,7 @@ enum status buyers_response_unpack(struct slice response, struct arena *arena,
         return STATUS_CHECKSUM;
     }
     for (uint32_t i = 0; i < count; i++) {
-        out_customer_ids[i] = command_slice(in->customer_ids[i]);
+        out_customer_ids[i] = mapping_slice(in->customer_ids[i]);
     }
     return STATUS_OK;
 }

@@ -8,7 +8,7 @@
 #include "shard/base/uuid.h"
 #include "shard/customer/history_walk.h"
 #include "shard/customer/persona.h"
-#include "shard/replica/command_private.h"
+#include "shard/replica/codec.h"
 #include "shard/replica/facts_message.h"
 #include "shard/replica/message.h"
 #include "shard/replica/work.h"
@@ -21,31 +21,26 @@ enum {
     PAGE_CURRENCIES = 2,
 };
 
+/* clang-format off */
+CODEC_FRAMED(message, report_page_request, ReportPageRequest, struct report_query,
+    (CHECK, in->n_tags < ATTRIBUTION_PLACEMENTS_MAX, STATUS_INVALID)
+    (NUMBERS, tags, tags, tag_count, ATTRIBUTION_PLACEMENTS_MAX)
+    (NUMBER, first) (NUMBER, start_ms) (NUMBER, end_ms) (NUMBER, window_ms) (BYTES, currency)
+    (NUMBER, by_placement) (NUMBER, items) (NUMBER, facts_wants) (NUMBER, facts_ms))
+/* clang-format on */
+
 enum status report_page_request(const struct report_query *query, struct arena *arena,
                                 struct replica_query *out_query)
 {
-    PB(ReportPageRequest) request = SOUK__INTERNAL__V1__REPORT_PAGE_REQUEST__INIT;
-    request.first = query->first;
-    request.start_ms = query->start_ms;
-    request.end_ms = query->end_ms;
-    request.window_ms = query->window_ms;
-    request.currency = command_bytes(query->currency);
-    request.by_placement = query->by_placement;
-    request.tags = query->tags;
-    request.n_tags = query->tag_count;
-    request.items = query->items;
-    request.facts_wants = query->facts_wants;
-    request.facts_ms = query->facts_ms;
-    *out_query = (struct replica_query){.kind = REPLICA_QUERY_MESSAGE,
-                                        .message.method = REPLICA_METHOD_REPORT};
-    return message_pack(&request.base, arena, &out_query->message.request);
+    return report_page_request_to_bytes(query, arena,
+                                        codec_query(REPLICA_METHOD_REPORT, out_query));
 }
 
 /* --- The shard's end ------------------------------------------------------------------- */
 
 struct scan {
     const struct customer_shard *shard;
-    const PB(ReportPageRequest) * request;
+    const struct report_query *request;
     PB(ReportPageResponse) response;
     ProtobufCBinaryData currencies[PAGE_CURRENCIES];
     struct arena kept; /* the response; no limit */
@@ -69,7 +64,7 @@ static uint16_t scan_placement(const struct scan *scan, struct hash128 answer_id
     if (uuid_is_nil(answer_id)) {
         return ATTRIBUTION_NONE;
     }
-    while (placement < scan->request->n_tags &&
+    while (placement < scan->request->tag_count &&
            scan->request->tags[placement] != assignment_tag_of(answer_id)) {
         placement++;
     }
@@ -79,14 +74,14 @@ static uint16_t scan_placement(const struct scan *scan, struct hash128 answer_id
 /* False if the report is about another currency. */
 static bool scan_currency(struct scan *scan, struct slice currency)
 {
-    struct slice wanted = command_slice(scan->request->currency);
+    struct slice wanted = scan->request->currency;
     size_t *count = &scan->response.n_currencies;
     if (currency.size == 0 || wanted.size > 0) {
         return currency.size == 0 || slice_equal(currency, wanted);
     }
     if (*count == 0 || (*count < PAGE_CURRENCIES &&
-                        !slice_equal(currency, command_slice(scan->currencies[0])))) {
-        scan->currencies[(*count)++] = command_bytes(arena_slice(&scan->kept, currency));
+                        !slice_equal(currency, mapping_slice(scan->currencies[0])))) {
+        scan->currencies[(*count)++] = mapping_bytes(arena_slice(&scan->kept, currency));
     }
     return true;
 }
@@ -147,8 +142,8 @@ static PB(ReportSums) *
 
 static void scan_items(struct scan *scan, PB(ReportCustomer) * out)
 {
-    out->item_ids = command_array(&scan->kept, scan->count, sizeof *out->item_ids);
-    out->item_kinds = command_array(&scan->kept, scan->count, sizeof *out->item_kinds);
+    out->item_ids = mapping_array(&scan->kept, scan->count, sizeof *out->item_ids);
+    out->item_kinds = mapping_array(&scan->kept, scan->count, sizeof *out->item_kinds);
     for (size_t i = 0; i < scan->count; i++) {
         const struct activity_event *event = &scan->events[i];
         bool answered = scan->placements[event->order] != ATTRIBUTION_NONE;
@@ -159,7 +154,7 @@ static void scan_items(struct scan *scan, PB(ReportCustomer) * out)
                                                                    : EXPOSURE_COUNTS;
         if (what != EXPOSURE_COUNTS) {
             out->item_ids[out->n_item_ids++] =
-                command_bytes(arena_slice(&scan->kept, event->sku_id));
+                mapping_bytes(arena_slice(&scan->kept, event->sku_id));
             out->item_kinds[out->n_item_kinds++] = what;
         }
     }
@@ -191,7 +186,7 @@ static enum status scan_facts(struct scan *scan, struct hash128 actor,
     TRY(facts_request_pack(&query, &scan->histories, &request));
     TRY(facts_serve(scan->shard, NULL, request.message.request, &scan->histories,
                     &facts));
-    out->facts = command_bytes(arena_slice(&scan->kept, facts));
+    out->facts = mapping_bytes(arena_slice(&scan->kept, facts));
     scan->facts_bytes += facts.size;
     scan->events_read += scan->read;
     return STATUS_OK;
@@ -216,8 +211,9 @@ static enum status scan_emit(struct scan *scan, struct hash128 actor)
     out->hash = customer_hash(actor);
     out->total = scan_sums(scan, 0, &sums.total);
     out->placements =
-        command_array(&scan->kept, scan->request->n_tags + 1, sizeof(void *));
-    for (uint32_t i = 0; scan->request->by_placement && i <= scan->request->n_tags; i++) {
+        mapping_array(&scan->kept, scan->request->tag_count + 1, sizeof(void *));
+    for (uint32_t i = 0; scan->request->by_placement && i <= scan->request->tag_count;
+         i++) {
         if (sums.touched[i]) {
             out->placements[out->n_placements++] =
                 scan_sums(scan, i, &sums.placements[i]);
@@ -253,7 +249,7 @@ static enum status scan_page(struct scan *scan)
         first > 0 ? (struct hash128){first - 1, UINT64_MAX} : (struct hash128){0, 0};
     struct customer_actors actors;
     TRY(customer_actors(scan->shard, after, PAGE_ACTORS, &scan->kept, &actors));
-    scan->response.customers = command_array(&scan->kept, actors.count, sizeof(void *));
+    scan->response.customers = mapping_array(&scan->kept, actors.count, sizeof(void *));
     scan->response.currencies = scan->currencies;
     scan->response.last = actors.through.high;
     for (size_t begin = 0, end = 0; begin < actors.count; begin = end) {
@@ -274,15 +270,11 @@ static enum status scan_page(struct scan *scan)
 enum status report_page_serve(const struct customer_shard *shard, struct slice request,
                               struct arena *arena, struct slice *out_response)
 {
+    struct report_query query;
     struct scan scan = {.shard = shard,
+                        .request = &query,
                         .response = SOUK__INTERNAL__V1__REPORT_PAGE_RESPONSE__INIT};
-    ProtobufCMessage *message;
-    TRY(message_unpack(&souk__internal__v1__report_page_request__descriptor, request,
-                       arena, &message));
-    scan.request = (const void *)message;
-    if (scan.request->n_tags >= ATTRIBUTION_PLACEMENTS_MAX) {
-        return STATUS_INVALID;
-    }
+    TRY(report_page_request_from_bytes(request, arena, &query));
     arena_init(&scan.kept, NULL, 0, 0);
     arena_init(&scan.histories, NULL, 0, 0);
     enum status status = scan_page(&scan);
@@ -314,11 +306,11 @@ static enum status page_customer(const PB(ReportCustomer) * in, uint32_t tag_cou
     *out = (struct report_customer){
         .hash = in->hash,
         .total = page_sums(in->total),
-        .placements = command_array(arena, in->n_placements, sizeof *out->placements),
+        .placements = mapping_array(arena, in->n_placements, sizeof *out->placements),
         .placement_count = in->n_placements,
-        .items = command_array(arena, in->n_item_ids, sizeof *out->items),
+        .items = mapping_array(arena, in->n_item_ids, sizeof *out->items),
         .item_count = in->n_item_ids,
-        .facts = command_slice(in->facts)};
+        .facts = mapping_slice(in->facts)};
     if (out->placements == NULL || out->items == NULL) {
         return STATUS_TOO_LARGE;
     }
@@ -329,7 +321,7 @@ static enum status page_customer(const PB(ReportCustomer) * in, uint32_t tag_cou
     }
     for (size_t i = 0; i < in->n_item_ids; i++) {
         TRY(in->item_kinds[i] < EXPOSURE_COUNTS ? STATUS_OK : STATUS_CHECKSUM);
-        out->items[i] = (struct report_item){command_slice(in->item_ids[i]),
+        out->items[i] = (struct report_item){mapping_slice(in->item_ids[i]),
                                              (enum exposure_count)in->item_kinds[i]};
     }
     return STATUS_OK;
@@ -342,15 +334,19 @@ enum status report_page_read(const struct report_query *query, struct slice resp
     TRY(message_unpack(&souk__internal__v1__report_page_response__descriptor, response,
                        arena, &message));
     const PB(ReportPageResponse) *in = (const void *)message;
+    struct slice *currencies = mapping_array(arena, in->n_currencies, sizeof *currencies);
     struct report_page page = {
-        .customers = command_array(arena, in->n_customers, sizeof *page.customers),
+        .customers = mapping_array(arena, in->n_customers, sizeof *page.customers),
         .count = in->n_customers,
         .last = in->last,
-        .currencies = command_slice_array(in->currencies, in->n_currencies, arena),
+        .currencies = currencies,
         .currency_count = in->n_currencies,
         .truncated = in->truncated};
-    if (page.customers == NULL || (page.currencies == NULL && page.currency_count > 0)) {
+    if (page.customers == NULL || currencies == NULL) {
         return STATUS_TOO_LARGE;
+    }
+    for (size_t i = 0; i < in->n_currencies; i++) {
+        currencies[i] = mapping_slice(in->currencies[i]);
     }
     if (page.last < query->first) {
         return STATUS_CHECKSUM;

@@ -6,7 +6,7 @@
 #include "proto/souk/internal/v1/source.pb-c.h"
 #include "shard/base/memory.h"
 #include "shard/inventory/source_lane.h"
-#include "shard/replica/command_private.h"
+#include "shard/replica/codec.h"
 #include "shard/replica/message.h"
 
 enum {
@@ -21,8 +21,8 @@ static PB(ListedSource) *
         souk__internal__v1__listed_source__init(out);
         out->id_high = lane->id.high;
         out->id_low = lane->id.low;
-        out->name = command_bytes(lane->name);
-        out->warehouse = command_bytes(lane->warehouse);
+        out->name = mapping_bytes(lane->name);
+        out->warehouse = mapping_bytes(lane->warehouse);
         out->epoch = lane->epoch;
         out->through = lane->through;
         out->open_ms = lane->open_ms;

@@ -2,7 +2,7 @@
 #include "shard/replica/token_keys.h"
 
 #include "proto/souk/internal/v1/token_keys.pb-c.h"
-#include "shard/replica/command_private.h"
+#include "shard/replica/codec.h"
 #include "shard/replica/message.h"
 #include "shard/replica/replica_private.h"
 
@@ -21,12 +21,12 @@ enum status token_keys_command(const struct secret *secret, bool activate,
     PB(DirectoryCommand) command = SOUK__INTERNAL__V1__DIRECTORY_COMMAND__INIT;
     PB(TokenKeyChange) change = SOUK__INTERNAL__V1__TOKEN_KEY_CHANGE__INIT;
     struct slice payload;
-    change.secret = command_bytes(slice_of(secret->bytes, SECRET_BYTES));
+    change.secret = mapping_bytes(slice_of(secret->bytes, SECRET_BYTES));
     change.activate = activate;
     TRY(message_pack(&change.base, arena, &payload));
     command.command_case =
         SOUK__INTERNAL__V1__DIRECTORY_COMMAND__COMMAND_CHANGE_TOKEN_KEY;
-    command.change_token_key = command_bytes(payload);
+    command.change_token_key = mapping_bytes(payload);
     return command_pack(&command.base, arena, out_command);
 }
 
@@ -84,7 +84,7 @@ void token_keys_encode(const struct token_keys *keys, struct buffer *out)
     }
     row.newest_id = keys->newest_id;
     row.signing_id = keys->signing_id;
-    row.secrets = command_bytes(slice_of(secrets, count * SECRET_BYTES));
+    row.secrets = mapping_bytes(slice_of(secrets, count * SECRET_BYTES));
     protobuf_c_message_pack(
         &row.base, buffer_extend(out, protobuf_c_message_get_packed_size(&row.base)));
 }

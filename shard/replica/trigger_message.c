@@ -7,7 +7,7 @@
 #include "shard/customer/persona.h"
 #include "shard/customer/row.h"
 #include "shard/insight/facts.h"
-#include "shard/replica/command_private.h"
+#include "shard/replica/codec.h"
 #include "shard/replica/message.h"
 #include "shard/replica/work.h"
 
@@ -22,15 +22,6 @@ enum {
 
 _Static_assert((int)FEED_PAGE_MAX >= TRIGGERS_KEPT_MAX, "one customer is one page");
 
-static enum status trigger_query(enum replica_method method,
-                                 const ProtobufCMessage *request, struct arena *arena,
-                                 struct replica_query *out_query)
-{
-    *out_query =
-        (struct replica_query){.kind = REPLICA_QUERY_MESSAGE, .message.method = method};
-    return message_pack(request, arena, &out_query->message.request);
-}
-
 static ProtobufCBinaryData trigger_state_bytes(const struct trigger_state *state,
                                                struct arena *scratch)
 {
@@ -38,26 +29,56 @@ static ProtobufCBinaryData trigger_state_bytes(const struct trigger_state *state
     trigger_state_encode(&value, state);
     struct slice bytes = arena_slice(scratch, buffer_slice(&value));
     buffer_close(&value);
-    return command_bytes(bytes);
+    return mapping_bytes(bytes);
 }
 
 /* --- The scan -------------------------------------------------------------------------- */
+
+struct scan_request {
+    struct hash128 after;
+    int64_t now_ms;
+    struct trigger_rules rules;
+};
+
+static enum status states_decode(const PB(TriggerSubject) * in,
+                                 struct trigger_subject *out, struct arena *arena)
+{
+    TRY(trigger_state_decode(mapping_slice(in->state), arena, &out->state));
+    TRY(trigger_state_decode(mapping_slice(in->candidates), arena, &out->candidates));
+    for (uint32_t i = 0; i < out->candidates.trigger_count; i++) {
+        TRY(out->candidates.triggers[i].sku_count > 0 ? STATUS_OK : STATUS_CHECKSUM);
+    }
+    return in->cart_shared && out->candidates.trigger_count == 0 ? STATUS_CHECKSUM
+                                                                 : STATUS_OK;
+}
+
+/* clang-format off */
+CODEC_FRAMED(message, trigger_scan_request, TriggerScanRequest, struct scan_request,
+    (HALVES, after, after) (NUMBER, now_ms)
+    (NUMBER, cart_ms, rules.cart_ms)
+    (NUMBER, back_in_stock, rules.back_in_stock)
+    (NUMBER, price_drop_percent, rules.price_drop_percent)
+    (NUMBER, replenishment_purchases, rules.replenishment_purchases)
+    (NUMBER, replenishment_lead_ms, rules.replenishment_lead_ms)
+    (NUMBER, lapsing_ms, rules.lapsing_ms))
+
+/* The shard sends the state as it is stored, so scan_customer adds the two states. */
+CODEC(trigger_subject, TriggerSubject, struct trigger_subject,
+    (HALVES, customer, customer) (NUMBER, etag) (NUMBER, history_end) (NUMBER, cart_shared)
+    (DECODED, CUSTOM, states))
+
+CODEC_FRAMED(message, trigger_scan_response, TriggerScanResponse, struct trigger_scan_page,
+    (LIST, subjects, subjects, count, UINT32_MAX, trigger_subject)
+    (HALVES, last, last) (NUMBER, complete))
+/* clang-format on */
 
 enum status trigger_scan_pack(struct hash128 after, const struct trigger_rules *rules,
                               int64_t now_ms, struct arena *arena,
                               struct replica_query *out_query)
 {
-    PB(TriggerScanRequest) request = SOUK__INTERNAL__V1__TRIGGER_SCAN_REQUEST__INIT;
-    request.after_high = after.high;
-    request.after_low = after.low;
-    request.now_ms = now_ms;
-    request.cart_ms = rules->cart_ms;
-    request.back_in_stock = rules->back_in_stock;
-    request.price_drop_percent = rules->price_drop_percent;
-    request.replenishment_purchases = rules->replenishment_purchases;
-    request.replenishment_lead_ms = rules->replenishment_lead_ms;
-    request.lapsing_ms = rules->lapsing_ms;
-    return trigger_query(REPLICA_METHOD_TRIGGER_SCAN, &request.base, arena, out_query);
+    return trigger_scan_request_to_bytes(
+        &(struct scan_request){after, now_ms, *rules}, arena,
+        codec_query(REPLICA_METHOD_TRIGGER_SCAN, out_query));
 }
 
 struct scan {
@@ -94,19 +115,19 @@ static enum status scan_customer(struct scan *scan, struct slice profile_row)
     for (uint32_t i = 0; i < found.trigger_count; i++) {
         scan->skus += found.triggers[i].sku_count;
     }
-    PB(TriggerSubject) *subject = arena_alloc(&scan->page, sizeof *subject);
-    souk__internal__v1__trigger_subject__init(subject);
-    subject->customer_high = customer.high;
-    subject->customer_low = customer.low;
-    subject->etag = profile.etag;
-    subject->history_end = customer_peek(scan->shard, customer).mark.end;
-    subject->state = command_bytes(row);
-    subject->candidates = trigger_state_bytes(&found, &scan->page);
+    struct trigger_subject known = {.customer = customer,
+                                    .etag = profile.etag,
+                                    .history_end =
+                                        customer_peek(scan->shard, customer).mark.end};
     if (found.triggers[0].kind == TRIGGER_ABANDONED_CART) {
         struct persona persona;
         TRY(persona_decode(persona_row(scan->shard, customer), &persona));
-        subject->cart_shared = persona.link_count > 0;
+        known.cart_shared = persona.link_count > 0;
     }
+    PB(TriggerSubject) *subject = arena_alloc(&scan->page, sizeof *subject);
+    TRY(trigger_subject_encode(&known, subject, &scan->page));
+    subject->state = mapping_bytes(row);
+    subject->candidates = trigger_state_bytes(&found, &scan->page);
     scan->response.subjects[scan->response.n_subjects++] = subject;
     return STATUS_OK;
 }
@@ -137,20 +158,12 @@ enum status trigger_scan_serve(const struct customer_shard *shard, struct slice 
                                struct arena *arena, struct slice *out_response)
 {
     PB(TriggerSubject) * room[SCAN_SUBJECTS_MAX];
-    ProtobufCMessage *message;
-    TRY(message_unpack(&souk__internal__v1__trigger_scan_request__descriptor, request,
-                       arena, &message));
-    const PB(TriggerScanRequest) *in = (const void *)message;
-    struct scan scan = {
-        .shard = shard,
-        .rules = {.cart_ms = in->cart_ms,
-                  .back_in_stock = in->back_in_stock,
-                  .price_drop_percent = in->price_drop_percent,
-                  .replenishment_purchases = in->replenishment_purchases,
-                  .replenishment_lead_ms = in->replenishment_lead_ms,
-                  .lapsing_ms = in->lapsing_ms},
-        .query = {.customer = {in->after_high, in->after_low}, .now_ms = in->now_ms},
-        .response = SOUK__INTERNAL__V1__TRIGGER_SCAN_RESPONSE__INIT};
+    struct scan_request asked;
+    TRY(trigger_scan_request_from_bytes(request, arena, &asked));
+    struct scan scan = {.shard = shard,
+                        .rules = asked.rules,
+                        .query = {.customer = asked.after, .now_ms = asked.now_ms},
+                        .response = SOUK__INTERNAL__V1__TRIGGER_SCAN_RESPONSE__INIT};
     scan.response.subjects = room;
     arena_init(&scan.page, NULL, 0, 0);
     arena_init(&scan.one, NULL, 0, 0);
@@ -166,37 +179,7 @@ enum status trigger_scan_serve(const struct customer_shard *shard, struct slice 
 enum status trigger_scan_unpack(struct slice response, struct arena *arena,
                                 struct trigger_scan_page *out_page)
 {
-    ProtobufCMessage *message;
-    TRY(message_unpack(&souk__internal__v1__trigger_scan_response__descriptor, response,
-                       arena, &message));
-    const PB(TriggerScanResponse) *in = (const void *)message;
-    struct trigger_subject *subjects =
-        command_array(arena, in->n_subjects, sizeof *subjects);
-    if (subjects == NULL) {
-        return STATUS_TOO_LARGE;
-    }
-    for (size_t i = 0; i < in->n_subjects; i++) {
-        const PB(TriggerSubject) *one = in->subjects[i];
-        struct trigger_subject *out = &subjects[i];
-        *out =
-            (struct trigger_subject){.customer = {one->customer_high, one->customer_low},
-                                     .etag = one->etag,
-                                     .history_end = one->history_end,
-                                     .cart_shared = one->cart_shared};
-        TRY(trigger_state_decode(command_slice(one->state), arena, &out->state));
-        TRY(trigger_state_decode(command_slice(one->candidates), arena,
-                                 &out->candidates));
-        TRY(out->cart_shared && out->candidates.trigger_count == 0 ? STATUS_CHECKSUM
-                                                                   : STATUS_OK);
-        for (uint32_t n = 0; n < out->candidates.trigger_count; n++) {
-            TRY(out->candidates.triggers[n].sku_count > 0 ? STATUS_OK : STATUS_CHECKSUM);
-        }
-    }
-    *out_page = (struct trigger_scan_page){.subjects = subjects,
-                                           .count = (uint32_t)in->n_subjects,
-                                           .last = {in->last_high, in->last_low},
-                                           .complete = in->complete};
-    return STATUS_OK;
+    return trigger_scan_response_from_bytes(response, arena, out_page);
 }
 
 /* --- The feed -------------------------------------------------------------------------- */
@@ -206,7 +189,8 @@ enum status trigger_feed_pack(uint64_t from, struct arena *arena,
 {
     PB(TriggerFeedRequest) request = SOUK__INTERNAL__V1__TRIGGER_FEED_REQUEST__INIT;
     request.from = from;
-    return trigger_query(REPLICA_METHOD_TRIGGER_FEED, &request.base, arena, out_query);
+    return message_pack(&request.base, arena,
+                        codec_query(REPLICA_METHOD_TRIGGER_FEED, out_query));
 }
 
 enum status trigger_feed_pack_customer(struct hash128 customer, struct arena *arena,
@@ -215,7 +199,8 @@ enum status trigger_feed_pack_customer(struct hash128 customer, struct arena *ar
     PB(TriggerFeedRequest) request = SOUK__INTERNAL__V1__TRIGGER_FEED_REQUEST__INIT;
     request.customer_high = customer.high;
     request.customer_low = customer.low;
-    return trigger_query(REPLICA_METHOD_TRIGGER_FEED, &request.base, arena, out_query);
+    return message_pack(&request.base, arena,
+                        codec_query(REPLICA_METHOD_TRIGGER_FEED, out_query));
 }
 
 /* Adds the customer's trigger at `position` unless it was withdrawn or, for 0, all of them. */
@@ -236,7 +221,7 @@ static enum status feed_add(const struct customer_shard *shard, struct hash128 c
         if (position == 0 || (trigger->position == position && trigger->sku_count > 0)) {
             PB(TriggerFeedItem) *item = arena_alloc(scratch, sizeof *item);
             souk__internal__v1__trigger_feed_item__init(item);
-            item->customer_id = command_bytes(profile.customer_id);
+            item->customer_id = mapping_bytes(profile.customer_id);
             item->state = trigger_state_bytes(
                 &(const struct trigger_state){.triggers = trigger, .trigger_count = 1},
                 scratch);
@@ -291,8 +276,8 @@ enum status trigger_feed_unpack(struct slice response, struct arena *arena,
                        arena, &message));
     const PB(TriggerFeedResponse) *in = (const void *)message;
     struct trigger_feed_page page = {
-        .triggers = command_array(arena, in->n_items, sizeof *page.triggers),
-        .customer_ids = command_array(arena, in->n_items, sizeof *page.customer_ids),
+        .triggers = mapping_array(arena, in->n_items, sizeof *page.triggers),
+        .customer_ids = mapping_array(arena, in->n_items, sizeof *page.customer_ids),
         .next = in->next,
         .next_ms = in->next_ms};
     if (page.triggers == NULL || page.customer_ids == NULL) {
@@ -300,11 +285,11 @@ enum status trigger_feed_unpack(struct slice response, struct arena *arena,
     }
     for (; page.count < in->n_items; page.count++) {
         struct trigger_state state;
-        TRY(trigger_state_decode(command_slice(in->items[page.count]->state), arena,
+        TRY(trigger_state_decode(mapping_slice(in->items[page.count]->state), arena,
                                  &state));
         TRY(state.trigger_count == 1 ? STATUS_OK : STATUS_CHECKSUM);
         page.triggers[page.count] = state.triggers[0];
-        page.customer_ids[page.count] = command_slice(in->items[page.count]->customer_id);
+        page.customer_ids[page.count] = mapping_slice(in->items[page.count]->customer_id);
     }
     *out_page = page;
     return STATUS_OK;

@@ -1,0 +1,277 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The log commands of SKU shards: struct inventory_command and command.proto. */
+#include "shard/inventory/inventory.h"
+#include "shard/replica/codec.h"
+
+/* clang-format off */
+/* --- Catalogue --------------------------------------------------------------------------- */
+
+CODEC(command_money, CommandMoney, struct inventory_money, MONEY_ROWS)
+CODEC(command_attribute, CommandAttribute, struct inventory_attribute, ATTRIBUTE_ROWS)
+
+CODEC(sku_upsert, SkuUpsert, struct inventory_sku_upsert,
+    (BYTES, sku_id, sku.sku_id)
+    (BYTES, product_id, sku.product_id)
+    (BYTES, name, sku.name)
+    (ENUM, state, sku.state)
+    (LIST, attributes, sku.attributes, sku.attribute_count, INVENTORY_ATTRIBUTES_MAX, command_attribute)
+    (LIST, options, sku.options, sku.option_count, INVENTORY_OPTIONS_MAX, command_attribute)
+    (SLICES, categories, sku.categories, sku.category_count, INVENTORY_CATEGORY_DEPTH_MAX)
+    (SLICES, gtins, sku.gtins, sku.gtin_count, INVENTORY_GTINS_MAX)
+    (SLICES, aliases, sku.aliases, sku.alias_count, INVENTORY_ALIASES_MAX)
+    (BYTES, brand, sku.brand)
+    (MESSAGE, price, sku.price, command_money)
+    (MESSAGE, cost, sku.cost, command_money)
+    (BYTES, unit, sku.unit)
+    (NUMBER, unit_exponent, sku.unit_exponent)
+    (ENUM, tracking, sku.tracking)
+    (BYTES, embedding, sku.embedding)
+    (SLICES, merged_names, merged_names, merged_count, INVENTORY_ATTRIBUTES_MAX)
+    (SLICES, reserved, reserved, reserved_count, INVENTORY_GTINS_MAX + INVENTORY_ALIASES_MAX)
+    (NUMBER, update_mask) (NUMBER, etag) (NUMBER, attributes_max) (BYTES, taken) (NUMBER, claim)
+    (NUMBER, if_absent) (NUMBER, keeps_promises) (NUMBER, claims_id) (NUMBER, must_exist))
+
+CODEC(sku_delete, SkuDelete, struct inventory_sku_delete, (BYTES, sku_id) (NUMBER, etag))
+
+CODEC(alias_reserve, AliasReserve, struct inventory_alias_reserve,
+    (BYTES, identifier) (BYTES, sku_id) (NUMBER, by) (NUMBER, bound))
+
+CODEC(alias_settle, AliasSettle, struct inventory_alias_settle,
+    (BYTES, identifier) (BYTES, sku_id) (NUMBER, by) (NUMBER, bound))
+
+CODEC(command_axis, CommandAxis, struct inventory_axis,
+    (BYTES, name) (SLICES, values, values, value_count, INVENTORY_AXIS_VALUES_MAX))
+
+CODEC(product_upsert, ProductUpsert, struct inventory_product_upsert,
+    (BYTES, product_id, product.product_id)
+    (BYTES, name, product.name)
+    (SLICES, categories, product.categories, product.category_count, INVENTORY_CATEGORY_DEPTH_MAX)
+    (BYTES, brand, product.brand)
+    (LIST, axes, product.axes, product.axis_count, INVENTORY_AXES_MAX, command_axis)
+    (NUMBER, update_mask) (NUMBER, etag))
+
+CODEC(product_delete, ProductDelete, struct inventory_product_delete,
+    (BYTES, product_id) (NUMBER, etag))
+
+CODEC(product_generate, ProductGenerate, struct inventory_product_generate,
+    (BYTES, product_id) (NUMBER, payload))
+
+CODEC(location_upsert, LocationUpsert, struct inventory_location_upsert,
+    (BYTES, location_id, location.location_id)
+    (BYTES, name, location.name)
+    (ENUM, type, location.type)
+    (BYTES, address, location.address)
+    (NUMBER, latitude_e7, location.latitude_e7)
+    (NUMBER, longitude_e7, location.longitude_e7)
+    (BYTES, time_zone, location.time_zone)
+    (SLICES, channels, location.channels, location.channel_count, INVENTORY_CHANNELS_MAX)
+    (NUMBER, version, location.version)
+    (NUMBER, location_etag, location.etag)
+    (NUMBER, create_ms, location.create_ms)
+    (NUMBER, update_ms, location.update_ms)
+    (NUMBER, etag) (NUMBER, update_mask))
+
+/* --- Stock ------------------------------------------------------------------------------- */
+
+#define TRACE_ROWS (BYTES, lot, trace.lot) (BYTES, serials, trace.serials)
+
+CODEC(stock_adjust, StockAdjust, struct inventory_stock_adjust,
+    (BYTES, sku_id) (BYTES, location_id) (ENUM, bucket) (NUMBER, delta) (ENUM, reason)
+    (BYTES, reference) (NUMBER, etag) (NUMBER, occurred_ms) TRACE_ROWS)
+/* clang-format on */
+
+/* Every bucket is sent, as 0 unless the mask has it. */
+static enum status buckets_encode(const struct inventory_stock_set *in,
+                                  PB(StockSet) * out, struct arena *arena)
+{
+    MAPPING_ALLOCATE(out->buckets, STOCK_BUCKET_COUNT)
+    out->n_buckets = STOCK_BUCKET_COUNT;
+    for (unsigned i = 0; i < STOCK_BUCKET_COUNT; i++) {
+        out->buckets[i] = (in->mask & 1U << i) != 0 ? in->buckets[i] : 0;
+    }
+    return STATUS_OK;
+}
+
+static enum status buckets_decode(const PB(StockSet) * in,
+                                  struct inventory_stock_set *out, struct arena *arena)
+{
+    (void)arena;
+    MAPPING_REQUIRE(in->n_buckets <= STOCK_BUCKET_COUNT, STATUS_TOO_LARGE)
+    for (size_t i = 0; i < in->n_buckets; i++) {
+        out->buckets[i] = in->buckets[i];
+    }
+    return STATUS_OK;
+}
+
+/* clang-format off */
+CODEC(stock_set, StockSet, struct inventory_stock_set,
+    (BYTES, sku_id) (BYTES, location_id) (NUMBER, mask) (CUSTOM, buckets)
+    (NUMBER, has_expected_on_hand) (NUMBER, expected_on_hand) (NUMBER, etag) (ENUM, reason)
+    (BYTES, reference) (NUMBER, occurred_ms))
+
+CODEC(stock_move, StockMove, struct inventory_stock_move,
+    (BYTES, sku_id) (BYTES, location_id) (ENUM, bucket) (BYTES, to_location_id) (ENUM, to_bucket)
+    (NUMBER, quantity) (ENUM, reason) (BYTES, reference) (NUMBER, occurred_ms))
+
+CODEC(command_allotment, CommandAllotment, struct inventory_allotment,
+    (BYTES, channel) (NUMBER, units) (NUMBER, share) (NUMBER, taken) (NUMBER, sold))
+
+CODEC(stock_allot, StockAllot, struct inventory_stock_allot,
+    (BYTES, sku_id) (BYTES, location_id) (NUMBER, etag)
+    (LIST, allotments, allotments, allotment_count, INVENTORY_ALLOTMENTS_MAX, command_allotment))
+
+CODEC(count_start, CountStart, struct inventory_count_start,
+    (BYTES, count_id) (BYTES, location_id) (NUMBER, at_submit))
+
+CODEC(command_count_line, CommandCountLine, struct inventory_count_line,
+    (BYTES, sku_id) (NUMBER, counted))
+
+CODEC(count_submit, CountSubmit, struct inventory_count_submit,
+    (BYTES, count_id) (LIST, lines, lines, line_count, INVENTORY_COUNT_SUBMIT_MAX, command_count_line))
+
+CODEC(count_close, CountClose, struct inventory_count_close, (BYTES, count_id) (NUMBER, discard))
+
+/* --- Holds and orders -------------------------------------------------------------------- */
+
+#define NEAR_ROWS \
+    (NUMBER, near_latitude_e7, near.latitude_e7) (NUMBER, near_longitude_e7, near.longitude_e7)
+
+CODEC(command_hold_id, CommandHoldId, struct inventory_hold_id, (NUMBER, anchor) (NUMBER, unique))
+
+CODEC(command_hold_line, CommandHoldLine, struct inventory_hold_line,
+    (BYTES, sku_id) (BYTES, location_id) (NUMBER, quantity))
+
+CODEC(hold_create, HoldCreate, struct inventory_hold_create,
+    (LIST, lines, lines, line_count, INVENTORY_HOLD_LINES_MAX, command_hold_line)
+    (LIST, replaces, replaces, replace_count, INVENTORY_REPLACES_MAX, command_hold_id)
+    (ENUM, mode) (BYTES, owner) (BYTES, reference) (BYTES, channel) (NUMBER, allow_backorder)
+    (ENUM, ttl_kind) (NUMBER, ttl_ms) (NUMBER, expire_ms) (NUMBER, life_max_ms)
+    (NUMBER, owner_holds_max) (NUMBER, unowned_holds_max) (NUMBER, lines_max) (NUMBER, nonce)
+    (NUMBER, prepare_ms) (NUMBER, best_effort_spans) (NUMBER, uncountable_is_short)
+    (BYTES, prices) (NUMBER, quote_expire_ms) (NUMBER, allow_split) NEAR_ROWS)
+
+CODEC(hold_change, HoldChange, struct inventory_hold_change,
+    (MESSAGE, hold_id, hold_id, command_hold_id)
+    (LIST, lines, lines, line_count, INVENTORY_HOLD_LINES_MAX, command_hold_line)
+    (BYTES, owner) (ENUM, ttl_kind) (NUMBER, ttl_ms) (NUMBER, expire_ms) (NUMBER, life_max_ms)
+    (NUMBER, retake) (NUMBER, whole) (NUMBER, require_stock) (NUMBER, prepare_ms))
+
+CODEC(order_item, OrderItem, struct inventory_order_item,
+    (ENUM, action) (BYTES, sku_id) (BYTES, location_id) (BYTES, to_location_id) (NUMBER, quantity)
+    (NUMBER, line) (NUMBER, origin) (NUMBER, asked) TRACE_ROWS)
+
+CODEC(order, Order, struct inventory_order,
+    (HOLD_ID, hold, hold_id) (HOLD_ID, donor, donor)
+    (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
+    (NUMBER, close_all) (NUMBER, lines_max) (NUMBER, prepare_ms) (BYTES, copy) NEAR_ROWS)
+
+CODEC(hold_message_line, HoldMessageLine, struct inventory_message_line,
+    (NUMBER, place) (BYTES, location_id) (NUMBER, quantity) (NUMBER, backordered) (NUMBER, missing))
+
+CODEC(hold_message_shortage, HoldMessageShortage, struct inventory_shortage,
+    (NUMBER, place, line) (NUMBER, requested) (NUMBER, available))
+
+CODEC(hold_message, HoldMessage, struct inventory_hold_message,
+    (MESSAGE, hold_id, hold_id, command_hold_id)
+    (MESSAGE, request_id, request_id, hash128)
+    (LIST, lines, lines, line_count, INVENTORY_HOLD_LINES_MAX, hold_message_line)
+    (LIST, shortages, shortages, shortage_count, INVENTORY_SHORTAGES_MAX, hold_message_shortage)
+    (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
+    (NUMBERS, replaces, replaces, replace_count, INVENTORY_REPLACES_MAX)
+    (NUMBER, sku_hash) (NUMBER, version) (ENUM, state) (NUMBER, expire_ms) (NUMBER, fulfil)
+    (NUMBER, code) (NUMBER, field) (NUMBER, line) (ENUM, report) (BYTES, sku_id) (BYTES, reference)
+    (NUMBER, allow_backorder) (BYTES, channel) (NUMBER, request_ms) (NUMBER, attempt)
+    (NUMBER, sequence) (NUMBER, best_effort) (NUMBER, allow_split) (NUMBER, untracked)
+    (NUMBER, reported) (BYTES, prices) (NUMBER, step) (ENUM, phase) (HOLD_ID, donor, donor) NEAR_ROWS)
+
+CODEC(orphan_release, OrphanRelease, struct inventory_orphan_release,
+    (MESSAGE, claim, claim, claim) (NUMBER, shipped))
+
+/* --- Streams ----------------------------------------------------------------------------- */
+
+CODEC(command_source, CommandSource, struct inventory_source,
+    (MESSAGE, id, id, hash128) (NUMBER, epoch) (NUMBER, incarnation))
+
+CODEC(source_open, SourceOpen, struct inventory_source_open,
+    (MESSAGE, source, source, command_source)
+    (NUMBER, home_hash) (NUMBER, sources_max) (NUMBER, acked) (BYTES, name) (BYTES, warehouse))
+
+CODEC(source_through, SourceThrough, struct inventory_source_through,
+    (MESSAGE, source, source, command_source)
+    (NUMBER, home_hash) (NUMBER, through) (NUMBER, mark) (NUMBER, confirmed))
+
+CODEC(source_delete, SourceDelete, struct inventory_source_delete, (HALVES, id, id))
+
+CODEC(command_source_item, CommandSourceItem, struct inventory_source_item,
+    (BYTES, sku_id) (BYTES, location_id) (NUMBER, absolute) (ENUM, bucket) (NUMBER, quantity)
+    (ENUM, reason) (BYTES, reference) (NUMBER, occurred_ms) TRACE_ROWS)
+/* clang-format on */
+
+/* An item's sequence is sent as the step from the one before it. */
+static enum status sequences_encode(const struct inventory_source_update *in,
+                                    PB(SourceUpdate) * out, struct arena *arena)
+{
+    (void)arena;
+    for (uint32_t i = 0; i < in->item_count; i++) {
+        out->items[i]->sequence_step =
+            in->items[i].sequence - (i > 0 ? in->items[i - 1].sequence : in->prev);
+    }
+    return STATUS_OK;
+}
+
+static enum status sequences_decode(const PB(SourceUpdate) * in,
+                                    struct inventory_source_update *out,
+                                    struct arena *arena)
+{
+    struct inventory_source_item *items = mapping_borrow(out->items); /* just allocated */
+    uint64_t sequence = in->prev;
+    (void)arena;
+    for (size_t i = 0; i < in->n_items; i++) {
+        sequence += in->items[i]->sequence_step;
+        items[i].sequence = sequence;
+    }
+    return STATUS_OK;
+}
+
+/* clang-format off */
+CODEC(source_update, SourceUpdate, struct inventory_source_update,
+    (MESSAGE, source, source, command_source)
+    (LIST, items, items, item_count, INVENTORY_SOURCE_ITEMS_MAX, command_source_item)
+    (CUSTOM, sequences)
+    (NUMBER, range_start, range.start) (NUMBER, range_end, range.end) (NUMBER, prev)
+    (NUMBER, through) (ENUM, on_missing) (NUMBER, stop) (NUMBER, attributes_max) (NUMBER, by_bucket)
+    (NUMBER, makes_no_gtin) (NUMBER, mark))
+
+/* --- The command ------------------------------------------------------------------------- */
+
+CODEC(tick, Tick, struct inventory_tick,
+    (NUMBERS, sku_hashes, sku_hashes, sku_count, INVENTORY_TICK_NAMES_MAX)
+    (LIST, holds, holds, hold_count, INVENTORY_TICK_NAMES_MAX, command_hold_id)
+    (NUMBER, floor_ms) (NUMBER, forget_ended) (NUMBER, forget_expired) (NUMBER, ledger_floor))
+
+CODEC(request_seal, RequestSeal, uint8_t, )
+
+CODEC(command_identity, CommandIdentity, struct inventory_identity,
+    IDENTITY_ROWS(INVENTORY_IDENTITY_IMPORT) (NUMBER, scope))
+
+#define PAYLOAD_ROW(kind, number, payload, field, ...) (CASE, kind, MESSAGE, field, payload, payload)
+
+CODEC_FRAMED(command, sku_command, SkuCommand, struct inventory_command,
+    (KIND, kind)
+    (NUMBER, anchor, identity.anchor)
+    (OPTIONAL, identity, identity, command_identity, in->identity.kind != INVENTORY_IDENTITY_NONE)
+    INVENTORY_COMMANDS(PAYLOAD_ROW)
+    (UNKNOWN, STATUS_VERSION))
+/* clang-format on */
+
+enum status command_encode_sku(const struct inventory_command *command,
+                               struct arena *arena, struct slice *out_bytes)
+{
+    return sku_command_to_bytes(command, arena, out_bytes);
+}
+
+enum status command_decode_sku(struct slice bytes, struct arena *arena,
+                               struct inventory_command *out_command)
+{
+    return sku_command_from_bytes(bytes, arena, out_command);
+}
