@@ -13,6 +13,19 @@ static const char *rendered(struct buffer *buffer)
     return (const char *)buffer->data;
 }
 
+static void expect_family(const char *text, enum metric_kind kind, const char *name,
+                          const char *help)
+{
+    const char *unit = strrchr(name, '_');
+    int stem = (int)(unit - name);
+    char line[512];
+    unit = kind == METRIC_KIND_GAUGE && strcmp(unit, "_us") == 0 ? "_seconds" : unit;
+    snprintf(line, sizeof line, "# HELP %.*s%s %s", stem, name, unit, help);
+    EXPECT(strstr(text, line) != NULL);
+    snprintf(line, sizeof line, "\n# TYPE %.*s%s ", stem, name, unit);
+    EXPECT(strstr(text, line) != NULL);
+}
+
 TEST(metric, every_line_of_the_table_is_rendered_with_help_and_type)
 {
     struct buffer buffer;
@@ -20,8 +33,7 @@ TEST(metric, every_line_of_the_table_is_rendered_with_help_and_type)
     buffer_init(&buffer);
     text = rendered(&buffer);
 #define EXPECT_RENDERED(identifier, kind, name, help)                                    \
-    EXPECT(strstr(text, "# HELP " name " " help) != NULL);                               \
-    EXPECT(strstr(text, "\n# TYPE " name " ") != NULL);
+    expect_family(text, METRIC_KIND_##kind, name, help);
     METRIC_TABLE(EXPECT_RENDERED)
 #undef EXPECT_RENDERED
     buffer_close(&buffer);
