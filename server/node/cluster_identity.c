@@ -235,12 +235,39 @@ static struct probe_summary identity_ask(struct cluster *cluster, struct probes 
     return probes_summarize(probes, &cluster->identity, newest);
 }
 
+/* After a restore or a recovery, the old directories would bring the old cluster back beside the new
+ * one, and both would sell the same stock. */
+static enum status identity_check_seeds(const struct cluster *cluster,
+                                        const struct probes *probes,
+                                        struct problem *problem)
+{
+    const char *foreign = NULL;
+    for (size_t i = 0; i < cluster->seeds.count && i < probes->count; i++) {
+        const struct probe *probe = &probes->targets[i];
+        if (probe_of_member(probe, &cluster->identity) != NULL) {
+            return STATUS_OK;
+        }
+        if (probe->response != NULL && probe->response->cluster_id.len > 0) {
+            foreign = probe->address;
+        }
+    }
+    if (foreign == NULL) {
+        return STATUS_OK;
+    }
+    return problem_set(
+        problem, STATUS_INVALID, "join",
+        "%.50s is in another cluster than %.60s. If that cluster was restored or "
+        "recovered, join it with an empty directory; else correct --join",
+        foreign, folder_path(cluster->folder));
+}
+
 /* A predecessor whose host died still counts as connected for one lease. */
 static enum status identity_verify(struct cluster *cluster, struct probes *probes,
                                    struct directory *newest, struct problem *problem)
 {
     uint64_t end_us = system_clock_monotonic_us() + CLUSTER_PREDECESSOR_US;
     struct probe_summary summary = identity_ask(cluster, probes, newest);
+    TRY(identity_check_seeds(cluster, probes, problem));
     while (summary.identity_in_use_at != NULL) {
         if (summary.original_answered || system_clock_monotonic_us() > end_us) {
             return identity_refuse_duplicate(cluster, summary.identity_in_use_at,
