@@ -348,6 +348,9 @@ static enum status recover_shard(struct recovery *recovery, struct backup_shard 
     shard->index = copy.applied.index;
     shard->term = copy.applied.term;
     shard->log_time_ms = copy.applied.log_time_ms;
+    if (copy.feature_level > recovery->header.feature_level) {
+        recovery->header.feature_level = copy.feature_level;
+    }
     TRY(staging_place(&recovery->staging, shard, copy.feature_level));
     TRY(recover_copy_log(recovery, &copy, shard->shard_id));
     TRY(recover_replay(&recovery->staging, shard));

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "server/coordinator/shard_layout.h"
+#include "server/node/clock_monitor.h"
 #include "server/node/disk.h"
 #include "server/restore/rewind.h"
 #include "server/runtime/system_clock.h"
@@ -261,6 +262,12 @@ enum status staging_seal(struct staging *staging, const struct backup_header *he
     int64_t now_ms = system_clock_wall_ms();
     uint64_t random = load_le64(folder_identity(staging->folder)->cluster_id);
     struct store_batch batch;
+    if (header->feature_level < FEATURE_LEVEL_NEWEST) {
+        log_event(LOG_WARN,
+                  "the new store has the newest feature level, so earlier releases "
+                  "cannot open it",
+                  LOG_U64("feature_level", FEATURE_LEVEL_NEWEST));
+    }
     TRY(rewind_ledger(staging, header, now_ms));
     for (size_t i = 0; i < header->shard_count; i++) {
         struct backup_shard shard = header->shards[i];
@@ -296,8 +303,8 @@ static bool staging_set_aside(const char *dir)
 
 bool staging_finish_setting_aside(const char *dir)
 {
-    static const char *const stays[] = {".",          "..",         "LOCK",
-                                        "lost+found", STAGING_NAME, STAGING_OLD_NAME};
+    static const char *const stays[] = {
+        ".", "..", "LOCK", "lost+found", STAGING_NAME, STAGING_OLD_NAME, CLOCK_FILE_NAME};
     struct path old = path_join(dir, STAGING_OLD_NAME);
     DIR *listing = opendir(dir);
     const struct dirent *entry;
@@ -330,6 +337,9 @@ enum status staging_commit(struct staging *staging)
     const char *dir = staging->settings->dir;
     struct path staged = path_join(dir, STAGING_NAME);
     staging_release(staging);
+    if (staging->rewinds) { /* the operator vouches for the system clock */
+        (void)unlink(path_join(dir, CLOCK_FILE_NAME).text);
+    }
     bool moved = (!staging_exists(dir, "identity") || staging_set_aside(dir)) &&
                  file_system_replace(file_system_posix(), staged.text, "moving",
                                      slice_from_string("")) == STATUS_OK;
