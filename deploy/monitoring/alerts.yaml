@@ -84,7 +84,7 @@ groups:
           summary: "Log syncs on {{ $labels.instance }} take {{ $value | humanizeDuration }} at p99."
           runbook: docs/monitoring.md#soukdiskslow
       - alert: SoukClockWrong
-        expr: abs(souk_clock_step_seconds) > 30 or souk_clock_skew_seconds > 30
+        expr: abs(souk_clock_step_seconds) > 30 or abs(souk_clock_error_seconds) > 30 or souk_clock_skew_seconds > 30
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} sees a clock that is wrong by {{ $value | humanizeDuration }}."

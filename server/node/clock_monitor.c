@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "server/node/cluster.h"
 #include "server/runtime/system_clock.h"
 #include "server/runtime/thread.h"
 #include "shard/base/encode.h"
@@ -21,6 +22,8 @@ enum {
 };
 
 struct clock_monitor {
+    struct cluster *cluster;
+    int64_t error_s;
     int file; /* -1: the state is not kept */
     uint8_t bytes[CLOCK_FILE_BYTES];
     int64_t wait_s;
@@ -89,11 +92,25 @@ static void monitor_look(struct clock_monitor *monitor)
     monitor->last = state;
 }
 
+static void monitor_compare(struct clock_monitor *monitor)
+{
+    int64_t error_ms = cluster_clock_error_ms(monitor->cluster);
+    if (error_ms != 0 && monitor->error_s == 0) {
+        log_event(LOG_WARN, "this node's clock differs from most others'; using theirs",
+                  LOG_I64("ahead_s", error_ms / 1000),
+                  LOG_STRING("next", "correct this machine's clock"));
+    }
+    monitor->error_s = error_ms / 1000;
+    system_clock_set_error(error_ms);
+    metric_gauge_set(METRIC_CLOCK_ERROR, monitor->error_s);
+}
+
 static void *monitor_run(void *context)
 {
     struct clock_monitor *monitor = context;
     for (unsigned round = 1; !thread_wait(&monitor->stop, MONITOR_INTERVAL_MS); round++) {
         monitor_look(monitor);
+        monitor_compare(monitor);
         if (round % MONITOR_SAVE_EVERY == 0) {
             monitor_save(monitor);
         }
@@ -101,9 +118,11 @@ static void *monitor_run(void *context)
     return NULL;
 }
 
-struct clock_monitor *clock_monitor_start(const struct settings *settings)
+struct clock_monitor *clock_monitor_start(const struct settings *settings,
+                                          struct cluster *cluster)
 {
     struct clock_monitor *monitor = memory_zalloc(sizeof *monitor);
+    monitor->cluster = cluster;
     monitor->wait_s = settings->clock_step_wait_s;
     system_clock_steady(monitor->wait_s * 1000, monitor_load(monitor, settings->dir));
     monitor->last = system_clock_state();
@@ -135,9 +154,8 @@ void clock_skew_add(struct clock_skew *skew, const struct replica_status *status
 {
     struct moment now = system_clock_now();
     int64_t own_offset_ms = now.wall_ms - (int64_t)(now.monotonic_us / 1000);
-    if (status->log_time_ms - now.wall_ms > skew->log_ahead_ms) {
-        skew->log_ahead_ms = status->log_time_ms - now.wall_ms;
-    }
+    int64_t ahead_ms = status->log_time_ms - system_clock_cluster_now().wall_ms;
+    skew->log_ahead_ms = ahead_ms > skew->log_ahead_ms ? ahead_ms : skew->log_ahead_ms;
     for (uint32_t i = 0; i < status->follower_count; i++) {
         const struct raft_follower *follower = &status->followers[i];
         int64_t apart_ms = llabs(follower->clock_offset_ms - own_offset_ms);

@@ -6,11 +6,14 @@
 #include "shard/base/setting.h"
 #include "shard/replica/work.h"
 
+struct cluster;
+
 /* In the data directory: the boot id and the steady clock's state. It may be lost or deleted. */
 #define CLOCK_FILE_NAME "clock"
 
 /* Once the data directory is locked, and before a replica opens. Starts a thread. */
-struct clock_monitor *clock_monitor_start(const struct settings *settings);
+struct clock_monitor *clock_monitor_start(const struct settings *settings,
+                                          struct cluster *cluster);
 void clock_monitor_stop(struct clock_monitor *monitor); /* NULL is fine */
 
 /* Over one round of the node's replicas. Zeroed at first. */

@@ -376,6 +376,11 @@ struct build_info cluster_build_of(struct cluster *cluster, uint64_t node_id)
     return peers_build_of(cluster->peers, node_id);
 }
 
+int64_t cluster_clock_error_ms(struct cluster *cluster)
+{
+    return peers_clock_error_ms(cluster->peers);
+}
+
 bool cluster_reaches(struct cluster *cluster, uint64_t node_id)
 {
     return peers_reaches(cluster->peers, node_id);

@@ -81,6 +81,8 @@ bool cluster_is_creating(const struct cluster *cluster);
 void cluster_directory(struct cluster *cluster, struct directory *out);
 /* As the functions of peers.h. */
 struct build_info cluster_build_of(struct cluster *cluster, uint64_t node_id);
+/* As peers_clock_error_ms. */
+int64_t cluster_clock_error_ms(struct cluster *cluster);
 bool cluster_connected(struct cluster *cluster, uint64_t node_id);
 bool cluster_reaches(struct cluster *cluster, uint64_t node_id);
 size_t cluster_unreachable(struct cluster *cluster,

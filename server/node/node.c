@@ -503,7 +503,7 @@ static enum status node_run(struct node *node, struct problem *problem)
     node->cluster = cluster_new(&node->settings, node->threads);
     TRY(node_open_folder(node, problem));
     ports_remove(node->settings.dir);
-    node->clock_monitor = clock_monitor_start(&node->settings);
+    node->clock_monitor = clock_monitor_start(&node->settings, node->cluster);
     TRY(disk_open_within(node->folder,
                          (uint64_t)node->settings.log_segment_bytes / 4096 * 4096,
                          &node->budget, problem, &node->store, &node->log));
@@ -656,12 +656,12 @@ void node_stop(struct node *node)
     rpc_tls_free(node->tls);
     access_close(node->access);
     service_free(node->service);
+    clock_monitor_stop(node->clock_monitor);
     cluster_free(node->cluster);
     rpc_threads_free(node->threads);
     log_store_close(node->log);
     store_close(node->store);
     shard_map_close(&node->map);
-    clock_monitor_stop(node->clock_monitor);
     if (node->folder != NULL) {
         ports_remove(node->settings.dir);
     }

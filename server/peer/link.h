@@ -23,6 +23,7 @@
 #include "server/peer/peers.h"
 #include "server/runtime/runtime.h"
 #include "shard/base/list.h"
+#include "shard/base/peer_clock.h"
 
 /* On the wire: a number, once landed, never changes. */
 enum peer_lane {
@@ -86,9 +87,10 @@ void link_flush(struct peer_link *link);
 bool link_connected(struct peer_link *link);
 
 struct link_state {
-    bool works;      /* it is connected, and the node responds */
-    bool failed;     /* its last attempt to connect has ended */
-    bool relays;     /* the node can be a relay, and chooses its own */
+    bool works;  /* it is connected, and the node responds */
+    bool failed; /* its last attempt to connect has ended */
+    bool relays; /* the node can be a relay, and chooses its own */
+    struct peer_clock clock;
     bool heartbeats; /* the node keeps its own link to this one busy; 0.1 does not */
 };
 struct link_state link_state(struct peer_link *link, uint64_t now_us);

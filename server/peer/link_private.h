@@ -41,6 +41,7 @@ struct peer_link {
     struct build_info build; /* likewise */
     bool resting;            /* the last tick returned true */
     uint64_t instance;       /* of the process that welcomed a lane last; 0: not known */
+    struct peer_clock clock; /* of that process */
     uint64_t ping_due_us;
     uint64_t pinged_us;     /* of the oldest ping that nothing has followed; 0: none */
     uint64_t relay_node_id; /* of a detour */

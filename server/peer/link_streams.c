@@ -7,6 +7,7 @@
 #include "server/peer/link_private.h"
 #include "server/peer/presence.h"
 #include "server/peer/window_updates.h"
+#include "server/runtime/system_clock.h"
 #include "shard/base/log.h"
 #include "shard/base/metric.h"
 
@@ -82,10 +83,18 @@ static void lane_on_message(struct rpc_stream *stream, const PB(TalkResponse) * 
         link->build = link_build_in(message->welcome);
         lane->welcome = true;
         lane->failures = 0;
+        if (link->instance != message->welcome->instance) {
+            link->clock = (struct peer_clock){0};
+        }
         link->instance = message->welcome->instance;
         link_tell_connected(link);
     } else if (message->content_case ==
                SOUK__INTERNAL__V1__TALK_RESPONSE__CONTENT_FRAME) {
+        if (message->clock_ms > 0) {
+            peer_clock_add(&link->clock,
+                           message->clock_ms -
+                               (int64_t)(system_clock_monotonic_us() / 1000));
+        }
         link_take_answers(link, slice_of(message->frame.data, message->frame.len));
     }
     link_unlock(link);
@@ -251,6 +260,7 @@ struct link_state link_state(struct peer_link *link, uint64_t now_us)
     struct link_state state = {.works = link_works(link, now_us),
                                .failed = lane->stream == NULL && lane->failures > 0,
                                .relays = link->relays,
+                               .clock = link->clock,
                                .heartbeats = link->instance != 0};
     link_unlock(link);
     return state;

@@ -57,6 +57,29 @@ struct build_info peers_build_of(struct peers *peers, uint64_t node_id)
     return build;
 }
 
+int64_t peers_clock_error_ms(struct peers *peers)
+{
+    struct moment now = system_clock_now();
+    int64_t offsets_ms[DIRECTORY_NODES_MAX];
+    size_t count = 0;
+    pthread_rwlock_rdlock(&peers->lock);
+    size_t node_count = peers->directory.node_count;
+    for (size_t i = 0; i < node_count; i++) {
+        struct peer_link *link =
+            peers_link_of_node(peers, peers->directory.nodes[i].node_id);
+        struct link_state state = link != NULL
+                                      ? link_state(link_current(link), now.monotonic_us)
+                                      : (struct link_state){0};
+        /* The last readings of a node that is out of reach still hold. */
+        if (state.clock.count > 0) {
+            offsets_ms[count++] = peer_clock_offset(&state.clock);
+        }
+    }
+    pthread_rwlock_unlock(&peers->lock);
+    return peer_clocks_error(now.wall_ms - (int64_t)(now.monotonic_us / 1000), offsets_ms,
+                             count, node_count);
+}
+
 static void paths_redirect(struct peers *peers, const struct peers_detour *detour)
 {
     char address[DIRECTORY_ADDRESS_BYTES_MAX + 1] = "";

@@ -19,6 +19,7 @@
 #define PB(name) Souk__Internal__V1__##name
 
 enum {
+    TALK_CLOCK_GAP_US = 900 * 1000,
     TALK_FRAMES_MAX = 16,  /* of one lane, handed to loops and not taken yet */
     TALK_CALLS_MAX = 8192, /* of one node, being served; more are OVERLOADED */
     TALK_CALL_ARENA_BYTES = 64 << 20,
@@ -29,6 +30,7 @@ struct talk {
     _Atomic(unsigned) references;
     struct peers *peers;
     struct rpc_stream *stream;
+    uint64_t clock_due_us;           /* when a response next carries the time */
     bool greeted;                    /* the worker's */
     struct presence_process process; /* once greeted */
     bool letters;                    /* else calls */
@@ -131,6 +133,11 @@ static void talk_flush_locked(struct talk *talk)
     while (!talk->ended && !talk->stuck &&
            peer_queue_take(&talk->answers, &talk->frame, &items)) {
         PB(TalkResponse) response = SOUK__INTERNAL__V1__TALK_RESPONSE__INIT;
+        struct moment now = system_clock_now();
+        if (now.monotonic_us >= talk->clock_due_us) {
+            talk->clock_due_us = now.monotonic_us + TALK_CLOCK_GAP_US;
+            response.clock_ms = now.wall_ms;
+        }
         response.content_case = SOUK__INTERNAL__V1__TALK_RESPONSE__CONTENT_FRAME;
         response.frame = (ProtobufCBinaryData){talk->frame.size, talk->frame.data};
         if (souk__internal__v1__peer_service__talk__send(talk->stream, &response) !=

@@ -17,6 +17,7 @@ static struct steady_clock steady;
 static int64_t steady_wait_ms;
 /* While the wall clock less the monotonic one stays near this, a reading needs no lock. */
 static _Atomic int64_t usual_offset_ms = INT64_MIN / 2;
+static _Atomic int64_t cluster_error_ms;
 
 static struct timespec clock_read(clockid_t clock)
 {
@@ -68,6 +69,18 @@ struct moment system_clock_now(void)
         pthread_mutex_unlock(&steady_lock);
     }
     return now;
+}
+
+struct moment system_clock_cluster_now(void)
+{
+    struct moment now = system_clock_now();
+    now.wall_ms -= atomic_load_explicit(&cluster_error_ms, memory_order_relaxed);
+    return now;
+}
+
+void system_clock_set_error(int64_t error_ms)
+{
+    atomic_store_explicit(&cluster_error_ms, error_ms, memory_order_relaxed);
 }
 
 void system_clock_steady(int64_t wait_ms, struct steady_clock earlier)

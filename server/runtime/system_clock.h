@@ -11,6 +11,10 @@
 
 /* CLOCK_MONOTONIC in microseconds, and CLOCK_REALTIME in milliseconds as a steady clock. */
 struct moment system_clock_now(void);
+/* The same, corrected by the clocks of the other nodes: the time for requests and responses. Log time
+ * has a correction of its own. */
+struct moment system_clock_cluster_now(void);
+void system_clock_set_error(int64_t error_ms);
 /* The monotonic half alone, for measuring. */
 uint64_t system_clock_monotonic_us(void);
 /* CLOCK_REALTIME with its steps, for `log_options.wall_ms`. */

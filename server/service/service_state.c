@@ -69,7 +69,7 @@ uint64_t service_nonce(void)
 
 struct moment service_now(void)
 {
-    return system_clock_now();
+    return system_clock_cluster_now();
 }
 
 uint32_t service_cluster_level(const struct service *service)

@@ -39,6 +39,7 @@
     X(LOOP_TURN,            HISTOGRAM, "souk_loop_turn_us",               "Time for which one iteration kept a shard loop busy") \
     X(LOOP_TURN_MAX,        GAUGE,     "souk_loop_turn_max_us",           "Longest iteration of a shard loop in the last minute or two; stock writes on that loop wait that long") \
     X(CLOCK_STEP,           GAUGE,     "souk_clock_step_seconds",         "Step of the system clock that this node has not followed; positive if the system clock is ahead") \
+    X(CLOCK_ERROR,          GAUGE,     "souk_clock_error_seconds",        "How far this node's clock is ahead of those of a majority of the nodes; negative if behind, 0 within 2 seconds") \
     X(CLOCK_SKEW,           GAUGE,     "souk_clock_skew_seconds",         "Largest difference between this node's clock and that of a follower of a shard that it leads") \
     X(LOG_TIME_AHEAD,       GAUGE,     "souk_log_time_ahead_seconds",     "Lead of log time over this node's clock, on the shard where it is largest; 0 if log time is not ahead") \
     X(EVIDENCE_WINDOW,      GAUGE,     "souk_evidence_window_seconds",    "Idle time after which an actor leaves the recommendation evidence, on the shard where it is shortest; 0 while no actor has left") \

@@ -47,7 +47,7 @@ enum status_retry {
     X(INVALID,                INVALID_ARGUMENT,    NEVER,  "a field is invalid; see the field violations") \
     X(REQUEST_ID_REQUIRED,    INVALID_ARGUMENT,    NEVER,  "a write requires a request_id (idempotency key): a UUIDv7, or 1-64 characters together with request_time") \
     X(REQUEST_ID_REUSED,      INVALID_ARGUMENT,    NEVER,  "this request_id was already used with a different payload; use a new one") \
-    X(REQUEST_ID_EXPIRED,     INVALID_ARGUMENT,    NEVER,  "this request_id is older than the idempotency window and was not applied now; check whether an earlier attempt was, then use a new one") \
+    X(REQUEST_ID_EXPIRED,     INVALID_ARGUMENT,    NEVER,  "this request_id is older than the idempotency window and was not applied now; check whether an earlier attempt was, then use a new one. If new ones fail too, check the clocks with souk status") \
     X(BAD_FILTER,             INVALID_ARGUMENT,    NEVER,  "the filter has a syntax error") \
     X(BAD_TOKEN,              INVALID_ARGUMENT,    NEVER,  "the token was not issued by this cluster for this request; start again without a token") \
     X(NOT_FOUND,              NOT_FOUND,           NEVER,  "the resource does not exist") \

@@ -75,6 +75,36 @@ lead_stock 1
 await "the skew to show" 20 gauge_within souk_clock_skew_seconds 7190 7210
 echo "ok - a node with a wrong clock shows as skew"
 
+at=3
+for error in 7200 -7200; do
+  node_stop 3
+  clocks $error 3
+  node_up 3 --clock-step-wait-s 0
+  await "node 3 to see its error" 20 gauge_within souk_clock_error_seconds $((error - 10)) $((error + 10))
+  souk status | grep -q "node 3: CLOCK_WRONG" || fail "souk status does not name the wrong node"
+  time_is_right "through a node that is wrong by $error s"
+  souk backup create "$folder/backup$error" > /dev/null
+  made=$(from_now "$(souk backup verify "$folder/backup$error" -o json | jq -r .create_time)")
+  ((made > -60 && made <= 2)) || fail "a backup through a node that is wrong by $error s is dated $made s from now"
+done
+echo "ok - a node with a wrong clock answers with the time of the others"
+
+at=1
+cart=$(held CUP --ttl 15m)
+clocks 7200 1
+await "the step to show" 10 gauge_within souk_clock_step_seconds 7200 7200
+for node in 1 2 3; do node_stop $node; done
+node_up 1 --recover
+writes
+[ "$(souk hold get "$cart" -o json | jq -r .state)" = held ] || fail "a recovery followed a brief step"
+echo "ok - nor does a recovery follow a brief step"
+
+souk cluster init > /dev/null 2>&1
+node_start 2 --join "$(peer_address 1)"
+await "the old node to refuse" 20 grep -q "join it with an empty directory" "$folder/node2.log"
+! wait "${node_pid[2]}" || fail "a node of the old cluster started"
+echo "ok - a directory of the old cluster does not start with the new one as its seed"
+
 at=4
 node_up 4 --clock-step-wait-s 2
 stock_up
@@ -102,7 +132,7 @@ await "the split" 20 cluster_is 4 "len(c['shards']) == 7 and all(s['from_leader'
 clocks 0 4
 await "log time to be ahead" 30 gauge_within souk_log_time_ahead_seconds $((19 * 3600)) $((21 * 3600))
 grep -q "rewind-time" "$folder/node4.log" || fail "the log does not name the repair"
-souk status | grep -q "LOG_TIME_AHEAD.*rewind-time" || fail "souk status does not name the repair"
+{ souk status || echo "exit $?"; } | grep -Pzq "LOG_TIME_AHEAD.*rewind-time(.*\n)*exit 3" || fail "souk status does not name the repair"
 { souk hold create CUP --quote "$(quoted CUP)" 2>&1 || true; } | grep -q QUOTE_EXPIRED || fail "the store is not ahead"
 
 facts() {

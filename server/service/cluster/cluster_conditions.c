@@ -21,6 +21,7 @@
 enum {
     CONDITIONS_WAIT_US = 1000 * 1000,
     CONDITIONS_OF_NODE_MAX = 11 + DIRECTORY_NODES_MAX,
+    CONDITIONS_LEAD_FAILING_S = 600, /* a quote lasts as long, so fresh ones fail */
     CONDITIONS_MESSAGE_BYTES = 400,
     CONDITIONS_ARENA_BYTES_MAX = 1 << 20,
 };
@@ -114,6 +115,7 @@ static void conditions_of_writes(const struct conditions_desk *desk,
 static void conditions_of_clocks(struct conditions *list)
 {
     long long step_s = metric_value(METRIC_CLOCK_STEP);
+    long long error_s = metric_value(METRIC_CLOCK_ERROR);
     long long skew_s = metric_value(METRIC_CLOCK_SKEW);
     long long ahead_s = metric_value(METRIC_LOG_TIME_AHEAD);
     if (step_s != 0) {
@@ -123,14 +125,19 @@ static void conditions_of_clocks(struct conditions *list)
             "only if it lasts; check the clock",
             step_s);
     }
-    if (skew_s * 1000 > CLOCK_SKEW_HARMFUL_MS) {
+    if (error_s != 0) {
+        conditions_add(list, "CLOCK_WRONG", false,
+                       "its clock is %lld s %s those of most nodes, so it uses theirs; "
+                       "correct the clock",
+                       llabs(error_s), error_s > 0 ? "ahead of" : "behind");
+    } else if (skew_s * 1000 > CLOCK_SKEW_HARMFUL_MS) {
         conditions_add(list, "CLOCK_SKEW", false,
                        "another node's clock differs from this one's by %lld s; "
                        "synchronize the clocks",
                        skew_s);
     }
     if (ahead_s * 1000 > CLOCK_SKEW_HARMFUL_MS) {
-        conditions_add(list, "LOG_TIME_AHEAD", false,
+        conditions_add(list, "LOG_TIME_AHEAD", ahead_s > CONDITIONS_LEAD_FAILING_S,
                        "log time is %lld s ahead of this node's clock; if the clock is "
                        "right, repair the store with soukd --recover --rewind-time",
                        ahead_s);

@@ -370,8 +370,9 @@ static bool scanner_start_page(struct scanner *scanner, struct moment now)
         }
         place->start_us = place->under_way ? place->start_us : now.monotonic_us;
         scanner->place = place;
-        enum status status = trigger_scan_pack(place->after, &scanner->rules, now.wall_ms,
-                                               &scanner->arena, &scanner->query);
+        enum status status =
+            trigger_scan_pack(place->after, &scanner->rules, service_now().wall_ms,
+                              &scanner->arena, &scanner->query);
         ASSERT(status == STATUS_OK); /* the arena has no limit */
         shard_call_init_read(&scanner->call, range->shard_id, &scanner->query,
                              &scanner->answer);

@@ -4,5 +4,5 @@ souk_test(test_base
           test_heap.c test_histogram.c test_identifier.c test_import_lane.c test_list.c test_log.c
           test_mailbox.c test_map.c test_memory.c test_metric.c test_mutant.c test_rng.c
           test_setting.c test_slice.c test_status.c
-          test_steady_clock.c test_timeline.c test_wake.c test_working_memory.c
+          test_peer_clock.c test_steady_clock.c test_timeline.c test_wake.c test_working_memory.c
   LINKS souk_base)
