@@ -31,7 +31,8 @@ def function_violations(tree):
         return []
     done = subprocess.run(
         ["ctags", "--output-format=json", "--languages=C", "--map-C=+.h", "--kinds-C=f",
-         "--fields=+neS", "-L", "-", "-f", "-"],
+         "--fields=+neS", "-I", "CODEC+,CODEC_FRAMED+",  # lists of fields, not functions
+         "-L", "-", "-f", "-"],
         cwd=tree.root, input="\n".join(files), capture_output=True, text=True, check=False)
     if done.returncode != 0:
         return [f"ctags: {done.stderr.strip()[:500]}"]
