@@ -77,6 +77,11 @@ const struct call_method *call_method(const struct call *call)
     return call->method;
 }
 
+struct call *call_of_arena(struct arena *arena)
+{
+    return CONTAINER_OF(arena, struct call, arena);
+}
+
 const char *call_request_id(struct call *call, const char *given)
 {
     char fresh[UUID_TEXT_BYTES + 1];

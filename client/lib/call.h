@@ -39,6 +39,7 @@ struct call_method {
 
 /* Memory of the request and the reply; has no limit, so it never answers NULL. */
 struct arena *call_arena(struct call *call);
+struct call *call_of_arena(struct arena *arena); /* the reverse */
 const struct call_method *call_method(const struct call *call);
 /* The caller's request id, or a fresh one; noted for errors. */
 const char *call_request_id(struct call *call, const char *given);

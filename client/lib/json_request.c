@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "client/lib/client.h"
-#include "client/lib/convert.h"
 #include "client/lib/error.h"
+#include "client/lib/rows.h"
 #include "proto/json/message_field.h"
 #include "proto/json/message_json.h"
 

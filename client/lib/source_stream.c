@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "client/lib/convert.h"
 #include "client/lib/error.h"
+#include "client/lib/rows.h"
 
 /* --- Messages on their way ------------------------------------------------------------ */
 
@@ -51,7 +51,7 @@ static void source_acked(struct source_stream *stream,
     failures = arena_zalloc(&arena, ack->n_failures * sizeof *failures);
     for (size_t i = 0; i < ack->n_failures; i++) {
         failures[i].sequence = ack->failures[i]->sequence;
-        convert_item_status_back(ack->failures[i]->status, &failures[i].status);
+        (void)item_status_decode(ack->failures[i]->status, &failures[i].status, NULL);
     }
     /* Told first, so that nobody sees the stream drained before its last ack. */
     if (stream->options.on_ack != NULL) {

@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
-#include "client/lib/convert.h"
 #include "client/lib/error.h"
+#include "client/lib/fields_catalog.h"
 #include "client/lib/source_stream.h"
 #include "proto/souk/v1/catalog.grpc-c.h"
 #include "shard/base/memory.h"
@@ -94,7 +94,7 @@ static void catalog_update(struct arena *arena, const struct souk_catalog_update
         return;
     }
     out->change_case = SOUK__V1__CATALOG_UPDATE__CHANGE_SKU;
-    out->sku = convert_sku(arena, &update->sku);
+    out->sku = sku_message(arena, &update->sku);
     out->update_mask =
         convert_mask(arena, update->update_mask, update->update_mask_count);
 }

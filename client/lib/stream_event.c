@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 #include "client/include/souk/event.h"
-#include "client/lib/convert.h"
 #include "client/lib/error.h"
+#include "client/lib/fields_customer.h"
 #include "client/lib/window.h"
 #include "proto/souk/v1/event.grpc-c.h"
 #include "shard/base/memory.h"
@@ -15,8 +15,12 @@ struct souk_event_stream {
     uint64_t answered; /* over all connections; callback thread */
 };
 
-static void event_message(struct rpc_stream *stream,
-                          const Souk__V1__StreamEventsResponse *message, void *user)
+/* clang-format off */
+API_DECODER(stream_events_response, StreamEventsResponse, souk_event_ack, RECORDED_ROWS)
+/* clang-format on */
+
+static void event_answered(struct rpc_stream *stream,
+                           const Souk__V1__StreamEventsResponse *message, void *user)
 {
     struct window *window = user;
     struct souk_event_stream *events =
@@ -25,14 +29,8 @@ static void event_message(struct rpc_stream *stream,
     arena_init(&arena, NULL, 0, 0);
     events->answered++;
     if (events->options.on_ack != NULL) {
-        struct souk_event_ack ack = {
-            .sequence = events->answered,
-            .stored = message->stored,
-            .duplicates = message->duplicates,
-            .failures = convert_event_failures_back(&arena, message->failures,
-                                                    message->n_failures),
-            .failure_count = message->n_failures,
-        };
+        struct souk_event_ack ack = {.sequence = events->answered};
+        (void)stream_events_response_decode(message, &ack, &arena);
         events->options.on_ack(events->options.context, &ack);
     }
     arena_close(&arena);
@@ -44,7 +42,7 @@ static void event_message(struct rpc_stream *stream,
 static struct rpc_stream *event_open(struct window *window, struct rpc_channel *channel)
 {
     static const struct souk__v1__event_service__stream_events__callbacks callbacks = {
-        .message = event_message,
+        .message = event_answered,
         .events = {.writable = window_writable, .done = window_done},
     };
     return souk__v1__event_service__stream_events__open(channel, NULL, &callbacks,
@@ -105,7 +103,7 @@ enum souk_code souk_event_stream_send(struct souk_event_stream *stream,
             client_request_id(stream->window.client, fresh);
             event.event_id = fresh;
         }
-        request.events[i] = convert_event(&arena, &event);
+        request.events[i] = event_message(&arena, &event);
     }
     code = window_send(&stream->window, &request.base, out_error);
     arena_close(&arena);

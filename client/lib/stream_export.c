@@ -4,8 +4,8 @@
 
 #include "client/include/souk/customer.h"
 #include "client/lib/client.h"
-#include "client/lib/convert.h"
 #include "client/lib/error.h"
+#include "client/lib/fields_customer.h"
 #include "proto/json/message_json.h"
 #include "proto/rpc/rpc_channel.h"
 #include "proto/rpc/rpc_stream.h"
@@ -126,7 +126,8 @@ static void export_message(struct rpc_stream *stream,
         buffer_close(&text);
     }
     for (size_t i = 0; i < message->n_events; i++) {
-        convert_event_back(message->events[i]->event, &events[i].event);
+        events[i].event = (struct souk_event){0};
+        (void)event_decode(message->events[i]->event, &events[i].event, &arena);
         events[i].record_time_ms = convert_time_back(message->events[i]->record_time);
         events[i].import_line = message->events[i]->import_line;
     }
@@ -136,10 +137,10 @@ static void export_message(struct rpc_stream *stream,
                                              .events = events,
                                              .events_here = message->n_events};
     if (message->customer != NULL) {
-        convert_customer_back(&arena, message->customer, &customer);
+        (void)customer_decode(message->customer, &customer, &arena);
         part.customer = &customer;
     }
-    convert_stamp_back(message->stamp, &part.stamp);
+    (void)read_stamp_decode(message->stamp, &part.stamp, &arena);
     export->begun = true;
     export->stopped = !export->on_part(export->context, &part);
     arena_close(&arena);

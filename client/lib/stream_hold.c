@@ -3,9 +3,8 @@
 #include <stdlib.h>
 
 #include "client/include/souk/hold_stream.h"
-#include "client/lib/convert.h"
-#include "client/lib/convert_hold.h"
 #include "client/lib/error.h"
+#include "client/lib/fields_stock.h"
 #include "client/lib/window.h"
 #include "proto/souk/v1/hold.grpc-c.h"
 #include "shard/base/memory.h"
@@ -35,7 +34,8 @@ static void hold_answers(struct souk_hold_stream *stream,
         const Souk__V1__HoldStreamAnswer *in = message->answers[i];
         if (in->result != NULL && window_item_open(&stream->window, in->sequence)) {
             answers[count].sequence = in->sequence;
-            hold_result_back(in->result, &answers[count++].result);
+            (void)batch_create_holds_result_decode(in->result, &answers[count++].result,
+                                                   NULL);
         }
     }
     if (count > 0 && stream->options.on_answers != NULL) {
@@ -126,8 +126,9 @@ enum souk_code souk_hold_stream_send(struct souk_hold_stream *stream,
             fresh = arena_alloc(&arena, UUID_TEXT_BYTES + 1);
             client_request_id(stream->window.client, fresh);
         }
-        message.requests[i] = hold_create_message(
-            &arena, &requests[i], fresh != NULL ? fresh : requests[i].request_id);
+        message.requests[i] = create_hold_request_message(&arena, &requests[i]);
+        message.requests[i]->request_id =
+            convert_text(fresh != NULL ? fresh : requests[i].request_id);
     }
     code = window_send_items(&stream->window, &message.base, stream->next,
                              (uint32_t)request_count, out_error);

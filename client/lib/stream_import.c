@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "client/include/souk/import.h"
-#include "client/lib/convert.h"
-#include "client/lib/convert_stock.h"
 #include "client/lib/error.h"
+#include "client/lib/fields_customer.h"
+#include "client/lib/fields_stock.h"
 #include "client/lib/window.h"
 #include "proto/souk/v1/import.grpc-c.h"
 #include "shard/base/memory.h"
@@ -36,7 +36,7 @@ static void import_acked(struct souk_import *import, const Souk__V1__ImportAck *
     failures = arena_zalloc(&arena, ack->n_failures * sizeof *failures);
     for (size_t i = 0; i < ack->n_failures; i++) {
         failures[i].line = ack->failures[i]->line;
-        convert_item_status_back(ack->failures[i]->status, &failures[i].status);
+        (void)item_status_decode(ack->failures[i]->status, &failures[i].status, NULL);
     }
     if (import->options.on_ack != NULL) {
         import->options.on_ack(import->options.context,
@@ -156,52 +156,13 @@ const char *souk_import_cluster_id(const struct souk_import *import)
 }
 
 /* A oneof of one field, so that 0 is told from nothing. */
-#define IMPORT_SET(in, out, field, CASE)                                                 \
-    do {                                                                                 \
-        if ((in)->set_##field) {                                                         \
-            (out)->field##_change_case = SOUK__V1__IMPORT_STOCK__##CASE;                 \
-            (out)->field = (in)->field;                                                  \
-        }                                                                                \
-    } while (0)
+/* clang-format off */
+API_ENCODER(import_stock, ImportStock, souk_import_stock,
+    (TEXT, sku_id) (TEXT, location_id) (NUMBER, on_hand) (TEXT, reference) CHANGE_ROWS)
 
-static Souk__V1__ImportStock *import_stock(struct arena *arena,
-                                           const struct souk_import_stock *stock)
-{
-    Souk__V1__ImportStock *out = arena_alloc(arena, sizeof *out);
-    souk__v1__import_stock__init(out);
-    out->sku_id = convert_text(stock->sku_id);
-    out->location_id = convert_text(stock->location_id);
-    out->on_hand = stock->on_hand;
-    out->reference = convert_text(stock->reference);
-    IMPORT_SET(stock, out, damaged, DAMAGED_CHANGE_DAMAGED);
-    IMPORT_SET(stock, out, quality_control, QUALITY_CONTROL_CHANGE_QUALITY_CONTROL);
-    IMPORT_SET(stock, out, incoming, INCOMING_CHANGE_INCOMING);
-    IMPORT_SET(stock, out, safety_stock, SAFETY_STOCK_CHANGE_SAFETY_STOCK);
-    IMPORT_SET(stock, out, backorder_limit, BACKORDER_LIMIT_CHANGE_BACKORDER_LIMIT);
-    return out;
-}
-
-static Souk__V1__ImportAllotment *
-import_allotment(struct arena *arena, const struct souk_import_allotment *allotment)
-{
-    Souk__V1__ImportAllotment *out = arena_alloc(arena, sizeof *out);
-    souk__v1__import_allotment__init(out);
-    out->sku_id = convert_text(allotment->sku_id);
-    out->location_id = convert_text(allotment->location_id);
-    out->allotment = arena_alloc(arena, sizeof *out->allotment);
-    stock_allotment(&allotment->allotment, out->allotment);
-    return out;
-}
-
-static Souk__V1__Identifier *import_identifier(struct arena *arena,
-                                               const struct souk_identifier *identifier)
-{
-    Souk__V1__Identifier *out = arena_alloc(arena, sizeof *out);
-    souk__v1__identifier__init(out);
-    out->identifier = convert_text(identifier->identifier);
-    out->sku_id = convert_text(identifier->sku_id);
-    return out;
-}
+API_ENCODER(import_allotment, ImportAllotment, souk_import_allotment,
+    (TEXT, sku_id) (TEXT, location_id) (MESSAGE, allotment, allotment, stock_allotment))
+/* clang-format on */
 
 _Static_assert(sizeof(struct souk_import_attributed_event) <= sizeof(struct souk_sku),
                "souk_import_row keeps its size");
@@ -209,7 +170,7 @@ _Static_assert(sizeof(struct souk_import_attributed_event) <= sizeof(struct souk
 static Souk__V1__Customer *import_customer(struct arena *arena,
                                            const struct souk_import_row *row)
 {
-    Souk__V1__Customer *out = convert_customer(arena, &row->record.customer);
+    Souk__V1__Customer *out = customer_message(arena, &row->record.customer);
     for (size_t i = 0; i < row->update_mask_count; i++) {
         if (strcmp(convert_text(row->update_mask[i]), "consent.marketing_granted") != 0) {
             continue;
@@ -233,34 +194,34 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
     out->record_case = (Souk__V1__ImportRow__RecordCase)row->kind;
     switch (row->kind) {
     case SOUK_IMPORT_LOCATION:
-        out->location = convert_location(arena, &row->record.location);
+        out->location = location_message(arena, &row->record.location);
         out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
         break;
     case SOUK_IMPORT_SKU:
-        out->sku = convert_sku(arena, &row->record.sku);
+        out->sku = sku_message(arena, &row->record.sku);
         out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
         break;
     case SOUK_IMPORT_TRACKED_SKU:
     case SOUK_IMPORT_UNTRACKED_SKU:
         out->record_case = SOUK__V1__IMPORT_ROW__RECORD_SKU;
-        out->sku = convert_sku(arena, &row->record.sku);
+        out->sku = sku_message(arena, &row->record.sku);
         out->sku->tracking = row->kind == SOUK_IMPORT_TRACKED_SKU
                                  ? SOUK__V1__SKU_TRACKING__SKU_TRACKING_TRACKED
                                  : SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED;
         out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
         break;
     case SOUK_IMPORT_STOCK:
-        out->stock = import_stock(arena, &row->record.stock);
+        out->stock = import_stock_message(arena, &row->record.stock);
         break;
     case SOUK_IMPORT_PRODUCT:
-        out->product = convert_product(arena, &row->record.product);
+        out->product = product_message(arena, &row->record.product);
         out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
         break;
     case SOUK_IMPORT_ALLOTMENT:
-        out->allotment = import_allotment(arena, &row->record.allotment);
+        out->allotment = import_allotment_message(arena, &row->record.allotment);
         break;
     case SOUK_IMPORT_IDENTIFIER:
-        out->identifier = import_identifier(arena, &row->record.identifier);
+        out->identifier = identifier_message(arena, &row->record.identifier);
         break;
     case SOUK_IMPORT_CUSTOMER:
         out->customer = import_customer(arena, row);
@@ -268,13 +229,13 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
         break;
     case SOUK_IMPORT_ATTRIBUTED_EVENT:
         out->record_case = SOUK__V1__IMPORT_ROW__RECORD_EVENT;
-        out->event = convert_event(arena, &row->record.attributed_event.event);
+        out->event = event_message(arena, &row->record.attributed_event.event);
         out->event->answer_id = convert_text(row->record.attributed_event.answer_id);
         break;
     case SOUK_IMPORT_EVENT:
     default:
         out->record_case = SOUK__V1__IMPORT_ROW__RECORD_EVENT;
-        out->event = convert_event(arena, &row->record.event);
+        out->event = event_message(arena, &row->record.event);
         break;
     }
 }

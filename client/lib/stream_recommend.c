@@ -2,9 +2,8 @@
 /* The stream of souk.v1.RecommendService. */
 #include <stdlib.h>
 
-#include "client/lib/convert.h"
-#include "client/lib/convert_recommend.h"
 #include "client/lib/error.h"
+#include "client/lib/fields_recommend.h"
 #include "client/lib/window.h"
 #include "proto/souk/v1/recommend.grpc-c.h"
 #include "shard/base/memory.h"
@@ -26,9 +25,9 @@ static void recommend_answers(struct souk_recommend_stream *recommend,
     results = arena_zalloc(&arena, message->n_results * sizeof *results);
     for (size_t i = 0; i < message->n_results; i++) {
         const Souk__V1__BatchRecommendResult *result = message->results[i];
-        convert_item_status_back(result->status, &results[i].status);
+        (void)item_status_decode(result->status, &results[i].status, NULL);
         if (result->answer != NULL) {
-            convert_recommend_back(&arena, result->answer, &results[i].reply);
+            (void)recommend_response_decode(result->answer, &results[i].reply, &arena);
         }
     }
     answers.results = results;
@@ -111,7 +110,7 @@ enum souk_code souk_recommend_stream_send(struct souk_recommend_stream *stream,
     message.requests = arena_alloc(&arena, request_count * sizeof *message.requests);
     message.n_requests = request_count;
     for (size_t i = 0; i < request_count; i++) {
-        message.requests[i] = convert_recommend(&arena, &requests[i]);
+        message.requests[i] = recommend_request_message(&arena, &requests[i]);
     }
     code = window_send(&stream->window, &message.base, out_error);
     arena_close(&arena);

@@ -2,8 +2,8 @@
 /* StreamStockUpdates of souk.v1.StockService. */
 #include <stdlib.h>
 
-#include "client/lib/convert.h"
 #include "client/lib/error.h"
+#include "client/lib/rows.h"
 #include "client/lib/source_stream.h"
 #include "proto/souk/v1/stock.grpc-c.h"
 #include "shard/base/memory.h"
@@ -60,24 +60,12 @@ enum souk_code souk_stock_stream_open(struct souk_client *client,
     return SOUK_OK;
 }
 
-static void stock_update(struct arena *arena, const struct souk_stock_update *update,
-                         Souk__V1__StockUpdate *out)
-{
-    souk__v1__stock_update__init(out);
-    out->sku_id = convert_text(update->sku_id);
-    out->location_id = convert_text(update->location_id);
-    if (update->absolute) {
-        out->change_case = SOUK__V1__STOCK_UPDATE__CHANGE_QUANTITY;
-        out->quantity = update->quantity;
-    } else {
-        out->change_case = SOUK__V1__STOCK_UPDATE__CHANGE_DELTA;
-        out->delta = update->quantity;
-    }
-    out->bucket = (Souk__V1__StockBucket)update->bucket;
-    out->reason = (Souk__V1__StockReason)update->reason;
-    out->reference = convert_text(update->reference);
-    out->occurred_time = convert_time(arena, update->occurred_time_ms);
-}
+/* clang-format off */
+API_ENCODER(stock_update, StockUpdate, souk_stock_update,
+    (CHOICE, in->absolute, NUMBER, quantity) (CHOICE, true, NUMBER, delta, quantity)
+    (TEXT, sku_id) (TEXT, location_id) (ENUM, bucket) (ENUM, reason) (TEXT, reference)
+    (TIME, occurred_time))
+/* clang-format on */
 
 enum souk_code souk_stock_stream_send(struct souk_stock_stream *stream,
                                       const struct souk_stock_update *updates,
@@ -98,7 +86,7 @@ enum souk_code souk_stock_stream_send(struct souk_stock_stream *stream,
     arena_init(&arena, NULL, 0, 0);
     out = convert_array(&arena, update_count, sizeof *out, &pointers);
     for (size_t i = 0; i < update_count; i++) {
-        stock_update(&arena, &updates[i], &out[i]);
+        (void)stock_update_encode(&updates[i], &out[i], &arena);
         marks[i] = updates[i].mark;
         all |= marks[i];
     }

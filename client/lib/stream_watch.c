@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* WatchStock of souk.v1.StockService. */
 #include "client/include/souk/stock_watch.h"
-#include "client/lib/convert.h"
-#include "client/lib/convert_stock.h"
+#include "client/lib/fields_stock.h"
 #include "client/lib/watch.h"
 #include "proto/souk/v1/stock.grpc-c.h"
 #include "shard/base/memory.h"
@@ -22,35 +21,18 @@ static uint32_t watch_alerts(const Souk__V1__StockAlert *alerts, size_t count)
     return mask;
 }
 
-static void watch_changes(struct arena *arena, const Souk__V1__StockChanges *in,
-                          struct souk_stock_watch_part *part)
-{
-    struct souk_stock_change *changes =
-        arena_zalloc(arena, (in->n_changes + 1) * sizeof *changes);
-    for (size_t i = 0; i < in->n_changes; i++) {
-        const Souk__V1__StockChange *change = in->changes[i];
-        if (change->movement != NULL) {
-            stock_movement_back(change->movement, &changes[i].movement);
-        }
-        changes[i].alerts = watch_alerts(change->alerts, change->n_alerts);
-        changes[i].to_alerts = watch_alerts(change->to_alerts, change->n_to_alerts);
-    }
-    part->changes = changes;
-    part->change_count = in->n_changes;
-}
+/* clang-format off */
+API_DECODER(stock_change, StockChange, souk_stock_change,
+    (MESSAGE, movement, movement, movement)
+    (VALUE, alerts, watch_alerts(in->alerts, in->n_alerts))
+    (VALUE, to_alerts, watch_alerts(in->to_alerts, in->n_to_alerts)))
 
-static void watch_levels(struct arena *arena, const Souk__V1__StockSnapshot *in,
-                         struct souk_stock_watch_part *part)
-{
-    struct souk_stock_level *levels =
-        arena_zalloc(arena, (in->n_levels + 1) * sizeof *levels);
-    for (size_t i = 0; i < in->n_levels; i++) {
-        stock_level_back(arena, in->levels[i], &levels[i]);
-    }
-    part->levels = levels;
-    part->level_count = in->n_levels;
-    part->complete = in->complete;
-}
+API_DECODER(stock_changes, StockChanges, souk_stock_watch_part,
+    (EACH, changes, changes, change_count, stock_change))
+
+API_DECODER(stock_snapshot, StockSnapshot, souk_stock_watch_part,
+    (EACH, levels, levels, level_count, stock_level) (NUMBER, complete))
+/* clang-format on */
 
 static void watch_message(struct rpc_stream *stream,
                           const Souk__V1__WatchStockResponse *message, void *user)
@@ -63,10 +45,10 @@ static void watch_message(struct rpc_stream *stream,
     }
     arena_init(&arena, NULL, 0, 0);
     if (message->message_case == SOUK__V1__WATCH_STOCK_RESPONSE__MESSAGE_CHANGES) {
-        watch_changes(&arena, message->changes, &part);
+        (void)stock_changes_decode(message->changes, &part, &arena);
     } else if (message->message_case ==
                SOUK__V1__WATCH_STOCK_RESPONSE__MESSAGE_SNAPSHOT) {
-        watch_levels(&arena, message->snapshot, &part);
+        (void)stock_snapshot_decode(message->snapshot, &part, &arena);
     }
     watch_took(
         watch, stream,
@@ -96,9 +78,9 @@ static void watch_request(struct arena *arena,
                           Souk__V1__WatchStockRequest *out)
 {
     souk__v1__watch_stock_request__init(out);
-    out->sku_ids = convert_texts(request->sku_ids);
+    out->sku_ids = mapping_borrow(request->sku_ids);
     out->n_sku_ids = request->sku_id_count;
-    out->location_ids = convert_texts(request->location_ids);
+    out->location_ids = mapping_borrow(request->location_ids);
     out->n_location_ids = request->location_id_count;
     out->resume_token = convert_text(request->resume_token);
     out->changes_only = request->changes_only;

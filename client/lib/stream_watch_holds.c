@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* WatchHolds of souk.v1.HoldService. */
 #include "client/include/souk/hold_watch.h"
-#include "client/lib/convert.h"
-#include "client/lib/convert_hold.h"
+#include "client/lib/fields_stock.h"
 #include "client/lib/watch.h"
 #include "proto/souk/v1/hold.grpc-c.h"
 #include "shard/base/memory.h"
@@ -13,35 +12,17 @@ struct hold_watch {
     Souk__V1__WatchHoldsRequest request;
 };
 
-static void watch_changes(struct arena *arena, const Souk__V1__HoldChanges *in,
-                          struct souk_hold_watch_part *part)
-{
-    struct souk_hold_change *changes =
-        arena_zalloc(arena, (in->n_changes + 1) * sizeof *changes);
-    for (size_t i = 0; i < in->n_changes; i++) {
-        const Souk__V1__HoldChange *change = in->changes[i];
-        changes[i].kind = (enum souk_hold_change_kind)change->kind;
-        hold_back(arena, change->hold, &changes[i].hold);
-        changes[i].log_time_ms = convert_time_back(change->log_time);
-        changes[i].shard_id = change->shard_id;
-        changes[i].log_index = change->log_index;
-        changes[i].log_sub = change->log_sub;
-    }
-    part->changes = changes;
-    part->change_count = in->n_changes;
-}
+/* clang-format off */
+API_DECODER(hold_change, HoldChange, souk_hold_change,
+    (ENUM, kind) (MESSAGE, hold, hold, hold) (TIME, log_time) (NUMBER, shard_id) (NUMBER, log_index)
+    (NUMBER, log_sub))
 
-static void watch_holds(struct arena *arena, const Souk__V1__HoldSnapshot *in,
-                        struct souk_hold_watch_part *part)
-{
-    struct souk_hold *holds = arena_zalloc(arena, (in->n_holds + 1) * sizeof *holds);
-    for (size_t i = 0; i < in->n_holds; i++) {
-        hold_back(arena, in->holds[i], &holds[i]);
-    }
-    part->holds = holds;
-    part->hold_count = in->n_holds;
-    part->complete = in->complete;
-}
+API_DECODER(hold_changes, HoldChanges, souk_hold_watch_part,
+    (EACH, changes, changes, change_count, hold_change))
+
+API_DECODER(hold_snapshot, HoldSnapshot, souk_hold_watch_part,
+    (EACH, holds, holds, hold_count, hold) (NUMBER, complete))
+/* clang-format on */
 
 static void watch_message(struct rpc_stream *stream,
                           const Souk__V1__WatchHoldsResponse *message, void *user)
@@ -54,10 +35,10 @@ static void watch_message(struct rpc_stream *stream,
     }
     arena_init(&arena, NULL, 0, 0);
     if (message->message_case == SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_CHANGES) {
-        watch_changes(&arena, message->changes, &part);
+        (void)hold_changes_decode(message->changes, &part, &arena);
     } else if (message->message_case ==
                SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_SNAPSHOT) {
-        watch_holds(&arena, message->snapshot, &part);
+        (void)hold_snapshot_decode(message->snapshot, &part, &arena);
     }
     watch_took(
         watch, stream,
@@ -93,7 +74,7 @@ enum souk_code souk_hold_watch(struct souk_client *client,
                                          .open = watch_open},
                                .on_watch = on_watch};
     souk__v1__watch_holds_request__init(&watch.request);
-    watch.request.hold_ids = convert_texts(request->hold_ids);
+    watch.request.hold_ids = mapping_borrow(request->hold_ids);
     watch.request.n_hold_ids = request->hold_id_count;
     watch.request.owner = convert_text(request->owner);
     watch.request.resume_token = convert_text(request->resume_token);

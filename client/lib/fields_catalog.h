@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The fields of SKUs, products and locations. */
+#ifndef SOUK_CLIENT_LIB_FIELDS_CATALOG_H
+#define SOUK_CLIENT_LIB_FIELDS_CATALOG_H
+
+#include "client/include/souk/catalog.h"
+#include "client/include/souk/location.h"
+#include "client/lib/rows.h"
+#include "proto/souk/v1/catalog.pb-c.h"
+#include "proto/souk/v1/location.pb-c.h"
+
+/* clang-format off */
+API(attribute, Attribute, souk_attribute,
+    (TEXT, name)
+    (DECODED, VALUE, text, "")
+    (CHOICE, in->kind == SOUK_ATTRIBUTE_NUMBER, NUMBER, number)
+    (CHOICE, in->kind == SOUK_ATTRIBUTE_FLAG, NUMBER, flag)
+    (CHOICE, true, TEXT, text)
+    (DECODED, IF, in->value_case == SOUK__V1__ATTRIBUTE__VALUE_NUMBER, VALUE, kind, SOUK_ATTRIBUTE_NUMBER)
+    (DECODED, IF, in->value_case == SOUK__V1__ATTRIBUTE__VALUE_FLAG, VALUE, kind, SOUK_ATTRIBUTE_FLAG))
+
+API(sku, Sku, souk_sku,
+    (EACH, attributes, attributes, attribute_count, attribute)
+    (EACH, options, options, option_count, attribute)
+    (TEXTS, category_path, category_path, category_count)
+    (TEXTS, gtins, gtins, gtin_count)
+    (TEXTS, aliases, aliases, alias_count)
+    (NUMBERS, embedding, embedding, embedding_count, UINT32_MAX)
+    (TEXT, sku_id) (TEXT, product_id) (TEXT, name) (ENUM, state) (TEXT, brand) (MONEY, price)
+    (MONEY, cost) (TEXT, unit) (NUMBER, unit_exponent) (TEXT, etag) TIMES_ROWS)
+
+API(identifier, Identifier, souk_identifier, (TEXT, identifier) (TEXT, sku_id))
+
+API(option_axis, OptionAxis, souk_option_axis, (TEXT, name) (TEXTS, values, values, value_count))
+
+API(product, Product, souk_product,
+    (TEXTS, category_path, category_path, category_count)
+    (EACH, axes, axes, axis_count, option_axis)
+    (TEXT, product_id) (TEXT, name) (TEXT, brand) (TEXT, etag) TIMES_ROWS)
+
+API(location, Location, souk_location,
+    (TEXTS, channels, channels, channel_count)
+    (TEXT, location_id) (TEXT, name) (ENUM, type) (TEXT, address) (NUMBER, latitude_e7)
+    (NUMBER, longitude_e7) (TEXT, time_zone) (TEXT, etag) TIMES_ROWS)
+/* clang-format on */
+
+#endif
