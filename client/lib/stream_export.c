@@ -26,6 +26,7 @@ struct export
 /* It follows a part's events in memory, because the public structs cannot grow. */
 struct export_extra {
     const Souk__V1__ExportCustomerResponse *message;
+    const char *customer_json;
     const char *persona_json;
     const char *triggers_json;
     const char *redemptions_json;
@@ -56,6 +57,12 @@ const char *souk_customer_export_profile_id(const struct souk_customer_export_pa
 {
     const Souk__V1__Event *event = export_event(part, index);
     return event != NULL ? event->profile_id : "";
+}
+
+const char *
+souk_customer_export_customer_json(const struct souk_customer_export_part *part)
+{
+    return export_extra(part)->customer_json;
 }
 
 const char *
@@ -111,20 +118,21 @@ static void export_message(struct rpc_stream *stream,
     struct souk_exported_event *events = arena_zalloc(
         &arena, message->n_events * sizeof *events + sizeof(struct export_extra));
     struct export_extra *extra = (void *)(events + message->n_events);
+    const unsigned format = MESSAGE_JSON_PROTO_NAMES | MESSAGE_JSON_DEFAULTS;
     extra->message = message;
     extra->triggers_json = export_array_json(
         (const ProtobufCMessage *const *)message->triggers, message->n_triggers, &arena);
     extra->redemptions_json =
         export_array_json((const ProtobufCMessage *const *)message->redemptions,
                           message->n_redemptions, &arena);
-    if (message->persona != NULL) {
-        struct buffer text = {0};
-        message_json_write(&message->persona->base,
-                           MESSAGE_JSON_PROTO_NAMES | MESSAGE_JSON_DEFAULTS, &text);
-        buffer_append(&text, "", 1);
-        extra->persona_json = arena_copy(&arena, text.data, text.size);
-        buffer_close(&text);
-    }
+    extra->customer_json = message->customer == NULL
+                               ? NULL
+                               : message_json_text(&message->customer->base,
+                                                   format | MESSAGE_JSON_NUMBERS, &arena);
+    extra->persona_json =
+        message->persona == NULL
+            ? NULL
+            : message_json_text(&message->persona->base, format, &arena);
     for (size_t i = 0; i < message->n_events; i++) {
         events[i].event = (struct souk_event){0};
         (void)event_decode(message->events[i]->event, &events[i].event, &arena);

@@ -3,6 +3,7 @@
 #include "client/include/souk/stock_watch.h"
 #include "client/lib/fields_stock.h"
 #include "client/lib/watch.h"
+#include "proto/json/message_json.h"
 #include "proto/souk/v1/stock.grpc-c.h"
 #include "shard/base/memory.h"
 
@@ -34,26 +35,41 @@ API_DECODER(stock_snapshot, StockSnapshot, souk_stock_watch_part,
     (EACH, levels, levels, level_count, stock_level) (NUMBER, complete))
 /* clang-format on */
 
+/* The public struct cannot grow, so it is embedded in this one. */
+struct stock_watch_part {
+    struct souk_stock_watch_part part;
+    const ProtobufCMessage *message;
+    struct arena *arena;
+};
+
+const char *souk_stock_watch_json(const struct souk_stock_watch_part *part,
+                                  unsigned format)
+{
+    const struct stock_watch_part *whole = (const void *)part;
+    return message_json_text(whole->message, format, whole->arena);
+}
+
 static void watch_message(struct rpc_stream *stream,
                           const Souk__V1__WatchStockResponse *message, void *user)
 {
     struct watch *watch = user;
-    struct souk_stock_watch_part part = {.resume_token = message->resume_token};
     struct arena arena;
+    struct stock_watch_part whole = {
+        {.resume_token = message->resume_token}, &message->base, &arena};
     if (!watch_heard(watch)) {
         return;
     }
     arena_init(&arena, NULL, 0, 0);
     if (message->message_case == SOUK__V1__WATCH_STOCK_RESPONSE__MESSAGE_CHANGES) {
-        (void)stock_changes_decode(message->changes, &part, &arena);
+        (void)stock_changes_decode(message->changes, &whole.part, &arena);
     } else if (message->message_case ==
                SOUK__V1__WATCH_STOCK_RESPONSE__MESSAGE_SNAPSHOT) {
-        (void)stock_snapshot_decode(message->snapshot, &part, &arena);
+        (void)stock_snapshot_decode(message->snapshot, &whole.part, &arena);
     }
-    watch_took(
-        watch, stream,
-        CONTAINER_OF(watch, struct stock_watch, watch)->on_watch(watch->context, &part),
-        message->resume_token);
+    watch_took(watch, stream,
+               CONTAINER_OF(watch, struct stock_watch, watch)
+                   ->on_watch(watch->context, &whole.part),
+               message->resume_token);
     arena_close(&arena);
 }
 

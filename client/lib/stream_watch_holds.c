@@ -3,6 +3,7 @@
 #include "client/include/souk/hold_watch.h"
 #include "client/lib/fields_stock.h"
 #include "client/lib/watch.h"
+#include "proto/json/message_json.h"
 #include "proto/souk/v1/hold.grpc-c.h"
 #include "shard/base/memory.h"
 
@@ -24,26 +25,40 @@ API_DECODER(hold_snapshot, HoldSnapshot, souk_hold_watch_part,
     (EACH, holds, holds, hold_count, hold) (NUMBER, complete))
 /* clang-format on */
 
+/* The public struct cannot grow, so it is embedded in this one. */
+struct hold_watch_part {
+    struct souk_hold_watch_part part;
+    const ProtobufCMessage *message;
+    struct arena *arena;
+};
+
+const char *souk_hold_watch_json(const struct souk_hold_watch_part *part, unsigned format)
+{
+    const struct hold_watch_part *whole = (const void *)part;
+    return message_json_text(whole->message, format, whole->arena);
+}
+
 static void watch_message(struct rpc_stream *stream,
                           const Souk__V1__WatchHoldsResponse *message, void *user)
 {
     struct watch *watch = user;
-    struct souk_hold_watch_part part = {.resume_token = message->resume_token};
     struct arena arena;
+    struct hold_watch_part whole = {
+        {.resume_token = message->resume_token}, &message->base, &arena};
     if (!watch_heard(watch)) {
         return;
     }
     arena_init(&arena, NULL, 0, 0);
     if (message->message_case == SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_CHANGES) {
-        (void)hold_changes_decode(message->changes, &part, &arena);
+        (void)hold_changes_decode(message->changes, &whole.part, &arena);
     } else if (message->message_case ==
                SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_SNAPSHOT) {
-        (void)hold_snapshot_decode(message->snapshot, &part, &arena);
+        (void)hold_snapshot_decode(message->snapshot, &whole.part, &arena);
     }
-    watch_took(
-        watch, stream,
-        CONTAINER_OF(watch, struct hold_watch, watch)->on_watch(watch->context, &part),
-        message->resume_token);
+    watch_took(watch, stream,
+               CONTAINER_OF(watch, struct hold_watch, watch)
+                   ->on_watch(watch->context, &whole.part),
+               message->resume_token);
     arena_close(&arena);
 }
 

@@ -45,5 +45,8 @@ MUST_USE enum status message_json_read(const ProtobufCMessageDescriptor *descrip
  * object with its seconds and nanos. */
 void message_json_write(const ProtobufCMessage *message, unsigned format,
                         struct buffer *out);
+/* The same as a NUL-terminated text in `arena`. */
+const char *message_json_text(const ProtobufCMessage *message, unsigned format,
+                              struct arena *arena);
 
 #endif

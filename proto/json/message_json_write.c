@@ -278,3 +278,14 @@ void message_json_write(const ProtobufCMessage *message, unsigned format,
     struct writer writer = {.out = out, .format = format};
     write_message(&writer, message);
 }
+
+const char *message_json_text(const ProtobufCMessage *message, unsigned format,
+                              struct arena *arena)
+{
+    struct buffer text = {0};
+    message_json_write(message, format, &text);
+    buffer_append(&text, "", 1);
+    const char *json = arena_copy(arena, text.data, text.size);
+    buffer_close(&text);
+    return json;
+}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* souk stock count: a location is counted while it goes on selling. */
+/* souk stock count submit */
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,85 +8,6 @@
 #include "client/cli/reader/reader_cli.h"
 #include "shard/base/arena.h"
 #include "shard/base/memory.h"
-
-enum command_exit cli_stock_count_start(struct cli *cli)
-{
-    struct souk_count_start_request request = {
-        .request_id = cli_option(cli, "request-id"),
-        .count_id = cli_argument(cli, 0),
-        .location_id = cli_argument(cli, 1),
-        .baseline =
-            cli_switch(cli, "at-submit") ? SOUK_COUNT_FROM_SUBMIT : SOUK_COUNT_FROM_START,
-    };
-    struct souk_count_start_reply *reply = NULL;
-    json_t *object;
-    if (cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
-    }
-    if (souk_count_start(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
-        return cli_failed(cli);
-    }
-    object = json_object();
-    output_text(object, "count_id", reply->count_id);
-    output_text(object, "location_id", reply->location_id);
-    output_time(object, "start_time", reply->start_time_ms);
-    output_object(&cli->output, object);
-    souk_reply_free(reply);
-    return COMMAND_OK;
-}
-
-static json_t *count_differences(const struct souk_count_get_reply *reply)
-{
-    json_t *rows = json_array();
-    for (size_t i = 0; i < reply->difference_count; i++) {
-        const struct souk_count_difference *line = &reply->differences[i];
-        json_t *row = json_object();
-        output_text(row, "sku_id", line->sku_id);
-        output_number(row, "expected", line->expected);
-        output_number(row, "counted", line->counted);
-        output_number(row, "difference", line->counted - line->expected);
-        json_array_append_new(rows, row);
-    }
-    return rows;
-}
-
-enum command_exit cli_stock_count_get(struct cli *cli)
-{
-    static const struct output_column columns[] = {
-        {"SKU", "sku_id", false},     {"EXPECTED", "expected", true},
-        {"COUNTED", "counted", true}, {"DIFFERENCE", "difference", true},
-        {NULL, NULL, false},
-    };
-    struct souk_count_get_request request = {.count_id = cli_argument(cli, 0)};
-    struct souk_count_get_reply *reply = NULL;
-    json_t *extra;
-    if (cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
-    }
-    if (souk_count_get(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
-        return cli_failed(cli);
-    }
-    extra = json_object();
-    output_text(extra, "count_id", reply->count_id);
-    output_text(extra, "location_id", reply->location_id);
-    output_time(extra, "start_time", reply->start_time_ms);
-    output_number(extra, "lines", (int64_t)reply->lines);
-    output_number(extra, "changed", (int64_t)reply->changed);
-    output_number(extra, "units_found", reply->units_found);
-    output_number(extra, "units_lost", reply->units_lost);
-    fprintf(
-        stderr,
-        "%s at %s: %llu SKUs counted, %llu differ; closing it now finds %lld units and "
-        "loses %lld\n",
-        reply->count_id, reply->location_id, (unsigned long long)reply->lines,
-        (unsigned long long)reply->changed, (long long)reply->units_found,
-        (long long)reply->units_lost);
-    output_rows(&cli->output, "differences", columns, count_differences(reply), extra);
-    souk_reply_free(reply);
-    return COMMAND_OK;
-}
-
-/* --- Submit --------------------------------------------------------------------------- */
 
 /* Lines that wait for the next call. */
 struct count_batch {
@@ -104,6 +25,7 @@ static bool count_send(struct count_batch *batch)
     struct cli *cli = batch->cli;
     struct souk_count_submit_request request = {
         .request_id = cli_option(cli, "request-id"),
+        .request_time_ms = cli->request_time_ms,
         .count_id = cli_argument(cli, 0),
         .lines = batch->lines,
         .line_count = batch->count,
@@ -245,36 +167,4 @@ enum command_exit cli_stock_count_submit(struct cli *cli)
     arena_close(&batch->arena);
     free(batch);
     return result;
-}
-
-/* --- Close ---------------------------------------------------------------------------- */
-
-enum command_exit cli_stock_count_close(struct cli *cli)
-{
-    struct souk_count_close_request request = {
-        .request_id = cli_option(cli, "request-id"),
-        .count_id = cli_argument(cli, 0),
-        .discard = cli_switch(cli, "discard"),
-    };
-    struct souk_count_close_reply *reply = NULL;
-    json_t *object;
-    if (cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
-    }
-    if (souk_count_close(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
-        return cli_failed(cli);
-    }
-    object = json_object();
-    output_text(object, "count_id", cli_argument(cli, 0));
-    output_text(object, "location_id", reply->location_id);
-    output_time(object, "start_time", reply->start_time_ms);
-    output_number(object, "lines", (int64_t)reply->lines);
-    output_number(object, "changed", (int64_t)reply->changed);
-    output_number(object, "units_found", reply->units_found);
-    output_number(object, "units_lost", reply->units_lost);
-    output_number(object, "missing", (int64_t)reply->missing);
-    output_number(object, "cut", (int64_t)reply->cut);
-    output_object(&cli->output, object);
-    souk_reply_free(reply);
-    return COMMAND_OK;
 }

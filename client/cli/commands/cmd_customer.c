@@ -3,11 +3,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/commands/cmd_price.h"
 #include "client/cli/commands/cmd_segment.h"
 #include "client/cli/commands/persona.h"
 #include "client/cli/core/cli.h"
 #include "client/cli/core/text.h"
+#include "client/cli/views/views.h"
 
 /* --- Export --------------------------------------------------------------------------- */
 
@@ -51,11 +51,15 @@ static void customer_line(struct customer_copy *copy, json_t *object)
     copy->broken = copy->broken || ferror(data) != 0;
 }
 
-static json_t *customer_head(const struct souk_customer_export_part *part)
+static json_t *customer_head(const struct cli *cli,
+                             const struct souk_customer_export_part *part)
 {
     json_t *head = json_object();
     if (part->customer != NULL) {
-        json_object_set_new(head, "customer", output_customer(part->customer));
+        json_t *customer = json_loads(souk_customer_export_customer_json(part), 0, NULL);
+        json_object_set_new(head, "customer",
+                            view_render(&cli->output, &customer_view, customer));
+        json_decref(customer);
     }
     const char *persona = souk_customer_export_persona_json(part);
     if (persona != NULL) {
@@ -96,8 +100,8 @@ static void customer_redemptions(struct customer_copy *copy, const char *json)
 {
     json_t *all = json_loads(json, 0, NULL);
     for (size_t i = 0; i < json_array_size(all) && !copy->broken; i++) {
-        json_t *row = redemption_shown(json_array_get(all, i),
-                                       copy->cli->output.format == OUTPUT_TABLE);
+        json_t *row =
+            view_render(&copy->cli->output, &redemption_view, json_array_get(all, i));
         if (copy->rows == NULL) {
             customer_line(copy, json_pack("{so}", "redemption", row));
             continue;
@@ -114,9 +118,9 @@ static bool customer_part(void *context, const struct souk_customer_export_part 
 {
     struct customer_copy *copy = context;
     if (part->first && copy->rows == NULL) {
-        customer_line(copy, customer_head(part));
+        customer_line(copy, customer_head(copy->cli, part));
     } else if (part->first) {
-        copy->profile = customer_head(part);
+        copy->profile = customer_head(copy->cli, part);
     }
     for (size_t i = 0; i < part->events_here && !copy->broken; i++) {
         json_t *row = customer_event(&part->events[i]);
@@ -153,7 +157,7 @@ static void customer_show(struct cli *cli, struct customer_copy *copy)
     }
     json_t *redemptions = json_object_get(copy->profile, "redemptions");
     if (cli->output.format == OUTPUT_TABLE && redemptions != NULL) {
-        output_rows(&cli->output, "redemptions", redemption_columns,
+        output_rows(&cli->output, "redemptions", redemption_view.columns,
                     json_incref(redemptions), NULL);
     }
     if (cli->output.format != OUTPUT_TABLE || json_array_size(copy->rows) > 0) {

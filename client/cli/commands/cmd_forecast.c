@@ -5,14 +5,9 @@
 #include <unistd.h>
 
 #include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/field.h"
 #include "client/cli/core/progress.h"
 #include "shard/base/memory.h"
-
-static const char *forecast_text(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? text : "";
-}
 
 static bool forecast_days(struct cli *cli, const char *option, int64_t least,
                           int64_t most, json_t *request, const char *field)
@@ -42,87 +37,68 @@ static bool forecast_options(struct cli *cli, json_t *request)
            forecast_days(cli, "history-days", 1, 730, request, "history_days");
 }
 
-/* Moves `request` on to the next page, and takes the reference to `response`. Returns
- * whether there is a next page. */
-static bool forecast_turn_page(json_t *request, json_t *response)
-{
-    json_object_set_new(request, "page_token",
-                        json_string(forecast_text(response, "next_page_token")));
-    json_decref(response);
-    return forecast_text(request, "page_token")[0] != '\0';
-}
-
+/* Fails as cli_rpc_try. */
 static enum command_exit forecast_sku(struct cli *cli, json_t *request, json_t *rows)
 {
-    json_t *response;
-    do {
-        enum command_exit result = cli_rpc(cli, "ForecastService/ForecastStock",
-                                           json_incref(request), &response);
-        if (result != COMMAND_OK) {
-            return result;
+    json_t *forecasts = json_array();
+    enum command_exit result = cli_rpc_pages(cli, "ForecastService/ForecastStock",
+                                             json_copy(request), "forecasts", forecasts);
+    for (size_t i = 0; i < json_array_size(forecasts); i++) {
+        json_t *row = json_array_get(forecasts, i);
+        const char *method = strrchr(field_text(row, "method"), '_');
+        if (method != NULL) {
+            json_object_set_new(row, "method", json_string(method + 1));
         }
-        const json_t *forecasts = json_object_get(response, "forecasts");
-        for (size_t i = 0; i < json_array_size(forecasts); i++) {
-            json_t *row = json_array_get(forecasts, i);
-            const char *method = strrchr(forecast_text(row, "method"), '_');
-            if (method != NULL) {
-                json_object_set_new(row, "method", json_string(method + 1));
-            }
-            if (!cli_switch(cli, "reorder") ||
-                json_integer_value(json_object_get(row, "reorder_quantity")) > 0) {
-                json_array_append(rows, row);
-            }
+        if (!cli_switch(cli, "reorder") || field_number(row, "reorder_quantity") > 0) {
+            json_array_append(rows, row);
         }
-    } while (forecast_turn_page(request, response));
-    return COMMAND_OK;
+    }
+    json_decref(forecasts);
+    return result;
 }
 
 /* Every SKU that has a level, at the request's location if it names one. */
 static enum command_exit forecast_all(struct cli *cli, json_t *request, json_t *rows)
 {
-    const char *location = forecast_text(request, "location_id");
-    json_t *list = json_pack("{s:i}", "page_size", CLI_PAGE_ROWS);
-    json_t *response = NULL;
-    enum command_exit result;
+    const char *location = field_text(request, "location_id");
+    struct cli_pager pager = {.cli = cli,
+                              .method = "StockService/ListStockLevels",
+                              .request = json_pack("{s:i}", "page_size", CLI_PAGE_ROWS)};
+    enum command_exit result = COMMAND_OK;
     struct progress progress;
     uint64_t done = 0;
     progress_init(&progress, stderr, isatty(STDERR_FILENO));
     progress_begin(&progress, "forecasting", 0, progress_now_us());
-    do {
-        result =
-            cli_rpc(cli, "StockService/ListStockLevels", json_incref(list), &response);
-        if (result != COMMAND_OK) {
-            break;
-        }
-        const json_t *levels = json_object_get(response, "levels");
+    while (result == COMMAND_OK && cli_pager_next(&pager)) {
+        const json_t *levels = json_object_get(pager.response, "levels");
         for (size_t i = 0; i < json_array_size(levels) && result == COMMAND_OK; i++) {
             const json_t *level = json_array_get(levels, i);
-            const char *sku = forecast_text(level, "sku_id");
+            const char *sku = field_text(level, "sku_id");
             /* The levels of one SKU are adjacent. */
-            if (strcmp(sku, forecast_text(request, "sku_id")) != 0 &&
+            if (strcmp(sku, field_text(request, "sku_id")) != 0 &&
                 (location[0] == '\0' ||
-                 strcmp(location, forecast_text(level, "location_id")) == 0)) {
+                 strcmp(location, field_text(level, "location_id")) == 0)) {
                 json_object_set_new(request, "sku_id", json_string(sku));
                 result = forecast_sku(cli, request, rows);
                 progress_update(&progress, ++done, progress_now_us());
             }
         }
-    } while (forecast_turn_page(list, response) && result == COMMAND_OK);
+    }
     if (progress.shown) {
         progress_end(&progress, done, progress_now_us());
     }
-    json_decref(list);
-    return result;
+    cli_pager_close(&pager);
+    return result != COMMAND_OK ? result : pager.result;
 }
 
 static int forecast_compare(const void *left, const void *right)
 {
     const json_t *a = *(json_t *const *)left;
     const json_t *b = *(json_t *const *)right;
-    int order = strcmp(forecast_text(a, "sku_id"), forecast_text(b, "sku_id"));
+    int order = strcmp(field_text(a, "sku_id"), field_text(b, "sku_id"));
     return order != 0
                ? order
-               : strcmp(forecast_text(a, "location_id"), forecast_text(b, "location_id"));
+               : strcmp(field_text(a, "location_id"), field_text(b, "location_id"));
 }
 
 static json_t *forecast_sorted(const json_t *rows)
@@ -177,6 +153,7 @@ enum command_exit cli_stock_forecast(struct cli *cli)
     }
     if (result == COMMAND_OK) {
         result = (sku != NULL ? forecast_sku : forecast_all)(cli, request, rows);
+        result = result == COMMAND_FAILED ? cli_failed(cli) : result;
     }
     if (result == COMMAND_OK) {
         output_rows(&cli->output, "forecasts", columns, forecast_sorted(rows), NULL);

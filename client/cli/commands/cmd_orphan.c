@@ -3,7 +3,8 @@
 
 #include <string.h>
 
-#include "client/cli/commands/stock_json.h"
+#include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/field.h"
 
 /* `line` may be NULL. */
 static json_t *orphan_row(const json_t *orphan, const json_t *line)

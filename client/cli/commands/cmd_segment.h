@@ -3,10 +3,10 @@
 #ifndef SOUK_CLIENT_CLI_CMD_SEGMENT_H
 #define SOUK_CLIENT_CLI_CMD_SEGMENT_H
 
-#include "client/cli/core/cli.h"
+#include "client/cli/commands/rpc_command.h"
 
 enum command_exit cli_segment_of(struct cli *cli);
-enum command_exit cli_segment_members(struct cli *cli);
+rpc_command_check segment_check_members;
 enum command_exit cli_trigger_watch(struct cli *cli);
 
 /* A JSON array of souk.v1.Trigger, as commands show it. */

@@ -5,7 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/commands/stock_json.h"
+#include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/field.h"
 #include "shard/base/memory.h"
 
 static int source_order(const void *left, const void *right)

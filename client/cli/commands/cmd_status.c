@@ -6,134 +6,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/core/cli_rpc.h"
-
-static void status_totals(json_t *object, const struct souk_totals *totals)
-{
-    output_number(object, "skus", (int64_t)totals->skus);
-    output_number(object, "levels", (int64_t)totals->levels);
-    output_number(object, "customers", (int64_t)totals->customers);
-    output_number(object, "events", (int64_t)totals->events);
-    output_number(object, "movements", (int64_t)totals->movements);
-    output_number(object, "units_on_hand", totals->units_on_hand);
-    output_number(object, "holds_open", (int64_t)totals->holds_open);
-}
-
-static json_t *status_nodes(const struct souk_cluster_get_reply *reply)
-{
-    json_t *nodes = json_array();
-    for (size_t i = 0; i < reply->node_count; i++) {
-        const struct souk_node *node = &reply->nodes[i];
-        json_t *object = json_object();
-        output_number(object, "node_id", (int64_t)node->node_id);
-        output_text(object, "address", node->address);
-        output_text(object, "version", node->version);
-        output_time(object, "start_time", node->start_time_ms);
-        json_object_set_new(object, "ready", json_boolean(node->ready));
-        output_text(object, "peer_address", node->peer_address);
-        json_object_set_new(object, "connected", json_boolean(node->connected));
-        json_array_append_new(nodes, object);
-    }
-    return nodes;
-}
-
-/* Memory of a customer shard for each event and customer in it, and its evidence. */
-static void status_memory(json_t *object, const struct souk_shard *shard)
-{
-    const struct souk_evidence_totals *evidence = &shard->evidence;
-    if (shard->table != SOUK_SHARD_TABLE_CUSTOMER) {
-        return;
-    }
-    output_number(object, "sessions", (int64_t)evidence->sessions);
-    output_number(object, "sessions_waiting", (int64_t)evidence->sessions_waiting);
-    output_number(object, "postings", (int64_t)evidence->postings);
-    output_number(object, "evidence_bytes", (int64_t)evidence->memory_bytes);
-    if (shard->totals.events > 0) {
-        output_number(object, "bytes_per_event",
-                      (int64_t)(shard->memory_bytes / shard->totals.events));
-    }
-    if (shard->totals.customers > 0) {
-        output_number(object, "bytes_per_customer",
-                      (int64_t)(shard->memory_bytes / shard->totals.customers));
-    }
-}
-
-/* Who has a replica, and how far the one behind most is. */
-static void status_replicas(json_t *object, const struct souk_shard *shard)
-{
-    static const char *const roles[] = {"unspecified", "learner", "voter"};
-    json_t *replicas = json_array();
-    char members[256] = "";
-    size_t used = 0;
-    uint64_t lag = 0;
-    for (size_t i = 0; i < shard->replica_count; i++) {
-        const struct souk_replica *replica = &shard->replicas[i];
-        json_t *one = json_object();
-        output_number(one, "replica_id", (int64_t)replica->replica_id);
-        output_number(one, "node_id", (int64_t)replica->node_id);
-        output_text(one, "role",
-                    (unsigned)replica->role < 3 ? roles[replica->role] : "?");
-        json_object_set_new(one, "leader", json_boolean(replica->leader));
-        json_object_set_new(one, "active", json_boolean(replica->active));
-        json_object_set_new(one, "leaving", json_boolean(replica->leaving));
-        output_number(one, "durable_index", (int64_t)replica->durable_index);
-        output_number(one, "lag", (int64_t)replica->lag);
-        json_array_append_new(replicas, one);
-        lag = replica->lag > lag ? replica->lag : lag;
-        if (used < sizeof members) {
-            int length =
-                snprintf(members + used, sizeof members - used, "%s%llu%s%s%s",
-                         i > 0 ? " " : "", (unsigned long long)replica->node_id,
-                         replica->role == SOUK_REPLICA_ROLE_LEARNER ? "(learns)" : "",
-                         replica->leaving ? "(leaves)" : "",
-                         replica->active      ? ""
-                         : shard->from_leader ? "(silent)"
-                                              : "(?)");
-            used += length > 0 ? (size_t)length : 0;
-        }
-    }
-    json_object_set_new(object, "replicas", replicas);
-    json_object_set_new(object, "from_leader", json_boolean(shard->from_leader));
-    output_number(object, "term", (int64_t)shard->term);
-    output_number(object, "commit_index", (int64_t)shard->commit_index);
-    output_number(object, "lag", (int64_t)lag);
-    output_text(object, "members", members);
-}
-
-static json_t *status_shards(const struct souk_cluster_get_reply *reply)
-{
-    static const char *const tables[] = {"unspecified", "sku", "customer", "directory"};
-    json_t *shards = json_array();
-    for (size_t i = 0; i < reply->shard_count; i++) {
-        const struct souk_shard *shard = &reply->shards[i];
-        char range[17];
-        json_t *object = json_object();
-        output_number(object, "shard_id", (int64_t)shard->shard_id);
-        output_text(object, "table",
-                    (unsigned)shard->table < 4 ? tables[shard->table] : "?");
-        snprintf(range, sizeof range, "%016llx", (unsigned long long)shard->start_key);
-        output_text(object, "start_key", range);
-        snprintf(range, sizeof range, "%016llx", (unsigned long long)shard->end_key);
-        output_text(object, "end_key", range);
-        output_number(object, "leader_node_id", (int64_t)shard->leader_node_id);
-        output_number(object, "applied_index", (int64_t)shard->applied_index);
-        output_number(object, "flushed_index", (int64_t)shard->flushed_index);
-        output_time(object, "log_time", shard->log_time_ms);
-        output_number(object, "memory_bytes", (int64_t)shard->memory_bytes);
-        status_totals(object, &shard->totals);
-        status_memory(object, shard);
-        status_replicas(object, shard);
-        json_array_append_new(shards, object);
-    }
-    return shards;
-}
+#include "client/cli/commands/rpc_command.h"
 
 /* NULL for a standalone node, and for a server that does not report it. */
-static json_t *status_placement(struct cli *cli,
-                                const struct souk_cluster_get_reply *reply)
+static json_t *status_placement(struct cli *cli, const json_t *nodes)
 {
     json_t *placement = NULL;
-    if (reply->node_count > 0 && reply->nodes[0].peer_address[0] != '\0' &&
+    if (field_text(json_array_get(nodes, 0), "peer_address")[0] != '\0' &&
         cli_rpc_try(cli, "ClusterService/GetPlacement", json_object(), &placement) !=
             COMMAND_OK) {
         souk_error_clear(&cli->error);
@@ -156,27 +35,6 @@ static void status_merge_nodes(json_t *nodes, const json_t *source)
             }
         }
     }
-}
-
-/* Adds the nodes' commits and the feature levels, for which libsouk's reply has no members.
- * A server of an earlier release reports no levels. */
-static void status_add_builds(struct cli *cli, json_t *object, json_t *nodes)
-{
-    static const char *const levels[] = {"feature_level", "newest_feature_level"};
-    json_t *response = NULL;
-    if (cli_rpc_try(cli, "ClusterService/GetCluster", json_object(), &response) !=
-        COMMAND_OK) {
-        souk_error_clear(&cli->error);
-        return;
-    }
-    status_merge_nodes(nodes, response);
-    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
-        json_t *level = json_object_get(response, levels[i]);
-        if (json_integer_value(level) != 0) {
-            json_object_set(object, levels[i], level);
-        }
-    }
-    json_decref(response);
 }
 
 static void status_manifest(struct cli *cli, const json_t *placement, size_t short_count)
@@ -261,84 +119,52 @@ static void status_tables(struct cli *cli, json_t *nodes, json_t *shards)
         {"PEER", "peer_address", false},
         {NULL, NULL, false},
     };
-    static const struct output_column node_columns[] = {
-        {"NODE", "node_id", true},       {"ADDRESS", "address", false},
-        {"READY", "ready", false},       {"VERSION", "version", false},
-        {"COMMIT", "commit", false},     {"SINCE", "start_time", false},
-        {"PEER", "peer_address", false}, {NULL, NULL, false},
-    };
-    static const struct output_column shard_columns[] = {
-        {"SHARD", "shard_id", true},
-        {"TABLE", "table", false},
-        {"LEADER", "leader_node_id", true},
-        {"NODES", "members", false},
-        {"LAG", "lag", true},
-        {"APPLIED", "applied_index", true},
-        {"FLUSHED", "flushed_index", true},
-        {"SKUS", "skus", true},
-        {"LEVELS", "levels", true},
-        {"CUSTOMERS", "customers", true},
-        {"EVENTS", "events", true},
-        {"MEMORY BYTES", "memory_bytes", true},
-        {"OF EVIDENCE", "evidence_bytes", true},
-        {"BYTES/EVENT", "bytes_per_event", true},
-        {"BYTES/CUSTOMER", "bytes_per_customer", true},
-        {NULL, NULL, false},
-    };
     fputc('\n', cli->output.data);
     bool placed = json_object_get(json_array_get(nodes, 0), "name") != NULL;
-    output_rows(&cli->output, "nodes", placed ? placed_columns : node_columns, nodes,
+    output_rows(&cli->output, "nodes", placed ? placed_columns : node_view.columns, nodes,
                 NULL);
     fputc('\n', cli->output.data);
-    output_rows(&cli->output, "shards", shard_columns, shards, NULL);
+    output_rows(&cli->output, "shards", shard_view.columns, shards, NULL);
 }
 
-enum command_exit cli_status(struct cli *cli)
+static size_t status_count_without(const json_t *rows, const char *flag)
 {
-    struct souk_cluster_get_request request = {0};
-    struct souk_cluster_get_reply *reply = NULL;
-    enum command_exit result = COMMAND_OK;
-    json_t *object;
-    if (cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        count += !field_flag(json_array_get(rows, i), flag);
     }
-    if (souk_cluster_get(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
-        return cli_failed(cli);
-    }
+    return count;
+}
+
+enum command_exit cli_status_show(struct cli *cli, json_t *cluster,
+                                  const json_t *response)
+{
     json_t *conditions = status_conditions(cli);
+    (void)response;
     if (conditions == NULL) {
-        souk_reply_free(reply);
         return cli_failed(cli);
     }
-    for (size_t i = 0; i < reply->node_count; i++) {
-        result = reply->nodes[i].ready ? result : COMMAND_UNHEALTHY;
-    }
-    size_t unled = 0;
-    for (size_t i = 0; i < reply->shard_count; i++) {
-        unled += !reply->shards[i].from_leader;
-    }
-    json_t *placement = status_placement(cli, reply);
-    json_t *nodes = status_nodes(reply);
+    json_t *nodes = json_object_get(cluster, "nodes"),
+           *shards = json_object_get(cluster, "shards");
+    json_t *placement = status_placement(cli, nodes);
     status_merge_nodes(nodes, placement); /* name, zone, state, replicas and leaders */
-    result = status_apply_conditions(conditions, nodes) ? COMMAND_UNHEALTHY : result;
+    bool failing = status_apply_conditions(conditions, nodes);
+    size_t unled = status_count_without(shards, "from_leader");
     size_t short_count =
         json_array_size(json_object_get(placement, "under_replicated_shard_ids"));
-    object = json_object();
-    output_text(object, "cluster_id", reply->cluster_id);
-    status_add_builds(cli, object, nodes);
-    status_totals(object, &reply->totals);
+    json_t *object = json_copy(cluster);
     if (cli->output.format == OUTPUT_TABLE) {
+        json_object_del(object, "nodes");
+        json_object_del(object, "shards");
         output_object(&cli->output, object);
-        status_tables(cli, nodes, status_shards(reply));
+        status_tables(cli, json_incref(nodes), json_incref(shards));
         status_manifest(cli, placement, short_count);
         status_print_conditions(cli, conditions);
     } else {
         json_object_set(object, "conditions", conditions);
-        json_object_set_new(object, "nodes", nodes);
         if (placement != NULL) {
             json_object_set(object, "placement", placement);
         }
-        json_object_set_new(object, "shards", status_shards(reply));
         output_object(&cli->output, object);
     }
     if (unled > 0 && cli->output.format == OUTPUT_TABLE) {
@@ -348,12 +174,14 @@ enum command_exit cli_status(struct cli *cli)
                 "totals, may be old or missing.\n"
                 "An election takes two seconds; if this lasts, most of their nodes are "
                 "out of reach.\n",
-                unled, reply->shard_count);
+                unled, json_array_size(shards));
     }
-    souk_reply_free(reply);
     json_decref(placement);
     json_decref(conditions);
-    return unled > 0 || short_count > 0 ? COMMAND_UNHEALTHY : result;
+    return failing || status_count_without(nodes, "ready") > 0 || unled > 0 ||
+                   short_count > 0
+               ? COMMAND_UNHEALTHY
+               : COMMAND_OK;
 }
 
 enum command_exit cli_version(struct cli *cli)

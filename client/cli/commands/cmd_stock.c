@@ -1,455 +1,261 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/commands/cmd_stock.h"
+
 #include <string.h>
 
-#include "client/cli/commands/stock_json.h"
-#include "client/cli/core/cli.h"
 #include "client/cli/core/text.h"
 
-static const struct output_column stock_columns[] = {
-    {"SKU", "sku_id", false},
-    {"LOCATION", "location_id", false},
-    {"AVAILABLE", "available", true},
-    {"ON HAND", "on_hand", true},
-    {"HELD", "held", true},
-    {"COMMITTED", "committed", true},
-    {"SAFETY", "safety_stock", true},
-    {"INCOMING", "incoming", true},
-    {"DAMAGED", "damaged", true}, /* from here on: where there are some */
-    {"QUALITY", "quality_control", true},
-    {"BACKORDER", "backorder_limit", true},
-    {"SHORTFALL", "shortfall", true},
-    {NULL, NULL, false},
-};
 enum {
-    STOCK_COLUMNS = sizeof stock_columns / sizeof stock_columns[0],
-    STOCK_COLUMNS_ALWAYS = 8,
+    LOCATION_BYTES_MAX = 255,
+    CHANNEL_BYTES_MAX = 128,
 };
 
-static bool stock_has(const json_t *rows, const char *key)
-{
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        if (json_integer_value(json_object_get(json_array_get(rows, i), key)) != 0) {
-            return true;
-        }
-    }
-    return false;
-}
+/* --- Arguments ------------------------------------------------------------------------ */
 
-/* The reference is taken. A table leaves out what few stores have and these levels do not. */
-static void stock_show(struct cli *cli, json_t *rows)
+static bool quantity_set(const struct binding_input *input, int64_t least, bool zero,
+                         const char *rule)
 {
-    struct output_column columns[STOCK_COLUMNS];
-    size_t count = 0;
-    for (size_t i = 0; i < STOCK_COLUMNS; i++) {
-        const char *key = stock_columns[i].key;
-        if (i < STOCK_COLUMNS_ALWAYS || key == NULL || stock_has(rows, key)) {
-            columns[count++] = stock_columns[i];
-        }
-    }
-    output_rows(&cli->output, "levels", columns, rows, NULL);
-}
-
-/* Which levels are wanted. */
-struct stock_choice {
-    const char *sku_id;      /* NULL: all */
-    const char *location_id; /* NULL: all */
-    const char *channel;     /* what is available is for it; NULL: all units */
-    int64_t limit;
-};
-
-/* Page by page; the server finds those of a SKU, and the pages are sifted for a location. */
-static bool stock_collect(struct cli *cli, const struct stock_choice *choice,
-                          json_t *rows)
-{
-    int64_t limit = choice->limit;
-    char token[1024] = "";
-    do {
-        struct souk_stock_list_request request = {.read = cli->read,
-                                                  .sku_id = choice->sku_id,
-                                                  .page_size = CLI_PAGE_ROWS,
-                                                  .page_token = token,
-                                                  .channel = choice->channel};
-        struct souk_stock_list_reply *reply = NULL;
-        int64_t left = limit - (int64_t)json_array_size(rows);
-        if (choice->location_id == NULL && left < CLI_PAGE_ROWS) {
-            request.page_size = (int32_t)left;
-        }
-        if (souk_stock_list(cli_client(cli), &request, NULL, &reply, &cli->error) !=
-            SOUK_OK) {
-            return false;
-        }
-        for (size_t i = 0; i < reply->level_count; i++) {
-            const struct souk_stock_level *level = &reply->levels[i];
-            if ((choice->location_id == NULL ||
-                 strcmp(level->location_id, choice->location_id) == 0) &&
-                (int64_t)json_array_size(rows) < limit) {
-                json_array_append_new(rows, output_level(level));
-            }
-        }
-        snprintf(token, sizeof token, "%s", reply->next_page_token);
-        souk_reply_free(reply);
-    } while (token[0] != '\0' && (int64_t)json_array_size(rows) < limit);
-    return true;
-}
-
-/* A location of which there is nothing may be one that nobody knows. */
-static bool stock_location_known(struct cli *cli, const char *location_id)
-{
-    struct souk_location_get_request request = {.location_id = location_id};
-    struct souk_location_get_reply *reply = NULL;
-    if (souk_location_get(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
+    int64_t quantity = 0;
+    if (!text_number(input->text, &quantity) || quantity < least ||
+        (quantity == 0 && !zero)) {
+        cli_usage(input->cli, "%s, not '%s'", rule, input->text);
         return false;
     }
-    souk_reply_free(reply);
+    return binding_set(input, json_integer(quantity));
+}
+
+bool bind_delta(const struct binding_input *input)
+{
+    return quantity_set(input, INT64_MIN, false,
+                        "QUANTITY is a whole number with a sign, +5 or -2");
+}
+
+bool bind_on_hand(const struct binding_input *input)
+{
+    return quantity_set(input, 0, true, "ON-HAND is a whole number from 0");
+}
+
+bool bind_moved_quantity(const struct binding_input *input)
+{
+    return quantity_set(input, 0, false, "QUANTITY is a whole number above 0");
+}
+
+bool bind_stock_place(const struct binding_input *input)
+{
+    size_t size = strcspn(input->text, "/");
+    enum souk_stock_bucket bucket = SOUK_BUCKET_ON_HAND;
+    if (size == 0 || size > LOCATION_BYTES_MAX ||
+        (input->text[size] == '/' &&
+         !output_bucket_parse(input->text + size + 1, SOUK_BUCKET_INCOMING, &bucket))) {
+        cli_usage(input->cli,
+                  "'%s' is not LOCATION or LOCATION/BUCKET, the bucket being on_hand, "
+                  "damaged, quality_control or incoming",
+                  input->text);
+        return false;
+    }
+    bool from = strcmp(input->key, "from_location_id") == 0;
+    output_number(input->message, from ? "from_bucket" : "to_bucket", bucket);
+    return binding_set(input, json_stringn(input->text, size));
+}
+
+bool bind_allotment(const struct binding_input *input)
+{
+    const char *equals = strrchr(input->text, '=');
+    size_t size = equals != NULL ? (size_t)(equals - input->text) : 0;
+    int64_t units = 0;
+    uint32_t share = 0;
+    if (size == 0 || size > CHANNEL_BYTES_MAX ||
+        !text_allotted(equals + 1, &units, &share)) {
+        cli_usage(input->cli,
+                  "'%s' is not CHANNEL=UNITS or CHANNEL=PERCENT%%, as in web=20 or "
+                  "web=12.5%%; web=0 takes it away",
+                  input->text);
+        return false;
+    }
+    return binding_append(input,
+                          json_pack("{s:s%,s:I}", "channel", input->text, size,
+                                    share > 0 ? "share" : "units",
+                                    share > 0 ? (json_int_t)share : (json_int_t)units));
+}
+
+bool stock_check_list(struct cli *cli, json_t *request)
+{
+    static const char *const names[] = {"sku", "location"};
+    (void)request;
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (cli_switch(cli, names[i]) && cli_option(cli, names[i])[0] == '\0') {
+            cli_usage(cli, "--%s is empty; leave it out for all", names[i]);
+            return false;
+        }
+    }
     return true;
 }
 
-static enum command_exit stock_show_list(struct cli *cli,
-                                         const struct stock_choice *choice)
+bool stock_check_set(struct cli *cli, json_t *request)
 {
-    json_t *rows;
-    if (cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
+    bool expect = cli_switch(cli, "expect"), etag = cli_switch(cli, "etag");
+    bool dated = cli_switch(cli, "occurred");
+    if (expect && etag) {
+        cli_usage(cli, "--expect or --etag, not both");
+        return false;
     }
-    rows = json_array();
-    if (!stock_collect(cli, choice, rows) ||
-        (json_array_size(rows) == 0 && choice->location_id != NULL &&
-         !stock_location_known(cli, choice->location_id))) {
-        json_decref(rows);
-        return cli_failed(cli);
+    if (dated && (expect || etag)) {
+        cli_usage(
+            cli,
+            "--expect and --etag compare with the present, so they exclude --occurred");
+        return false;
     }
-    stock_show(cli, rows);
+    if (!dated && cli_argument(cli, 2) == NULL) {
+        json_object_set_new(request, "keep_on_hand", json_true());
+    }
+    return true;
+}
+
+bool stock_check_movements(struct cli *cli, json_t *request)
+{
+    (void)request;
+    if (cli_switch(cli, "location") && cli_argument(cli, 1) != NULL) {
+        cli_usage(cli, "the location as an argument or as --location, not both");
+        return false;
+    }
+    return true;
+}
+
+/* ListStockLevels cannot select a location. */
+bool stock_is_at_location(const struct cli *cli, const json_t *row)
+{
+    const char *location = cli_option(cli, "location");
+    return location == NULL || strcmp(field_text(row, "location_id"), location) == 0;
+}
+
+/* --- Output --------------------------------------------------------------------------- */
+
+static enum command_exit levels_print(struct cli *cli, json_t *rows)
+{
+    view_print_rows(&cli->output, &level_view, "levels", json_incref(rows), NULL);
     return COMMAND_OK;
 }
 
-static void stock_show_one(struct cli *cli, json_t *level, bool replayed)
+/* Tells an empty list from a misspelt id. */
+static enum command_exit require_existing(struct cli *cli, const char *method,
+                                          json_t *request)
 {
-    if (replayed) {
-        json_object_set_new(level, "replayed", json_true());
-    }
-    if (cli->output.format == OUTPUT_TABLE) {
-        json_t *rows = json_array();
-        json_array_append_new(rows, level);
-        stock_show(cli, rows);
-    } else {
-        output_object(&cli->output, level);
-    }
-}
-
-static enum command_exit stock_show_level(struct cli *cli,
-                                          struct souk_stock_level_reply *reply)
-{
-    stock_show_one(cli, output_level(&reply->level), reply->answer.replayed);
-    souk_reply_free(reply);
-    return COMMAND_OK;
-}
-
-/* A write with a time, a lot or serial numbers, which libsouk's structs cannot fully express. */
-static enum command_exit stock_write_dated(struct cli *cli, const char *method,
-                                           json_t *request)
-{
-    json_t *response;
+    json_t *response = NULL;
     enum command_exit result = cli_rpc(cli, method, request, &response);
-    if (result != COMMAND_OK) {
-        return result;
-    }
-    const struct souk_stock_level level = field_level(json_object_get(response, "level"));
-    json_t *shown = output_level(&level);
-    field_copy(shown, response, "superseded");
-    if (json_object_get(shown, "superseded") != NULL &&
-        cli->output.format == OUTPUT_TABLE) {
-        fprintf(
-            stderr,
-            "souk: superseded: a later value already covers this, so nothing changed\n");
-    }
-    stock_show_one(cli, shown, cli->replayed);
     json_decref(response);
-    return COMMAND_OK;
+    return result;
 }
 
-/* No level at all: either nobody knows the SKU, or nothing of it lies anywhere. */
-static enum command_exit stock_show_sku(struct cli *cli, const char *sku_id)
+enum command_exit stock_show_list(struct cli *cli, json_t *rows, const json_t *response)
 {
-    struct souk_sku_get_request request = {.read = cli->read, .sku_id = sku_id};
-    struct souk_sku_get_reply *reply = NULL;
-    const struct stock_choice choice = {
-        .sku_id = sku_id, .channel = cli_option(cli, "channel"), .limit = INT64_MAX};
-    json_t *rows;
-    if (cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
+    enum command_exit result = COMMAND_OK;
+    (void)response;
+    if (json_array_size(rows) == 0 && cli_switch(cli, "location")) {
+        result = require_existing(
+            cli, "LocationService/GetLocation",
+            json_pack("{s:s}", "location_id", cli_option(cli, "location")));
     }
-    rows = json_array();
-    if (!stock_collect(cli, &choice, rows)) {
-        json_decref(rows);
-        return cli_failed(cli);
-    }
+    return result == COMMAND_OK ? levels_print(cli, rows) : result;
+}
+
+static enum command_exit stock_show_sku(struct cli *cli, json_t *rows,
+                                        const json_t *response)
+{
+    const char *sku_id = cli_argument(cli, 0);
+    (void)response;
     if (json_array_size(rows) == 0) {
-        if (souk_sku_get(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
-            json_decref(rows);
-            return cli_failed(cli);
+        json_t *request = json_pack("{s:s}", "sku_id", sku_id);
+        if (cli->read.max_staleness_ms > 0) {
+            json_object_set_new(request, "read",
+                                json_pack("{s:o}", "max_staleness",
+                                          binding_duration(cli->read.max_staleness_ms)));
         }
-        souk_reply_free(reply);
-        fprintf(stderr,
-                "%s has no stock at any location; try: souk stock adjust %s LOCATION +N "
-                "--reason receipt\n",
-                sku_id, sku_id);
+        enum command_exit result =
+            require_existing(cli, "CatalogService/GetSku", request);
+        if (result != COMMAND_OK) {
+            return result;
+        }
+        (void)fprintf(
+            stderr,
+            "%s has no stock at any location; try: souk stock adjust %s LOCATION +N "
+            "--reason receipt\n",
+            sku_id, sku_id);
     }
-    stock_show(cli, rows);
-    return COMMAND_OK;
+    return levels_print(cli, rows);
 }
 
 enum command_exit cli_stock_get(struct cli *cli)
 {
-    struct souk_stock_get_request request = {.read = cli->read,
-                                             .sku_id = cli_argument(cli, 0),
-                                             .location_id = cli_argument(cli, 1),
-                                             .channel = cli_option(cli, "channel")};
-    struct souk_stock_level_reply *reply = NULL;
-    if (request.location_id == NULL) {
-        return stock_show_sku(cli, request.sku_id);
-    }
-    if (cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
-    }
-    if (souk_stock_get(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
-        return cli_failed(cli);
-    }
-    return stock_show_level(cli, reply);
+    static const struct rpc_command of_sku = {"StockService/ListStockLevels",
+                                              "levels",
+                                              &level_view,
+                                              "levels",
+                                              .paged = true,
+                                              .arguments = {{"sku_id"}},
+                                              .show = stock_show_sku};
+    return cli->line.argument_count == 1 ? rpc_command_run(cli, &of_sku)
+                                         : rpc_command_main(cli);
 }
 
-enum command_exit cli_stock_list(struct cli *cli)
+enum command_exit stock_show_write(struct cli *cli, json_t *level, const json_t *response)
 {
-    static const char *const names[] = {"sku", "location"};
-    struct stock_choice choice = {.sku_id = cli_option(cli, "sku"),
-                                  .location_id = cli_option(cli, "location"),
-                                  .limit = INT64_MAX};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (cli_switch(cli, names[i]) && cli_option(cli, names[i])[0] == '\0') {
-            return cli_usage(cli, "--%s is empty; leave it out for all", names[i]);
-        }
+    if (field_flag(response, "superseded") && cli->output.format == OUTPUT_TABLE) {
+        (void)fprintf(
+            stderr,
+            "souk: superseded: a later value already covers this, so nothing changed\n");
     }
-    if (!cli_option_number(cli, "limit", 1, INT64_MAX, &choice.limit)) {
-        return COMMAND_USAGE;
-    }
-    return stock_show_list(cli, &choice);
+    view_print(&cli->output, &level_view, json_incref(level));
+    return COMMAND_OK;
 }
 
-static bool stock_reason(struct cli *cli, enum souk_stock_reason *out_reason)
+enum command_exit stock_show_move(struct cli *cli, json_t *shown, const json_t *response)
 {
-    const char *reason = cli_option(cli, "reason");
-    if (reason != NULL && !output_reason_parse(reason, out_reason)) {
-        cli_usage(cli,
-                  "--reason is receipt, sale, return, damage, loss, found, count, "
-                  "correction or import, not '%s'",
-                  reason);
-        return false;
-    }
-    return true;
+    (void)response;
+    return levels_print(cli, json_object_get(shown, "levels"));
 }
 
-static bool stock_bucket(struct cli *cli, enum souk_stock_bucket *out_bucket)
+enum command_exit stock_show_allotments(struct cli *cli, json_t *level,
+                                        const json_t *response)
 {
-    const char *bucket = cli_option(cli, "bucket");
-    if (bucket != NULL &&
-        !output_bucket_parse(bucket, SOUK_BUCKET_BACKORDER_LIMIT, out_bucket)) {
-        cli_usage(cli, "--bucket is on_hand, damaged, quality_control, incoming, "
-                       "safety_stock or backorder_limit");
-        return false;
+    static const struct output_column columns[] = {{"CHANNEL", "channel"},
+                                                   {"ALLOTTED", "allotted"},
+                                                   {"LEFT", "left", true},
+                                                   {"AVAILABLE", "available", true},
+                                                   {0}};
+    if (cli->output.format != OUTPUT_TABLE) {
+        return stock_show_write(cli, level, response);
     }
-    return true;
+    json_t *rows = json_array();
+    json_array_extend(rows, json_object_get(level, "allotments"));
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        char allotted[TEXT_ALLOTTED_BYTES];
+        text_show_allotted(field_number(row, "units"),
+                           (uint32_t)field_number(row, "share"), allotted);
+        output_text(row, "allotted", allotted);
+    }
+    json_t *common =
+        json_object_get(level, json_array_size(rows) > 0 ? "common" : "available");
+    json_array_append_new(
+        rows, json_pack("{s:s,s:O}", "channel", "(every other)", "available", common));
+    output_rows(&cli->output, "allotments", columns, rows, NULL);
+    return COMMAND_OK;
 }
 
-static enum command_exit stock_adjust_dated(struct cli *cli,
-                                            const struct souk_stock_adjust_request *asked)
+enum command_exit stock_show_count(struct cli *cli, json_t *count, const json_t *response)
 {
-    json_t *adjustment = json_pack(
-        "{s:s,s:s,s:I,s:i,s:i,s:s*}", "sku_id", asked->sku_id, "location_id",
-        asked->location_id, "quantity", (json_int_t)asked->quantity, "bucket",
-        (int)asked->bucket, "reason", (int)asked->reason, "reference", asked->reference);
-    if (!option_time(cli, "occurred", adjustment, "occurred_time") ||
-        !option_trace(cli, adjustment)) {
-        return option_refused(adjustment);
-    }
-    return stock_write_dated(cli, "StockService/AdjustStock",
-                             json_pack("{s:o}", "adjustment", adjustment));
-}
-
-enum command_exit cli_stock_adjust(struct cli *cli)
-{
-    struct souk_stock_adjust_request request = {
-        .request_id = cli_option(cli, "request-id"),
-        .request_time_ms = cli->request_time_ms,
-        .sku_id = cli_argument(cli, 0),
-        .location_id = cli_argument(cli, 1),
-        .reference = cli_option(cli, "reference"),
-    };
-    struct souk_stock_level_reply *reply = NULL;
-    if (!text_number(cli_argument(cli, 2), &request.quantity) || request.quantity == 0) {
-        return cli_usage(cli,
-                         "QUANTITY is a whole number with a sign, +5 or -2, not '%s'",
-                         cli_argument(cli, 2));
-    }
-    if (!stock_reason(cli, &request.reason) || !stock_bucket(cli, &request.bucket) ||
-        cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
-    }
-    if (cli_switch(cli, "occurred") || cli_switch(cli, "lot") ||
-        cli_switch(cli, "serials")) {
-        return stock_adjust_dated(cli, &request);
-    }
-    if (souk_stock_adjust(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
-        return cli_failed(cli);
-    }
-    return stock_show_level(cli, reply);
-}
-
-static bool stock_set_options(struct cli *cli, struct souk_stock_set_request *request)
-{
-    const char *on_hand = cli_argument(cli, 2);
-    request->keep_on_hand = on_hand == NULL;
-    if (on_hand != NULL &&
-        (!text_number(on_hand, &request->on_hand) || request->on_hand < 0)) {
-        cli_usage(cli, "ON-HAND is a whole number from 0, not '%s'", on_hand);
-        return false;
-    }
-    if (!stock_reason(cli, &request->reason) ||
-        !cli_option_number(cli, "expect", 0, INT64_MAX, &request->expected_on_hand) ||
-        !cli_option_number(cli, "safety-stock", 0, INT64_MAX, &request->safety_stock) ||
-        !cli_option_number(cli, "backorder-limit", 0, INT64_MAX,
-                           &request->backorder_limit) ||
-        !cli_option_number(cli, "damaged", 0, INT64_MAX, &request->damaged) ||
-        !cli_option_number(cli, "quality-control", 0, INT64_MAX,
-                           &request->quality_control) ||
-        !cli_option_number(cli, "incoming", 0, INT64_MAX, &request->incoming)) {
-        return false;
-    }
-    request->set_damaged = cli_switch(cli, "damaged");
-    request->set_quality_control = cli_switch(cli, "quality-control");
-    request->set_incoming = cli_switch(cli, "incoming");
-    request->set_safety_stock = cli_switch(cli, "safety-stock");
-    request->set_backorder_limit = cli_switch(cli, "backorder-limit");
-    request->etag = cli_option(cli, "etag");
-    if (cli_switch(cli, "expect") && request->etag != NULL) {
-        cli_usage(cli, "--expect or --etag, not both");
-        return false;
-    }
-    request->condition = cli_switch(cli, "expect") ? SOUK_STOCK_IF_ON_HAND
-                         : request->etag != NULL   ? SOUK_STOCK_IF_ETAG
-                                                   : SOUK_STOCK_UNCONDITIONAL;
-    return true;
-}
-
-static enum command_exit stock_set_dated(struct cli *cli,
-                                         const struct souk_stock_set_request *asked)
-{
-    const struct {
-        const char *key;
-        bool given;
-        int64_t units;
-    } buckets[] = {
-        {"on_hand", !asked->keep_on_hand, asked->on_hand},
-        {"damaged", asked->set_damaged, asked->damaged},
-        {"quality_control", asked->set_quality_control, asked->quality_control},
-        {"incoming", asked->set_incoming, asked->incoming},
-        {"safety_stock", asked->set_safety_stock, asked->safety_stock},
-        {"backorder_limit", asked->set_backorder_limit, asked->backorder_limit},
-    };
-    if (asked->condition != SOUK_STOCK_UNCONDITIONAL) {
-        return cli_usage(
-            cli,
-            "--expect and --etag compare with the present, so they exclude --occurred");
-    }
-    json_t *request = json_pack("{s:s,s:s,s:i,s:s*}", "sku_id", asked->sku_id,
-                                "location_id", asked->location_id, "reason",
-                                (int)asked->reason, "reference", asked->reference);
-    for (size_t i = 0; i < sizeof buckets / sizeof buckets[0]; i++) {
-        if (buckets[i].given) {
-            output_number(request, buckets[i].key, buckets[i].units);
-        }
-    }
-    return option_time(cli, "occurred", request, "occurred_time")
-               ? stock_write_dated(cli, "StockService/SetStock", request)
-               : option_refused(request);
-}
-
-enum command_exit cli_stock_set(struct cli *cli)
-{
-    struct souk_stock_set_request request = {
-        .request_id = cli_option(cli, "request-id"),
-        .request_time_ms = cli->request_time_ms,
-        .sku_id = cli_argument(cli, 0),
-        .location_id = cli_argument(cli, 1),
-        .reference = cli_option(cli, "reference"),
-    };
-    struct souk_stock_level_reply *reply = NULL;
-    if (!stock_set_options(cli, &request) || cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
-    }
-    if (cli_switch(cli, "occurred")) {
-        return stock_set_dated(cli, &request);
-    }
-    if (souk_stock_set(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
-        return cli_failed(cli);
-    }
-    return stock_show_level(cli, reply);
-}
-
-/* "berlin", or "berlin/damaged": a location and which of its units. */
-struct stock_place {
-    char location_id[256];
-    enum souk_stock_bucket bucket;
-};
-
-static bool stock_place_parse(struct cli *cli, const char *text, struct stock_place *out)
-{
-    const char *slash = strchr(text, '/');
-    size_t size = slash != NULL ? (size_t)(slash - text) : strlen(text);
-    *out = (struct stock_place){.bucket = SOUK_BUCKET_ON_HAND};
-    if (size == 0 || size >= sizeof out->location_id ||
-        (slash != NULL &&
-         !output_bucket_parse(slash + 1, SOUK_BUCKET_INCOMING, &out->bucket))) {
-        cli_usage(cli,
-                  "'%s' is not LOCATION or LOCATION/BUCKET, the bucket being on_hand, "
-                  "damaged, quality_control or incoming",
-                  text);
-        return false;
-    }
-    memcpy(out->location_id, text, size);
-    return true;
-}
-
-enum command_exit cli_stock_move(struct cli *cli)
-{
-    struct souk_stock_move_request request = {
-        .request_id = cli_option(cli, "request-id"),
-        .sku_id = cli_argument(cli, 0),
-        .reference = cli_option(cli, "reference"),
-    };
-    struct souk_stock_move_reply *reply = NULL;
-    struct stock_place from, to;
-    json_t *rows;
-    if (!text_number(cli_argument(cli, 1), &request.quantity) || request.quantity <= 0) {
-        return cli_usage(cli, "QUANTITY is a whole number above 0, not '%s'",
-                         cli_argument(cli, 1));
-    }
-    if (!stock_place_parse(cli, cli_argument(cli, 2), &from) ||
-        !stock_place_parse(cli, cli_argument(cli, 3), &to) ||
-        !stock_reason(cli, &request.reason) || cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
-    }
-    request.from_location_id = from.location_id;
-    request.from_bucket = from.bucket;
-    request.to_location_id = to.location_id;
-    request.to_bucket = to.bucket;
-    if (souk_stock_move(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
-        return cli_failed(cli);
-    }
-    rows = json_array();
-    json_array_append_new(rows, output_level(&reply->from_level));
-    if (strcmp(reply->from_level.location_id, reply->to_level.location_id) != 0) {
-        json_array_append_new(rows, output_level(&reply->to_level));
-    }
-    stock_show(cli, rows);
-    souk_reply_free(reply);
+    (void)response;
+    (void)fprintf(
+        stderr,
+        "%s at %s: %lld SKUs counted, %lld differ; closing it now finds %lld units and "
+        "loses %lld\n",
+        field_text(count, "count_id"), field_text(count, "location_id"),
+        (long long)field_number(count, "lines"),
+        (long long)field_number(count, "changed"),
+        (long long)field_number(count, "units_found"),
+        (long long)field_number(count, "units_lost"));
+    view_print_rows(&cli->output, &count_difference_view, "differences",
+                    json_incref(json_object_get(count, "differences")),
+                    json_incref(count));
     return COMMAND_OK;
 }

@@ -4,7 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "client/cli/commands/cmd_price.h"
+#include "client/cli/views/views.h"
 #include "client/include/souk/json.h"
 
 bool rec_extras_options(struct cli *cli, struct souk_recommend_extras *out_extras)
@@ -59,7 +59,8 @@ static void item_offer(json_t *row, const json_t *item)
     if (json_object_get(item, "offer") == NULL) {
         return;
     }
-    json_t *offer = price_shown(json_object_get(item, "offer"));
+    json_t *offer = view_render(&(struct output){.format = OUTPUT_JSON}, &price_view,
+                                json_object_get(item, "offer"));
     json_object_set_new(row, "offer", offer);
     json_object_set_new(
         row, "because",

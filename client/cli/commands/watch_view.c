@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "client/cli/commands/rpc_command.h"
+
 bool watch_view_open(struct watch_view *view)
 {
     buffer_init(&view->token);
@@ -52,6 +54,27 @@ bool watch_view_part(struct watch_view *view, size_t shown, size_t count,
         buffer_append(&view->token, resume_token, strlen(resume_token) + 1);
     }
     return view->left > 0 && !cli_interrupted();
+}
+
+bool watch_view_response(struct watch_view *view, const char *json)
+{
+    json_t *response = json_loads(json, 0, NULL);
+    json_t *part =
+        view_render(&view->cli->output, view->cli->line.command->rpc->view, response);
+    const json_t *snapshot = json_object_get(part, "snapshot");
+    const json_t *changes = json_object_get(part, "changes");
+    size_t shown = 0;
+    for (size_t i = 0; i < json_array_size(snapshot); i++) {
+        watch_view_show(view, json_incref(json_array_get(snapshot, i)));
+    }
+    for (; shown < json_array_size(changes) && view->left > 0; shown++, view->left--) {
+        watch_view_show(view, json_incref(json_array_get(changes, shown)));
+    }
+    bool more = watch_view_part(view, shown, json_array_size(changes),
+                                field_text(part, "resume_token"));
+    json_decref(part);
+    json_decref(response);
+    return more;
 }
 
 bool watch_view_pause(void *context)

@@ -12,7 +12,7 @@
 #ifndef SOUK_CLIENT_CLI_WATCH_VIEW_H
 #define SOUK_CLIENT_CLI_WATCH_VIEW_H
 
-#include "client/cli/core/cli.h"
+#include "client/cli/core/cli_rpc.h"
 #include "shard/base/buffer.h"
 
 struct watch_view {
@@ -34,6 +34,9 @@ void watch_view_show(struct watch_view *view, json_t *event); /* takes the refer
 /* A message is over, of whose changes so many were shown. False: the watch is to end. */
 bool watch_view_part(struct watch_view *view, size_t shown, size_t count,
                      const char *resume_token);
+/* Shows one response, given in CLI_JSON_FORMAT, through the view in the command's row. That
+ * view has the keys snapshot, changes and resume_token. Returns as watch_view_part. */
+bool watch_view_response(struct watch_view *view, const char *json);
 /* For souk_*_watch: does it go on after a pause? */
 bool watch_view_pause(void *context);
 enum command_exit watch_view_end(struct watch_view *view, enum souk_code code);

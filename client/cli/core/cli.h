@@ -13,10 +13,7 @@
 enum {
     CLI_PAGE_ROWS = 1000,
     CLI_DEADLINE_MS = 10000,
-    CLI_SKU_MASK_MAX = 16,
-    CLI_LOCATION_MASK_MAX = 8,
     CLI_LIST_MAX = 1000,
-    CLI_CATEGORY_MAX = 32,
 };
 
 struct cli {
@@ -82,15 +79,6 @@ enum command_exit cli_failed(struct cli *cli);
 enum command_exit cli_problem(struct cli *cli, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Splits "Home/Kitchen/Mugs" in place; how many parts. */
-size_t cli_category_path(char *text, const char *out_path[CLI_CATEGORY_MAX]);
-
-/* The fields of Sku that the options of `sku put` name, and its id; how many. */
-size_t cli_sku_mask(const struct command_line *line, const char *mask[CLI_SKU_MASK_MAX]);
-/* The same of `location put`. */
-size_t cli_location_mask(const struct command_line *line,
-                         const char *mask[CLI_LOCATION_MASK_MAX]);
-
 /* `rec --session` leaves its newest item out, `rec --seed` its first, unless
  * --include-current. */
 bool cli_rec_excludes_current(const struct command_line *line);
@@ -103,7 +91,7 @@ const char *cli_rec_placement(const struct souk_recommend_request *request);
  * the input, is a no. */
 bool cli_confirms(FILE *in, FILE *talk, const char *question);
 
-/* The commands, one per leaf of the table. */
+/* The commands that have a handler of their own. */
 enum command_exit cli_apply(struct cli *cli);
 enum command_exit cli_bench(struct cli *cli);
 enum command_exit cli_call(struct cli *cli);
@@ -114,20 +102,13 @@ enum command_exit cli_cert_revoke(struct cli *cli);
 enum command_exit cli_backup_create(struct cli *cli);
 enum command_exit cli_backup_verify(struct cli *cli);
 enum command_exit cli_cluster_init(struct cli *cli);
-enum command_exit cli_cluster_finalize(struct cli *cli);
-enum command_exit cli_cluster_rotate_secret(struct cli *cli);
 enum command_exit cli_cluster_remove_node(struct cli *cli);
-enum command_exit cli_limit_list(struct cli *cli);
-enum command_exit cli_limit_set(struct cli *cli);
 enum command_exit cli_completion(struct cli *cli);
 enum command_exit cli_console(struct cli *cli);
-enum command_exit cli_customer_consent(struct cli *cli);
 enum command_exit cli_customer_erase(struct cli *cli);
 enum command_exit cli_customer_export(struct cli *cli);
 enum command_exit cli_customer_insights(struct cli *cli);
-enum command_exit cli_customer_get(struct cli *cli);
 enum command_exit cli_customer_purge(struct cli *cli);
-enum command_exit cli_customer_put(struct cli *cli);
 enum command_exit cli_demo(struct cli *cli);
 enum command_exit cli_demo_store(struct cli *cli);
 enum command_exit cli_diff(struct cli *cli);
@@ -135,29 +116,11 @@ enum command_exit cli_events_record(struct cli *cli);
 enum command_exit cli_export(struct cli *cli);
 enum command_exit cli_help(struct cli *cli);
 enum command_exit cli_hold_batch(struct cli *cli);
-enum command_exit cli_hold_cancel(struct cli *cli);
-enum command_exit cli_hold_commit(struct cli *cli);
-enum command_exit cli_hold_create(struct cli *cli);
-enum command_exit cli_hold_edit(struct cli *cli);
-enum command_exit cli_hold_extend(struct cli *cli);
-enum command_exit cli_hold_fulfil(struct cli *cli);
-enum command_exit cli_hold_get(struct cli *cli);
-enum command_exit cli_hold_list(struct cli *cli);
-enum command_exit cli_hold_merge(struct cli *cli);
-enum command_exit cli_hold_release(struct cli *cli);
-enum command_exit cli_hold_return(struct cli *cli);
 enum command_exit cli_hold_stream(struct cli *cli);
 enum command_exit cli_import(struct cli *cli);
-enum command_exit cli_location_get(struct cli *cli);
-enum command_exit cli_location_list(struct cli *cli);
-enum command_exit cli_location_put(struct cli *cli);
 enum command_exit cli_manual(struct cli *cli);
 enum command_exit cli_node(struct cli *cli);
 enum command_exit cli_outcome(struct cli *cli);
-enum command_exit cli_product_delete(struct cli *cli);
-enum command_exit cli_product_get(struct cli *cli);
-enum command_exit cli_product_list(struct cli *cli);
-enum command_exit cli_product_put(struct cli *cli);
 enum command_exit cli_rec(struct cli *cli);
 enum command_exit cli_rec_explain(struct cli *cli);
 enum command_exit cli_rec_rank(struct cli *cli);
@@ -167,30 +130,14 @@ enum command_exit cli_shard_status(struct cli *cli);
 enum command_exit cli_shard_transfer(struct cli *cli);
 enum command_exit cli_shard_verify(struct cli *cli);
 enum command_exit cli_shard_split(struct cli *cli);
-enum command_exit cli_sku_delete(struct cli *cli);
-enum command_exit cli_sku_generate(struct cli *cli);
-enum command_exit cli_sku_get(struct cli *cli);
-enum command_exit cli_sku_list(struct cli *cli);
-enum command_exit cli_sku_put(struct cli *cli);
-enum command_exit cli_sku_resolve(struct cli *cli);
 enum command_exit cli_sku_stream(struct cli *cli);
-enum command_exit cli_sku_tracking(struct cli *cli);
-enum command_exit cli_status(struct cli *cli);
-enum command_exit cli_stock_adjust(struct cli *cli);
+enum command_exit cli_status_show(struct cli *cli, json_t *cluster,
+                                  const json_t *response);
 enum command_exit cli_stock_audit(struct cli *cli);
 enum command_exit cli_stock_batch(struct cli *cli);
 enum command_exit cli_stock_check(struct cli *cli);
-enum command_exit cli_stock_count_close(struct cli *cli);
-enum command_exit cli_stock_count_get(struct cli *cli);
-enum command_exit cli_stock_count_start(struct cli *cli);
 enum command_exit cli_stock_count_submit(struct cli *cli);
-enum command_exit cli_stock_get(struct cli *cli);
-enum command_exit cli_stock_list(struct cli *cli);
-enum command_exit cli_stock_allot(struct cli *cli);
-enum command_exit cli_stock_move(struct cli *cli);
 enum command_exit cli_stock_forecast(struct cli *cli);
-enum command_exit cli_stock_movements(struct cli *cli);
-enum command_exit cli_stock_set(struct cli *cli);
 enum command_exit cli_stock_stream(struct cli *cli);
 enum command_exit cli_stock_watch(struct cli *cli);
 enum command_exit cli_hold_watch(struct cli *cli);

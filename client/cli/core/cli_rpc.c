@@ -2,12 +2,17 @@
 #include "client/cli/core/cli_rpc.h"
 
 #include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/error.h"
 
 enum command_exit cli_rpc_as(struct cli *cli, const char *method, unsigned format,
                              json_t *request, json_t **out_response)
 {
     char *text = json_dumps(request, JSON_COMPACT);
-    const char *request_id = cli_option(cli, "request-id");
+    /* A command that writes may read as well, and a read takes no idempotency key. */
+    const char *request_id =
+        strstr(method, "/Get") == NULL ? cli_option(cli, "request-id") : NULL;
     const struct souk_json_request call = {
         .method = method,
         .json = text,
@@ -27,6 +32,11 @@ enum command_exit cli_rpc_as(struct cli *cli, const char *method, unsigned forma
     } else {
         *out_response = json_loads(reply->json, 0, NULL);
         cli->replayed = reply->answer.replayed;
+        if (*out_response == NULL) {
+            error_set(&cli->error, STATUS_INTERNAL, "",
+                      "the response to %s is not valid UTF-8", method);
+            result = COMMAND_FAILED;
+        }
     }
     souk_reply_free(reply);
     json_decref(request);
@@ -37,9 +47,7 @@ enum command_exit cli_rpc_as(struct cli *cli, const char *method, unsigned forma
 enum command_exit cli_rpc_try(struct cli *cli, const char *method, json_t *request,
                               json_t **out_response)
 {
-    return cli_rpc_as(cli, method,
-                      SOUK_JSON_PROTO_NAMES | SOUK_JSON_DEFAULTS | SOUK_JSON_NUMBERS,
-                      request, out_response);
+    return cli_rpc_as(cli, method, CLI_JSON_FORMAT, request, out_response);
 }
 
 enum command_exit cli_rpc(struct cli *cli, const char *method, json_t *request,
@@ -49,22 +57,35 @@ enum command_exit cli_rpc(struct cli *cli, const char *method, json_t *request,
     return result == COMMAND_FAILED ? cli_failed(cli) : result;
 }
 
+bool cli_pager_next(struct cli_pager *pager)
+{
+    if (pager->response != NULL) {
+        json_t *token = json_object_get(pager->response, "next_page_token");
+        if (json_string_length(token) == 0) {
+            return false;
+        }
+        json_object_set(pager->request, "page_token", token);
+        json_decref(pager->response);
+        pager->response = NULL;
+    }
+    pager->result = cli_rpc_try(pager->cli, pager->method, json_incref(pager->request),
+                                &pager->response);
+    return pager->result == COMMAND_OK;
+}
+
+void cli_pager_close(struct cli_pager *pager)
+{
+    json_decref(pager->request);
+    json_decref(pager->response);
+}
+
 enum command_exit cli_rpc_pages(struct cli *cli, const char *method, json_t *request,
                                 const char *key, json_t *rows)
 {
-    enum command_exit result;
-    json_t *response;
-    while ((result = cli_rpc_try(cli, method, json_incref(request), &response)) ==
-           COMMAND_OK) {
-        json_t *token = json_object_get(response, "next_page_token");
-        bool more = json_string_length(token) > 0;
-        json_array_extend(rows, json_object_get(response, key));
-        json_object_set(request, "page_token", token);
-        json_decref(response);
-        if (!more) {
-            break;
-        }
+    struct cli_pager pager = {.cli = cli, .method = method, .request = request};
+    while (cli_pager_next(&pager)) {
+        json_array_extend(rows, json_object_get(pager.response, key));
     }
-    json_decref(request);
-    return result;
+    cli_pager_close(&pager);
+    return pager.result;
 }

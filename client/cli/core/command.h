@@ -25,12 +25,15 @@ enum command_exit {
     COMMAND_DEADLINE = 5,
 };
 
+struct binding;
 struct cli;
+struct rpc_command;
 
 struct command_option {
-    const char *name;    /* without the dashes */
-    const char *value;   /* what follows it, "DURATION"; NULL for a switch */
-    const char *summary; /* one line */
+    const char *name;              /* without the dashes */
+    const char *value;             /* what follows it, "DURATION"; NULL for a switch */
+    const char *summary;           /* one line */
+    const struct binding *binding; /* its field in the request; may be NULL */
 };
 
 struct command {
@@ -43,6 +46,7 @@ struct command {
     const char *examples; /* lines; may be NULL */
     struct command_option options[COMMAND_OPTIONS_MAX + 1];
     enum command_exit (*run)(struct cli *cli);
+    const struct rpc_command *rpc; /* may be NULL */
 };
 
 struct command_table {

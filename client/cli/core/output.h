@@ -49,9 +49,6 @@ void output_money(json_t *object, const char *key, const struct souk_money *mone
 /* Always there. */
 void output_number(json_t *object, const char *key, int64_t number);
 
-json_t *output_sku(const struct souk_sku *sku);
-json_t *output_product(const struct souk_product *product);
-json_t *output_location(const struct souk_location *location);
 /* "on_hand" and so on, with what is in it: all that a movement may change. */
 struct output_bucket {
     const char *name;
@@ -59,17 +56,9 @@ struct output_bucket {
 };
 enum {
     OUTPUT_BUCKETS = 8,
-    OUTPUT_CHANGES_BYTES = 512,
 };
 extern const struct output_bucket output_buckets[OUTPUT_BUCKETS];
 int64_t output_bucket_units(const struct souk_stock_level *level, size_t bucket);
-/* What changed beside on_hand, for people, behind what is there: "held +2, damaged +1". */
-void output_changes(const struct souk_stock_level *before,
-                    const struct souk_stock_level *after,
-                    char text[OUTPUT_CHANGES_BYTES]);
-json_t *output_level(const struct souk_stock_level *level);
-json_t *output_hold(const struct souk_hold *hold);
-json_t *output_customer(const struct souk_customer *customer);
 
 /* "receipt" for SOUK_REASON_RECEIPT and so on; static storage. */
 const char *output_reason_name(enum souk_stock_reason reason);
@@ -77,8 +66,6 @@ bool output_reason_parse(const char *name, enum souk_stock_reason *out_reason);
 /* "on_hand" and so on, up to `last`: SOUK_BUCKET_INCOMING is the last that holds units. */
 bool output_bucket_parse(const char *name, enum souk_stock_bucket last,
                          enum souk_stock_bucket *out_bucket);
-/* "held" and so on. */
-bool output_hold_state_parse(const char *name, enum souk_hold_state *out_state);
 const char *output_event_name(enum souk_event_kind kind);
 bool output_event_parse(const char *name, enum souk_event_kind *out_kind);
 

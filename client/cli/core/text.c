@@ -458,3 +458,16 @@ void text_show(const char *text, char out[TEXT_SHOWN_BYTES])
     }
     snprintf(out + used, TEXT_SHOWN_BYTES - used, "%s", left > 0 ? "..." : "");
 }
+
+bool text_is_one_of(const char *word, const char *list)
+{
+    while (*list != '\0') {
+        size_t size = strcspn(list, ", ");
+        if (size == strlen(word) && strncmp(list, word, size) == 0) {
+            return true;
+        }
+        list += size;
+        list += strncmp(list, " or ", 4) == 0 ? 4 : strspn(list, ", ");
+    }
+    return false;
+}

@@ -63,6 +63,9 @@ struct text_line {
 };
 bool text_line_parse(char *text, struct text_line *out_line);
 
+/* Whether `word` is in a list such as "red, green or blue" or "red,green". */
+bool text_is_one_of(const char *word, const char *list);
+
 /* As strsep, but passes over escaped separators and leaves the escapes in place. */
 char *text_next(char **rest, char separator);
 

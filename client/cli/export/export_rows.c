@@ -29,6 +29,25 @@ static void export_texts(json_t *row, const char *key, const char *const *texts,
     json_object_set_new(row, key, list);
 }
 
+static void export_attributes(json_t *object, const char *key,
+                              const struct souk_attribute *attributes, size_t count)
+{
+    json_t *values;
+    if (count == 0) {
+        return;
+    }
+    values = json_object();
+    for (size_t i = 0; i < count; i++) {
+        const struct souk_attribute *attribute = &attributes[i];
+        json_t *value =
+            attribute->kind == SOUK_ATTRIBUTE_NUMBER ? json_integer(attribute->number)
+            : attribute->kind == SOUK_ATTRIBUTE_FLAG ? json_boolean(attribute->flag)
+                                                     : json_string(attribute->text);
+        json_object_set_new(values, attribute->name, value);
+    }
+    json_object_set_new(object, key, values);
+}
+
 static void export_degrees(json_t *row, const char *key, int32_t e7)
 {
     char text[32];
@@ -58,15 +77,19 @@ json_t *export_location(const struct souk_location *location)
 
 json_t *export_product(const struct souk_product *product)
 {
-    json_t *row = json_object(), *whole = output_product(product);
+    json_t *row = json_object();
     output_text(row, "product_id", product->product_id);
     output_text(row, "name", product->name);
     output_text(row, "brand", product->brand);
     export_texts(row, "category", product->category_path, product->category_count);
     if (product->axis_count > 0) {
-        json_object_set(row, "axes", json_object_get(whole, "axes"));
+        json_t *axes = json_object();
+        for (size_t i = 0; i < product->axis_count; i++) {
+            export_texts(axes, product->axes[i].name, product->axes[i].values,
+                         product->axes[i].value_count);
+        }
+        json_object_set_new(row, "axes", axes);
     }
-    json_decref(whole);
     return row;
 }
 
@@ -95,20 +118,34 @@ json_t *export_allotment(const struct souk_stock_level *level,
 
 json_t *export_sku(const struct souk_sku *sku)
 {
-    static const char *const same[] = {
-        "sku_id",        "name",      "state",      "brand",
-        "price",         "currency",  "product_id", "unit",
-        "unit_exponent", "gtins",     "aliases",    "attributes",
-        "options",       "embedding", "cost",       "cost_currency"};
-    json_t *row = json_object(), *whole = output_sku(sku);
-    for (size_t i = 0; i < sizeof same / sizeof same[0]; i++) {
-        json_t *value = json_object_get(whole, same[i]);
-        if (value != NULL) {
-            json_object_set(row, same[i], value);
-        }
+    static const char *const states[] = {"unspecified", "draft", "active", "retired"};
+    char cost[TEXT_MONEY_BYTES];
+    json_t *row = json_object();
+    output_text(row, "sku_id", sku->sku_id);
+    output_text(row, "name", sku->name);
+    output_text(row, "state", (unsigned)sku->state < 4 ? states[sku->state] : "?");
+    output_text(row, "brand", sku->brand);
+    output_money(row, "price", &sku->price);
+    output_text(row, "product_id", sku->product_id);
+    output_text(row, "unit", sku->unit);
+    if (sku->unit_exponent != 0) {
+        output_number(row, "unit_exponent", sku->unit_exponent);
     }
+    export_texts(row, "gtins", sku->gtins, sku->gtin_count);
+    export_texts(row, "aliases", sku->aliases, sku->alias_count);
+    export_attributes(row, "attributes", sku->attributes, sku->attribute_count);
+    export_attributes(row, "options", sku->options, sku->option_count);
+    if (sku->embedding_count > 0) {
+        json_t *numbers = json_array();
+        for (size_t i = 0; i < sku->embedding_count; i++) {
+            json_array_append_new(numbers, json_real((double)sku->embedding[i]));
+        }
+        json_object_set_new(row, "embedding", numbers);
+    }
+    text_money_format(&sku->cost, cost);
+    output_text(row, "cost", cost);
+    output_text(row, "cost_currency", sku->cost.currency);
     export_texts(row, "category", sku->category_path, sku->category_count);
-    json_decref(whole);
     return row;
 }
 
@@ -126,8 +163,7 @@ json_t *export_level(const struct souk_stock_level *level)
 
 json_t *export_customer(const struct souk_customer *customer)
 {
-    json_t *row = json_object(), *whole = output_customer(customer);
-    json_t *attributes = json_object_get(whole, "attributes");
+    json_t *row = json_object();
     output_text(row, "customer_id", customer->customer_id);
     json_object_set_new(row, "personalization_consent",
                         json_boolean(!customer->personalization_withdrawn));
@@ -135,10 +171,7 @@ json_t *export_customer(const struct souk_customer *customer)
                         json_boolean(!customer->evidence_withdrawn));
     json_object_set_new(row, "marketing_consent",
                         json_boolean(souk_customer_marketing_granted(customer)));
-    if (attributes != NULL) {
-        json_object_set(row, "attributes", attributes);
-    }
-    json_decref(whole);
+    export_attributes(row, "attributes", customer->attributes, customer->attribute_count);
     return row;
 }
 

@@ -70,6 +70,11 @@ SOUK_API enum souk_code souk_hold_watch(struct souk_client *client,
                                         souk_hold_on_pause *on_pause, void *context,
                                         struct souk_error *out_error);
 
+/* Returns the whole response behind a part, with the fields that its structs lack. `format` is
+ * a sum of the SOUK_JSON_ flags. The text is valid until the callback returns. */
+SOUK_API const char *souk_hold_watch_json(const struct souk_hold_watch_part *part,
+                                          unsigned format);
+
 #ifdef __cplusplus
 }
 #endif

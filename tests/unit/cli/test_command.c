@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/core/cli.h"
+#include "client/cli/commands/rpc_command.h"
 #include "client/cli/core/command.h"
 #include "tests/lib/test.h"
 
@@ -99,43 +99,52 @@ TEST(command, says_what_is_wrong)
     EXPECT(strstr(message, "--ttl wants a value") != NULL);
 }
 
-TEST(command, sku_put_names_exactly_the_fields_that_were_given)
+/* Compares the request of a command line, or one field of it, as JSON with ' for ". */
+static void expect_request(const char *words, const char *field, const char *expected)
 {
-    struct command_line line;
-    const char *mask[CLI_SKU_MASK_MAX];
-    EXPECT(parse(&line, "sku put MUG-RED"));
-    EXPECT_EQ(cli_sku_mask(&line, mask), 1);
-    EXPECT_STRING(mask[0], "sku_id");
-    EXPECT(parse(&line, "sku put MUG-RED --category A/B --name Mug --etag 7"));
-    EXPECT_EQ(cli_sku_mask(&line, mask), 3);
-    EXPECT_STRING(mask[1], "name");
-    EXPECT_STRING(mask[2], "category_path");
+    static struct cli cli;
+    json_t *request = json_object();
+    EXPECT(parse(&cli.line, words));
+    EXPECT_EQ(rpc_command_bind(&cli, cli.line.command->rpc, request), COMMAND_OK);
+    char *text = json_dumps(field != NULL ? json_object_get(request, field) : request,
+                            JSON_COMPACT | JSON_ENCODE_ANY);
+    for (char *at = text; at != NULL && *at != '\0'; at++) {
+        *at = *at == '"' ? '\'' : *at;
+    }
+    EXPECT_STRING(text, expected);
+    free(text);
+    json_decref(request);
 }
 
-TEST(command, sku_put_may_name_every_field_it_has_an_option_for)
+TEST(command, a_put_names_exactly_the_fields_that_were_given)
 {
-    struct command_line line;
-    const char *mask[CLI_SKU_MASK_MAX];
-    EXPECT(parse(&line,
-                 "sku put A --name N --price P --brand B --category C --state active "
-                 "--product P --cost C --unit kg --unit-exponent 3 --gtins 1 "
-                 "--aliases X"));
-    EXPECT_EQ(cli_sku_mask(&line, mask), 12);
-    EXPECT_STRING(mask[6], "product_id");
-    EXPECT_STRING(mask[11], "aliases");
+    expect_request("sku put MUG-RED", "update_mask", "'skuId'");
+    expect_request("sku put MUG-RED a=1 b=2 --category A/B --name Mug --etag 7",
+                   "update_mask", "'skuId,name,categoryPath,attributes'");
+    expect_request("sku put A --name N --brand B --category C --state active --product P "
+                   "--unit kg --unit-exponent 3 --gtins 1 --aliases=",
+                   "update_mask",
+                   "'skuId,name,brand,categoryPath,state,productId,unit,unitExponent,"
+                   "gtins,aliases'");
+    expect_request("location put berlin --latitude -33.9 --longitude 18.4 --name B "
+                   "--type store --place P --time-zone Z --channels web",
+                   "update_mask",
+                   "'locationId,name,type,address,latitudeE7,timeZone,channels'");
 }
 
-TEST(command, location_put_names_in_its_mask_what_the_options_name)
+TEST(command, binds_arguments_and_options_to_fields)
 {
-    struct command_line line;
-    const char *mask[CLI_LOCATION_MASK_MAX];
-    EXPECT(parse(&line, "location put berlin"));
-    EXPECT_EQ(cli_location_mask(&line, mask), 1);
-    EXPECT(parse(&line, "location put berlin --latitude -33.9 --longitude 18.4 --name B "
-                        "--type store --place P --time-zone Z --channels web"));
-    EXPECT_EQ(cli_location_mask(&line, mask), 7);
-    EXPECT_STRING(mask[4], "latitude_e7");
-    EXPECT_STRING(command_option(&line, "latitude"), "-33.9");
+    expect_request("hold create A:2@b --ttl 90s --best-effort", NULL,
+                   "{'mode':'HOLD_MODE_BEST_EFFORT','ttl':'90.000s',"
+                   "'lines':[{'sku_id':'A','location_id':'b','quantity':2}]}");
+    expect_request("hold edit H remove A add B:2", "lines",
+                   "[{'sku_id':'A','quantity':-1},{'sku_id':'B','quantity':2}]");
+    expect_request(
+        "hold return H A --damaged --lot L", NULL,
+        "{'hold_id':'H','lines':[{'sku_id':'A','quantity':1,'damaged':true,'lot':'L'}]}");
+    expect_request("stock set A b --safety-stock 0 --reason count", NULL,
+                   "{'sku_id':'A','location_id':'b','safety_stock':0,"
+                   "'reason':'STOCK_REASON_COUNT','keep_on_hand':true}");
 }
 
 TEST(command, rec_leaves_out_what_the_session_looks_at_unless_told)

@@ -85,15 +85,6 @@ TEST(output, json_is_one_value_that_reads_back)
     free(text);
 }
 
-TEST(output, leaves_out_what_is_empty)
-{
-    json_t *sku = output_sku(&(struct souk_sku){.sku_id = "A", .name = ""});
-    EXPECT(json_object_get(sku, "name") == NULL);
-    EXPECT(json_object_get(sku, "price") == NULL);
-    EXPECT_STRING(json_string_value(json_object_get(sku, "sku_id")), "A");
-    json_decref(sku);
-}
-
 TEST(output, formats_and_names_parse_strictly)
 {
     enum output_format format;

@@ -6,7 +6,7 @@
 #ifndef SOUK_CLIENT_CLI_COMMANDS_ROWS_ROWS_H
 #define SOUK_CLIENT_CLI_COMMANDS_ROWS_ROWS_H
 
-#include "client/cli/core/cli.h"
+#include "client/cli/commands/rpc_command.h"
 
 /* In the order in which help lists them. */
 /* clang-format off */
@@ -37,45 +37,36 @@ struct command_rows {
 #define COMMAND_ROWS_DECLARE(AREA) extern const struct command_rows command_rows_##AREA;
 COMMAND_AREAS(COMMAND_ROWS_DECLARE)
 
-/* How a write is repeated by hand. */
-#define OPTION_REQUEST_ID                                                                \
-    {"request-id", "ID",                                                                 \
-     "idempotency key, 1-64 characters: a retry with the same key "                      \
-     "is applied at most once"},                                                         \
-    {                                                                                    \
-        "request-time", "TIME",                                                          \
-            "time of the first attempt (now); repeat it in every retry"                  \
-    }
-#define OPTION_OCCURRED                                                                  \
-    {                                                                                    \
-        "occurred", "TIME",                                                              \
-            "when it happened, in UTC (now); late updates are put in their place"        \
-    }
-#define OPTIONS_TRACE                                                                    \
-    {"lot", "LOT", "lot number, for the ledger"},                                        \
-    {                                                                                    \
-        "serials", "SERIAL,...", "one serial number for each unit"                       \
-    }
-#define OPTION_REFERENCE                                                                 \
-    {                                                                                    \
-        "reference", "TEXT", "free text, such as an order number"                        \
-    }
-#define OPTION_MAX_STALENESS                                                             \
-    {                                                                                    \
-        "max-staleness", "DURATION",                                                     \
-            "let any replica respond that is at most this far behind, such as 5s "       \
-            "(strong read)"                                                              \
-    }
-#define OPTION_LIMIT                                                                     \
-    {                                                                                    \
-        "limit", "N", "maximum number of rows (all)"                                     \
-    }
-
 /* clang-format off */
+/* The last member of an option: a struct binding. */
+#define BIND(...) (&(const struct binding){__VA_ARGS__})
+/* The last members of a command: a struct rpc_command, which RPC_WITH leaves to a handler. */
+#define RPC_WITH(HANDLER, ...) HANDLER, &(const struct rpc_command){__VA_ARGS__}
+#define RPC(...) RPC_WITH(rpc_command_main, __VA_ARGS__)
+/* A paged RPC whose repeated field ROWS has the same name in the output. */
+#define RPC_LIST(METHOD, ROWS, ...) RPC(METHOD, ROWS, .rows = ROWS, .paged = true, .view = __VA_ARGS__)
+
+/* How a write is repeated by hand. */
+#define OPTION_REQUEST_ID \
+    {"request-id", "ID", "idempotency key, 1-64 characters: a retry with the same key is applied at most once"}, \
+    {"request-time", "TIME", "time of the first attempt (now); repeat it in every retry"}
+/* IN is the path of the message that has the fields, such as "adjustment.", or "". */
+#define OPTION_OCCURRED(IN) \
+    {"occurred", "TIME", "when it happened, in UTC (now); late updates are put in their place", BIND(IN "occurred_time", bind_time)}
+#define OPTIONS_TRACE(IN) \
+    {"lot", "LOT", "lot number, for the ledger", BIND(IN "lot")}, \
+    {"serials", "SERIAL,...", "one serial number for each unit", BIND(IN "serials", bind_items)}
+#define OPTION_REFERENCE(IN) {"reference", "TEXT", "free text, such as an order number", BIND(IN "reference")}
+#define OPTION_ETAG(IN) {"etag", "ETAG", "fail unless the current etag matches", BIND(IN "etag")}
+#define OPTION_MAX_STALENESS \
+    {"max-staleness", "DURATION", "let any replica respond that is at most this far behind, such as 5s (strong read)", \
+     BIND("read.max_staleness", bind_duration)}
+#define OPTION_LIMIT {"limit", "N", "maximum number of rows (all)"}
+
 #define CONTEXT_OPTIONS \
-    {"device", "DEVICE", "context.device of merchandising conditions, such as mobile"}, \
-    {"context-channel", "CHANNEL", "their context.channel (--channel)"}, \
-    {"context-location", "LOCATION", "their context.location (a single --location)"}, \
+    {"device", "DEVICE", "context.device of merchandising conditions, such as mobile", BIND("context.device")}, \
+    {"context-channel", "CHANNEL", "their context.channel (--channel)", BIND("context.channel")}, \
+    {"context-location", "LOCATION", "their context.location (a single --location)", BIND("context.location_id")}, \
     {"utc-offset", "+HH:MM", "their local time (the document's time zone)"}
 
 /* Of every command that reads rows from a file. */

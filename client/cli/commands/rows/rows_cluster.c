@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Commands that start, inspect and operate a cluster. */
+#include "client/cli/commands/cmd_limit.h"
 #include "client/cli/commands/rows/rows.h"
 
 /* clang-format off */
@@ -33,7 +34,8 @@ static const struct command rows[] = {
      "persist_interval_ms). Errors and warnings of each node follow the tables. Exit 3: a node is not\n"
      "ready, a node rejects writes because its disk or memory is full, a shard has no leader, or a shard\n"
      "has fewer responsive voters than the manifest's replication factor.\n",
-     "  souk status\n  souk status -o json\n", {{NULL, NULL, NULL}}, cli_status},
+     "  souk status\n  souk status -o json\n", {{NULL, NULL, NULL}},
+     RPC("ClusterService/GetCluster", NULL, &cluster_view, .show = cli_status_show)},
 
     {"top", "", 0, 0, "monitor all nodes live",
      "Shows request rates and latencies by method, leaders, log and state writes, and memory, until\n"
@@ -72,12 +74,14 @@ static const struct command rows[] = {
     {"limit", "", 0, 0, "show and change cluster-wide limits", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"limit list", "", 0, 0, "show the cluster-wide limits and retention",
      "A value of 0 is the default, which the description explains.\n",
-     "  souk limit list\n", {{NULL, NULL, NULL}}, cli_limit_list},
+     "  souk limit list\n", {{NULL, NULL, NULL}},
+     RPC("LimitService/ListLimits", "limits", &limit_view, "limits")},
     {"limit set", "NAME VALUE", 2, 2, "change a cluster-wide limit without a restart",
      "It takes effect on every node within seconds; 0 restores the default. A retention also accepts\n"
      "a duration. Setting or shortening one deletes older data, which cannot be undone.\n",
      "  souk limit set event_retention_s 400d\n  souk limit set request_id_memory_max_bytes 4294967296\n",
-     {{NULL, NULL, NULL}}, cli_limit_set},
+     {{NULL, NULL, NULL}},
+     RPC("LimitService/SetLimit", "limit", &limit_view, .arguments = {{"name"}, {"value", bind_limit_value}}, .strict_text = true)},
     {"cluster", "", 0, 0, "create and manage a cluster", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"cluster init", "", 0, 0, "turn a standalone node into a cluster that others can join",
      "Data and clients are unaffected. Nodes with an empty data directory can then join at the address\n"
@@ -88,14 +92,17 @@ static const struct command rows[] = {
      "Run it once every node has the new release. Until then any node can be rolled back, and new\n"
      "features fail with UPGRADE_PENDING. It cannot be undone. It is safe to repeat.\n",
      "  souk cluster finalize --dry-run\n  souk cluster finalize\n",
-     {{"dry-run", NULL, "check that every node is ready, and change nothing"}}, cli_cluster_finalize},
+     {{"dry-run", NULL, "check that every node is ready, and change nothing", BIND("validate_only", bind_switch)}},
+     RPC("UpgradeService/FinalizeUpgrade")},
     {"cluster rotate-secret", "", 0, 0, "replace the secret that signs tokens",
      "Earlier quotes fail with QUOTE_EXPIRED. Page, resume and session tokens stay valid. Rotate when a\n"
      "backup or a data directory may have leaked.\n",
-     "  souk cluster rotate-secret\n", {{NULL, NULL, NULL}}, cli_cluster_rotate_secret},
+     "  souk cluster rotate-secret\n", {{NULL, NULL, NULL}},
+     RPC("SecretService/RotateSecret")},
     {"cluster status", "", 0, 0, "show nodes and each shard's leader and followers",
      "Same as souk status. LAG is the number of log entries by which the slowest replica is behind.\n",
-     "  souk cluster status\n  souk cluster status -o json | jq '.shards[].replicas'\n", {{NULL, NULL, NULL}}, cli_status},
+     "  souk cluster status\n  souk cluster status -o json | jq '.shards[].replicas'\n", {{NULL, NULL, NULL}},
+     RPC("ClusterService/GetCluster", NULL, &cluster_view, .show = cli_status_show)},
     {"cluster remove-node", "NODE", 1, 1, "remove a node and its replicas permanently",
      "Its replicas leave once the others form a quorum without them. To replace a node that lost its\n"
      "data directory, join a new node with an empty directory, then remove the old one.\n",

@@ -1,23 +1,29 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The customer and event commands. */
+#include "client/cli/commands/cmd_catalog.h"
 #include "client/cli/commands/persona.h"
 #include "client/cli/commands/rows/rows.h"
 
 /* clang-format off */
 static const struct command rows[] = {
     {"customer", "", 0, 0, "manage customer profiles, consent and erasure", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
-    {"customer get", "CUSTOMER", 1, 1, "show one customer", NULL, "  souk customer get C-00017\n", {{NULL, NULL, NULL}}, cli_customer_get},
+    {"customer get", "CUSTOMER", 1, 1, "show one customer", NULL, "  souk customer get C-00017\n", {{NULL, NULL, NULL}},
+     RPC("CustomerService/GetCustomer", "customer", &customer_view, .arguments = {{"customer_id"}})},
     {"customer put", "CUSTOMER [NAME=VALUE...]", 1, 65, "create or replace a customer profile",
      "Attributes are replaced as a set. Consent is unchanged unless an option sets it. --consent\n"
      "grants personalization and evidence, except one that another option withdraws.\n",
      "  souk customer put C-00017 country=DE club=gold\n  souk customer put C-00017 --no-evidence\n",
-     {{"no-personalization", NULL, "withdraw consent to personalized recommendations"}, {"no-evidence", NULL, "withdraw consent to use the history as evidence for others"},
-      {"consent", NULL, "grant consent to both"},
-      OPTION_REQUEST_ID}, cli_customer_put},
+     {{"no-personalization", NULL, "withdraw consent to personalized recommendations", BIND("customer.consent.personalization_withdrawn", bind_switch)},
+      {"no-evidence", NULL, "withdraw consent to use the history as evidence for others", BIND("customer.consent.evidence_withdrawn", bind_switch)},
+      {"consent", NULL, "grant consent to both", BIND("customer.consent", bind_consent)},
+      OPTION_REQUEST_ID},
+     RPC("CustomerService/UpsertCustomer", "customer", &customer_view, .arguments = {{"customer.customer_id"}},
+         .rest = {"customer.attributes", bind_attribute})},
     {"customer consent", "CUSTOMER personalization|evidence|marketing granted|withdrawn", 3, 3, "change one purpose of a customer's consent",
      "The attributes and the other purposes stay as they are. Marketing is opt-in: triggers name only\n"
      "customers who have granted it.\n",
-     "  souk customer consent C-00017 evidence withdrawn\n", {OPTION_REQUEST_ID}, cli_customer_consent},
+     "  souk customer consent C-00017 evidence withdrawn\n", {OPTION_REQUEST_ID},
+     RPC_WITH(cli_customer_consent, "CustomerService/GetCustomer", "customer", &customer_view, .arguments = {{"customer_id"}})},
     {"customer link", "CUSTOMER VISITOR", 2, 2, "make a visitor's events count for a customer",
      "Covers the visitor's earlier and later events, in recommendations, insights, export and erasure.\n"
      "A visitor belongs to one customer, who can have 100. Repeating a link is harmless.\n",

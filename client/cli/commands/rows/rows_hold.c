@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The hold and order commands. */
+#include "client/cli/commands/cmd_hold.h"
 #include "client/cli/commands/cmd_orphan.h"
 #include "client/cli/commands/rows/rows.h"
 
 /* clang-format off */
+#define RPC_HOLD(METHOD, ...) RPC("HoldService/" METHOD, NULL, &hold_response_view, __VA_ARGS__)
+/* HOLD [SKU[:QTY][@LOCATION]...] */
+#define HOLD_AND_LINES .arguments = {{"hold_id"}}, .rest = {"lines", bind_hold_line}, .strict_text = true
+
 static const struct command rows[] = {
     {"hold", "", 0, 0, "reserve stock and take the reservation through checkout",
      "held -> committed -> fulfilled; held -> released | expired; committed -> cancelled\n", NULL,
@@ -16,57 +21,74 @@ static const struct command rows[] = {
      "  souk hold create MUG-RED:3 --owner cart-19 --replaces HOLD      the cart has changed\n"
      "  souk hold create MUG-RED:2@berlin TEA-GREEN -o json\n"
      "  souk hold create MUG-RED:2 --near 52.52,13.40\n",
-     {{"owner", "OWNER", "owner of the hold, such as a cart or customer id"}, {"ttl", "DURATION", "time until the hold expires (15m)"},
-      {"best-effort", NULL, "reserve what is available, at least one unit"},
-      {"backorder", NULL, "count the backorder limit as available"}, {"channel", "CHANNEL", "sales channel whose allotment may be used"},
-      {"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location"},
-      {"split", NULL, "let a line draw on several locations if no single one has enough"},
-      {"substitutes", "N", "if stock is short, suggest N similar SKUs that are in stock"},
-      {"quote", "TOKEN", "freeze the prices of souk price quote --for-hold"},
-      {"replaces", "HOLD,...", "atomically replace these holds of the same owner"},
-      OPTION_REFERENCE, OPTION_REQUEST_ID}, cli_hold_create},
-    {"hold get", "HOLD", 1, 1, "show one hold", NULL, "  souk hold get HOLD\n", {OPTION_MAX_STALENESS}, cli_hold_get},
+     {{"owner", "OWNER", "owner of the hold, such as a cart or customer id", BIND("owner")},
+      {"ttl", "DURATION", "time until the hold expires (15m)", BIND("ttl", bind_duration)},
+      {"best-effort", NULL, "reserve what is available, at least one unit", BIND("mode", bind_switch, .words = "HOLD_MODE_BEST_EFFORT")},
+      {"backorder", NULL, "count the backorder limit as available", BIND("allow_backorder", bind_switch)},
+      {"channel", "CHANNEL", "sales channel whose allotment may be used", BIND("channel")},
+      {"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location", BIND("near", bind_place)},
+      {"split", NULL, "let a line draw on several locations if no single one has enough", BIND("allow_split", bind_switch)},
+      {"substitutes", "N", "if stock is short, suggest N similar SKUs that are in stock", BIND("substitutes", bind_number, 0, 20)},
+      {"quote", "TOKEN", "freeze the prices of souk price quote --for-hold", BIND("quote_token")},
+      {"replaces", "HOLD,...", "atomically replace these holds of the same owner", BIND("replaces", bind_items)},
+      OPTION_REFERENCE(""), OPTION_REQUEST_ID},
+     RPC_HOLD("CreateHold", .rest = {"lines", bind_hold_line}, .defaults = "{\"mode\": \"HOLD_MODE_ALL_OR_NOTHING\"}",
+         .strict_text = true, .check = hold_check_create, .explain = hold_explain_create)},
+    {"hold get", "HOLD", 1, 1, "show one hold", NULL, "  souk hold get HOLD\n", {OPTION_MAX_STALENESS},
+     RPC_HOLD("GetHold", .arguments = {{"hold_id"}}, .strict_text = true)},
     {"hold list", "", 0, 0, "list the holds of an owner",
      "Lists held and committed holds unless --state is given. Ended holds are kept for up to 24 hours.\n",
      "  souk hold list --owner cart-19\n  souk hold list --owner cart-19 --state expired,released\n",
-     {{"owner", "OWNER", "owner of the holds (required)"},
+     {{"owner", "OWNER", "owner of the holds (required)", BIND("owner")},
       {"state", "STATE,...", "all, or some of held committed fulfilled released expired cancelled (held,committed)"},
-      OPTION_LIMIT, OPTION_MAX_STALENESS}, cli_hold_list},
+      OPTION_LIMIT, OPTION_MAX_STALENESS},
+     RPC_LIST("HoldService/ListHolds", "holds", &hold_view, .check = hold_check_list, .filter = hold_has_state)},
     {"hold commit", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX,
      "mark a hold as sold, so that it no longer expires",
      "If lines are given, only those are sold and the rest of the hold is released.\n",
      "  souk hold commit HOLD\n  souk hold commit HOLD MUG-RED:1\n"
      "  souk hold commit HOLD --retake      payment arrived after the expiry\n",
-     {{"retake", NULL, "if the hold has expired, reserve its units again if they are available"},
-      {"require-stock", NULL, "fail if reserved units are no longer on hand"},
+     {{"retake", NULL, "if the hold has expired, reserve its units again if they are available", BIND("late_commit", bind_switch, .words = "LATE_COMMIT_RETAKE")},
+      {"require-stock", NULL, "fail if reserved units are no longer on hand", BIND("require_stock", bind_switch)},
       OPTION_REQUEST_ID},
-     cli_hold_commit},
+     RPC_HOLD("CommitHold", HOLD_AND_LINES)},
     {"hold release", "HOLD", 1, 1, "release a hold, making its units available", NULL, "  souk hold release HOLD\n",
-     {OPTION_REQUEST_ID}, cli_hold_release},
+     {OPTION_REQUEST_ID},
+     RPC_HOLD("ReleaseHold", .arguments = {{"hold_id"}})},
     {"hold extend", "HOLD [TTL]", 1, 2, "extend a hold; the TTL counts from now", NULL,
      "  souk hold extend HOLD --ttl 30m\n  souk hold extend HOLD 30m\n",
-     {{"ttl", "DURATION", "alternative to the TTL argument; one of them is required"}, OPTION_REQUEST_ID}, cli_hold_extend},
+     {{"ttl", "DURATION", "alternative to the TTL argument; one of them is required", BIND("ttl", bind_duration)},
+      OPTION_REQUEST_ID},
+     RPC_HOLD("ExtendHold", .arguments = {{"hold_id"}, {"ttl", bind_ttl}}, .check = hold_check_extend)},
     {"hold fulfil", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX, "ship a committed hold, or part of it",
      "Removes the given units from on_hand, or all open ones. If a line is short or backordered,\n"
      "nothing ships.\n",
      "  souk hold fulfil HOLD\n  souk hold fulfil HOLD MUG-RED:1\n  souk hold fulfil HOLD PHONE:2 --serials A17,A18\n",
-     {{"deducted", NULL, "another system has already taken the units out of on_hand"}, OPTIONS_TRACE, OPTION_REQUEST_ID}, cli_hold_fulfil},
+     {{"deducted", NULL, "another system has already taken the units out of on_hand", BIND("already_deducted", bind_switch)},
+      OPTIONS_TRACE("line."), OPTION_REQUEST_ID},
+     RPC_HOLD("FulfilHold", HOLD_AND_LINES, .check = hold_check_lines)},
     {"hold cancel", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX, "cancel a committed hold, or part of it",
      "Makes the given units available again, or all that have not shipped.\n",
-     "  souk hold cancel HOLD\n  souk hold cancel HOLD MUG-RED:1\n", {OPTION_REQUEST_ID}, cli_hold_cancel},
+     "  souk hold cancel HOLD\n  souk hold cancel HOLD MUG-RED:1\n", {OPTION_REQUEST_ID},
+     RPC_HOLD("CancelHold", HOLD_AND_LINES)},
     {"hold edit", "HOLD add|remove SKU[:QTY][@LOCATION]...", 3, 1 + SOUK_HOLD_LINES_MAX, "add units to a committed hold and remove others",
      "All of the edit happens, or none. To change a hold that is not committed yet, use\n"
      "souk hold create --replaces.\n",
      "  souk hold edit HOLD remove MUG-RED:1 add MUG-BLUE:1\n",
-     {{"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location"}, OPTION_REQUEST_ID}, cli_hold_edit},
+     {{"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location", BIND("near", bind_place)},
+      OPTION_REQUEST_ID},
+     RPC_HOLD("EditHold", .arguments = {{"hold_id"}}, .rest = {"lines", bind_edit_line}, .strict_text = true)},
     {"hold return", "HOLD SKU[:QTY][@LOCATION]...", 2, 1 + SOUK_HOLD_LINES_MAX, "take shipped units back into stock",
      "An order cannot take back more than it shipped. LOCATION is the one that shipped the units.\n",
      "  souk hold return HOLD MUG-RED:1\n  souk hold return HOLD MUG-RED:1 --damaged --to hamburg\n",
-     {{"damaged", NULL, "the units are not sellable"}, {"to", "LOCATION", "where they arrive (where they shipped from)"},
-      OPTIONS_TRACE, OPTION_REQUEST_ID}, cli_hold_return},
+     {{"damaged", NULL, "the units are not sellable", BIND("line.damaged", bind_switch)},
+      {"to", "LOCATION", "where they arrive (where they shipped from)", BIND("line.to_location_id")},
+      OPTIONS_TRACE("line."), OPTION_REQUEST_ID},
+     RPC_HOLD("ReturnHold", HOLD_AND_LINES, .check = hold_check_lines)},
     {"hold merge", "HOLD OTHER", 2, 2, "move all lines of OTHER into HOLD",
      "Both must be held, through the same channel. The units stay reserved, and OTHER ends as released.\n",
-     "  souk hold merge HOLD OTHER\n", {OPTION_REQUEST_ID}, cli_hold_merge},
+     "  souk hold merge HOLD OTHER\n", {OPTION_REQUEST_ID},
+     RPC_HOLD("MergeHolds", .arguments = {{"hold_id"}, {"from_hold_id"}}, .strict_text = true)},
     {"hold watch", "[HOLD...]", 0, COMMAND_ARGUMENTS_MAX, "stream current holds, then every change",
      "Watches the given holds, an owner's holds, or all, until Ctrl-C. Changes are created, extended,\n"
      "committed, fulfilled, released, expired, cancelled, partly_fulfilled, edited, returned and\n"
@@ -76,7 +98,8 @@ static const struct command rows[] = {
      "  souk hold watch --token TOKEN -o jsonl >> holds.jsonl\n",
      {{"owner", "OWNER", "only this owner's holds"}, {"token", "TOKEN", "resume after this token and skip the initial snapshot"},
       {"changes-only", NULL, "skip the initial snapshot"}, {"limit", "N", "exit after N changes"},
-      {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_hold_watch},
+      {"outage", "DURATION", "how long to keep reconnecting (60s)"}},
+     RPC_WITH(cli_hold_watch, "HoldService/WatchHolds", NULL, &hold_watch_view)},
 
     {"hold stream", "FILE|-", 1, 1, "create many holds over one stream",
      "Creates one hold per row of a CSV file with a header, or of JSON Lines. The column lines is\n"

@@ -11,19 +11,26 @@ static const struct command rows[] = {
      "--quote within 10 minutes, with the same SKUs and quantities.\n",
      "  souk price quote MUG-RED:2 TEA-GREEN --customer anna\n"
      "  souk price quote MUG-RED:2 --customer anna --for-hold -o json | jq -r .quote_token\n",
-     {{"customer", "ID", "the shopper, if signed in"}, {"visitor", "ID", "the shopper, if not"},
-      {"for-hold", NULL, "also print a quote token"},
-      {"replaces", "HOLD,...", "do not count the promotions that these holds use"},
-      {"channel", "CHANNEL", "sales channel whose stock counts as stock.available"},
-      {"location", "LOCATION,...", "locations whose stock counts (all)"}, CONTEXT_OPTIONS}, cli_price_quote},
+     {{"customer", "ID", "the shopper, if signed in", BIND("customer_id")},
+      {"visitor", "ID", "the shopper, if not", BIND("visitor_id")},
+      {"for-hold", NULL, "also print a quote token", BIND("for_hold", bind_switch)},
+      {"replaces", "HOLD,...", "do not count the promotions that these holds use", BIND("replaces", bind_items)},
+      {"channel", "CHANNEL", "sales channel whose stock counts as stock.available", BIND("channel")},
+      {"location", "LOCATION,...", "locations whose stock counts (all)", BIND("location_ids", bind_items)}, CONTEXT_OPTIONS},
+     RPC("PriceService/QuotePrices", NULL, &quote_view, .rest = {"lines", bind_quote_line}, .defaults = "{\"context\": {}}",
+         .strict_text = true, .check = price_check_quote, .show = price_show_quote)},
     {"price redemptions", "", 0, 0, "list the uses of promotions, newest first",
      "At least one filter is required, and all must match. With --promotion, -o json also has\n"
      "total_uses, the count against its limit_total.\n",
      "  souk price redemptions --customer anna\n  souk price redemptions --reference order-88\n"
      "  souk price redemptions --promotion welcome --limit 20\n",
-     {{"customer", "ID", "only this customer's"}, {"hold", "HOLD", "only this hold's"},
-      {"reference", "TEXT", "only those of holds with this reference, such as an order number"},
-      {"promotion", "NAME", "only this promotion's"}, OPTION_LIMIT}, cli_price_redemptions},
+     {{"customer", "ID", "only this customer's", BIND("customer_id")},
+      {"hold", "HOLD", "only this hold's", BIND("hold_id")},
+      {"reference", "TEXT", "only those of holds with this reference, such as an order number", BIND("reference")},
+      {"promotion", "NAME", "only this promotion's", BIND("promotion")},
+      OPTION_LIMIT},
+     RPC_LIST("PriceService/ListRedemptions", "redemptions", &redemption_view, .strict_text = true,
+         .check = price_check_redemptions, .show = price_show_redemptions)},
 };
 /* clang-format on */
 

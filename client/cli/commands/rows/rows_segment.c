@@ -13,7 +13,10 @@ static const struct command rows[] = {
      "Lists the customers that have a profile and have not withdrawn personalization consent, in no\n"
      "particular order. -o jsonl prints each page as it arrives.\n",
      "  souk segment members regulars\n  souk segment members --when 'customer.spend.EUR >= 500' -o jsonl\n",
-     {{"when", "CONDITION", "list by this condition instead, to try it"}, OPTION_LIMIT}, cli_segment_members},
+     {{"when", "CONDITION", "list by this condition instead, to try it", BIND("when")},
+      OPTION_LIMIT},
+     RPC("SegmentService/ListSegmentMembers", "customer_ids", &segment_member_view, "members", .paged = true,
+         .arguments = {{"segment"}}, .strict_text = true, .check = segment_check_members)},
 
     {"trigger", "", 0, 0, "follow the moments at which a customer is worth a message", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"trigger watch", "", 0, 0, "print the triggers of the last 30 days, then new ones, until Ctrl-C",

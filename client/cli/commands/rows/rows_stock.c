@@ -1,18 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The stock commands. */
 #include "client/cli/commands/cmd_source.h"
+#include "client/cli/commands/cmd_stock.h"
 #include "client/cli/commands/rows/rows.h"
 
 /* clang-format off */
+#define BIND_REASON(FIELD) BIND(FIELD, bind_enum, .prefix = "STOCK_REASON_", \
+    .words = "receipt, sale, return, damage, loss, found, count, correction or import")
+#define BIND_UNITS(FIELD) BIND(FIELD, bind_number, 0, INT64_MAX)
+
 static const struct command rows[] = {
     {"stock", "", 0, 0, "read and change stock levels", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"stock get", "SKU [LOCATION]", 1, 2, "show the stock levels of one SKU",
      "available = on_hand - held - committed - damaged - quality_control - safety_stock\n",
      "  souk stock get MUG-RED\n  souk stock get MUG-RED berlin -o json\n",
-     {{"channel", "CHANNEL", "show availability for this sales channel"}, OPTION_MAX_STALENESS}, cli_stock_get},
+     {{"channel", "CHANNEL", "show availability for this sales channel", BIND("channel")},
+      OPTION_MAX_STALENESS},
+     RPC_WITH(cli_stock_get, "StockService/GetStockLevel", "level", &level_view, .arguments = {{"sku_id"}, {"location_id"}})},
     {"stock list", "", 0, 0, "list stock levels", NULL,
      "  souk stock list --limit 20\n  souk stock list --location berlin\n  souk stock list --sku MUG-RED\n  souk stock list -o jsonl > levels.jsonl\n",
-     {{"sku", "SKU", "only this SKU"}, {"location", "LOCATION", "only this location"}, OPTION_LIMIT, OPTION_MAX_STALENESS}, cli_stock_list},
+     {{"sku", "SKU", "only this SKU", BIND("sku_id")},
+      {"location", "LOCATION", "only this location"}, OPTION_LIMIT, OPTION_MAX_STALENESS},
+     RPC_LIST("StockService/ListStockLevels", "levels", &level_view, .check = stock_check_list,
+         .filter = stock_is_at_location, .show = stock_show_list)},
     {"stock check", "SKU[:QTY][@LOCATION]...", 1, COMMAND_ARGUMENTS_MAX, "check availability without reserving",
      "Applies the rules of hold create: a single location must have the whole quantity of a line.\n"
      "Reports the location with the most units or, with --near, the nearest that has enough. Exits\n"
@@ -27,9 +37,12 @@ static const struct command rows[] = {
      "QUANTITY is signed: +5 adds and -2 subtracts. A bucket cannot become negative.\n",
      "  souk stock adjust MUG-RED berlin +12 --reason receipt --reference PO-771\n"
      "  souk stock adjust MUG-RED berlin -1 --reason damage\n",
-     {{"reason", "REASON", "receipt sale return damage loss found count correction"},
-      {"bucket", "BUCKET", "on_hand (default), damaged, quality_control, incoming, safety_stock, backorder_limit"},
-      OPTION_OCCURRED, OPTIONS_TRACE, OPTION_REFERENCE, OPTION_REQUEST_ID}, cli_stock_adjust},
+     {{"reason", "REASON", "receipt sale return damage loss found count correction", BIND_REASON("adjustment.reason")},
+      {"bucket", "BUCKET", "on_hand (default), damaged, quality_control, incoming, safety_stock, backorder_limit", BIND("adjustment.bucket", bind_enum, .prefix = "STOCK_BUCKET_",
+            .words = "on_hand, damaged, quality_control, incoming, safety_stock or backorder_limit")},
+      OPTION_OCCURRED("adjustment."), OPTIONS_TRACE("adjustment."), OPTION_REFERENCE("adjustment."), OPTION_REQUEST_ID},
+     RPC("StockService/AdjustStock", NULL, &level_response_view, .show = stock_show_write,
+         .arguments = {{"adjustment.sku_id"}, {"adjustment.location_id"}, {"adjustment.quantity", bind_delta}})},
     {"stock batch", "FILE|-", 1, 1, "apply independent adjustments from a file",
      "Reads CSV with a header, or JSON Lines. Required columns: sku_id, location_id, delta. Optional:\n"
      "bucket, reason, reference, time, request_id, request_time. For a continuous feed use souk stock\n"
@@ -42,12 +55,17 @@ static const struct command rows[] = {
      "  souk stock set MUG-RED berlin 40 --reason count\n"
      "  souk stock set MUG-RED berlin 40 --expect 41      only if it is 41 now\n"
      "  souk stock set MUG-RED berlin --safety-stock 2\n",
-     {{"expect", "N", "fail unless on_hand is currently N"}, {"etag", "ETAG", "fail unless the current etag matches"},
-      {"safety-stock", "N", "buffer that holds cannot reserve"}, {"backorder-limit", "N", "units that may be reserved beyond the stock"},
-      {"damaged", "N", "damaged units; subtracted from available even if they exceed on_hand"},
-      {"quality-control", "N", "units on hand that are being inspected"},
-      {"incoming", "N", "units expected but not yet received"},
-      {"reason", "REASON", "count, correction, ..."}, OPTION_OCCURRED, OPTION_REFERENCE, OPTION_REQUEST_ID}, cli_stock_set},
+     {{"expect", "N", "fail unless on_hand is currently N", BIND_UNITS("expected_on_hand")},
+      OPTION_ETAG(""),
+      {"safety-stock", "N", "buffer that holds cannot reserve", BIND_UNITS("safety_stock")},
+      {"backorder-limit", "N", "units that may be reserved beyond the stock", BIND_UNITS("backorder_limit")},
+      {"damaged", "N", "damaged units; subtracted from available even if they exceed on_hand", BIND_UNITS("damaged")},
+      {"quality-control", "N", "units on hand that are being inspected", BIND_UNITS("quality_control")},
+      {"incoming", "N", "units expected but not yet received", BIND_UNITS("incoming")},
+      {"reason", "REASON", "count, correction, ...", BIND_REASON("reason")},
+      OPTION_OCCURRED(""), OPTION_REFERENCE(""), OPTION_REQUEST_ID},
+     RPC("StockService/SetStock", NULL, &level_response_view, .check = stock_check_set, .show = stock_show_write,
+         .arguments = {{"sku_id"}, {"location_id"}, {"on_hand", bind_on_hand}})},
     {"stock move", "SKU QUANTITY FROM TO", 4, 4, "move units between locations or buckets",
      "FROM and TO are LOCATION or LOCATION/BUCKET. BUCKET is on_hand (sound units, the default),\n"
      "damaged, quality_control or incoming. Both sides change atomically, in one movement. Held and\n"
@@ -56,8 +74,11 @@ static const struct command rows[] = {
      "  souk stock move MUG-RED 5 berlin hamburg/incoming          ship\n"
      "  souk stock move MUG-RED 5 hamburg/incoming hamburg         receive\n"
      "  souk stock move MUG-RED 1 berlin berlin/damaged --reason damage\n",
-     {{"reason", "REASON", "receipt sale return damage loss found count correction"},
-      OPTION_REFERENCE, OPTION_REQUEST_ID}, cli_stock_move},
+     {{"reason", "REASON", "receipt sale return damage loss found count correction", BIND_REASON("reason")},
+      OPTION_REFERENCE(""), OPTION_REQUEST_ID},
+     RPC("StockService/MoveStock", NULL, &level_move_view, .show = stock_show_move,
+         .arguments = {{"sku_id"}, {"quantity", bind_moved_quantity}, {"from_location_id", bind_stock_place},
+                       {"to_location_id", bind_stock_place}})},
     {"stock allot", "SKU LOCATION CHANNEL=UNITS|PERCENT%...", 3, 18, "set aside units for sales channels",
      "A hold through a channel takes from that channel's allotment, then from the common units. Other\n"
      "holds take only common units. A percentage applies to available units and later receipts,\n"
@@ -66,18 +87,25 @@ static const struct command rows[] = {
      "  souk stock allot MUG-RED berlin web=20 store=30%\n"
      "  souk hold create MUG-RED:2@berlin --channel web\n"
      "  souk stock get MUG-RED --channel web\n  souk stock allot MUG-RED berlin web=0\n",
-     {{"etag", "ETAG", "fail unless the current etag matches"}, OPTION_REQUEST_ID}, cli_stock_allot},
+     {OPTION_ETAG(""), OPTION_REQUEST_ID},
+     RPC("StockService/AllotStock", "level", &level_view, .arguments = {{"sku_id"}, {"location_id"}},
+         .rest = {"allotments", bind_allotment}, .show = stock_show_allotments)},
     {"stock movements", "[SKU [LOCATION]]", 0, 2, "list movements from the ledger",
      "Lists one SKU's movements newest first, or all movements shard by shard in log order. Times are\n"
      "log times in UTC; --since is inclusive and --until exclusive.\n",
      "  souk stock movements MUG-RED --limit 10\n"
      "  souk stock movements --reference PO-771\n"
      "  souk stock movements --location berlin --since 2026-11-01 --until 2026-12-01 -o jsonl\n",
-     {{"location", "LOCATION", "only movements at this location"}, {"since", "TIME", "at this time or later"},
-      {"until", "TIME", "before this time"}, {"reference", "TEXT", "with exactly this reference"},
-      {"lot", "LOT", "of this lot"}, {"serial", "SERIAL", "of the unit with this serial number"},
-      {"deleted", NULL, "include deleted SKUs with this id; oldest first"}, OPTION_LIMIT},
-     cli_stock_movements},
+     {{"location", "LOCATION", "only movements at this location", BIND("location_id")},
+      {"since", "TIME", "at this time or later", BIND("start_time", bind_time)},
+      {"until", "TIME", "before this time", BIND("end_time", bind_time)},
+      {"reference", "TEXT", "with exactly this reference", BIND("reference")},
+      {"lot", "LOT", "of this lot", BIND("lot")},
+      {"serial", "SERIAL", "of the unit with this serial number", BIND("serial")},
+      {"deleted", NULL, "include deleted SKUs with this id; oldest first", BIND("with_deleted", bind_switch)},
+      OPTION_LIMIT},
+     RPC_LIST("StockService/ListMovements", "movements", &movement_view, .arguments = {{"sku_id"}, {"location_id"}},
+         .strict_text = true, .check = stock_check_movements)},
     {"stock forecast", "[SKU]", 0, 1, "forecast demand and suggest what to reorder",
      "Learns daily demand from the sales and committed holds in the ledger, up to yesterday (UTC).\n"
      "COVER is the days that the available units will last. REORDER brings available plus incoming\n"
@@ -99,7 +127,10 @@ static const struct command rows[] = {
     {"stock count start", "COUNT LOCATION", 2, 2, "start a count at a location", NULL,
      "  souk stock count start INV-26 berlin\n"
      "  souk stock count start INV-26 berlin --at-submit     baseline taken at each submit\n",
-     {{"at-submit", NULL, "take each SKU's baseline when its count is submitted"}, OPTION_REQUEST_ID}, cli_stock_count_start},
+     {{"at-submit", NULL, "take each SKU's baseline when its count is submitted", BIND("baseline", bind_switch, .words = "COUNT_BASELINE_SUBMIT")},
+      OPTION_REQUEST_ID},
+     RPC("StockService/StartCount", NULL, &count_start_view, .arguments = {{"count_id"}, {"location_id"}},
+         .defaults = "{\"baseline\": \"COUNT_BASELINE_START\"}")},
     {"stock count submit", "COUNT [SKU=UNITS...]", 1, COMMAND_ARGUMENTS_MAX, "submit counted quantities",
      "Pass SKU=UNITS arguments, or --file with SKU,UNITS lines (the header sku_id,counted is\n"
      "optional). Submitting a SKU again replaces its count. SKUs that are never submitted are\n"
@@ -109,10 +140,13 @@ static const struct command rows[] = {
      {{"file", "FILE|-", "lines of SKU,UNITS; - is stdin"}, OPTION_REQUEST_ID, READER_OPTIONS}, cli_stock_count_submit},
     {"stock count get", "COUNT", 1, 1, "show a count's progress and the differences it would post",
      "Lists up to 1,000 SKUs that differ from the baseline, so that you can recount before closing.\n",
-     "  souk stock count get INV-26\n", {{NULL, NULL, NULL}}, cli_stock_count_get},
+     "  souk stock count get INV-26\n", {{NULL, NULL, NULL}},
+     RPC("StockService/GetCount", NULL, &count_view, .arguments = {{"count_id"}}, .show = stock_show_count)},
     {"stock count close", "COUNT", 1, 1, "close a count and post its differences", NULL,
      "  souk stock count close INV-26\n  souk stock count close INV-26 --discard    post nothing\n",
-     {{"discard", NULL, "discard the count without posting"}, OPTION_REQUEST_ID}, cli_stock_count_close},
+     {{"discard", NULL, "discard the count without posting", BIND("discard", bind_switch)},
+      OPTION_REQUEST_ID},
+     RPC("StockService/CloseCount", NULL, &count_close_view, .arguments = {{"count_id"}}, .echo = "count_id")},
     {"stock audit", "", 0, 0, "recompute every level from the ledger",
      "Reads every level, sums its movements up to the same log position on the client, and compares\n"
      "each bucket. Writes can continue meanwhile. It also looks for units that are reserved for no hold\n"
@@ -152,7 +186,8 @@ static const struct command rows[] = {
       {"alerts", "ALERT,...", "only changes with these alerts: low_stock reorder_point back_in_stock shortfall hold_expired"},
       {"low-stock", "N", "raise low_stock when available falls to N (0)"},
       {"reorder-point", "N", "raise reorder_point when available + incoming falls to N"},
-      {"limit", "N", "exit after N changes"}, {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_stock_watch},
+      {"limit", "N", "exit after N changes"}, {"outage", "DURATION", "how long to keep reconnecting (60s)"}},
+     RPC_WITH(cli_stock_watch, "StockService/WatchStock", NULL, &stock_watch_view)},
 
     {"source", "", 0, 0, "list and delete the senders of stock and catalogue streams", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"source list", "", 0, 0, "list stream sources and their positions",

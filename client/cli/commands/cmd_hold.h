@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the rows of the hold commands refer to. */
+#ifndef SOUK_CLIENT_CLI_COMMANDS_CMD_HOLD_H
+#define SOUK_CLIENT_CLI_COMMANDS_CMD_HOLD_H
+
+#include "client/cli/commands/rpc_command.h"
+
+binding_reader bind_hold_line; /* SKU[:QTY][@LOCATION] */
+binding_reader bind_edit_line; /* the same, after the word add or remove */
+binding_reader bind_ttl;
+rpc_command_check hold_check_create, hold_check_list, hold_check_extend, hold_check_lines;
+rpc_command_filter hold_has_state;
+void hold_explain_create(const struct cli *cli);
+
+#endif

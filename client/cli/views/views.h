@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The views of the API's messages, by file. */
+#ifndef SOUK_CLIENT_CLI_VIEWS_VIEWS_H
+#define SOUK_CLIENT_CLI_VIEWS_VIEWS_H
+
+#include "client/cli/views/view.h"
+
+/* For the definitions of views. */
+#define VIEW_FIELDS(...)  .fields = ((const struct view_field[]){__VA_ARGS__, {0}})
+#define VIEW_COLUMNS(...) .columns = ((const struct output_column[]){__VA_ARGS__, {0}})
+
+/* views_catalog.c */
+extern const struct view sku_view, generated_sku_view, resolved_sku_view, product_view,
+    location_view, customer_view, segment_member_view, deleted_view;
+
+/* views_stock.c */
+extern const struct view level_view, level_response_view, level_move_view, movement_view,
+    stock_watch_view, count_start_view, count_view, count_difference_view,
+    count_close_view;
+
+/* views_hold.c */
+extern const struct view hold_view, hold_response_view, hold_watch_view, price_view,
+    quote_view, redemption_view;
+
+/* views_cluster.c */
+extern const struct view cluster_view, node_view, shard_view, limit_view;
+
+#endif
