@@ -1,9 +1,31 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/peer/seeds.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "shard/base/hash.h"
+
+/* Rejects what can never be reached, which a node would otherwise retry for ever. */
+static enum status seed_check(const char *address, struct problem *problem)
+{
+    const char *colon = strrchr(address, ':');
+    bool url = strncmp(address, "http://", strlen("http://")) == 0 ||
+               strncmp(address, "https://", strlen("https://")) == 0;
+    if (!url && (colon == NULL || strchr(colon, ']') != NULL)) {
+        return STATUS_OK; /* the resolver has a default port */
+    }
+    char *end = NULL;
+    long port = url ? 0 : strtol(colon + 1, &end, 10);
+    if (port < 1 || port > UINT16_MAX || *end != '\0') {
+        return problem_set(
+            problem, STATUS_INVALID, "join",
+            "join takes HOST:PORT with the number of a node's peer port, as in "
+            "10.0.0.1:7401, not '%.200s'",
+            address);
+    }
+    return STATUS_OK;
+}
 
 enum status seeds_parse(const char *text, struct seeds *out_seeds,
                         struct problem *problem)
@@ -18,6 +40,7 @@ enum status seeds_parse(const char *text, struct seeds *out_seeds,
         }
         char *address = seeds.addresses[seeds.count];
         memcpy(address, text, size);
+        TRY(seed_check(address, problem));
         for (size_t i = 0; i < seeds.count; i++) {
             if (strcmp(seeds.addresses[i], address) == 0) {
                 return problem_set(problem, STATUS_INVALID, "join",

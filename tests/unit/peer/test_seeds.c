@@ -27,6 +27,12 @@ TEST(seeds, repeated_too_many_and_too_long_addresses_are_refused)
     struct problem problem;
     char long_one[DIRECTORY_ADDRESS_BYTES_MAX + 2] = "";
     memset(long_one, 'a', sizeof long_one - 1);
+    EXPECT_STATUS(seeds_parse("a:1,host:word", &seeds, &problem), STATUS_INVALID);
+    EXPECT(strstr(problem.message, "HOST:PORT") &&
+           strstr(problem.message, "'host:word'"));
+    EXPECT_STATUS(seeds_parse("a:65536", &seeds, &problem), STATUS_INVALID);
+    EXPECT_STATUS(seeds_parse("http://a:1", &seeds, &problem), STATUS_INVALID);
+    EXPECT_EQ(parsed("a,[::1],dns:///b:65535").count, 3);
     EXPECT_STATUS(seeds_parse("a:1,b:1,a:1", &seeds, &problem), STATUS_INVALID);
     EXPECT_STATUS(seeds_parse("a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q", &seeds, &problem),
                   STATUS_INVALID);
