@@ -18,16 +18,19 @@ install(TARGETS souk RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 
 # What souk writes about itself, and the demo that it starts.
 if(NOT SOUK_SANITIZE AND NOT SOUK_FUZZ)
-  set(SOUK_PAGES ${CMAKE_CURRENT_BINARY_DIR}/souk.1 ${CMAKE_CURRENT_BINARY_DIR}/souk.bash)
+  set(SOUK_PAGES ${CMAKE_CURRENT_BINARY_DIR}/souk.1 ${CMAKE_CURRENT_BINARY_DIR}/souk.bash
+                 ${CMAKE_CURRENT_BINARY_DIR}/_souk)
   add_custom_command(
     OUTPUT ${SOUK_PAGES}
     COMMAND souk manual > souk.1
     COMMAND souk completion > souk.bash
+    COMMAND souk completion zsh > _souk
     DEPENDS souk COMMENT "man page and completion of souk")
   add_custom_target(souk_pages ALL DEPENDS ${SOUK_PAGES})
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/souk.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/souk.bash
           DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME souk)
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/_souk DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
 endif()
 install(PROGRAMS ${CMAKE_SOURCE_DIR}/deploy/demo DESTINATION ${CMAKE_INSTALL_DATADIR}/souk)
 install(FILES ${CMAKE_SOURCE_DIR}/deploy/tour.py ${CMAKE_SOURCE_DIR}/deploy/tour_cluster.py

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "client/cli/core/cli.h"
+#include "client/cli/core/help.h"
 
 enum {
     MAIN_MESSAGE_BYTES = 512,
@@ -39,8 +40,8 @@ static bool main_globals(struct cli *cli)
         return false;
     }
     cli->deadline_ms = CLI_DEADLINE_MS;
-    if (format != NULL && !output_format_parse(format, &cli->output.format)) {
-        cli_usage(cli, "--output is table, json or jsonl, not '%s'", format);
+    if (format != NULL && !output_format_parse(format, &cli->output)) {
+        cli_usage(cli, "--output is table, json, jsonl, yaml or csv, not '%s'", format);
         return false;
     }
     clock_gettime(CLOCK_REALTIME, &now);

@@ -13,7 +13,7 @@ expect_exit 4 souk --address 127.0.0.1:1 status -o json
 [ "$(field error < "$work/out" | cut -c 1)" = "{" ] || fail "no JSON for a failure"
 expect_exit 2 souk stock frobnicate
 expect_exit 2 souk stock adjust A B many
-expect_exit 2 souk -o yaml status
+expect_exit 2 souk -o xml status
 start_node 0
 # A node that cannot start leaves nothing behind, and says what is wrong.
 expect_exit 1 soukd --dir "$work/second" --port "$port"

@@ -101,7 +101,11 @@ static enum command_exit call_unary(struct cli *cli, struct souk_json_request *r
     if (souk_json_call(cli->client, request, NULL, &reply, &cli->error) != SOUK_OK) {
         return call_failed(cli);
     }
-    fprintf(cli->output.data, "%s\n", reply->json);
+    if (cli->output.syntax == OUTPUT_SYNTAX_JSON) {
+        fprintf(cli->output.data, "%s\n", reply->json);
+    } else {
+        output_object(&cli->output, json_loads(reply->json, 0, NULL));
+    }
     if (reply->answer.replayed) {
         fputs("replayed: this request_id had been applied before\n", stderr);
     }
@@ -194,6 +198,9 @@ static enum command_exit call_stream(struct cli *cli, const struct souk_method *
     const char *lines = request->json;
     if (!cli_option_number(cli, "limit", 1, INT64_MAX, &call.remaining)) {
         return COMMAND_USAGE;
+    }
+    if (cli->output.syntax != OUTPUT_SYNTAX_JSON) {
+        return cli_usage(cli, "a streaming method prints JSON Lines; leave out -o");
     }
     if (cli->output.format == OUTPUT_JSON) {
         cli->output.format = OUTPUT_JSONL; /* an error is one more line */

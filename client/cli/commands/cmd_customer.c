@@ -181,6 +181,10 @@ enum command_exit cli_customer_export(struct cli *cli)
     struct souk_call_options options = {
         .deadline_ms = cli_option(cli, "deadline") != NULL ? cli->deadline_ms : 0};
     struct customer_copy copy = {.cli = cli};
+    if (cli->output.syntax == OUTPUT_SYNTAX_CSV) {
+        return cli_usage(cli,
+                         "CSV would hold only the events; use -o json, jsonl or yaml");
+    }
     if (cli_client(cli) == NULL) {
         return COMMAND_USAGE;
     }

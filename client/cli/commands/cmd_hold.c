@@ -134,6 +134,16 @@ bool hold_has_state(const struct cli *cli, const json_t *row)
     return strcmp(states, "all") == 0 || text_is_one_of(field_text(row, "state"), states);
 }
 
+static void hold_explain_quantity(const char *line, const char *quantity)
+{
+    int size = (int)strcspn(line, "@");
+    if (strchr(line, ':') == NULL) {
+        (void)fprintf(
+            stderr, "souk: '%s' was read as a SKU id; for a quantity, write %.*s:%s%s\n",
+            quantity, size, line, quantity, line + size);
+    }
+}
+
 /* An unknown SKU may be a quantity in the wrong form. Digits are a valid SKU id, so only the
  * server can tell. */
 void hold_explain_create(const struct cli *cli)
@@ -151,5 +161,8 @@ void hold_explain_create(const struct cli *cli)
                 line.sku_id);
         }
         free(copy);
+        if (i > 0 && word[strspn(word, "0123456789")] == '\0') {
+            hold_explain_quantity(cli_argument(cli, i - 1), word);
+        }
     }
 }

@@ -46,6 +46,10 @@ enum command_exit price_show_quote(struct cli *cli, json_t *quote, const json_t 
     json_t *prices = json_incref(json_object_get(quote, "prices"));
     (void)response;
     json_object_del(quote, "prices");
+    for (size_t i = 0;
+         cli->output.syntax == OUTPUT_SYNTAX_CSV && i < json_array_size(prices); i++) {
+        json_object_update(json_array_get(prices, i), quote);
+    }
     view_print_rows(&cli->output, &price_view, "prices", prices, json_incref(quote));
     if (cli->output.format != OUTPUT_JSON && json_object_size(quote) > 0) {
         output_object(&cli->output, json_incref(quote));

@@ -7,6 +7,9 @@
 #include <unistd.h>
 
 #include "client/cli/commands/rpc_command.h"
+#include "client/cli/core/completion.h"
+#include "client/cli/core/help.h"
+#include "client/cli/core/manual.h"
 
 /* NULL for a standalone node, and for a server that does not report it. */
 static json_t *status_placement(struct cli *cli, const json_t *nodes)
@@ -207,8 +210,9 @@ enum command_exit cli_help(struct cli *cli)
         return cli_usage(cli, "%s", message);
     }
     if (line.argument_count > 0) {
-        return cli_usage(cli, "no command '%s %s'", line.command->path,
-                         line.arguments[0]);
+        command_unknown(command_table(), line.command, line.arguments[0], message,
+                        sizeof message);
+        return cli_usage(cli, "%s", message);
     }
     command_help(command_table(), line.command, cli->output.data);
     return COMMAND_OK;
@@ -216,13 +220,24 @@ enum command_exit cli_help(struct cli *cli)
 
 enum command_exit cli_completion(struct cli *cli)
 {
-    command_completion(command_table(), cli->output.data);
+    const char *shell = cli_argument(cli, 0);
+    if (shell == NULL || strcmp(shell, "bash") == 0) {
+        completion_bash(command_table(), cli->output.data);
+    } else if (strcmp(shell, "zsh") == 0) {
+        completion_zsh(command_table(), cli->output.data);
+    } else {
+        return cli_usage(cli, "the shell is bash or zsh, not '%s'", shell);
+    }
     return COMMAND_OK;
 }
 
 enum command_exit cli_manual(struct cli *cli)
 {
-    command_manual(command_table(), souk_version(), cli->output.data);
+    if (cli_switch(cli, "markdown")) {
+        manual_markdown(command_table(), cli->output.data);
+    } else {
+        manual_man(command_table(), souk_version(), cli->output.data);
+    }
     return COMMAND_OK;
 }
 

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <pthread.h>
-#include <string.h>
 
 #include "client/cli/commands/rows/rows.h"
 #include "shard/base/memory.h"
 
 static const struct command_option table_globals[] = {
-    {"output", "FORMAT", "table (default), json or jsonl; one JSON object per run"},
+    {"output", "FORMAT", "table (default), json, jsonl, yaml or csv"},
     {"address", "HOST:PORT",
      "node address, or several separated by commas (SOUK_ADDRESS)"},
     {"deadline", "DURATION", "deadline of the request, including retries (10s)"},
@@ -24,17 +23,21 @@ static struct command_table table = {.globals = table_globals};
 
 static void table_join(void)
 {
-#define AREA_ADDRESS(AREA) &command_rows_##AREA,
-    static const struct command_rows *const areas[] = {COMMAND_AREAS(AREA_ADDRESS) NULL};
+#define AREA_ENTRY(AREA, SECTION) {&command_rows_##AREA, SECTION},
+    static const struct {
+        const struct command_rows *rows;
+        const char *section;
+    } areas[] = {COMMAND_AREAS(AREA_ENTRY){NULL, NULL}};
     size_t count = 0;
-    for (size_t i = 0; areas[i] != NULL; i++) {
-        count += areas[i]->count;
+    for (size_t i = 0; areas[i].rows != NULL; i++) {
+        count += areas[i].rows->count;
     }
     struct command *commands = memory_alloc(count * sizeof *commands);
-    for (size_t i = 0; areas[i] != NULL; i++) {
-        memcpy(commands + table.count, areas[i]->rows,
-               areas[i]->count * sizeof *commands);
-        table.count += areas[i]->count;
+    for (size_t i = 0; areas[i].rows != NULL; i++) {
+        for (size_t k = 0; k < areas[i].rows->count; k++) {
+            commands[table.count] = areas[i].rows->rows[k];
+            commands[table.count++].section = areas[i].section;
+        }
     }
     table.commands = commands;
 }

@@ -95,7 +95,6 @@ static json_t *many_summary(const struct many *many, bool whole)
 {
     json_t *summary = json_object();
     double seconds = (double)(progress_now_us() - many->start_us) / 1e6;
-    json_object_set(summary, "answers", many->view.events);
     output_text(summary, "file", many->path);
     output_number(summary, many->done_word, (int64_t)many->done);
     output_number(summary, "replayed", (int64_t)many->replayed);
@@ -116,7 +115,8 @@ enum command_exit many_end(struct many *many, enum status read,
         progress_end(&many->progress, answered, progress_now_us());
     }
     if (many->view.events != NULL && (answered > 0 || whole)) {
-        output_object(&cli->output, many_summary(many, whole));
+        output_rows(&cli->output, "answers", NULL, json_incref(many->view.events),
+                    many_summary(many, whole));
         cli->output.format = OUTPUT_TABLE; /* one object per run: what failed is said */
     }
     fprintf(stderr, "%llu %s", (unsigned long long)many->done, many->done_word);

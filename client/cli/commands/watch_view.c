@@ -102,10 +102,9 @@ enum command_exit watch_view_end(struct watch_view *view, enum souk_code code)
                                              : "";
     const char *oldest = souk_error_metadata(&cli->error, "oldest_token");
     if (view->events != NULL && (ended || json_array_size(view->events) > 0)) {
-        json_t *all = json_object();
-        json_object_set(all, "events", view->events);
-        output_text(all, "resume_token", token);
-        output_object(&cli->output, all);
+        json_t *extra = json_object();
+        output_text(extra, "resume_token", token);
+        output_rows(&cli->output, "events", NULL, json_incref(view->events), extra);
     }
     if (token[0] != '\0') {
         if (view->repeated > 0) {

@@ -17,9 +17,30 @@ const struct souk_tls *cli_tls(const struct cli *cli)
     return cli->tls.authority != NULL ? &cli->tls : NULL;
 }
 
+/* gRPC's own schemes, such as dns:/// and unix://, are valid addresses; a URL is not. */
+static bool cli_address_is_url(struct cli *cli)
+{
+    static const char *const schemes[] = {"http://", "https://", "grpc://", "grpcs://",
+                                          "tcp://"};
+    for (size_t i = 0; i < sizeof schemes / sizeof schemes[0]; i++) {
+        const char *url = strcasestr(cli->address, schemes[i]);
+        if (url != NULL) {
+            const char *host = url + strlen(schemes[i]);
+            cli_usage(cli, "%s is HOST:PORT, not a URL: write %.*s%s",
+                      cli_switch(cli, "address") ? "--address" : "SOUK_ADDRESS",
+                      (int)strcspn(host, "/,"), host,
+                      strstr(schemes[i], "s:") != NULL
+                          ? ", and --tls-authority FILE for TLS"
+                          : "");
+            return true;
+        }
+    }
+    return false;
+}
+
 struct souk_client *cli_client(struct cli *cli)
 {
-    if (cli->client == NULL) {
+    if (cli->client == NULL && !cli_address_is_url(cli)) {
         struct souk_client_options options = {
             .addresses = cli->address,
             .deadline_ms = cli->deadline_ms,
@@ -196,7 +217,7 @@ static void cli_say(const char *format, va_list arguments)
 static void cli_error_json(struct cli *cli, const struct souk_error *error)
 {
     json_t *object, *metadata, *fields;
-    if (cli->output.format == OUTPUT_TABLE) {
+    if (cli->output.format == OUTPUT_TABLE || cli->output.syntax == OUTPUT_SYNTAX_CSV) {
         return;
     }
     object = json_object();

@@ -3,11 +3,19 @@
 
 #include <string.h>
 
-/* True when `path` is `prefix` or lies below it. */
-static bool command_below(const char *path, const char *prefix, size_t prefix_size)
+#include "client/cli/core/suggest.h"
+
+const char *command_child_name(const struct command *parent, const struct command *child)
 {
-    return strncmp(path, prefix, prefix_size) == 0 &&
-           (path[prefix_size] == '\0' || path[prefix_size] == ' ');
+    const char *name = child->path;
+    if (parent != NULL) {
+        size_t size = strlen(parent->path);
+        if (strncmp(name, parent->path, size) != 0 || name[size] != ' ') {
+            return NULL;
+        }
+        name += size + 1;
+    }
+    return strchr(name, ' ') == NULL ? name : NULL;
 }
 
 static const struct command *command_find(const struct command_table *table,
@@ -87,7 +95,10 @@ static bool command_parse_option(struct command_words *words, struct command_lin
         return true;
     }
     if (option == NULL) {
-        snprintf(words->message, words->message_size, "unknown option '%s'", word);
+        const char *meant = suggest_option(words->table, line->command, name, size);
+        snprintf(words->message, words->message_size, "unknown option '%s'%s%s%s", word,
+                 meant ? "; did you mean '--" : "", meant ? meant : "",
+                 meant ? "'?" : "");
         return false;
     }
     if (option->value == NULL) {
@@ -147,6 +158,15 @@ static bool command_check(const struct command_line *line, char *message, size_t
     return true;
 }
 
+void command_unknown(const struct command_table *table, const struct command *parent,
+                     const char *word, char *message, size_t message_size)
+{
+    const char *meant = suggest_command(table, parent, word);
+    snprintf(message, message_size, "no command '%s%s%s'%s%s%s",
+             parent ? parent->path : "", parent ? " " : "", word,
+             meant ? "; did you mean '" : "", meant ? meant : "", meant ? "'?" : "");
+}
+
 bool command_parse(const struct command_table *table, int argc, char *argv[],
                    struct command_line *line, char *message, size_t message_size)
 {
@@ -164,9 +184,7 @@ bool command_parse(const struct command_table *table, int argc, char *argv[],
         } else if (line->argument_count == 0 && command_descend(table, line, word)) {
             continue;
         } else if (command_is_group(line)) {
-            snprintf(message, message_size, "no command '%s%s%s'",
-                     line->command ? line->command->path : "", line->command ? " " : "",
-                     word);
+            command_unknown(table, line->command, word, message, message_size);
             return false;
         } else if (line->argument_count == COMMAND_ARGUMENTS_MAX) {
             snprintf(message, message_size, "more than %d arguments",
@@ -232,196 +250,4 @@ void command_again(const struct command_table *table, const struct command_line 
     for (size_t i = 0; i < line->argument_count; i++) {
         command_again_word(line->arguments[i], out);
     }
-}
-
-static void command_help_options(const struct command_option *options, const char *title,
-                                 FILE *out)
-{
-    if (options->name == NULL) {
-        return;
-    }
-    fprintf(out, "\n%s:\n", title);
-    for (; options->name != NULL; options++) {
-        char left[64];
-        snprintf(left, sizeof left, "%s--%s%s%s",
-                 strcmp(options->name, "output") == 0 ? "-o, " : "", options->name,
-                 options->value ? " " : "", options->value ? options->value : "");
-        fprintf(out, "  %-26s %s\n", left, options->summary);
-    }
-}
-
-static void command_help_children(const struct command_table *table, const char *prefix,
-                                  FILE *out)
-{
-    size_t size = strlen(prefix);
-    for (size_t i = 0; i < table->count; i++) {
-        const struct command *child = &table->commands[i];
-        const char *rest = child->path + (size ? size + 1 : 0);
-        char left[64];
-        if ((size > 0 &&
-             (!command_below(child->path, prefix, size) || child->path[size] == '\0')) ||
-            strchr(rest, ' ') != NULL) {
-            continue;
-        }
-        snprintf(left, sizeof left, "%s %s", rest, child->run ? child->arguments : "...");
-        fprintf(out, "  %-34s %s\n", left, child->summary);
-    }
-}
-
-static void command_help_examples(const char *examples, FILE *out)
-{
-    if (examples != NULL) {
-        fprintf(out, "\nExamples:\n%s", examples);
-    }
-}
-
-static void command_help_top(const struct command_table *table, FILE *out)
-{
-    fprintf(out, "souk - inventory and recommendations from the command line\n\n"
-                 "Usage: souk COMMAND ... [OPTIONS]\n\nCommands:\n");
-    command_help_children(table, "", out);
-    command_help_options(table->globals, "Global options", out);
-    command_help_examples(
-        "  souk demo                      start a cluster with sample data\n"
-        "  souk status                    show nodes, shards and totals\n"
-        "  souk stock list --limit 10     list stock levels\n"
-        "  souk hold create MUG-RED:2     reserve two units\n",
-        out);
-    fprintf(out, "\nWrites are idempotent. To retry one by hand, repeat the command with "
-                 "the same\n"
-                 "--request-id: it is applied once and returns the same result.\n");
-    fprintf(out, "\nExit codes: 0 done, 1 refused or failed, 2 usage, 3 unhealthy, "
-                 "4 unreachable, 5 deadline.\n"
-                 "More: souk COMMAND --help\n");
-}
-
-void command_help(const struct command_table *table, const struct command *command,
-                  FILE *out)
-{
-    if (command == NULL) {
-        command_help_top(table, out);
-        return;
-    }
-    fprintf(out, "souk %s - %s\n\n", command->path, command->summary);
-    if (command->run == NULL) {
-        fprintf(out, "Usage: souk %s COMMAND ... [OPTIONS]\n\nCommands:\n",
-                command->path);
-        command_help_children(table, command->path, out);
-    } else {
-        fprintf(out, "Usage: souk %s%s%s [OPTIONS]\n", command->path,
-                command->arguments[0] ? " " : "", command->arguments);
-    }
-    if (command->details != NULL) {
-        fprintf(out, "\n%s", command->details);
-    }
-    command_help_options(command->options, "Options", out);
-    command_help_options(table->globals, "Global options", out);
-    command_help_examples(command->examples, out);
-}
-
-static void command_completion_options(const struct command_option *options, FILE *out)
-{
-    for (; options->name != NULL; options++) {
-        fprintf(out, " --%s", options->name);
-    }
-}
-
-void command_completion(const struct command_table *table, FILE *out)
-{
-    fprintf(out, "# bash completion for souk; load it with: source <(souk completion)\n"
-                 "_souk()\n{\n"
-                 "    local word=${COMP_WORDS[COMP_CWORD]} path='' words='' i\n"
-                 "    for ((i = 1; i < COMP_CWORD; i++)); do\n"
-                 "        case \"${COMP_WORDS[i]}\" in -*) ;; *) "
-                 "path=\"$path ${COMP_WORDS[i]}\" ;; esac\n"
-                 "    done\n"
-                 "    case \"$path\" in\n");
-    /* Deeper paths first: the first pattern that matches wins. */
-    for (size_t i = table->count; i-- > 0;) {
-        const struct command *command = &table->commands[i];
-        fprintf(out, "    ' %s'*) words='", command->path);
-        for (size_t j = 0; command->run == NULL && j < table->count; j++) {
-            const char *child = table->commands[j].path;
-            size_t size = strlen(command->path);
-            if (command_below(child, command->path, size) && child[size] == ' ') {
-                fprintf(out, " %s", child + size + 1);
-            }
-        }
-        command_completion_options(command->options, out);
-        command_completion_options(table->globals, out);
-        fprintf(out, "' ;;\n");
-    }
-    fprintf(out, "    *) words='");
-    for (size_t i = 0; i < table->count; i++) {
-        if (strchr(table->commands[i].path, ' ') == NULL) {
-            fprintf(out, " %s", table->commands[i].path);
-        }
-    }
-    command_completion_options(table->globals, out);
-    fprintf(out, "' ;;\n    esac\n"
-                 "    COMPREPLY=($(compgen -o default -W \"$words\" -- \"$word\"))\n"
-                 "}\ncomplete -o default -F _souk souk\n");
-}
-
-/* A leading dot or quote would be a request to the typesetter. */
-static void command_manual_text(const char *text, FILE *out)
-{
-    bool line_start = true;
-    for (; *text != '\0'; text++) {
-        if (line_start && (*text == '.' || *text == '\'')) {
-            fputs("\\&", out);
-        }
-        if (*text == '\\' || *text == '-') {
-            fputc('\\', out);
-        }
-        fputc(*text == '\\' ? 'e' : *text, out);
-        line_start = *text == '\n';
-    }
-}
-
-static void command_manual_options(const struct command_option *options, FILE *out)
-{
-    for (; options->name != NULL; options++) {
-        fputs(".TP\n.B ", out);
-        command_manual_text("--", out);
-        command_manual_text(options->name, out);
-        fprintf(out, "%s%s\n", options->value ? " " : "",
-                options->value ? options->value : "");
-        command_manual_text(options->summary, out);
-        fputc('\n', out);
-    }
-}
-
-void command_manual(const struct command_table *table, const char *version, FILE *out)
-{
-    fprintf(out,
-            ".TH SOUK 1 \"\" \"souk %s\" \"User Commands\"\n.SH NAME\n"
-            "souk \\- inventory and recommendations from the command line\n"
-            ".SH SYNOPSIS\n.B souk\n.I COMMAND\n[\\fIOPTIONS\\fR]\n.SH COMMANDS\n",
-            version);
-    for (size_t i = 0; i < table->count; i++) {
-        const struct command *command = &table->commands[i];
-        if (command->run == NULL) {
-            continue;
-        }
-        fprintf(out, ".SS souk %s %s\n", command->path, command->arguments);
-        command_manual_text(command->summary, out);
-        fputs(".\n.PP\n", out);
-        if (command->details != NULL) {
-            fputs(".nf\n", out);
-            command_manual_text(command->details, out);
-            fputs(".fi\n", out);
-        }
-        command_manual_options(command->options, out);
-        if (command->examples != NULL) {
-            fputs(".PP\n.nf\n", out);
-            command_manual_text(command->examples, out);
-            fputs(".fi\n", out);
-        }
-    }
-    fputs(".SH OPTIONS\n", out);
-    command_manual_options(table->globals, out);
-    fputs(".SH EXIT STATUS\n0 done, 1 refused or failed, 2 usage, 3 unhealthy, "
-          "4 unreachable, 5 deadline.\n",
-          out);
 }

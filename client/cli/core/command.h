@@ -25,6 +25,9 @@ enum command_exit {
     COMMAND_DEADLINE = 5,
 };
 
+#define COMMAND_EXITS                                                                    \
+    "0 done, 1 refused or failed, 2 usage, 3 unhealthy, 4 unreachable, 5 deadline"
+
 struct binding;
 struct cli;
 struct rpc_command;
@@ -47,6 +50,7 @@ struct command {
     struct command_option options[COMMAND_OPTIONS_MAX + 1];
     enum command_exit (*run)(struct cli *cli);
     const struct rpc_command *rpc; /* may be NULL */
+    const char *section;           /* its heading in help; set by command_table */
 };
 
 struct command_table {
@@ -57,6 +61,9 @@ struct command_table {
 
 /* The table of souk. */
 const struct command_table *command_table(void);
+
+/* Returns the last word of `child` if it is directly below `parent` (NULL: the top), else NULL. */
+const char *command_child_name(const struct command *parent, const struct command *child);
 
 struct command_line {
     const struct command *command; /* NULL: the top */
@@ -76,16 +83,13 @@ struct command_line {
  */
 bool command_parse(const struct command_table *table, int argc, char *argv[],
                    struct command_line *line, char *message, size_t message_size);
+/* Says that `word` is no command below `parent`, and which one may have been meant. */
+void command_unknown(const struct command_table *table, const struct command *parent,
+                     const char *word, char *message, size_t message_size);
 /* The value of an option, "" for a switch, NULL when not given; the last one counts. */
 const char *command_option(const struct command_line *line, const char *name);
 /* What was typed once more, fit for a shell, but with this value of that option. */
 void command_again(const struct command_table *table, const struct command_line *line,
                    const char *option, const char *value, FILE *out);
-
-/* Help for one level; NULL is the top. */
-void command_help(const struct command_table *table, const struct command *command,
-                  FILE *out);
-void command_completion(const struct command_table *table, FILE *out);
-void command_manual(const struct command_table *table, const char *version, FILE *out);
 
 #endif

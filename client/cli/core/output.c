@@ -6,29 +6,44 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/core/output_private.h"
 #include "client/cli/core/text.h"
 #include "shard/base/assert.h"
 #include "shard/base/buffer.h"
 
 enum {
     OUTPUT_CELL_BYTES = 512,
-    OUTPUT_JSON_FLAGS = JSON_REAL_PRECISION(9),
 };
 
-bool output_format_parse(const char *text, enum output_format *out_format)
+bool output_format_parse(const char *text, struct output *output)
 {
-    static const char *const names[] = {"table", "json", "jsonl"};
-    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (strcmp(text, names[i]) == 0) {
-            *out_format = (enum output_format)i;
+    static const struct {
+        const char *name;
+        enum output_format format;
+        enum output_syntax syntax;
+    } formats[] = {
+        {"table", OUTPUT_TABLE, OUTPUT_SYNTAX_JSON},
+        {"json", OUTPUT_JSON, OUTPUT_SYNTAX_JSON},
+        {"jsonl", OUTPUT_JSONL, OUTPUT_SYNTAX_JSON},
+        {"yaml", OUTPUT_JSON, OUTPUT_SYNTAX_YAML},
+        {"csv", OUTPUT_JSON, OUTPUT_SYNTAX_CSV},
+    };
+    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
+        if (strcmp(text, formats[i].name) == 0) {
+            output->format = formats[i].format;
+            output->syntax = formats[i].syntax;
             return true;
         }
     }
     return false;
 }
 
-static void output_json(struct output *output, const json_t *value, size_t flags)
+static void output_json(struct output *output, json_t *value, size_t flags)
 {
+    if (output->syntax == OUTPUT_SYNTAX_YAML) {
+        output_yaml(output->data, value);
+        return;
+    }
     json_dumpf(value, output->data, OUTPUT_JSON_FLAGS | flags);
     fputc('\n', output->data);
 }
@@ -127,7 +142,9 @@ static void output_table(struct output *output, const struct output_column *colu
 void output_rows(struct output *output, const char *name,
                  const struct output_column *columns, json_t *rows, json_t *extra)
 {
-    if (output->format == OUTPUT_JSON) {
+    if (output->syntax == OUTPUT_SYNTAX_CSV) {
+        output_csv(output->data, columns, rows);
+    } else if (output->format == OUTPUT_JSON) {
         json_t *object = json_object();
         json_object_set(object, name, rows);
         if (extra != NULL) {
@@ -170,6 +187,8 @@ void output_object(struct output *output, json_t *object)
 {
     if (output->format == OUTPUT_TABLE) {
         output_object_table(output, object);
+    } else if (output->syntax == OUTPUT_SYNTAX_CSV) {
+        output_rows(output, "", NULL, json_pack("[O]", object), NULL);
     } else {
         output_json(output, object, output->format == OUTPUT_JSONL ? JSON_COMPACT : 0);
     }

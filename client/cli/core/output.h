@@ -19,8 +19,16 @@ enum output_format {
     OUTPUT_JSONL,
 };
 
+/* How the one value of OUTPUT_JSON is written. */
+enum output_syntax {
+    OUTPUT_SYNTAX_JSON,
+    OUTPUT_SYNTAX_YAML,
+    OUTPUT_SYNTAX_CSV, /* only its rows */
+};
+
 struct output {
     enum output_format format;
+    enum output_syntax syntax;
     FILE *data;
 };
 
@@ -31,11 +39,13 @@ struct output_column {
     bool right;
 };
 
-bool output_format_parse(const char *text, enum output_format *out_format);
+/* Sets the format and the syntax from the value of -o. */
+bool output_format_parse(const char *text, struct output *output);
 
 /*
  * Rows under a name: {"levels": [...]}. `extra` (may be NULL) is merged into the JSON
- * object. Both references are taken. Columns end with a zeroed one.
+ * object. Both references are taken. Columns end with a zeroed one; only a table
+ * needs them.
  */
 void output_rows(struct output *output, const char *name,
                  const struct output_column *columns, json_t *rows, json_t *extra);

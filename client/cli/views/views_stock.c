@@ -97,14 +97,14 @@ static void format_balances(const struct view_cell *cell)
     side_show_change(cell->shown, from, "held");
     side_show_units(cell->shown, from, "held");
     side_show_units(cell->shown, from, "committed");
-    if (cell->output->format == OUTPUT_TABLE) {
+    bool table = cell->output->format == OUTPUT_TABLE;
+    if (table || cell->output->syntax == OUTPUT_SYNTAX_CSV) {
         char text[CHANGES_BYTES] = "";
         side_describe(from, text);
         side_describe(to, text);
         output_text(cell->shown, "others", text);
-        return;
     }
-    for (size_t i = BUCKET_DAMAGED; i < OUTPUT_BUCKETS; i++) {
+    for (size_t i = BUCKET_DAMAGED; !table && i < OUTPUT_BUCKETS; i++) {
         side_show_if_changed(cell->shown, from, output_buckets[i].name);
         side_show_if_changed(cell->shown, to, output_buckets[i].name);
     }

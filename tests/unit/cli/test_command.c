@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/commands/rpc_command.h"
-#include "client/cli/core/command.h"
+#include "client/cli/core/completion.h"
+#include "client/cli/core/help.h"
+#include "client/cli/core/manual.h"
 #include "tests/lib/test.h"
 
 static char message[512];
@@ -97,6 +99,26 @@ TEST(command, says_what_is_wrong)
     EXPECT(strstr(message, "unknown option '--colour'") != NULL);
     EXPECT(!parse(&line, "hold create A --ttl"));
     EXPECT(strstr(message, "--ttl wants a value") != NULL);
+}
+
+TEST(command, suggests_what_a_mistyped_word_may_mean)
+{
+    static const char *const cases[][2] = {
+        {"stok list", "no command 'stok'; did you mean 'stock'?"},
+        {"stock adjsut", "no command 'stock adjsut'; did you mean 'stock adjust'?"},
+        {"hold fulfill", "no command 'hold fulfill'; did you mean 'hold fulfil'?"},
+        {"merch", "no command 'merch'; did you mean 'merchandising'?"},
+        {"adjust", "no command 'adjust'; did you mean 'stock adjust'?"},
+        {"create", "no command 'create'"},
+        {"hold list --onwer=a", "unknown option '--onwer=a'; did you mean '--owner'?"},
+        {"--adress a", "unknown option '--adress'; did you mean '--address'?"},
+        {"hold list --xyz", "unknown option '--xyz'"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct command_line line;
+        EXPECT(!parse(&line, cases[i][0]));
+        EXPECT_STRING(message, cases[i][1]);
+    }
 }
 
 /* Compares the request of a command line, or one field of it, as JSON with ' for ". */
@@ -230,12 +252,12 @@ static void render_all_help(FILE *out)
 
 static void render_completion(FILE *out)
 {
-    command_completion(command_table(), out);
+    completion_bash(command_table(), out);
 }
 
 static void render_manual(FILE *out)
 {
-    command_manual(command_table(), "1.2.3", out);
+    manual_man(command_table(), "1.2.3", out);
 }
 
 TEST(command, help_completion_and_manual_name_every_command_and_option)
@@ -257,10 +279,61 @@ TEST(command, help_completion_and_manual_name_every_command_and_option)
     }
 }
 
-TEST(command, the_completion_is_bash)
+TEST(command, help_has_each_heading_once)
 {
-    FILE *shell = popen("bash -n 2>&1", "w");
+    static char text[16384];
+    FILE *out = fmemopen(text, sizeof text, "w");
+    command_help(command_table(), NULL, out);
+    fclose(out);
+    const char *heading = strstr(text, "\n\nStock and reservations:\n  stock ...");
+    EXPECT(heading != NULL && strstr(heading + 3, "Stock and reservations:") == NULL);
+    EXPECT(strstr(text, "\n\nTools:\n  call ") != NULL);
+}
+
+TEST(command, bash_completes_commands_and_options)
+{
+    FILE *shell = popen("bash", "w");
     EXPECT(shell != NULL);
-    command_completion(command_table(), shell);
+    completion_bash(command_table(), shell);
+    fputs("offers() { COMP_WORDS=(souk \"$@\"); COMP_CWORD=$#; _souk; echo "
+          "\"${COMPREPLY[*]}\"; }\n"
+          "[ \"$(offers sto)\" = stock ] && [ \"$(offers -o json stock cou)\" = count ] "
+          "&&\n"
+          "[ \"$(offers hold create MUG --own)\" = --owner ]\n",
+          shell);
     EXPECT_EQ(pclose(shell), 0);
+}
+
+static void render_zsh(FILE *out)
+{
+    completion_zsh(command_table(), out);
+}
+
+TEST(command, zsh_completion_quotes_its_descriptions)
+{
+    char *text = rendered(render_zsh);
+    EXPECT(strstr(text, "#compdef souk\n") == text);
+    EXPECT(strstr(text, "'--brand:default: the product'\\''s'\n") != NULL);
+    free(text);
+}
+
+static void render_markdown(FILE *out)
+{
+    manual_markdown(command_table(), out);
+}
+
+TEST(command, the_reference_page_is_current)
+{
+    char *text = rendered(render_markdown), *page = NULL;
+    size_t size = 0;
+    FILE *file = fopen(test_source("../docs/cli.md"), "r");
+    EXPECT(file != NULL && getdelim(&page, &size, '\0', file) > 0);
+    fclose(file);
+    const char *state = page != NULL && strcmp(text, page) == 0
+                            ? "current"
+                            : "docs/cli.md is stale; run: build/release/bin/souk manual "
+                              "--markdown > docs/cli.md";
+    EXPECT_STRING(state, "current");
+    free(page);
+    free(text);
 }

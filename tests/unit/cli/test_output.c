@@ -85,13 +85,47 @@ TEST(output, json_is_one_value_that_reads_back)
     free(text);
 }
 
+static void expect_written(const char *format, const char *json, const char *expected)
+{
+    char *text = NULL;
+    size_t size = 0;
+    struct output output = {.data = open_memstream(&text, &size)};
+    EXPECT(output_format_parse(format, &output));
+    output_rows(&output, "levels", columns, json_loads(json, 0, NULL), NULL);
+    fclose(output.data);
+    EXPECT_STRING(text, expected);
+    free(text);
+}
+
+TEST(output, csv_has_every_key_and_guards_formulas)
+{
+    expect_written("csv", "[]", "sku_id,available,tags,note\n");
+    expect_written("csv",
+                   "[{\"sku_id\":\"=1+1\",\"available\":-3,\"tags\":[\"a\",\"b\"],"
+                   "\"note\":\"x,\\n\"},"
+                   "{\"sku_id\":\"@A\",\"price\":\"-0.50\",\"=k\":true,\"small\":-1e-7}]",
+                   "sku_id,available,tags,note,price,'=k,small\n"
+                   "'=1+1,-3,\"[\"\"a\"\",\"\"b\"\"]\",\"x,\n\",,,\n"
+                   "'@A,,,,-0.50,true,-1e-7\n");
+}
+
+TEST(output, yaml_keeps_text_as_text_and_numbers_as_numbers)
+{
+    expect_written(
+        "yaml",
+        "[{\"a\":\"No\",\"b\":\"7.90\",\"c\":\"\",\"d\":\"x: "
+        "y\",\"on\":[1,2.0,1e-7,true,\"mug\"],\"e\":{}}]",
+        "---\nlevels:\n- a: \"No\"\n  b: \"7.90\"\n  c: \"\"\n  d: 'x: y'\n"
+        "  \"on\":\n  - 1\n  - 2.0\n  - 1.0e-07\n  - true\n  - mug\n  e: {}\n");
+}
+
 TEST(output, formats_and_names_parse_strictly)
 {
-    enum output_format format;
+    struct output output;
     enum souk_stock_reason reason;
     enum souk_event_kind kind;
-    EXPECT(output_format_parse("jsonl", &format) && format == OUTPUT_JSONL);
-    EXPECT(!output_format_parse("yaml", &format));
+    EXPECT(output_format_parse("jsonl", &output) && output.format == OUTPUT_JSONL);
+    EXPECT(!output_format_parse("xml", &output));
     EXPECT(output_reason_parse("receipt", &reason) && reason == SOUK_REASON_RECEIPT);
     EXPECT(!output_reason_parse("hold", &reason));
     EXPECT(output_event_parse("cart_add", &kind) && kind == SOUK_EVENT_CART_ADD);

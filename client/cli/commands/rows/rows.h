@@ -8,21 +8,21 @@
 
 #include "client/cli/commands/rpc_command.h"
 
-/* In the order in which help lists them. */
+/* Each area with its heading in help, in the order in which help lists them. */
 /* clang-format off */
 #define COMMAND_AREAS(X) \
-    X(cluster) \
-    X(stock) \
-    X(hold) \
-    X(price) \
-    X(rec) \
-    X(merchandising) \
-    X(experiment) \
-    X(catalog) \
-    X(customer) \
-    X(segment) \
-    X(files) \
-    X(tools)
+    X(stock, "Stock and reservations") \
+    X(hold, "Stock and reservations") \
+    X(catalog, "Catalogue") \
+    X(customer, "Customers") \
+    X(segment, "Customers") \
+    X(rec, "Recommendations and prices") \
+    X(price, "Recommendations and prices") \
+    X(merchandising, "Recommendations and prices") \
+    X(experiment, "Recommendations and prices") \
+    X(files, "Files") \
+    X(cluster, "Running a cluster") \
+    X(tools, "Tools")
 /* clang-format on */
 
 struct command_rows {
@@ -34,7 +34,8 @@ struct command_rows {
     const struct command_rows command_rows_##AREA = {ROWS,                               \
                                                      sizeof(ROWS) / sizeof((ROWS)[0])}
 
-#define COMMAND_ROWS_DECLARE(AREA) extern const struct command_rows command_rows_##AREA;
+#define COMMAND_ROWS_DECLARE(AREA, SECTION)                                              \
+    extern const struct command_rows command_rows_##AREA;
 COMMAND_AREAS(COMMAND_ROWS_DECLARE)
 
 /* clang-format off */

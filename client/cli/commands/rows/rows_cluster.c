@@ -20,14 +20,6 @@ static const struct command rows[] = {
      "  souk demo store /tmp/store --seed 7\n",
      {{"seed", "N", "random seed (1)"}, {"skus", "N", "approximate number of SKUs (2000)"},
       {"customers", "N", "customers (5000)"}, {"events", "N", "events (100000)"}}, cli_demo_store},
-    {"outcome", "REQUEST_ID", 1, 1, "find out whether a write with a lost response was applied",
-     "The outcome is final: a request that has not arrived yet will never be applied, so repeat it\n"
-     "with a new --request-id. For hold create, pass the SKU of the first line.\n",
-     "  souk outcome 01a22192-d331-7b39-94b9-0d8edb6a4a52 --sku MUG-RED\n"
-     "  souk outcome order-7 --sku MUG-RED --request-time 2026-12-01T08:26:00Z\n",
-     {{"sku", "SKU", "the SKU that the request wrote"}, {"location", "LOCATION", "the location that the request wrote"},
-      {"hold", "HOLD", "the hold that the request changed"},
-      {"request-time", "TIME", "time of the first attempt; required unless the id is a UUIDv7"}}, cli_outcome},
     {"status", "", 0, 0, "show nodes, shards and totals",
      "APPLIED is a shard's last log entry that is durable and visible to reads. FLUSHED is the last\n"
      "entry that a restart need not replay; it catches up within 30 seconds (setting\n"
