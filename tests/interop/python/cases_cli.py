@@ -415,3 +415,41 @@ def test_a_recommendation_is_for_a_channel_and_says_what_a_backorder_adds(world)
     done = subprocess.run([SOUK, "--address", server.address, "rec", *asked, "--backorder"],
                           capture_output=True, text=True)
     assert "WITH BACKORDER" in done.stdout and "IN STOCK" not in done.stdout, done.stdout
+
+
+def test_lists_show_the_fields_that_get_shows(world):
+    server, sku, owner = world.shared, world.name("cli"), world.name("cart")
+    server.sku(sku, on_hand=5)
+    hold = souk(server, "hold", "create", f"{sku}:2", "--owner", owner)[0]["hold_id"]
+    souk(server, "hold", "commit", hold)
+    souk(server, "hold", "fulfil", hold, f"{sku}:1")
+    got, _ = souk(server, "hold", "get", hold)
+    same(got["lines"][0]["shipped"], 1)
+    same(souk(server, "hold", "list", "--owner", owner)[0]["holds"], [got])
+    gift = world.name("gift")
+    souk(server, "sku", "put", gift)
+    souk(server, "sku", "tracking", gift, "untracked")
+    same(souk(server, "sku", "get", gift)[0]["tracking"], "untracked")
+    listed = {row["sku_id"]: row["tracking"] for row in souk(server, "sku", "list")[0]["skus"]}
+    same((listed[sku], listed[gift]), ("tracked", "untracked"))
+
+
+def test_moves_and_counts_take_an_id_of_ones_own(world):
+    server, sku, count, place = world.shared, world.name("cli"), world.name("n"), world.name("l")
+    server.sku(sku, on_hand=5)
+    souk(server, "location", "put", place)
+    for number, words in enumerate((("move", sku, "2", "main", place),
+                                    ("count", "start", count, place),
+                                    ("count", "submit", count, f"{sku}=1"),
+                                    ("count", "close", count))):
+        souk(server, "stock", *words, "--request-id", f"{count}-{number}")
+    same(souk(server, "stock", "get", sku, place)[0]["on_hand"], 1)
+
+
+def test_common_slips_are_answered_with_the_right_form(world):
+    server, sku = world.shared, world.name("cli")
+    server.sku(sku, on_hand=5)
+    _, err = souk(server, "hold", "create", f"{sku}@main", "987654", code=1)
+    assert f"write {sku}:987654@main" in err, err
+    _, err = souk(server, "status", "--address", f"http://{server.address}/", code=2)
+    assert f"HOST:PORT, not a URL: write {server.address}\n" in err, err
