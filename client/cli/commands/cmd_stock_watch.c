@@ -21,6 +21,51 @@ enum {
 
 /* --- Showing ---------------------------------------------------------------------------- */
 
+static void watch_put_alerts(json_t *event, const char *key, uint32_t alerts)
+{
+    json_t *list = json_array();
+    for (unsigned alert = 1; alert < WATCH_ALERTS; alert++) {
+        if (alerts & 1u << alert) {
+            json_array_append_new(list, json_string(watch_alerts[alert]));
+        }
+    }
+    json_object_set_new(event, key, list);
+}
+
+/* Changes come at the rate of all writes, and a view would cost six times the CPU. */
+static json_t *watch_change_event(const struct souk_stock_change *change)
+{
+    const struct souk_movement *movement = &change->movement;
+    json_t *event = json_object();
+    json_object_set_new(event, "event", json_string("change"));
+    output_time(event, "time", movement->log_time_ms);
+    output_text(event, "sku_id", movement->sku_id);
+    output_text(event, "location_id", movement->location_id);
+    output_text(event, "reason", output_reason_name(movement->reason));
+    output_number(event, "on_hand_change",
+                  movement->after.on_hand - movement->before.on_hand);
+    output_number(event, "on_hand", movement->after.on_hand);
+    output_number(event, "held", movement->after.held);
+    output_number(event, "committed", movement->after.committed);
+    output_number(event, "incoming", movement->after.incoming);
+    output_text(event, "reference", movement->reference);
+    output_text(event, "hold_id", movement->hold_id);
+    watch_put_alerts(event, "alerts", change->alerts);
+    if (movement->to_location_id[0] != '\0') {
+        output_text(event, "to_location_id", movement->to_location_id);
+        output_number(event, "to_on_hand_change",
+                      movement->to_after.on_hand - movement->to_before.on_hand);
+        output_number(event, "to_on_hand", movement->to_after.on_hand);
+        output_number(event, "to_held", movement->to_after.held);
+        output_number(event, "to_incoming", movement->to_after.incoming);
+        watch_put_alerts(event, "to_alerts", change->to_alerts);
+    }
+    output_number(event, "shard_id", (int64_t)movement->shard_id);
+    output_number(event, "log_index", (int64_t)movement->log_index);
+    output_number(event, "log_sub", movement->log_sub);
+    return event;
+}
+
 /* The members of one level in an event. */
 struct watch_keys {
     const char *location_id, *on_hand, *change, *held, *alerts;
@@ -70,7 +115,15 @@ static void watch_line(const json_t *event)
 
 static bool watch_part(void *context, const struct souk_stock_watch_part *part)
 {
-    return watch_view_response(context, souk_stock_watch_json(part, CLI_JSON_FORMAT));
+    struct watch_view *view = context;
+    size_t shown = 0;
+    if (part->change_count == 0) {
+        return watch_view_response(view, souk_stock_watch_json(part, CLI_JSON_FORMAT));
+    }
+    for (; shown < part->change_count && view->left > 0; shown++, view->left--) {
+        watch_view_show(view, watch_change_event(&part->changes[shown]));
+    }
+    return watch_view_part(view, shown, part->change_count, part->resume_token);
 }
 
 /* --- The command ------------------------------------------------------------------------ */

@@ -118,34 +118,6 @@ static void format_destination(const struct view_cell *cell)
     }
 }
 
-/* A watch always shows the buckets on which its alerts depend. */
-static void format_watched(const struct view_cell *cell)
-{
-    side_show_units(cell->shown, side_from(cell->value), "incoming");
-    if (is_move(cell->value)) {
-        side_show_units(cell->shown, side_to(cell->value), "held");
-        side_show_units(cell->shown, side_to(cell->value), "incoming");
-    }
-}
-
-static void format_alerts(const struct view_cell *cell)
-{
-    json_t *words = json_array();
-    for (size_t i = 0; i < json_array_size(cell->value); i++) {
-        json_t *item = json_pack("{s:O}", "alert", json_array_get(cell->value, i));
-        json_array_append_new(words, field_word(item, "alert", "STOCK_ALERT_"));
-        json_decref(item);
-    }
-    view_set(cell, words);
-}
-
-static void format_to_alerts(const struct view_cell *cell)
-{
-    if (is_move(json_object_get(cell->message, "movement"))) {
-        format_alerts(cell);
-    }
-}
-
 static void format_difference(const struct view_cell *cell)
 {
     view_set(cell, json_integer(field_number(cell->message, "counted") -
@@ -259,23 +231,10 @@ static const struct view stock_snapshot_view = {
         {"stamp", view_omit}),
 };
 
-static const struct view stock_change_view = {
-    VIEW_FIELDS(
-        {"", view_constant, "event", .text = "change"},
-        {"movement", view_inline, .view = &movement_view},
-        {"movement", format_watched},
-        {"alerts", format_alerts},
-        {"to_alerts", format_to_alerts}),
-};
-
-static const struct view stock_changes_view = {
-    VIEW_FIELDS({"changes", view_list, .view = &stock_change_view}),
-};
-
 const struct view stock_watch_view = {
     VIEW_FIELDS(
         {"snapshot", view_inline, .view = &stock_snapshot_view},
-        {"changes", view_inline, .view = &stock_changes_view},
+        {"changes", view_omit}, /* cmd_stock_watch.c prints them, for speed */
         {"heartbeat", view_omit},
         {"resume_token", view_value}),
 };

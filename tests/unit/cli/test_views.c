@@ -127,7 +127,7 @@ TEST(views, show_or_omit_every_field_of_their_messages)
         }
     }
     EXPECT_STRING(audit_fault(&audit), "");
-    EXPECT(audit.row_count > 200);
+    EXPECT(audit.row_count > 150);
 }
 
 static void expect_limit_fault(const struct view_field *fields, const char *fault)
