@@ -248,11 +248,15 @@ struct inventory_count_submit {
     struct slice count_id;
     const struct inventory_count_line *lines; /* all of the shard's range */
     uint32_t line_count;                      /* 1 to INVENTORY_COUNT_SUBMIT_MAX */
+    /* Level 3. If not empty, a count of another location is NOT_FOUND. No part of what was
+     * asked. */
+    struct slice location_id;
 };
 
 struct inventory_count_close {
     struct slice count_id;
-    bool discard; /* post nothing */
+    bool discard;             /* post nothing */
+    struct slice location_id; /* as of a submission */
 };
 
 enum hold_ttl_kind {
@@ -394,9 +398,11 @@ struct inventory_hold_message {
     enum hold_state state; /* STATE */
     int64_t expire_ms;     /* PREPARE, STATE */
     bool fulfil;           /* STATE: fulfil it and report */
-    uint32_t code;         /* VOTE: 1 it is TENTATIVE; else as in a remembered outcome */
-    uint32_t field;        /* VOTE: enum inventory_field of a refusal */
-    uint32_t line;         /* VOTE: place of the line refused */
+    /* VOTE: 1 it is TENTATIVE; else as in a remembered outcome. ACK of a commit, level 3:
+     * NOT_FOUND if lines of the hold may be lost here; `lines` has those that are not. */
+    uint32_t code;
+    uint32_t field;          /* VOTE: enum inventory_field of a refusal */
+    uint32_t line;           /* VOTE: place of the line refused */
     enum hold_report report; /* ACK; VOTE: SHORT if only undecided units are there */
     const struct inventory_shortage *shortages; /* VOTE, ACK; lines are places */
     uint32_t shortage_count;

@@ -565,6 +565,26 @@ static void home_shortages(struct hold_home *home,
     }
 }
 
+/* The share has only the lines that it lists. A recovery has lost the others, so their units
+ * are missing, like those that vanish in a count. */
+static void home_note_lost_lines(struct hold_row *hold,
+                                 const struct inventory_hold_message *message)
+{
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        struct hold_line_row *line = &hold->lines[i];
+        bool lost = line->remote && line->sku->node.hash == message->sku_hash &&
+                    line->location.size > 0 && hold_line_open(line) > 0;
+        for (uint32_t k = 0; lost && k < message->line_count; k++) {
+            lost = message->lines[k].place != line->origin ||
+                   !slice_equal(message->lines[k].location_id, line->location);
+        }
+        if (lost) {
+            line->stock.missing = hold_line_open(line);
+            line->backordered = 0;
+        }
+    }
+}
+
 static void home_ack(struct inventory *inventory, struct hold_row *hold,
                      struct hold_share *share,
                      const struct inventory_hold_message *message)
@@ -582,6 +602,11 @@ static void home_ack(struct inventory *inventory, struct hold_row *hold,
         return;
     }
     share->acked = message->version;
+    if (message->code != 0 && share->acked == home->version &&
+        hold->state == HOLD_STATE_COMMITTED && !home->own_fulfilled &&
+        state_level_3(inventory)) {
+        home_note_lost_lines(hold, message);
+    }
     /* A share that ends reports nothing; what left before a Cancel has to stay known. */
     /* Nor has a share a part that could report, if its units left before a split. */
     if (share->report != HOLD_REPORT_FULFILLED ||

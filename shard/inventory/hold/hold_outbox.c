@@ -161,8 +161,9 @@ static void parcel_reply(const struct inventory *inventory,
         kind == INVENTORY_ORDER_REPLY
             ? order_peer_find(inventory, message->step, message->sku_hash)
             : NULL;
-    if (part != NULL &&
-        (kind == INVENTORY_HOLD_VOTE || part->allow_backorder || part->unreported != 0)) {
+    bool lists =
+        kind == INVENTORY_HOLD_VOTE || (kind == INVENTORY_HOLD_ACK && message->code != 0);
+    if (part != NULL && (lists || part->allow_backorder || part->unreported != 0)) {
         backorder_report(part, arena, message);
     }
     if (step != NULL && message->phase == ORDER_PHASE_PREPARE) {

@@ -680,6 +680,12 @@ static void part_ack(struct inventory *inventory,
         .shortages = shortages->shortages,
         .shortage_count = shortages->shortage_count,
     };
+    if (message->state == HOLD_STATE_COMMITTED && !message->fulfil &&
+        state_level_3(inventory) &&
+        (inventory->heritage.restored ||
+         state_part_find(inventory, message->hold_id, message->sku_hash) == NULL)) {
+        ack.code = result_code(STATUS_NOT_FOUND);
+    }
     hold_mail_put(inventory, INVENTORY_HOLD_ACK, message->hold_id.anchor, &ack);
 }
 

@@ -165,6 +165,17 @@ static void item_claim(const struct hold_moved *line,
         (wide)line->level->claim + (item->action == ORDER_SHIP ? item->quantity : ready));
 }
 
+static void item_short(const struct inventory_order_item *item, int64_t requested,
+                       int64_t available, struct inventory_outcome *out)
+{
+    if (out->shortage_count == INVENTORY_SHORTAGES_MAX) {
+        out->shortages_omitted++;
+    } else {
+        out->shortages[out->shortage_count++] = (struct inventory_shortage){
+            .line = item->asked, .requested = requested, .available = available};
+    }
+}
+
 /* Judges and clears the sums of the item's level. True: it fits but for other prepared steps. */
 static bool item_judge(const struct hold_moved *line,
                        const struct inventory_order_item *item,
@@ -184,11 +195,8 @@ static bool item_judge(const struct hold_moved *line,
     if (line->stock->waiting != NULL) {
         line->stock->waiting->claim = 0;
     }
-    if (requested > available && out->shortage_count == INVENTORY_SHORTAGES_MAX) {
-        out->shortages_omitted++;
-    } else if (requested > available) {
-        out->shortages[out->shortage_count++] = (struct inventory_shortage){
-            .line = item->asked, .requested = requested, .available = available};
+    if (requested > available) {
+        item_short(item, requested, available, out);
     }
     return requested > 0 && requested > there - reserved;
 }
@@ -209,6 +217,9 @@ static bool items_check_stock(const struct inventory *inventory,
                 contended = item_judge(&line, item, out) || contended;
             } else if (line.level != NULL) {
                 item_claim(&line, item);
+            } else if (judging && item->action == ORDER_CONFIRM && item->quantity > 0 &&
+                       state_level_3(inventory)) {
+                item_short(item, item->quantity, 0, out); /* a recovery lost the line */
             }
         }
     }

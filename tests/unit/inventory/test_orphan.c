@@ -2,6 +2,7 @@
 /* Holds across shards after a recovery has lost one shard, or its recent writes. */
 #include <stdlib.h>
 
+#include "shard/inventory/inventory_private.h"
 #include "shard/inventory/orphan.h"
 #include "shard/inventory/prices.h"
 #include "shard/replica/command.h"
@@ -297,6 +298,56 @@ TEST(orphan, an_order_whose_part_is_lost_ships_or_cancels)
     EXPECT_LEVEL("A@L1", "9/0/0");
     EXPECT_LEVEL("B@L1", "6/0/1");
     EXPECT_EQ(shards_unsettled(&shop->shards), 0);
+    shop_close(shop);
+}
+
+TEST(orphan, a_cart_whose_part_is_lost_commits_with_missing_units)
+{
+    struct shop *shop = stocked();
+    struct store_batch before = copy_of(shop_world(shop, 'B'));
+    const struct inventory_hold_id id = shop_hold(shop, "A:1 B:3 C:2");
+    go_back(shop, shop_world(shop, 'B'), &before);
+    (void)shop_hold(shop, "B:10");
+    struct inventory_command strict = world_change_command(INVENTORY_HOLD_COMMIT, id);
+    strict.hold_change.require_stock = true;
+    EXPECT_STATUS(shop_ask(shop, strict), STATUS_INSUFFICIENT_STOCK);
+    EXPECT_EQ(shop->outcome.shortages[0].line, 1);
+    EXPECT_EQ(shop->outcome.shortages[0].requested, 3);
+    EXPECT_EQ(shop->outcome.shortages[0].available, 0);
+    shop->reloads = true;
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
+    EXPECT_SLICE(shop_describe(shop, id), S("committed A:1@L1 B:3@L1 missing=3 C:2@L1"));
+    EXPECT_LEVEL("B@L1", "10/10/0");
+    shop_close(shop);
+}
+
+TEST(orphan, a_cart_commits_strictly_without_its_lost_line)
+{
+    struct shop *shop = stocked();
+    struct store_batch before = copy_of(shop_world(shop, 'B'));
+    const struct inventory_hold_id id = shop_hold(shop, "A:1 B:3");
+    go_back(shop, shop_world(shop, 'B'), &before);
+    struct inventory_command strict = world_change_command(INVENTORY_HOLD_COMMIT, id);
+    strict.hold_change.require_stock = true;
+    strict.hold_change.lines =
+        &(struct inventory_hold_line){.sku_id = shop_sku(shop, 'A'), .quantity = 1};
+    strict.hold_change.line_count = 1;
+    EXPECT_OK(shop_ask(shop, strict));
+    EXPECT_SLICE(shop_describe(shop, id), S("committed A:1@L1 B:0@L1"));
+    shop_close(shop);
+}
+
+TEST(orphan, a_part_that_lost_a_merge_reports_that_line_as_missing)
+{
+    struct shop *shop = stocked();
+    const struct inventory_hold_id id = shop_hold(shop, "A:1 B:3");
+    struct store_batch before = copy_of(shop_world(shop, 'B'));
+    EXPECT_OK(shop_ask(shop, shop_merge_command(id, shop_hold(shop, "B:2"))));
+    go_back(shop, shop_world(shop, 'B'), &before);
+    shop_world(shop, 'B')->inventory->heritage.restored = true;
+    shop_world(shop, 'B')->inventory->dirty_heritage = true;
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
+    EXPECT_SLICE(shop_describe(shop, id), S("committed A:1@L1 B:3@L1 B:2@L1 missing=2"));
     shop_close(shop);
 }
 
