@@ -127,9 +127,11 @@ CODEC(command_count_line, CommandCountLine, struct inventory_count_line,
     (BYTES, sku_id) (NUMBER, counted))
 
 CODEC(count_submit, CountSubmit, struct inventory_count_submit,
-    (BYTES, count_id) (LIST, lines, lines, line_count, INVENTORY_COUNT_SUBMIT_MAX, command_count_line))
+    (BYTES, count_id) (LIST, lines, lines, line_count, INVENTORY_COUNT_SUBMIT_MAX, command_count_line)
+    (BYTES, location_id))
 
-CODEC(count_close, CountClose, struct inventory_count_close, (BYTES, count_id) (NUMBER, discard))
+CODEC(count_close, CountClose, struct inventory_count_close,
+    (BYTES, count_id) (NUMBER, discard) (BYTES, location_id))
 
 /* --- Holds and orders -------------------------------------------------------------------- */
 

@@ -49,6 +49,17 @@ deliver north 2 mixed || fail "a delivery through a new node: $(cat "$folder/as.
 everywhere north before mixed
 as north 2 stock stream "$folder/north.csv" --source north || fail "a stream through a new node"
 bin=$new souk_at 2 stock audit > /dev/null 2>&1 || fail "the audit in a mixed cluster"
+souk_at 1 stock count start north:q4 south > /dev/null
+for words in "submit north:q4 MUG=1" "close north:q4"; do
+  # shellcheck disable=SC2086
+  as north 2 stock count $words || true
+  grep -q PERMISSION_DENIED "$folder/as.out" || fail "count $words at another location: $(cat "$folder/as.out")"
+done
+souk_at 1 stock count close north:q4 > /dev/null
+for words in "start north:1 north" "submit north:1 MUG=102" "close north:1"; do
+  # shellcheck disable=SC2086
+  as north 2 stock count $words || fail "count $words: $(cat "$folder/as.out")"
+done
 expect north 102
 verified 1 1 2 3 4
 echo "ok - old and new nodes apply a bound warehouse's requests alike"

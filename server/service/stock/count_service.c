@@ -76,6 +76,85 @@ static enum status count_to_all(struct edge_many *many, struct inventory_command
     return STATUS_OK;
 }
 
+/* Makes every part a question about the count. */
+static void count_query(struct edge_many *many, struct slice count_id,
+                        uint32_t differences_max)
+{
+    for (unsigned p = 0; p < many->part_count; p++) {
+        many->parts[p].query =
+            (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
+                                   .inventory = {.kind = INVENTORY_QUERY_COUNT,
+                                                 .identifier = count_id,
+                                                 .page_size = differences_max}};
+    }
+}
+
+/* --- Bound warehouses -------------------------------------------------------------- */
+
+/* A submission or a closing names no location, so that of the count is read first. The command
+ * then carries it, which from feature level 3 on also stops it at a count that began meanwhile. */
+struct count_guard {
+    struct inventory_command command;
+    void (*go_on)(struct edge_many *many, struct inventory_command *command);
+};
+
+/* False: the count is open at a location that is not the caller's. */
+static bool count_own_location(const struct edge_many *asked, struct slice *out)
+{
+    const struct warehouse *warehouse = warehouse_of(asked->edge.rpc);
+    /* Any of its own will do if none is open: the call may be a retry. */
+    *out = slice_from_string((const char *)warehouse->locations.data);
+    for (unsigned p = 0; p < asked->part_count; p++) {
+        const struct inventory_open_count *count =
+            asked->parts[p].answer.inventory.open_count;
+        if (count != NULL && !warehouse_has_location(warehouse, count->location_id)) {
+            return false;
+        }
+        *out = count != NULL ? count->location_id : *out;
+    }
+    return true;
+}
+
+static void count_guarded(struct edge_many *asked)
+{
+    struct count_guard *guard = asked->user;
+    struct inventory_command *command = &guard->command;
+    struct slice *kept = command->kind == INVENTORY_COUNT_CLOSE
+                             ? &command->count_close.location_id
+                             : &command->count_submit.location_id;
+    struct edge_many *many;
+    struct problem problem;
+    struct slice location;
+    if (!edge_many_read_ok(asked)) {
+        edge_many_done(asked);
+        return;
+    }
+    if (!count_own_location(asked, &location)) {
+        problem_set(&problem, STATUS_PERMISSION_DENIED, "count_id",
+                    "count_id: this count is of a location that is not in this "
+                    "certificate");
+        edge_fail(&asked->edge, &problem);
+    } else if ((*kept = arena_slice(asked->edge.arena, location)).size == 0) {
+        edge_fail_memory(&asked->edge);
+    } else if ((many = edge_many_from(&asked->edge, asked->request)) != NULL) {
+        guard->go_on(many, command);
+    }
+    edge_many_done(asked);
+}
+
+/* Asks the shards of `many`, and goes on with a new one that has no parts yet. */
+static void count_guard(struct edge_many *many, struct slice count_id,
+                        const struct count_guard *guard)
+{
+    many->user = arena_copy(many->edge.arena, guard, sizeof *guard);
+    if (many->user == NULL) {
+        edge_fail_memory(&many->edge);
+        return;
+    }
+    count_query(many, count_id, 1);
+    edge_many_submit(many, count_guarded);
+}
+
 /* --- Refusals ---------------------------------------------------------------------- */
 
 static void count_refusal(const struct edge_part *part, const char *count_id,
@@ -241,12 +320,70 @@ void stock_start_count(struct rpc_call *rpc, const Souk__V1__StartCountRequest *
 
 /* --- Submit ------------------------------------------------------------------------ */
 
+/* A submission that one shard has refused, because it has no such count. */
+struct count_gap {
+    size_t line;   /* the first on that shard */
+    bool recorded; /* other shards have taken their lines */
+};
+
+static void count_gap_asked(struct edge_many *asked)
+{
+    const Souk__V1__SubmitCountRequest *request = asked->request;
+    const struct count_gap *gap = asked->user;
+    struct problem problem;
+    bool open = gap->recorded;
+    for (unsigned p = 0; p < asked->part_count; p++) {
+        const struct edge_part *part = &asked->parts[p];
+        open = open || (part->call.status == STATUS_OK &&
+                        part->answer.inventory.open_count != NULL);
+    }
+    if (open) {
+        problem_set(&problem, STATUS_NOT_FOUND, "count_id",
+                    "the count is open, but not on the shard of lines[%zu], as after a "
+                    "recovery; %s recorded. Start the count again with the same id, then "
+                    "submit again",
+                    gap->line, gap->recorded ? "only some lines were" : "no line was");
+    } else {
+        refusal_missing(&problem, "count_id", "open count",
+                        slice_from_string(request->count_id), "StartCount");
+    }
+    edge_fail(&asked->edge, &problem);
+    edge_many_done(asked);
+}
+
+/* Fails the call, once it is known whether other shards have the count. */
+static void count_gap_ask(struct edge_many *submitted, const struct edge_part *refused)
+{
+    const Souk__V1__SubmitCountRequest *request = submitted->request;
+    struct edge_many *many = edge_many_from(&submitted->edge, request);
+    struct count_gap gap = {.line = refused->group.items[0]};
+    struct problem problem;
+    if (many == NULL) {
+        return;
+    }
+    for (unsigned p = 0; p < submitted->part_count; p++) {
+        gap.recorded |= count_part_status(&submitted->parts[p]) == STATUS_OK;
+    }
+    many->user = arena_copy(many->edge.arena, &gap, sizeof gap);
+    if (many->user == NULL || count_all_parts(many, &problem) != STATUS_OK) {
+        edge_fail_memory(&many->edge);
+        return;
+    }
+    count_query(many, slice_from_string(request->count_id), 1);
+    edge_many_submit(many, count_gap_asked);
+}
+
 static void count_submitted(struct edge_many *many)
 {
+    const struct edge_part *failed = count_failed(many, false);
     const Souk__V1__SubmitCountRequest *request = many->request;
     struct reply reply = {.arena = many->edge.arena};
     Souk__V1__SubmitCountResponse response = SOUK__V1__SUBMIT_COUNT_RESPONSE__INIT;
-    if (!count_refused(many, request->count_id, false, request)) {
+    if (failed != NULL && failed->call.status == STATUS_OK &&
+        failed->outcomes[0].status == STATUS_NOT_FOUND &&
+        failed->outcomes[0].inventory.field == INVENTORY_FIELD_COUNT_ID) {
+        count_gap_ask(many, failed);
+    } else if (!count_refused(many, request->count_id, false, request)) {
         for (unsigned p = 0; p < many->part_count; p++) {
             response.lines += many->parts[p].outcomes[0].inventory.count.lines;
         }
@@ -258,10 +395,10 @@ static void count_submitted(struct edge_many *many)
     edge_many_done(many);
 }
 
-static enum status count_lines(struct edge_many *many,
-                               const Souk__V1__SubmitCountRequest *request,
-                               char ***out_sku_ids, struct problem *problem)
+/* Checks the lines, and makes a part for each shard that has some. */
+static enum status count_line_parts(struct edge_many *many, struct problem *problem)
 {
+    const Souk__V1__SubmitCountRequest *request = many->request;
     char field[COUNT_FIELD_BYTES];
     char **sku_ids;
     TRY(check_count("lines", request->n_lines, 1, INVENTORY_COUNT_SUBMIT_MAX, problem));
@@ -280,8 +417,7 @@ static enum status count_lines(struct edge_many *many,
         }
         sku_ids[i] = line->sku_id;
     }
-    *out_sku_ids = sku_ids;
-    return STATUS_OK;
+    return edge_many_by_sku(many, "lines", sku_ids, request->n_lines, problem);
 }
 
 /* Each part gets its lines, in the order of the request. */
@@ -343,14 +479,11 @@ static void count_known(struct edge_many *asked)
     const Souk__V1__SubmitCountRequest *request = asked->request;
     struct edge_many *many;
     struct problem problem;
-    char **sku_ids = NULL;
     if (edge_many_read_ok(asked)) {
         if (count_unknown(asked, &problem)) {
             edge_fail(&asked->edge, &problem);
         } else if ((many = edge_many_from(&asked->edge, request)) != NULL) {
-            if (count_lines(many, request, &sku_ids, &problem) != STATUS_OK ||
-                edge_many_by_sku(many, "lines", sku_ids, request->n_lines, &problem) !=
-                    STATUS_OK) {
+            if (count_line_parts(many, &problem) != STATUS_OK) {
                 edge_fail(&many->edge, &problem);
             } else {
                 count_propose(many, asked->user);
@@ -383,28 +516,39 @@ static void count_ask(struct edge_many *many, const struct inventory_command *co
     edge_many_submit(many, count_known);
 }
 
+static void count_submit_lines(struct edge_many *many, struct inventory_command *command)
+{
+    struct problem problem;
+    if (count_line_parts(many, &problem) != STATUS_OK) {
+        edge_fail(&many->edge, &problem);
+    } else if (many->part_count > 1) {
+        count_ask(many, command);
+    } else {
+        count_propose(many, command);
+    }
+}
+
 void stock_submit_count(struct rpc_call *rpc, const Souk__V1__SubmitCountRequest *request,
                         void *context)
 {
     struct edge_many *many = edge_many_new(context, rpc, request);
     struct inventory_command command = {.kind = INVENTORY_COUNT_SUBMIT};
     struct problem problem;
-    char **sku_ids = NULL;
     if (many == NULL) {
         return;
     }
     if (edge_identity(&many->edge, request->request_id, request->request_time,
                       &command.identity, &problem) != STATUS_OK ||
         check_plain_id("count_id", request->count_id, &command.count_submit.count_id,
-                       &problem) != STATUS_OK ||
-        count_lines(many, request, &sku_ids, &problem) != STATUS_OK ||
-        edge_many_by_sku(many, "lines", sku_ids, request->n_lines, &problem) !=
-            STATUS_OK) {
+                       &problem) != STATUS_OK) {
         edge_fail(&many->edge, &problem);
-    } else if (many->part_count > 1) {
-        count_ask(many, &command);
+    } else if (warehouse_of(rpc) == NULL) {
+        count_submit_lines(many, &command);
+    } else if (count_line_parts(many, &problem) == STATUS_OK) {
+        count_guard(many, command.count_submit.count_id,
+                    &(struct count_guard){command, count_submit_lines});
     } else {
-        count_propose(many, &command);
+        edge_fail(&many->edge, &problem);
     }
 }
 
@@ -450,6 +594,16 @@ static void count_closed(struct edge_many *many)
     edge_many_done(many);
 }
 
+static void count_close_all(struct edge_many *many, struct inventory_command *command)
+{
+    struct problem problem;
+    if (count_to_all(many, command, &problem) != STATUS_OK) {
+        edge_fail(&many->edge, &problem);
+        return;
+    }
+    edge_many_submit(many, count_closed);
+}
+
 void stock_close_count(struct rpc_call *rpc, const Souk__V1__CloseCountRequest *request,
                        void *context)
 {
@@ -463,12 +617,16 @@ void stock_close_count(struct rpc_call *rpc, const Souk__V1__CloseCountRequest *
     if (edge_identity(&many->edge, request->request_id, request->request_time,
                       &command.identity, &problem) != STATUS_OK ||
         check_plain_id("count_id", request->count_id, &command.count_close.count_id,
-                       &problem) != STATUS_OK ||
-        count_to_all(many, &command, &problem) != STATUS_OK) {
+                       &problem) != STATUS_OK) {
         edge_fail(&many->edge, &problem);
-        return;
+    } else if (warehouse_of(rpc) == NULL) {
+        count_close_all(many, &command);
+    } else if (count_all_parts(many, &problem) == STATUS_OK) {
+        count_guard(many, command.count_close.count_id,
+                    &(struct count_guard){command, count_close_all});
+    } else {
+        edge_fail(&many->edge, &problem);
     }
-    edge_many_submit(many, count_closed);
 }
 
 /* --- Get --------------------------------------------------------------------------- */
@@ -556,12 +714,6 @@ void stock_get_count(struct rpc_call *rpc, const Souk__V1__GetCountRequest *requ
         edge_fail(&many->edge, &problem);
         return;
     }
-    for (unsigned p = 0; p < many->part_count; p++) {
-        many->parts[p].query =
-            (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                   .inventory = {.kind = INVENTORY_QUERY_COUNT,
-                                                 .identifier = count_id,
-                                                 .page_size = COUNT_DIFFERENCES_MAX}};
-    }
+    count_query(many, count_id, COUNT_DIFFERENCES_MAX);
     edge_many_submit(many, count_got);
 }

@@ -154,6 +154,16 @@ void count_start(struct inventory *inventory, const struct inventory_count_start
 
 /* --- Submit ----------------------------------------------------------------------------------- */
 
+/* NULL: there is none, or it is not of the location that the command is limited to. */
+static struct count_row *count_find_at(const struct inventory *inventory,
+                                       struct slice count_id, struct slice location_id)
+{
+    struct count_row *count = count_find(inventory, count_id);
+    bool foreign = count != NULL && location_id.size > 0 && state_level_3(inventory) &&
+                   !slice_equal(count->location->node.id, location_id);
+    return foreign ? NULL : count;
+}
+
 /* Every SKU is here and known, and the count stays within its limit. */
 static bool count_may_submit(struct inventory *inventory, const struct count_row *count,
                              const struct inventory_count_submit *command,
@@ -209,7 +219,8 @@ void count_submit(struct inventory *inventory,
                   const struct inventory_count_submit *command, struct arena *arena,
                   struct inventory_outcome *out)
 {
-    struct count_row *count = count_find(inventory, command->count_id);
+    struct count_row *count =
+        count_find_at(inventory, command->count_id, command->location_id);
     if (count == NULL) {
         outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_COUNT_ID);
         return;
@@ -285,7 +296,8 @@ static void count_post_line(struct inventory *inventory, const struct count_row 
 void count_close(struct inventory *inventory, const struct inventory_count_close *command,
                  struct arena *arena, struct inventory_outcome *out)
 {
-    struct count_row *count = count_find(inventory, command->count_id);
+    struct count_row *count =
+        count_find_at(inventory, command->count_id, command->location_id);
     if (count == NULL) {
         outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_COUNT_ID);
         return;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/base/feature_level.h"
 #include "shard/base/rng.h"
+#include "shard/replica/command.h"
 #include "tests/lib/test.h"
 #include "tests/unit/inventory/world.h"
 
@@ -312,5 +314,30 @@ TEST(count, shows_what_closing_it_now_would_post)
     EXPECT_EQ(world.last.count.found, 5);
     EXPECT_EQ(world.last.count.lost, 3);
     EXPECT(read_count(&world, "C") == NULL);
+    world_close(&world);
+}
+
+TEST(count, a_command_limited_to_a_location_finds_no_count_of_another)
+{
+    struct world world;
+    const struct inventory_count_line line = {S("A"), 1};
+    struct inventory_command commands[] = {submit_command("C", &line),
+                                           close_command("C", false)};
+    count_world(&world);
+    world.feature_level = FEATURE_LEVEL_3;
+    for (int own = 0; own < 2; own++) {
+        commands[0].count_submit.location_id = own ? S("L1") : S("L2");
+        commands[1].count_close.location_id = commands[0].count_submit.location_id;
+        for (int i = 0; i < 2; i++) {
+            struct inventory_command command = commands[i];
+            struct slice bytes;
+            world_identify(&world, &command);
+            EXPECT_OK(command_encode_sku(&command, &world.arena, &bytes));
+            EXPECT_OK(command_decode_sku(bytes, &world.arena, &command));
+            EXPECT_STATUS(world_apply(&world, command)->status,
+                          own ? STATUS_OK : STATUS_NOT_FOUND);
+        }
+        EXPECT_EQ(on_hand(&world, "A"), own ? 1 : 10);
+    }
     world_close(&world);
 }
