@@ -287,6 +287,17 @@ const struct warehouse *warehouse_of(const struct rpc_call *call)
     return state != NULL ? state->warehouse : NULL;
 }
 
+bool warehouse_may_speak_for(const struct rpc_call *call, struct slice name)
+{
+    const struct access_call *state = rpc_call_guard_state(call);
+    if (state != NULL && state->warehouse != NULL) {
+        return slice_equal(state->warehouse->name, name);
+    }
+    /* A caller without a role has come this far only if roles are not required. */
+    return state == NULL || state->caller->credential.role == ROLE_OPERATOR ||
+           state->caller->credential.role == ROLE_NONE;
+}
+
 /* --- Life ------------------------------------------------------------------------------ */
 
 enum status access_open(const struct settings *settings, struct access **out_access,

@@ -11,6 +11,11 @@ static struct slice warehouse_location_at(const struct warehouse *warehouse, siz
     return slice_from_string((const char *)warehouse->locations.data + at);
 }
 
+uint64_t warehouse_scope(struct slice name)
+{
+    return hash64(name, WAREHOUSE_SCOPE_SEED) | 1;
+}
+
 const struct warehouse *warehouse_new(const struct credential *credential,
                                       struct arena *arena)
 {
@@ -32,7 +37,7 @@ const struct warehouse *warehouse_new(const struct credential *credential,
         }
         at += location.size + 1;
     }
-    warehouse->scope = hash64(warehouse->name, WAREHOUSE_SCOPE_SEED) | 1;
+    warehouse->scope = warehouse_scope(warehouse->name);
     return warehouse;
 }
 

@@ -22,6 +22,10 @@ const struct warehouse *warehouse_new(const struct credential *credential,
                                       struct arena *arena);
 /* NULL: the caller is not bound. It lives as long as the call's arena. In access.c. */
 const struct warehouse *warehouse_of(const struct rpc_call *call);
+/* Whether the caller is that warehouse, or may call every RPC. In access.c. */
+bool warehouse_may_speak_for(const struct rpc_call *call, struct slice name);
+/* The scope of the warehouse with this name. */
+uint64_t warehouse_scope(struct slice name);
 
 /* Both are true for NULL, which stands for a caller that is not bound. */
 bool warehouse_has_location(const struct warehouse *warehouse, struct slice id);

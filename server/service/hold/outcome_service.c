@@ -44,6 +44,21 @@ static enum status outcome_anchor(const struct service *service,
     }
 }
 
+/* Asking fences the key, so not everybody may ask about a warehouse's. */
+static enum status outcome_scope(const struct rpc_call *rpc,
+                                 const Souk__V1__GetOutcomeRequest *request,
+                                 uint64_t *scope, struct problem *problem)
+{
+    struct slice name = slice_from_string(request->warehouse);
+    if (name.size > 0 && !warehouse_may_speak_for(rpc, name)) {
+        return problem_set(problem, STATUS_PERMISSION_DENIED, "warehouse",
+                           "warehouse: only an operator may ask about another caller's "
+                           "keys");
+    }
+    *scope = name.size > 0 ? warehouse_scope(name) : *scope;
+    return STATUS_OK;
+}
+
 static void outcome_told(struct hold_run *run)
 {
     struct outcome_call *call = run->user;
@@ -102,6 +117,7 @@ static void outcome_get(struct rpc_call *rpc, const Souk__V1__GetOutcomeRequest 
     call->by_hold = request->anchor_case == SOUK__V1__GET_OUTCOME_REQUEST__ANCHOR_HOLD_ID;
     if (edge_identity(&call->edge, request->request_id, request->request_time,
                       &seal.identity, &problem) != STATUS_OK ||
+        outcome_scope(rpc, request, &seal.identity.scope, &problem) != STATUS_OK ||
         outcome_anchor(service, request, &seal.identity.anchor, &problem) != STATUS_OK) {
         edge_fail(&call->edge, &problem);
         return;

@@ -192,21 +192,42 @@ static bool apply_replaceable(const struct inventory *inventory,
 /* What a sealed request has for a fingerprint: that of no command. */
 static const uint64_t APPLY_SEALED = REQUEST_MATCHES_ANY;
 
+static void apply_remember_again(struct inventory *inventory,
+                                 const struct request_record *record,
+                                 const struct inventory_identity *identity)
+{
+    struct buffer result;
+    buffer_init(&result);
+    buffer_append(&result, record->result, record->result_size);
+    requests_remember(inventory, identity, buffer_slice(&result));
+    buffer_close(&result);
+}
+
 /* No attempt is higher: the outcome stands. A pending one is sealed once it is decided. */
 static void apply_seal(struct inventory *inventory, const struct request_record *record)
 {
-    struct inventory_identity identity = {
+    const struct inventory_identity identity = {
         .anchor = record->anchor,
         .request_id = {.high = record->id_high, .low = record->node.hash},
         .fingerprint = record->fingerprint,
         .request_ms = record->request_ms,
         .attempt = UINT32_MAX,
     };
-    struct buffer result;
-    buffer_init(&result);
-    buffer_append(&result, record->result, record->result_size);
-    requests_remember(inventory, &identity, buffer_slice(&result));
-    buffer_close(&result);
+    apply_remember_again(inventory, record, &identity);
+}
+
+/* A retry has found its final outcome from before key spaces, but bears a later time. A seal
+ * with that time looks only in the caller's own key space, so the outcome is copied there. */
+static void apply_inherit(struct inventory *inventory,
+                          const struct request_record *record,
+                          struct inventory_identity retry)
+{
+    if (retry.scope != 0 && inventory->heritage.scoped &&
+        retry.request_ms > inventory->heritage.unscoped_until_ms &&
+        record == requests_find(inventory, retry.request_id)) {
+        retry.request_id = inventory_request_scoped(retry.request_id, retry.scope);
+        apply_remember_again(inventory, record, &retry);
+    }
 }
 
 /* True when the memory of requests has the answer. */
@@ -234,6 +255,9 @@ static bool apply_remembered(struct inventory *inventory,
     }
     apply_replay(inventory, record, command, arena, out);
     if (!inventory_outcome_again(out->status)) {
+        if (!out->pending) {
+            apply_inherit(inventory, record, command->identity);
+        }
         return true;
     }
     if (command->kind == INVENTORY_REQUEST_SEAL) {

@@ -38,22 +38,24 @@ void requests_begin_scopes(struct inventory *inventory)
     inventory->dirty_heritage = true;
 }
 
-/* Whether a record under the plain id is of this request. The same payload says so, because it
- * names the caller's location. A seal has no payload, on either side: then the record must
- * predate key spaces and have the request's time. */
+/* Whether a record under the plain id is of this request. Only one that predates key spaces can
+ * be. Then the same payload says so, because it names the caller's location. A seal has no
+ * payload, on either side: then the request must predate key spaces too. */
 static bool scope_inherits(const struct inventory *inventory,
                            const struct request_record *record,
                            const struct inventory_command *command)
 {
     const struct inventory_identity *identity = &command->identity;
-    bool predates = record->request_ms <= inventory->heritage.unscoped_until_ms &&
-                    record->request_ms == identity->request_ms;
+    int64_t until_ms = inventory->heritage.unscoped_until_ms;
+    if (record->request_ms > until_ms) {
+        return false;
+    }
     if (record->fingerprint == REQUEST_MATCHES_ANY) {
-        return predates;
+        return identity->request_ms <= until_ms;
     }
     return record->anchor == identity->anchor &&
            (command->kind == INVENTORY_REQUEST_SEAL
-                ? predates
+                ? identity->request_ms <= until_ms
                 : record->fingerprint == identity->fingerprint);
 }
 

@@ -92,6 +92,36 @@ TEST(scope, a_seal_neither_reads_nor_fences_another_callers_key)
     world_close(&world);
 }
 
+TEST(scope, the_same_request_of_another_caller_is_not_a_retry)
+{
+    struct world world;
+    open_at(&world, FEATURE_LEVEL_3);
+    EXPECT_OK(deliver(&world, 0, "berlin")->status);
+    EXPECT(!deliver(&world, BERLIN, "berlin")->replayed);
+    EXPECT_OK(seal(&world, BERLIN));
+    EXPECT_EQ(on_hand(&world, "berlin"), 11);
+    world_close(&world);
+}
+
+TEST(scope, a_retry_with_a_later_time_and_its_outcome_agree)
+{
+    struct world world;
+    open_at(&world, FEATURE_LEVEL_2);
+    EXPECT_OK(deliver(&world, BERLIN, "berlin")->status);
+    world.feature_level = FEATURE_LEVEL_3;
+    struct inventory_command retry = delivery(&world, BERLIN, "berlin");
+    retry.identity.request_ms += 60000;
+    EXPECT(world_apply(&world, retry)->replayed);
+    world_reload(&world);
+    struct inventory_command asked = {.kind = INVENTORY_REQUEST_SEAL,
+                                      .identity = retry.identity};
+    EXPECT_OK(world_apply(&world, asked)->status);
+    asked.identity.scope = HAMBURG;
+    EXPECT_STATUS(world_apply(&world, asked)->status, STATUS_CANCELLED);
+    EXPECT_EQ(on_hand(&world, "berlin"), 6);
+    world_close(&world);
+}
+
 TEST(scope, a_request_from_before_level_3_is_replayed_after_it)
 {
     /* A node of the earlier release sends no scope. */
