@@ -23,10 +23,14 @@ enum status fence_sources(struct staging *staging, const struct backup_header *h
     }
     store_batch_init(&batch);
     enum status status = inventory_fence(staging->store, shards, count, &batch);
+    if (status == STATUS_OK) {
+        status = inventory_spread_locations(staging->store, shards, count,
+                                            header->hash_seed, &batch);
+    }
     status = status == STATUS_OK
                  ? staging_write(staging, &batch)
                  : problem_set(staging->problem, status, "",
-                               "the positions of stream sources cannot be read: %s",
+                               "stream positions or locations cannot be read: %s",
                                status_text(status));
     store_batch_close(&batch);
     free(shards);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps positions that clients have from the old cluster from counting in the new one. */
+/* Keeps positions that clients have from the old cluster from counting in the new one, and gives
+ * shards that are behind the locations that the others have. */
 #ifndef SOUK_SERVER_RESTORE_FENCE_H
 #define SOUK_SERVER_RESTORE_FENCE_H
 

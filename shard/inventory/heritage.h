@@ -39,4 +39,10 @@ MUST_USE enum status inventory_fence(struct store *store,
                                      const struct restored_shard *shards, size_t count,
                                      struct store_batch *batch);
 
+/* Gives each shard that is behind the newest row of every location. Reads and writes likewise. */
+MUST_USE enum status inventory_spread_locations(struct store *store,
+                                                const struct restored_shard *shards,
+                                                size_t count, uint64_t hash_seed,
+                                                struct store_batch *batch);
+
 #endif

@@ -26,7 +26,7 @@ sell() {
 # Leaves node 3 with all shards but 2, to which the SKU $lost belongs, and recovers it with $bin.
 lose_a_shard() {
   cluster_form
-  souk location put a > /dev/null
+  for location in a b c d e f g h; do souk location put $location > /dev/null; done
   echo sku_id,location_id,delta > "$folder/stock.csv"
   for number in $(seq 24); do
     souk sku put "S$number" --name item > /dev/null
@@ -35,9 +35,12 @@ lose_a_shard() {
   souk stock stream "$folder/stock.csv" --source wms > /dev/null
   lost=$(souk stock movements -o json | value '[m["sku_id"] for m in c["movements"] if m["shard_id"] == 2][0]')
   kept=$(souk stock movements -o json | value '[m["sku_id"] for m in c["movements"] if m["shard_id"] != 2][0]')
+  for sku in "$kept" "$lost"; do souk stock set "$sku" b 5 > /dev/null; done
   sell "$lost:1" "$kept:3" --reference cancelled > /dev/null
   shipped=$(sell "$lost:1" "$kept:2")
   survivor=$(sell "$kept:1" "$lost:4")
+  cart=$(souk hold create "$kept:1@b" "$lost:3@b" -o json | value 'c["hold_id"]')
+  souk stock count start yearly b > /dev/null
   "$new/souk" --address "$(address 3)" stock audit > /dev/null 2>&1 || fail "the audit of a whole store"
   lead 1 2
   souk_at 1 shard remove-replica 2 3 > /dev/null 2>&1 || fail "remove-replica"
@@ -58,7 +61,6 @@ release_the_orphans() {
   expect "$kept" 8/1
   souk stock movements "$kept" --limit 1 | grep -q 'cancel .* cancelled' || fail "no row in the ledger"
   souk stock audit > /dev/null 2>&1 || fail "the audit after the release"
-  souk location put a > /dev/null
   souk sku put "$lost" --name item > /dev/null
 }
 
@@ -69,6 +71,24 @@ souk hold fulfil "$survivor" > /dev/null || fail "an order whose other part was 
 expect "$kept" 7/0
 expect "$lost" 6/0
 echo "ok - the audit lists the units of lost orders, they are released, and the stream refills the lost shard"
+
+for location in c d e f g h; do
+  souk stock set "$lost" $location 1 > /dev/null || fail "the lost shard lacks location $location"
+  souk location get $location > /dev/null || fail "location $location is gone"
+done
+souk stock set "$lost" b 5 > /dev/null
+souk hold create "$lost:5@b" > /dev/null
+fails_with() { ! souk "${@:2}" > "$folder/failed" 2>&1 && grep -q "$1" "$folder/failed" || fail "${*:2}: $(cat "$folder/failed")"; }
+fails_with "requested 3, available 0" hold commit "$cart" --require-stock
+[ "$(souk hold commit "$cart" -o json | value '[line.get("missing", 0) for line in c["lines"]]')" = "[0, 3]" ] ||
+  fail "the commit reports no missing units"
+fails_with "shard of lines.0.*no line was" stock count submit yearly "$lost=4"
+fails_with "shard of lines.1.*only some lines were" stock count submit yearly "$kept=5" "$lost=4"
+fails_with "no open count" stock count submit other "$lost=4"
+souk stock count start yearly b > /dev/null
+souk stock count submit yearly "$kept=5" "$lost=4" > /dev/null
+[ "$(souk stock count close yearly -o json | value 'c["lines"], c["units_lost"]')" = "(2, 1)" ] || fail "the count"
+echo "ok - the lost shard has the locations, a cart's lost units are missing, and a count goes on"
 
 node_kill 3
 rm -r "$folder"/node? "$folder"/node?.log
