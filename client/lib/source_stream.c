@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/lib/source_stream.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "client/lib/error.h"
@@ -87,6 +88,9 @@ static void source_opened(struct source_stream *stream,
                       "after a restore; open a new stream and resend from its position");
         return;
     }
+    if (opened->cluster_id[0] != '\0') {
+        snprintf(stream->cluster_id, sizeof stream->cluster_id, "%s", opened->cluster_id);
+    }
     window_greeted(&stream->window, opened->credit);
 }
 
@@ -150,6 +154,9 @@ static void source_greet(struct source_stream *stream)
 void source_stream_ready(struct source_stream *stream)
 {
     stream->open.acked_sequence = atomic_load(&stream->acked);
+    if (stream->open.acked_sequence > 0 || stream->last_sequence > 0) {
+        stream->open.cluster_id = stream->cluster_id;
+    }
 }
 
 enum souk_code source_stream_open(struct source_stream *stream,

@@ -9,6 +9,7 @@
 
 #include <stdatomic.h>
 
+#include "client/include/souk/import.h"
 #include "client/include/souk/stock_stream.h"
 #include "client/lib/window.h"
 #include "proto/souk/v1/stock.pb-c.h"
@@ -36,6 +37,7 @@ struct source_stream {
     uint64_t last_sequence; /* of the first Opened, as the two that follow */
     uint64_t mark;
     uint64_t marked_sequence;
+    char cluster_id[SOUK_IMPORT_CLUSTER_ID_BYTES]; /* the latest that a node has told */
     bool greeted;
     bool stopping; /* told of the failure that ends this connection; callbacks alone */
     pthread_mutex_t mutex; /* of `sent`; taken inside no other */

@@ -29,7 +29,7 @@ restore() {
 ended() { ! kill -0 "$1"; }
 resumed() { grep -q resuming "$folder/$1.err"; }
 finished() { kill -INT "$1" && wait "$1" && grep -q '"complete": true' "$folder/$2.out"; }
-failed_loudly() { ! wait "$1" && grep -q SEQUENCE_GAP "$folder/$2.err"; }
+failed_loudly() { ! wait "$1" && grep -q "${3:-SEQUENCE_GAP}" "$folder/$2.err"; }
 
 bin=$old node_up 1
 souk location put a > /dev/null
@@ -116,3 +116,26 @@ failed_loudly "$importer" import || fail "an import across a restore: $(cat "$fo
 souk import catalog "$folder/items.csv" > /dev/null 2>&1 || fail "the import, again"
 [ "$(souk sku list -o jsonl | grep -c '"item"')" = $rows ] || fail "rows of the import are missing"
 echo "ok - an import across a restore fails, and running it again completes it"
+
+restore first
+for source in new quiet; do souk stock stream "$folder/$source.csv" --source $source > /dev/null 2>&1; done
+follow "$new" stock new && sender=$!
+follow "$new" stock quiet && quiet_sender=$!
+follow "$new" sku erp && catalogue=$!
+follow "$old" stock old && old_sender=$!
+add new new +1
+await "the senders" 30 eval 'on_hand_is new 1112 && on_hand_is old 1112 && named C1 renamed && resumed quiet'
+node_kill 1
+rm -r "$folder/node1"
+node_up 1
+await "the senders to notice the empty store" 30 eval "ended $sender && ended $quiet_sender && ended $catalogue"
+{ failed_loudly "$sender" new BAD_TOKEN && failed_loudly "$quiet_sender" quiet BAD_TOKEN &&
+  failed_loudly "$catalogue" erp "was replaced"; } || fail "a replaced store: $(cat "$folder"/{new,quiet,erp}.err)"
+await "a warning about the sender of 0.2" 30 grep -q 'skips updates.*source="\?old' "$folder/node1.log"
+kill -INT "$old_sender"
+wait "$old_sender" || true
+souk location put a > /dev/null
+souk sku put new --name new > /dev/null
+souk stock stream "$folder/new.csv" --source new > /dev/null 2>&1
+on_hand_is new 1112 || fail "the rows, sent again to the empty store"
+echo "ok - senders fail when another store takes the address, and running them again sends all rows"

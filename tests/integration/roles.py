@@ -194,11 +194,40 @@ def a_warehouse_has_its_own_keys(address):
     assert (fenced.outcome, fenced.hold_id) == (NOT_APPLIED, "")
     assert south.AdjustStock(**key, adjustment=line_at("south")).level.on_hand == 12
     assert south.GetOutcome(**key, sku_id="TEA").outcome == APPLIED
+    assert operator.GetOutcome(**key, sku_id="TEA", warehouse="wms-north").outcome == NOT_APPLIED
+    key["request_id"] = "delivery-3"
+    for caller, on_hand in (operator, 12), (north, 13):
+        assert caller.AdjustStock(**key, adjustment=line_at("north")).level.on_hand == on_hand
+    key["request_id"] = "delivery-4"
+    north.AdjustStock(**key, adjustment=line_at("north"))
+    asked = {**key, "sku_id": "TEA", "warehouse": "wms-north"}
+    assert [caller.GetOutcome(**asked).outcome for caller in (operator, north)] == [APPLIED, APPLIED]
+    for who in "wms-south", "warehouse", "storefront":
+        assert failure(client(address, who).GetOutcome, **asked) == DENIED
     key["request_id"] = "count-1"
     for caller, location in (north, "north"), (south, "south"):
         caller.StartCount(**key, count_id=f"{location}:1", location_id=location)
     assert north.GetCount(count_id="north:1").location_id == "north"
     assert failure(north.GetCount, count_id="south:1") == "NOT_FOUND"
+
+
+def a_warehouse_counts_only_its_locations(address):
+    operator, north, _ = two_warehouses(address)
+    for location in "west", "east":
+        operator.UpsertLocation(location={"location_id": location})
+    operator.SetStock(sku_id="TEA", location_id="west", on_hand=100)
+    operator.StartCount(count_id="north:q4", location_id="west")
+    lines = [{"sku_id": sku, "counted": 1} for sku in ("TEA", "POT")]
+    assert failure(north.SubmitCount, count_id="north:q4", lines=lines) == DENIED
+    assert failure(north.CloseCount, count_id="north:q4") == DENIED
+    assert operator.GetCount(count_id="north:q4").lines == 0
+    north.StartCount(count_id="wms-north:1", location_id="east")
+    north.SubmitCount(count_id="wms-north:1", lines=lines)
+    cert("client", CERTS, "wms-north", "--role", "warehouse", "--location", "north", "--replace")
+    assert failure(client(address, "wms-north").CloseCount, count_id="wms-north:1") == DENIED
+    key = once()
+    assert [north.CloseCount(**key, count_id="wms-north:1").units_found for _ in range(2)] == [2, 2]
+    assert failure(north.SubmitCount, count_id="wms-north:1", lines=lines) == "NOT_FOUND"
 
 
 def a_warehouse_sees_only_its_orders(address):
@@ -247,6 +276,9 @@ def a_warehouse_has_its_own_sources(address):
     assert [opens(north, f"north:{n}") for n in range(4)] == [None, None, None, "FAILED_PRECONDITION"]
     assert opens(south, "south") is None and opens(operator, "erp") is None
     assert [(each.source_id, each.warehouse) for each in south.ListStreamSources().sources] == [("south", "wms-south")]
+    cert("client", CERTS, "second", "--role", "warehouse", "--location", "south")
+    assert not client(address, "second").ListStreamSources().sources
+    assert "warehouse 'wms-north': its quota of 3 sources" in (FOLDER / "node.log").read_text()
     operator.DeleteStreamSource(source_id="north:0")
     assert opens(north, "north:0") == "NOT_FOUND"
     assert opens(north, "north:0", source_epoch=2) is None
@@ -307,6 +339,7 @@ with node("--require-roles=true", "--sources-max=3", f"--tls-client-crl={CERTS}/
     check(every_cell_is_as_documented, running)
     check(a_warehouse_stays_at_its_locations, running)
     check(a_warehouse_has_its_own_keys, running)
+    check(a_warehouse_counts_only_its_locations, running)
     check(a_warehouse_sees_only_its_orders, running)
     check(a_warehouse_has_its_own_sources, running)
     check(operator_calls_are_audited_without_customer_ids, running)

@@ -469,7 +469,13 @@ static void stream_say(struct stream_job *job, bool whole)
                 "taken. If it is whole, end it with a line feed\n",
                 job->path);
     }
-    if (strcmp(job->cli->error.reason, "SEQUENCE_GAP") == 0) {
+    if (strcmp(job->cli->error.reason, "BAD_TOKEN") == 0) {
+        /* Not resent: the new store may have their effect from an export. */
+        fprintf(stderr,
+                "souk: rows up to %llu went to the old store; the same command would "
+                "apply them to the new one too\n",
+                (unsigned long long)through);
+    } else if (strcmp(job->cli->error.reason, "SEQUENCE_GAP") == 0) {
         fputs(
             "souk: acknowledged rows may be missing; run the command again with all rows "
             "from the first\n",

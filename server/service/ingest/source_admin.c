@@ -149,14 +149,12 @@ static Souk__V1__StreamSource *source_reply(struct reply *reply,
     return source;
 }
 
-/* Those that a bound warehouse may open, and those that count against its quota. */
+/* A bound warehouse sees those that count against its quota. */
 static bool source_visible(const struct warehouse *warehouse,
                            const Souk__V1__StreamSource *source)
 {
     return warehouse == NULL ||
-           slice_equal(slice_from_string(source->warehouse), warehouse->name) ||
-           (!source->catalog &&
-            warehouse_owns_id(warehouse, slice_from_string(source->source_id)));
+           slice_equal(slice_from_string(source->warehouse), warehouse->name);
 }
 
 static void admin_listed(struct scatter *scatter)
@@ -257,9 +255,9 @@ static void admin_deleted(struct scatter *scatter)
         found = found || status == STATUS_OK;
     }
     if (!found) {
-        problem_set(&problem, STATUS_NOT_FOUND, "source_id",
-                    "there is no such source; ListStreamSources lists them, and one of a "
-                    "catalogue stream needs `catalog`");
+        problem_set(
+            &problem, STATUS_NOT_FOUND, "source_id",
+            "there is no such source; that of a catalogue stream needs `catalog`");
         admin_refuse(admin, &problem);
         return;
     }
@@ -281,8 +279,8 @@ static enum status admin_take_source(const Souk__V1__DeleteStreamSourceRequest *
         strlen(request->key) != SOURCE_KEY_DIGITS ||
         strspn(request->key, "0123456789abcdef") != SOURCE_KEY_DIGITS) {
         return problem_set(problem, STATUS_INVALID, "key",
-                           "key: must be 32 hexadecimal digits from ListStreamSources, "
-                           "without source_id and catalog");
+                           "key: must be the 32 hexadecimal digits that the list of "
+                           "sources shows, with nothing else to name the source");
     }
     memcpy(half, request->key, sizeof half - 1);
     out_id->high = strtoull(half, NULL, 16);

@@ -7,6 +7,8 @@
 #include "server/service/call/service_private.h"
 #include "server/service/ingest/source_run_private.h"
 #include "shard/base/assert.h"
+#include "shard/base/feature_level.h"
+#include "shard/base/log.h"
 #include "shard/replica/command.h"
 
 static void source_opened(struct source_run *run, struct moment now)
@@ -18,6 +20,7 @@ static void source_opened(struct source_run *run, struct moment now)
     run->opened = true;
     opened.last_sequence = run->flow.through;
     opened.credit = run->window;
+    opened.cluster_id = run->service->cluster_id;
     opened.mark = run->mark;
     opened.marked_sequence = run->marked;
     response.message_case = SOUK__V1__STREAM_STOCK_UPDATES_RESPONSE__MESSAGE_OPENED;
@@ -64,6 +67,20 @@ enum status source_ask_status(const struct source_ask *ask)
     return ask->call.status != STATUS_OK ? ask->call.status : ask->outcome.status;
 }
 
+static void source_open_over_quota(struct source_run *run)
+{
+    const struct warehouse *warehouse = warehouse_of(rpc_stream_call(run->stream));
+    bool own =
+        warehouse != NULL && service_cluster_level(run->service) >= FEATURE_LEVEL_3;
+    struct slice name = own ? warehouse->name : slice_of("", 0);
+    problem_set(&run->open_problem, STATUS_QUANTITY_LIMIT, "open.source_id",
+                "%s%.*s%s quota of %" PRId64 " sources (sources_max) is full; use an "
+                "existing source, or ask an operator to delete one or raise the setting",
+                own ? "warehouse '" : "the shared", name.size < 64 ? (int)name.size : 64,
+                (const char *)name.data, own ? "': its" : "",
+                (int64_t)run->service->settings->sources_max);
+}
+
 static void source_open_failed(struct source_run *run, const struct source_ask *ask)
 {
     enum status status = source_ask_status(ask);
@@ -71,10 +88,7 @@ static void source_open_failed(struct source_run *run, const struct source_ask *
         return;
     }
     if (status == STATUS_QUANTITY_LIMIT) {
-        problem_set(&run->open_problem, status, "open.source_id",
-                    "the number of sources has reached the setting sources_max; use an "
-                    "existing source_id, delete one (souk source delete), or raise the "
-                    "setting");
+        source_open_over_quota(run);
     } else if (status == STATUS_NOT_FOUND && ask->call.status == STATUS_OK) {
         problem_set(
             &run->open_problem, status, "open.source_id",
@@ -149,6 +163,30 @@ static void source_open_mark(struct source_run *run,
     }
 }
 
+/* False: the sender's position is from another store. A restored one has checked it by now. */
+static bool source_open_same_store(struct source_run *run,
+                                   const struct inventory_source_outcome *home)
+{
+    if (home->restored) {
+        return true;
+    }
+    if (run->moved) {
+        problem_set(
+            &run->open_problem, STATUS_BAD_TOKEN, "open.cluster_id",
+            "the store was replaced by one that has not received this source's "
+            "earlier updates; resend them all if it lacks their effect, else send "
+            "only new ones under a new source");
+        return false;
+    }
+    /* It may be meant: a sender can move to a new store and keep its numbering. */
+    if (home->incarnation == 1 && run->acked > 0) {
+        log_event(LOG_WARN, "a new source skips updates that this store never received",
+                  LOG_STRING("source", run->source_id),
+                  LOG_U64("acked_sequence", run->acked));
+    }
+    return true;
+}
+
 static void source_open_back(struct runtime_task *task, struct moment now)
 {
     struct source_ask *ask = CONTAINER_OF(task, struct source_ask, back);
@@ -161,7 +199,8 @@ static void source_open_back(struct runtime_task *task, struct moment now)
         source_open_failed(run, ask);
     } else {
         source_open_mark(run, &ask->outcome.inventory.source);
-        if (first && !run->gone) {
+        if (first && !run->gone &&
+            source_open_same_store(run, &ask->outcome.inventory.source)) {
             source_open_others(run, ask);
         }
     }

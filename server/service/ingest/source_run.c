@@ -543,6 +543,8 @@ static enum status source_take_open(struct source_run *run,
     run->asked_open = true;
     run->ack_window = open->ack_window;
     run->acked = open->acked_sequence;
+    run->moved = open->cluster_id[0] != '\0' &&
+                 strcmp(open->cluster_id, run->service->cluster_id) != 0;
     run->intake.source = (struct inventory_source){
         .id = hash128(id, run->kind->id_seed),
         .epoch = open->source_epoch > 0 ? open->source_epoch : 1,

@@ -30,6 +30,7 @@ struct source_run {
     char source_id[INVENTORY_ID_BYTES_MAX + 1];
     uint32_t ack_window;
     uint64_t acked; /* as the peer was told before */
+    bool moved;     /* its position is from another cluster */
 
     struct runtime_task starting;
     struct runtime_task opening;
