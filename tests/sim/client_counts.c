@@ -52,11 +52,12 @@ void client_encode_count(const struct sim_world *world,
         *line = (struct inventory_count_line){world_sku_id(world, operation->sku),
                                               operation->quantity};
         command->kind = INVENTORY_COUNT_SUBMIT;
-        command->count_submit = (struct inventory_count_submit){count_id, line, 1};
+        command->count_submit = (struct inventory_count_submit){
+            .count_id = count_id, .lines = line, .line_count = 1};
     } else {
         command->kind = INVENTORY_COUNT_CLOSE;
-        command->count_close =
-            (struct inventory_count_close){count_id, operation->discard};
+        command->count_close = (struct inventory_count_close){
+            .count_id = count_id, .discard = operation->discard};
     }
     command->identity.anchor = world->sku_hashes[operation->sku];
 }

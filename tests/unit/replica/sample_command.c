@@ -133,10 +133,12 @@ static void sample_stock_payload(struct inventory_command *command)
             (struct inventory_count_start){TEXT("C-7"), TEXT("berlin"), true};
         break;
     case INVENTORY_COUNT_SUBMIT:
-        command->count_submit = (struct inventory_count_submit){TEXT("C-7"), counted, 2};
+        command->count_submit = (struct inventory_count_submit){
+            .count_id = TEXT("C-7"), .lines = counted, .line_count = 2};
         break;
     case INVENTORY_COUNT_CLOSE:
-        command->count_close = (struct inventory_count_close){TEXT("C-7"), true};
+        command->count_close =
+            (struct inventory_count_close){.count_id = TEXT("C-7"), .discard = true};
         break;
     case INVENTORY_STOCK_ALLOT:
         command->stock_allot = (struct inventory_stock_allot){
