@@ -101,6 +101,8 @@ souk cluster finalize > /dev/null 2>&1 || fail "cluster finalize"
 release_the_orphans
 key=$(souk source list -o json | value 'c["sources"][0]["key"]')
 souk source delete "$key" --key > /dev/null || fail "source delete"
-souk stock stream "$folder/stock.csv" --source wms 2>&1 | grep -q "was deleted" || fail "a deleted source opens"
+fails_with "was deleted" stock stream "$folder/stock.csv" --source wms
+fails_with "try: .*--epoch" stock stream "$folder/stock.csv" --source wms
+fails_with "try: souk source list.*--catalog" source delete nope
 expect "$kept" 8/1
 echo "ok - the same in a store that 0.2 recovered, whose unnamed source can be deleted"

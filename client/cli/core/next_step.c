@@ -248,6 +248,30 @@ static bool next_is_beyond_hold(const struct command_line *line,
            strcmp(error->reason, "INSUFFICIENT_STOCK") == 0;
 }
 
+/* Errors about a stream source itself, not about one of its rows. NULL: it is none. */
+static const char *next_for_source(const char *path, const struct souk_error *error)
+{
+    static const struct {
+        const char *reason, *step;
+    } steps[] = {
+        {"NOT_FOUND", "the same command with only the new rows and a higher --epoch"},
+        {"QUANTITY_LIMIT", "souk source list   shows the sources in use"},
+        {"BAD_TOKEN", "the same command if the new store lacks these rows; else only the "
+                      "later rows, under a new --source"},
+    };
+    bool opens = (strcmp(path, "stock stream") == 0 || strcmp(path, "sku stream") == 0) &&
+                 !next_path_begins(error->message, "update ");
+    for (size_t i = 0; opens && i < sizeof steps / sizeof steps[0]; i++) {
+        if (strcmp(error->reason, steps[i].reason) == 0) {
+            return steps[i].step;
+        }
+    }
+    return strcmp(path, "source delete") == 0 && error->code == SOUK_NOT_FOUND
+               ? "souk source list   shows what there is; one of souk sku stream needs "
+                 "--catalog"
+               : NULL;
+}
+
 /* Where the command says more than the reason; NULL: it does not. */
 static const char *next_by_command(const struct command_line *line,
                                    const struct souk_error *error,
@@ -271,6 +295,10 @@ static const char *next_by_command(const struct command_line *line,
     if (strcmp(words->path, "stock stream") == 0 &&
         next_path_begins(error->message, "update ")) {
         return "correct that row; the same command resumes at it";
+    }
+    const char *of_source = next_for_source(words->path, error);
+    if (of_source != NULL) {
+        return of_source;
     }
     return strcmp(error->reason, "INSUFFICIENT_STOCK") == 0 &&
                    strcmp(words->sku_id, NEXT_SKU) == 0

@@ -257,7 +257,7 @@ static void admin_deleted(struct scatter *scatter)
     if (!found) {
         problem_set(
             &problem, STATUS_NOT_FOUND, "source_id",
-            "there is no such source; that of a catalogue stream needs `catalog`");
+            "there is no such source; stock and catalogue streams have separate ones");
         admin_refuse(admin, &problem);
         return;
     }

@@ -93,7 +93,7 @@ static void source_open_failed(struct source_run *run, const struct source_ask *
         problem_set(
             &run->open_problem, status, "open.source_id",
             "this source was deleted, and its updates may be applied already; send "
-            "only new ones, numbered from 1, with a higher source_epoch");
+            "only new ones, numbered from 1, under a higher epoch");
     } else if (status == STATUS_SEQUENCE_GAP) {
         run->gap_expected = ask->outcome.inventory.source.through + 1;
         problem_set(
