@@ -78,3 +78,11 @@ expect north 103
 expect south 2
 verified 1 1 2 3 4
 echo "ok - after finalizing, retries still deduplicate and the other warehouse may use the keys"
+
+outcome() { as "$1" 1 outcome after --sku MUG --request-time "$sent" -o json "${@:2}"; }
+deliver north 1 after
+{ outcome admin --warehouse north && grep -q '"applied"' "$folder/as.out"; } || fail "--warehouse: $(cat "$folder/as.out")"
+{ outcome admin && grep -q 'not_applied' "$folder/as.out" && grep -q 'your own keys' "$folder/as.out"; } ||
+  fail "an operator's own key: $(cat "$folder/as.out")"
+! outcome south --warehouse north || fail "a warehouse asks about another's key"
+echo "ok - an operator can ask about a warehouse's key"

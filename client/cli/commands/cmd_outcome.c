@@ -1,75 +1,71 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/core/cli.h"
+#include <string.h>
+
+#include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/field.h"
+#include "client/cli/core/text.h"
 #include "shard/base/identifier.h"
 
-static const char *outcome_name(enum souk_request_outcome outcome)
+static void outcome_show(struct cli *cli, const json_t *response)
 {
-    switch (outcome) {
-    case SOUK_REQUEST_APPLIED:
-        return "applied";
-    case SOUK_REQUEST_REFUSED:
-        return "refused";
-    case SOUK_REQUEST_NOT_APPLIED:
-        return "not_applied";
-    case SOUK_REQUEST_OUTCOME_UNSPECIFIED:
-        break;
+    const json_t *status = json_object_get(response, "status");
+    json_t *object = json_object();
+    json_object_set_new(object, "outcome",
+                        field_word(response, "outcome", "REQUEST_OUTCOME_"));
+    bool settled = strcmp(field_text(object, "outcome"), "not_applied") == 0;
+    if (strcmp(field_text(object, "outcome"), "refused") == 0) {
+        field_copy(object, status, "reason");
+        field_copy(object, status, "message");
     }
-    return "unspecified";
-}
-
-/* A time that is made up would pass by what has been forgotten as never applied. */
-static bool outcome_time(struct cli *cli, struct souk_outcome_get_request *request)
-{
-    const char *time = cli_option(cli, "request-time");
-    int64_t ms;
-    if (time == NULL && !uuid7_time_ms(slice_from_string(request->request_id), &ms)) {
-        cli_usage(cli,
-                  "'%s' is not a UUIDv7, so --request-time TIME is required, in UTC like "
-                  "2025-11-30T08:26:00Z",
-                  request->request_id);
-        return false;
+    field_copy(object, response, "hold_id");
+    output_object(&cli->output, object);
+    if (settled && cli_option(cli, "warehouse") != NULL) {
+        fprintf(stderr,
+                "settled: %s of a warehouse whose certificate is named '%s' was not "
+                "applied and never will be; it can do it again with a new --request-id\n",
+                cli_argument(cli, 0), cli_option(cli, "warehouse"));
+    } else if (settled) {
+        fprintf(
+            stderr,
+            "settled: your request %s was not applied and never will be; do it again "
+            "with a new --request-id, or with none\n"
+            "  this is about your own keys; if a bound warehouse sent it, an operator "
+            "must ask with --warehouse NAME\n",
+            cli_argument(cli, 0));
     }
-    request->request_time_ms = cli->request_time_ms;
-    return true;
 }
 
 enum command_exit cli_outcome(struct cli *cli)
 {
-    struct souk_outcome_get_request request = {
-        .request_id = cli_argument(cli, 0),
-        .sku_id = cli_option(cli, "sku"),
-        .location_id = cli_option(cli, "location"),
-        .hold_id = cli_option(cli, "hold"),
-    };
-    struct souk_outcome_reply *reply = NULL;
-    int anchors = (request.sku_id != NULL) + (request.location_id != NULL) +
-                  (request.hold_id != NULL);
-    json_t *object;
-    if (anchors != 1) {
+    const char *request_id = cli_argument(cli, 0), *sku = cli_option(cli, "sku");
+    const char *location = cli_option(cli, "location"), *hold = cli_option(cli, "hold");
+    bool timed = cli_option(cli, "request-time") != NULL;
+    char time[TEXT_TIME_BYTES];
+    json_t *response;
+    int64_t ms;
+    if ((sku != NULL) + (location != NULL) + (hold != NULL) != 1) {
         return cli_usage(
             cli,
             "exactly one of --sku SKU, --location LOCATION and --hold HOLD is required");
     }
-    if (!outcome_time(cli, &request) || cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
+    /* A time that is made up would pass by what has been forgotten as never applied. */
+    if (!timed && !uuid7_time_ms(slice_from_string(request_id), &ms)) {
+        return cli_usage(
+            cli,
+            "'%s' is not a UUIDv7, so --request-time TIME is required, in UTC like "
+            "2025-11-30T08:26:00Z",
+            request_id);
     }
-    if (souk_outcome_get(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
-        return cli_failed(cli);
+    text_time_format(cli->request_time_ms, time);
+    json_t *request =
+        json_pack("{s:s, s:s*, s:s*, s:s*, s:s*, s:s*}", "request_id", request_id,
+                  "request_time", timed ? time : NULL, "sku_id", sku, "location_id",
+                  location, "hold_id", hold, "warehouse", cli_option(cli, "warehouse"));
+    enum command_exit result =
+        cli_rpc(cli, "OutcomeService/GetOutcome", request, &response);
+    if (result == COMMAND_OK) {
+        outcome_show(cli, response);
+        json_decref(response);
     }
-    object = json_object();
-    output_text(object, "outcome", outcome_name(reply->outcome));
-    if (reply->outcome == SOUK_REQUEST_REFUSED) {
-        output_text(object, "reason", reply->status.reason);
-        output_text(object, "message", reply->status.message);
-    }
-    output_text(object, "hold_id", reply->hold_id);
-    output_object(&cli->output, object);
-    if (reply->outcome == SOUK_REQUEST_NOT_APPLIED) {
-        fprintf(stderr,
-                "settled: %s was not applied and never will be; do it again with a new "
-                "--request-id, or with none\n",
-                request.request_id);
-    }
-    souk_reply_free(reply);
-    return COMMAND_OK;
+    return result;
 }

@@ -25,6 +25,7 @@ static const struct command rows[] = {
      "  souk outcome order-7 --sku MUG-RED --request-time 2026-12-01T08:26:00Z\n",
      {{"sku", "SKU", "the SKU that the request wrote"}, {"location", "LOCATION", "the location that the request wrote"},
       {"hold", "HOLD", "the hold that the request changed"},
+      {"warehouse", "NAME", "ask about a key of the bound warehouse with this certificate name, not your own"},
       {"request-time", "TIME", "time of the first attempt; required unless the id is a UUIDv7"}}, cli_outcome},
     {"bench", "[ARGUMENT...]", 0, COMMAND_ARGUMENTS_MAX, "run the load generator (souk-load)",
      "Passes the arguments to souk-load, which is installed beside souk. Put its options after --.\n",
