@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/commands/cmd_stock.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/core/text.h"
+#include "shard/base/memory.h"
 
 enum {
     LOCATION_BYTES_MAX = 255,
@@ -195,6 +197,27 @@ enum command_exit cli_stock_get(struct cli *cli)
                                               .show = stock_show_sku};
     return cli->line.argument_count == 1 ? rpc_command_run(cli, &of_sku)
                                          : rpc_command_main(cli);
+}
+
+/* A result does not repeat its line, so each row begins with the argument. */
+enum command_exit stock_show_availability(struct cli *cli, json_t *rows,
+                                          const json_t *response)
+{
+    bool all = field_flag(response, "all_available");
+    for (size_t i = 0; i < json_array_size(rows) && i < cli->line.argument_count; i++) {
+        char *copy = memory_string(cli_argument(cli, i));
+        struct text_line line;
+        if (text_line_parse(copy, &line)) {
+            json_t *row = json_pack("{s:s,s:I}", "sku_id", line.sku_id, "quantity",
+                                    (json_int_t)line.quantity);
+            json_object_update(row, json_array_get(rows, i));
+            json_array_set_new(rows, i, row);
+        }
+        free(copy);
+    }
+    view_print_rows(&cli->output, &availability_view, "lines", json_incref(rows),
+                    json_pack("{s:b}", "all_available", all));
+    return all ? COMMAND_OK : COMMAND_FAILED;
 }
 
 enum command_exit stock_show_write(struct cli *cli, json_t *level, const json_t *response)

@@ -12,7 +12,7 @@ binding_reader bind_stock_place; /* LOCATION[/BUCKET] */
 binding_reader bind_allotment;   /* CHANNEL=UNITS or CHANNEL=PERCENT% */
 rpc_command_check stock_check_list, stock_check_set, stock_check_movements;
 rpc_command_filter stock_is_at_location;
-rpc_command_show stock_show_list, stock_show_write, stock_show_move,
-    stock_show_allotments, stock_show_count;
+rpc_command_show stock_show_list, stock_show_availability, stock_show_write,
+    stock_show_move, stock_show_allotments, stock_show_count;
 
 #endif

@@ -114,7 +114,7 @@ bool bind_place(const struct binding_input *input)
 bool bind_ids(const struct binding_input *input)
 {
     struct cli_list list;
-    bool valid = cli_option_list(input->cli, input->option, 0,
+    bool valid = cli_option_list(input->cli, input->option, (size_t)input->binding->least,
                                  (size_t)input->binding->most, &list);
     for (size_t i = 0; valid && i < list.count; i++) {
         binding_append(input, json_string(list.items[i]));

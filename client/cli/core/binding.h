@@ -22,7 +22,7 @@ typedef bool binding_reader(const struct binding_input *input);
 struct binding {
     const char *field;    /* its path in the request: "sku.price" */
     binding_reader *read; /* NULL: the text as it is */
-    int64_t least, most;  /* of bind_number; `most` also of bind_ids */
+    int64_t least, most;  /* of bind_number and bind_ids */
     const char *prefix;   /* of bind_enum: "SKU_STATE_" */
     const char *words;    /* of bind_enum: "draft, active or retired"; of bind_switch: the
                            * enum value to store instead of true */

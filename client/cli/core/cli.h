@@ -135,7 +135,6 @@ enum command_exit cli_status_show(struct cli *cli, json_t *cluster,
                                   const json_t *response);
 enum command_exit cli_stock_audit(struct cli *cli);
 enum command_exit cli_stock_batch(struct cli *cli);
-enum command_exit cli_stock_check(struct cli *cli);
 enum command_exit cli_stock_count_submit(struct cli *cli);
 enum command_exit cli_stock_forecast(struct cli *cli);
 enum command_exit cli_stock_stream(struct cli *cli);

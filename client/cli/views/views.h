@@ -14,9 +14,9 @@ extern const struct view sku_view, generated_sku_view, resolved_sku_view, produc
     location_view, customer_view, segment_member_view, deleted_view;
 
 /* views_stock.c */
-extern const struct view level_view, level_response_view, level_move_view, movement_view,
-    stock_watch_view, count_start_view, count_view, count_difference_view,
-    count_close_view;
+extern const struct view level_view, level_response_view, level_move_view,
+    availability_view, movement_view, stock_watch_view, count_start_view, count_view,
+    count_difference_view, count_close_view;
 
 /* views_hold.c */
 extern const struct view hold_view, hold_response_view, hold_watch_view, price_view,

@@ -118,6 +118,24 @@ static void format_destination(const struct view_cell *cell)
     }
 }
 
+static void format_ok(const struct view_cell *cell)
+{
+    view_set(cell, json_boolean(field_number(cell->value, "code") == 0));
+}
+
+static void format_reason(const struct view_cell *cell)
+{
+    output_text(cell->shown, cell->key, field_text(cell->value, "reason"));
+}
+
+/* 0 is a distance too. */
+static void format_distance(const struct view_cell *cell)
+{
+    if (cell->value != NULL) {
+        view_always(cell);
+    }
+}
+
 static void format_difference(const struct view_cell *cell)
 {
     view_set(cell, json_integer(field_number(cell->message, "counted") -
@@ -191,6 +209,20 @@ const struct view level_move_view = {
         {"to_level", view_combined},
         {"superseded", view_omit}, /* only for a move with a time, which souk does not send */
         {"stamp", view_omit}),
+};
+
+const struct view availability_view = {
+    VIEW_FIELDS(
+        {"status", format_ok, "ok"},
+        {"requested", view_always},
+        {"available", view_always},
+        {"location_id", view_value},
+        {"location_available", view_always},
+        {"distance_m", format_distance},
+        {"status", format_reason, "reason"}),
+    VIEW_COLUMNS({"SKU", "sku_id"}, {"QTY", "quantity", true}, {"OK", "ok"}, {"AVAILABLE", "available", true},
+                 {"FROM", "location_id"}, {"THERE", "location_available", true}, {"METRES", "distance_m", true},
+                 {"WHY NOT", "reason"}),
 };
 
 const struct view movement_view = {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The stock commands. */
+#include "client/cli/commands/cmd_hold.h"
 #include "client/cli/commands/cmd_source.h"
 #include "client/cli/commands/cmd_stock.h"
 #include "client/cli/commands/rows/rows.h"
@@ -30,9 +31,13 @@ static const struct command rows[] = {
      "  souk stock check MUG-RED:2 TEA-GREEN\n"
      "  souk stock check MUG-RED:2 --channel web --location berlin,hamburg\n"
      "  souk stock check MUG-RED:2 --near 52.52,13.40 -o json | jq .all_available\n",
-     {{"location", "LOCATION,...", "consider only these locations"}, {"channel", "CHANNEL", "count the stock available to this sales channel"},
-      {"near", "LATITUDE,LONGITUDE", "in degrees; pick the nearest location that has enough"},
-      {"backorder", NULL, "count the backorder limit as available"}, OPTION_MAX_STALENESS}, cli_stock_check},
+     {{"location", "LOCATION,...", "consider only these locations", BIND("location_ids", bind_ids, 1, 256)},
+      {"channel", "CHANNEL", "count the stock available to this sales channel", BIND("channel")},
+      {"near", "LATITUDE,LONGITUDE", "in degrees; pick the nearest location that has enough", BIND("near", bind_place)},
+      {"backorder", NULL, "count the backorder limit as available", BIND("allow_backorder", bind_switch)},
+      OPTION_MAX_STALENESS},
+     RPC("StockService/CheckAvailability", "results", &availability_view, "lines", .rest = {"lines", bind_hold_line},
+         .show = stock_show_availability)},
     {"stock adjust", "SKU LOCATION QUANTITY", 3, 3, "add or subtract units",
      "QUANTITY is signed: +5 adds and -2 subtracts. A bucket cannot become negative.\n",
      "  souk stock adjust MUG-RED berlin +12 --reason receipt --reference PO-771\n"
