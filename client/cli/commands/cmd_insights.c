@@ -3,24 +3,7 @@
 #include <string.h>
 
 #include "client/cli/core/cli_rpc.h"
-
-static const char *insights_text(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? text : "";
-}
-
-/* Replaces a Money message by a decimal and a "currency", as other commands print it. */
-static void insights_money(json_t *spend, const char *key)
-{
-    const json_t *message = json_object_get(spend, key);
-    struct souk_money money = {
-        .units = json_integer_value(json_object_get(message, "units")),
-        .nanos = (int32_t)json_integer_value(json_object_get(message, "nanos"))};
-    snprintf(money.currency, sizeof money.currency, "%s",
-             insights_text(message, "currency"));
-    output_money(spend, key, &money);
-}
+#include "client/cli/core/field.h"
 
 static json_t *insights_row(const char *field, const char *id, const json_t *response)
 {
@@ -30,15 +13,15 @@ static json_t *insights_row(const char *field, const char *id, const json_t *res
         json_object_set_new(row, "personalization_withdrawn", json_true());
         return row;
     }
-    const char *stage = strrchr(insights_text(insights, "funnel_stage"), '_');
+    const char *stage = strrchr(field_text(insights, "funnel_stage"), '_');
     const json_t *spend = json_object_get(insights, "spend");
     if (stage != NULL) {
         json_object_set_new(insights, "funnel_stage", json_string(stage + 1));
     }
     for (size_t i = 0; i < json_array_size(spend); i++) {
-        insights_money(json_array_get(spend, i), "total");
-        insights_money(json_array_get(spend, i), "expected");
-        insights_money(json_array_get(spend, i), "lifetime_value");
+        field_format_money(json_array_get(spend, i), "total");
+        field_format_money(json_array_get(spend, i), "expected");
+        field_format_money(json_array_get(spend, i), "lifetime_value");
     }
     json_object_update(row, insights);
     json_object_update(row, json_object_get(insights, "purchases"));

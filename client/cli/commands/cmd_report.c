@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/field.h"
 #include "client/cli/reader/notation.h"
 
 enum {
@@ -27,12 +28,6 @@ static const struct metric {
 static double number_at(const json_t *object, const char *key)
 {
     return json_number_value(json_object_get(object, key));
-}
-
-static const char *text_at(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? text : "";
 }
 
 /* --- The table view -------------------------------------------------------------------- */
@@ -78,14 +73,7 @@ static void print_counts(struct cli *cli, const json_t *rows)
                                                    {NULL, NULL, false}};
     json_t *lines = json_deep_copy(rows);
     for (size_t i = 0; i < json_array_size(lines); i++) {
-        json_t *line = json_array_get(lines, i);
-        const json_t *revenue = json_object_get(line, "revenue");
-        struct souk_money money = {
-            .units = json_integer_value(json_object_get(revenue, "units")),
-            .nanos = (int32_t)number_at(revenue, "nanos")};
-        (void)snprintf(money.currency, sizeof money.currency, "%s",
-                       text_at(revenue, "currency"));
-        output_money(line, "revenue", &money);
+        field_format_money(json_array_get(lines, i), "revenue");
     }
     print_table(cli, columns, lines);
 }
@@ -125,8 +113,8 @@ static json_t *estimate_line(const json_t *row, const struct metric *metric)
     const json_t *interval = json_object_get(estimate, "interval");
     json_t *line =
         json_pack("{s:s,s:s,s:s,s:s,s:o}", "metric", metric->name, "placement",
-                  text_at(row, "placement"), "segment", text_at(row, "segment"),
-                  "variant", text_at(row, "variant"), "value",
+                  field_text(row, "placement"), "segment", field_text(row, "segment"),
+                  "variant", field_text(row, "variant"), "value",
                   json_sprintf("%.2f%s", metric->scale * number_at(estimate, "value"),
                                metric->unit));
     json_object_set_new(
@@ -182,7 +170,7 @@ static void print_exposure(struct cli *cli, const json_t *rows, bool brands)
             json_object_set_new(line, shares[s],
                                 json_sprintf("%.1f%%", 100 * number_at(line, shares[s])));
         }
-        if (text_at(line, "name")[0] == '\0') {
+        if (field_text(line, "name")[0] == '\0') {
             json_object_set_new(line, "name", json_string("(none)"));
         }
     }
@@ -193,12 +181,13 @@ static void print_report(struct cli *cli, const json_t *report, bool brands)
 {
     const json_t *rows = json_object_get(report, "rows");
     const json_t *ratio = json_object_get(report, "sample_ratio");
-    const char *start = text_at(report, "start_time"), *end = text_at(report, "end_time");
+    const char *start = field_text(report, "start_time"),
+               *end = field_text(report, "end_time");
     json_t *head =
         json_pack("{s:o}", "period",
                   json_sprintf("%s to %s", start[0] != '\0' ? start : "the beginning",
                                end[0] != '\0' ? end : "now"));
-    output_text(head, "currency", text_at(report, "currency"));
+    output_text(head, "currency", field_text(report, "currency"));
     if (json_is_object(ratio)) {
         json_object_set_new(head, "sample_ratio",
                             json_sprintf("%s (p = %.3f)",

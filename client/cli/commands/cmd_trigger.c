@@ -19,12 +19,6 @@ struct trigger_view {
     _Atomic(bool) heard; /* on the present stream */
 };
 
-static const char *trigger_text(const json_t *trigger, const char *key)
-{
-    const char *text = json_string_value(json_object_get(trigger, key));
-    return text != NULL ? text : "";
-}
-
 static void trigger_title(void)
 {
     printf("%-32s  %-14s  %-20s  %s\n", "TRIGGER", "KIND", "CUSTOMER", "SKUS");
@@ -33,39 +27,27 @@ static void trigger_title(void)
 static void trigger_line(const json_t *trigger)
 {
     const json_t *skus = json_object_get(trigger, "sku_ids");
-    printf("%-32s  %-14s  %-20s ", trigger_text(trigger, "trigger_id"),
-           trigger_text(trigger, "kind"), trigger_text(trigger, "customer_id"));
+    printf("%-32s  %-14s  %-20s ", field_text(trigger, "trigger_id"),
+           field_text(trigger, "kind"), field_text(trigger, "customer_id"));
     for (size_t i = 0; i < json_array_size(skus); i++) {
         const char *sku_id = json_string_value(json_array_get(skus, i));
         printf(" %s", sku_id != NULL ? sku_id : "");
     }
     if (json_object_get(trigger, "previous_price") != NULL) {
-        printf(" (%s, was %s)", trigger_text(trigger, "price"),
-               trigger_text(trigger, "previous_price"));
+        printf(" (%s, was %s)", field_text(trigger, "price"),
+               field_text(trigger, "previous_price"));
     }
     putchar('\n');
 }
 
-/* Replaces a Money message by a decimal and a "currency", as other commands print it. */
-static void trigger_money(json_t *trigger, const char *key)
-{
-    const json_t *message = json_object_get(trigger, key);
-    struct souk_money money = {
-        .units = json_integer_value(json_object_get(message, "units")),
-        .nanos = (int32_t)json_integer_value(json_object_get(message, "nanos"))};
-    (void)snprintf(money.currency, sizeof money.currency, "%s",
-                   trigger_text(message, "currency"));
-    output_money(trigger, key, &money);
-}
-
 static json_t *trigger_shown(json_t *trigger)
 {
-    const char *kind = trigger_text(trigger, "kind");
+    const char *kind = field_text(trigger, "kind");
     if (strncmp(kind, "TRIGGER_KIND_", strlen("TRIGGER_KIND_")) == 0) {
         output_text(trigger, "kind", kind + strlen("TRIGGER_KIND_"));
     }
-    trigger_money(trigger, "price");
-    trigger_money(trigger, "previous_price");
+    field_format_money(trigger, "price");
+    field_format_money(trigger, "previous_price");
     return json_incref(trigger);
 }
 
@@ -100,7 +82,7 @@ static bool trigger_response(void *context, const char *json)
         watch_view_show(view, trigger_shown(json_array_get(all, shown)));
     }
     bool more = watch_view_part(view, shown, json_array_size(all),
-                                trigger_text(response, "resume_token"));
+                                field_text(response, "resume_token"));
     json_decref(response);
     return more;
 }

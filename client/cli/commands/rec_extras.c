@@ -37,16 +37,10 @@ static json_t *reply_json(const void *reply)
                       0, NULL);
 }
 
-static const char *text_of(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? text : "";
-}
-
 /* "boosted" for REASON_KIND_BOOSTED. */
 static json_t *kind_word(const json_t *object)
 {
-    const char *name = strrchr(text_of(object, "kind"), '_');
+    const char *name = strrchr(field_text(object, "kind"), '_');
     char word[32] = "?";
     for (size_t i = 0; name != NULL && name[i + 1] != '\0' && i + 1 < sizeof word; i++) {
         word[i] = (char)tolower((unsigned char)name[i + 1]);
@@ -64,8 +58,8 @@ static void item_offer(json_t *row, const json_t *item)
     json_object_set_new(row, "offer", offer);
     json_object_set_new(
         row, "because",
-        json_sprintf("%s; offered at %s by %s%s", text_of(row, "because"),
-                     text_of(offer, "offered_price"), text_of(offer, "promotion"),
+        json_sprintf("%s; offered at %s by %s%s", field_text(row, "because"),
+                     field_text(offer, "offered_price"), field_text(offer, "promotion"),
                      json_object_get(offer, "personalized") != NULL ? " (personalized)"
                                                                     : ""));
 }
@@ -77,17 +71,17 @@ static void item_extend(json_t *row, const json_t *item)
     json_array_foreach(json_object_get(item, "reasons"), index, reason)
     {
         json_t *shown = json_array_get(json_object_get(row, "reasons"), index);
-        const char *rule = text_of(reason, "rule");
+        const char *rule = field_text(reason, "rule");
         if (rule[0] == '\0') {
             continue;
         }
         json_object_set_new(shown, "kind", kind_word(reason));
         output_text(shown, "rule", rule);
-        bool preferred = strcmp(text_of(shown, "kind"), "preferred") == 0;
+        bool preferred = strcmp(field_text(shown, "kind"), "preferred") == 0;
         json_object_set_new(row, "because",
                             json_sprintf("%s%s%s%s %s",
-                                         index > 0 ? text_of(row, "because") : "",
-                                         index > 0 ? "; " : "", text_of(shown, "kind"),
+                                         index > 0 ? field_text(row, "because") : "",
+                                         index > 0 ? "; " : "", field_text(shown, "kind"),
                                          preferred ? ":" : " by", rule));
     }
 }
@@ -134,7 +128,7 @@ void rec_extras_show_rules(FILE *out, const void *reply)
     json_array_foreach(rules, index, rule)
     {
         (void)fprintf(out, "%s%s %s %lld", index == 0 ? "rules       " : ", ",
-                      text_of(rule, "rule"), text_of(rule, "kind"),
+                      field_text(rule, "rule"), field_text(rule, "kind"),
                       json_integer_value(json_object_get(rule, "item_count")));
     }
     if (json_array_size(rules) > 0) {
@@ -149,10 +143,11 @@ bool rec_extras_say_experiment(const void *reply)
 {
     json_t *response = reply_json(reply);
     const json_t *assignment = json_object_get(response, "experiment");
-    bool holdout = strcmp(text_of(assignment, "variant"), "holdout") == 0;
+    bool holdout = strcmp(field_text(assignment, "variant"), "holdout") == 0;
     if (assignment != NULL) {
-        (void)fprintf(stderr, "experiment %s: %s%s\n", text_of(assignment, "experiment"),
-                      text_of(assignment, "variant"),
+        (void)fprintf(stderr, "experiment %s: %s%s\n",
+                      field_text(assignment, "experiment"),
+                      field_text(assignment, "variant"),
                       holdout ? ", which gets no recommendations" : "");
     }
     json_decref(response);

@@ -36,6 +36,22 @@ json_t *field_word(const json_t *object, const char *key, const char *prefix)
     return value;
 }
 
+struct souk_money field_money(const json_t *object, const char *key)
+{
+    const json_t *message = json_object_get(object, key);
+    struct souk_money money = {.units = field_number(message, "units"),
+                               .nanos = (int32_t)field_number(message, "nanos")};
+    (void)snprintf(money.currency, sizeof money.currency, "%s",
+                   field_text(message, "currency"));
+    return money;
+}
+
+void field_format_money(json_t *object, const char *key)
+{
+    struct souk_money money = field_money(object, key);
+    output_money(object, key, &money);
+}
+
 bool field_is_empty(const json_t *value)
 {
     return !json_is_true(value) && json_number_value(value) == 0 &&

@@ -7,12 +7,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/cli/core/output.h"
+
 const char *field_text(const json_t *object, const char *key);
 int64_t field_number(const json_t *object, const char *key);
 bool field_flag(const json_t *object, const char *key);
 /* Returns an enum value in lower case and without its prefix: "held" for HOLD_STATE_HELD.
  * A value that this release does not know is "?". */
 json_t *field_word(const json_t *object, const char *key, const char *prefix);
+struct souk_money field_money(const json_t *object, const char *key);
+/* Replaces a Money message by a decimal amount and a "currency". */
+void field_format_money(json_t *object, const char *key);
 /* Copies the field unless it is missing, false, 0 or empty. */
 void field_copy(json_t *to, const json_t *from, const char *key);
 /* Whether a value is missing, false, 0 or empty. */

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/field.h"
 #include "client/cli/core/progress.h"
 #include "client/cli/core/text.h"
 #include "client/cli/manifest/manifest_kind.h"
@@ -16,20 +17,9 @@ enum {
     LINE_BYTES = 400,
 };
 
-static const char *text_of(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? text : "";
-}
-
 static long long number_of(const json_t *object, const char *key)
 {
     return json_integer_value(json_object_get(object, key));
-}
-
-static bool flag_of(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
 }
 
 static size_t size_of(const json_t *object, const char *key)
@@ -47,7 +37,7 @@ static bool cluster_convert_duration(json_t *spec, const char *key)
     if (value == NULL || json_is_null(value)) {
         return true;
     }
-    if (!text_duration_ms(text_of(spec, key), &ms)) {
+    if (!text_duration_ms(field_text(spec, key), &ms)) {
         return false;
     }
     json_object_set_new(
@@ -70,7 +60,7 @@ static enum command_exit cluster_submit(struct cli *cli, const struct manifest *
         json_pack("{s:o,s:b}", "spec", spec, "validate_only", validate_only), out_result);
     if (result == COMMAND_OK) {
         json_object_set_new(*out_result, "differs",
-                            json_boolean(flag_of(*out_result, "changed") ||
+                            json_boolean(field_flag(*out_result, "changed") ||
                                          size_of(*out_result, "steps") > 0 ||
                                          size_of(*out_result, "missing_nodes") > 0));
     }
@@ -92,17 +82,17 @@ static json_t *cluster_lines(const json_t *spec)
     (void)snprintf(line, sizeof line, "replicationFactor: %lld",
                    number_of(spec, "replication_factor"));
     json_object_set_new(lines, line, json_true());
-    (void)snprintf(line, sizeof line, "deadAfter: %s", text_of(spec, "dead_after"));
+    (void)snprintf(line, sizeof line, "deadAfter: %s", field_text(spec, "dead_after"));
     json_object_set_new(lines, line, json_true());
-    if (flag_of(spec, "paused")) {
+    if (field_flag(spec, "paused")) {
         json_object_set_new(lines, "paused: true", json_true());
     }
     json_array_foreach(json_object_get(spec, "nodes"), i, node)
     {
-        const char *zone = text_of(node, "zone");
-        (void)snprintf(line, sizeof line, "node: {name: %s%s%s%s}", text_of(node, "name"),
-                       zone[0] != '\0' ? ", zone: " : "", zone,
-                       flag_of(node, "drain") ? ", drain: true" : "");
+        const char *zone = field_text(node, "zone");
+        (void)snprintf(line, sizeof line, "node: {name: %s%s%s%s}",
+                       field_text(node, "name"), zone[0] != '\0' ? ", zone: " : "", zone,
+                       field_flag(node, "drain") ? ", drain: true" : "");
         json_object_set_new(lines, line, json_true());
     }
     return lines;
@@ -155,11 +145,11 @@ static void cluster_show(struct cli *cli, json_t *result, bool validate_only)
         cluster_show_steps(cli, result);
     }
     (void)fprintf(out, "Cluster %s (generation %lld): %s%zu step%s to take\n",
-                  !flag_of(result, "changed") ? "unchanged"
-                  : validate_only             ? "would change"
-                                              : "configured",
+                  !field_flag(result, "changed") ? "unchanged"
+                  : validate_only                ? "would change"
+                                                 : "configured",
                   number_of(result, "generation"),
-                  flag_of(result, "more_steps") ? "more than " : "", steps,
+                  field_flag(result, "more_steps") ? "more than " : "", steps,
                   steps == 1 ? "" : "s");
     json_array_foreach(json_object_get(result, "missing_nodes"), i, name)
     {
@@ -186,20 +176,20 @@ static void wait_note(struct wait *wait, const json_t *placement, uint64_t now_u
     size_t i, size = 0;
     json_array_foreach(json_object_get(placement, "nodes"), i, node)
     {
-        if (strcmp(text_of(node, "state"), "serving") == 0 &&
+        if (strcmp(field_text(node, "state"), "serving") == 0 &&
             size < sizeof wait->addresses) {
-            size +=
-                (size_t)snprintf(wait->addresses + size, sizeof wait->addresses - size,
-                                 "%s%s", size > 0 ? "," : "", text_of(node, "address"));
+            size += (size_t)snprintf(wait->addresses + size,
+                                     sizeof wait->addresses - size, "%s%s",
+                                     size > 0 ? "," : "", field_text(node, "address"));
         }
     }
     (void)snprintf(
         line, sizeof line, "steps left: %s%lld, shards changing: %zu; waiting for %s",
-        flag_of(placement, "more_steps") ? "more than " : "",
+        field_flag(placement, "more_steps") ? "more than " : "",
         number_of(placement, "steps_remaining"), size_of(placement, "changing_shard_ids"),
-        text_of(placement, "waiting_for"));
+        field_text(placement, "waiting_for"));
     wait->answered_us = now_us;
-    if (!flag_of(placement, "reached") && strcmp(line, wait->shown) != 0 &&
+    if (!field_flag(placement, "reached") && strcmp(line, wait->shown) != 0 &&
         now_us - wait->shown_us >= WAIT_LINE_US) {
         (void)fprintf(stderr, "%4.0f s  %s\n", (double)(now_us - wait->start_us) / 1e6,
                       line);
@@ -266,7 +256,7 @@ static enum command_exit cluster_wait(struct cli *cli, json_t *result, int64_t t
                                number_of(placement, "generation"));
         }
         if (number_of(placement, "generation") == generation &&
-            flag_of(placement, "reached")) {
+            field_flag(placement, "reached")) {
             (void)fprintf(stderr, "reached after %.1f s\n",
                           (double)(now_us - wait.start_us) / 1e6);
             wait_show_nodes(cli, placement);
@@ -277,8 +267,8 @@ static enum command_exit cluster_wait(struct cli *cli, json_t *result, int64_t t
                 cli,
                 "timed out waiting for %s; the manifest stays applied, and "
                 "souk status shows the progress",
-                answered && !flag_of(placement, "reached")
-                    ? text_of(placement, "waiting_for")
+                answered && !field_flag(placement, "reached")
+                    ? field_text(placement, "waiting_for")
                     : "a node to answer");
         }
     }

@@ -81,11 +81,8 @@ void view_time(const struct view_cell *cell)
 
 void view_money(const struct view_cell *cell)
 {
-    struct souk_money money = {.units = field_number(cell->value, "units"),
-                               .nanos = (int32_t)field_number(cell->value, "nanos")};
+    struct souk_money money = field_money(cell->message, cell->row->field);
     char amount[TEXT_MONEY_BYTES];
-    (void)snprintf(money.currency, sizeof money.currency, "%s",
-                   field_text(cell->value, "currency"));
     text_money_format(&money, amount);
     output_text(cell->shown, cell->key, amount);
     output_text(cell->shown, cell->row->text, money.currency);
