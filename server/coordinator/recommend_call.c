@@ -80,6 +80,7 @@ static void call_inventory(const struct recommend_plan *plan,
         inventory->kind = INVENTORY_QUERY_AVAILABILITY;
         inventory->sku_hashes = ask->sku_hashes;
         inventory->sku_hash_count = ask->sku_hash_count;
+        inventory->brief = ask->brief;
         inventory->as_known = ask->stock != RECOMMEND_STOCK_VERIFIED;
         return;
     }

@@ -666,7 +666,11 @@ void recommend_flow_answer(struct recommend_flow *flow, const struct recommend_a
     if (reply->status == STATUS_OK && !recommend_take(flow, ask, reply)) {
         outcome = COVERAGE_PARTIAL;
     }
-    recommend_note(flow, ask, reply, outcome);
+    if (reply->status == STATUS_TOO_LARGE && ask->kind == RECOMMEND_RANK) {
+        recommend_rank_split(flow, ask);
+    } else {
+        recommend_note(flow, ask, reply, outcome);
+    }
     if (reply->status != STATUS_OK && ask->kind == RECOMMEND_CATALOGUE) {
         recommend_catalogue_skip(flow);
     }

@@ -147,6 +147,7 @@ struct recommend_ask {
     uint32_t sku_hash_count;
     const uint32_t *candidates; /* RANK: which candidates these are. TOKENS: seeds */
     enum recommend_stock stock; /* RANK */
+    bool brief;                 /* RANK: nothing reads the attributes */
     struct slice page_token;    /* CATALOGUE */
     uint32_t look_max;          /* CATALOGUE: SKUs that the shard may look at */
     /* ELIGIBLE, and CATALOGUE from feature level 2. The flow keeps nothing of the reply. */

@@ -118,6 +118,8 @@ uint64_t recommend_search_candidates(const struct recommend_ask *ask,
                                      const struct recommend_reply *reply);
 /* Begins a round of RANK over the next `count` candidates. */
 void recommend_rank_enter(struct recommend_flow *flow, uint32_t count);
+/* The answer to an ask of RANK was too large: asks for its SKUs in pieces. */
+void recommend_rank_split(struct recommend_flow *flow, const struct recommend_ask *ask);
 bool recommend_stock_take(struct recommend_flow *flow, const struct recommend_ask *ask,
                           const struct recommend_reply *reply);
 
@@ -204,6 +206,8 @@ bool recommend_rules_close(struct recommend_flow *flow);
 
 /* Does the work, or pauses the flow for it. The flow's next step follows it either way. */
 void recommend_work_begin(struct recommend_flow *flow, enum recommend_work work);
+/* Whether a filter, preference, rule, promotion or diversity group may read attributes. */
+bool recommend_reads_attributes(const struct recommend_flow *flow);
 /* Begins MATCH if candidates await it. */
 bool recommend_match_begin(struct recommend_flow *flow);
 

@@ -7,6 +7,10 @@
 #include "shard/base/assert.h"
 #include "shard/recommend/evidence.h"
 
+enum {
+    RANK_PIECE_SKUS = 8, /* so many of the largest fit into one answer of a shard */
+};
+
 _Static_assert(RECOMMEND_FLOW_SEEDS_MAX <= 64, "a bit for each seed");
 
 bool recommend_shard_lost(const struct recommend_flow *flow, enum shard_map_table table,
@@ -510,6 +514,34 @@ void recommend_rank_enter(struct recommend_flow *flow, uint32_t count)
     flow->rounds_ranked++;
     flow->candidate_next = first + count;
     recommend_owners_ask(flow, hashes, first, count);
+    bool brief = !recommend_reads_attributes(flow);
+    for (uint32_t i = 0; i < flow->ask_count; i++) {
+        flow->asks[i].brief = brief;
+    }
+}
+
+/* The asks that the driver has stay where they are; the stage goes on with a longer copy. */
+void recommend_rank_split(struct recommend_flow *flow, const struct recommend_ask *ask)
+{
+    uint32_t count = ask->sku_hash_count;
+    uint32_t piece = count > RANK_PIECE_SKUS ? RANK_PIECE_SKUS : 1;
+    uint32_t total = flow->ask_count + (count + piece - 1) / piece;
+    struct recommend_ask *asks = arena_alloc(flow->arena, total * sizeof *asks);
+    bool *answered = arena_zalloc(flow->arena, total * sizeof *answered);
+    if (count == 1 || asks == NULL || answered == NULL) {
+        recommend_fail(flow, STATUS_TOO_LARGE);
+        return;
+    }
+    flow->asks = memcpy(asks, flow->asks, flow->ask_count * sizeof *asks);
+    flow->answered = memcpy(answered, flow->answered, flow->ask_count * sizeof *answered);
+    for (uint32_t first = 0; first < count; first += piece) {
+        struct recommend_ask *part = recommend_ask_add(flow, ask->table, ask->shard);
+        part->sku_hashes = ask->sku_hashes + first;
+        part->candidates = ask->candidates + first;
+        part->sku_hash_count = count - first < piece ? count - first : piece;
+        part->stock = ask->stock;
+        part->brief = ask->brief;
+    }
 }
 
 bool recommend_stock_take(struct recommend_flow *flow, const struct recommend_ask *ask,

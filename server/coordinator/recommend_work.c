@@ -30,6 +30,18 @@ static struct filter_cost match_cost(const struct recommend_flow *flow)
     return cost;
 }
 
+bool recommend_reads_attributes(const struct recommend_flow *flow)
+{
+    const struct recommend_plan *plan = &flow->plan;
+    const struct recommend_preferences *preferences = flow->persona.preferences;
+    struct filter_cost request = {0};
+    filter_cost_add(&request, flow->rules.request_filter);
+    return request.attributes || (preferences != NULL && preferences->cost.attributes) ||
+           (plan->merchandising != NULL && plan->merchandising->item_cost.attributes) ||
+           (plan->diversity == RECOMMEND_DIVERSITY_ATTRIBUTE &&
+            plan->diversity_group_items_max > 0);
+}
+
 /* NULL if the candidate needs no match. A name needs one only if a pin may show it. */
 static const struct inventory_sku *match_sku(const struct recommend_flow *flow,
                                              uint32_t place)

@@ -386,7 +386,9 @@ void wire_inventory_query(struct wire *wire, struct inventory_query *query)
     wire_i64(wire, &query->wanted.start_ms);
     wire_i64(wire, &query->wanted.end_ms);
     wire_i64(wire, &query->keep_ms);
-    wire_bool(wire, &query->sellable);
+    /* Older nodes ignore this flag of AVAILABILITY, and answer with whole SKUs. */
+    wire_bool(wire, query->kind == INVENTORY_QUERY_AVAILABILITY ? &query->brief
+                                                                : &query->sellable);
     wire_slice(wire, &query->filter);
     wire_u32(wire, &query->look_max);
     wire_u32(wire, &query->page_size);

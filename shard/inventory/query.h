@@ -109,6 +109,7 @@ struct inventory_query {
     bool
         as_known; /* AVAILABILITY: at once, from the state as it stands. A hold whose time
                     * has come counts until the shard's log says that it has ended. */
+    bool brief;   /* AVAILABILITY: the SKUs may come without attributes and embedding */
     struct inventory_hold_id hold_id;
     const struct inventory_hold_id *hold_ids;
     uint32_t hold_id_count;

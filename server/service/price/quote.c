@@ -316,6 +316,8 @@ static void quote_ask(struct quote *quote)
         call->query = (struct replica_query){
             .kind = REPLICA_QUERY_INVENTORY,
             .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
+                          .brief = quote->document == NULL ||
+                                   !quote->document->item_cost.attributes,
                           .sku_ids = ids,
                           .sku_count = call->item_count,
                           .location_ids = quote->location_ids,

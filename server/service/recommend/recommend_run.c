@@ -166,6 +166,17 @@ static void recommend_run_check_memory(struct recommend_run *run)
     }
 }
 
+/* The shard answered, but working memory had no room for its SKUs. Going on without them would
+ * count them as those of a late shard. */
+static bool recommend_question_lacked_memory(const struct recommend_question *question)
+{
+    const struct recommend_run *run = question->run;
+    return question->answer.status == STATUS_OVERLOADED && !run->working &&
+           question->ask->kind == RECOMMEND_RANK &&
+           question->ask->round == run->flow.round &&
+           !run->flow.answered[question->ask->slot];
+}
+
 static void recommend_run_take(struct recommend_question *question, struct moment now)
 {
     struct recommend_run *run = question->run;
@@ -189,6 +200,9 @@ static void recommend_run_take(struct recommend_question *question, struct momen
     }
     if (!run->finished) {
         recommend_run_check_memory(run);
+        if (recommend_question_lacked_memory(question)) {
+            recommend_flow_abort(&run->flow, STATUS_OVERLOADED);
+        }
         recommend_flow_answer(&run->flow, question->ask, &reply, now);
         recommend_question_recycle(question);
         recommend_run_pump(run, now);

@@ -207,6 +207,7 @@ static void scanner_read_stock(struct scanner *scanner)
             scanner->query =
                 (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
                                        .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
+                                                     .brief = true,
                                                      .sku_hashes = hashes,
                                                      .sku_hash_count = count}};
             shard_call_init_read(&scanner->call, range->shard_id, &scanner->query,

@@ -132,6 +132,7 @@ enum {
 struct filter_cost {
     uint32_t tests;
     uint32_t searches; /* the tests that may search a text for a substring */
+    bool attributes;   /* some test may read an attribute */
 };
 
 void filter_cost_add(struct filter_cost *cost, struct slice text);

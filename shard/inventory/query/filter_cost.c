@@ -10,8 +10,12 @@ enum {
 /* Every test has a comparator. Counting those inside quotes too only raises the bound. */
 void filter_cost_add(struct filter_cost *cost, struct slice text)
 {
+    const struct slice field = slice_from_string("attributes.");
     for (size_t i = 0; i < text.size; i++) {
         uint8_t byte = text.data[i];
+        cost->attributes |=
+            byte == '.' && i + 1 >= field.size &&
+            slice_equal(slice_of(text.data + i + 1 - field.size, field.size), field);
         cost->tests += byte == ':' || byte == '=' || byte == '<' || byte == '>';
         cost->searches += byte == ':';
     }

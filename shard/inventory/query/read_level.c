@@ -2,10 +2,12 @@
 /* Queries about levels, and what of a SKU can be had. */
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/query/location_set.h"
+#include "shard/inventory/state/rows.h"
 
 enum {
-    READ_SKUS_AHEAD = 4,   /* whose levels are asked of the memory, */
-    READ_LEVELS_AHEAD = 2, /* the first of each */
+    READ_BRIEF_BYTES = 2048, /* a smaller SKU is copied faster than it is shortened */
+    READ_SKUS_AHEAD = 4,     /* whose levels are asked of the memory, */
+    READ_LEVELS_AHEAD = 2,   /* the first of each */
 };
 
 static void read_level_for(const struct inventory_query *query,
@@ -193,6 +195,27 @@ bool read_channel_served(const struct inventory_location *location, struct slice
     return false;
 }
 
+/* As view_sku, but a large SKU comes without its attributes and embedding. */
+static enum status read_sku_brief(const struct sku_row *row, struct arena *arena,
+                                  struct inventory_sku *out)
+{
+    if (row->document_size <= READ_BRIEF_BYTES) {
+        return view_sku(row, arena, out);
+    }
+    const struct arena mark = *arena;
+    struct buffer brief = {0};
+    TRY(rows_sku_decode(slice_of(row->document, row->document_size), arena, out));
+    out->attribute_count = 0;
+    out->embedding = slice_of(NULL, 0);
+    rows_sku_encode(&brief, out);
+    arena_rewind(arena, &mark);
+    struct slice document = arena_slice(arena, buffer_slice(&brief));
+    buffer_close(&brief);
+    TRY(document.size > 0 ? rows_sku_decode(document, arena, out) : STATUS_TOO_LARGE);
+    out->sku_id = arena_slice(arena, row->node.id);
+    return STATUS_OK;
+}
+
 static enum status read_availability_of(const struct sku_row *sku,
                                         const struct inventory_query *query,
                                         struct arena *arena,
@@ -228,7 +251,7 @@ static enum status read_availability_of(const struct sku_row *sku,
     out->available = level_clip(sum);
     out->sellable = sku->state == SKU_STATE_ACTIVE && out->best_available >= wanted;
     out->sku = view;
-    return view_sku(sku, arena, view);
+    return (query->brief ? read_sku_brief : view_sku)(sku, arena, view);
 }
 
 /* Where nothing can be had, since there is no such place. */
@@ -292,7 +315,7 @@ enum status read_availability(const struct inventory *inventory,
     struct inventory_availability *items =
         arena_zalloc(arena, ((size_t)count + 1) * sizeof *items);
     const struct sku_row **rows = arena_alloc(arena, ((size_t)count + 1) * sizeof *rows);
-    size_t bytes_before = arena->used_bytes;
+    const struct arena mark = *arena;
     if (items == NULL || rows == NULL) {
         return STATUS_TOO_LARGE;
     }
@@ -302,7 +325,8 @@ enum status read_availability(const struct inventory *inventory,
         if (rows[i] != NULL) {
             TRY(read_availability_of(rows[i], query, arena, &items[i]));
         }
-        if (arena->used_bytes - bytes_before > READ_ANSWER_BYTES_MAX) {
+        if (count > 1 && arena->used_bytes - mark.used_bytes > READ_ANSWER_BYTES_MAX) {
+            arena_rewind(arena, &mark);
             return STATUS_TOO_LARGE;
         }
     }
