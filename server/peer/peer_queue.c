@@ -6,6 +6,13 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/base/working_memory.h"
+
+/* Answers that wait are working memory, so a slow peer makes this node refuse large reads. */
+static size_t peer_queue_charge(const struct peer_queue *queue, size_t bytes)
+{
+    return queue->kind == FRAME_ANSWERS ? bytes : 0;
+}
 
 void peer_queue_init(struct peer_queue *queue, enum frame_kind kind, size_t max_bytes)
 {
@@ -17,6 +24,7 @@ void peer_queue_init(struct peer_queue *queue, enum frame_kind kind, size_t max_
 
 void peer_queue_close(struct peer_queue *queue)
 {
+    peer_queue_clear(queue);
     buffer_close(&queue->bytes);
     free(queue->sizes);
     queue->sizes = NULL;
@@ -24,6 +32,7 @@ void peer_queue_close(struct peer_queue *queue)
 
 void peer_queue_clear(struct peer_queue *queue)
 {
+    working_memory_remove(peer_queue_charge(queue, peer_queue_bytes(queue)));
     buffer_clear(&queue->bytes);
     queue->head = 0;
     queue->first = 0;
@@ -65,6 +74,7 @@ static enum status peer_queue_keep(struct peer_queue *queue, size_t before)
     memory_reserve((void **)&queue->sizes, &queue->capacity,
                    queue->first + queue->count + 1, sizeof *queue->sizes);
     queue->sizes[queue->first + queue->count++] = queue->bytes.size - before;
+    working_memory_add(peer_queue_charge(queue, queue->bytes.size - before));
     return STATUS_OK;
 }
 
@@ -110,9 +120,11 @@ bool peer_queue_take(const struct peer_queue *queue, struct buffer *frame,
 void peer_queue_taken(struct peer_queue *queue, size_t items)
 {
     ASSERT(items <= queue->count);
+    size_t head = queue->head;
     for (size_t i = 0; i < items; i++) {
         queue->head += queue->sizes[queue->first + i];
     }
+    working_memory_remove(peer_queue_charge(queue, queue->head - head));
     queue->first += items;
     queue->count -= items;
     peer_queue_tidy(queue);

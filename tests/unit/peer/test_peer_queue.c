@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "shard/base/memory.h"
+#include "shard/base/working_memory.h"
 #include "tests/lib/test.h"
 
 static enum status put(struct peer_queue *queue, uint64_t id, size_t size)
@@ -107,4 +108,21 @@ TEST(peer_queue, what_was_not_sent_is_taken_again)
     EXPECT_EQ(take(&queue, 1, &bytes), 2);
     buffer_close(&frame);
     peer_queue_close(&queue);
+}
+
+TEST(peer_queue, answers_that_wait_are_working_memory)
+{
+    static const uint8_t answer[1000];
+    size_t before = working_memory_used();
+    struct peer_queue queue;
+    peer_queue_init(&queue, FRAME_ANSWERS, 2500);
+    EXPECT_OK(peer_queue_put_call(&queue, 1, slice_of(answer, sizeof answer)));
+    EXPECT_OK(peer_queue_put_call(&queue, 2, slice_of(answer, sizeof answer)));
+    EXPECT_STATUS(peer_queue_put_call(&queue, 3, slice_of(answer, sizeof answer)),
+                  STATUS_OVERLOADED);
+    EXPECT_EQ(working_memory_used(), before + peer_queue_bytes(&queue));
+    peer_queue_taken(&queue, 1);
+    EXPECT_EQ(working_memory_used(), before + peer_queue_bytes(&queue));
+    peer_queue_close(&queue);
+    EXPECT_EQ(working_memory_used(), before);
 }
