@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/cli/import/retry_notice.h"
 #include "shard/base/assert.h"
 #include "shard/base/identifier.h"
 
@@ -172,7 +173,7 @@ static const char *import_job_text_of(struct import_job *job, uint64_t line)
 static void import_job_acked(void *context, const struct souk_import_ack *ack)
 {
     struct import_job *job = context;
-    job->outage_told = false;
+    job->outage_told = NULL;
     pthread_mutex_lock(&job->mutex);
     for (size_t i = 0; i < ack->failure_count; i++) {
         char advice[TEXT_ADVICE_BYTES];
@@ -192,11 +193,7 @@ static void import_job_acked(void *context, const struct souk_import_ack *ack)
 static void import_job_lost(void *context, const struct souk_error *error)
 {
     struct import_job *job = context;
-    if (!job->outage_told) {
-        fprintf(stderr, "souk: the connection is lost (%s); trying again\n",
-                error->message);
-    }
-    job->outage_told = true;
+    retry_notice(error, &job->outage_told);
 }
 
 bool import_feature_level(struct souk_client *client, int64_t outage_ms,

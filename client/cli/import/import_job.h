@@ -70,10 +70,10 @@ struct import_job {
     uint64_t variant;    /* in import ids: another reading of the same file; 0: none */
     unsigned line_shift; /* rows are numbered line << line_shift plus something */
 
-    bool outage_told; /* callback thread */
-    bool continued;   /* import_job_resume follows the next import_job_end */
-    bool derived;     /* of the passes that begin now */
-    uint64_t bad;     /* rows of the file that were not even sent */
+    const char *outage_told; /* callback thread */
+    bool continued;          /* import_job_resume follows the next import_job_end */
+    bool derived;            /* of the passes that begin now */
+    uint64_t bad;            /* rows of the file that were not even sent */
 
     pthread_t watcher; /* waits for Ctrl-C */
     bool watched;
