@@ -14,6 +14,14 @@ uint64_t host_dirty_bytes(const struct shard_host *host)
     return bytes;
 }
 
+/* A flush copies the changed rows twice, into its batch and into the store's write buffer. So
+ * their limit shrinks with the queue of state writes, which follows the memory budget. */
+static size_t host_dirty_bytes_max(const struct shard_host *host)
+{
+    size_t share = (size_t)host->settings->apply_queue_max_bytes / 16 * 3;
+    return share < HOST_DIRTY_BYTES_MAX ? share : HOST_DIRTY_BYTES_MAX;
+}
+
 uint64_t host_state_due_us(const struct shard_host *host)
 {
     return host->dirty_since_us +
@@ -27,7 +35,7 @@ bool host_state_turn(struct shard_host *host, struct moment now, bool force,
         return false;
     }
     if (!force && !host->state_urgent && now.monotonic_us < host_state_due_us(host) &&
-        host_dirty_bytes(host) < HOST_DIRTY_BYTES_MAX) {
+        host_dirty_bytes(host) < host_dirty_bytes_max(host)) {
         return false;
     }
     store_batch_clear(batch);

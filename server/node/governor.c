@@ -5,6 +5,9 @@
  *     the limits, from the local metadata replica; from its leader if they set a retention
  *     the usage of every local replica
  *     its allowance to every local replica, and to the leader unless usage is far below it
+ *
+ * Between rounds it watches the process's memory, the more often the less room is left, and
+ * begins a round at once when the budget is used up.
  */
 #include "server/node/governor.h"
 
@@ -62,6 +65,7 @@ struct governor {
     _Atomic unsigned pending; /* calls of this phase */
     struct runtime_task start;
     struct runtime_timer timer;
+    struct runtime_timer watch;
     struct governor_call limits;
     struct governor_shard *shards;
     unsigned shard_count;
@@ -216,6 +220,13 @@ static void governor_tell(struct governor *governor, struct governor_shard *shar
     }
 }
 
+static void governor_limit_requests(uint64_t budget_bytes, unsigned percent)
+{
+    size_t working = working_memory_used();
+    working_memory_set_limit_within(memory_working_limit(budget_bytes, percent, working),
+                                    memory_working_room(budget_bytes, percent, working));
+}
+
 static void governor_watch_process(struct governor *governor)
 {
     struct memory_share *share = &governor->share;
@@ -228,8 +239,7 @@ static void governor_watch_process(struct governor *governor)
         percent = memory_use_read(share->budget_bytes);
     }
     memory_share_observe(share, percent);
-    working_memory_set_limit(
-        memory_working_limit(share->budget_bytes, percent, working_memory_used()));
+    governor_limit_requests(share->budget_bytes, percent);
     metric_gauge_set(METRIC_MEMORY_FULL, share->full);
     if (share->full != was_full) {
         log_event(
@@ -349,26 +359,55 @@ static void governor_list_shards(struct governor *governor, const struct shard_m
     }
 }
 
-static void governor_tick(struct governor *governor, struct moment now)
+/* Unless one is running. */
+static void governor_begin_round(struct governor *governor, struct moment now)
 {
     const struct shard_map *map = shard_map_newest(governor->options.map);
+    if (atomic_exchange(&governor->busy, true)) {
+        return;
+    }
+    governor->round_us = now.monotonic_us;
+    governor->round++;
+    governor_list_shards(governor, map,
+                         shard_map_count(map, SHARD_MAP_SKU) +
+                             shard_map_count(map, SHARD_MAP_CUSTOMER));
+    arena_reset(&governor->limits.arena);
+    governor->limits.query = (struct replica_query){
+        .kind = REPLICA_QUERY_MESSAGE, .message.method = REPLICA_METHOD_LIMITS};
+    governor_ask(&governor->limits, DIRECTORY_SHARD_ID, governor->options.node_id,
+                 governor_limits_read);
+}
+
+/* Sets the next measurement, if it is due before the next tick. */
+static void governor_watch(struct runtime_timer *timer, struct moment now)
+{
+    struct governor *governor = CONTAINER_OF(timer, struct governor, watch);
+    uint64_t budget_bytes = governor->options.budget_bytes;
+    if (atomic_load(&governor->stopped)) {
+        return;
+    }
+    unsigned percent = memory_use_read(budget_bytes);
+    uint64_t interval_us = memory_watch_interval_us(budget_bytes, percent);
+    governor_limit_requests(budget_bytes, percent);
+    if (percent >= MEMORY_FULL_PERCENT && metric_value(METRIC_MEMORY_FULL) == 0) {
+        governor_begin_round(governor, now);
+    }
+    if (interval_us < GOVERNOR_INTERVAL_US) {
+        runtime_timer_set(governor->options.runtime, GOVERNOR_LOOP, timer,
+                          now.monotonic_us + interval_us);
+    }
+}
+
+static void governor_tick(struct governor *governor, struct moment now)
+{
     if (atomic_load(&governor->stopped)) {
         return;
     }
     if (!runtime_idle_since(governor->options.runtime, governor->round_us,
-                            GOVERNOR_IDLE_US, now) &&
-        !atomic_exchange(&governor->busy, true)) {
-        governor->round_us = now.monotonic_us;
-        governor->round++;
-        governor_list_shards(governor, map,
-                             shard_map_count(map, SHARD_MAP_SKU) +
-                                 shard_map_count(map, SHARD_MAP_CUSTOMER));
-        arena_reset(&governor->limits.arena);
-        governor->limits.query = (struct replica_query){
-            .kind = REPLICA_QUERY_MESSAGE, .message.method = REPLICA_METHOD_LIMITS};
-        governor_ask(&governor->limits, DIRECTORY_SHARD_ID, governor->options.node_id,
-                     governor_limits_read);
+                            GOVERNOR_IDLE_US, now)) {
+        governor_begin_round(governor, now);
     }
+    governor_watch(&governor->watch, now);
     runtime_timer_set(governor->options.runtime, GOVERNOR_LOOP, &governor->timer,
                       now.monotonic_us + GOVERNOR_INTERVAL_US);
 }
@@ -393,6 +432,7 @@ struct governor *governor_start(const struct governor_options *options)
     governor->start.run = governor_begin;
     governor->timer.fire = governor_fire;
     governor->timer.lazy = true;
+    governor->watch.fire = governor_watch;
     governor->limits.governor = governor;
     arena_init(&governor->limits.arena, NULL, 0, 0);
     metric_gauge_set(METRIC_MEMORY_BUDGET, (int64_t)options->budget_bytes);

@@ -15,8 +15,11 @@ enum {
     SHARE_EVIDENCE_LEAST_PERCENT = 5,
     SHARE_WORKING_PERCENT = 10,
     SHARE_WORKING_LEAST_PERCENT = 2,
-    SHARE_CACHE_PARTS = 32, /* of the budget: each cache or queue gets one */
-    SHARE_RETURN_S = 60,    /* for one percent of what was withheld to come back */
+    SHARE_CACHE_PARTS = 32,     /* of the budget: each cache or queue gets one */
+    SHARE_RETURN_S = 60,        /* for one percent of what was withheld to come back */
+    SHARE_CEILING_PERCENT = 97, /* requests pass the ceiling by a step each */
+    WATCH_GROWTH_BYTES_PER_US = 500,
+    WATCH_INTERVAL_US_MIN = 20 * 1000,
     STORE_WRITE_BUFFERS = 4,
     STORE_WRITE_BUFFER_BYTES_MAX = 16 << 20,
 };
@@ -99,19 +102,23 @@ unsigned memory_use_read(uint64_t budget_bytes)
     enum {
         SIZE,
         RESIDENT,
-        SHARED,
         FIELDS
     };
     uint64_t pages[FIELDS], page_bytes = (uint64_t)sysconf(_SC_PAGESIZE);
     if (cgroup_read_numbers("/proc/self/statm", pages, FIELDS) != FIELDS) {
         return 0;
     }
-    uint64_t resident =
-        left_of(pages[RESIDENT], pages[SHARED]) * page_bytes * 100 / budget_bytes;
+    uint64_t resident = pages[RESIDENT] * page_bytes * 100 / budget_bytes;
     struct rlimit space = {.rlim_cur = RLIM_INFINITY};
     (void)getrlimit(RLIMIT_AS, &space);
     uint64_t mapped = pages[SIZE] * page_bytes * 100 / space.rlim_cur;
     return (unsigned)(resident > mapped ? resident : mapped);
+}
+
+uint64_t memory_watch_interval_us(uint64_t budget_bytes, unsigned used_percent)
+{
+    uint64_t room = left_of(MEMORY_FULL_PERCENT, used_percent) * (budget_bytes / 100);
+    return WATCH_INTERVAL_US_MIN + room / WATCH_GROWTH_BYTES_PER_US;
 }
 
 /* --- The division ---------------------------------------------------------------------- */
@@ -125,6 +132,14 @@ uint64_t memory_working_limit(uint64_t budget_bytes, unsigned used_percent,
     return room < SHARE_WORKING_LEAST_PERCENT * percent
                ? SHARE_WORKING_LEAST_PERCENT * percent
                : least_of(room, SHARE_WORKING_PERCENT * percent);
+}
+
+uint64_t memory_working_room(uint64_t budget_bytes, unsigned used_percent,
+                             uint64_t working_bytes)
+{
+    uint64_t percent = budget_bytes / 100;
+    return left_of(SHARE_CEILING_PERCENT * percent,
+                   left_of(used_percent * percent, working_bytes));
 }
 
 static uint64_t share_part(uint64_t pool, unsigned replicas, uint64_t used_by_others)

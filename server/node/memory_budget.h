@@ -41,14 +41,19 @@ MUST_USE enum status memory_budget_find(struct settings *settings,
                                         struct problem *problem,
                                         struct memory_budget *out_budget);
 
-/* Anonymous resident memory in percent of the budget, or address space in percent of its
- * limit if that is more. */
+/* Resident memory, the program's code included, in percent of the budget; or address space in
+ * percent of its limit if that is more. */
 unsigned memory_use_read(uint64_t budget_bytes);
+/* How soon to measure again, so that the fastest writes cannot pass MEMORY_FULL_PERCENT by much. */
+uint64_t memory_watch_interval_us(uint64_t budget_bytes, unsigned used_percent);
 
 /* The limit of working memory, when the process uses `used_percent` of the budget and
  * `working_bytes` of that are working memory. It shrinks when the rest leaves too little room. */
 uint64_t memory_working_limit(uint64_t budget_bytes, unsigned used_percent,
                               uint64_t working_bytes);
+/* Likewise, what working memory can grow to before the process is at its budget. */
+uint64_t memory_working_room(uint64_t budget_bytes, unsigned used_percent,
+                             uint64_t working_bytes);
 
 /* What a node divides among its replicas. */
 struct memory_share {

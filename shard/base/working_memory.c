@@ -2,6 +2,7 @@
 #include "shard/base/working_memory.h"
 
 #include <stdatomic.h>
+#include <stdint.h>
 
 #include "shard/base/metric.h"
 
@@ -13,12 +14,21 @@ enum {
 static struct {
     _Alignas(64) _Atomic(size_t) used_bytes;
     _Alignas(64) _Atomic(size_t) limit_bytes;
+    _Atomic(size_t) ceiling_bytes;
     _Atomic(const void *) overdrawn;
 } working;
 
+void working_memory_set_limit_within(size_t limit_bytes, size_t room_bytes)
+{
+    size_t most = CEILING_FACTOR * limit_bytes;
+    atomic_store_explicit(&working.ceiling_bytes, room_bytes < most ? room_bytes : most,
+                          memory_order_relaxed);
+    atomic_store_explicit(&working.limit_bytes, limit_bytes, memory_order_relaxed);
+}
+
 void working_memory_set_limit(size_t limit_bytes)
 {
-    atomic_store_explicit(&working.limit_bytes, limit_bytes, memory_order_relaxed);
+    working_memory_set_limit_within(limit_bytes, SIZE_MAX);
 }
 
 void working_memory_add(size_t bytes)
@@ -42,7 +52,7 @@ enum working_memory_level working_memory_level(void)
     size_t used = limit > 0 ? working_memory_used() : 0;
     return used <= limit                     ? WORKING_MEMORY_AMPLE
            : used <= CRITICAL_FACTOR * limit ? WORKING_MEMORY_SHORT
-           : used <= CEILING_FACTOR * limit  ? WORKING_MEMORY_CRITICAL
+           : used <= working.ceiling_bytes   ? WORKING_MEMORY_CRITICAL
                                              : WORKING_MEMORY_EXHAUSTED;
 }
 

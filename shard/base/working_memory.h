@@ -24,11 +24,13 @@ enum working_memory_level {
     WORKING_MEMORY_AMPLE,
     WORKING_MEMORY_SHORT,     /* above the limit */
     WORKING_MEMORY_CRITICAL,  /* above twice the limit */
-    WORKING_MEMORY_EXHAUSTED, /* above the ceiling of four times the limit */
+    WORKING_MEMORY_EXHAUSTED, /* above the ceiling */
 };
 
-/* 0, the default: no limit. */
+/* 0, the default: no limit. The ceiling becomes four times the limit. */
 void working_memory_set_limit(size_t limit_bytes);
+/* As above, but the ceiling is at most `room_bytes`, unless that is less than twice the limit. */
+void working_memory_set_limit_within(size_t limit_bytes, size_t room_bytes);
 void working_memory_add(size_t bytes);
 void working_memory_remove(size_t bytes);
 size_t working_memory_used(void);

@@ -79,3 +79,16 @@ TEST(working_memory, an_answer_without_room_is_freed_and_what_came_before_it_sta
     arena_close(&arena);
     working_memory_set_limit(0);
 }
+
+TEST(working_memory, the_ceiling_shrinks_to_the_room_that_is_left)
+{
+    const int request = 0;
+    working_memory_set_limit_within(LIMIT, (size_t)3 * LIMIT);
+    working_memory_add((size_t)3 * LIMIT);
+    EXPECT(working_memory_keeps(&request, (size_t)3 * LIMIT));
+    working_memory_add(1);
+    EXPECT(!working_memory_keeps(&request, (size_t)3 * LIMIT));
+    working_memory_release(&request);
+    working_memory_remove((size_t)3 * LIMIT + 1);
+    working_memory_set_limit(0);
+}

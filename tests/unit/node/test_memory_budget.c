@@ -161,3 +161,14 @@ TEST(memory_budget, working_memory_gets_a_tenth_unless_the_rest_leaves_less_room
     EXPECT_EQ(memory_working_limit(budget, 85, 0), 50 * MIB);
     EXPECT_EQ(memory_working_limit(budget, 99, 0), 20 * MIB);
 }
+
+TEST(memory_budget, requests_and_measurements_follow_the_room_that_is_left)
+{
+    const uint64_t budget = 1000 * MIB;
+    EXPECT_EQ(memory_working_room(budget, 85, 0), 120 * MIB);
+    EXPECT_EQ(memory_working_room(budget, 85, 50 * MIB), 170 * MIB);
+    EXPECT_EQ(memory_working_room(budget, 99, 0), 0);
+    EXPECT(memory_watch_interval_us(budget, 40) > 1000 * 1000);
+    EXPECT(memory_watch_interval_us(budget, 90) < 130 * 1000);
+    EXPECT_EQ(memory_watch_interval_us(budget, 99), 20 * 1000);
+}
