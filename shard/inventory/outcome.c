@@ -51,6 +51,10 @@ static const char *outcome_sentence(const struct inventory_outcome *outcome)
         {STATUS_SKU_IN_USE, INVENTORY_FIELD_TRACKING,
          "a SKU with stock or open holds cannot become untracked; bring its levels to 0 "
          "first"},
+        {STATUS_INVALID, INVENTORY_FIELD_UPDATE_MASK,
+         "update_mask: names no attribute of the request or the stored SKU, but one is "
+         "spelled similarly; write attributes.NAME with the exact name, and nothing "
+         "after it"},
         {STATUS_NOT_FOUND, INVENTORY_FIELD_DONOR, "from_hold_id: no such hold"},
         {STATUS_INVALID, INVENTORY_FIELD_DONOR,
          "from_hold_id: the two holds have different channels"},

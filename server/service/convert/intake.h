@@ -28,11 +28,21 @@ MUST_USE enum status intake_sku(const Souk__V1__Sku *sku,
                                 struct problem *problem);
 /* The NAME of a mask path "attributes.NAME"; NULL for any other path. */
 const char *intake_attribute_path(const char *path);
-/* The attributes that a mask names singly; none if it also names all of them. */
+struct intake_names {
+    const struct slice *items;
+    uint32_t count;
+};
+/* The attributes that a mask names singly; none if it also names all of them. `written` are
+ * those of the request. */
 MUST_USE enum status intake_merged_names(const Google__Protobuf__FieldMask *mask,
-                                         struct arena *arena,
-                                         const struct slice **out_names,
-                                         uint32_t *out_count, struct problem *problem);
+                                         const struct intake_names *written,
+                                         struct arena *arena, struct intake_names *out,
+                                         struct problem *problem);
+/* The same, into what intake_customer made. */
+MUST_USE enum status intake_customer_merged(const Google__Protobuf__FieldMask *mask,
+                                            struct arena *arena,
+                                            struct customer_upsert *upsert,
+                                            struct problem *problem);
 MUST_USE enum status intake_product(const Souk__V1__Product *product,
                                     const Google__Protobuf__FieldMask *mask,
                                     struct arena *arena,

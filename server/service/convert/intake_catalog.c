@@ -10,6 +10,7 @@
 #include "server/service/convert/intake_private.h"
 #include "server/service/convert/time_zone.h"
 #include "server/service/service_state.h"
+#include "shard/base/attribute_name.h"
 #include "shard/base/encode.h"
 #include "shard/base/gtin.h"
 #include "shard/base/identifier.h"
@@ -36,19 +37,36 @@ const char *intake_attribute_path(const char *path)
                : NULL;
 }
 
-enum status intake_merged_names(const Google__Protobuf__FieldMask *mask,
-                                struct arena *arena, const struct slice **out_names,
-                                uint32_t *out_count, struct problem *problem)
+static bool intake_names_has(const struct intake_names *names, struct slice name)
 {
-    struct slice *names = arena_alloc(arena, (mask->n_paths + 1) * sizeof *names);
-    uint32_t count = 0;
+    return attribute_name_match(names->items, names->count, name, ATTRIBUTE_MATCH_NONE) ==
+           ATTRIBUTE_MATCH_EXACT;
+}
+
+/* Backticks are legal in a name. So a quoted path means the attribute with the backticks if the
+ * request has it. Otherwise it means the one without, and removes the other as far as the mask has
+ * room for both. */
+enum status intake_merged_names(const Google__Protobuf__FieldMask *mask,
+                                const struct intake_names *written, struct arena *arena,
+                                struct intake_names *out, struct problem *problem)
+{
+    struct slice *names = arena_alloc(arena, (2 * mask->n_paths + 1) * sizeof *names);
+    uint32_t count = 0, literal_count = 0;
     bool whole = false;
     if (names == NULL) {
         return intake_memory(problem);
     }
+    struct slice *literals = names + mask->n_paths;
     for (size_t i = 0; i < mask->n_paths; i++) {
         const char *name = intake_attribute_path(mask->paths[i]);
-        if (name != NULL) {
+        struct slice literal = slice_from_string(name != NULL ? name : "");
+        struct slice plain = attribute_name_unquote(literal, arena);
+        if (plain.size > 0 && plain.size <= INTAKE_NAME_BYTES_MAX &&
+            !intake_names_has(written, literal)) {
+            names[count++] = plain;
+            literals[literal_count] = literal;
+            literal_count += literal.size <= INTAKE_NAME_BYTES_MAX;
+        } else if (name != NULL) {
             TRY(check_text("update_mask", name, INTAKE_NAME_BYTES_MAX, &names[count++],
                            problem));
         }
@@ -56,8 +74,26 @@ enum status intake_merged_names(const Google__Protobuf__FieldMask *mask,
                 strcmp(mask->paths[i], "*") == 0;
     }
     TRY(check_count("update_mask", count, 0, INVENTORY_ATTRIBUTES_MAX, problem));
-    *out_names = names;
-    *out_count = whole ? 0 : count;
+    for (uint32_t i = 0; i < literal_count && count < INVENTORY_ATTRIBUTES_MAX; i++) {
+        names[count++] = literals[i];
+    }
+    *out = (struct intake_names){.items = names, .count = whole ? 0 : count};
+    return STATUS_OK;
+}
+
+static enum status intake_sku_merged(const Google__Protobuf__FieldMask *mask,
+                                     struct arena *arena,
+                                     struct inventory_sku_upsert *upsert,
+                                     struct problem *problem)
+{
+    struct slice items[INVENTORY_ATTRIBUTES_MAX];
+    struct intake_names written = {items, upsert->sku.attribute_count}, merged = {0};
+    for (uint32_t i = 0; i < written.count; i++) {
+        items[i] = upsert->sku.attributes[i].name;
+    }
+    TRY(intake_merged_names(mask, &written, arena, &merged, problem));
+    upsert->merged_names = merged.items;
+    upsert->merged_count = merged.count;
     return STATUS_OK;
 }
 
@@ -347,8 +383,6 @@ enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMa
     if (mask != NULL) {
         TRY(intake_mask(mask, intake_sku_paths, SKU_FIELDS_NONE, &out->update_mask,
                         problem));
-        TRY(intake_merged_names(mask, arena, &out->merged_names, &out->merged_count,
-                                problem));
     }
     TRY(check_id("sku.sku_id", sku->sku_id, &plain->sku_id, problem));
     TRY(check_id_or_empty("sku.product_id", sku->product_id, &plain->product_id,
@@ -367,6 +401,9 @@ enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMa
     TRY(intake_money("sku.price", sku->price, &plain->price, problem));
     TRY(intake_money("sku.cost", sku->cost, &plain->cost, problem));
     TRY(intake_sku_lists(sku, out->attributes_max, arena, plain, problem));
+    if (mask != NULL) {
+        TRY(intake_sku_merged(mask, arena, out, problem));
+    }
     TRY(intake_embedding(sku, arena, &plain->embedding, problem));
     TRY(intake_identifiers(plain, arena, problem));
     out->must_exist = strcmp(sku->etag, "*") == 0;

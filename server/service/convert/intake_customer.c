@@ -159,6 +159,21 @@ static enum status intake_customer_path(const char *path, unsigned *fields,
                              path);
 }
 
+enum status intake_customer_merged(const Google__Protobuf__FieldMask *mask,
+                                   struct arena *arena, struct customer_upsert *upsert,
+                                   struct problem *problem)
+{
+    struct slice items[CUSTOMER_ATTRIBUTES_MAX];
+    struct intake_names written = {items, upsert->profile.attribute_count}, merged = {0};
+    for (uint32_t i = 0; i < written.count; i++) {
+        items[i] = upsert->profile.attributes[i].name;
+    }
+    TRY(intake_merged_names(mask, &written, arena, &merged, problem));
+    upsert->merged_names = merged.items;
+    upsert->merged_count = merged.count;
+    return STATUS_OK;
+}
+
 enum status intake_customer_mask(const struct service *service,
                                  const Google__Protobuf__FieldMask *mask,
                                  struct arena *arena, struct customer_upsert *upsert,
@@ -183,8 +198,7 @@ enum status intake_customer_mask(const struct service *service,
     upsert->marketing_written =
         (fields & CUSTOMER_PATH_MARKETING) != 0 ||
         ((fields & CUSTOMER_PATH_MARKETING_IF_SET) != 0 && upsert->marketing_written);
-    TRY(intake_merged_names(mask, arena, &upsert->merged_names, &upsert->merged_count,
-                            problem));
+    TRY(intake_customer_merged(mask, arena, upsert, problem));
     return service_require_level(service, FEATURE_LEVEL_2, "update_mask", problem);
 }
 

@@ -185,6 +185,15 @@ static void refusal_name_shortage(const struct refusal_names *names, struct prob
                 location[0] ? "' at '" : "", location, sku[0] ? "'" : "");
 }
 
+void refusal_of_profile_merge(struct problem *out)
+{
+    problem_set(
+        out, STATUS_INVALID, "update_mask",
+        "update_mask: names no attribute of the request or the stored profile but "
+        "one is spelled similarly, or leaves the profile with more attributes "
+        "than attributes_max");
+}
+
 void refusal_of_outcome(const struct inventory_outcome *outcome,
                         const struct refusal_names *names, struct problem *out)
 {

@@ -44,5 +44,7 @@ void refusal_names_of_hold(const Souk__V1__CreateHoldRequest *request, uint32_t 
 void refusal_names_of_adjust(const Souk__V1__AdjustStockRequest *request,
                              struct refusal_names *out);
 void refusal_names_of_row(const Souk__V1__ImportRow *row, struct refusal_names *out);
+/* A customer shard has answered INVALID to an upsert that passed customer_upsert_check. */
+void refusal_of_profile_merge(struct problem *out);
 
 #endif

@@ -5,6 +5,7 @@
 #include "server/service/call/confirm.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
+#include "server/service/convert/refusal.h"
 #include "server/service/convert/reply.h"
 #include "server/service/customer/customer_export.h"
 #include "server/service/customer/customer_list.h"
@@ -67,6 +68,17 @@ static enum status customer_encode(struct edge_one *one,
                         customer_upsert_fingerprint(&command.upsert), problem);
 }
 
+static void customer_merge_refused(struct edge_one *one)
+{
+    struct problem problem;
+    if (one->outcome->status != STATUS_INVALID) {
+        edge_refuse(one);
+        return;
+    }
+    refusal_of_profile_merge(&problem);
+    edge_fail_again(&one->edge, &problem, one->outcome->customer.replayed);
+}
+
 static void customer_upsert(struct rpc_call *rpc,
                             const Souk__V1__UpsertCustomerRequest *request, void *context)
 {
@@ -81,6 +93,7 @@ static void customer_upsert(struct rpc_call *rpc,
         edge_fail(&one->edge, &problem);
         return;
     }
+    one->refused = request->update_mask != NULL ? customer_merge_refused : NULL;
     persona_submit_upsert(one, actor, customer_upserted);
 }
 

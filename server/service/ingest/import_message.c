@@ -273,6 +273,12 @@ static void import_count_command(struct import_message *message,
                          outcome->inventory.duplicate);
         return;
     }
+    const Souk__V1__ImportRow *first = message->batch->rows[command->rows[0]];
+    if (outcome->status == STATUS_INVALID && first->update_mask != NULL) {
+        refusal_of_profile_merge(&problem);
+        import_refuse(message, command->rows[0], &problem);
+        return;
+    }
     if (outcome->status != STATUS_OK || outcome->customer.events == NULL) {
         for (uint32_t i = 0; i < command->row_count; i++) {
             import_count_row(message, command->rows[i], outcome->status,

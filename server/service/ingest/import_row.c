@@ -116,8 +116,7 @@ static enum status import_take_customer_mask(const struct import_message *messag
                                path);
         }
     }
-    return intake_merged_names(mask, message->arena, &out->merged_names,
-                               &out->merged_count, problem);
+    return intake_customer_merged(mask, message->arena, out, problem);
 }
 
 static enum status import_take_customer(struct import_message *message,

@@ -2,6 +2,7 @@
 /* SKUs. */
 #include <stdlib.h>
 
+#include "shard/base/attribute_name.h"
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
 
@@ -95,6 +96,21 @@ static bool catalog_merge_attributes(const struct inventory_sku_upsert *command,
     out->attributes = all;
     out->attribute_count = count;
     return count <= command->attributes_max && count <= INVENTORY_ATTRIBUTES_MAX;
+}
+
+/* Whether the command would change nothing, because its mask misspells an attribute. */
+static bool catalog_mask_misspelled(const struct inventory_sku_upsert *command,
+                                    const struct inventory_sku *stored)
+{
+    const struct inventory_sku *skus[] = {stored, &command->sku};
+    enum attribute_match match = ATTRIBUTE_MATCH_NONE;
+    for (unsigned n = 0; command->update_mask == SKU_FIELD_ATTRIBUTES && n < 2; n++) {
+        for (uint32_t i = 0; i < skus[n]->attribute_count; i++) {
+            match = attribute_name_match(command->merged_names, command->merged_count,
+                                         skus[n]->attributes[i].name, match);
+        }
+    }
+    return match == ATTRIBUTE_MATCH_SIMILAR;
 }
 
 /* What is promised to somebody cannot be a mere draft. */
@@ -273,6 +289,10 @@ void catalog_sku_upsert(struct inventory *inventory,
         }
         if (mask == SKU_FIELDS_NONE || command->if_absent) {
             catalog_sku_show(&merged, out);
+            return;
+        }
+        if (state_level_3(inventory) && catalog_mask_misspelled(command, &merged)) {
+            outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_UPDATE_MASK);
             return;
         }
         if (!catalog_state_allowed(inventory, command, mask, row, out) ||

@@ -624,6 +624,8 @@ const char *check_field_path(enum inventory_field field)
         return "identifier";
     case INVENTORY_FIELD_PRODUCT_ID:
         return "product_id";
+    case INVENTORY_FIELD_UPDATE_MASK:
+        return "update_mask";
     case INVENTORY_FIELD_REPLACES:
         return "replaces";
     case INVENTORY_FIELD_UNIT:

@@ -151,6 +151,31 @@ TEST(catalog, a_merge_that_would_exceed_the_limit_of_attributes_changes_nothing)
     world_close(&world);
 }
 
+TEST(catalog, a_misspelled_mask_is_rejected_only_from_level_3)
+{
+    const struct inventory_attribute fit = {.name = S("fit_size"),
+                                            .kind = INVENTORY_ATTRIBUTE_TEXT};
+    const struct slice masked = S("fitSize");
+    struct inventory_command command = world_sku_command("A");
+    struct world world;
+    world_open(&world);
+    world.feature_level = FEATURE_LEVEL_2;
+    command.sku_upsert.sku.attributes = &fit;
+    command.sku_upsert.sku.attribute_count = command.sku_upsert.attributes_max = 1;
+    EXPECT_OK(world_apply(&world, command)->status);
+    command.sku_upsert.sku.attribute_count = 0;
+    command.sku_upsert.update_mask = SKU_FIELD_ATTRIBUTES;
+    command.sku_upsert.merged_names = &masked;
+    command.sku_upsert.merged_count = 1;
+    EXPECT_OK(world_apply(&world, command)->status);
+    world.feature_level = FEATURE_LEVEL_3;
+    EXPECT_STATUS(world_apply(&world, command)->status, STATUS_INVALID);
+    command.sku_upsert.update_mask |= SKU_FIELD_NAME;
+    EXPECT_OK(world_apply(&world, command)->status);
+    EXPECT_SLICE(read_sku(&world, "A").attributes[0].name, fit.name);
+    world_close(&world);
+}
+
 TEST(catalog, an_etag_guards_upsert_and_delete)
 {
     struct world world;
