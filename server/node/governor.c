@@ -435,6 +435,7 @@ struct governor *governor_start(const struct governor_options *options)
     governor->watch.fire = governor_watch;
     governor->limits.governor = governor;
     arena_init(&governor->limits.arena, NULL, 0, 0);
+    memory_allocator_fit(options->budget_bytes);
     metric_gauge_set(METRIC_MEMORY_BUDGET, (int64_t)options->budget_bytes);
     working_memory_set_limit(memory_working_limit(options->budget_bytes, 0, 0));
     runtime_post(options->runtime, GOVERNOR_LOOP, &governor->start);

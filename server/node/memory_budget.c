@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/node/memory_budget.h"
 
+#include <malloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -18,6 +19,10 @@ enum {
     SHARE_CACHE_PARTS = 32,     /* of the budget: each cache or queue gets one */
     SHARE_RETURN_S = 60,        /* for one percent of what was withheld to come back */
     SHARE_CEILING_PERCENT = 97, /* requests pass the ceiling by a step each */
+    /* For writes and read steps that are under way. They do not scale with the budget. */
+    USE_RESERVE_BYTES = 16 << 20,
+    ALLOCATOR_SMALL_BUDGET_BYTES = 1 << 30,
+    ALLOCATOR_MAPPED_BYTES_MIN = 128 << 10,
     WATCH_GROWTH_BYTES_PER_US = 500,
     WATCH_INTERVAL_US_MIN = 20 * 1000,
     STORE_WRITE_BUFFERS = 4,
@@ -97,6 +102,13 @@ enum status memory_budget_find(struct settings *settings, struct problem *proble
     return STATUS_OK;
 }
 
+void memory_allocator_fit(uint64_t budget_bytes)
+{
+    if (budget_bytes < ALLOCATOR_SMALL_BUDGET_BYTES) {
+        (void)mallopt(M_MMAP_THRESHOLD, ALLOCATOR_MAPPED_BYTES_MIN);
+    }
+}
+
 unsigned memory_use_read(uint64_t budget_bytes)
 {
     enum {
@@ -108,7 +120,8 @@ unsigned memory_use_read(uint64_t budget_bytes)
     if (cgroup_read_numbers("/proc/self/statm", pages, FIELDS) != FIELDS) {
         return 0;
     }
-    uint64_t resident = pages[RESIDENT] * page_bytes * 100 / budget_bytes;
+    uint64_t resident =
+        (pages[RESIDENT] * page_bytes + USE_RESERVE_BYTES) * 100 / budget_bytes;
     struct rlimit space = {.rlim_cur = RLIM_INFINITY};
     (void)getrlimit(RLIMIT_AS, &space);
     uint64_t mapped = pages[SIZE] * page_bytes * 100 / space.rlim_cur;

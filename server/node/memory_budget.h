@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A node's memory budget and its division. All but memory_budget_find and memory_use_read is pure.
+ * A node's memory budget and its division. From memory_watch_interval_us on it is pure.
  *
  *     65%  less 64 MiB, shard state: request ids up to 30%, ended holds up to 15%, catalogue,
  *          levels, open holds and profiles what they need, and evidence the rest, but at least 5%
@@ -41,8 +41,12 @@ MUST_USE enum status memory_budget_find(struct settings *settings,
                                         struct problem *problem,
                                         struct memory_budget *out_budget);
 
-/* Resident memory, the program's code included, in percent of the budget; or address space in
- * percent of its limit if that is more. */
+/* By default malloc keeps freed blocks of up to 32 MiB for each thread. A small budget cannot
+ * afford that, so large blocks then return to the kernel at once. */
+void memory_allocator_fit(uint64_t budget_bytes);
+
+/* Resident memory, with the program's code and a reserve of 16 MiB, in percent of the budget; or
+ * address space in percent of its limit if that is more. */
 unsigned memory_use_read(uint64_t budget_bytes);
 /* How soon to measure again, so that the fastest writes cannot pass MEMORY_FULL_PERCENT by much. */
 uint64_t memory_watch_interval_us(uint64_t budget_bytes, unsigned used_percent);

@@ -10,7 +10,7 @@ import threading
 import time
 
 import grpc
-from nodes import given, run
+from nodes import given, run, until
 
 (node,) = given()
 BUDGET_KIB = 256 << 10
@@ -78,7 +78,7 @@ def recommendations_are_complete():
 
 
 def a_quote_has_every_line():
-    assert len(node.QuotePrices(lines=[{"sku_id": sku} for sku in SKUS]).lines) == len(SKUS)
+    assert len(node.QuotePrices(lines=[{"sku_id": sku} for sku in SKUS]).prices) == len(SKUS)
 
 
 def what_reads_attributes_gets_them():
@@ -102,6 +102,7 @@ def imports_end_within_the_budget():
 
 def a_recommendation_without_room_says_so():
     assert reason(node.Recommend, **NEW, count=200, filter="attributes.group:*") == "OVERLOADED"
+    until(lambda: reason(node.Recommend, **NEW, count=1) == "OK")  # its last reads have ended
     assert len(recommended(count=50)) == 50
 
 
@@ -125,7 +126,7 @@ def reads_at_the_budget_stay_within_it():
 
 def the_command_line_names_the_cause():
     path = pathlib.Path(os.environ["FOLDER"], "one.jsonl")
-    path.write_text('{"sku_id": "ONE"}\n')
+    path.write_text('{"sku_id": "ONE", "name": "one"}\n')
     for batch in range(100):  # the reads may have freed some
         if import_skus([huge(f"LAST{batch}-{number}") for number in range(8)]) != "OK":
             break
