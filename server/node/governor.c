@@ -227,6 +227,13 @@ static void governor_limit_requests(uint64_t budget_bytes, unsigned percent)
                                     memory_working_room(budget_bytes, percent, working));
 }
 
+/* Without working memory: a burst of reads passes, so it neither stops writes nor evicts. */
+static unsigned governor_lasting_percent(uint64_t budget_bytes, unsigned percent)
+{
+    uint64_t working = working_memory_used() * 100 / budget_bytes;
+    return percent > working ? percent - (unsigned)working : 0;
+}
+
 static void governor_watch_process(struct governor *governor)
 {
     struct memory_share *share = &governor->share;
@@ -238,7 +245,7 @@ static void governor_watch_process(struct governor *governor)
         (void)malloc_trim(0);
         percent = memory_use_read(share->budget_bytes);
     }
-    memory_share_observe(share, percent);
+    memory_share_observe(share, governor_lasting_percent(share->budget_bytes, percent));
     governor_limit_requests(share->budget_bytes, percent);
     metric_gauge_set(METRIC_MEMORY_FULL, share->full);
     if (share->full != was_full) {
@@ -389,7 +396,8 @@ static void governor_watch(struct runtime_timer *timer, struct moment now)
     unsigned percent = memory_use_read(budget_bytes);
     uint64_t interval_us = memory_watch_interval_us(budget_bytes, percent);
     governor_limit_requests(budget_bytes, percent);
-    if (percent >= MEMORY_FULL_PERCENT && metric_value(METRIC_MEMORY_FULL) == 0) {
+    if (governor_lasting_percent(budget_bytes, percent) >= MEMORY_FULL_PERCENT &&
+        metric_value(METRIC_MEMORY_FULL) == 0) {
         governor_begin_round(governor, now);
     }
     if (interval_us < GOVERNOR_INTERVAL_US) {

@@ -15,7 +15,8 @@ from nodes import given, run, until
 (node,) = given()
 BUDGET_KIB = 256 << 10
 SKUS = [f"HUGE{number}" for number in range(120)]
-NEW = dict(placement="new", stock={"mode": "STOCK_MODE_NONE"}, budget={"soft": {"seconds": 10}})
+NEW = {"placement": "new", "stock": {"mode": "STOCK_MODE_NONE"},
+       "budget": {"soft": {"seconds": 10}}}
 imports = itertools.count(1)
 
 
@@ -34,8 +35,8 @@ def peak_percent():
 
 def huge(sku_id, group="g"):
     attributes = [{"name": f"a{place}", "text": "x" * 3900} for place in range(63)]
-    return dict(sku_id=sku_id, name="big", price={"currency": "EUR", "units": 5},
-                attributes=[*attributes, {"name": "group", "text": group}])
+    return {"sku_id": sku_id, "name": "big", "price": {"currency": "EUR", "units": 5},
+            "attributes": [*attributes, {"name": "group", "text": group}]}
 
 
 def import_skus(skus):
