@@ -14,6 +14,7 @@
 #include "client/cli/core/text.h"
 #include "client/cli/formats/csv_writer.h"
 #include "client/cli/import/rejects.h"
+#include "client/cli/import/retry_notice.h"
 #include "client/cli/import/stream_text.h"
 #include "client/cli/reader/reader_cli.h"
 #include "shard/base/hash.h"
@@ -80,7 +81,7 @@ struct stream_job {
     size_t bad_first, bad_count, bad_capacity;
     struct stream_texts texts; /* of rows that are not answered */
     struct rejects rejects;
-    bool outage_told;
+    const char *outage_told;
 };
 
 /* --- Acks, on the library's thread ------------------------------------------------------ */
@@ -133,7 +134,7 @@ static void stream_acked(void *context, const struct souk_stock_ack *ack)
 {
     struct stream_job *job = context;
     pthread_mutex_lock(&job->mutex);
-    job->outage_told = false;
+    job->outage_told = NULL;
     uint64_t after = job->through > job->last ? job->through : job->last;
     if (after < job->judged) {
         job->refused -= rejects_retract(&job->rejects, stream_rejudged,
@@ -156,11 +157,7 @@ static void stream_lost(void *context, const struct souk_error *error)
 {
     struct stream_job *job = context;
     pthread_mutex_lock(&job->mutex);
-    if (!job->outage_told) {
-        fprintf(stderr, "souk: the connection is lost (%s); trying again\n",
-                error->message);
-    }
-    job->outage_told = true;
+    retry_notice(error, &job->outage_told);
     pthread_mutex_unlock(&job->mutex);
 }
 
