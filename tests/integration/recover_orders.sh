@@ -78,7 +78,11 @@ for location in c d e f g h; do
 done
 souk stock set "$lost" b 5 > /dev/null
 souk hold create "$lost:5@b" > /dev/null
-fails_with() { ! souk "${@:2}" > "$folder/failed" 2>&1 && grep -q "$1" "$folder/failed" || fail "${*:2}: $(cat "$folder/failed")"; }
+fails_with() {
+  if souk "${@:2}" > "$folder/failed" 2>&1 || ! grep -q "$1" "$folder/failed"; then
+    fail "${*:2}: $(cat "$folder/failed")"
+  fi
+}
 fails_with "requested 3, available 0" hold commit "$cart" --require-stock
 [ "$(souk hold commit "$cart" -o json | value '[line.get("missing", 0) for line in c["lines"]]')" = "[0, 3]" ] ||
   fail "the commit reports no missing units"

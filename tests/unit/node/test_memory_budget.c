@@ -168,7 +168,7 @@ TEST(memory_budget, requests_and_measurements_follow_the_room_that_is_left)
     EXPECT_EQ(memory_working_room(budget, 85, 0), 120 * MIB);
     EXPECT_EQ(memory_working_room(budget, 85, 50 * MIB), 170 * MIB);
     EXPECT_EQ(memory_working_room(budget, 99, 0), 0);
-    EXPECT(memory_watch_interval_us(budget, 40) > 1000 * 1000);
-    EXPECT(memory_watch_interval_us(budget, 90) < 130 * 1000);
+    EXPECT(memory_watch_interval_us(budget, 40) > 1000000);
+    EXPECT(memory_watch_interval_us(budget, 90) < 130000);
     EXPECT_EQ(memory_watch_interval_us(budget, 99), 20 * 1000);
 }
