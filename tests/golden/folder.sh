@@ -92,8 +92,9 @@ hold_id() {
 # evidence, since how sources are weighed is no part of what is stored.
 look() {
   local souk="$bin/souk"
-  "$souk" sku list -o json
-  "$souk" location list -o json
+  # Without the keys that the command line has gained since.
+  "$souk" sku list -o json | sed 's/"tracking": "tracked", //g'
+  "$souk" location list -o json | sed 's/"create_time": "[^"]*", //g'
   # Without times and etags: the hold that expires now touches its level now.
   "$souk" stock list -o json | /usr/bin/python3 -c '
 import json, sys
