@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +9,13 @@
 #include "client/cli/commands/authority.h"
 #include "tests/lib/test.h"
 #include "tests/unit/rpc/echo_world.h"
+
+/* gRPC's own threads may end during exit. OpenSSL could not free their state after its own
+ * cleanup, and the leak check would report that. */
+__attribute__((constructor)) static void keep_openssl_until_exit(void)
+{
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+}
 
 /* Two authorities, and certificates of each kind that a connection may meet. */
 struct tls_world {
