@@ -10,6 +10,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/buffer.h"
 #include "shard/base/encode.h"
+#include "shard/base/utf8.h"
 
 enum {
     WIRE_VARINT_BYTES_MAX = 10,
@@ -20,48 +21,13 @@ enum {
 /* --- Text ------------------------------------------------------------------------------
  */
 
-/* Bytes of the UTF-8 sequence at `text`, 0 when malformed; NUL counts as malformed. */
-static size_t utf8_length(const uint8_t *text, size_t left)
-{
-    uint8_t first = text[0];
-    uint8_t least = 0x80, most = 0xbf;
-    size_t length;
-    if (first < 0x80) {
-        return first != 0;
-    }
-    if (first < 0xc2 || first > 0xf4) {
-        return 0;
-    }
-    length = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-    if (left < length) {
-        return 0;
-    }
-    if (first == 0xe0) {
-        least = 0xa0;
-    } else if (first == 0xed) {
-        most = 0x9f;
-    } else if (first == 0xf0) {
-        least = 0x90;
-    } else if (first == 0xf4) {
-        most = 0x8f;
-    }
-    if (text[1] < least || text[1] > most) {
-        return 0;
-    }
-    for (size_t i = 2; i < length; i++) {
-        if ((text[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-    }
-    return length;
-}
-
 bool rpc_message_text_valid(struct slice text)
 {
     const uint64_t high_bits = 0x8080808080808080u, ones = 0x0101010101010101u;
     size_t at = 0;
     while (at < text.size) {
         size_t length;
+        uint32_t point;
         uint64_t eight;
         if (text.size - at >= sizeof eight) {
             memcpy(&eight, text.data + at, sizeof eight);
@@ -71,8 +37,8 @@ bool rpc_message_text_valid(struct slice text)
                 continue;
             }
         }
-        length = utf8_length(text.data + at, text.size - at);
-        if (length == 0) {
+        length = utf8_decode(slice_of(text.data + at, text.size - at), &point);
+        if (length == 0 || point == 0) {
             return false;
         }
         at += length;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "shard/base/assert.h"
+#include "shard/base/utf8.h"
 
 static struct log_options log_options = {.fd = 2, .level = LOG_INFO};
 
@@ -53,34 +54,6 @@ static void log_put_tail(struct log_line *line, const char *string)
     line->used += count;
 }
 
-/* The bytes of the UTF-8 character at `text` (RFC 3629), and what it is; 0 when invalid. */
-static size_t log_character(struct slice text, uint32_t *out_character)
-{
-    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-    uint8_t first = text.data[0];
-    size_t size = first < 0x80             ? 1
-                  : (first & 0xe0) == 0xc0 ? 2
-                  : (first & 0xf0) == 0xe0 ? 3
-                  : (first & 0xf8) == 0xf0 ? 4
-                                           : 0;
-    uint32_t character = size == 1 ? first : first & (0x7fu >> size);
-    if (size == 0 || size > text.size) {
-        return 0;
-    }
-    for (size_t i = 1; i < size; i++) {
-        if ((text.data[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-        character = character << 6 | (text.data[i] & 0x3fu);
-    }
-    if (character < least[size] || character > 0x10ffff ||
-        (character >= 0xd800 && character <= 0xdfff)) {
-        return 0;
-    }
-    *out_character = character;
-    return size;
-}
-
 /* What a terminal or a reader of lines could take for the end of one. */
 static bool log_control(uint32_t character)
 {
@@ -95,7 +68,7 @@ static void log_put_text(struct log_line *line, struct slice text)
     while (i < text.size && !line->cut) {
         struct slice rest = slice_of(text.data + i, text.size - i);
         uint32_t character = 0xfffd;
-        size_t size = log_character(rest, &character);
+        size_t size = utf8_decode(rest, &character);
         char escaped[8];
         if (size == 0 || log_control(character)) {
             snprintf(escaped, sizeof escaped, "\\u%04x", (unsigned)character & 0xffffu);

@@ -4,6 +4,7 @@
 
 #include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
+#include "shard/base/utf8.h"
 #include "shard/inventory/command/check_private.h"
 #include "shard/inventory/geo.h"
 
@@ -17,41 +18,15 @@ bool check_refuse(struct check_fault *fault, enum inventory_field field, const c
     return false;
 }
 
-/* How many bytes the UTF-8 sequence at `text` has; 0 when it is none (RFC 3629) or NUL. */
-static size_t check_utf8_step(const uint8_t *text, size_t left)
-{
-    uint8_t first = text[0];
-    size_t size;
-    uint32_t point;
-    if (first < 0x80) {
-        return first != 0;
-    }
-    size = first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
-    if (first < 0xc2 || first > 0xf4 || size > left) {
-        return 0;
-    }
-    point = first & (0x7fu >> size);
-    for (size_t i = 1; i < size; i++) {
-        if ((text[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-        point = point << 6 | (text[i] & 0x3fu);
-    }
-    if ((size == 3 && (point < 0x800 || (point >= 0xd800 && point <= 0xdfff))) ||
-        (size == 4 && (point < 0x10000 || point > 0x10ffff))) {
-        return 0;
-    }
-    return size;
-}
-
 bool check_utf8(struct slice text, size_t bytes_max)
 {
     if (text.size > bytes_max) {
         return false;
     }
     for (size_t at = 0; at < text.size;) {
-        size_t step = check_utf8_step(text.data + at, text.size - at);
-        if (step == 0) {
+        uint32_t point;
+        size_t step = utf8_decode(slice_of(text.data + at, text.size - at), &point);
+        if (step == 0 || point == 0) {
             return false;
         }
         at += step;
