@@ -12,6 +12,7 @@
 #include "proto/json/message_field.h"
 #include "proto/json/message_json.h"
 #include "proto/json/well_known.h"
+#include "shard/base/base64.h"
 
 /* Below this magnitude a double holds every integer exactly. */
 static const double EXACT_INTEGER_LIMIT = 0x1p53;
@@ -180,6 +181,13 @@ static enum status read_enum(struct reader *reader, const ProtobufCFieldDescript
     return STATUS_OK;
 }
 
+static bool read_base64(struct reader *reader, struct slice text,
+                        ProtobufCBinaryData *out)
+{
+    out->data = arena_alloc(reader->arena, text.size + 1);
+    return base64_decode(text, BASE64_JSON, out->data, &out->len);
+}
+
 static enum status read_scalar(struct reader *reader,
                                const ProtobufCFieldDescriptor *field, const json_t *json,
                                void *out_value)
@@ -199,7 +207,7 @@ static enum status read_scalar(struct reader *reader,
                                      : read_fail(reader, "expected true or false");
     }
     if (type == PROTOBUF_C_TYPE_BYTES) {
-        return text != NULL && well_known_base64_parse(text, reader->arena, out_value)
+        return text != NULL && read_base64(reader, slice_from_string(text), out_value)
                    ? STATUS_OK
                    : read_fail(reader, "expected a base64 string");
     }

@@ -9,6 +9,7 @@
 #include "proto/json/message_field.h"
 #include "proto/json/message_json.h"
 #include "proto/json/well_known.h"
+#include "shard/base/base64.h"
 
 enum {
     NUMBER_BYTES = 40,
@@ -76,6 +77,14 @@ static void write_string(struct writer *writer, const char *text)
         }
         write_text(writer, escape);
     }
+    write_text(writer, "\"");
+}
+
+static void write_bytes(struct writer *writer, const ProtobufCBinaryData *bytes)
+{
+    write_text(writer, "\"");
+    base64_encode(slice_of(bytes->data, bytes->len), BASE64_JSON,
+                  (char *)buffer_extend(writer->out, (bytes->len + 2) / 3 * 4));
     write_text(writer, "\"");
 }
 
@@ -188,9 +197,7 @@ static void write_value(struct writer *writer, const ProtobufCFieldDescriptor *f
     } else if (field->type == PROTOBUF_C_TYPE_STRING) {
         write_string(writer, *(const char *const *)value);
     } else if (field->type == PROTOBUF_C_TYPE_BYTES) {
-        write_text(writer, "\"");
-        well_known_base64_format(value, writer->out);
-        write_text(writer, "\"");
+        write_bytes(writer, value);
     } else if (field->type == PROTOBUF_C_TYPE_ENUM) {
         write_enum(writer, field, value);
     } else if (field->type == PROTOBUF_C_TYPE_DOUBLE) {

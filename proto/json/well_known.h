@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The values that JSON carries as strings: three well-known types, and bytes. Any thread. */
+/* The three well-known types that JSON carries as strings. Any thread. */
 #ifndef SOUK_PROTO_JSON_WELL_KNOWN_H
 #define SOUK_PROTO_JSON_WELL_KNOWN_H
 
@@ -21,10 +21,5 @@ struct well_known {
 
 /* NULL for a message type that JSON carries as an object. */
 const struct well_known *well_known_find(const ProtobufCMessageDescriptor *descriptor);
-
-/* RFC 4648. Parsing accepts the standard and the URL-safe alphabet, padded or not. */
-bool well_known_base64_parse(const char *text, struct arena *arena,
-                             ProtobufCBinaryData *out_bytes);
-void well_known_base64_format(const ProtobufCBinaryData *bytes, struct buffer *out);
 
 #endif

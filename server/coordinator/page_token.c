@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "shard/base/assert.h"
+#include "shard/base/base64.h"
 #include "shard/base/encode.h"
 #include "shard/base/hash.h"
 
@@ -18,30 +19,9 @@ enum {
         PAGE_TOKEN_HEAD_BYTES + PAGE_TOKEN_KEY_BYTES_MAX + PAGE_TOKEN_CHECK_BYTES,
 };
 
-static const char page_token_digits[] =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
-static int page_token_digit(char c)
-{
-    const char *found = c ? strchr(page_token_digits, c) : NULL;
-    return found ? (int)(found - page_token_digits) : -1;
-}
-
 void page_token_write(const uint8_t *bytes, size_t size, char *text)
 {
-    size_t length = 0;
-    uint32_t held = 0;
-    unsigned bits = 0;
-    for (size_t i = 0; i < size; i++) {
-        held = (held << 8 | bytes[i]) & 0xffff;
-        for (bits += 8; bits >= 6; bits -= 6) {
-            text[length++] = page_token_digits[held >> (bits - 6) & 63];
-        }
-    }
-    if (bits > 0) {
-        text[length++] = page_token_digits[held << (6 - bits) & 63];
-    }
-    text[length] = '\0';
+    text[base64_encode(slice_of(bytes, size), BASE64_TOKEN, text)] = '\0';
 }
 
 char *page_token_print(const uint8_t *bytes, size_t size, struct arena *arena)
@@ -56,21 +36,7 @@ char *page_token_print(const uint8_t *bytes, size_t size, struct arena *arena)
 size_t page_token_scan(const char *text, size_t length, uint8_t *out)
 {
     size_t size = 0;
-    uint32_t held = 0;
-    unsigned bits = 0;
-    for (size_t i = 0; i < length; i++) {
-        int digit = page_token_digit(text[i]);
-        if (digit < 0) {
-            return 0;
-        }
-        held = (held << 6 | (uint32_t)digit) & 0xffff;
-        bits += 6;
-        if (bits >= 8) {
-            bits -= 8;
-            out[size++] = (uint8_t)(held >> bits);
-        }
-    }
-    return held & ((1u << bits) - 1) ? 0 : size;
+    return base64_decode(slice_of(text, length), BASE64_TOKEN, out, &size) ? size : 0;
 }
 
 static uint64_t page_token_check(const struct page_query *query, const uint8_t *bytes,

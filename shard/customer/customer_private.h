@@ -14,6 +14,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/buffer.h"
+#include "shard/base/hash_table.h"
 #include "shard/base/import_lane.h"
 #include "shard/base/list.h"
 #include "shard/base/map.h"
@@ -46,14 +47,6 @@ struct told_session {
     uint64_t marks;   /* hash of its ages and repeats */
 };
 
-/* The event ids that one customer's imported events came with, by hash: open addressing, 0
- * is free. They follow from the stored events and never expire, unlike struct event_ids. */
-struct imported_ids {
-    uint64_t *hashes;
-    uint32_t count;
-    uint32_t capacity; /* a power of two, or 0 */
-};
-
 /* Items of events behind those that are kept, by sku_hash; left_out.c. */
 struct left_out {
     struct customer_left_out *items;
@@ -74,7 +67,9 @@ struct customer_row {
     bool profile_dirty;
     bool stored;       /* a collect has taken something of it, or it was loaded */
     uint64_t ids_head; /* of its chain in the memory of event ids */
-    struct imported_ids imported;
+    /* Hashes of the ids of its imported events. They follow from the stored events and never
+     * expire, unlike struct event_ids. */
+    struct hash_table imported;
     bool personalization_withdrawn;
     bool evidence_withdrawn;
     uint64_t etag;

@@ -6,10 +6,6 @@
 #include "shard/customer/customer_private.h"
 #include "shard/customer/impressions.h"
 
-enum {
-    IMPORTED_CAPACITY_MIN = 8,
-};
-
 static bool customer_equal(const struct map_node *node, const void *key)
 {
     const struct customer_row *row = (const void *)node;
@@ -64,7 +60,7 @@ void customer_row_clear(struct customer_row *row)
     free(row->told);
     free(row->impressions);
     left_out_free(row->left_out);
-    free(row->imported.hashes);
+    hash_table_close(&row->imported);
 }
 
 void customer_row_drop(struct customer_shard *shard, struct customer_row *row)
@@ -100,10 +96,9 @@ void customer_run_clear(struct customer_shard *shard, struct customer_row *row)
     shard->places -= row->places != NULL ? row->event_capacity : 0;
     free(row->events);
     free(row->places);
-    free(row->imported.hashes);
+    hash_table_close(&row->imported);
     list_remove(&row->recent);
     row->event_count = 0;
-    row->imported = (struct imported_ids){0};
     row->events = NULL;
     row->places = NULL;
     row->event_kept = 0;
@@ -147,50 +142,18 @@ static uint64_t imported_hash(struct slice event_id)
     return hash != 0 ? hash : 1;
 }
 
-/* Where the hash lies, or the free place for it. */
-static uint64_t *imported_find(const struct imported_ids *ids, uint64_t hash)
-{
-    uint32_t mask = ids->capacity - 1, place = (uint32_t)hash & mask;
-    while (ids->hashes[place] != 0 && ids->hashes[place] != hash) {
-        place = (place + 1) & mask;
-    }
-    return &ids->hashes[place];
-}
-
-static void imported_grow(struct imported_ids *ids)
-{
-    struct imported_ids grown = {.count = ids->count,
-                                 .capacity = ids->capacity ? ids->capacity * 2
-                                                           : IMPORTED_CAPACITY_MIN};
-    ASSERT(grown.capacity > ids->capacity);
-    grown.hashes = memory_zalloc(grown.capacity * sizeof *grown.hashes);
-    for (uint32_t i = 0; i < ids->capacity; i++) {
-        if (ids->hashes[i] != 0) {
-            *imported_find(&grown, ids->hashes[i]) = ids->hashes[i];
-        }
-    }
-    free(ids->hashes);
-    *ids = grown;
-}
-
 bool customer_imported_has(const struct customer_row *row, struct slice event_id)
 {
-    return row->imported.count > 0 &&
-           *imported_find(&row->imported, imported_hash(event_id)) != 0;
+    return row->imported.count > 0 && hash_table_find(&row->imported, sizeof(uint64_t),
+                                                      imported_hash(event_id)) != NULL;
 }
 
 void customer_imported_add(struct customer_shard *shard, struct customer_row *row,
                            struct slice event_id)
 {
-    struct imported_ids *ids = &row->imported;
-    uint64_t hash = imported_hash(event_id), *place;
-    if (ids->count >= ids->capacity / 4 * 3) {
-        imported_grow(ids);
-    }
-    place = imported_find(ids, hash);
-    ids->count += *place == 0;
-    shard->imported_ids += *place == 0;
-    *place = hash;
+    uint32_t before = row->imported.count;
+    hash_table_add(&row->imported, sizeof(uint64_t), imported_hash(event_id));
+    shard->imported_ids += row->imported.count - before;
 }
 
 /* --- SKU ids by hash ------------------------------------------------------------------ */

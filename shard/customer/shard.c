@@ -428,7 +428,8 @@ static uint64_t digest_customer(const struct customer_row *row)
             hash_mix(digest ^ row->told[i].session_hash ^ hash_mix(row->told[i].content));
     }
     for (uint32_t i = 0; i < row->imported.capacity; i++) {
-        imported += row->imported.hashes[i]; /* in whatever order they came */
+        imported +=
+            ((const uint64_t *)row->imported.slots)[i]; /* in whatever order they came */
     }
     return hash_mix(digest ^ imported);
 }

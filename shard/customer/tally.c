@@ -8,12 +8,11 @@
 
 enum {
     KEYS_PER_CLICK = 2, /* at most, in either pass */
-    KEYS_MIN = 8,
 };
 
 void tally_close(struct tally *tally)
 {
-    free(tally->keys);
+    hash_table_close(&tally->seen);
     free(tally->ages);
     free(tally->repeats);
     *tally = (struct tally){0};
@@ -21,27 +20,17 @@ void tally_close(struct tally *tally)
 
 void tally_begin(struct tally *tally, const struct session_cut *cut)
 {
-    size_t size = KEYS_MIN;
-    while (size < (size_t)cut->click_count * KEYS_PER_CLICK * 2) {
-        size *= 2;
-    }
-    memory_reserve((void **)&tally->keys, &tally->key_capacity, size,
-                   sizeof *tally->keys);
-    memset(tally->keys, 0, size * sizeof *tally->keys);
-    tally->key_mask = size - 1;
+    hash_table_reset(&tally->seen, sizeof(uint64_t),
+                     (size_t)cut->click_count * KEYS_PER_CLICK);
 }
 
 /* Records the item within a scope; returns whether it was recorded before. */
 static bool tally_seen(struct tally *tally, uint64_t scope, uint64_t sku_hash)
 {
-    uint64_t key = hash_mix(hash_mix(scope) ^ sku_hash) | 1;
-    size_t slot = (size_t)(key >> 1) & tally->key_mask;
-    while (tally->keys[slot] != 0 && tally->keys[slot] != key) {
-        slot = (slot + 1) & tally->key_mask;
-    }
-    bool seen = tally->keys[slot] == key;
-    tally->keys[slot] = key;
-    return seen;
+    uint32_t before = tally->seen.count;
+    hash_table_add(&tally->seen, sizeof(uint64_t),
+                   hash_mix(hash_mix(scope) ^ sku_hash) | 1);
+    return tally->seen.count == before;
 }
 
 /* A reload is no move, and the first two items of a session cannot be revisits. */

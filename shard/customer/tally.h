@@ -7,13 +7,12 @@
 #ifndef SOUK_SHARD_CUSTOMER_TALLY_H
 #define SOUK_SHARD_CUSTOMER_TALLY_H
 
+#include "shard/base/hash_table.h"
 #include "shard/customer/session.h"
 
 /* Scratch memory, reused between actors. Zeroed is empty. */
 struct tally {
-    uint64_t *keys; /* open addressing; 0 is free */
-    size_t key_capacity;
-    size_t key_mask;
+    struct hash_table seen; /* keys only */
     uint16_t *ages;
     size_t age_capacity;
     bool *repeats;

@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "shard/base/calendar.h"
 #include "shard/base/encode.h"
 
 enum {
@@ -129,22 +130,13 @@ static bool footer_change(const char **text, struct change *out)
            out->weekday <= 6;
 }
 
-/* Days from 1970 to the first of a month; month 13 is next January. Years count from March. */
-static int64_t month_start_day(int64_t year, int64_t month)
-{
-    year -= month <= 2;
-    month += month <= 2 ? 9 : -3;
-    return 365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 -
-           719468;
-}
-
 static int64_t change_local_s(const struct change *change, int64_t year)
 {
-    int64_t first = month_start_day(year, change->month);
+    int64_t first = calendar_month_start(year, change->month);
     int64_t first_weekday = (first + 4) % 7; /* 0 is Sunday */
     int64_t day = first + (change->weekday + 7 - first_weekday) % 7 +
                   7 * (int64_t)(change->week - 1);
-    day -= day >= month_start_day(year, change->month + 1) ? 7 : 0;
+    day -= day >= calendar_month_start(year, change->month + 1) ? 7 : 0;
     return day * DAY_S + change->time_s;
 }
 

@@ -14,7 +14,6 @@
 enum {
     ROWS_MIN = 64,
     CHANGE_BYTES_MIN = 10, /* hash, period, change */
-    PLACES_MIN = 16,
 };
 /* Spreads the items of places over the rows; odd, so that places stay apart. */
 #define PLACE_FACTOR UINT64_C(0x9e3779b97f4a7c15)
@@ -212,44 +211,19 @@ static struct degree_row *rows_add(struct degree_rows *rows,
 
 /* --- Places ---------------------------------------------------------------------------- */
 
-static struct degree_place *places_slot(const struct degree_places *places,
-                                        uint64_t place)
-{
-    size_t at = (size_t)hash_mix(place) & (places->capacity - 1);
-    while (places->slots[at].place != 0 && places->slots[at].place != place) {
-        at = (at + 1) & (places->capacity - 1);
-    }
-    return &places->slots[at];
-}
-
 static struct degree_place *places_find_or_add(struct degree_places *places,
                                                uint64_t place)
 {
-    if (places->count * 2 >= places->capacity) {
-        struct degree_places grown = {.count = places->count,
-                                      .item_capacity = places->item_capacity};
-        grown.capacity = places->capacity > 0 ? places->capacity * 2 : PLACES_MIN;
-        grown.slots = memory_zalloc(grown.capacity * sizeof *grown.slots);
-        for (size_t i = 0; i < places->capacity; i++) {
-            if (places->slots[i].place != 0) {
-                *places_slot(&grown, places->slots[i].place) = places->slots[i];
-            }
-        }
-        free(places->slots);
-        *places = grown;
-    }
-    struct degree_place *slot = places_slot(places, place);
-    places->count += slot->place == 0;
-    slot->place = place;
-    return slot;
+    return hash_table_add(&places->table, sizeof(struct degree_place), place);
 }
 
 static void places_close(struct degree_places *places)
 {
-    for (size_t i = 0; i < places->capacity; i++) {
-        free(places->slots[i].items);
+    struct degree_place *slots = places->table.slots;
+    for (size_t i = 0; i < places->table.capacity; i++) {
+        free(slots[i].items);
     }
-    free(places->slots);
+    hash_table_close(&places->table);
     *places = (struct degree_places){0};
 }
 
@@ -266,9 +240,7 @@ static void place_list(struct degree_places *places, uint64_t place, uint64_t sk
 static const struct degree_place *table_place(const struct degree_table *table,
                                               uint64_t place)
 {
-    const struct degree_place *slot =
-        table->places.capacity > 0 ? places_slot(&table->places, place) : NULL;
-    return slot != NULL && slot->place != 0 ? slot : NULL;
+    return hash_table_find(&table->places.table, sizeof(struct degree_place), place);
 }
 
 const uint64_t *degree_table_place_items(const struct degree_table *table, uint64_t place,
@@ -294,7 +266,8 @@ static void places_rebuild(struct degree_table *table)
         const struct degree_row *row = &table->sum.rows[i];
         if (row->used && row->place != 0) {
             place_list(&made, row->place, row->sku_hash);
-            places_slot(&made, row->place)->stamp = degree_table_stamp(table, row->place);
+            places_find_or_add(&made, row->place)->stamp =
+                degree_table_stamp(table, row->place);
         }
     }
     places_close(&table->places);
@@ -465,8 +438,8 @@ uint64_t degree_table_shard_bytes(const struct degree_table *table, uint64_t sha
     const struct degree_shard *shard = table_shard(table, shard_id);
     uint64_t rows = 0;
     uint64_t sum = table->sum.capacity * sizeof *table->sum.rows +
-                   table->places.capacity * sizeof *table->places.slots +
-                   table->places.item_capacity * sizeof *table->places.slots->items;
+                   table->places.table.capacity * sizeof(struct degree_place) +
+                   table->places.item_capacity * sizeof(uint64_t);
     for (size_t i = 0; i < table->shard_count; i++) {
         rows += table->shards[i].rows.count;
     }

@@ -5,6 +5,7 @@
 
 #include <stddef.h>
 
+#include "shard/base/hash_table.h"
 #include "shard/recommend/degrees.h"
 
 /* A change that is no longer in any period, and a row that never was. */
@@ -52,12 +53,10 @@ struct degree_place {
     size_t capacity;
 };
 
-/* Open addressing; made anew with the rows of the sum. */
+/* Made anew with the rows of the sum. */
 struct degree_places {
-    struct degree_place *slots;
-    size_t capacity; /* a power of two, or 0 */
-    size_t count;
-    size_t item_capacity; /* of all places */
+    struct hash_table table; /* of struct degree_place */
+    size_t item_capacity;    /* of all places */
 };
 
 struct degree_table {

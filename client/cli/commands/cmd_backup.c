@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <openssl/evp.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,6 +10,7 @@
 #include "client/cli/core/cli_rpc.h"
 #include "client/cli/core/progress.h"
 #include "shard/backup/backup_format.h"
+#include "shard/base/base64.h"
 
 enum {
     MEBIBYTE = 1 << 20
@@ -30,15 +30,10 @@ static struct slice backup_bytes(const json_t *response, const char *key,
                                  struct buffer *into)
 {
     const json_t *field = json_object_get(response, key);
-    const char *text = json_string_value(field);
-    size_t size = json_string_length(field);
+    struct slice text = slice_of(json_string_value(field), json_string_length(field));
     buffer_clear(into);
-    if (size >= 4) {
-        int decoded = EVP_DecodeBlock(buffer_extend(into, size),
-                                      (const unsigned char *)text, (int)size);
-        into->size = decoded < 0 ? 0
-                                 : (size_t)decoded - (text[size - 1] == '=') -
-                                       (text[size - 2] == '=');
+    if (!base64_decode(text, BASE64_JSON, buffer_extend(into, text.size), &into->size)) {
+        buffer_clear(into);
     }
     return buffer_slice(into);
 }

@@ -6,13 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "shard/base/calendar.h"
 #include "shard/base/identifier.h"
 #include "shard/base/utf8.h"
 
 enum {
     TEXT_NANOS = 1000000000,
-    TEXT_YEAR_LEAST = 1970,
-    TEXT_YEAR_MOST = 9999,
 };
 
 static bool text_digit(char c)
@@ -177,129 +176,27 @@ void text_show_allotted(int64_t units, uint32_t share, char out[TEXT_ALLOTTED_BY
     }
 }
 
-/* Days since 1970-01-01 (Hinnant, "chrono-compatible low-level date algorithms"). */
-static int64_t text_days(int64_t year, int64_t month, int64_t day)
-{
-    int64_t y = month <= 2 ? year - 1 : year;
-    int64_t era = y / 400;
-    int64_t year_of_era = y - era * 400;
-    int64_t day_of_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1;
-    int64_t day_of_era =
-        year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year;
-    return era * 146097 + day_of_era - 719468;
-}
-
-/* Exactly `count` digits. */
-static bool text_take(const char **text, unsigned count, int64_t *out_number)
-{
-    int64_t number = 0;
-    for (unsigned i = 0; i < count; i++) {
-        if (!text_digit((*text)[i])) {
-            return false;
-        }
-        number = number * 10 + ((*text)[i] - '0');
-    }
-    *text += count;
-    *out_number = number;
-    return true;
-}
-
-static bool text_skip(const char **text, char c)
-{
-    if (**text != c) {
-        return false;
-    }
-    ++*text;
-    return true;
-}
-
-static bool text_date(const char **text, int64_t *out_days)
-{
-    static const int8_t month_days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    int64_t year, month, day, most;
-    if (!text_take(text, 4, &year) || !text_skip(text, '-') ||
-        !text_take(text, 2, &month) || !text_skip(text, '-') ||
-        !text_take(text, 2, &day) || year < TEXT_YEAR_LEAST || year > TEXT_YEAR_MOST ||
-        month < 1 || month > 12) {
-        return false;
-    }
-    most = month_days[month - 1] +
-           (month == 2 && (year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)));
-    *out_days = text_days(year, month, day);
-    return day >= 1 && day <= most;
-}
-
-static bool text_clock(const char **text, int64_t *out_ms)
-{
-    int64_t hour, minute, second = 0, fraction = 0, scale = 100;
-    if (!text_take(text, 2, &hour) || !text_skip(text, ':') ||
-        !text_take(text, 2, &minute) || hour > 23 || minute > 59) {
-        return false;
-    }
-    if (text_skip(text, ':') && (!text_take(text, 2, &second) || second > 59)) {
-        return false;
-    }
-    if (text_skip(text, '.')) {
-        if (!text_digit(**text)) {
-            return false;
-        }
-        for (; text_digit(**text); ++*text) {
-            fraction += (**text - '0') * scale;
-            scale /= 10;
-        }
-    }
-    text_skip(text, 'Z');
-    *out_ms = ((hour * 60 + minute) * 60 + second) * 1000 + fraction;
-    return true;
-}
-
 bool text_time_ms(const char *text, int64_t *out_time_ms)
 {
-    int64_t days, ms = 0;
-    if (!text_date(&text, &days)) {
+    int64_t seconds;
+    int32_t nanos;
+    if (!calendar_parse(text, CALENDAR_TYPED, &seconds, &nanos) || seconds < 0) {
         return false;
     }
-    if (*text != '\0' &&
-        ((!text_skip(&text, 'T') && !text_skip(&text, ' ')) || !text_clock(&text, &ms))) {
-        return false;
-    }
-    if (*text != '\0') {
-        return false;
-    }
-    *out_time_ms = days * 86400000 + ms;
+    *out_time_ms = seconds * 1000 + nanos / 1000000;
     return true;
 }
 
 void text_time_format(int64_t time_ms, char out[TEXT_TIME_BYTES])
 {
-    int64_t seconds = time_ms / 1000;
-    int64_t days = seconds / 86400;
-    int64_t rest = seconds % 86400;
-    /* The inverse of text_days, from the same source. */
-    int64_t z = days + 719468;
-    int64_t era = z / 146097;
-    int64_t day_of_era = z - era * 146097;
-    int64_t year_of_era =
-        (day_of_era - day_of_era / 1460 + day_of_era / 36524 - day_of_era / 146096) / 365;
-    int64_t day_of_year =
-        day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    int64_t shifted = (5 * day_of_year + 2) / 153;
-    int64_t month = shifted + (shifted < 10 ? 3 : -9);
-    int64_t year = year_of_era + era * 400 + (month <= 2);
-    char fraction[8] = "";
-    if (time_ms <= 0 || year > TEXT_YEAR_MOST) {
+    char *end = out + CALENDAR_TEXT_BYTES - 1;
+    if (time_ms <= 0 || !calendar_format(time_ms / 1000, out)) {
         out[0] = '\0';
-        return;
+    } else if (time_ms % 1000 != 0) {
+        snprintf(end, sizeof ".000Z", ".%03uZ", (unsigned)((uint64_t)time_ms % 1000));
+    } else {
+        memcpy(end, "Z", sizeof "Z");
     }
-    if (time_ms % 1000 != 0) {
-        snprintf(fraction, sizeof fraction, ".%03u", (unsigned)(time_ms % 1000));
-    }
-    /* The remainders change nothing but tell the compiler how long each part can be. */
-    snprintf(out, TEXT_TIME_BYTES, "%04u-%02u-%02uT%02u:%02u:%02u%sZ",
-             (unsigned)(year % 10000), (unsigned)(month % 100),
-             (unsigned)((day_of_year - (153 * shifted + 2) / 5 + 1) % 100),
-             (unsigned)(rest / 3600 % 100), (unsigned)(rest / 60 % 60),
-             (unsigned)(rest % 60), fraction);
 }
 
 void text_money_format(const struct souk_money *money, char out[TEXT_MONEY_BYTES])

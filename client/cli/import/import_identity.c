@@ -116,7 +116,7 @@ bool import_identity_note(struct import_identity *identity,
 
 bool import_identity_counts(const struct import_identity *identity)
 {
-    return identity->keyed && identity->repeats.count > 0;
+    return identity->keyed && identity->repeats.entries.count > 0;
 }
 
 /* Notes whether all rows of an entry have the same value. */

@@ -11,7 +11,6 @@ enum {
     REPEATS_FILTER_BYTES_AMPLE = 8 * 1024 * 1024,
     REPEATS_FILTER_BYTES_MOST = 256 * 1024 * 1024,
     REPEATS_BLOCK_WORDS = 8, /* a key sets one bit in each word of one block */
-    REPEATS_CAPACITY_LEAST = 256,
 };
 
 void repeats_init(struct repeats *repeats, uint64_t file_bytes)
@@ -29,31 +28,8 @@ void repeats_init(struct repeats *repeats, uint64_t file_bytes)
 void repeats_close(struct repeats *repeats)
 {
     free(repeats->filter);
-    free(repeats->entries);
+    hash_table_close(&repeats->entries);
     *repeats = (struct repeats){.filter = NULL};
-}
-
-static struct repeat *repeats_place(const struct repeats *repeats, uint64_t key)
-{
-    size_t at = hash_mix(key) & (repeats->capacity - 1);
-    while (repeats->entries[at].key != 0 && repeats->entries[at].key != key) {
-        at = (at + 1) & (repeats->capacity - 1);
-    }
-    return &repeats->entries[at];
-}
-
-static void repeats_grow(struct repeats *repeats)
-{
-    struct repeat *old = repeats->entries;
-    size_t capacity = repeats->capacity;
-    repeats->capacity = capacity > 0 ? capacity * 2 : REPEATS_CAPACITY_LEAST;
-    repeats->entries = memory_zalloc(repeats->capacity * sizeof *old);
-    for (size_t i = 0; i < capacity; i++) {
-        if (old[i].key != 0) {
-            *repeats_place(repeats, old[i].key) = old[i];
-        }
-    }
-    free(old);
 }
 
 bool repeats_note(struct repeats *repeats, uint64_t key)
@@ -72,29 +48,23 @@ bool repeats_note(struct repeats *repeats, uint64_t key)
     if (repeats_find(repeats, key) != NULL) {
         return true;
     }
-    if (repeats->count == REPEATS_MAX) {
+    if (repeats->entries.count == REPEATS_MAX) {
         return false;
     }
-    if (repeats->count >= repeats->capacity / 4 * 3) {
-        repeats_grow(repeats);
-    }
-    key += key == 0;
-    repeats_place(repeats, key)->key = key;
-    repeats->count++;
+    hash_table_add(&repeats->entries, sizeof(struct repeat), key + (key == 0));
     return true;
 }
 
 struct repeat *repeats_find(const struct repeats *repeats, uint64_t key)
 {
-    struct repeat *entry =
-        repeats->count > 0 ? repeats_place(repeats, key + (key == 0)) : NULL;
-    return entry != NULL && entry->key != 0 ? entry : NULL;
+    return hash_table_find(&repeats->entries, sizeof(struct repeat), key + (key == 0));
 }
 
 void repeats_rewind(struct repeats *repeats)
 {
-    for (size_t i = 0; i < repeats->capacity; i++) {
-        repeats->entries[i].seen = 0;
-        repeats->entries[i].lane = 0;
+    struct repeat *slots = repeats->entries.slots;
+    for (size_t i = 0; i < repeats->entries.capacity; i++) {
+        slots[i].seen = 0;
+        slots[i].lane = 0;
     }
 }

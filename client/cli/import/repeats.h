@@ -11,6 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "shard/base/hash_table.h"
+
 enum {
     REPEATS_MAX = 6 * 1000 * 1000,
 };
@@ -28,9 +30,7 @@ struct repeat {
 struct repeats {
     uint64_t *filter;
     size_t filter_words;
-    struct repeat *entries; /* open addressing; key 0 is free */
-    size_t capacity;
-    size_t count;
+    struct hash_table entries; /* of struct repeat */
 };
 
 void repeats_init(struct repeats *repeats, uint64_t file_bytes);

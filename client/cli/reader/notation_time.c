@@ -7,6 +7,7 @@
 
 #include "client/cli/core/text.h"
 #include "client/cli/reader/notation.h"
+#include "shard/base/calendar.h"
 
 enum {
     TIME_ORDERS = NOTATION_DAY_FIRST | NOTATION_MONTH_FIRST,
@@ -205,12 +206,13 @@ static bool time_unix(const char *text, int64_t *out_ms)
 static bool time_join(const struct notation *notation, const struct time_parts *parts,
                       int64_t *out_ms)
 {
-    char text[96];
-    snprintf(text, sizeof text, "%04d-%02d-%02dT%02d:%02d:%02d", parts->year,
-             parts->month, parts->day, parts->hour, parts->minute, parts->second);
-    if (!text_time_ms(text, out_ms)) {
+    const struct calendar_time time = {parts->year, parts->month,  parts->day,
+                                       parts->hour, parts->minute, parts->second};
+    int64_t seconds;
+    if (!calendar_seconds(&time, &seconds) || seconds < 0) {
         return false;
     }
+    *out_ms = seconds * 1000;
     if (!parts->zoned && notation->local_time) {
         struct tm local = {.tm_year = parts->year - 1900,
                            .tm_mon = parts->month - 1,

@@ -21,6 +21,6 @@ TEST(repeats, every_repeated_key_has_an_entry_and_few_others_do)
     for (uint64_t i = 0; i < KEYS; i += EVERY) {
         EXPECT(repeats_find(&repeats, hash_mix(i)) != NULL);
     }
-    EXPECT(repeats.count < KEYS / EVERY + 5);
+    EXPECT(repeats.entries.count < KEYS / EVERY + 5);
     repeats_close(&repeats);
 }

@@ -277,7 +277,7 @@ TEST(places, that_nobody_names_any_more_leave_the_table)
         EXPECT_OK(degree_table_apply(table, 1, &delta));
         EXPECT(degree_table_stamp(table, i) == i);
     }
-    EXPECT(table->sum.capacity <= 256 && table->places.capacity <= 256);
+    EXPECT(table->sum.capacity <= 256 && table->places.table.capacity <= 256);
     EXPECT(table->shards[0].rows.capacity <= 256);
     EXPECT(degree_table_shard_bytes(table, 1) > 2 * 64 * sizeof(struct degree_row));
     EXPECT(degree_table_shard_bytes(table, 1) < 100 * 1000);
