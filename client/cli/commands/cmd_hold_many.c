@@ -5,6 +5,7 @@
 
 #include "client/cli/commands/many.h"
 #include "client/cli/core/text.h"
+#include "client/cli/import/retry_notice.h"
 #include "client/include/souk/hold_stream.h"
 #include "shard/base/arena.h"
 #include "shard/base/memory.h"
@@ -32,6 +33,7 @@ struct hold_job {
     /* By the sequence on the stream, the row; under many.mutex. */
     uint64_t *sent;
     size_t sent_count, sent_capacity;
+    const char *outage_told; /* of retry_notice; under many.mutex */
 };
 
 /* --- Rows ------------------------------------------------------------------------------ */
@@ -109,6 +111,7 @@ static void hold_stream_answers(void *context, const struct souk_hold_answer *an
         uint64_t row;
         pthread_mutex_lock(&job->many.mutex);
         row = job->sent[answers[i].sequence];
+        job->outage_told = NULL;
         pthread_mutex_unlock(&job->many.mutex);
         hold_answered(job, row, &answers[i].result);
     }
@@ -117,8 +120,10 @@ static void hold_stream_answers(void *context, const struct souk_hold_answer *an
 
 static void hold_stream_lost(void *context, const struct souk_error *error)
 {
-    (void)context;
-    fprintf(stderr, "souk: the connection is lost (%s); trying again\n", error->message);
+    struct hold_job *job = context;
+    pthread_mutex_lock(&job->many.mutex);
+    retry_notice(error, &job->outage_told);
+    pthread_mutex_unlock(&job->many.mutex);
 }
 
 /* --- Sending --------------------------------------------------------------------------- */
