@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk: the command line. */
+#include <malloc.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -97,6 +98,10 @@ int main(int argc, char *argv[])
 {
     struct cli cli = {.output = {.data = stdout}, .program = argv[0]};
     enum command_exit code;
+#ifdef M_MXFAST
+    /* Each page of a list frees a tree of small blocks, which glibc's fast bins then merge slowly. */
+    mallopt(M_MXFAST, 0);
+#endif
     signal(SIGPIPE, SIG_IGN);
     code = main_run(&cli, argc, argv);
     if ((fflush(stdout) != 0 || ferror(stdout)) && code == COMMAND_OK) {

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any unary RPC, with JSON for the request and the response. */
+#include "client/lib/call_json.h"
+
 #include "client/lib/call.h"
 #include "client/lib/error.h"
 #include "client/lib/json_request.h"
 #include "proto/json/message_json.h"
+#include "proto/souk/v1/common.pb-c.h"
 
 /* Lives in the call's arena, because it differs from call to call. */
 struct json_method {
@@ -15,8 +18,23 @@ struct json_method {
 struct json_prepared {
     struct arena *arena; /* holds the other members */
     struct json_request request;
-    const struct call_method *method;
+    struct call_method *method;
 };
+
+/* The soft budget of a request that has one, else 0. */
+static int64_t json_budget_ms(const ProtobufCMessage *request)
+{
+    const ProtobufCFieldDescriptor *field =
+        protobuf_c_message_descriptor_get_field_by_name(request->descriptor, "budget");
+    if (field == NULL || field->descriptor != &souk__v1__budget__descriptor) {
+        return 0;
+    }
+    const Souk__V1__Budget *budget =
+        *(void *const *)((const char *)request + field->offset);
+    return budget != NULL && budget->soft != NULL
+               ? budget->soft->seconds * 1000 + budget->soft->nanos / 1000000
+               : 0;
+}
 
 /* Hands the prepared arena over to the call, whose own is still empty. */
 static ProtobufCMessage *json_encode(struct call *call, const void *request)
@@ -28,6 +46,7 @@ static ProtobufCMessage *json_encode(struct call *call, const void *request)
     if (prepared->request.request_id != NULL) {
         call_request_id(call, prepared->request.request_id);
     }
+    call_set_budget(call, json_budget_ms(prepared->request.message));
     return prepared->request.message;
 }
 
@@ -41,6 +60,19 @@ static void json_decode(struct call *call, const ProtobufCMessage *response,
     buffer_append(&text, "", 1);
     reply->json = arena_copy(call_arena(call), text.data, text.size);
     buffer_close(&text);
+}
+
+struct tree_reply {
+    struct souk_answer answer;
+    struct json_t *response;
+};
+
+static void tree_decode(struct call *call, const ProtobufCMessage *response,
+                        void *out_reply)
+{
+    const struct json_method *method = (const void *)call_method(call);
+    ((struct tree_reply *)out_reply)->response =
+        message_json_tree(response, method->format);
 }
 
 static void json_deliver(rpc_function *done, void *context, const void *reply,
@@ -97,6 +129,31 @@ enum souk_code souk_json_call(struct souk_client *client,
     if (code == SOUK_OK) {
         *out_reply = reply;
     }
+    arena_close(&arena);
+    return code;
+}
+
+enum souk_code call_json_tree(struct souk_client *client,
+                              const struct souk_json_request *request,
+                              const struct souk_call_options *options,
+                              struct call_json_tree *out_tree,
+                              struct souk_error *out_error)
+{
+    struct arena arena;
+    struct json_prepared prepared = {.arena = &arena};
+    void *reply = NULL;
+    arena_init(&arena, NULL, 0, 0);
+    enum souk_code code = json_prepare(client, request, &prepared, out_error);
+    if (code == SOUK_OK) {
+        prepared.method->reply_size = sizeof(struct tree_reply);
+        prepared.method->decode = tree_decode;
+        code = call_wait(client, prepared.method, &prepared, options, &reply, out_error);
+    }
+    if (code == SOUK_OK) {
+        const struct tree_reply *whole = reply;
+        *out_tree = (struct call_json_tree){whole->response, whole->answer.replayed};
+    }
+    souk_reply_free(reply);
     arena_close(&arena);
     return code;
 }

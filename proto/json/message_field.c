@@ -105,10 +105,11 @@ bool message_field_is_map(const ProtobufCMessageDescriptor *holder,
     char camel[MESSAGE_FIELD_NAME_BYTES];
     char name[4 * MESSAGE_FIELD_NAME_BYTES];
     if (field->label != PROTOBUF_C_LABEL_REPEATED ||
-        field->type != PROTOBUF_C_TYPE_MESSAGE || entry->n_fields != 2) {
+        field->type != PROTOBUF_C_TYPE_MESSAGE || entry->n_fields != 2 ||
+        strcmp(entry->fields[0].name, "key") != 0) {
         return false;
     }
     field_camel_case(field->name, true, camel);
     snprintf(name, sizeof name, "%s.%sEntry", holder->name, camel);
-    return strcmp(entry->name, name) == 0 && strcmp(entry->fields[0].name, "key") == 0;
+    return strcmp(entry->name, name) == 0;
 }

@@ -48,5 +48,8 @@ void message_json_write(const ProtobufCMessage *message, unsigned format,
 /* The same as a NUL-terminated text in `arena`. */
 const char *message_json_text(const ProtobufCMessage *message, unsigned format,
                               struct arena *arena);
+/* The same as a new jansson value, at a fraction of the cost of parsing that text. NULL if a
+ * string is not UTF-8. */
+struct json_t *message_json_tree(const ProtobufCMessage *message, unsigned format);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <float.h>
 #include <inttypes.h>
+#include <jansson.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,15 +68,25 @@ static void write_string(struct writer *writer, const char *text)
 {
     static const char special[] = "\"\\\n\r\t";
     write_text(writer, "\"");
-    for (; text != NULL && *text != '\0'; text++) {
-        const char *found = strchr(special, *text);
-        char escape[8] = {*text};
-        if (found != NULL) {
-            snprintf(escape, sizeof escape, "\\%c", "\"\\nrt"[found - special]);
-        } else if ((unsigned char)*text < ' ' || *text == '\x7f') {
-            snprintf(escape, sizeof escape, "\\u%04x", (unsigned char)*text);
+    while (text != NULL && *text != '\0') {
+        size_t plain = 0;
+        while ((unsigned char)text[plain] >= ' ' && text[plain] != '"' &&
+               text[plain] != '\\' && text[plain] != '\x7f') {
+            plain++;
         }
-        write_text(writer, escape);
+        buffer_append(writer->out, text, plain);
+        text += plain;
+        if (*text != '\0') {
+            const char *found = strchr(special, *text);
+            char escape[8];
+            if (found != NULL) {
+                snprintf(escape, sizeof escape, "\\%c", "\"\\nrt"[found - special]);
+            } else {
+                snprintf(escape, sizeof escape, "\\u%04x", (unsigned char)*text);
+            }
+            write_text(writer, escape);
+            text++;
+        }
     }
     write_text(writer, "\"");
 }
@@ -185,6 +196,17 @@ static bool field_is_written(const struct writer *writer,
                                 !value_is_default(field, values.first));
 }
 
+static const char *field_key(const struct writer *writer,
+                             const ProtobufCFieldDescriptor *field,
+                             char room[MESSAGE_FIELD_NAME_BYTES])
+{
+    if (writer->format & MESSAGE_JSON_PROTO_NAMES) {
+        return field->name;
+    }
+    message_field_json_name(field, room);
+    return room;
+}
+
 /* NOLINTBEGIN(misc-no-recursion): as deep as the message, which its reader has limited. */
 
 static void write_message(struct writer *writer, const ProtobufCMessage *message);
@@ -262,10 +284,8 @@ static void write_message(struct writer *writer, const ProtobufCMessage *message
         if (!field_is_written(writer, field, values)) {
             continue;
         }
-        message_field_json_name(field, name);
         write_separator(writer, count++);
-        write_string(writer,
-                     writer->format & MESSAGE_JSON_PROTO_NAMES ? field->name : name);
+        write_string(writer, field_key(writer, field, name));
         write_colon(writer);
         if (field->label == PROTOBUF_C_LABEL_REPEATED) {
             write_repeated(writer, field, values,
@@ -277,7 +297,111 @@ static void write_message(struct writer *writer, const ProtobufCMessage *message
     write_close(writer, "}", count);
 }
 
+/* --- Trees: common values are built directly, and the others parsed from their text ---- */
+
+static json_t *tree_parse_written(struct writer *writer)
+{
+    json_t *value = json_loadb((const char *)writer->out->data, writer->out->size,
+                               JSON_DECODE_ANY, NULL);
+    buffer_clear(writer->out);
+    return value;
+}
+
+static json_t *tree_message(struct writer *writer, const ProtobufCMessage *message);
+
+static json_t *tree_value(struct writer *writer, const ProtobufCFieldDescriptor *field,
+                          const void *value)
+{
+    ProtobufCType type = field->type;
+    const ProtobufCEnumValue *named =
+        type == PROTOBUF_C_TYPE_ENUM
+            ? protobuf_c_enum_descriptor_get_value(field->descriptor, *(const int *)value)
+            : NULL;
+    if (type == PROTOBUF_C_TYPE_MESSAGE) {
+        return tree_message(writer, *(const ProtobufCMessage *const *)value);
+    }
+    if (type == PROTOBUF_C_TYPE_STRING && *(const char *const *)value != NULL) {
+        return json_string(*(const char *const *)value);
+    }
+    if (named != NULL) {
+        return json_string_nocheck(named->name);
+    }
+    if (type == PROTOBUF_C_TYPE_BOOL) {
+        return json_boolean(*(const protobuf_c_boolean *)value);
+    }
+    if (type == PROTOBUF_C_TYPE_INT32 || type == PROTOBUF_C_TYPE_UINT32) {
+        return json_integer(type == PROTOBUF_C_TYPE_INT32
+                                ? (json_int_t) * (const int32_t *)value
+                                : *(const uint32_t *)value);
+    }
+    if ((writer->format & MESSAGE_JSON_NUMBERS) &&
+        (type == PROTOBUF_C_TYPE_INT64 ||
+         (type == PROTOBUF_C_TYPE_UINT64 && *(const int64_t *)value >= 0))) {
+        return json_integer(*(const int64_t *)value);
+    }
+    write_value(writer, field, value);
+    return tree_parse_written(writer);
+}
+
+static json_t *tree_field(struct writer *writer, const ProtobufCMessage *message,
+                          const ProtobufCFieldDescriptor *field,
+                          struct message_values values)
+{
+    if (field->label != PROTOBUF_C_LABEL_REPEATED) {
+        return tree_value(writer, field, values.first);
+    }
+    if (message_field_is_map(message->descriptor, field)) {
+        write_repeated(writer, field, values, true);
+        return tree_parse_written(writer);
+    }
+    json_t *array = json_array();
+    for (size_t i = 0; i < values.count; i++) {
+        if (json_array_append_new(
+                array, tree_value(writer, field, values.first + i * values.stride)) !=
+            0) {
+            json_decref(array);
+            return NULL;
+        }
+    }
+    return array;
+}
+
+static json_t *tree_message(struct writer *writer, const ProtobufCMessage *message)
+{
+    const struct well_known *type = well_known_find(message->descriptor);
+    if (type != NULL && type->format(message, writer->out)) {
+        json_t *text =
+            json_stringn(writer->out->size > 0 ? (const char *)writer->out->data : "",
+                         writer->out->size);
+        buffer_clear(writer->out);
+        return text;
+    }
+    json_t *object = json_object();
+    for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
+        struct message_values values = message_field_values(message, field);
+        char name[MESSAGE_FIELD_NAME_BYTES];
+        if (field_is_written(writer, field, values) &&
+            json_object_set_new_nocheck(object, field_key(writer, field, name),
+                                        tree_field(writer, message, field, values)) !=
+                0) {
+            json_decref(object);
+            return NULL;
+        }
+    }
+    return object;
+}
+
 /* NOLINTEND(misc-no-recursion) */
+
+json_t *message_json_tree(const ProtobufCMessage *message, unsigned format)
+{
+    struct buffer text = {0};
+    json_t *tree =
+        tree_message(&(struct writer){.out = &text, .format = format}, message);
+    buffer_close(&text);
+    return tree;
+}
 
 void message_json_write(const ProtobufCMessage *message, unsigned format,
                         struct buffer *out)

@@ -4,10 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/call_json.h"
 #include "client/lib/error.h"
 
-enum command_exit cli_rpc_as(struct cli *cli, const char *method, unsigned format,
-                             json_t *request, json_t **out_response)
+static enum command_exit rpc_call(struct cli *cli, const char *method, unsigned format,
+                                  const struct souk_call_options *options,
+                                  json_t *request, json_t **out_response)
 {
     char *text = json_dumps(request, JSON_COMPACT);
     /* A command that writes may read as well, and a read takes no idempotency key. */
@@ -20,28 +22,41 @@ enum command_exit cli_rpc_as(struct cli *cli, const char *method, unsigned forma
         .request_id = request_id,
         .request_time_ms = request_id != NULL ? cli->request_time_ms : 0,
     };
-    struct souk_json_reply *reply = NULL;
+    struct call_json_tree reply;
     enum command_exit result = COMMAND_OK;
     if (text == NULL) {
         /* json_pack returns NULL for such a string. */
         result = cli_usage(cli, "an argument is not valid UTF-8");
     } else if (cli_client(cli) == NULL) {
         result = COMMAND_USAGE;
-    } else if (souk_json_call(cli->client, &call, NULL, &reply, &cli->error) != SOUK_OK) {
+    } else if (call_json_tree(cli->client, &call, options, &reply, &cli->error) !=
+               SOUK_OK) {
         result = COMMAND_FAILED;
     } else {
-        *out_response = json_loads(reply->json, 0, NULL);
-        cli->replayed = reply->answer.replayed;
+        *out_response = reply.response;
+        cli->replayed = reply.replayed;
         if (*out_response == NULL) {
             error_set(&cli->error, STATUS_INTERNAL, "",
                       "the response to %s is not valid UTF-8", method);
             result = COMMAND_FAILED;
         }
     }
-    souk_reply_free(reply);
     json_decref(request);
     free(text);
     return result;
+}
+
+enum command_exit cli_rpc_as(struct cli *cli, const char *method, unsigned format,
+                             json_t *request, json_t **out_response)
+{
+    return rpc_call(cli, method, format, NULL, request, out_response);
+}
+
+enum command_exit cli_rpc_within(struct cli *cli, const char *method, int64_t deadline_ms,
+                                 json_t *request, json_t **out_response)
+{
+    const struct souk_call_options options = {.deadline_ms = deadline_ms};
+    return rpc_call(cli, method, CLI_JSON_FORMAT, &options, request, out_response);
 }
 
 enum command_exit cli_rpc_try(struct cli *cli, const char *method, json_t *request,

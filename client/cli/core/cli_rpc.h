@@ -25,6 +25,9 @@ enum command_exit cli_rpc_try(struct cli *cli, const char *method, json_t *reque
 /* As cli_rpc_try, with the response in another format: a sum of SOUK_JSON_ flags. */
 enum command_exit cli_rpc_as(struct cli *cli, const char *method, unsigned format,
                              json_t *request, json_t **out_response);
+/* As cli_rpc_try, with a deadline of its own; 0: that of --deadline. */
+enum command_exit cli_rpc_within(struct cli *cli, const char *method, int64_t deadline_ms,
+                                 json_t *request, json_t **out_response);
 
 /* Reads the pages of an RPC. Set the first three members; the pager owns `request`. */
 struct cli_pager {

@@ -38,14 +38,24 @@ bool output_format_parse(const char *text, struct output *output)
     return false;
 }
 
+static int output_piece(const char *piece, size_t size, void *text)
+{
+    buffer_append(text, piece, size);
+    return 0;
+}
+
 static void output_json(struct output *output, json_t *value, size_t flags)
 {
     if (output->syntax == OUTPUT_SYNTAX_YAML) {
         output_yaml(output->data, value);
         return;
     }
-    json_dumpf(value, output->data, OUTPUT_JSON_FLAGS | flags);
-    fputc('\n', output->data);
+    /* json_dumpf would lock the stream for every token. */
+    struct buffer text = {0};
+    json_dump_callback(value, output_piece, &text, OUTPUT_JSON_FLAGS | flags);
+    buffer_append(&text, "\n", 1);
+    fwrite(text.data, 1, text.size, output->data);
+    buffer_close(&text);
 }
 
 static void output_cell(const json_t *value, struct buffer *out);

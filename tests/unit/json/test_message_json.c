@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* JSON is written with ' for " here. tests/interop compares with Python's protobuf. */
+#include <jansson.h>
+
 #include "proto/json/message_json.h"
 #include "tests/lib/test.h"
 #include "tests/unit/json/sample.pb-c.h"
@@ -21,6 +23,12 @@ static const char *text_of(const ProtobufCMessage *message, unsigned format)
     struct buffer out = {0};
     message_json_write(message, format, &out);
     snprintf(text, sizeof text, "%.*s", (int)out.size, (const char *)out.data);
+    /* The tree must be what that text parses to. */
+    json_t *parsed = json_loadb((const char *)out.data, out.size, JSON_DECODE_ANY, NULL);
+    json_t *tree = message_json_tree(message, format);
+    EXPECT(json_equal(tree, parsed));
+    json_decref(tree);
+    json_decref(parsed);
     buffer_close(&out);
     replace(text, '"', '\'');
     return text;

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* souk_json_call for programs of this project, without the text of the response. */
+#ifndef SOUK_CLIENT_LIB_CALL_JSON_H
+#define SOUK_CLIENT_LIB_CALL_JSON_H
+
+#include "client/include/souk/json.h"
+
+struct call_json_tree {
+    struct json_t *response; /* a new jansson value; NULL if a string is not UTF-8 */
+    bool replayed;
+};
+
+enum souk_code call_json_tree(struct souk_client *client,
+                              const struct souk_json_request *request,
+                              const struct souk_call_options *options,
+                              struct call_json_tree *out_tree,
+                              struct souk_error *out_error);
+
+#endif
