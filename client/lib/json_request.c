@@ -83,6 +83,11 @@ static void keys_fill(struct keys *keys, ProtobufCMessage *message)
         keys_fill_write(keys, request_id, request_time);
         return;
     }
+    /* An event's id is its idempotency key, which the caller must choose. */
+    char **event_id = keys_member(message, "event_id", PROTOBUF_C_TYPE_STRING);
+    if (event_id != NULL && (*event_id)[0] != '\0' && keys->first_own == NULL) {
+        keys->first_own = *event_id;
+    }
     for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
         if (field->type == PROTOBUF_C_TYPE_MESSAGE) {

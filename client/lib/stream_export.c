@@ -26,7 +26,7 @@ struct export
 /* It follows a part's events in memory, because the public structs cannot grow. */
 struct export_extra {
     const Souk__V1__ExportCustomerResponse *message;
-    const char *customer_json;
+    struct arena *arena;
     const char *persona_json;
     const char *triggers_json;
     const char *redemptions_json;
@@ -59,10 +59,11 @@ const char *souk_customer_export_profile_id(const struct souk_customer_export_pa
     return event != NULL ? event->profile_id : "";
 }
 
-const char *
-souk_customer_export_customer_json(const struct souk_customer_export_part *part)
+const char *souk_customer_export_json(const struct souk_customer_export_part *part,
+                                      unsigned format)
 {
-    return export_extra(part)->customer_json;
+    const struct export_extra *extra = export_extra(part);
+    return message_json_text(&extra->message->base, format, extra->arena);
 }
 
 const char *
@@ -120,15 +121,12 @@ static void export_message(struct rpc_stream *stream,
     struct export_extra *extra = (void *)(events + message->n_events);
     const unsigned format = MESSAGE_JSON_PROTO_NAMES | MESSAGE_JSON_DEFAULTS;
     extra->message = message;
+    extra->arena = &arena;
     extra->triggers_json = export_array_json(
         (const ProtobufCMessage *const *)message->triggers, message->n_triggers, &arena);
     extra->redemptions_json =
         export_array_json((const ProtobufCMessage *const *)message->redemptions,
                           message->n_redemptions, &arena);
-    extra->customer_json = message->customer == NULL
-                               ? NULL
-                               : message_json_text(&message->customer->base,
-                                                   format | MESSAGE_JSON_NUMBERS, &arena);
     extra->persona_json =
         message->persona == NULL
             ? NULL

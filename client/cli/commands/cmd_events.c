@@ -1,92 +1,70 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* souk events. */
-#include <stdio.h>
-
-#include "client/cli/core/cli.h"
-#include "client/cli/core/text.h"
+/* souk events record. */
+#include "client/cli/commands/cmd_customer.h"
 #include "client/cli/reader/notation.h"
+#include "client/lib/client.h"
 
-enum {
-    EVENTS_MAX = 200,
-};
-
-static bool events_options(struct cli *cli, struct souk_event *event)
+bool bind_event_kind(const struct binding_input *input)
 {
-    const char *time = cli_option(cli, "time");
-    if (!output_event_parse(cli_argument(cli, 0), &event->kind)) {
-        cli_usage(cli, "no kind of event is called '%s'", cli_argument(cli, 0));
+    enum souk_event_kind kind;
+    if (!output_event_parse(input->text, &kind)) {
+        cli_usage(input->cli, "no kind of event is called '%s'", input->text);
         return false;
     }
-    event->customer_id = cli_option(cli, "customer");
-    event->visitor_id = cli_option(cli, "visitor");
-    if ((event->customer_id == NULL) == (event->visitor_id == NULL)) {
+    return binding_set(input, json_integer(kind));
+}
+
+bool bind_event_time(const struct binding_input *input)
+{
+    int64_t time_ms = 0;
+    if (notation_time(&(struct notation){.stated = 0}, input->text, &time_ms) !=
+        NOTATION_OK) {
+        cli_usage(input->cli, "--time is UTC like 2025-11-30T08:26:00Z, not '%s'",
+                  input->text);
+        return false;
+    }
+    output_time(input->message, input->key, time_ms);
+    return true;
+}
+
+bool events_check(struct cli *cli, json_t *request)
+{
+    json_t *common = json_object_get(request, "events");
+    const json_t *skus = json_object_get(common, "sku_id");
+    if (cli_switch(cli, "customer") == cli_switch(cli, "visitor")) {
         cli_usage(cli, "--customer or --visitor is required");
         return false;
     }
-    if (time != NULL && notation_time(&(struct notation){.stated = 0}, time,
-                                      &event->occurred_time_ms) != NOTATION_OK) {
-        cli_usage(cli, "--time is UTC like 2025-11-30T08:26:00Z, not '%s'", time);
+    if (cli_switch(cli, "event-id") && json_array_size(skus) > 1) {
+        cli_usage(cli, "--event-id names a single event");
         return false;
     }
-    event->session_id = cli_option(cli, "session");
-    event->detail = cli_option(cli, "detail");
-    event->location_id = cli_option(cli, "location");
-    event->quantity = 1;
-    return cli_option_money(cli, "price", &event->price) &&
-           cli_option_number(cli, "quantity", 1, INT64_MAX, &event->quantity);
-}
-
-static enum command_exit events_show(struct cli *cli,
-                                     struct souk_event_record_reply *reply)
-{
-    json_t *object = json_object(), *failures = json_array();
-    enum command_exit result = reply->failure_count > 0 ? COMMAND_FAILED : COMMAND_OK;
-    output_number(object, "stored", reply->stored);
-    output_number(object, "duplicates", reply->duplicates);
-    for (size_t i = 0; i < reply->failure_count; i++) {
-        const struct souk_event_failure *failure = &reply->failures[i];
-        fprintf(stderr, "souk: event %u: %s: %s\n", failure->index,
-                failure->status.reason, failure->status.message);
-        json_array_append_new(failures,
-                              json_pack("{s:i,s:s,s:s}", "index", (int)failure->index,
-                                        "reason", failure->status.reason, "message",
-                                        failure->status.message));
-    }
-    json_object_set_new(object, "failures", failures);
-    output_object(&cli->output, object);
-    souk_reply_free(reply);
-    return result;
-}
-
-enum command_exit cli_events_record(struct cli *cli)
-{
-    struct souk_event events[EVENTS_MAX];
-    struct souk_event event = {.event_id = cli_option(cli, "event-id")};
-    const char *answer_ids[EVENTS_MAX];
-    const char *profile_ids[EVENTS_MAX];
-    struct souk_event_record_attributed_request request = {
-        {.events = events}, answer_ids, profile_ids};
-    struct souk_event_record_reply *reply = NULL;
-    if (!events_options(cli, &event)) {
-        return COMMAND_USAGE;
-    }
-    if (event.event_id != NULL && cli->line.argument_count > 2) {
-        return cli_usage(cli, "--event-id names a single event");
-    }
-    request.record.event_count =
-        cli->line.argument_count > 1 ? cli->line.argument_count - 1 : 1;
-    for (size_t i = 0; i < request.record.event_count; i++) {
-        events[i] = event;
-        events[i].sku_id = cli_argument(cli, i + 1);
-        answer_ids[i] = cli_option(cli, "answer");
-        profile_ids[i] = cli_option(cli, "profile");
-    }
     if (cli_client(cli) == NULL) {
-        return COMMAND_USAGE;
+        return false;
     }
-    if (souk_event_record_attributed(cli->client, &request, NULL, &reply, &cli->error) !=
-        SOUK_OK) {
-        return cli_failed(cli);
+    json_t *events = json_array();
+    for (size_t i = 0; i == 0 || i < json_array_size(skus); i++) {
+        char id[UUID_TEXT_BYTES + 1];
+        client_request_id(cli->client, id);
+        json_t *event = json_pack("{s:s}", "event_id", id);
+        json_object_update(event, common);
+        json_object_set(event, "sku_id", json_array_get(skus, i));
+        json_array_append_new(events, event);
     }
-    return events_show(cli, reply);
+    json_object_set_new(request, "events", events);
+    return true;
+}
+
+enum command_exit events_show(struct cli *cli, json_t *shown, const json_t *response)
+{
+    const json_t *failures = json_object_get(shown, "failures");
+    (void)response;
+    for (size_t i = 0; i < json_array_size(failures); i++) {
+        const json_t *failure = json_array_get(failures, i);
+        fprintf(stderr, "souk: event %lld: %s: %s\n",
+                (long long)field_number(failure, "index"), field_text(failure, "reason"),
+                field_text(failure, "message"));
+    }
+    output_object(&cli->output, json_incref(shown));
+    return json_array_size(failures) > 0 ? COMMAND_FAILED : COMMAND_OK;
 }

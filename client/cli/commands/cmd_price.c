@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "client/cli/commands/rec_extras.h"
 #include "client/cli/core/text.h"
 #include "shard/base/memory.h"
 
@@ -26,17 +25,10 @@ bool bind_quote_line(const struct binding_input *input)
 
 bool price_check_quote(struct cli *cli, json_t *request)
 {
-    struct souk_recommend_extras extras;
+    (void)request;
     if (cli_switch(cli, "customer") && cli_switch(cli, "visitor")) {
         cli_usage(cli, "give --customer or --visitor, not both");
         return false;
-    }
-    if (!rec_extras_options(cli, &extras)) {
-        return false;
-    }
-    if (extras.has_utc_offset) {
-        output_number(json_object_get(request, "context"), "utc_offset_minutes",
-                      extras.utc_offset_minutes);
     }
     return true;
 }

@@ -1,398 +1,353 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* souk rec, and what it shares with souk rec rank. */
+/* souk rec, souk rec rank and souk rec explain. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/commands/rec.h"
-#include "client/cli/commands/rec_extras.h"
+#include "client/cli/commands/rec_words.h"
+#include "client/cli/core/text.h"
 #include "shard/base/memory.h"
 
 enum {
-    REC_COUNT_DEFAULT = 10,
     REC_ASIDE_MS = 1000, /* for names and wording: an answer is shown without, too */
 };
 _Static_assert(REC_IDS_MAX <= CLI_LIST_MAX, "a list holds all ids of a question");
 
-/* --- Options ----------------------------------------------------------------------- */
+/* --- Requests ------------------------------------------------------------------------- */
 
-bool rec_stock_option(struct cli *cli, enum souk_stock_mode *out_mode)
+bool bind_diversity(const struct binding_input *input)
 {
-    static const char *const names[] = {"none", "indexed", "verified"};
-    const char *mode = cli_option(cli, "stock");
-    for (unsigned i = 0; mode != NULL && i < sizeof names / sizeof names[0]; i++) {
-        if (strcmp(mode, names[i]) == 0) {
-            *out_mode = (enum souk_stock_mode)(SOUK_STOCK_MODE_NONE + i);
-            return true;
-        }
-    }
-    if (mode != NULL) {
-        cli_usage(cli, "--stock is verified, indexed or none, not '%s'", mode);
-    }
-    return mode == NULL;
-}
-
-/* "brand:2"; `copy` is to be freed. */
-static bool rec_diversity_option(struct cli *cli, struct souk_recommend_request *request,
-                                 char **copy)
-{
-    const char *text = cli_option(cli, "diversity");
-    const char *colon = text != NULL ? strrchr(text, ':') : NULL;
+    const char *text = input->text, *colon = strrchr(text, ':');
     int64_t most;
-    if (text == NULL) {
-        return true;
-    }
     if (colon == NULL || colon == text || !text_number(colon + 1, &most) || most < 1 ||
         most > REC_ITEMS_MAX) {
-        cli_usage(cli,
+        cli_usage(input->cli,
                   "--diversity is FIELD:N, at most N (1 to %d) items of one value, such "
                   "as brand:2, category:1 or attributes.colour:2",
                   REC_ITEMS_MAX);
         return false;
     }
-    *copy = memory_string(text);
-    (*copy)[colon - text] = '\0';
-    request->diversity_attribute = *copy;
-    request->diversity_items_max = (uint32_t)most;
+    return binding_set(input,
+                       json_pack("{s:s%,s:I}", "attribute", text, (size_t)(colon - text),
+                                 "group_items_max", (json_int_t)most));
+}
+
+bool bind_rank_ids(const struct binding_input *input)
+{
+    const char *ids[REC_RANK_MAX];
+    char *copy = memory_string(input->text);
+    size_t count = 0,
+           before = json_array_size(json_object_get(input->message, input->key));
+    bool valid = text_split(copy, ids, REC_RANK_MAX - before, &count);
+    for (size_t i = 0; valid && i < count; i++) {
+        binding_append(input, json_string(ids[i]));
+    }
+    free(copy);
+    if (!valid) {
+        cli_usage(input->cli, "1 to %d SKUs, with commas or blanks between",
+                  REC_RANK_MAX);
+    }
+    return valid;
+}
+
+static bool rec_has(const json_t *request, const char *field)
+{
+    return json_object_get(request, field) != NULL;
+}
+
+static bool rec_is_personal(const json_t *request)
+{
+    return rec_has(request, "customer_id") || rec_has(request, "visitor_id");
+}
+
+bool rec_check_actor(struct cli *cli, json_t *request)
+{
+    bool argument = !rec_has(request, "sku_ids") && cli->line.argument_count > 0;
+    if (argument + cli_switch(cli, "customer") + cli_switch(cli, "visitor") > 1) {
+        cli_usage(cli, "one of CUSTOMER, --customer and --visitor, not several");
+        return false;
+    }
     return true;
 }
 
-bool rec_actor_option(struct cli *cli, const char **customer, const char **visitor)
+bool rec_check(struct cli *cli, json_t *request)
 {
-    unsigned named = 0;
-    const char *argument =
-        strcmp(cli->line.command->path, "rec") == 0 ? cli_argument(cli, 0) : NULL;
-    const char *option = cli_option(cli, "customer");
-    *customer = argument != NULL ? argument : option;
-    *visitor = cli_option(cli, "visitor");
-    named = (unsigned)(argument != NULL) + (option != NULL) + (*visitor != NULL);
-    if (named > 1) {
-        cli_usage(cli, "one of CUSTOMER, --customer and --visitor, not several");
+    bool at_hand = rec_has(request, "session_items") || rec_has(request, "seeds");
+    if (!rec_check_actor(cli, request)) {
+        return false;
     }
-    return named <= 1;
-}
-
-/* --- Answers ----------------------------------------------------------------------- */
-
-/* Who gives an answer a budget does not wait longer for its wording. */
-static struct souk_call_options rec_aside(struct cli *cli)
-{
-    int64_t budget_ms = 0;
-    bool hurried = cli_option_duration(cli, "budget", &budget_ms) && budget_ms > 0 &&
-                   budget_ms < REC_ASIDE_MS;
-    return (struct souk_call_options){.deadline_ms =
-                                          hurried ? (uint32_t)budget_ms : REC_ASIDE_MS};
-}
-
-/* Distinct SKUs that the best reasons mention. */
-static size_t rec_mentioned(const struct souk_recommended_item *const *items,
-                            size_t count, const char *out_ids[REC_ITEMS_MAX])
-{
-    size_t found = 0;
-    for (size_t i = 0; i < count && found < REC_ITEMS_MAX; i++) {
-        const struct souk_reason *reason = rec_best_reason(items[i]);
-        size_t k = 0;
-        if (reason == NULL || reason->related_sku_id[0] == '\0') {
-            continue;
-        }
-        while (k < found && strcmp(out_ids[k], reason->related_sku_id) != 0) {
-            k++;
-        }
-        if (k == found) {
-            out_ids[found++] = reason->related_sku_id;
-        }
-    }
-    return found;
-}
-
-void rec_names_read(struct cli *cli, const struct souk_recommended_item *const *items,
-                    size_t count, struct rec_named *out)
-{
-    struct souk_sku_batch_get_request request = {.read = cli->read,
-                                                 .sku_ids = out->wanted};
-    const struct souk_call_options aside = rec_aside(cli);
-    memset(out, 0, sizeof *out);
-    request.sku_id_count = rec_mentioned(items, count, out->wanted);
-    out->names.sku_ids = out->ids;
-    out->names.names = out->texts;
-    /* Without names, ids do. */
-    if (request.sku_id_count == 0 ||
-        souk_sku_batch_get(cli->client, &request, &aside, &out->reply, NULL) != SOUK_OK) {
-        return;
-    }
-    for (size_t i = 0; i < out->reply->sku_count && i < REC_ITEMS_MAX; i++) {
-        out->ids[i] = out->reply->skus[i].sku_id;
-        out->texts[i] = out->reply->skus[i].name;
-        out->names.count = i + 1;
-    }
-}
-
-void rec_names_free(struct rec_named *named)
-{
-    souk_reply_free(named->reply);
-}
-
-static json_t *rec_rows(struct cli *cli, const struct souk_recommended_item *items,
-                        size_t count, const char *instead)
-{
-    const struct souk_recommended_item **pointers =
-        memory_alloc((count + 1) * sizeof *pointers);
-    struct rec_named *named = memory_alloc(sizeof *named);
-    json_t *rows = json_array();
-    for (size_t i = 0; i < count; i++) {
-        pointers[i] = &items[i];
-    }
-    rec_names_read(cli, pointers, count, named);
-    named->names.instead = instead;
-    for (size_t i = 0; i < count; i++) {
-        json_array_append_new(rows, rec_item_json(&items[i], &named->names));
-    }
-    rec_names_free(named);
-    free(named);
-    free(pointers);
-    return rows;
-}
-
-const char *rec_stock_title(struct cli *cli)
-{
-    return cli_switch(cli, "backorder") ? "WITH BACKORDER" : "IN STOCK";
-}
-
-void rec_show(struct cli *cli, const void *reply,
-              const struct souk_recommended_item *items, size_t count,
-              const char *instead, json_t *extra)
-{
-    const struct output_column columns[] = {
-        {"#", "rank", true},
-        {"SKU", "sku_id", false},
-        {"NAME", "name", false},
-        {"PRICE", "price", true},
-        {rec_stock_title(cli), "available", true},
-        {"BECAUSE", "because", false},
-        {NULL, NULL, false},
-    };
-    json_t *rows = rec_rows(cli, items, count, instead);
-    rec_extras_add(reply, rows, extra);
-    output_rows(&cli->output, "items", columns, rows, extra);
-}
-
-void rec_say_why(struct cli *cli, const char *answer_id)
-{
-    if (cli->output.format == OUTPUT_TABLE) {
-        fprintf(stderr, "why: souk rec explain %s\n", answer_id);
-    }
-}
-
-/* Whether what was shown stands in for what its placement is about. */
-static bool rec_all_fallback(const struct souk_recommend_reply *reply)
-{
-    bool all = reply->item_count > 0;
-    for (size_t i = 0; i < reply->item_count; i++) {
-        const struct souk_reason *reason = rec_best_reason(&reply->items[i]);
-        all = all && reason != NULL && reason->fallback;
-    }
-    return all;
-}
-
-/* The explanation, where it was asked for, or where it says why nothing of somebody's own
- * was used; NULL otherwise. False: it was asked for and did not come. */
-static bool rec_explain(struct cli *cli, const struct souk_recommend_request *request,
-                        const struct souk_recommend_reply *reply,
-                        struct souk_recommend_explain_reply **out_why)
-{
-    const struct souk_recommend_explain_request ask = {.answer_id = reply->answer_id};
-    const struct souk_call_options aside = rec_aside(cli);
-    bool named = request->customer_id != NULL || request->visitor_id != NULL;
-    bool asked = cli_switch(cli, "explain");
-    *out_why = NULL;
-    if (!asked && !(named && rec_all_fallback(reply))) {
-        return true;
-    }
-    return souk_recommend_explain(cli->client, &ask, asked ? NULL : &aside, out_why,
-                                  asked ? &cli->error : NULL) == SOUK_OK ||
-           !asked;
-}
-
-void rec_say_coverage(double coverage)
-{
-    if (coverage < 1) {
-        fprintf(stderr,
-                "incomplete: coverage %.0f%%; try: a longer --budget, another node, or "
-                "souk status\n",
-                coverage * 100);
-    }
-}
-
-/* How to go on: from nothing at all, or to the reasons. */
-static void rec_say_next(struct cli *cli, const struct souk_recommend_reply *reply)
-{
-    rec_say_coverage(reply->coverage);
-    if (rec_extras_say_experiment(reply)) {
-        return;
-    }
-    if (reply->item_count == 0) {
-        fprintf(stderr, "nothing to show; try: the same with --explain, which says what "
-                        "was left out and why\n");
-    } else {
-        rec_say_why(cli, reply->answer_id);
-    }
-}
-
-/* The item at hand is left out as a matter of course: so nobody asked for that, and it is
- * shown before nothing is. An incomplete answer does not say that there is nothing. */
-static enum souk_code rec_answer(struct cli *cli,
-                                 const struct souk_recommend_request *request,
-                                 const struct souk_recommend_extras *extras,
-                                 struct souk_recommend_reply **out_reply)
-{
-    struct souk_recommend_with_flags_request call = {.request = *request,
-                                                     .extras = *extras};
-    if (cli_switch(cli, "exclude-purchased")) {
-        call.flags |= SOUK_RECOMMEND_EXCLUDE_PURCHASED;
-    }
-    if (cli_switch(cli, "separate-variants")) {
-        call.flags |= SOUK_RECOMMEND_SEPARATE_VARIANTS;
-    }
-    enum souk_code code =
-        souk_recommend_with_flags(cli->client, &call, NULL, out_reply, &cli->error);
-    if (code != SOUK_OK || (*out_reply)->item_count > 0 || (*out_reply)->coverage < 1 ||
-        !request->exclude_current || cli_switch(cli, "exclude-current")) {
-        return code;
-    }
-    souk_reply_free(*out_reply);
-    *out_reply = NULL;
-    call.request.exclude_current = false;
-    return souk_recommend_with_flags(cli->client, &call, NULL, out_reply, &cli->error);
-}
-
-static enum command_exit rec_ask(struct cli *cli,
-                                 const struct souk_recommend_request *request)
-{
-    struct souk_recommend_reply *reply = NULL;
-    struct souk_recommend_explain_reply *why = NULL;
-    bool explain = cli_switch(cli, "explain");
-    json_t *extra;
-    struct souk_recommend_extras extras;
-    if (!rec_extras_options(cli, &extras)) {
-        return COMMAND_USAGE;
-    }
-    if (rec_answer(cli, request, &extras, &reply) != SOUK_OK) {
-        return cli_failed(cli);
-    }
-    if (!rec_explain(cli, request, reply, &why)) {
-        souk_reply_free(reply);
-        return cli_failed(cli);
-    }
-    extra = json_object();
-    output_text(extra, "answer_id", reply->answer_id);
-    json_object_set_new(extra, "coverage", json_real(reply->coverage));
-    output_time(extra, "answer_time", reply->answer_time_ms);
-    if (explain) {
-        json_object_set_new(extra, "why", rec_why_json(why));
-    }
-    /* The same items; but the explanation has counted to the end. */
-    rec_show(cli, reply, explain ? why->items : reply->items,
-             explain ? why->item_count : reply->item_count,
-             why != NULL ? rec_fallback_words(why->personal) : NULL, extra);
-    if (explain) {
-        rec_why_show(cli, why);
-    } else {
-        rec_say_next(cli, reply);
-    }
-    souk_reply_free(why);
-    souk_reply_free(reply);
-    return COMMAND_OK;
-}
-
-/* --- souk rec ---------------------------------------------------------------------- */
-
-bool cli_rec_excludes_current(const struct command_line *line)
-{
-    return command_option(line, "exclude-current") != NULL ||
-           ((command_option(line, "session") != NULL ||
-             command_option(line, "seed") != NULL) &&
-            command_option(line, "include-current") == NULL);
-}
-
-const char *cli_rec_placement(const struct souk_recommend_request *request)
-{
-    bool named = request->customer_id != NULL || request->visitor_id != NULL;
-    bool at_hand = request->session_item_count > 0 || request->seed_count > 0;
-    return request->placement == NULL && named && !at_hand ? "for-you"
-                                                           : request->placement;
-}
-
-struct rec_lists {
-    struct cli_list session, seeds, cart, locations;
-    char *diversity;
-};
-
-static bool rec_options(struct cli *cli, struct rec_lists *lists,
-                        struct souk_recommend_request *request)
-{
-    int64_t count = REC_COUNT_DEFAULT;
-    bool fine = cli_option_list(cli, "session", 1, REC_IDS_MAX, &lists->session);
-    fine = cli_option_list(cli, "seed", 1, REC_SEEDS_MAX, &lists->seeds) && fine;
-    fine = cli_option_list(cli, "cart", 1, REC_IDS_MAX, &lists->cart) && fine;
-    fine = cli_option_list(cli, "location", 1, REC_IDS_MAX, &lists->locations) && fine;
-    fine = fine && rec_diversity_option(cli, request, &lists->diversity) &&
-           rec_actor_option(cli, &request->customer_id, &request->visitor_id) &&
-           cli_option_number(cli, "count", 1, REC_ITEMS_MAX, &count) &&
-           cli_option_number(cli, "min-quantity", 1, INT64_MAX, &request->min_quantity) &&
-           cli_option_duration(cli, "budget", &request->budget_soft_ms) &&
-           rec_stock_option(cli, &request->stock_mode);
-    request->count = (int32_t)count;
-    request->session_items = lists->session.items;
-    request->session_item_count = lists->session.count;
-    request->seeds = lists->seeds.items;
-    request->seed_count = lists->seeds.count;
-    request->cart = lists->cart.items;
-    request->cart_count = lists->cart.count;
-    request->location_ids = lists->locations.items;
-    request->location_id_count = lists->locations.count;
-    return fine;
-}
-
-static bool rec_options_fit(struct cli *cli, const struct souk_recommend_request *request)
-{
     if (cli_switch(cli, "exclude-current") && cli_switch(cli, "include-current")) {
         cli_usage(cli, "either --exclude-current or --include-current");
         return false;
     }
-    if (request->customer_id == NULL && request->visitor_id == NULL &&
-        request->session_item_count == 0 && request->seed_count == 0 &&
-        request->placement == NULL) {
-        cli_usage(cli,
-                  "for whom, or from what? a CUSTOMER, --visitor, --session SKU,SKU, "
-                  "--seed SKU, or a --placement that needs none, such as trending");
-        return false;
+    if (!at_hand && !rec_has(request, "placement")) {
+        if (!rec_is_personal(request)) {
+            cli_usage(cli,
+                      "for whom, or from what? a CUSTOMER, --visitor, --session SKU,SKU, "
+                      "--seed SKU, or a --placement that needs none, such as trending");
+            return false;
+        }
+        output_text(request, "placement", "for-you");
+    }
+    if (at_hand && !cli_switch(cli, "include-current")) {
+        json_object_set_new(request, "exclude_current", json_true());
     }
     return true;
 }
 
+/* --- Output --------------------------------------------------------------------------- */
+
+/* For a call that only improves the wording. It waits no longer than the answer's budget, and
+ * returns NULL on failure. */
+static json_t *rec_aside(struct cli *cli, const char *method, json_t *request)
+{
+    int64_t ms = REC_ASIDE_MS;
+    json_t *response = NULL;
+    cli_option_duration(cli, "budget", &ms);
+    cli_rpc_within(cli, method, ms < REC_ASIDE_MS ? ms : REC_ASIDE_MS, request,
+                   &response);
+    souk_error_clear(&cli->error);
+    return response;
+}
+
+/* Returns the names of the SKUs that the best reasons mention, by id. */
+static json_t *rec_names(struct cli *cli, const json_t *items)
+{
+    json_t *names = json_object(), *ids = json_array(), *response = NULL;
+    for (size_t i = 0; i < json_array_size(items) && json_array_size(ids) < REC_ITEMS_MAX;
+         i++) {
+        const char *id =
+            field_text(rec_best_reason(json_array_get(items, i)), "related_sku_id");
+        if (id[0] != '\0' && !rec_has(names, id)) {
+            json_object_set_new(names, id, json_null());
+            json_array_append_new(ids, json_string(id));
+        }
+    }
+    if (json_array_size(ids) > 0) {
+        int64_t stale_ms = cli->read.max_staleness_ms;
+        response =
+            rec_aside(cli, "CatalogService/BatchGetSkus",
+                      json_pack("{s:O,s:{s:o*}}", "sku_ids", ids, "read", "max_staleness",
+                                stale_ms > 0 ? binding_duration(stale_ms) : NULL));
+    }
+    const json_t *skus = json_object_get(response, "skus");
+    for (size_t i = 0; i < json_array_size(skus); i++) {
+        const json_t *sku = json_array_get(skus, i);
+        output_text(names, field_text(sku, "sku_id"), field_text(sku, "name"));
+    }
+    json_decref(response);
+    json_decref(ids);
+    return names;
+}
+
+static void rec_print_items(struct cli *cli, json_t *shown, const json_t *why,
+                            bool ranked)
+{
+    const char *stock = cli_switch(cli, "backorder") ? "WITH BACKORDER" : "IN STOCK";
+    const struct output_column columns[][8] = {
+        {{"#", "rank", true},
+         {"SKU", "sku_id"},
+         {"NAME", "name"},
+         {"PRICE", "price", true},
+         {stock, "available", true},
+         {"BECAUSE", "because"}},
+        {{"#", "rank", true},
+         {"SKU", "sku_id"},
+         {"NAME", "name"},
+         {"SCORE", "score", true},
+         {stock, "available", true},
+         {"CAN BE HAD", "sellable"},
+         {"BECAUSE", "because"}},
+    };
+    json_t *items = json_object_get(shown, "items"), *names = rec_names(cli, items);
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        rec_word_item(json_array_get(items, i), names, why);
+    }
+    json_decref(names);
+    view_print_member(&cli->output, &(struct view){.columns = columns[ranked]}, "items",
+                      shown);
+}
+
+static double rec_coverage(const json_t *shown)
+{
+    return json_number_value(json_object_get(shown, "coverage"));
+}
+
+static void rec_print_rules(FILE *out, const json_t *why)
+{
+    const json_t *rules = json_object_get(why, "rules");
+    for (size_t i = 0; i < json_array_size(rules); i++) {
+        const json_t *rule = json_array_get(rules, i);
+        fprintf(out, "%s%s %s %lld", i == 0 ? "rules       " : ", ",
+                field_text(rule, "rule"), field_text(rule, "kind"),
+                (long long)field_number(rule, "item_count"));
+    }
+    if (json_array_size(rules) > 0) {
+        fprintf(out, " (version %lld)\n",
+                (long long)field_number(why, "merchandising_version"));
+    }
+}
+
+/* Prints an explanation under a table, or as the last of JSON Lines. */
+static void rec_print_why(struct cli *cli, json_t *why, json_t *response)
+{
+    FILE *out = cli->output.data;
+    char words[REC_WORDS_BYTES];
+    if (cli->output.format == OUTPUT_JSONL) {
+        output_object(&cli->output,
+                      json_pack("{s:o}", "why",
+                                view_render(&cli->output, &derivation_view, response)));
+    }
+    if (cli->output.format != OUTPUT_TABLE) {
+        return;
+    }
+    fprintf(out, "\nanswer      %s\nplacement   %s\n", field_text(why, "answer_id"),
+            field_text(why, "placement"));
+    rec_seed_words(why, words);
+    fprintf(out, "found from  %s\n", words);
+    fprintf(out, "history     %s\n", rec_personal_words(why));
+    rec_dropped_words(why, words);
+    fprintf(out, "left out    %s\n", words);
+    rec_print_rules(out, why);
+    if (rec_coverage(why) < 1) {
+        fprintf(out, "heard       %.1f%% of the key space\n", rec_coverage(why) * 100);
+    }
+    fputc('\n', out);
+    view_print_member(&cli->output, &answer_source_view, "sources", why);
+    fputc('\n', out);
+    view_print_member(&cli->output, &answer_stage_view, "stages", why);
+}
+
+/* Tells on stderr what the answer lacks, and how to go on. */
+static void rec_say_next(const struct cli *cli, const json_t *shown)
+{
+    bool holdout = field_is(shown, "variant", "holdout");
+    bool empty = json_array_size(json_object_get(shown, "items")) == 0;
+    if (rec_coverage(shown) < 1) {
+        fprintf(stderr,
+                "incomplete: coverage %.0f%%; try: a longer --budget, another node, or "
+                "souk status\n",
+                rec_coverage(shown) * 100);
+    }
+    if (rec_has(shown, "experiment")) {
+        fprintf(stderr, "experiment %s: %s%s\n", field_text(shown, "experiment"),
+                field_text(shown, "variant"),
+                holdout ? ", which gets no recommendations" : "");
+    }
+    if (empty && !holdout) {
+        fprintf(stderr, "nothing to show; try: the same with --explain, which says what "
+                        "was left out and why\n");
+    } else if (!empty && cli->output.format == OUTPUT_TABLE) {
+        fprintf(stderr, "why: souk rec explain %s\n", field_text(shown, "answer_id"));
+    }
+}
+
+enum command_exit rec_show_ranking(struct cli *cli, json_t *shown, const json_t *response)
+{
+    (void)response;
+    rec_print_items(cli, shown, NULL, true);
+    rec_say_next(cli, shown);
+    return COMMAND_OK;
+}
+
+enum command_exit rec_show_explanation(struct cli *cli, json_t *shown,
+                                       const json_t *response)
+{
+    json_t *copy = json_deep_copy(response);
+    rec_print_items(cli, shown, shown, false);
+    rec_print_why(cli, shown, copy);
+    json_decref(copy);
+    return COMMAND_OK;
+}
+
+/* --- souk rec ------------------------------------------------------------------------- */
+
+static json_t *rec_render(struct cli *cli, const struct view *view, json_t *response)
+{
+    json_t *shown = response != NULL ? view_render(&cli->output, view, response) : NULL;
+    json_decref(response);
+    return shown;
+}
+
+/* The item at hand is left out by default, so it is shown if nothing else would be. An incomplete
+ * answer does not prove that there is nothing else. */
+static enum command_exit rec_ask(struct cli *cli, json_t *request, json_t **out_shown)
+{
+    json_t *response = NULL;
+    const char *method = cli->line.command->rpc->method;
+    enum command_exit result = cli_rpc(cli, method, json_incref(request), &response);
+    *out_shown = rec_render(cli, &answer_view, response);
+    if (rec_coverage(*out_shown) >= 1 &&
+        field_is_empty(json_object_get(*out_shown, "items")) &&
+        !cli_switch(cli, "exclude-current") &&
+        json_object_del(request, "exclude_current") == 0) {
+        json_decref(*out_shown);
+        response = NULL;
+        result = cli_rpc(cli, method, json_incref(request), &response);
+        *out_shown = rec_render(cli, &answer_view, response);
+    }
+    return result;
+}
+
+/* The explanation's items replace the answer's, because it has counted evidence to the end. */
+static enum command_exit rec_print_explained(struct cli *cli, json_t *shown)
+{
+    json_t *response = NULL;
+    enum command_exit result = cli_rpc(
+        cli, "RecommendService/ExplainAnswer",
+        json_pack("{s:s}", "answer_id", field_text(shown, "answer_id")), &response);
+    if (result != COMMAND_OK) {
+        return result;
+    }
+    json_t *why = view_render(&cli->output, &explanation_view, response);
+    json_t *items = json_object_get(why, "items");
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        field_copy(json_array_get(items, i),
+                   json_array_get(json_object_get(shown, "items"), i), "offer");
+    }
+    json_object_set(shown, "items", items);
+    json_object_set_new(shown, "why",
+                        view_render(&cli->output, &derivation_view, response));
+    rec_print_items(cli, shown, why, false);
+    rec_print_why(cli, why, response);
+    json_decref(why);
+    json_decref(response);
+    return COMMAND_OK;
+}
+
+/* If a customer gets only fallbacks, the explanation tells whether consent is the cause. */
+static void rec_print(struct cli *cli, json_t *shown, bool personal)
+{
+    const json_t *items = json_object_get(shown, "items");
+    bool fallbacks = personal && json_array_size(items) > 0;
+    json_t *why = NULL;
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        fallbacks = fallbacks &&
+                    field_flag(rec_best_reason(json_array_get(items, i)), "fallback");
+    }
+    if (fallbacks) {
+        json_t *request = json_pack("{s:s}", "answer_id", field_text(shown, "answer_id"));
+        why = rec_render(cli, &derivation_view,
+                         rec_aside(cli, "RecommendService/ExplainAnswer", request));
+    }
+    rec_print_items(cli, shown, why, false);
+    rec_say_next(cli, shown);
+    json_decref(why);
+}
+
 enum command_exit cli_rec(struct cli *cli)
 {
-    struct rec_lists *lists = memory_zalloc(sizeof *lists);
-    struct souk_recommend_request request = {
-        .read = cli->read,
-        .placement = cli_option(cli, "placement"),
-        .filter = cli_option(cli, "filter"),
-        .channel = cli_option(cli, "channel"),
-        .exclude_seen = cli_switch(cli, "exclude-seen"),
-        .exclude_current = cli_rec_excludes_current(&cli->line),
-        .no_personalization = cli_switch(cli, "no-personalization"),
-        .allow_backorder = cli_switch(cli, "backorder"),
-    };
-    enum command_exit result = COMMAND_USAGE;
-    if (rec_options(cli, lists, &request) && rec_options_fit(cli, &request) &&
-        cli_client(cli) != NULL) {
-        request.placement = cli_rec_placement(&request);
-        result = rec_ask(cli, &request);
+    json_t *request = json_object(), *shown = NULL;
+    enum command_exit result = rpc_command_bind(cli, cli->line.command->rpc, request);
+    if (result == COMMAND_OK) {
+        result = rec_ask(cli, request, &shown);
     }
-    free(lists->session.copy);
-    free(lists->seeds.copy);
-    free(lists->cart.copy);
-    free(lists->locations.copy);
-    free(lists->diversity);
-    free(lists);
+    if (result == COMMAND_OK && cli_switch(cli, "explain")) {
+        result = rec_print_explained(cli, shown);
+    } else if (result == COMMAND_OK) {
+        rec_print(cli, shown, rec_is_personal(request));
+    }
+    json_decref(shown);
+    json_decref(request);
     return result;
 }

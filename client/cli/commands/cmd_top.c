@@ -7,7 +7,8 @@
 #include <unistd.h>
 
 #include "client/cli/commands/top_view.h"
-#include "client/cli/core/cli.h"
+#include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/field.h"
 #include "shard/base/memory.h"
 
 enum {
@@ -40,16 +41,20 @@ struct top {
 
 /* --- Asking ---------------------------------------------------------------------------- */
 
-static void top_answered(void *context, const struct souk_node_activity_reply *reply,
+static void top_answered(void *context, const struct souk_json_reply *reply,
                          const struct souk_error *error)
 {
     struct top_way *way = context;
     struct top *top = way->top;
+    json_t *activity = reply != NULL ? json_loads(reply->json, 0, NULL) : NULL;
     (void)error;
     pthread_mutex_lock(&top->lock);
-    if (reply != NULL && reply->node_id == way->node->node_id) { /* not its successor */
-        top_sample_take(&way->node->now, reply);
+    /* A node that has taken over the address has another id. */
+    if (activity != NULL &&
+        (uint64_t)field_number(activity, "node_id") == way->node->node_id) {
+        top_sample_take(&way->node->now, activity);
     }
+    json_decref(activity);
     top->waiting--;
     pthread_cond_signal(&top->answered);
     pthread_mutex_unlock(&top->lock);
@@ -78,7 +83,8 @@ static void top_open_way(struct top *top, struct top_way *way)
 
 static void top_ask_nodes(struct top *top)
 {
-    static const struct souk_node_activity_request request = {0};
+    static const struct souk_json_request request = {
+        .method = "ClusterService/GetNodeActivity", .format = CLI_JSON_FORMAT};
     const struct souk_call_options options = {.deadline_ms = TOP_WAIT_MS};
     top->waiting = top->count;
     for (size_t i = 0; i < top->count; i++) {
@@ -89,7 +95,7 @@ static void top_ask_nodes(struct top *top)
         way->node->now.heard = false;
         top_open_way(top, way);
         if (way->client != NULL) {
-            souk_node_activity_start(way->client, &request, &options, top_answered, way);
+            souk_json_call_start(way->client, &request, &options, top_answered, way);
         } else {
             static const struct souk_error unknown = SOUK_ERROR_INIT;
             top_answered(way, NULL, &unknown);
@@ -102,41 +108,45 @@ static void top_ask_nodes(struct top *top)
     pthread_mutex_unlock(&top->lock);
 }
 
-static void top_take_nodes(struct top *top, const struct souk_cluster_get_reply *reply)
+static void top_take_nodes(struct top *top, const json_t *cluster)
 {
-    snprintf(top->cluster_id, sizeof top->cluster_id, "%s", reply->cluster_id);
-    top->count = reply->node_count < TOP_NODES_MAX ? reply->node_count : TOP_NODES_MAX;
+    const json_t *nodes = json_object_get(cluster, "nodes");
+    const json_t *shards = json_object_get(cluster, "shards");
+    snprintf(top->cluster_id, sizeof top->cluster_id, "%s",
+             field_text(cluster, "cluster_id"));
+    top->count =
+        json_array_size(nodes) < TOP_NODES_MAX ? json_array_size(nodes) : TOP_NODES_MAX;
     for (size_t i = 0; i < top->count; i++) {
         struct top_node *node = &top->nodes[i];
-        if (node->node_id != reply->nodes[i].node_id) {
+        int64_t node_id = field_number(json_array_get(nodes, i), "node_id");
+        if (node->node_id != (uint64_t)node_id) {
             memset(node, 0, sizeof *node);
         }
-        node->node_id = reply->nodes[i].node_id;
-        snprintf(node->address, sizeof node->address, "%s", reply->nodes[i].address);
+        node->node_id = (uint64_t)node_id;
+        snprintf(node->address, sizeof node->address, "%s",
+                 field_text(json_array_get(nodes, i), "address"));
         node->leads = 0;
-        for (size_t s = 0; s < reply->shard_count; s++) {
-            node->leads += reply->shards[s].leader_node_id == node->node_id;
+        for (size_t s = 0; s < json_array_size(shards); s++) {
+            node->leads +=
+                field_number(json_array_get(shards, s), "leader_node_id") == node_id;
         }
     }
 }
 
-/* One more answer of everybody. */
-static enum souk_code top_look(struct top *top)
+/* Takes a sample of every node. Returns false, with cli->error, if the cluster does not respond. */
+static bool top_look(struct top *top)
 {
-    static const struct souk_cluster_get_request request = {0};
+    json_t *cluster = NULL;
     /* Ctrl-C waits for it. The first look may take as long as any command. */
-    const struct souk_call_options options = {
-        .deadline_ms = top->count > 0 ? TOP_CLUSTER_WAIT_MS : 0};
-    struct souk_cluster_get_reply *reply = NULL;
-    struct cli *cli = top->cli;
-    enum souk_code code =
-        souk_cluster_get(cli->client, &request, &options, &reply, &cli->error);
-    if (code == SOUK_OK) {
-        top_take_nodes(top, reply);
-        top_ask_nodes(top);
+    if (cli_rpc_within(top->cli, "ClusterService/GetCluster",
+                       top->count > 0 ? TOP_CLUSTER_WAIT_MS : 0, json_object(),
+                       &cluster) != COMMAND_OK) {
+        return false;
     }
-    souk_reply_free(reply);
-    return code;
+    top_take_nodes(top, cluster);
+    json_decref(cluster);
+    top_ask_nodes(top);
+    return true;
 }
 
 /* --- Drawing --------------------------------------------------------------------------- */
@@ -222,20 +232,19 @@ static void top_pause(int64_t ms)
 static enum command_exit top_run(struct top *top, int64_t interval_ms, bool once)
 {
     struct cli *cli = top->cli;
-    if (top_look(top) != SOUK_OK) {
+    if (!top_look(top)) {
         return cli_failed(cli);
     }
     while (!cli_interrupted()) {
-        enum souk_code code;
         top_pause(interval_ms);
-        code = cli_interrupted() ? SOUK_CANCELLED : top_look(top);
-        if (code == SOUK_OK) {
+        bool seen = !cli_interrupted() && top_look(top);
+        if (seen) {
             top_draw(top, !once);
         }
         if (once && !cli_interrupted()) {
-            return code == SOUK_OK ? COMMAND_OK : cli_failed(cli);
+            return seen ? COMMAND_OK : cli_failed(cli);
         }
-        if (code != SOUK_OK && !cli_interrupted()) {
+        if (!seen && !cli_interrupted()) {
             (void)cli_failed(cli); /* a cluster comes back */
         }
     }

@@ -5,7 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/cli/core/output.h"
+#include "client/cli/core/field.h"
+#include "shard/base/utf8.h"
 
 static void rec_add(char out[REC_WORDS_BYTES], const char *format, ...)
     __attribute__((format(printf, 2, 3)));
@@ -22,35 +23,24 @@ static void rec_add(char out[REC_WORDS_BYTES], const char *format, ...)
 
 /* --- Reasons ----------------------------------------------------------------------- */
 
-static const char *rec_related(const struct souk_reason *reason,
-                               const struct rec_names *names)
+static void rec_count(char out[REC_WORDS_BYTES], const json_t *reason, const char *one,
+                      const char *many)
 {
-    for (size_t i = 0; names != NULL && i < names->count; i++) {
-        if (strcmp(names->sku_ids[i], reason->related_sku_id) == 0 &&
-            names->names[i][0] != '\0') {
-            return names->names[i];
-        }
-    }
-    return reason->related_sku_id[0] != '\0' ? reason->related_sku_id
-                                             : "something out of the catalog";
-}
-
-static void rec_count(char out[REC_WORDS_BYTES], const struct souk_reason *reason,
-                      const char *one, const char *many)
-{
-    bool counted = reason->evidence_total > 0;
-    uint64_t count = counted ? reason->evidence_total : reason->evidence_count;
-    rec_add(out, "%s%llu %s", reason->at_least && !counted ? "at least " : "",
-            (unsigned long long)count, count == 1 ? one : many);
+    long long total = field_number(reason, "evidence_total");
+    long long count = total > 0 ? total : field_number(reason, "evidence_count");
+    rec_add(out, "%s%lld %s",
+            field_flag(reason, "at_least") && total == 0 ? "at least " : "", count,
+            count == 1 ? one : many);
 }
 
 /* "rising of late (9 sessions)", "popular at rotterdam (40 sessions in all)": trends count
  * what is new, the popular all there was. */
-static void rec_crowd_words(const struct souk_reason *reason, char out[REC_WORDS_BYTES])
+static void rec_crowd_words(const json_t *reason, char out[REC_WORDS_BYTES])
 {
-    bool late = reason->kind == SOUK_REASON_TRENDING;
-    if (reason->location_id != NULL && reason->location_id[0] != '\0') {
-        rec_add(out, "%s at %s (", late ? "trending" : "popular", reason->location_id);
+    bool late = field_is(reason, "kind", "trending");
+    if (!field_is(reason, "location_id", "")) {
+        rec_add(out, "%s at %s (", late ? "trending" : "popular",
+                field_text(reason, "location_id"));
     } else {
         rec_add(out, "%s (", late ? "rising of late" : "popular");
     }
@@ -58,193 +48,151 @@ static void rec_crowd_words(const struct souk_reason *reason, char out[REC_WORDS
     rec_add(out, late ? ")" : " in all)");
 }
 
-static void rec_kind_words(const struct souk_reason *reason, const char *related,
-                           char out[REC_WORDS_BYTES])
+/* The sentences of the form "BEFORE 3 MANY BETWEEN Green tea AFTER". */
+static const struct {
+    const char *kind, *before, *one, *many, *between, *after;
+} rec_sentences[] = {
+    {"session_neighbours", "seen in ", "session", "sessions", " with ", ""},
+    {"also_bought", "", "person", "people", " who bought ", " also bought this"},
+    {"then_bought", "", "person", "people", " bought this with ", " or soon after"},
+    {"buy_again", "you bought it ", "time", "times", NULL, NULL},
+    {"recently_viewed", "you looked at it or put it aside ", "time", "times", NULL, NULL},
+    {"similar", "", "attribute", "attributes", " in common with ", ""},
+};
+
+static void rec_reason_words(const json_t *reason, const json_t *names,
+                             char out[REC_WORDS_BYTES])
 {
-    switch (reason->kind) {
-    case SOUK_REASON_SESSION_NEIGHBOURS:
-        rec_add(out, "seen in ");
-        rec_count(out, reason, "session", "sessions");
-        if (reason->related_sku_id[0] != '\0') {
-            rec_add(out, " with %s", related);
-        } else {
-            rec_add(out, " like this one");
+    const char *id = field_text(reason, "related_sku_id"), *name = field_text(names, id);
+    const char *related = name[0] != '\0' ? name
+                          : id[0] != '\0' ? id
+                                          : "something out of the catalog";
+    for (size_t i = 0; i < sizeof rec_sentences / sizeof rec_sentences[0]; i++) {
+        if (field_is(reason, "kind", rec_sentences[i].kind)) {
+            rec_add(out, "%s", rec_sentences[i].before);
+            rec_count(out, reason, rec_sentences[i].one, rec_sentences[i].many);
+            if (id[0] == '\0' && field_is(reason, "kind", "session_neighbours")) {
+                rec_add(out, " like this one");
+            } else if (rec_sentences[i].between != NULL) {
+                rec_add(out, "%s%s%s", rec_sentences[i].between, related,
+                        rec_sentences[i].after);
+            }
+            return;
         }
-        break;
-    case SOUK_REASON_ALSO_BOUGHT:
-        rec_count(out, reason, "person", "people");
-        rec_add(out, " who bought %s also bought this", related);
-        break;
-    case SOUK_REASON_THEN_BOUGHT:
-        rec_count(out, reason, "person", "people");
-        rec_add(out, " bought this with %s or soon after", related);
-        break;
-    case SOUK_REASON_BUY_AGAIN:
-        rec_add(out, "you bought it ");
-        rec_count(out, reason, "time", "times");
-        break;
-    case SOUK_REASON_RECENTLY_VIEWED:
-        rec_add(out, "you looked at it or put it aside ");
-        rec_count(out, reason, "time", "times");
-        break;
-    case SOUK_REASON_SIMILAR:
-        rec_count(out, reason, "attribute", "attributes");
-        rec_add(out, " in common with %s", related);
-        break;
-    case SOUK_REASON_TRENDING:
+    }
+    if (field_is(reason, "kind", "popular") &&
+        field_number(reason, "evidence_count") == 0) {
+        rec_add(out, "in stock");
+    } else if (field_is(reason, "kind", "popular") ||
+               field_is(reason, "kind", "trending")) {
         rec_crowd_words(reason, out);
-        break;
-    case SOUK_REASON_NEW:
+    } else if (field_is(reason, "kind", "new")) {
         rec_add(out, "new");
-        break;
-    case SOUK_REASON_POPULAR:
-        if (reason->evidence_count == 0) {
-            rec_add(out, "in stock");
-            break;
-        }
-        rec_crowd_words(reason, out);
-        break;
-    case SOUK_REASON_PREFERRED:
+    } else if (field_is(reason, "kind", "preferred")) {
         rec_add(out, "a preference");
-        break;
-    case SOUK_REASON_BOOSTED:
-    case SOUK_REASON_BURIED:
-    case SOUK_REASON_PINNED:
-    case SOUK_REASON_EXCLUDED:
-    case SOUK_REASON_CAPPED:
-        rec_add(out, "a merchandising rule");
-        break;
-    case SOUK_REASON_KIND_UNSPECIFIED:
-    default:
+    } else if (field_is(reason, "kind", "?") || field_is(reason, "kind", "unspecified")) {
         rec_add(out, "for a reason that this souk does not know");
-        break;
+    } else {
+        rec_add(out, "a merchandising rule");
     }
 }
 
-void rec_reason_words(const struct souk_reason *reason, const struct rec_names *names,
-                      char out[REC_WORDS_BYTES])
+const json_t *rec_best_reason(const json_t *item)
 {
-    out[0] = '\0';
-    rec_kind_words(reason, rec_related(reason, names), out);
-    if (reason->fallback) {
-        rec_add(out, "; %s",
-                names != NULL && names->instead != NULL ? names->instead
-                                                        : "nothing closer was found");
-    }
-}
-
-const struct souk_reason *rec_best_reason(const struct souk_recommended_item *item)
-{
-    const struct souk_reason *best = NULL;
-    for (size_t i = 0; i < item->reason_count; i++) {
-        if (best == NULL || item->reasons[i].weight > best->weight) {
-            best = &item->reasons[i];
+    const json_t *best = NULL, *reason;
+    size_t index;
+    json_array_foreach(json_object_get(item, "reasons"), index, reason)
+    {
+        if (best == NULL || json_number_value(json_object_get(reason, "weight")) >
+                                json_number_value(json_object_get(best, "weight"))) {
+            best = reason;
         }
     }
     return best;
 }
 
-static json_t *rec_reason_json(const struct souk_reason *reason)
+/* A rule that is the first reason replaces the words; the others follow them. */
+static void rec_word_rules(json_t *item)
 {
-    static const char *const kinds[] = {
-        "unspecified", "session_neighbours", "popular", "also_bought", "then_bought",
-        "buy_again",   "recently_viewed",    "similar", "trending",    "new"};
-    json_t *object = json_object();
-    output_text(object, "kind",
-                (unsigned)reason->kind < sizeof kinds / sizeof kinds[0]
-                    ? kinds[reason->kind]
-                    : "?");
-    output_text(object, "related_sku_id", reason->related_sku_id);
-    output_text(object, "location_id", reason->location_id);
-    output_number(object, "evidence_count", (int64_t)reason->evidence_count);
-    json_object_set_new(object, "at_least", json_boolean(reason->at_least));
-    if (reason->evidence_total > 0) {
-        output_number(object, "evidence_total", (int64_t)reason->evidence_total);
+    const json_t *reason, *offer = json_object_get(item, "offer");
+    size_t index;
+    json_array_foreach(json_object_get(item, "reasons"), index, reason)
+    {
+        if (!field_is(reason, "rule", "")) {
+            json_object_set_new(
+                item, "because",
+                json_sprintf("%s%s%s%s %s", index > 0 ? field_text(item, "because") : "",
+                             index > 0 ? "; " : "", field_text(reason, "kind"),
+                             field_is(reason, "kind", "preferred") ? ":" : " by",
+                             field_text(reason, "rule")));
+        }
     }
-    json_object_set_new(object, "weight", json_real(reason->weight));
-    json_object_set_new(object, "fallback", json_boolean(reason->fallback));
-    return object;
+    if (offer != NULL) {
+        json_object_set_new(
+            item, "because",
+            json_sprintf("%s; offered at %s by %s%s", field_text(item, "because"),
+                         field_text(offer, "offered_price"),
+                         field_text(offer, "promotion"),
+                         field_flag(offer, "personalized") ? " (personalized)" : ""));
+    }
 }
 
-json_t *rec_item_json(const struct souk_recommended_item *item,
-                      const struct rec_names *names)
+void rec_word_item(json_t *item, const json_t *names, const json_t *why)
 {
-    const struct souk_reason *best = rec_best_reason(item);
-    json_t *object = json_object();
-    json_t *reasons = json_array();
-    output_number(object, "rank", item->rank);
-    output_text(object, "sku_id", item->sku_id);
-    output_text(object, "name", item->name);
-    output_money(object, "price", &item->price);
-    json_object_set_new(object, "score", json_real(item->score));
-    if (item->has_stock) {
-        output_number(object, "available", item->available);
-        json_object_set_new(object, "stock",
-                            json_pack("{s:I,s:{s:I,s:I,s:b}}", "available",
-                                      (json_int_t)item->available, "stamp", "shard_id",
-                                      (json_int_t)item->stock_stamp.shard_id, "log_index",
-                                      (json_int_t)item->stock_stamp.log_index, "leader",
-                                      item->stock_stamp.leader));
-    }
-    if (best != NULL) {
-        char words[REC_WORDS_BYTES];
+    const json_t *best = rec_best_reason(item);
+    char words[REC_WORDS_BYTES] = "";
+    if (json_is_false(json_object_get(item, "found"))) {
+        rec_add(words, "there is no such SKU");
+    } else if (best != NULL) {
         rec_reason_words(best, names, words);
-        output_text(object, "because", words);
     }
-    for (size_t i = 0; i < item->reason_count; i++) {
-        json_array_append_new(reasons, rec_reason_json(&item->reasons[i]));
+    if (field_flag(best, "fallback")) {
+        rec_add(words, "; %s",
+                field_is(why, "personal", "withdrawn")
+                    ? "without their history, whose use is not consented to"
+                    : "nothing closer was found");
     }
-    json_object_set_new(object, "reasons", reasons);
-    return object;
+    utf8_repair(words);
+    output_text(item, "because", words);
+    rec_word_rules(item);
 }
 
 /* --- Explanations ------------------------------------------------------------------ */
 
-static const char *rec_origin(enum souk_answer_seed_origin origin)
+const char *rec_personal_words(const json_t *why)
 {
-    static const char *const origins[] = {"?", "asked for", "session given",
-                                          "recorded session", "history"};
-    return (unsigned)origin < 5 ? origins[origin] : "?";
-}
-
-const char *rec_personal_words(enum souk_answer_personal personal)
-{
-    static const char *const words[] = {
-        "?",
-        "used",
-        "none: the call named nobody",
-        "none: nothing is known of who asked",
-        "none: who asked has withdrawn consent",
-        "none: the call asked for none",
-        "none: consent could not be read in time",
-        "not needed for this question",
+    static const char *const words[][2] = {
+        {"used", "used"},
+        {"anonymous", "none: the call named nobody"},
+        {"unknown", "none: nothing is known of who asked"},
+        {"withdrawn", "none: who asked has withdrawn consent"},
+        {"refused", "none: the call asked for none"},
+        {"late", "none: consent could not be read in time"},
+        {"not_needed", "not needed for this question"},
     };
-    return (unsigned)personal < sizeof words / sizeof words[0] ? words[personal] : "?";
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (field_is(why, "personal", words[i][0])) {
+            return words[i][1];
+        }
+    }
+    return "?";
 }
 
-const char *rec_fallback_words(enum souk_answer_personal personal)
+void rec_dropped_words(const json_t *why, char out[REC_WORDS_BYTES])
 {
-    return personal == SOUK_PERSONAL_WITHDRAWN
-               ? "without their history, whose use is not consented to"
-               : NULL;
-}
-
-void rec_dropped_words(const struct souk_recommend_explain_reply *why,
-                       char out[REC_WORDS_BYTES])
-{
-    const struct {
-        uint32_t count;
-        const char *cause;
-    } drops[] = {{why->dropped_not_sellable, "not in stock as asked"},
-                 {why->dropped_filtered, "filtered out"},
-                 {why->dropped_not_diverse, "too many of a kind"},
-                 {why->dropped_not_listed, "not active in the catalogue"},
-                 {why->dropped_unanswered, "whose shard did not answer in time"},
-                 {why->dropped_excluded, "in the cart, at hand or seen"}};
+    static const char *const causes[][2] = {
+        {"not_sellable", "not in stock as asked"},
+        {"filtered", "filtered out"},
+        {"not_diverse", "too many of a kind"},
+        {"not_listed", "not active in the catalogue"},
+        {"unanswered", "whose shard did not answer in time"},
+        {"excluded", "in the cart, at hand or seen"},
+    };
     out[0] = '\0';
-    for (size_t i = 0; i < sizeof drops / sizeof drops[0]; i++) {
-        if (drops[i].count > 0) {
-            rec_add(out, "%s%u %s", out[0] ? ", " : "", drops[i].count, drops[i].cause);
+    for (size_t i = 0; i < sizeof causes / sizeof causes[0]; i++) {
+        long long count = field_number(json_object_get(why, "dropped"), causes[i][0]);
+        if (count > 0) {
+            rec_add(out, "%s%lld %s", out[0] ? ", " : "", count, causes[i][1]);
         }
     }
     if (out[0] == '\0') {
@@ -252,88 +200,20 @@ void rec_dropped_words(const struct souk_recommend_explain_reply *why,
     }
 }
 
-void rec_seed_words(const struct souk_recommend_explain_reply *why,
-                    char out[REC_WORDS_BYTES])
+void rec_seed_words(const json_t *why, char out[REC_WORDS_BYTES])
 {
+    const json_t *seeds = json_object_get(why, "seeds");
     out[0] = '\0';
-    for (size_t i = 0; i < why->seed_count; i++) {
-        const char *id = why->seeds[i].sku_id;
+    for (size_t i = 0; i < json_array_size(seeds); i++) {
+        const char *id = field_text(json_array_get(seeds, i), "sku_id");
         if (strlen(out) + strlen(id) + 64 > REC_WORDS_BYTES) {
             rec_add(out, ", ...");
             return;
         }
         rec_add(out, "%s%s (%s)", i > 0 ? ", " : "", id[0] ? id : "an unknown SKU",
-                rec_origin(why->seeds[i].origin));
+                field_text(json_array_get(seeds, i), "origin"));
     }
-    if (why->seed_count == 0) {
+    if (json_array_size(seeds) == 0) {
         rec_add(out, "none");
     }
-}
-
-static json_t *rec_sources_json(const struct souk_recommend_explain_reply *why)
-{
-    json_t *list = json_array();
-    for (size_t i = 0; i < why->source_count; i++) {
-        const struct souk_answer_source *source = &why->sources[i];
-        json_t *row = json_object();
-        output_text(row, "source", source->source);
-        output_number(row, "tier", source->tier);
-        output_number(row, "weight", source->weight);
-        json_object_set_new(row, "asked", json_boolean(source->asked));
-        output_number(row, "candidates", source->candidates);
-        json_array_append_new(list, row);
-    }
-    return list;
-}
-
-static json_t *rec_stages_json(const struct souk_recommend_explain_reply *why)
-{
-    json_t *list = json_array();
-    for (size_t i = 0; i < why->stage_count; i++) {
-        const struct souk_answer_stage *stage = &why->stages[i];
-        json_t *row = json_object();
-        output_text(row, "stage", stage->stage);
-        output_number(row, "rounds", stage->rounds);
-        output_number(row, "elapsed_us", stage->elapsed_us);
-        output_number(row, "allowed_us", stage->allowed_us);
-        json_array_append_new(list, row);
-    }
-    return list;
-}
-
-json_t *rec_why_json(const struct souk_recommend_explain_reply *why)
-{
-    static const char *const personal[] = {"?",       "used",      "anonymous",
-                                           "unknown", "withdrawn", "refused",
-                                           "late",    "not_needed"};
-    json_t *object = json_object(), *seeds = json_array(), *consent = json_array();
-    output_text(object, "answer_id", why->answer_id);
-    output_time(object, "answer_time", why->answer_time_ms);
-    output_text(object, "placement", why->placement);
-    output_text(object, "personal",
-                (unsigned)why->personal < sizeof personal / sizeof personal[0]
-                    ? personal[why->personal]
-                    : "?");
-    for (size_t i = 0; i < why->seed_count; i++) {
-        json_t *seed = json_object();
-        output_text(seed, "sku_id", why->seeds[i].sku_id);
-        output_text(seed, "origin", rec_origin(why->seeds[i].origin));
-        json_array_append_new(seeds, seed);
-    }
-    for (size_t i = 0; i < why->consent_used_count; i++) {
-        json_array_append_new(consent, json_string(why->consent_used[i]));
-    }
-    json_object_set_new(object, "consent_used", consent);
-    json_object_set_new(object, "seeds", seeds);
-    json_object_set_new(object, "sources", rec_sources_json(why));
-    json_object_set_new(
-        object, "dropped",
-        json_pack("{s:i,s:i,s:i,s:i,s:i,s:i}", "not_sellable",
-                  (int)why->dropped_not_sellable, "filtered", (int)why->dropped_filtered,
-                  "not_diverse", (int)why->dropped_not_diverse, "not_listed",
-                  (int)why->dropped_not_listed, "unanswered",
-                  (int)why->dropped_unanswered, "excluded", (int)why->dropped_excluded));
-    json_object_set_new(object, "stages", rec_stages_json(why));
-    json_object_set_new(object, "coverage", json_real(why->coverage));
-    return object;
 }

@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/core/output.h"
+#include "client/cli/core/field.h"
+#include "client/cli/core/text.h"
 #include "shard/base/memory.h"
 
 enum {
@@ -19,44 +20,53 @@ static const char *const top_metric_names[TOP_METRICS] = {
 
 /* --- Samples --------------------------------------------------------------------------- */
 
-static void top_take_method(struct top_method *method,
-                            const struct souk_method_activity *activity)
+/* Returns how many it took. */
+static size_t top_take_numbers(uint64_t out[TOP_LATENCIES_MAX], const json_t *numbers)
+{
+    size_t count = 0;
+    for (; count < json_array_size(numbers) && count < TOP_LATENCIES_MAX; count++) {
+        out[count] = (uint64_t)json_integer_value(json_array_get(numbers, count));
+    }
+    return count;
+}
+
+static void top_take_method(struct top_method *method, const json_t *activity)
 {
     static const char package[] = "souk.v1.";
-    const char *name = activity->method;
+    const char *name = field_text(activity, "method");
     if (strncmp(name, package, sizeof package - 1) == 0) {
         name += sizeof package - 1;
     }
-    *method = (struct top_method){.ended = activity->ended,
-                                  .refused = activity->refused,
-                                  .took_us = activity->took_us};
+    *method = (struct top_method){.ended = (uint64_t)field_number(activity, "ended"),
+                                  .refused = (uint64_t)field_number(activity, "refused"),
+                                  .took_us = (uint64_t)field_number(activity, "took_us")};
     snprintf(method->name, sizeof method->name, "%s", name);
-    for (size_t i = 0; i < activity->latency_count && i < TOP_LATENCIES_MAX; i++) {
-        method->latencies[i] = activity->latencies[i];
-    }
+    top_take_numbers(method->latencies, json_object_get(activity, "latencies"));
 }
 
-void top_sample_take(struct top_sample *sample,
-                     const struct souk_node_activity_reply *reply)
+void top_sample_take(struct top_sample *sample, const json_t *activity)
 {
+    const json_t *metrics = json_object_get(activity, "metrics");
+    const json_t *methods = json_object_get(activity, "methods");
     memset(sample, 0, sizeof *sample);
     sample->heard = true;
-    sample->start_time_ms = reply->start_time_ms;
-    sample->clock_us = reply->clock_us;
-    for (size_t i = 0; i < reply->metric_count; i++) {
+    text_time_ms(field_text(activity, "start_time"), &sample->start_time_ms);
+    sample->clock_us = (uint64_t)field_number(activity, "clock_us");
+    for (size_t i = 0; i < json_array_size(metrics); i++) {
+        const json_t *metric = json_array_get(metrics, i);
         for (unsigned m = 0; m < TOP_METRICS; m++) {
-            if (strcmp(reply->metrics[i].name, top_metric_names[m]) == 0) {
-                sample->values[m] = reply->metrics[i].value;
-                sample->sums_us[m] = reply->metrics[i].sum_us;
+            if (field_is(metric, "name", top_metric_names[m])) {
+                sample->values[m] = field_number(metric, "value");
+                sample->sums_us[m] = (uint64_t)field_number(metric, "sum_us");
             }
         }
     }
-    for (size_t i = 0; i < reply->method_count && i < TOP_METHODS_MAX; i++) {
-        top_take_method(&sample->methods[sample->method_count++], &reply->methods[i]);
+    for (size_t i = 0; i < json_array_size(methods) && i < TOP_METHODS_MAX; i++) {
+        top_take_method(&sample->methods[sample->method_count++],
+                        json_array_get(methods, i));
     }
-    for (size_t i = 0; i < reply->latency_edge_count && i < TOP_LATENCIES_MAX; i++) {
-        sample->edges_us[sample->edge_count++] = reply->latency_edges_us[i];
-    }
+    sample->edge_count =
+        top_take_numbers(sample->edges_us, json_object_get(activity, "latency_edges_us"));
 }
 
 bool top_node_compares(const struct top_node *node)

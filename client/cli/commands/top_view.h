@@ -8,8 +8,7 @@
 
 #include <jansson.h>
 #include <stdbool.h>
-
-#include "client/include/souk/cluster.h"
+#include <stdint.h>
 
 enum {
     TOP_NODES_MAX = 64,
@@ -66,8 +65,8 @@ struct top_node {
     struct top_sample now;
 };
 
-void top_sample_take(struct top_sample *sample,
-                     const struct souk_node_activity_reply *reply);
+/* `activity` is a GetNodeActivityResponse, as cli_rpc returns it. */
+void top_sample_take(struct top_sample *sample, const json_t *activity);
 /* Whether rates can be told: both answers came, and from one run of the node. */
 bool top_node_compares(const struct top_node *node);
 

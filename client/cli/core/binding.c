@@ -101,6 +101,19 @@ bool bind_money(const struct binding_input *input)
                                  (json_int_t)money.units, "nanos", money.nanos));
 }
 
+bool bind_utc_offset(const struct binding_input *input)
+{
+    const char *offset = input->text;
+    if (strlen(offset) != strlen("+00:00") || strchr("+-", offset[0]) == NULL ||
+        strspn(offset + 1, "0123456789") != 2 || offset[3] != ':' ||
+        strspn(offset + 4, "0123456789") != 2 || offset[4] > '5') {
+        cli_usage(input->cli, "--%s is like +01:00 or -05:30", input->option);
+        return false;
+    }
+    long minutes = strtol(offset + 1, NULL, 10) * 60 + strtol(offset + 4, NULL, 10);
+    return binding_set(input, json_integer(offset[0] == '-' ? -minutes : minutes));
+}
+
 bool bind_place(const struct binding_input *input)
 {
     int32_t latitude_e7 = 0, longitude_e7 = 0;

@@ -42,9 +42,10 @@ binding_reader bind_enum;
 binding_reader bind_duration;
 binding_reader bind_time;
 binding_reader bind_money;
-binding_reader bind_place; /* LATITUDE,LONGITUDE */
-binding_reader bind_ids;   /* ID,..., with the escapes of text_split */
-binding_reader bind_items; /* TEXT,..., without escapes or a limit */
+binding_reader bind_utc_offset; /* +HH:MM, as minutes */
+binding_reader bind_place;      /* LATITUDE,LONGITUDE */
+binding_reader bind_ids;        /* ID,..., with the escapes of text_split */
+binding_reader bind_items;      /* TEXT,..., without escapes or a limit */
 /* A reader of arguments: appends each to a repeated field. */
 binding_reader bind_each;
 

@@ -79,14 +79,6 @@ enum command_exit cli_failed(struct cli *cli);
 enum command_exit cli_problem(struct cli *cli, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* `rec --session` leaves its newest item out, `rec --seed` its first, unless
- * --include-current. */
-bool cli_rec_excludes_current(const struct command_line *line);
-
-/* What is asked for: for-you of somebody of whom nothing more is said; NULL: as the server
- * has it. */
-const char *cli_rec_placement(const struct souk_recommend_request *request);
-
 /* Asks on `talk` and takes y, Y or yes from `in` for a yes; anything else, and the end of
  * the input, is a no. */
 bool cli_confirms(FILE *in, FILE *talk, const char *question);
@@ -101,35 +93,19 @@ enum command_exit cli_cert_client(struct cli *cli);
 enum command_exit cli_cert_revoke(struct cli *cli);
 enum command_exit cli_backup_create(struct cli *cli);
 enum command_exit cli_backup_verify(struct cli *cli);
-enum command_exit cli_cluster_init(struct cli *cli);
-enum command_exit cli_cluster_remove_node(struct cli *cli);
 enum command_exit cli_completion(struct cli *cli);
 enum command_exit cli_console(struct cli *cli);
-enum command_exit cli_customer_erase(struct cli *cli);
-enum command_exit cli_customer_export(struct cli *cli);
 enum command_exit cli_customer_insights(struct cli *cli);
 enum command_exit cli_customer_purge(struct cli *cli);
 enum command_exit cli_demo(struct cli *cli);
 enum command_exit cli_demo_store(struct cli *cli);
 enum command_exit cli_diff(struct cli *cli);
-enum command_exit cli_events_record(struct cli *cli);
 enum command_exit cli_export(struct cli *cli);
 enum command_exit cli_help(struct cli *cli);
 enum command_exit cli_hold_batch(struct cli *cli);
 enum command_exit cli_hold_stream(struct cli *cli);
 enum command_exit cli_import(struct cli *cli);
 enum command_exit cli_manual(struct cli *cli);
-enum command_exit cli_node(struct cli *cli);
-enum command_exit cli_outcome(struct cli *cli);
-enum command_exit cli_rec(struct cli *cli);
-enum command_exit cli_rec_explain(struct cli *cli);
-enum command_exit cli_rec_rank(struct cli *cli);
-enum command_exit cli_shard_add_replica(struct cli *cli);
-enum command_exit cli_shard_remove_replica(struct cli *cli);
-enum command_exit cli_shard_status(struct cli *cli);
-enum command_exit cli_shard_transfer(struct cli *cli);
-enum command_exit cli_shard_verify(struct cli *cli);
-enum command_exit cli_shard_split(struct cli *cli);
 enum command_exit cli_sku_stream(struct cli *cli);
 enum command_exit cli_status_show(struct cli *cli, json_t *cluster,
                                   const json_t *response);

@@ -23,6 +23,21 @@ bool field_flag(const json_t *object, const char *key)
     return json_is_true(json_object_get(object, key));
 }
 
+bool field_is(const json_t *object, const char *key, const char *text)
+{
+    return strcmp(field_text(object, key), text) == 0;
+}
+
+json_t *field_find(const json_t *array, const char *key, int64_t number)
+{
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        if (field_number(json_array_get(array, i), key) == number) {
+            return json_array_get(array, i);
+        }
+    }
+    return NULL;
+}
+
 json_t *field_word(const json_t *object, const char *key, const char *prefix)
 {
     const char *name = field_text(object, key);

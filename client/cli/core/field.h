@@ -12,6 +12,9 @@
 const char *field_text(const json_t *object, const char *key);
 int64_t field_number(const json_t *object, const char *key);
 bool field_flag(const json_t *object, const char *key);
+bool field_is(const json_t *object, const char *key, const char *text);
+/* Returns the element of an array that has this number under `key`, or NULL. */
+json_t *field_find(const json_t *array, const char *key, int64_t number);
 /* Returns an enum value in lower case and without its prefix: "held" for HOLD_STATE_HELD.
  * A value that this release does not know is "?". */
 json_t *field_word(const json_t *object, const char *key, const char *prefix);

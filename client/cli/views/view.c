@@ -66,6 +66,16 @@ void view_always(const struct view_cell *cell)
     view_set(cell, cell->value != NULL ? json_incref(cell->value) : json_integer(0));
 }
 
+void view_flag(const struct view_cell *cell)
+{
+    view_set(cell, json_boolean(json_is_true(cell->value)));
+}
+
+void view_real(const struct view_cell *cell)
+{
+    view_set(cell, json_real(json_number_value(cell->value)));
+}
+
 void view_enum(const struct view_cell *cell)
 {
     view_set(cell, field_word(cell->message, cell->row->field, cell->row->text));
@@ -96,6 +106,18 @@ void view_constant(const struct view_cell *cell)
 void view_inline(const struct view_cell *cell)
 {
     view_fill(cell->output, cell->row->view, cell->value, cell->shown);
+}
+
+void view_object(const struct view_cell *cell)
+{
+    view_set(cell, view_render(cell->output, cell->row->view, cell->value));
+}
+
+void view_optional(const struct view_cell *cell)
+{
+    if (cell->value != NULL) {
+        view_object(cell);
+    }
 }
 
 void view_list_always(const struct view_cell *cell)
@@ -150,6 +172,13 @@ void view_print_rows(struct output *output, const struct view *view, const char 
         }
     }
     output_rows(output, name, columns, rows, extra);
+}
+
+void view_print_member(struct output *output, const struct view *view, const char *name,
+                       json_t *shown)
+{
+    view_print_rows(output, view, name, json_incref(json_object_get(shown, name)),
+                    json_incref(shown));
 }
 
 void view_print(struct output *output, const struct view *view, json_t *shown)

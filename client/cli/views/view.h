@@ -44,11 +44,15 @@ struct view {
 /* Formats. Unless noted, they leave out a value that is missing, false, 0 or empty. */
 view_format view_value;
 view_format view_always; /* also an empty value; a missing one is 0 */
+view_format view_flag;   /* always; a missing one is false */
+view_format view_real;   /* always, and as a real number even if it is whole */
 view_format view_enum;   /* as field_word, with the prefix in `text` */
 view_format view_time;   /* to the millisecond */
 view_format view_money;  /* a decimal amount; the currency goes under the key in `text` */
 view_format view_constant;    /* `text` */
 view_format view_inline;      /* adds the keys of a nested message */
+view_format view_object;      /* a nested message, also a missing one */
+view_format view_optional;    /* a nested message */
 view_format view_list;        /* a repeated message */
 view_format view_list_always; /* also an empty one */
 view_format
@@ -68,6 +72,10 @@ json_t *view_render_all(const struct output *output, const struct view *view,
 /* Print what was rendered, as output_rows and output_object do. */
 void view_print_rows(struct output *output, const struct view *view, const char *name,
                      json_t *rows, json_t *extra);
+/* Prints the array `name` of `shown` as rows of `view`, with the other keys beside them in JSON.
+ * `shown` is borrowed. */
+void view_print_member(struct output *output, const struct view *view, const char *name,
+                       json_t *shown);
 void view_print(struct output *output, const struct view *view, json_t *shown);
 
 #endif

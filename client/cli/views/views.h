@@ -23,6 +23,16 @@ extern const struct view hold_view, hold_response_view, hold_watch_view, price_v
     quote_view, redemption_view;
 
 /* views_cluster.c */
-extern const struct view cluster_view, node_view, shard_view, limit_view;
+extern const struct view cluster_view, node_view, shard_view, limit_view,
+    cluster_init_view, replica_change_view, shard_verify_view, replica_digest_view,
+    node_activity_view, metric_view;
+
+/* views_customer.c */
+extern const struct view customer_export_view, exported_event_view, erasure_view,
+    recorded_events_view, outcome_view;
+
+/* views_rec.c */
+extern const struct view answer_view, ranking_view, explanation_view, derivation_view,
+    answer_source_view, answer_stage_view;
 
 #endif

@@ -82,11 +82,6 @@ static void format_granted(const struct view_cell *cell)
     view_set(cell, json_boolean(!json_is_true(cell->value)));
 }
 
-static void format_object(const struct view_cell *cell)
-{
-    view_set(cell, view_render(cell->output, cell->row->view, cell->value));
-}
-
 /* clang-format off */
 const struct view sku_view = {
     VIEW_FIELDS(
@@ -174,7 +169,7 @@ const struct view customer_view = {
         {"customer_id", view_value},
         {"attributes", format_attributes},
         {"event_count", view_always},
-        {"consent", format_object, .view = &consent_view},
+        {"consent", view_object, .view = &consent_view},
         {"create_time", view_time},
         {"update_time", view_time},
         {"etag", view_value}),

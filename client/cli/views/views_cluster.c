@@ -18,6 +18,23 @@ static void format_key(const struct view_cell *cell)
     view_set(cell, json_sprintf("%016llx", key));
 }
 
+/* A replica that gives a reason has no digest. */
+static void format_digest(const struct view_cell *cell)
+{
+    if (field_is(cell->message, "reason", "")) {
+        format_key(cell);
+    }
+}
+
+static void format_mean(const struct view_cell *cell)
+{
+    int64_t sum = json_integer_value(cell->value),
+            count = field_number(cell->message, "value");
+    if (sum > 0 && count > 0) {
+        view_set(cell, json_integer(sum / count));
+    }
+}
+
 /* Only customer shards have evidence, and memory per event and customer. */
 static void format_evidence(const struct view_cell *cell)
 {
@@ -148,6 +165,44 @@ const struct view cluster_view = {
         {"map_version", view_omit},
         {"nodes", view_list_always, .view = &node_view},
         {"shards", view_list_always, .view = &shard_view}),
+};
+
+const struct view cluster_init_view = {
+    VIEW_FIELDS({"cluster_id", view_value}, {"node_id", view_always}, {"peer_address", view_value}),
+};
+
+const struct view replica_change_view = {VIEW_FIELDS({"replica_id", view_value})};
+
+const struct view replica_digest_view = {
+    VIEW_FIELDS(
+        {"node_id", view_always},
+        {"replica_id", view_always},
+        {"digest", format_digest},
+        {"reason", view_value}),
+    VIEW_COLUMNS({"NODE", "node_id", true}, {"REPLICA", "replica_id", true}, {"DIGEST", "digest"}, {"WHY NOT", "reason"}),
+};
+
+const struct view shard_verify_view = {
+    VIEW_FIELDS(
+        {"replicas", view_list_always, .view = &replica_digest_view},
+        {"log_index", view_always},
+        {"agree", view_always}),
+};
+
+const struct view metric_view = {
+    VIEW_FIELDS({"name", view_value}, {"value", view_always}, {"sum_us", format_mean, "mean_us"}),
+    VIEW_COLUMNS({"METRIC", "name"}, {"VALUE", "value", true}, {"MEAN US", "mean_us", true}),
+};
+
+const struct view node_activity_view = {
+    VIEW_FIELDS(
+        {"metrics", view_list_always, .view = &metric_view},
+        {"node_id", view_always},
+        {"version", view_value},
+        {"start_time", view_time},
+        {"clock_us", view_omit}, /* souk top turns these three into rates */
+        {"methods", view_omit},
+        {"latency_edges_us", view_omit}),
 };
 
 const struct view limit_view = {

@@ -130,9 +130,9 @@ souk_customer_export_answer_id(const struct souk_customer_export_part *part,
 SOUK_API const char *
 souk_customer_export_profile_id(const struct souk_customer_export_part *part,
                                 size_t index);
-/* Of the first part: a souk.v1.Customer with snake_case keys, borrowed likewise; or NULL. */
+/* The whole response behind a part, borrowed likewise. `format` is a sum of the SOUK_JSON_ flags. */
 SOUK_API const char *
-souk_customer_export_customer_json(const struct souk_customer_export_part *part);
+souk_customer_export_json(const struct souk_customer_export_part *part, unsigned format);
 /* Of the first part: a souk.v1.Persona with snake_case keys, borrowed likewise; or NULL. */
 SOUK_API const char *
 souk_customer_export_persona_json(const struct souk_customer_export_part *part);

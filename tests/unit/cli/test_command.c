@@ -171,17 +171,14 @@ TEST(command, binds_arguments_and_options_to_fields)
 
 TEST(command, rec_leaves_out_what_the_session_looks_at_unless_told)
 {
-    struct command_line line;
-    EXPECT(parse(&line, "rec --session MUG-RED"));
-    EXPECT(cli_rec_excludes_current(&line));
-    EXPECT(parse(&line, "rec --session MUG-RED --include-current"));
-    EXPECT(!cli_rec_excludes_current(&line));
-    EXPECT(parse(&line, "rec C-00017"));
-    EXPECT(!cli_rec_excludes_current(&line));
-    EXPECT(parse(&line, "rec C-00017 --exclude-current"));
-    EXPECT(cli_rec_excludes_current(&line));
-    EXPECT(parse(&line, "rec --seed MUG-RED"));
-    EXPECT(cli_rec_excludes_current(&line));
+    expect_request("rec --session MUG-RED", "exclude_current", "true");
+    expect_request("rec --seed MUG-RED", "exclude_current", "true");
+    expect_request("rec C-00017 --exclude-current", "exclude_current", "true");
+    expect_request("rec --session MUG-RED --include-current", NULL,
+                   "{'count':10,'stock':{},'session_items':['MUG-RED']}");
+    expect_request("rec C-00017 --utc-offset -05:30", NULL,
+                   "{'count':10,'stock':{},'customer_id':'C-00017',"
+                   "'context':{'utc_offset_minutes':-330},'placement':'for-you'}");
 }
 
 TEST(command, rec_is_a_command_and_has_commands)

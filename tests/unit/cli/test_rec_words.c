@@ -1,152 +1,114 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/commands/rec_words.h"
 
+#include "client/cli/views/views.h"
 #include "tests/lib/test.h"
 
-static const char *words(enum souk_reason_kind kind, uint64_t evidence, bool fallback)
+/* Renders an ExplainAnswerResponse, which is written with ' for ". */
+static json_t *rendered(const char *message)
 {
-    static char text[REC_WORDS_BYTES];
-    static const char *const ids[] = {"TEA"}, *const names[] = {"Green tea"};
-    const struct rec_names known = {ids, names, 1, NULL};
-    const struct souk_reason reason = {.kind = kind,
-                                       .related_sku_id = "TEA",
-                                       .evidence_count = evidence,
-                                       .fallback = fallback};
-    rec_reason_words(&reason, &known, text);
-    return text;
+    char text[1024];
+    snprintf(text, sizeof text, "%s", message);
+    for (char *at = text; *at != '\0'; at++) {
+        *at = (char)(*at == '\'' ? '"' : *at);
+    }
+    json_t *response = json_loads(text, 0, NULL);
+    EXPECT(response != NULL);
+    json_t *why =
+        view_render(&(struct output){.format = OUTPUT_JSON}, &explanation_view, response);
+    json_decref(response);
+    return why;
 }
+
+static void expect_because(const char *message, const char *expected)
+{
+    json_t *why = rendered(message), *names = json_pack("{s:s}", "TEA", "Green tea");
+    json_t *item = json_array_get(json_object_get(why, "items"), 0);
+    rec_word_item(item, names, why);
+    EXPECT_STRING(field_text(item, "because"), expected);
+    EXPECT(json_object_get(item, "available") == NULL);
+    json_decref(names);
+    json_decref(why);
+}
+
+#define TEA "'related_sku_id':'TEA',"
 
 TEST(rec_words, say_what_the_reason_says_and_no_more)
 {
-    EXPECT_STRING(words(SOUK_REASON_ALSO_BOUGHT, 12, false),
-                  "12 people who bought Green tea also bought this");
-    EXPECT_STRING(words(SOUK_REASON_ALSO_BOUGHT, 1, false),
-                  "1 person who bought Green tea also bought this");
-    EXPECT_STRING(words(SOUK_REASON_THEN_BOUGHT, 5, false),
-                  "5 people bought this with Green tea or soon after");
-    EXPECT_STRING(words(SOUK_REASON_SESSION_NEIGHBOURS, 40, false),
-                  "seen in 40 sessions with Green tea");
-    EXPECT_STRING(words(SOUK_REASON_BUY_AGAIN, 3, false), "you bought it 3 times");
-    EXPECT_STRING(words(SOUK_REASON_RECENTLY_VIEWED, 1, false),
-                  "you looked at it or put it aside 1 time");
-    EXPECT_STRING(words(SOUK_REASON_SIMILAR, 1, false),
-                  "1 attribute in common with Green tea");
-    EXPECT_STRING(words(SOUK_REASON_TRENDING, 9, false), "rising of late (9 sessions)");
-    EXPECT_STRING(words(SOUK_REASON_NEW, 0, false), "new");
-    EXPECT_STRING(words(SOUK_REASON_POPULAR, 1, true),
-                  "popular (1 session in all); nothing closer was found");
-    EXPECT_STRING(words(SOUK_REASON_POPULAR, 0, true),
-                  "in stock; nothing closer was found");
-    EXPECT_STRING(words((enum souk_reason_kind)77, 3, false),
-                  "for a reason that this souk does not know");
-}
-
-TEST(rec_words, say_at_least_until_an_explanation_has_counted_all)
-{
-    struct souk_reason reason = {.kind = SOUK_REASON_ALSO_BOUGHT,
-                                 .related_sku_id = "TEA",
-                                 .evidence_count = 586,
-                                 .at_least = true};
-    char text[REC_WORDS_BYTES];
-    rec_reason_words(&reason, NULL, text);
-    EXPECT_STRING(text, "at least 586 people who bought TEA also bought this");
-    reason.evidence_total = 736;
-    rec_reason_words(&reason, NULL, text);
-    EXPECT_STRING(text, "736 people who bought TEA also bought this");
-}
-
-TEST(rec_words, never_say_that_an_item_was_seen_with_itself)
-{
-    const struct souk_reason reason = {.kind = SOUK_REASON_SESSION_NEIGHBOURS,
-                                       .related_sku_id = "",
-                                       .evidence_count = 228};
-    char text[REC_WORDS_BYTES];
-    rec_reason_words(&reason, NULL, text);
-    EXPECT_STRING(text, "seen in 228 sessions like this one");
-}
-
-TEST(rec_words, name_the_location_where_something_was_counted)
-{
-    struct souk_reason reason = {.kind = SOUK_REASON_TRENDING,
-                                 .related_sku_id = "",
-                                 .location_id = "rotterdam",
-                                 .evidence_count = 7};
-    char text[REC_WORDS_BYTES];
-    rec_reason_words(&reason, NULL, text);
-    EXPECT_STRING(text, "trending at rotterdam (7 sessions)");
-    reason.kind = SOUK_REASON_POPULAR;
-    reason.evidence_count = 1;
-    reason.fallback = true;
-    rec_reason_words(&reason, NULL, text);
-    EXPECT_STRING(text,
-                  "popular at rotterdam (1 session in all); nothing closer was found");
+    /* clang-format off */
+    static const char *const rows[][3] = {
+        {"ALSO_BOUGHT", TEA "'evidence_count':12", "12 people who bought Green tea also bought this"},
+        {"ALSO_BOUGHT", TEA "'evidence_count':1", "1 person who bought Green tea also bought this"},
+        {"ALSO_BOUGHT", TEA "'evidence_count':586,'at_least':true", "at least 586 people who bought Green tea also bought this"},
+        {"ALSO_BOUGHT", TEA "'evidence_count':586,'at_least':true,'evidence_total':736",
+         "736 people who bought Green tea also bought this"},
+        {"THEN_BOUGHT", TEA "'evidence_count':5", "5 people bought this with Green tea or soon after"},
+        {"SESSION_NEIGHBOURS", TEA "'evidence_count':40", "seen in 40 sessions with Green tea"},
+        {"SESSION_NEIGHBOURS", "'evidence_count':228", "seen in 228 sessions like this one"},
+        {"BUY_AGAIN", TEA "'evidence_count':3", "you bought it 3 times"},
+        {"RECENTLY_VIEWED", TEA "'evidence_count':1", "you looked at it or put it aside 1 time"},
+        {"SIMILAR", TEA "'evidence_count':1", "1 attribute in common with Green tea"},
+        {"SIMILAR", "'related_sku_id':'POT','evidence_count':2", "2 attributes in common with POT"},
+        {"TRENDING", "'evidence_count':9", "rising of late (9 sessions)"},
+        {"TRENDING", "'evidence_count':7,'location_id':'rotterdam'", "trending at rotterdam (7 sessions)"},
+        {"NEW", "'evidence_count':0", "new"},
+        {"POPULAR", "'evidence_count':1,'fallback':true", "popular (1 session in all); nothing closer was found"},
+        {"POPULAR", "'evidence_count':1,'fallback':true,'location_id':'rotterdam'",
+         "popular at rotterdam (1 session in all); nothing closer was found"},
+        {"POPULAR", "'fallback':true", "in stock; nothing closer was found"},
+        {"PINNED", "'rule':'summer'", "pinned by summer"},
+    };
+    /* clang-format on */
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char message[256];
+        snprintf(message, sizeof message,
+                 "{'items':[{'reasons':[{'kind':'REASON_KIND_%s',%s}]}]}", rows[i][0],
+                 rows[i][1]);
+        expect_because(message, rows[i][2]);
+    }
+    expect_because("{'items':[{'reasons':[{'kind':77}]}]}",
+                   "for a reason that this souk does not know");
 }
 
 TEST(rec_words, say_that_consent_is_missing_and_not_that_nothing_was_found)
 {
-    const struct souk_reason reason = {
-        .kind = SOUK_REASON_POPULAR, .related_sku_id = "", .fallback = true};
-    const struct rec_names names = {.instead =
-                                        rec_fallback_words(SOUK_PERSONAL_WITHDRAWN)};
-    char text[REC_WORDS_BYTES];
-    rec_reason_words(&reason, &names, text);
-    EXPECT_STRING(text, "in stock; without their history, whose use is not consented to");
-    EXPECT(rec_fallback_words(SOUK_PERSONAL_USED) == NULL);
+    expect_because(
+        "{'personal':'ANSWER_PERSONAL_WITHDRAWN',"
+        "'items':[{'reasons':[{'kind':'REASON_KIND_POPULAR','fallback':true}]}]}",
+        "in stock; without their history, whose use is not consented to");
 }
 
-TEST(rec_words, use_the_id_where_no_name_is_known)
+TEST(rec_words, an_item_is_shown_for_the_reason_that_weighs_most_and_for_its_rules)
 {
-    const struct souk_reason reason = {
-        .kind = SOUK_REASON_SIMILAR, .related_sku_id = "POT", .evidence_count = 2};
-    char text[REC_WORDS_BYTES];
-    rec_reason_words(&reason, NULL, text);
-    EXPECT_STRING(text, "2 attributes in common with POT");
-}
-
-TEST(rec_words, an_item_is_shown_for_the_reason_that_weighs_most)
-{
-    const struct souk_reason reasons[] = {
-        {.kind = SOUK_REASON_NEW, .related_sku_id = "", .weight = 0.3},
-        {.kind = SOUK_REASON_ALSO_BOUGHT,
-         .related_sku_id = "TEA",
-         .evidence_count = 2,
-         .weight = 0.7}};
-    const struct souk_recommended_item item = {
-        .sku_id = "MUG", .name = "", .reasons = reasons, .reason_count = 2};
-    json_t *object = rec_item_json(&item, NULL);
-    EXPECT_STRING(json_string_value(json_object_get(object, "because")),
-                  "2 people who bought TEA also bought this");
-    EXPECT_EQ(json_array_size(json_object_get(object, "reasons")), 2);
-    EXPECT(json_object_get(object, "available") == NULL);
-    json_decref(object);
+    expect_because("{'items':[{'reasons':[{'kind':'REASON_KIND_NEW','weight':0.3},"
+                   "{'kind':'REASON_KIND_BUY_AGAIN','evidence_count':2,'weight':1},"
+                   "{'kind':'REASON_KIND_PREFERRED','rule':'vegan'}]}]}",
+                   "you bought it 2 times; preferred: vegan");
 }
 
 TEST(rec_words, name_what_was_left_out_and_what_an_answer_was_found_from)
 {
-    struct souk_answer_seed seeds[100];
-    struct souk_recommend_explain_reply why = {.seeds = seeds, .seed_count = 0};
     char text[REC_WORDS_BYTES];
-    rec_dropped_words(&why, text);
+    json_t *why = rendered("{}");
+    rec_dropped_words(why, text);
     EXPECT_STRING(text, "nothing");
-    why.dropped_not_sellable = 3;
-    why.dropped_filtered = 1;
-    rec_dropped_words(&why, text);
-    why.dropped_excluded = 2;
-    rec_dropped_words(&why, text);
-    EXPECT_STRING(text,
-                  "3 not in stock as asked, 1 filtered out, 2 in the cart, at hand or "
-                  "seen");
-    rec_seed_words(&why, text);
+    rec_seed_words(why, text);
     EXPECT_STRING(text, "none");
-    for (int i = 0; i < 100; i++) {
-        seeds[i] = (struct souk_answer_seed){"MUG-RED", SOUK_SEED_HISTORY};
-    }
-    seeds[0] = (struct souk_answer_seed){"", SOUK_SEED_REQUEST};
-    why.seed_count = 2;
-    rec_seed_words(&why, text);
+    json_decref(why);
+    why = rendered("{'dropped':{'not_sellable':3,'filtered':1,'excluded':2},"
+                   "'seeds':[{'origin':'ANSWER_SEED_ORIGIN_REQUEST'},"
+                   "{'sku_id':'MUG-RED','origin':'ANSWER_SEED_ORIGIN_HISTORY'}]}");
+    rec_dropped_words(why, text);
+    EXPECT_STRING(
+        text, "3 not in stock as asked, 1 filtered out, 2 in the cart, at hand or seen");
+    rec_seed_words(why, text);
     EXPECT_STRING(text, "an unknown SKU (asked for), MUG-RED (history)");
-    why.seed_count = 100;
-    rec_seed_words(&why, text);
+    json_t *seeds = json_object_get(why, "seeds");
+    for (int i = 0; i < 100; i++) {
+        json_array_append(seeds, json_array_get(seeds, 1));
+    }
+    rec_seed_words(why, text);
     EXPECT(strstr(text, ", ...") != NULL);
     EXPECT(strlen(text) < REC_WORDS_BYTES);
+    json_decref(why);
 }

@@ -14,29 +14,18 @@ static const uint64_t edges_us[] = {100, 1000, 10000};
 static void answer(struct top_sample *sample, const char *method, uint64_t clock_us,
                    uint64_t calls)
 {
-    const uint64_t latencies[] = {0, calls, 0};
-    const struct souk_method_activity activity = {.method = method,
-                                                  .ended = calls,
-                                                  .refused = calls / 2,
-                                                  .took_us = calls * 500,
-                                                  .latencies = latencies,
-                                                  .latency_count = 3};
-    const struct souk_metric metrics[] = {
-        {.name = "souk_log_bytes_total", .value = (int64_t)calls * 1024},
-        {.name = "souk_log_sync_latency_us",
-         .value = (int64_t)calls,
-         .sum_us = calls * 2000},
-        {.name = "souk_of_a_later_version", .value = 9},
-    };
-    const struct souk_node_activity_reply reply = {.start_time_ms = 7,
-                                                   .clock_us = clock_us,
-                                                   .metrics = metrics,
-                                                   .metric_count = 3,
-                                                   .methods = &activity,
-                                                   .method_count = 1,
-                                                   .latency_edges_us = edges_us,
-                                                   .latency_edge_count = 3};
-    top_sample_take(sample, &reply);
+    json_int_t count = (json_int_t)calls;
+    json_t *activity = json_pack(
+        "{s:s,s:I,s:[i,i,i],s:[{s:s,s:I},{s:s,s:I,s:I},{s:s,s:i}],s:[{s:s,s:I,s:I,s:I,s:["
+        "i,I,i]}]}",
+        "start_time", "2026-01-01T00:00:00Z", "clock_us", (json_int_t)clock_us,
+        "latency_edges_us", 100, 1000, 10000, "metrics", "name", "souk_log_bytes_total",
+        "value", count * 1024, "name", "souk_log_sync_latency_us", "value", count,
+        "sum_us", count * 2000, "name", "souk_of_a_later_version", "value", 9, "methods",
+        "method", method, "ended", count, "refused", count / 2, "took_us", count * 500,
+        "latencies", 0, count, 0);
+    top_sample_take(sample, activity);
+    json_decref(activity);
 }
 
 static double number(const json_t *row, const char *key)

@@ -68,7 +68,7 @@ COMMAND_AREAS(COMMAND_ROWS_DECLARE)
     {"device", "DEVICE", "context.device of merchandising conditions, such as mobile", BIND("context.device")}, \
     {"context-channel", "CHANNEL", "their context.channel (--channel)", BIND("context.channel")}, \
     {"context-location", "LOCATION", "their context.location (a single --location)", BIND("context.location_id")}, \
-    {"utc-offset", "+HH:MM", "their local time (the document's time zone)"}
+    {"utc-offset", "+HH:MM", "their local time (the document's time zone)", BIND("context.utc_offset_minutes", bind_utc_offset)}
 
 /* Of every command that reads rows from a file. */
 #define NOTATION_OPTIONS \

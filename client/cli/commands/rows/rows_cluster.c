@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Commands that start, inspect and operate a cluster. */
+#include "client/cli/commands/cmd_cluster.h"
 #include "client/cli/commands/cmd_limit.h"
 #include "client/cli/commands/rows/rows.h"
 
 /* clang-format off */
+#define SHARD {"shard_id", bind_cluster_number, .words = "SHARD"}
+#define NODE {"node_id", bind_cluster_number, .words = "NODE"}
+
 static const struct command rows[] = {
     {"demo", "[ARGUMENT...]", 0, COMMAND_ARGUMENTS_MAX,
      "start a cluster with sample data and run a guided tour",
@@ -47,7 +51,8 @@ static const struct command rows[] = {
      "Queries the node directly, at the address shown by souk cluster status. A histogram is shown as\n"
      "its count and mean.\n",
      "  souk node 2\n  souk node 2 -o json | jq '.metrics[] | select(.name == \"souk_replica_lag_entries\")'\n",
-     {{NULL, NULL, NULL}}, cli_node},
+     {{NULL, NULL, NULL}},
+     RPC_WITH(cli_node, "ClusterService/GetNodeActivity", NULL, &node_activity_view, .show = node_show)},
 
     {"diff", "", 0, 0, "show what applying a manifest would change",
      "Prints the changes to the spec and the steps that the cluster would take. Changes nothing.\n"
@@ -79,7 +84,8 @@ static const struct command rows[] = {
      "Data and clients are unaffected. Nodes with an empty data directory can then join at the address\n"
      "that this prints. A cluster of three nodes fails over automatically when one is lost.\n",
      "  souk cluster init\n  soukd --dir /var/lib/souk --join 127.0.0.1:7401     on each further node\n",
-     {{NULL, NULL, NULL}}, cli_cluster_init},
+     {{NULL, NULL, NULL}},
+     RPC("ClusterService/InitCluster", NULL, &cluster_init_view, .show = cluster_show_init)},
     {"cluster finalize", "", 0, 0, "end a rolling upgrade and enable the new release's features",
      "Run it once every node has the new release. Until then any node can be rolled back, and new\n"
      "features fail with UPGRADE_PENDING. It cannot be undone. It is safe to repeat.\n",
@@ -98,7 +104,8 @@ static const struct command rows[] = {
     {"cluster remove-node", "NODE", 1, 1, "remove a node and its replicas permanently",
      "Its replicas leave once the others form a quorum without them. To replace a node that lost its\n"
      "data directory, join a new node with an empty directory, then remove the old one.\n",
-     "  souk cluster remove-node 3\n", {{"yes", NULL, "skip the confirmation, even if one replica or no majority would remain"}}, cli_cluster_remove_node},
+     "  souk cluster remove-node 3\n", {{"yes", NULL, "skip the confirmation, even if one replica or no majority would remain"}},
+     RPC_WITH(cli_cluster_remove, "ClusterService/RemoveNode", .arguments = {NODE}, .show = cluster_show_removed)},
 
     {"backup", "", 0, 0, "create and verify backups", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"backup create", "DIR|-", 1, 1, "back up the running cluster to a directory or to standard output",
@@ -146,27 +153,34 @@ static const struct command rows[] = {
     {"shard status", "SHARD", 1, 1, "show a shard's replicas, leader and lag",
      "HEARD means that the leader has heard from the replica recently. LAG is in log entries. Exits\n"
      "with 3 if the leader does not respond.\n",
-     "  souk shard status 1\n", {{NULL, NULL, NULL}}, cli_shard_status},
+     "  souk shard status 1\n", {{NULL, NULL, NULL}},
+     RPC("ClusterService/GetCluster", NULL, &cluster_view, .check = shard_check_status, .show = shard_show_status)},
     {"shard transfer", "SHARD [NODE]", 1, 2, "transfer a shard's leadership to another node",
      "Without NODE, picks the most up-to-date replica.\n",
-     "  souk shard transfer 1 2\n", {{NULL, NULL, NULL}}, cli_shard_transfer},
+     "  souk shard transfer 1 2\n", {{NULL, NULL, NULL}},
+     RPC("ClusterService/TransferLeader", .arguments = {SHARD, NODE}, .show = shard_show_change)},
     {"shard add-replica", "SHARD NODE", 2, 2, "add a replica of a shard on a node",
      "The replica starts as a learner and becomes a voter once it has caught up. Follow its progress\n"
      "with souk cluster status.\n",
-     "  souk shard add-replica 1 3\n", {{NULL, NULL, NULL}}, cli_shard_add_replica},
+     "  souk shard add-replica 1 3\n", {{NULL, NULL, NULL}},
+     RPC("ClusterService/AddReplica", NULL, &replica_change_view, .arguments = {SHARD, NODE}, .show = shard_show_change)},
     {"shard remove-replica", "SHARD NODE", 2, 2, "remove a shard's replica from a node",
      "The replica serves until the others form a quorum without it. The node then deletes its data and\n"
      "forwards requests. A node without a replica of a customer shard lacks that shard's popularity\n"
      "counts, so its recommendations are incomplete.\n",
-     "  souk shard remove-replica 1 3\n", {{"yes", NULL, "skip the confirmation, even if one replica or no majority would remain"}}, cli_shard_remove_replica},
+     "  souk shard remove-replica 1 3\n", {{"yes", NULL, "skip the confirmation, even if one replica or no majority would remain"}},
+     RPC_WITH(cli_cluster_remove, "ClusterService/RemoveReplica", NULL, &replica_change_view, .arguments = {SHARD, NODE},
+              .show = shard_show_change)},
     {"shard split", "SHARD", 1, 1, "split a shard in two, while it is online",
      "Two new shards on the same nodes take over its keys; requests for them wait meanwhile. Every\n"
      "replica must be up. It cannot be undone. With a manifest, raise its shard counts instead.\n",
-     "  souk shard split 5\n", {{NULL, NULL, NULL}}, cli_shard_split},
+     "  souk shard split 5\n", {{NULL, NULL, NULL}},
+     RPC("ShardService/SplitShard", .arguments = {SHARD})},
     {"shard verify", "SHARD", 1, 1, "check that a shard's replicas are identical, while it is online",
      "Exits with 0 if all replicas respond with the same digest, otherwise with 3. Each replica scans\n"
      "its whole state once.\n",
-     "  souk shard verify 1\n", {{NULL, NULL, NULL}}, cli_shard_verify},
+     "  souk shard verify 1\n", {{NULL, NULL, NULL}},
+     RPC("ClusterService/VerifyShard", NULL, &shard_verify_view, .arguments = {SHARD}, .show = shard_show_verified)},
 };
 /* clang-format on */
 

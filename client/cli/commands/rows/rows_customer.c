@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The customer and event commands. */
 #include "client/cli/commands/cmd_catalog.h"
+#include "client/cli/commands/cmd_customer.h"
 #include "client/cli/commands/persona.h"
 #include "client/cli/commands/rows/rows.h"
 
@@ -58,7 +59,8 @@ static const struct command rows[] = {
      "line. The other formats buffer it all.\n",
      "  souk customer export C-00017\n  souk customer export C-00017 -o jsonl > C-00017.jsonl\n"
      "  souk customer export cookie-88 --visitor -o json\n",
-     {{"visitor", NULL, "ID is a visitor id"}}, cli_customer_export},
+     {{"visitor", NULL, "ID is a visitor id"}},
+     RPC_WITH(cli_customer_export, "CustomerService/ExportCustomer", NULL, &customer_export_view)},
     {"customer erase", "ID", 1, 1, "erase a customer or visitor permanently",
      "Deletes the profile, consent and events, and removes their effect on all recommendations. Prints\n"
      "a proof: shard, log index and time, what was removed, and which nodes confirmed. Erasing an\n"
@@ -67,7 +69,9 @@ static const struct command rows[] = {
      "A customer's sub-profiles, preferences and linked visitors are erased too.\n",
      "  souk customer erase C-00017\n  souk customer erase C-00017 --yes -o json > proof.json\n"
      "  souk customer erase cookie-88 --visitor --yes\n",
-     {{"visitor", NULL, "ID is a visitor id"}, {"yes", NULL, "skip the confirmation"}, OPTION_REQUEST_ID}, cli_customer_erase},
+     {{"visitor", NULL, "ID is a visitor id"}, {"yes", NULL, "skip the confirmation"}, OPTION_REQUEST_ID},
+     RPC_WITH(cli_customer_erase, "CustomerService/EraseCustomer", "proof", &erasure_view,
+              .arguments = {{"customer_id", bind_actor}}, .show = customer_show_erased)},
     {"customer purge", "", 0, 0, "remove erased customers from the files of every node now",
      "Nodes do this by themselves within erase_purge_s, an hour by default. This command starts it at\n"
      "once and waits until every node has finished. It covers all erasures made before it, but not\n"
@@ -84,12 +88,20 @@ static const struct command rows[] = {
      "impression or store_visit (no evidence). Records one event per SKU. Unknown SKUs are accepted.\n",
      "  souk events record purchase MUG-RED TEA-GREEN --customer C-00017\n"
      "  souk events record view MUG-RED --visitor cookie-88\n",
-     {{"customer", "CUSTOMER", "customer id"}, {"visitor", "VISITOR", "anonymous visitor id, such as a cookie"}, {"session", "SESSION", "session id"},
-      {"quantity", "N", "quantity of each SKU (1)"}, {"time", "TIME", "time of the event (now)"}, {"detail", "TEXT", "free text, such as a search query or rating"},
-      {"location", "LOCATION", "location of the event"}, {"price", "AMOUNT", "unit price, such as '9.90 EUR'"},
-      {"profile", "PROFILE", "the customer's sub-profile, such as somebody they shop for"},
-      {"answer", "ANSWER_ID", "the recommendation that showed the SKUs"},
-      {"event-id", "ID", "idempotency key of a single event"}}, cli_events_record},
+     {{"customer", "CUSTOMER", "customer id", BIND("events.customer_id")},
+      {"visitor", "VISITOR", "anonymous visitor id, such as a cookie", BIND("events.visitor_id")},
+      {"session", "SESSION", "session id", BIND("events.session_id")},
+      {"quantity", "N", "quantity of each SKU (1)", BIND("events.quantity", bind_number, 1, INT64_MAX)},
+      {"time", "TIME", "time of the event (now)", BIND("events.occurred_time", bind_event_time)},
+      {"detail", "TEXT", "free text, such as a search query or rating", BIND("events.detail")},
+      {"location", "LOCATION", "location of the event", BIND("events.location_id")},
+      {"price", "AMOUNT", "unit price, such as '9.90 EUR'", BIND("events.price", bind_money)},
+      {"profile", "PROFILE", "the customer's sub-profile, such as somebody they shop for", BIND("events.profile_id")},
+      {"answer", "ANSWER_ID", "the recommendation that showed the SKUs", BIND("events.answer_id")},
+      {"event-id", "ID", "idempotency key of a single event", BIND("events.event_id")}},
+     RPC("EventService/RecordEvents", NULL, &recorded_events_view, .arguments = {{"events.kind", bind_event_kind}},
+         .rest = {"events.sku_id", bind_each}, .defaults = "{\"events\": {\"quantity\": 1}}", .check = events_check,
+         .show = events_show)},
 };
 /* clang-format on */
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The generic commands: call, bench and help. */
+#include "client/cli/commands/cmd_outcome.h"
 #include "client/cli/commands/rows/rows.h"
 
 /* clang-format off */
@@ -23,10 +24,13 @@ static const struct command rows[] = {
      "with a new --request-id. For hold create, pass the SKU of the first line.\n",
      "  souk outcome 01a22192-d331-7b39-94b9-0d8edb6a4a52 --sku MUG-RED\n"
      "  souk outcome order-7 --sku MUG-RED --request-time 2026-12-01T08:26:00Z\n",
-     {{"sku", "SKU", "the SKU that the request wrote"}, {"location", "LOCATION", "the location that the request wrote"},
-      {"hold", "HOLD", "the hold that the request changed"},
-      {"warehouse", "NAME", "ask about a key of the bound warehouse with this certificate name, not your own"},
-      {"request-time", "TIME", "time of the first attempt; required unless the id is a UUIDv7"}}, cli_outcome},
+     {{"sku", "SKU", "the SKU that the request wrote", BIND("sku_id")},
+      {"location", "LOCATION", "the location that the request wrote", BIND("location_id")},
+      {"hold", "HOLD", "the hold that the request changed", BIND("hold_id")},
+      {"warehouse", "NAME", "ask about a key of the bound warehouse with this certificate name, not your own", BIND("warehouse")},
+      {"request-time", "TIME", "time of the first attempt; required unless the id is a UUIDv7", BIND("request_time", bind_time)}},
+     RPC("OutcomeService/GetOutcome", NULL, &outcome_view, .arguments = {{"request_id"}}, .strict_text = true,
+         .check = outcome_check, .show = outcome_show)},
     {"bench", "[ARGUMENT...]", 0, COMMAND_ARGUMENTS_MAX, "run the load generator (souk-load)",
      "Passes the arguments to souk-load, which is installed beside souk. Put its options after --.\n",
      "  souk bench -- --help\n", {{NULL, NULL, NULL}}, cli_bench},
