@@ -19,7 +19,7 @@ WIRE_KNOWS(customer_counters, 56);
 WIRE_KNOWS(evidence_counters, 40);
 WIRE_KNOWS(replica_customer_query, 64);
 WIRE_KNOWS(recommend_customer_search, 208);
-WIRE_KNOWS(recommend_sku_search, 264);
+WIRE_KNOWS(recommend_sku_search, 272); /* slicing does not travel */
 WIRE_KNOWS(recommend_customer_found, 2192);
 WIRE_KNOWS(recommend_sku_found, 96);
 WIRE_KNOWS(recommend_tokens, 16);

@@ -14,7 +14,7 @@ WIRE_KNOWS(inventory_hold, 136);
 WIRE_KNOWS(inventory_hold_line, 96);
 WIRE_KNOWS(inventory_alias, 48);
 WIRE_KNOWS(inventory_movement, 496);
-WIRE_KNOWS(inventory_query, 360); /* location_set does not travel */
+WIRE_KNOWS(inventory_query, 368); /* location_set and slicing do not travel */
 WIRE_KNOWS(inventory_availability, 56);
 WIRE_KNOWS(inventory_counters, 104);
 WIRE_KNOWS(inventory_answer, 456);

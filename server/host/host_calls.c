@@ -3,6 +3,7 @@
 #include "server/host/shard_host_private.h"
 #include "shard/base/assert.h"
 #include "shard/base/metric.h"
+#include "shard/replica/replica_job.h"
 
 /* Who leads: of a full disk, too, for another one may soon. */
 static bool host_names_leader(const struct shard_call *call)
@@ -44,7 +45,11 @@ void host_harvest(struct shard_host *host, struct host_shard *shard)
         struct shard_call *call = CONTAINER_OF(read, struct shard_call, work.read);
         call->status = read->status;
         call->stamp = read->stamp;
-        host_end_call(host, call);
+        if (read->job != NULL) {
+            list_append(&host->jobs, &call->link);
+        } else {
+            host_end_call(host, call);
+        }
     }
     host->has_paced = host->has_paced || replica_has_paced(shard->replica);
 }
@@ -97,6 +102,7 @@ static struct replica_read *host_read_of(const struct shard_host *host,
         .tokens = host->degrees[RECOMMEND_DEGREES_TOKENS],
         .deadline_us = call->deadline_us,
         .paced = host->paces_reads && replica_query_is_bulk(call->query),
+        .may_defer = host->paces_reads,
     };
     return &call->work.read;
 }
@@ -119,6 +125,30 @@ bool host_serve_paced(struct shard_host *host, struct moment now)
     }
     host->has_paced = false;
     return false;
+}
+
+struct shard_call *host_take_job(struct shard_host *host)
+{
+    struct list *link = list_pop(&host->jobs);
+    return link != NULL ? LIST_ENTRY(link, struct shard_call, link) : NULL;
+}
+
+void host_run_job(struct moment now, struct shard_call *call)
+{
+    if (!host_is_late(call, now)) {
+        replica_job_run(&call->work.read);
+    }
+}
+
+void host_end_job(struct shard_host *host, struct moment now, struct shard_call *call)
+{
+    struct host_shard *shard = host_find(host, call->shard_id);
+    replica_job_end(shard != NULL ? shard->replica : NULL, now, &call->work.read);
+    call->status = call->work.read.status;
+    host_end_call(host, call);
+    if (shard != NULL) {
+        host_stepped(host, shard, now);
+    }
 }
 
 bool host_read_at(struct shard_host *host, struct moment now, struct shard_call *call)

@@ -37,6 +37,7 @@ struct shard_host *host_new(const struct settings *settings)
     list_init(&host->telling);
     list_init(&host->counting);
     list_init(&host->retired);
+    list_init(&host->jobs);
     list_init(&host->done);
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         host->degrees[kind] = degree_table_new();

@@ -191,10 +191,16 @@ struct degree_table *host_degrees(struct shard_host *host, enum recommend_degree
 /* What rises in them; as host_degrees. */
 struct trending *host_trending(struct shard_host *host);
 
-/* From now on, bulk reads (replica_query_is_bulk) are served by host_serve_paced alone. */
+/* From now on, bulk reads (replica_query_is_bulk) are served by host_serve_paced alone, and
+ * long ones leave a job. */
 void host_pace_reads(struct shard_host *host);
 /* Serves one of them; the shards take turns. False: none is ready. */
 bool host_serve_paced(struct shard_host *host, struct moment now);
+/* A read whose rest is too long for this thread (read_job.h); NULL: there is none. Any thread runs
+ * it, and this one ends it. */
+struct shard_call *host_take_job(struct shard_host *host);
+void host_run_job(struct moment now, struct shard_call *call);
+void host_end_job(struct shard_host *host, struct moment now, struct shard_call *call);
 
 /* Runs `done` of every call that has ended; returns what they weighed (shard_call_bytes),
  * 0 when there was none. */

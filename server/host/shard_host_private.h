@@ -95,6 +95,7 @@ struct shard_host {
     struct list counting; /* may have news of degrees */
     bool moved;
     struct list retired; /* not in `shards` any more, and not closed yet */
+    struct list jobs;    /* reads that wait for host_take_job */
     struct list done;    /* calls that have ended */
     size_t call_count;
     bool paces_reads;

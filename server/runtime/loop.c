@@ -422,6 +422,7 @@ static void loop_turn(struct loop *loop)
         loop_serve_subscriptions(loop, now);
     }
     loop_serve_paced_reads(loop, now); /* they need the degrees of what was applied */
+    loop_start_jobs(loop);
     loop_send_letters(loop);
     if (host_ready(loop->host) && loop_free_log_job(loop) != NULL) {
         loop->again = true; /* what was applied has made more to write */

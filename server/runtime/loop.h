@@ -161,6 +161,9 @@ void loop_run_paced_tasks(struct loop *loop, struct moment now);
 void loop_serve_paced_reads(struct loop *loop, struct moment now);
 void loop_note_turn(struct loop *loop, uint64_t took_us);
 
+/* Hands the jobs of reads to other threads. */
+void loop_start_jobs(struct loop *loop);
+
 /* After a state batch was written. */
 void loop_start_loads(struct loop *loop);
 

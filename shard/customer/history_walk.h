@@ -1,17 +1,45 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads a whole history in one pass, which costs a fraction of reading it page by page. */
+/*
+ * Reads a whole history in one pass, which costs a fraction of reading it page by page. The history
+ * is first copied from its shard, at a bounded cost, so that the pass may run on another thread.
+ */
 #ifndef SOUK_SHARD_CUSTOMER_HISTORY_WALK_H
 #define SOUK_SHARD_CUSTOMER_HISTORY_WALK_H
 
 #include "shard/customer/customer.h"
 
+/* An actor's events at one moment. It needs the store but not the shard. Zeroed, it is empty. */
+struct history_copy {
+    struct history_block *blocks; /* newest first */
+    struct store_cursor *rest;    /* the older blocks of a long history */
+    uint64_t before;              /* ordinals below it count */
+    size_t cost;                  /* of walking `blocks`, in about one event each */
+};
+
+enum {
+    HISTORY_SHORT_COST = 1024,
+};
+
+/* On the shard's thread, between entries. Events recorded before `from_ms` may be left out. An
+ * unknown actor has none. The arena has no limit. Close the copy even after an error. */
+MUST_USE enum status history_copy_open(const struct customer_shard *shard,
+                                       struct hash128 customer, int64_t from_ms,
+                                       struct arena *arena,
+                                       struct history_copy *out_copy);
+void history_copy_close(struct history_copy *copy);
+
+/* Whether working on it takes too long for a shard loop. */
+static inline bool history_copy_is_long(const struct history_copy *copy)
+{
+    return copy->cost >= HISTORY_SHORT_COST;
+}
+
 /* The event is borrowed for the call, and does not name its customer. False ends the walk. */
 typedef bool history_visit(void *context, const struct customer_event *event,
                            int64_t recorded_ms);
 
-/* Visits the actor's events, most recently recorded first. An unknown actor has none. */
-MUST_USE enum status customer_history_walk(const struct customer_shard *shard,
-                                           struct hash128 customer, history_visit *visit,
-                                           void *context);
+/* Visits the events, most recently recorded first. Once, on any thread. */
+MUST_USE enum status history_copy_walk(struct history_copy *copy, history_visit *visit,
+                                       void *context);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include "shard/base/encode.h"
 #include "shard/customer/customer_private.h"
-#include "shard/customer/history_walk.h"
+#include "shard/customer/history_cursor.h"
 #include "shard/storage/key.h"
 #include "shard/storage/store.h"
 
@@ -241,11 +241,6 @@ struct history {
     bool more;       /* a wanted event found no room */
     struct hash128 customer;
     struct arena *arena;
-    /* Of a walk, which takes no page. */
-    history_visit *visit;
-    void *context;
-    struct row_event *block; /* the events of one block */
-    size_t block_capacity;
 };
 
 /* Takes what is wanted of one block, whose bytes live in the arena. */
@@ -284,35 +279,11 @@ static enum status history_block(struct history *history, uint64_t ordinal,
     return STATUS_OK;
 }
 
-static enum status history_visit_block(struct history *history, uint64_t ordinal,
-                                       struct slice bytes)
-{
-    struct row_events_reader reader;
-    size_t count = 0;
-    enum status status = row_events_open(&reader, bytes);
-    while (status == STATUS_OK && ordinal + count < history->before) {
-        memory_reserve((void **)&history->block, &history->block_capacity, count + 1,
-                       sizeof *history->block);
-        status = row_events_next(&reader, &history->block[count]);
-        count += status == STATUS_OK;
-    }
-    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
-    history->before = count > 0 ? ordinal : history->before;
-    while (count-- > 0 && !history->more) {
-        const struct row_event *row = &history->block[count];
-        history->more = !history->visit(history->context, &row->event, row->log_ms);
-    }
-    return STATUS_OK;
-}
-
 static enum status history_copy_block(struct history *history, uint64_t ordinal,
                                       struct slice bytes)
 {
     if (ordinal >= history->before) {
         return STATUS_OK;
-    }
-    if (history->visit != NULL) {
-        return history_visit_block(history, ordinal, bytes);
     }
     if (history->count == history->count_max) {
         history->more = true;
@@ -323,40 +294,6 @@ static enum status history_copy_block(struct history *history, uint64_t ordinal,
         return STATUS_TOO_LARGE;
     }
     return history_block(history, ordinal, copy);
-}
-
-/* Blocks that are older than all in memory, newest first. */
-static enum status history_stored(const struct customer_shard *shard,
-                                  struct history *history, uint64_t below)
-{
-    struct buffer start, end;
-    struct store_cursor *cursor = NULL;
-    struct key_state key;
-    buffer_init(&start);
-    buffer_init(&end);
-    row_key_events(&start, history->customer, 0);
-    row_key_events(&end, history->customer,
-                   below < history->before ? below : history->before);
-    struct store_scan scan = {
-        .start = buffer_slice(&start), .end = buffer_slice(&end), .descending = true};
-    enum status status = store_cursor_open(shard->options.store, &scan, &cursor);
-    while (status == STATUS_OK && cursor->valid && !history->more) {
-        if (!key_parse_state(cursor->key, &key) || key.id.size != 16) {
-            status = STATUS_CHECKSUM;
-            break;
-        }
-        status = history_copy_block(history, load_be64(key.id.data + 8), cursor->value);
-        if (status == STATUS_OK) {
-            store_cursor_next(cursor);
-        }
-    }
-    if (status == STATUS_OK && !cursor->valid) {
-        status = cursor->status;
-    }
-    store_cursor_close(cursor);
-    buffer_close(&start);
-    buffer_close(&end);
-    return status;
 }
 
 /* The actor's stored events below this ordinal count; those from it on are in memory. */
@@ -371,6 +308,48 @@ static uint64_t history_stored_below(const struct customer_shard *shard,
     return row != NULL && !list_empty(&row->blocks)
                ? LIST_ENTRY(row->blocks.next, struct event_block, blocks)->ordinal
                : UINT64_MAX;
+}
+
+enum status history_cursor_open(const struct customer_shard *shard,
+                                struct hash128 customer, uint64_t before,
+                                struct store_cursor **out_cursor)
+{
+    uint64_t below =
+        history_stored_below(shard, customer, customer_find(shard, customer));
+    struct buffer start = {0}, end = {0};
+    *out_cursor = NULL;
+    if (below == 0) {
+        return STATUS_OK;
+    }
+    row_key_events(&start, customer, 0);
+    row_key_events(&end, customer, below < before ? below : before);
+    struct store_scan scan = {
+        .start = buffer_slice(&start), .end = buffer_slice(&end), .descending = true};
+    enum status status = store_cursor_open(shard->options.store, &scan, out_cursor);
+    buffer_close(&start);
+    buffer_close(&end);
+    return status;
+}
+
+enum status history_cursor_ordinal(const struct store_cursor *cursor,
+                                   uint64_t *out_ordinal)
+{
+    struct key_state key;
+    if (!key_parse_state(cursor->key, &key) || key.id.size != 16) {
+        return STATUS_CHECKSUM;
+    }
+    *out_ordinal = load_be64(key.id.data + 8);
+    return STATUS_OK;
+}
+
+static enum status history_stored(struct history *history, struct store_cursor *cursor)
+{
+    for (; cursor->valid && !history->more; store_cursor_next(cursor)) {
+        uint64_t ordinal;
+        TRY(history_cursor_ordinal(cursor, &ordinal));
+        TRY(history_copy_block(history, ordinal, cursor->value));
+    }
+    return cursor->valid ? STATUS_OK : cursor->status;
 }
 
 static enum status history_count_block(struct slice bytes, uint64_t *count)
@@ -420,8 +399,7 @@ enum status customer_event_count(const struct customer_shard *shard,
     return status;
 }
 
-static uint64_t history_end(const struct customer_shard *shard,
-                            const struct customer_row *row)
+uint64_t history_end(const struct customer_shard *shard, const struct customer_row *row)
 {
     if (row != NULL && row->event_count > 0) {
         return row->first_ordinal + row->event_count;
@@ -438,23 +416,12 @@ static enum status history_read(const struct customer_shard *shard,
         const struct event_block *block = LIST_ENTRY(node, struct event_block, blocks);
         TRY(history_copy_block(history, block->ordinal, buffer_slice(&block->bytes)));
     }
-    uint64_t stored_below = history_stored_below(shard, history->customer, row);
-    return stored_below > 0 && !history->more
-               ? history_stored(shard, history, stored_below)
-               : STATUS_OK;
-}
-
-enum status customer_history_walk(const struct customer_shard *shard,
-                                  struct hash128 customer, history_visit *visit,
-                                  void *context)
-{
-    const struct customer_row *row = customer_find(shard, customer);
-    struct history history = {.customer = customer,
-                              .before = history_end(shard, row),
-                              .visit = visit,
-                              .context = context};
-    enum status status = history_read(shard, row, &history);
-    free(history.block);
+    struct store_cursor *cursor = NULL;
+    if (!history->more) {
+        TRY(history_cursor_open(shard, history->customer, history->before, &cursor));
+    }
+    enum status status = cursor != NULL ? history_stored(history, cursor) : STATUS_OK;
+    store_cursor_close(cursor);
     return status;
 }
 

@@ -5,9 +5,8 @@
 #include <string.h>
 
 #include "shard/base/memory.h"
-#include "shard/customer/history_walk.h"
-#include "shard/customer/peek.h"
 #include "shard/customer/persona.h"
+#include "shard/insight/facts_cache.h"
 #include "shard/insight/sku_places.h"
 
 #define FACTS_OF_EVENTS (FACTS_ACTIVITY | FACTS_EXPECTED | FACTS_SKUS)
@@ -15,47 +14,25 @@
 enum {
     WALK_EVENTS_MIN = 48,
     WALK_GROWTH = 8,
-    CACHE_SLOTS = 65536,
-    CACHE_BYTES_MAX = 24 * 1024 * 1024,
-};
-
-/* One allocation: the spend and the SKUs follow it or, with FACTS_DIGEST, the events. */
-struct facts_entry {
-    struct hash128 customer;
-    struct customer_history_mark mark;
-    uint32_t wants;
-    size_t bytes;
-    int64_t newest_ms; /* of the events */
-    int64_t from_ms;   /* the summary holds in [from_ms, until_ms) */
-    int64_t until_ms;
-    struct facts facts;
-};
-
-struct facts_cache {
-    struct facts_entry **slots; /* NULL until first used */
-    uint64_t bytes;
+    DIGEST_CACHED_EVENTS_MAX = 1024, /* a longer one is too slow to send from a loop */
 };
 
 /* --- From events to facts -------------------------------------------------------------- */
 
-static struct activity_event facts_event(const struct customer_shard *shard,
-                                         const struct customer_event *event,
+/* Borrows the SKU id. */
+static struct activity_event facts_event(const struct customer_event *event,
                                          uint32_t order)
 {
-    struct activity_event taken = {.at_ms = event->occurred_ms,
+    return (struct activity_event){.at_ms = event->occurred_ms,
                                    .sku_hash = event->sku_hash,
+                                   .sku_id = event->sku_id,
                                    .quantity = event->quantity > 0 ? event->quantity : 1,
                                    .price = event->price,
                                    .kind = event->kind,
                                    .order = order};
-    if (event->sku_hash != 0) {
-        (void)customer_sku_id(shard, event->sku_hash, &taken.sku_id);
-    }
-    return taken;
 }
 
 struct facts_walk {
-    const struct customer_shard *shard;
     const struct facts_query *query;
     struct arena *arena; /* has no limit */
     struct activity_event *events;
@@ -80,31 +57,29 @@ static bool facts_visit(void *context, const struct customer_event *event,
                            : grown;
     }
     if (!walk->query->as_of || event->occurred_ms <= walk->query->now_ms) {
-        walk->events[walk->count++] = facts_event(walk->shard, event, walk->left);
+        walk->events[walk->count] = facts_event(event, walk->left);
+        walk->events[walk->count++].sku_id = arena_slice(walk->arena, event->sku_id);
     }
     return --walk->left > 0;
 }
 
 /* Most recently recorded first. */
-static enum status facts_history(const struct customer_shard *shard,
+static enum status facts_history(struct history_copy *history,
                                  const struct facts_query *query, struct arena *arena,
                                  struct activity_event **out_events, size_t *out_count)
 {
-    struct facts_walk walk = {
-        .shard = shard, .query = query, .arena = arena, .left = FACTS_EVENTS_MAX};
-    if (customer_peek(shard, query->customer).has_events) {
-        TRY(customer_history_walk(shard, query->customer, facts_visit, &walk));
-    }
+    struct facts_walk walk = {.query = query, .arena = arena, .left = FACTS_EVENTS_MAX};
+    TRY(history_copy_walk(history, facts_visit, &walk));
     *out_events = walk.events;
     *out_count = walk.count;
     return STATUS_OK;
 }
 
-enum status facts_events(const struct customer_shard *shard,
-                         const struct facts_query *query, struct arena *arena,
-                         struct activity_event **out_events, size_t *out_count)
+enum status facts_events(struct history_copy *history, const struct facts_query *query,
+                         struct arena *arena, struct activity_event **out_events,
+                         size_t *out_count)
 {
-    TRY(facts_history(shard, query, arena, out_events, out_count));
+    TRY(facts_history(history, query, arena, out_events, out_count));
     if (*out_count > 0) {
         activity_settle(*out_events, *out_count);
     }
@@ -160,40 +135,7 @@ void facts_summarize(const struct activity_event *events, size_t count,
     }
 }
 
-/* --- The cache ------------------------------------------------------------------------- */
-
-struct facts_cache *facts_cache_new(void)
-{
-    return memory_zalloc(sizeof(struct facts_cache));
-}
-
-void facts_cache_free(struct facts_cache *cache)
-{
-    if (cache == NULL) {
-        return;
-    }
-    for (size_t i = 0; cache->slots != NULL && i < CACHE_SLOTS; i++) {
-        free(cache->slots[i]);
-    }
-    free((void *)cache->slots);
-    free(cache);
-}
-
-uint64_t facts_cache_bytes(const struct facts_cache *cache)
-{
-    return cache->bytes;
-}
-
-void facts_cache_forget(struct facts_cache *cache, struct hash128 customer)
-{
-    struct facts_entry *entry =
-        cache->slots != NULL ? cache->slots[customer.low % CACHE_SLOTS] : NULL;
-    if (entry != NULL) {
-        cache->slots[customer.low % CACHE_SLOTS] = NULL;
-        cache->bytes -= entry->bytes;
-        free(entry);
-    }
-}
+/* --- Cached summaries ------------------------------------------------------------------ */
 
 /* A summary changes at midnight, and when an event leaves the funnel's window. */
 static int64_t facts_until_ms(const struct activity_event *events, size_t count,
@@ -207,43 +149,6 @@ static int64_t facts_until_ms(const struct activity_event *events, size_t count,
         }
     }
     return midnight_ms;
-}
-
-/* A copy of the draft with room behind it; NULL if the cache is full. */
-static struct facts_entry *facts_cache_add(struct facts_cache *cache,
-                                           const struct facts_entry *draft,
-                                           size_t tail_bytes)
-{
-    size_t bytes = sizeof *draft + tail_bytes;
-    if (cache->slots == NULL) {
-        cache->slots = (struct facts_entry **)memory_zalloc(CACHE_SLOTS * sizeof(void *));
-        cache->bytes = CACHE_SLOTS * sizeof(void *);
-    }
-    facts_cache_forget(cache, draft->customer);
-    if (cache->bytes + bytes > CACHE_BYTES_MAX) {
-        return NULL;
-    }
-    struct facts_entry *entry = memory_alloc(bytes);
-    *entry = *draft;
-    entry->bytes = bytes;
-    cache->slots[draft->customer.low % CACHE_SLOTS] = entry;
-    cache->bytes += bytes;
-    return entry;
-}
-
-static void facts_cache_put(struct facts_cache *cache, const struct facts_entry *draft)
-{
-    size_t spend_bytes = draft->facts.spend_count * sizeof *draft->facts.spend;
-    size_t sku_bytes = draft->facts.sku_count * sizeof *draft->facts.skus;
-    struct facts_entry *entry = facts_cache_add(cache, draft, spend_bytes + sku_bytes);
-    if (entry == NULL) {
-        return;
-    }
-    uint8_t *tail = (uint8_t *)(entry + 1);
-    entry->facts.spend =
-        spend_bytes ? memcpy(tail, draft->facts.spend, spend_bytes) : NULL;
-    entry->facts.skus =
-        sku_bytes ? memcpy(tail + spend_bytes, draft->facts.skus, sku_bytes) : NULL;
 }
 
 /* False if the event can change more than the funnel stage. */
@@ -272,27 +177,13 @@ static bool facts_entry_catch_up(const struct customer_shard *shard,
                                &page) == STATUS_OK &&
               page.event_count == count;
     for (uint64_t i = count; ok && i-- > 0;) {
-        const struct activity_event event = facts_event(shard, &page.events[i], 0);
+        const struct activity_event event = facts_event(&page.events[i], 0);
         ok = facts_entry_add(entry, &event);
     }
     arena_close(&scratch);
     entry->mark.end = end;
     entry->facts.events_read += (uint32_t)count;
     return ok;
-}
-
-/* The actor's entry, if it has what is wanted and their history has only grown since. */
-static struct facts_entry *facts_cache_find(const struct facts_cache *cache,
-                                            struct hash128 customer, uint32_t wants,
-                                            struct customer_history_mark mark)
-{
-    struct facts_entry *entry =
-        cache->slots != NULL ? cache->slots[customer.low % CACHE_SLOTS] : NULL;
-    return entry != NULL && persona_same(entry->customer, customer) &&
-                   entry->mark.base == mark.base && entry->mark.end <= mark.end &&
-                   (wants & ~entry->wants) == 0
-               ? entry
-               : NULL;
 }
 
 /* Borrows from the cache. */
@@ -307,7 +198,7 @@ static bool facts_cache_get(const struct customer_shard *shard, struct facts_cac
     }
     uint64_t added = mark.end - entry->mark.end;
     if (added > 0 && !facts_entry_catch_up(shard, entry, mark.end)) {
-        facts_cache_forget(cache, query->customer);
+        facts_cache_drop(cache, query->customer);
         return false;
     }
     int64_t now_ms = entry->newest_ms > query->now_ms ? entry->newest_ms : query->now_ms;
@@ -346,63 +237,55 @@ static size_t digest_thin(struct activity_event *events, size_t count)
     return kept;
 }
 
-/* The events since the entry was made, and then its own. */
-static bool digest_catch_up(const struct customer_shard *shard,
-                            const struct facts_entry *entry, uint64_t end,
-                            struct arena *scratch, struct activity_event **out_events,
-                            size_t *out_count)
+/* Thins the events into the reading's digest. `read_before` were read for it earlier. */
+static void digest_keep(struct facts_reading *reading, struct activity_event *events,
+                        size_t count, uint32_t read_before)
 {
-    uint64_t added = end - entry->mark.end;
-    size_t bytes = entry->bytes - sizeof *entry;
+    count = digest_thin(events, count);
+    for (size_t i = 0; i < count; i++) {
+        events[i].sku_id = arena_slice(reading->arena, events[i].sku_id);
+    }
+    reading->digest->events = arena_copy(reading->arena, events, count * sizeof *events);
+    reading->digest->event_count = (uint32_t)count;
+    if (reading->cache != NULL && reading->facts.events_read > 0 && count > 0 &&
+        count <= DIGEST_CACHED_EVENTS_MAX) {
+        reading->entry = facts_entry_new(&(const struct facts_entry){
+            .customer = reading->query.customer,
+            .mark = reading->mark,
+            .wants = FACTS_DIGEST,
+            .facts.events_read = read_before + reading->facts.events_read,
+            .events = events,
+            .event_count = (uint32_t)count});
+    }
+}
+
+/* Takes the digest's events from the cache, with those recorded since in front. */
+static bool digest_catch_up(const struct customer_shard *shard,
+                            struct facts_reading *reading)
+{
+    const struct facts_entry *entry = facts_cache_find(
+        reading->cache, reading->query.customer, FACTS_DIGEST, reading->mark);
+    if (entry == NULL) {
+        return false;
+    }
+    uint64_t end = reading->mark.end, added = end - entry->mark.end;
     struct customer_history page = {0};
     if (added > 0 && (entry->facts.events_read + added > FACTS_EVENTS_MAX ||
                       customer_history(shard, entry->customer, end, (uint32_t)added,
-                                       scratch, &page) != STATUS_OK ||
+                                       &reading->scratch, &page) != STATUS_OK ||
                       page.event_count != added)) {
         return false;
     }
-    struct activity_event *events = arena_alloc(scratch, added * sizeof *events + bytes);
+    size_t count = added + entry->event_count;
+    struct activity_event *events =
+        arena_alloc(&reading->scratch, count * sizeof *events);
     for (uint32_t i = 0; i < page.event_count; i++) {
-        events[i] = facts_event(shard, &page.events[i], 0);
+        events[i] = facts_event(&page.events[i], 0);
     }
-    memcpy(events + added, entry + 1, bytes);
-    *out_events = events;
-    *out_count = added + bytes / sizeof *events;
+    memcpy(events + added, entry->events, entry->event_count * sizeof *events);
+    reading->facts.events_read = (uint32_t)added;
+    digest_keep(reading, events, count, entry->facts.events_read);
     return true;
-}
-
-static enum status digest_events(const struct customer_shard *shard,
-                                 struct facts_cache *cache,
-                                 const struct facts_query *query, struct arena *scratch,
-                                 struct facts_digest *digest, uint32_t *out_read)
-{
-    const struct customer_history_mark mark = customer_peek(shard, query->customer).mark;
-    const struct facts_entry *old =
-        cache != NULL ? facts_cache_find(cache, query->customer, FACTS_DIGEST, mark)
-                      : NULL;
-    struct facts_entry draft = {
-        .customer = query->customer, .mark = mark, .wants = FACTS_DIGEST};
-    struct activity_event *events;
-    size_t count;
-    if (old != NULL && digest_catch_up(shard, old, mark.end, scratch, &events, &count)) {
-        *out_read = (uint32_t)(mark.end - old->mark.end);
-        draft.facts.events_read = old->facts.events_read;
-    } else {
-        TRY(facts_history(shard, query, scratch, &events, &count));
-        *out_read = (uint32_t)count;
-    }
-    draft.facts.events_read += *out_read;
-    count = digest_thin(events, count);
-    if (cache != NULL && *out_read > 0 && count > 0) {
-        struct facts_entry *entry =
-            facts_cache_add(cache, &draft, count * sizeof *events);
-        if (entry != NULL) {
-            memcpy(entry + 1, events, count * sizeof *events);
-        }
-    }
-    digest->events = events;
-    digest->event_count = (uint32_t)count;
-    return STATUS_OK;
 }
 
 /* Sets all of the digest but its events. */
@@ -412,9 +295,6 @@ static enum status digest_links(struct slice row, struct arena *arena,
     struct persona persona;
     TRY(persona_decode(row, &persona));
     struct hash128 *links = arena_alloc(arena, (persona.link_count + 1) * sizeof *links);
-    if (links == NULL) {
-        return STATUS_TOO_LARGE;
-    }
     for (uint32_t i = persona.link_count; i-- > 0;) {
         if (persona_link_active(&persona.links[i])) {
             links[digest->link_count++] = persona.links[i].visitor;
@@ -425,59 +305,25 @@ static enum status digest_links(struct slice row, struct arena *arena,
     return STATUS_OK;
 }
 
-/* Sets facts->digest if the query calls for one. */
-static enum status digest_read(const struct customer_shard *shard,
-                               struct facts_cache *cache, const struct facts_query *query,
-                               struct arena *arena, struct facts *facts)
+/* Sets reading->digest, as yet without events, if the query calls for one. */
+static enum status digest_begin(const struct customer_shard *shard,
+                                struct facts_reading *reading)
 {
+    const struct facts_query *query = &reading->query;
     struct facts_digest digest = {0};
-    struct arena scratch;
     bool always = (query->wants & FACTS_DIGEST) != 0;
     if (always || ((query->wants & FACTS_LINKED) && (query->wants & FACTS_OF_EVENTS))) {
         struct slice row = persona_row(shard, query->customer);
-        TRY(row.size > 0 ? digest_links(row, arena, &digest) : STATUS_OK);
+        TRY(row.size > 0 ? digest_links(row, reading->arena, &digest) : STATUS_OK);
     }
-    if (!always && digest.link_count == 0) {
-        return STATUS_OK;
-    }
-    arena_init(&scratch, NULL, 0, 0);
-    enum status status =
-        digest_events(shard, cache, query, &scratch, &digest, &facts->events_read);
-    if (status == STATUS_OK && digest.event_count > 0) {
-        digest.events =
-            arena_copy(arena, digest.events, digest.event_count * sizeof *digest.events);
-        status = digest.events != NULL ? STATUS_OK : STATUS_TOO_LARGE;
-    }
-    arena_close(&scratch);
-    TRY(status);
-    facts->digest = arena_copy(arena, &digest, sizeof digest);
-    return facts->digest != NULL ? STATUS_OK : STATUS_TOO_LARGE;
-}
-
-/* --- Reading --------------------------------------------------------------------------- */
-
-static enum status facts_compute(const struct customer_shard *shard,
-                                 struct facts_cache *cache,
-                                 const struct facts_query *query,
-                                 struct customer_history_mark mark, struct arena *scratch,
-                                 struct facts *out)
-{
-    struct activity_event *events;
-    size_t count;
-    TRY(facts_events(shard, query, scratch, &events, &count));
-    facts_summarize(events, count, query, scratch, out);
-    if (cache != NULL && count > 0) {
-        facts_cache_put(cache, &(const struct facts_entry){
-                                   .customer = query->customer,
-                                   .mark = mark,
-                                   .wants = query->wants | FACTS_ACTIVITY,
-                                   .newest_ms = events[count - 1].at_ms,
-                                   .from_ms = out->now_ms,
-                                   .until_ms = facts_until_ms(events, count, out->now_ms),
-                                   .facts = *out});
+    if (always || digest.link_count > 0) {
+        reading->digest = arena_copy(reading->arena, &digest, sizeof digest);
+        reading->facts.digest = reading->digest;
     }
     return STATUS_OK;
 }
+
+/* --- Reading --------------------------------------------------------------------------- */
 
 /* Moves what is wanted into the arena. */
 static enum status facts_keep(struct facts *facts, uint32_t wants, struct arena *arena)
@@ -500,35 +346,105 @@ static enum status facts_keep(struct facts *facts, uint32_t wants, struct arena 
                : STATUS_OK;
 }
 
-enum status facts_read(const struct customer_shard *shard, struct facts_cache *cache,
-                       const struct facts_query *query, struct arena *arena,
-                       struct facts *out_facts)
+static enum status facts_compute(struct facts_reading *reading)
+{
+    const struct facts_query *query = &reading->query;
+    struct facts *facts = &reading->facts;
+    struct activity_event *events;
+    size_t count;
+    TRY(facts_events(&reading->history, query, &reading->scratch, &events, &count));
+    facts_summarize(events, count, query, &reading->scratch, facts);
+    if (reading->cache != NULL && count > 0) {
+        reading->entry = facts_entry_new(&(const struct facts_entry){
+            .customer = query->customer,
+            .mark = reading->mark,
+            .wants = query->wants | FACTS_ACTIVITY,
+            .newest_ms = events[count - 1].at_ms,
+            .from_ms = facts->now_ms,
+            .until_ms = facts_until_ms(events, count, facts->now_ms),
+            .facts = *facts});
+    }
+    struct favourite *skus =
+        arena_alloc(&reading->scratch, facts->sku_count * sizeof *skus);
+    for (uint32_t i = 0; i < facts->sku_count; i++) {
+        skus[i] = facts->skus[i];
+        skus[i].name = arena_slice(reading->arena, skus[i].name);
+    }
+    facts->skus = skus;
+    return facts_keep(facts, query->wants, reading->arena);
+}
+
+/* Whether the cache has completed what is wanted of the events. */
+static bool facts_from_cache(const struct customer_shard *shard,
+                             struct facts_reading *reading)
+{
+    if (reading->cache == NULL) {
+        return false;
+    }
+    if (reading->digest != NULL) {
+        return digest_catch_up(shard, reading);
+    }
+    return facts_cache_get(shard, reading->cache, &reading->query, reading->mark,
+                           &reading->facts) &&
+           facts_keep(&reading->facts, reading->query.wants, reading->arena) == STATUS_OK;
+}
+
+enum status facts_begin(const struct customer_shard *shard, struct facts_cache *cache,
+                        const struct facts_query *query, struct arena *arena,
+                        struct facts_reading *out_reading)
 {
     const struct customer_peek peek = customer_peek(shard, query->customer);
-    struct facts facts = {.now_ms = query->now_ms};
-    enum status status = STATUS_OK;
+    struct facts_reading *reading = out_reading;
+    *reading = (struct facts_reading){.facts.now_ms = query->now_ms,
+                                      .query = *query,
+                                      .arena = arena,
+                                      .mark = peek.mark};
+    arena_init_scratch(&reading->scratch, arena, NULL, 0);
     if (peek.personalization_withdrawn) {
-        *out_facts = (struct facts){.withdrawn = true};
+        reading->facts = (struct facts){.withdrawn = true};
         return STATUS_OK;
     }
-    cache = query->as_of ? NULL : cache;
-    TRY(digest_read(shard, cache, query, arena, &facts));
-    if (facts.digest == NULL && (query->wants & FACTS_OF_EVENTS)) {
-        struct arena scratch;
-        arena_init(&scratch, NULL, 0, 0);
-        if (cache == NULL || !facts_cache_get(shard, cache, query, peek.mark, &facts)) {
-            status = facts_compute(shard, cache, query, peek.mark, &scratch, &facts);
-        }
-        status = status == STATUS_OK ? facts_keep(&facts, query->wants, arena) : status;
-        arena_close(&scratch);
-        TRY(status);
+    if (cache != NULL && !query->as_of) {
+        reading->cache = cache;
+        reading->erasures = facts_cache_ref(cache);
     }
-    if (query->wants & FACTS_PROFILE) {
-        status = customer_get(shard, query->customer, arena, &facts.profile);
-        TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+    TRY(digest_begin(shard, reading));
+    reading->walks = (reading->digest != NULL || (query->wants & FACTS_OF_EVENTS)) &&
+                     !facts_from_cache(shard, reading);
+    if (reading->walks && peek.has_events) {
+        TRY(history_copy_open(shard, query->customer, 0, &reading->scratch,
+                              &reading->history));
     }
-    *out_facts = facts;
+    enum status status =
+        query->wants & FACTS_PROFILE
+            ? customer_get(shard, query->customer, arena, &reading->facts.profile)
+            : STATUS_OK;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status facts_finish(struct facts_reading *reading)
+{
+    struct activity_event *events;
+    size_t count;
+    if (!reading->walks || reading->digest == NULL) {
+        return reading->walks ? facts_compute(reading) : STATUS_OK;
+    }
+    TRY(facts_history(&reading->history, &reading->query, &reading->scratch, &events,
+                      &count));
+    reading->facts.events_read = (uint32_t)count;
+    digest_keep(reading, events, count, 0);
     return STATUS_OK;
+}
+
+void facts_end(struct facts_reading *reading)
+{
+    if (reading->entry != NULL) {
+        facts_cache_put(reading->cache, &reading->entry, reading->erasures);
+    }
+    facts_cache_free(reading->cache);
+    reading->cache = NULL;
+    history_copy_close(&reading->history);
+    arena_close(&reading->scratch);
 }
 
 enum status facts_merge(const struct facts_query *query,

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What segment conditions can ask about one actor: their profile and a summary of their events.
- * Read on the loop that owns the customer shard, between entries. The result depends only on
- * the shard's state and the query, with or without a cache.
+ * The result depends only on the shard's state at facts_begin and the query, with or without a
+ * cache.
  */
 #ifndef SOUK_SHARD_INSIGHT_FACTS_H
 #define SOUK_SHARD_INSIGHT_FACTS_H
 
-#include "shard/customer/customer.h"
+#include "shard/customer/history_walk.h"
+#include "shard/customer/peek.h"
 #include "shard/insight/activity.h"
 #include "shard/insight/favourite.h"
 
@@ -67,7 +68,8 @@ struct facts {
     const struct facts_digest *digest; /* not NULL: the summary awaits facts_merge */
 };
 
-/* Summaries of recent actors. It belongs to one shard and must not outlive it. */
+/* Summaries of recent actors. It belongs to one shard and its thread, and is freed once the last
+ * reading that uses it has ended. */
 struct facts_cache;
 struct facts_cache *facts_cache_new(void);
 void facts_cache_free(struct facts_cache *cache);
@@ -75,12 +77,33 @@ void facts_cache_free(struct facts_cache *cache);
 void facts_cache_forget(struct facts_cache *cache, struct hash128 customer);
 uint64_t facts_cache_bytes(const struct facts_cache *cache);
 
-/* An unknown actor has the facts of a new one. `cache` may be NULL. SKU ids are borrowed from
- * the shard, and the rest lives in the arena. TOO_LARGE, and the errors of customer_history. */
-MUST_USE enum status facts_read(const struct customer_shard *shard,
-                                struct facts_cache *cache,
-                                const struct facts_query *query, struct arena *arena,
-                                struct facts *out_facts);
+/* One read of facts: facts_begin and facts_end on the shard's thread, and between them
+ * facts_finish on any. */
+struct facts_reading {
+    struct facts facts; /* complete after facts_finish */
+    struct history_copy history;
+    /* The rest is private. */
+    struct facts_query query;
+    struct arena *arena;
+    struct arena scratch;
+    struct facts_digest *digest;
+    bool walks;
+    struct customer_history_mark mark;
+    struct facts_cache *cache;
+    uint64_t erasures;         /* of the cache, at the beginning */
+    struct facts_entry *entry; /* for the cache */
+};
+
+/* An unknown actor has the facts of a new one. `cache` may be NULL. The facts live in the arena,
+ * which has no limit; if the history is not long, they may also borrow from the cache until its
+ * next use. The errors of customer_history; facts_end is required even then. */
+MUST_USE enum status facts_begin(const struct customer_shard *shard,
+                                 struct facts_cache *cache,
+                                 const struct facts_query *query, struct arena *arena,
+                                 struct facts_reading *out_reading);
+MUST_USE enum status facts_finish(struct facts_reading *reading);
+/* Accepts a reading that is zeroed or has ended. */
+void facts_end(struct facts_reading *reading);
 
 /* What to ask of the visitor `own->digest->links[link]`. */
 static inline struct facts_query facts_link_query(const struct facts *own, uint32_t link)
@@ -95,9 +118,9 @@ MUST_USE enum status facts_merge(const struct facts_query *query,
                                  const struct facts *const *linked, struct arena *arena,
                                  struct facts *facts);
 
-/* The actor's newest FACTS_EVENTS_MAX events, settled (activity.h), in an arena without a
+/* A history's newest FACTS_EVENTS_MAX events, settled (activity.h), in an arena without a
  * limit. Consent is the caller's to check. */
-MUST_USE enum status facts_events(const struct customer_shard *shard,
+MUST_USE enum status facts_events(struct history_copy *history,
                                   const struct facts_query *query, struct arena *arena,
                                   struct activity_event **out_events, size_t *out_count);
 /* Sets all but `withdrawn` and `profile` from settled events. The arena has no limit. */

@@ -668,6 +668,7 @@ enum status read_ledger(const struct inventory *inventory,
 
 /* --- read.c ---------------------------------------------------------------------------------- */
 enum {
+    READ_SLICE_LEVELS = 4096,        /* that one slice of a read looks at */
     READ_ANSWER_BYTES_MAX = 3 << 20, /* a page ends here; below message_max_bytes */
 };
 uint32_t read_page_size(const struct inventory_query *query);

@@ -91,6 +91,7 @@ struct inventory_movements_wanted {
 };
 
 struct location_set;
+struct slicing;
 
 struct inventory_query {
     enum inventory_query_kind kind;
@@ -101,6 +102,8 @@ struct inventory_query {
     const struct slice *location_ids;
     uint32_t location_count;
     const struct location_set *location_set; /* the shard's own, of many location_ids */
+    /* The shard's own. AVAILABILITY and CHECK then read each SKU, but not all, at one moment. */
+    struct slicing *slicing;
     bool locations_known; /* NOT_FOUND, and in missing, when one of them is not there */
     struct inventory_demand demand;
     const struct inventory_check_line *check_lines; /* sku_count of them */

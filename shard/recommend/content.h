@@ -59,6 +59,8 @@ uint64_t content_memory_bytes(const struct content_index *index);
 /* A hash over content; equal for equal SKUs. For tests and audits. */
 uint64_t content_digest(const struct content_index *index);
 
+struct slicing;
+
 struct content_seed {
     uint64_t sku_hash;
     const uint64_t *tokens; /* sorted, distinct */
@@ -74,6 +76,7 @@ struct content_query {
     uint64_t buckets;      /* SKUs of these are asked for */
     /* Searches these SKUs alone, whatever the reach; NULL: all. Not encoded. */
     const struct sku_set *within;
+    struct slicing *slicing; /* the shard's own; NULL: the search does not pause */
 };
 /* Lowers the query's reach until the tokens within it bring about `reach` candidates in all,
  * but not below the rarest token. Rare tokens weigh most, so little is lost. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "shard/base/encode.h"
+#include "shard/base/slicing.h"
 #include "shard/recommend/best.h"
 #include "shard/recommend/content_private.h"
 #include "shard/recommend/evidence.h"
@@ -14,6 +15,8 @@ enum {
     TOKEN_CACHE_SIZE = 1024,
     SQUARE_CACHE_SIZE = 256,
     SEED_FILTER_SIZE = 4096,
+    SLICE_WORK = 32768, /* in tokens that are found in the cache */
+    MISS_WORK = 12,     /* of one that is not */
 };
 
 uint32_t content_log2(uint64_t value)
@@ -163,6 +166,7 @@ enum status content_query_decode(struct slice bytes, struct arena *arena,
 struct content_search {
     const struct degree_table *degrees;
     const struct content_query *query;
+    uint64_t work; /* of this slice */
     uint64_t seed_norms[CONTENT_SEEDS_MAX];
     double seed_scales[CONTENT_SEEDS_MAX]; /* weight / root of the norm, in 2^30ths */
     uint64_t seed_squares[CONTENT_SEEDS_MAX][CONTENT_TOKENS_MAX];
@@ -195,6 +199,7 @@ _Static_assert(CONTENT_SEEDS_MAX <= 16, "a bit of seed_filter for each");
 static uint64_t token_square(struct content_search *search, uint64_t token)
 {
     int64_t with = degree_table_items(search->degrees, token);
+    search->work += MISS_WORK;
     if (with < 1 || with >= search->all) {
         return 0;
     }
@@ -230,6 +235,7 @@ static void sku_match(struct content_search *search, const struct content_sku *s
                       struct content_match *out)
 {
     *out = (struct content_match){0};
+    search->work += sku->token_count + search->query->seed_count + MISS_WORK;
     for (uint32_t i = 0; i < sku->token_count; i++) {
         const struct token_facts *facts = token_facts(search, sku->tokens[i]);
         out->norm += facts->square;
@@ -240,9 +246,10 @@ static void sku_match(struct content_search *search, const struct content_sku *s
     }
 }
 
-static int64_t match_part(const struct content_search *search,
+static int64_t match_part(struct content_search *search,
                           const struct content_match *match, uint32_t s)
 {
+    search->work += match->dots[s] > 0 ? MISS_WORK : 0;
     uint64_t root = match->dots[s] > 0
                         ? shared_root((shared_wide)search->seed_norms[s] * match->norm)
                         : 0;
@@ -310,9 +317,6 @@ static size_t content_candidates_max(const struct content_index *index,
                                      const struct content_search *search)
 {
     size_t most = 0;
-    if (search->query->within != NULL) {
-        return search->query->within->count;
-    }
     for (uint32_t s = 0; s < search->query->seed_count; s++) {
         for (uint32_t i = 0; i < search->query->seeds[s].token_count; i++) {
             const struct content_token *token = seed_token(index, search, s, i);
@@ -322,34 +326,10 @@ static size_t content_candidates_max(const struct content_index *index,
     return most < index->sku_count ? most : index->sku_count;
 }
 
-/* The members of the query's set that share a token that tells something. */
-static uint32_t content_members(const struct content_index *index,
-                                struct content_search *search, uint32_t *out_numbers)
-{
-    const struct content_query *query = search->query;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < query->within->count; i++) {
-        const struct content_sku *sku = content_sku_find(index, query->within->hashes[i]);
-        struct content_match match;
-        uint64_t shared = 0;
-        if (sku == NULL || !sku_wanted(query, sku->sku_hash)) {
-            continue;
-        }
-        sku_match(search, sku, &match);
-        for (uint32_t s = 0; s < query->seed_count; s++) {
-            shared |= match.dots[s];
-        }
-        if (shared != 0) {
-            out_numbers[count++] = sku->number;
-        }
-    }
-    return count;
-}
-
-/* SKUs that share a token that tells something, each once: marks and numbers. */
+/* SKUs that share a token that tells something, each once: marks and hashes. */
 static uint32_t content_candidates(const struct content_index *index,
                                    const struct content_search *search, uint8_t *marks,
-                                   uint32_t *out_numbers)
+                                   uint64_t *out_hashes)
 {
     uint32_t count = 0;
     for (uint32_t s = 0; s < search->query->seed_count; s++) {
@@ -364,7 +344,7 @@ static uint32_t content_candidates(const struct content_index *index,
                 if ((marks[sku->number >> 3] & bit) == 0 &&
                     sku_wanted(search->query, sku->sku_hash)) {
                     marks[sku->number >> 3] |= bit;
-                    out_numbers[count++] = sku->number;
+                    out_hashes[count++] = sku->sku_hash;
                 }
             }
         }
@@ -372,36 +352,89 @@ static uint32_t content_candidates(const struct content_index *index,
     return count;
 }
 
-static enum status content_answer(const struct content_index *index,
-                                  struct content_search *search,
-                                  const struct best_item *best, uint32_t count,
-                                  struct arena *arena, struct recommend_partial *out)
+/* How far a search has come. It scores the candidates, and then puts the best into the partial. */
+struct content_scan {
+    const uint64_t *candidates;
+    uint32_t candidate_count;
+    uint32_t next; /* counts on through `best` */
+    struct best_item *best;
+    uint32_t count;
+    struct recommend_partial partial;
+};
+
+static enum status content_answer_begin(const struct content_query *query,
+                                        struct arena *arena, struct content_scan *scan)
 {
-    const struct content_query *query = search->query;
-    size_t cells = (size_t)count * query->seed_count;
-    struct recommend_partial partial = {.bucket_count = query->bucket_count,
-                                        .buckets = query->buckets,
-                                        .related = query->seed_count,
-                                        .item_count = count};
-    partial.items = arena_alloc(arena, count * sizeof *partial.items);
-    partial.parts = arena_alloc(arena, cells * sizeof *partial.parts);
-    partial.evidence = arena_alloc(arena, cells * sizeof *partial.evidence);
-    if (partial.items == NULL || partial.parts == NULL || partial.evidence == NULL) {
+    size_t cells = (size_t)scan->count * query->seed_count;
+    struct recommend_partial *partial = &scan->partial;
+    best_sort(scan->best, scan->count);
+    *partial = (struct recommend_partial){.bucket_count = query->bucket_count,
+                                          .buckets = query->buckets,
+                                          .related = query->seed_count};
+    partial->items = arena_alloc(arena, scan->count * sizeof *partial->items);
+    partial->parts = arena_alloc(arena, cells * sizeof *partial->parts);
+    partial->evidence = arena_alloc(arena, cells * sizeof *partial->evidence);
+    return partial->items != NULL && partial->parts != NULL && partial->evidence != NULL
+               ? STATUS_OK
+               : STATUS_TOO_LARGE;
+}
+
+static void content_answer_add(struct content_search *search,
+                               const struct content_sku *sku,
+                               struct recommend_partial *partial)
+{
+    size_t first = (size_t)partial->item_count * partial->related;
+    struct content_match match;
+    sku_match(search, sku, &match);
+    partial->items[partial->item_count++] = sku->sku_hash;
+    for (uint32_t s = 0; s < partial->related; s++) {
+        partial->parts[first + s] = match_part(search, &match, s);
+        partial->evidence[first + s] = match.common[s];
+    }
+}
+
+static enum status content_scan_begin(const struct content_index *index,
+                                      const struct content_search *search,
+                                      struct arena *arena, struct content_scan *scan)
+{
+    const struct sku_set *within = search->query->within;
+    scan->best = arena_alloc(arena, search->query->count * sizeof *scan->best);
+    if (within != NULL) {
+        scan->candidates = within->hashes;
+        scan->candidate_count = within->count;
+        return scan->best != NULL ? STATUS_OK : STATUS_TOO_LARGE;
+    }
+    uint8_t *marks = arena_zalloc(arena, index->sku_count / 8 + 1);
+    uint64_t *hashes =
+        arena_alloc(arena, (content_candidates_max(index, search) + 1) * sizeof *hashes);
+    if (scan->best == NULL || marks == NULL || hashes == NULL) {
         return STATUS_TOO_LARGE;
     }
-    for (uint32_t i = 0; i < count; i++) {
-        const struct content_sku *sku = index->skus[best[i].row];
-        struct content_match match;
-        sku_match(search, sku, &match);
-        partial.items[i] = sku->sku_hash;
-        for (uint32_t s = 0; s < query->seed_count; s++) {
-            partial.parts[(size_t)i * query->seed_count + s] =
-                match_part(search, &match, s);
-            partial.evidence[(size_t)i * query->seed_count + s] = match.common[s];
-        }
-    }
-    *out = partial;
+    scan->candidates = hashes;
+    scan->candidate_count = content_candidates(index, search, marks, hashes);
     return STATUS_OK;
+}
+
+/* Keeps the SKU if it shares a token that tells something, and is among the best. */
+static void content_score(struct content_search *search, const struct content_sku *sku,
+                          struct content_scan *scan)
+{
+    const struct content_query *query = search->query;
+    struct content_match match;
+    uint64_t shared = 0;
+    int64_t sum = 0;
+    sku_match(search, sku, &match);
+    if (scan->count == query->count && match_below(search, &match, scan->best[0].score)) {
+        return;
+    }
+    for (uint32_t s = 0; s < query->seed_count; s++) {
+        shared |= match.dots[s];
+        sum += match_part(search, &match, s);
+    }
+    if (shared != 0) {
+        const struct best_item item = {(double)sum, sku->sku_hash, 0}; /* exact */
+        scan->count = best_add(scan->best, scan->count, query->count, &item);
+    }
 }
 
 enum status content_search(const struct content_index *index,
@@ -410,40 +443,38 @@ enum status content_search(const struct content_index *index,
                            struct recommend_partial *out_partial)
 {
     TRY(content_query_check(query));
-    struct content_search scratch = {.degrees = degrees, .query = query};
-    struct content_search *search = &scratch;
-    uint8_t *marks =
-        arena_zalloc(arena, query->within != NULL ? 1 : index->sku_count / 8 + 1);
-    struct best_item *best = arena_alloc(arena, query->count * sizeof *best);
-    if (marks == NULL || best == NULL) {
-        return STATUS_TOO_LARGE;
+    struct content_search search = {.degrees = degrees, .query = query};
+    struct content_scan scan = {0};
+    content_prepare(&search);
+    if (!slicing_resume(query->slicing, &scan, sizeof scan)) {
+        TRY(content_scan_begin(index, &search, arena, &scan));
     }
-    content_prepare(search);
-    uint32_t *numbers =
-        arena_alloc(arena, (content_candidates_max(index, search) + 1) * sizeof *numbers);
-    if (numbers == NULL) {
-        return STATUS_TOO_LARGE;
-    }
-    uint32_t count = 0;
-    uint32_t found = query->within != NULL
-                         ? content_members(index, search, numbers)
-                         : content_candidates(index, search, marks, numbers);
-    for (uint32_t i = 0; i < found; i++) {
-        const struct content_sku *sku = index->skus[numbers[i]];
-        struct content_match match;
-        int64_t sum = 0;
-        sku_match(search, sku, &match);
-        if (count == query->count && match_below(search, &match, best[0].score)) {
-            continue;
+    search.work = 0; /* so that every slice makes progress */
+    for (; scan.next < scan.candidate_count; scan.next++) {
+        if (slicing_stops(query->slicing, search.work, SLICE_WORK)) {
+            return slicing_pause(query->slicing, arena, &scan, sizeof scan);
         }
-        for (uint32_t s = 0; s < query->seed_count; s++) {
-            sum += match_part(search, &match, s);
+        const struct content_sku *sku =
+            content_sku_find(index, scan.candidates[scan.next]);
+        if (sku != NULL && (query->within == NULL || sku_wanted(query, sku->sku_hash))) {
+            content_score(&search, sku, &scan);
         }
-        struct best_item item = {(double)sum, sku->sku_hash, numbers[i]}; /* exact */
-        count = best_add(best, count, query->count, &item);
     }
-    best_sort(best, count);
-    return content_answer(index, search, best, count, arena, out_partial);
+    if (scan.partial.items == NULL) {
+        TRY(content_answer_begin(query, arena, &scan));
+    }
+    for (; scan.next < scan.candidate_count + scan.count; scan.next++) {
+        if (slicing_stops(query->slicing, search.work, SLICE_WORK)) {
+            return slicing_pause(query->slicing, arena, &scan, sizeof scan);
+        }
+        const struct content_sku *sku =
+            content_sku_find(index, scan.best[scan.next - scan.candidate_count].sku_hash);
+        if (sku != NULL) { /* else removed since its slice */
+            content_answer_add(&search, sku, &scan.partial);
+        }
+    }
+    *out_partial = scan.partial;
+    return STATUS_OK;
 }
 
 /* --- Rank ------------------------------------------------------------------------------ */

@@ -1,8 +1,45 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/recommend/together.h"
 
+#include "shard/base/slicing.h"
 #include "shard/recommend/evidence_private.h"
 #include "shard/recommend/histories_private.h"
+
+enum {
+    STEPS_PER_LOOK = 32, /* of a history, that cost as much as one look */
+};
+
+/* How far the counting has come. */
+struct counting {
+    uint64_t *counts;
+    uint32_t pair;
+    uint32_t bucket; /* of that pair */
+    uint64_t looks;  /* that are left */
+    uint64_t work;   /* of this slice, in looks */
+    const struct slicing *slicing;
+};
+
+/* Pays for a pair at its first bucket. False: the looks are used up. */
+static bool counting_affords(struct counting *counting, uint64_t degree)
+{
+    if (counting->bucket > 0) {
+        return true;
+    }
+    if (degree > counting->looks) {
+        counting->looks = 0;
+        counting->counts[counting->pair] = TOGETHER_TOO_MANY;
+        return false;
+    }
+    counting->looks -= degree;
+    return true;
+}
+
+/* Never before a pair's first bucket, which it has paid for. */
+static bool counting_stops(const struct counting *counting)
+{
+    return counting->bucket > 0 &&
+           slicing_stops(counting->slicing, counting->work, TOGETHER_SLICE_LOOKS);
+}
 
 static bool numbers_have(const uint32_t *ascending, uint32_t count, uint32_t number)
 {
@@ -26,31 +63,33 @@ static bool numbers_have(const uint32_t *ascending, uint32_t count, uint32_t num
 /* The sessions of `from` in one bucket that have `other` too. */
 static uint64_t bucket_sessions(const struct evidence *evidence,
                                 const struct evidence_item *from, uint32_t other,
-                                uint32_t bucket, uint64_t exclude_session)
+                                uint64_t exclude_session, struct counting *counting)
 {
     uint64_t version = evidence_version(evidence), count = 0;
     struct posting_cursor cursor;
-    bool more = posting_cursor_open(&cursor, postings_head(&from->postings), bucket);
+    bool more =
+        posting_cursor_open(&cursor, postings_head(&from->postings), counting->bucket);
     while (more) {
         const struct session_record *record =
             session_pool_at(&evidence->pool, cursor.next->session);
         count += session_visible(record, version) &&
                  record->session_hash != exclude_session &&
                  numbers_have(record->items, record->item_count, other);
+        counting->work++;
         more = posting_cursor_step(&cursor);
     }
     return count;
 }
 
-static uint64_t count_sessions(const struct evidence *evidence,
-                               const struct together_query *query,
-                               const struct together_pair *pair, uint64_t *looks)
+/* False: the pair needs another slice. */
+static bool count_sessions(const struct evidence *evidence,
+                           const struct together_query *query,
+                           const struct together_pair *pair, struct counting *counting)
 {
     uint32_t from = item_index_find(&evidence->items, pair->related);
     uint32_t other = item_index_find(&evidence->items, pair->item);
-    uint64_t count = 0;
     if (from == ITEM_NONE || other == ITEM_NONE) {
-        return 0;
+        return true;
     }
     if (item_index_at(&evidence->items, other)->degree <
         item_index_at(&evidence->items, from)->degree) {
@@ -59,15 +98,17 @@ static uint64_t count_sessions(const struct evidence *evidence,
         other = swapped;
     }
     const struct evidence_item *row = item_index_at(&evidence->items, from);
-    if ((uint64_t)row->degree > *looks) {
-        *looks = 0;
-        return TOGETHER_TOO_MANY;
+    if (!counting_affords(counting, (uint64_t)row->degree)) {
+        return true;
     }
-    *looks -= (uint64_t)row->degree;
-    for (uint32_t b = 0; b < evidence->options.bucket_count; b++) {
-        count += bucket_sessions(evidence, row, other, b, query->exclude_session);
+    for (; counting->bucket < evidence->options.bucket_count; counting->bucket++) {
+        if (counting_stops(counting)) {
+            return false;
+        }
+        counting->counts[counting->pair] +=
+            bucket_sessions(evidence, row, other, query->exclude_session, counting);
     }
-    return count;
+    return true;
 }
 
 /* --- Customers ------------------------------------------------------------------------ */
@@ -87,48 +128,65 @@ static bool customer_then(const struct history_customer *customer, uint32_t rela
     return false;
 }
 
-static uint64_t count_customers(const struct histories *histories,
-                                const struct together_query *query,
-                                const struct together_pair *pair, uint64_t *looks)
+/* False: the pair needs another slice. */
+static bool count_customers(const struct histories *histories,
+                            const struct together_query *query,
+                            const struct together_pair *pair, struct counting *counting)
 {
     const struct history_item *related = histories_item_find(histories, pair->related);
     const struct history_item *item = histories_item_find(histories, pair->item);
-    uint64_t count = 0;
     if (related == NULL || item == NULL) {
-        return 0;
+        return true;
     }
     const struct history_item *from = item->degree < related->degree ? item : related;
     const struct history_item *other = from == item ? related : item;
-    if ((uint64_t)from->degree > *looks) {
-        *looks = 0;
-        return TOGETHER_TOO_MANY;
+    bool directed = pair->kind == RECOMMEND_REASON_THEN_BOUGHT;
+    if (!counting_affords(counting, (uint64_t)from->degree)) {
+        return true;
     }
-    *looks -= (uint64_t)from->degree;
-    for (uint32_t b = 0; b < histories->options.bucket_count; b++) {
-        const struct history_list *list = histories_item_list(from, b);
+    for (; counting->bucket < histories->options.bucket_count; counting->bucket++) {
+        if (counting_stops(counting)) {
+            return false;
+        }
+        const struct history_list *list = histories_item_list(from, counting->bucket);
         for (uint32_t i = 0; list != NULL && i < list->count; i++) {
             const struct history_customer *customer = list->entries[i].customer;
             bool asker = query->exclude_customer &&
                          customer->id.high == query->customer.high &&
                          customer->id.low == query->customer.low;
-            count +=
+            counting->work += 1 + (directed ? customer->step_count / STEPS_PER_LOOK : 0);
+            counting->counts[counting->pair] +=
                 !asker &&
                 numbers_have(customer->items, customer->held_count, other->number) &&
-                (pair->kind != RECOMMEND_REASON_THEN_BOUGHT ||
+                (!directed ||
                  customer_then(customer, related->number, item->number, query->window));
         }
     }
-    return count;
+    return true;
 }
 
-void together_count(const struct evidence *evidence, const struct histories *histories,
-                    const struct together_query *query, uint64_t *out_counts)
+enum status together_count(const struct evidence *evidence,
+                           const struct histories *histories,
+                           const struct together_query *query, struct slicing *slicing,
+                           struct arena *arena, const uint64_t **out_counts)
 {
-    uint64_t looks = TOGETHER_LOOKS_MAX;
-    for (uint32_t i = 0; i < query->pair_count; i++) {
-        const struct together_pair *pair = &query->pairs[i];
-        out_counts[i] = pair->kind == RECOMMEND_REASON_NEIGHBOURS
-                            ? count_sessions(evidence, query, pair, &looks)
-                            : count_customers(histories, query, pair, &looks);
+    struct counting counting = {.looks = TOGETHER_LOOKS_MAX, .slicing = slicing};
+    if (!slicing_resume(slicing, &counting, sizeof counting)) {
+        counting.counts = arena_zalloc(arena, (query->pair_count + 1) * sizeof(uint64_t));
     }
+    if (counting.counts == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (counting.work = 0; counting.pair < query->pair_count; counting.pair++) {
+        const struct together_pair *pair = &query->pairs[counting.pair];
+        counting.work += 2; /* its empty buckets */
+        if (!(pair->kind == RECOMMEND_REASON_NEIGHBOURS
+                  ? count_sessions(evidence, query, pair, &counting)
+                  : count_customers(histories, query, pair, &counting))) {
+            return slicing_pause(slicing, arena, &counting, sizeof counting);
+        }
+        counting.bucket = 0;
+    }
+    *out_counts = counting.counts;
+    return STATUS_OK;
 }

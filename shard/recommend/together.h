@@ -14,11 +14,13 @@
 
 struct evidence;
 struct histories;
+struct slicing;
 
 enum {
     TOGETHER_PAIRS_MAX = 2000, /* of one question */
-    /* Sessions and customers looked at for one question: a few milliseconds of the loop. */
+    /* Sessions and customers looked at for one question, and in one slice of it. */
     TOGETHER_LOOKS_MAX = 50000,
+    TOGETHER_SLICE_LOOKS = 2048,
 };
 #define TOGETHER_TOO_MANY UINT64_MAX
 
@@ -39,8 +41,12 @@ struct together_query {
     struct hash128 customer;
 };
 
-/* One count per pair, TOGETHER_TOO_MANY from where the looks are used up. */
-void together_count(const struct evidence *evidence, const struct histories *histories,
-                    const struct together_query *query, uint64_t *out_counts);
+/* One count per pair, in the arena; TOGETHER_TOO_MANY from where the looks are used up. `slicing`
+ * may be NULL. TOO_LARGE. */
+MUST_USE enum status together_count(const struct evidence *evidence,
+                                    const struct histories *histories,
+                                    const struct together_query *query,
+                                    struct slicing *slicing, struct arena *arena,
+                                    const uint64_t **out_counts);
 
 #endif

@@ -149,7 +149,8 @@ enum status similar_request_pack(const struct content_query *query, struct arena
 
 enum status similar_serve(const struct content_index *index,
                           const struct degree_table *tokens, struct slice request,
-                          struct arena *arena, struct slice *out_response)
+                          struct slicing *slicing, struct arena *arena,
+                          struct slice *out_response)
 {
     Souk__Internal__V1__SimilarResponse response =
         SOUK__INTERNAL__V1__SIMILAR_RESPONSE__INIT;
@@ -167,7 +168,11 @@ enum status similar_serve(const struct content_index *index,
         return message_pack(&response.base, arena, out_response);
     }
     query.within = &within;
+    query.slicing = slicing;
     TRY(content_search(index, tokens, &query, arena, &partial));
+    if (slicing != NULL && slicing->more) {
+        return STATUS_OK;
+    }
     buffer_init(&encoded);
     recommend_partial_encode(&partial, &encoded);
     response.partial = mapping_bytes(slice_of(encoded.data, encoded.size));

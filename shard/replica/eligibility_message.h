@@ -38,8 +38,8 @@ MUST_USE enum status similar_request_pack(const struct content_query *query,
 /* `tokens` is NULL while the weights of tokens are unknown; nothing is searched then. */
 MUST_USE enum status similar_serve(const struct content_index *index,
                                    const struct degree_table *tokens,
-                                   struct slice request, struct arena *arena,
-                                   struct slice *out_response);
+                                   struct slice request, struct slicing *slicing,
+                                   struct arena *arena, struct slice *out_response);
 MUST_USE enum status
 similar_response_unpack(struct slice response, struct arena *arena,
                         const struct recommend_sku_found **out_found);

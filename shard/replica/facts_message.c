@@ -10,10 +10,10 @@
 #include "shard/replica/message.h"
 #include "shard/replica/work.h"
 
-/* A page ends at the first of these, to keep the shard's loop responsive. */
+/* A page ends with a long history, or at the first of these, to keep the shard's loop responsive. */
 enum {
     PAGE_CUSTOMERS_MAX = 256,
-    PAGE_EVENTS_MAX = 8192,
+    PAGE_COST_MAX = 2 * HISTORY_SHORT_COST,
     PAGE_BYTES_MAX = 256 * 1024, /* of the arena */
 };
 
@@ -119,59 +119,91 @@ enum status facts_request_pack(const struct facts_query *query, struct arena *ar
     return facts_page_request_pack(query, 0, arena, out_query);
 }
 
-static enum status facts_append(const struct facts *facts, struct arena *arena,
-                                PB(FactsResponse) * response)
+enum status facts_response_pack(const struct facts *facts, struct arena *arena,
+                                struct slice *out_response)
 {
-    MAPPING_ALLOCATE(response->facts[response->n_facts], 1)
-    return facts_encode(facts, response->facts[response->n_facts++], arena);
+    struct facts copy = *facts;
+    return facts_response_to_bytes(&(struct facts_page){.facts = &copy, .count = 1},
+                                   arena, out_response);
+}
+
+struct facts_job {
+    struct read_job job;
+    struct facts_page page;
+    bool lists;   /* leaves out those without consent */
+    bool pending; /* `reading` has begun, and is not in the page yet */
+    struct facts_reading reading;
+};
+
+static enum status facts_job_add(struct facts_job *work)
+{
+    work->pending = false;
+    TRY(facts_finish(&work->reading));
+    if (!work->lists || !work->reading.facts.withdrawn) {
+        work->page.facts[work->page.count++] = work->reading.facts;
+    }
+    return STATUS_OK;
+}
+
+static enum status facts_job_run(struct read_job *job, struct arena *arena,
+                                 struct slice *out_response)
+{
+    struct facts_job *work = CONTAINER_OF(job, struct facts_job, job);
+    TRY(work->pending ? facts_job_add(work) : STATUS_OK);
+    return facts_response_to_bytes(&work->page, arena, out_response);
+}
+
+static void facts_job_close(struct read_job *job)
+{
+    facts_end(&CONTAINER_OF(job, struct facts_job, job)->reading);
 }
 
 /* Without the cache, which is for the actors who are shopping now. */
-static enum status facts_serve_page(const struct customer_shard *shard,
-                                    struct facts_query *query, uint32_t count,
-                                    struct arena *arena, PB(FactsResponse) * response)
+static enum status facts_job_list(const struct customer_shard *shard,
+                                  struct facts_query *query, uint32_t count,
+                                  struct facts_job *work)
 {
-    size_t bytes_end = arena->used_bytes + PAGE_BYTES_MAX;
-    uint32_t events = 0;
+    struct arena *arena = &work->job.arena;
+    size_t bytes_end = arena->used_bytes + PAGE_BYTES_MAX, cost = 0;
     for (uint32_t seen = 0;
-         seen < count && events < PAGE_EVENTS_MAX && arena->used_bytes < bytes_end;
-         seen++) {
+         seen < count && cost < PAGE_COST_MAX && arena->used_bytes < bytes_end; seen++) {
         struct customer_profiles next;
-        struct facts facts;
         TRY(customer_profiles(shard, query->customer, 1, arena, &next));
-        query->customer = next.last;
-        response->complete = next.complete;
+        work->page.last = query->customer = next.last;
+        work->page.complete = next.complete;
         if (next.count == 0) {
             break;
         }
-        TRY(facts_read(shard, NULL, query, arena, &facts));
-        TRY(facts.withdrawn ? STATUS_OK : facts_append(&facts, arena, response));
-        events += facts.events_read;
+        TRY(facts_begin(shard, NULL, query, arena, &work->reading));
+        work->pending = true;
+        if (history_copy_is_long(&work->reading.history)) {
+            break;
+        }
+        cost += work->reading.history.cost;
+        TRY(facts_job_add(work));
+        facts_end(&work->reading);
     }
-    response->last_high = query->customer.high;
-    response->last_low = query->customer.low;
     return STATUS_OK;
 }
 
 enum status facts_serve(const struct customer_shard *shard, struct facts_cache *cache,
-                        struct slice request, struct arena *arena,
-                        struct slice *out_response)
+                        struct slice request, struct read_result *result)
 {
-    PB(FactsResponse) response = SOUK__INTERNAL__V1__FACTS_RESPONSE__INIT;
-    PB(Facts) * room[PAGE_CUSTOMERS_MAX];
+    static const struct read_job callbacks = {.run = facts_job_run,
+                                              .close = facts_job_close};
     struct facts_request asked;
-    struct facts facts;
-    TRY(facts_request_from_bytes(request, arena, &asked));
-    response.facts = room;
-    if (asked.page_size > 0) {
-        uint32_t count =
-            asked.page_size < PAGE_CUSTOMERS_MAX ? asked.page_size : PAGE_CUSTOMERS_MAX;
-        TRY(facts_serve_page(shard, &asked.query, count, arena, &response));
-    } else {
-        TRY(facts_read(shard, cache, &asked.query, arena, &facts));
-        TRY(facts_append(&facts, arena, &response));
-    }
-    return message_pack(&response.base, arena, out_response);
+    TRY(facts_request_from_bytes(request, result->arena, &asked));
+    uint32_t count =
+        asked.page_size < PAGE_CUSTOMERS_MAX ? asked.page_size : PAGE_CUSTOMERS_MAX;
+    struct facts_job *work = read_job_new(sizeof *work, &callbacks, result);
+    work->lists = count > 0;
+    work->pending = !work->lists;
+    work->page.facts = arena_alloc(&work->job.arena, (count + 1) * sizeof(struct facts));
+    enum status status = work->lists ? facts_job_list(shard, &asked.query, count, work)
+                                     : facts_begin(shard, cache, &asked.query,
+                                                   &work->job.arena, &work->reading);
+    return read_job_finish(&work->job, status,
+                           history_copy_is_long(&work->reading.history), result);
 }
 
 enum status facts_page_unpack(struct slice response, struct arena *arena,

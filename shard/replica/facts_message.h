@@ -7,6 +7,7 @@
 #define SOUK_SHARD_REPLICA_FACTS_MESSAGE_H
 
 #include "shard/insight/facts.h"
+#include "shard/replica/read_job.h"
 
 struct replica_query;
 
@@ -35,6 +36,9 @@ MUST_USE enum status facts_page_unpack(struct slice response, struct arena *aren
 /* On the loop that owns the shard. */
 MUST_USE enum status facts_serve(const struct customer_shard *shard,
                                  struct facts_cache *cache, struct slice request,
-                                 struct arena *arena, struct slice *out_response);
+                                 struct read_result *result);
+/* The response to a request for these facts. */
+MUST_USE enum status facts_response_pack(const struct facts *facts, struct arena *arena,
+                                         struct slice *out_response);
 
 #endif

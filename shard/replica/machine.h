@@ -74,7 +74,7 @@ struct machine_ops {
     /* Does the query wait for what becomes of a request, and is that not known yet? */
     bool (*query_waits)(const struct machine *machine, const struct replica_query *query);
 
-    void (*read)(const struct machine *machine, const struct replica_read *read,
+    void (*read)(const struct machine *machine, struct replica_read *read,
                  int64_t bounded_ms);
     /* Customer shards; else NULL. Whose evidence, which buckets? */
     struct evidence *(*evidence)(const struct machine *machine,
@@ -95,7 +95,8 @@ struct machine_ops {
 
 struct machine {
     const struct machine_ops *ops;
-    _Atomic(uint32_t) readers; /* searches on other threads */
+    _Atomic(uint32_t) readers; /* searches and digests on other threads */
+    uint32_t digests;          /* of those; meanwhile nothing is applied or flushed */
 };
 
 struct machine *machine_sku_new(const struct replica_options *options);

@@ -456,24 +456,24 @@ static enum status customer_machine_context(const struct machine_customer *custo
 }
 
 static enum status customer_machine_together(const struct machine_customer *customer,
-                                             const struct together_query *query,
-                                             struct arena *arena,
-                                             struct replica_answer *out)
+                                             struct replica_read *read)
 {
-    uint64_t *counts = arena_alloc(arena, (query->pair_count + 1) * sizeof *counts);
-    if (counts == NULL || query->pair_count > TOGETHER_PAIRS_MAX) {
-        return counts == NULL ? STATUS_TOO_LARGE : STATUS_INVALID;
+    const struct together_query *query = read->query->together;
+    if (query->pair_count > TOGETHER_PAIRS_MAX) {
+        return STATUS_INVALID;
     }
-    together_count(customer->evidence, customer->histories, query, counts);
-    out->counts = counts;
-    out->count_count = query->pair_count;
+    TRY(together_count(customer->evidence, customer->histories, query,
+                       replica_read_slicing(read), read->arena, &read->answer->counts));
+    read->answer->count_count = query->pair_count;
     return STATUS_OK;
 }
 
 static enum status customer_machine_message(const struct machine_customer *customer,
                                             const struct replica_message_query *query,
-                                            struct arena *arena, struct slice *out)
+                                            struct read_result *result)
 {
+    struct arena *arena = result->arena;
+    struct slice *out = &result->response;
     switch (query->method) {
     case REPLICA_METHOD_IMPRESSIONS:
         return impressions_serve(customer->shard, query->request, arena, out);
@@ -482,28 +482,29 @@ static enum status customer_machine_message(const struct machine_customer *custo
     case REPLICA_METHOD_PROFILES:
         return profile_page_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_REPORT:
-        return report_page_serve(customer->shard, query->request, arena, out);
+        return report_page_serve(customer->shard, query->request, result);
     case REPLICA_METHOD_TRIGGER_SCAN:
-        return trigger_scan_serve(customer->shard, query->request, arena, out);
+        return trigger_scan_serve(customer->shard, query->request, result);
     case REPLICA_METHOD_TRIGGER_FEED:
         return trigger_feed_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_PERSONA:
         return persona_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_FACTS:
-        return facts_serve(customer->shard, customer->facts, query->request, arena, out);
+        return facts_serve(customer->shard, customer->facts, query->request, result);
     default:
         return STATUS_UNIMPLEMENTED;
     }
 }
 
 static void customer_machine_read(const struct machine *machine,
-                                  const struct replica_read *read, int64_t bounded_ms)
+                                  struct replica_read *read, int64_t bounded_ms)
 {
     const struct machine_customer *customer = customer_of_const(machine);
     const struct replica_query *query = read->query;
     const struct replica_customer_query *about = &query->customer;
     struct replica_answer *out = read->answer;
     struct arena *arena = read->arena;
+    struct read_result result = {.arena = arena, .may_defer = read->may_defer};
     struct recommend_customer_found *found;
     switch (query->kind) {
     case REPLICA_QUERY_PROFILE:
@@ -536,11 +537,12 @@ static void customer_machine_read(const struct machine *machine,
                 : customer_machine_search(customer, query->customer_search, arena, found);
         break;
     case REPLICA_QUERY_TOGETHER:
-        out->status = customer_machine_together(customer, query->together, arena, out);
+        out->status = customer_machine_together(customer, read);
         break;
     case REPLICA_QUERY_MESSAGE:
-        out->status =
-            customer_machine_message(customer, &query->message, arena, &out->response);
+        out->status = customer_machine_message(customer, &query->message, &result);
+        out->response = result.response;
+        read->job = result.job;
         break;
     case REPLICA_QUERY_STATUS:
     case REPLICA_QUERY_DIRECTORY:

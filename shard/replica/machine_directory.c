@@ -269,7 +269,7 @@ static enum status directory_machine_tick_make(struct machine *machine,
 }
 
 static void directory_machine_read(const struct machine *machine,
-                                   const struct replica_read *read, int64_t bounded_ms)
+                                   struct replica_read *read, int64_t bounded_ms)
 {
     const struct machine_directory *directory = directory_of_const(machine);
     struct buffer bytes;

@@ -132,18 +132,24 @@ static bool sku_tokens_known(const struct machine_sku *sku,
                                  (int64_t)content_count(sku->content);
 }
 
-static enum status sku_search(const struct machine_sku *sku,
-                              const struct recommend_sku_search *search,
-                              const struct degree_table *tokens, struct arena *arena,
-                              struct recommend_sku_found *out)
+static enum status sku_search(const struct machine_sku *sku, struct replica_read *read)
 {
+    const struct recommend_sku_search *search = read->query->sku_search;
+    struct arena *arena = read->arena;
+    struct recommend_sku_found *out = arena_zalloc(arena, sizeof *out);
+    read->answer->sku_found = out;
+    if (out == NULL) {
+        return STATUS_TOO_LARGE;
+    }
     if (search->sources & 1u << RECOMMEND_SOURCE_CONTENT &&
-        sku_tokens_known(sku, tokens)) {
-        TRY(content_search(sku->content, tokens, &search->content, arena, &out->content));
+        sku_tokens_known(sku, read->tokens)) {
+        struct content_query query = search->content;
+        query.slicing = replica_read_slicing(read);
+        TRY(content_search(sku->content, read->tokens, &query, arena, &out->content));
         out->content.version = sku->index;
         out->sources |= 1u << RECOMMEND_SOURCE_CONTENT;
     }
-    if (search->sources & 1u << RECOMMEND_SOURCE_ARRIVALS) {
+    if (search->sources & 1u << RECOMMEND_SOURCE_ARRIVALS && !read->slicing.more) {
         TRY(arrivals_newest(sku->arrivals, search->arrivals_pool, arena, &out->arrivals));
         out->sources |= 1u << RECOMMEND_SOURCE_ARRIVALS;
     }
@@ -183,7 +189,7 @@ static enum status sku_read_tokens(const struct machine_sku *sku,
 }
 
 static enum status sku_read_message(const struct machine_sku *sku,
-                                    const struct replica_read *read)
+                                    struct replica_read *read)
 {
     struct slice request = read->query->message.request;
     struct slice *response = &read->answer->response;
@@ -205,7 +211,7 @@ static enum status sku_read_message(const struct machine_sku *sku,
     case REPLICA_METHOD_SIMILAR:
         return similar_serve(sku->content,
                              sku_tokens_known(sku, read->tokens) ? read->tokens : NULL,
-                             request, read->arena, response);
+                             request, replica_read_slicing(read), read->arena, response);
     default:
         return STATUS_UNIMPLEMENTED;
     }
@@ -439,25 +445,23 @@ static bool sku_query_waits(const struct machine *machine,
            !inventory_outcome_ripe(sku_of_const(machine)->inventory, &query->inventory);
 }
 
-static void sku_read(const struct machine *machine, const struct replica_read *read,
+static void sku_read(const struct machine *machine, struct replica_read *read,
                      int64_t bounded_ms)
 {
     const struct machine_sku *sku = sku_of_const(machine);
     const struct replica_query *query = read->query;
     struct replica_answer *out = read->answer;
-    struct recommend_sku_found *found;
+    struct inventory_query inventory;
     (void)bounded_ms;
     switch (query->kind) {
     case REPLICA_QUERY_INVENTORY:
-        out->status = inventory_read(sku->inventory, &query->inventory, read->arena,
-                                     &out->inventory);
+        inventory = query->inventory;
+        inventory.slicing = replica_read_slicing(read);
+        out->status =
+            inventory_read(sku->inventory, &inventory, read->arena, &out->inventory);
         break;
     case REPLICA_QUERY_SKU_SEARCH:
-        found = arena_zalloc(read->arena, sizeof *found);
-        out->sku_found = found;
-        out->status = found == NULL ? STATUS_TOO_LARGE
-                                    : sku_search(sku, query->sku_search, read->tokens,
-                                                 read->arena, found);
+        out->status = sku_search(sku, read);
         break;
     case REPLICA_QUERY_TOKENS:
         out->status = sku_read_tokens(sku, &query->tokens, read->arena, &out->tokens);

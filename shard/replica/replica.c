@@ -135,7 +135,7 @@ static bool replica_rows_dirty(const struct replica *replica)
 
 bool replica_state_urgent(const struct replica *replica)
 {
-    return replica->failed == STATUS_OK &&
+    return replica->failed == STATUS_OK && !replica_is_digesting(replica) &&
            (install_state_ready(&replica->install) ||
             replica_backup_wants_state(replica) || replica_freeze_wants_state(replica) ||
             (replica->sending.stage == SENDING_WANTED && replica->applied_index > 0 &&
@@ -147,7 +147,8 @@ bool replica_state_dirty(const struct replica *replica)
     if (install_freezes(&replica->install)) {
         return replica_state_urgent(replica); /* what is here is about to go */
     }
-    return replica_rows_dirty(replica) || replica_state_urgent(replica);
+    return (replica_rows_dirty(replica) && !replica_is_digesting(replica)) ||
+           replica_state_urgent(replica);
 }
 
 uint64_t replica_dirty_bytes(const struct replica *replica)
@@ -221,7 +222,7 @@ static void replica_collect_snapshot(struct replica *replica, struct store_batch
 
 uint64_t replica_collect_state(struct replica *replica, struct store_batch *batch)
 {
-    if (!install_freezes(&replica->install)) {
+    if (!install_freezes(&replica->install) && !replica_is_digesting(replica)) {
         replica_tell_metrics(replica);
         replica->machine->ops->collect(replica->machine, batch);
         replica_collect_meta(replica, batch);
@@ -244,7 +245,10 @@ void replica_state_written(struct replica *replica, struct moment now, uint64_t 
     sending_state_written(&replica->sending);
     replica_backup_state_written(replica);
     replica->freeze.durable = replica->freeze.flushing;
-    replica->machine->ops->flushed(replica->machine, index);
+    replica->written_index = index;
+    if (!replica_is_digesting(replica)) {
+        replica->machine->ops->flushed(replica->machine, index);
+    }
     if (!replica->install_collected) {
         return;
     }

@@ -186,26 +186,6 @@ enum status replica_apply_entry(struct replica *replica, const struct log_entry 
     return STATUS_OK;
 }
 
-void replica_serve_digests(struct replica *replica)
-{
-    for (struct list *link = replica->digest_reads.next, *next;
-         link != &replica->digest_reads; link = next) {
-        struct replica_read *read = LIST_ENTRY(link, struct replica_read, link);
-        next = link->next;
-        if (read->wait_index > replica->applied_index) {
-            continue;
-        }
-        list_remove(link);
-        memset(read->answer, 0, sizeof *read->answer);
-        if (read->wait_index < replica->applied_index) {
-            read->answer->status = STATUS_NOT_FOUND;
-        } else {
-            read->answer->digest = replica_digest(replica);
-        }
-        replica_end_read(replica, read, read->answer->status);
-    }
-}
-
 /* A follower's log time stands still between entries, so its own clock judges. One that is wrong
  * leaves the read to the leader, or counts a hold too long: never more is shown than there is. */
 static bool replica_read_takes_tick(struct replica *replica, struct moment now,

@@ -56,11 +56,12 @@ bool replica_query_is_bulk(const struct replica_query *query)
     return false;
 }
 
-void replica_read_machine(struct replica *replica, struct moment now,
+bool replica_read_machine(struct replica *replica, struct moment now,
                           struct replica_read *read)
 {
     bool sheddable = read->arena != NULL && replica_query_is_bulk(read->query);
     const struct arena mark = sheddable ? *read->arena : (struct arena){0};
+    read->slicing.more = false;
     replica->machine->ops->read(replica->machine, read,
                                 read->clock_ms != 0 ? read->clock_ms
                                                     : replica_bounded_ms(replica, now));
@@ -69,6 +70,7 @@ void replica_read_machine(struct replica *replica, struct moment now,
         memset(read->answer, 0, sizeof *read->answer);
         read->answer->status = STATUS_OVERLOADED;
     }
+    return read->answer->status != STATUS_OK || !read->slicing.more;
 }
 
 bool replica_has_paced(const struct replica *replica)

@@ -222,8 +222,9 @@ void replica_serve_read(struct replica *replica, struct moment now,
     } else if (read->query->kind == REPLICA_QUERY_MESSAGE &&
                read->query->message.method == REPLICA_METHOD_BACKUP) {
         read->answer->status = replica_backup_serve(replica, now, read);
-    } else {
-        replica_read_machine(replica, now, read);
+    } else if (!replica_read_machine(replica, now, read)) {
+        list_append(&replica->paced_reads, &read->link);
+        return;
     }
     replica_end_read(replica, read, read->answer->status);
     replica_unreadable(replica, read->answer->status);

@@ -156,7 +156,9 @@ struct replica {
     uint64_t applied_index;
     uint64_t applied_term;
     int64_t applied_log_ms;
-    uint64_t state_index; /* the newest collected state batch was cut here */
+    uint64_t apply_through; /* as the core said; above applied_index during a digest */
+    uint64_t written_index; /* of the newest state batch that the store has */
+    uint64_t state_index;   /* the newest collected state batch was cut here */
     uint64_t flushed_index;
     bool descriptor_written;
     uint64_t forget_replica_id; /* the dead one whose place this is; the log may go */
@@ -172,6 +174,11 @@ struct replica {
     struct buffer key;
     struct buffer value;
 };
+
+static inline bool replica_is_digesting(const struct replica *replica)
+{
+    return replica->machine->digests > 0;
+}
 
 /* --- replica_raft.c ------------------------------------------------------------------ */
 
@@ -245,8 +252,8 @@ void replica_unreadable(struct replica *replica, enum status status);
 /* Those that wait for the state as it is at this very index. */
 void replica_serve_digests(struct replica *replica);
 /* Searches that any replica answers from the index on that they name. */
-/* The part of replica_serve_read that reads the state machine. */
-void replica_read_machine(struct replica *replica, struct moment now,
+/* The part of replica_serve_read that reads the state machine. False: it needs another slice. */
+bool replica_read_machine(struct replica *replica, struct moment now,
                           struct replica_read *read);
 void replica_serve_indexed(struct replica *replica, struct moment now);
 void replica_serve_waiting(struct replica *replica, struct moment now);

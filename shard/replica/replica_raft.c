@@ -259,12 +259,12 @@ static enum status raft_apply_from_log(struct replica *replica, uint64_t index)
     return one.status;
 }
 
-static void raft_apply(struct replica *replica, const struct raft_update *update)
+static void raft_apply(struct replica *replica)
 {
-    for (uint64_t i = update->apply_first; i <= update->apply_last; i++) {
+    for (uint64_t i = replica->applied_index + 1;
+         i <= replica->apply_through && !replica_is_digesting(replica); i++) {
         struct raft_entry entry;
         enum status status;
-        ASSERT(i == replica->applied_index + 1);
         if (raft_entry(replica->raft, i, &entry)) {
             const struct log_entry known = {
                 .index = entry.index, .term = entry.term, .payload = entry.payload};
@@ -471,8 +471,16 @@ static size_t raft_do(struct replica *replica, struct moment now,
     for (size_t i = 0; i < update->fetch_count && count < REPLICA_EVENTS_MAX - 1; i++) {
         raft_fetch(replica, &update->fetches[i], &events[count++]);
     }
-    if (update->apply_first <= update->apply_last) {
-        raft_apply(replica, update);
+    bool told = update->apply_first <= update->apply_last;
+    bool behind = replica->applied_index < replica->apply_through;
+    if (told) {
+        ASSERT(update->apply_first ==
+               (behind ? replica->apply_through : replica->applied_index) + 1);
+        replica->apply_through = update->apply_last;
+    }
+    if ((told || (behind && !install_freezes(&replica->install))) &&
+        !replica_is_digesting(replica)) {
+        raft_apply(replica);
         /* Whoever leads next goes on from the newest time, whosever clock it was. */
         log_time_observe(&replica->clock, replica->applied_log_ms, now);
         events[count++] = (struct raft_event){.kind = RAFT_EVENT_APPLIED,

@@ -6,17 +6,17 @@
 #include "proto/souk/internal/v1/report.pb-c.h"
 #include "shard/base/memory.h"
 #include "shard/base/uuid.h"
-#include "shard/customer/history_walk.h"
 #include "shard/customer/persona.h"
 #include "shard/replica/codec.h"
 #include "shard/replica/facts_message.h"
 #include "shard/replica/message.h"
 #include "shard/replica/work.h"
 
-/* A page ends with the customer who reaches one of these, to keep the shard's loop responsive. */
+/* A page ends with the customer who has a long history or reaches one of these, to keep the shard's
+ * loop responsive. */
 enum {
     PAGE_ACTORS = 32,
-    PAGE_EVENTS = 2048,
+    PAGE_COST = 2 * HISTORY_SHORT_COST,
     PAGE_FACTS_BYTES = 128 * 1024,
     PAGE_CURRENCIES = 2,
 };
@@ -39,16 +39,20 @@ enum status report_page_request(const struct report_query *query, struct arena *
 /* --- The shard's end ------------------------------------------------------------------- */
 
 struct scan {
-    const struct customer_shard *shard;
-    const struct report_query *request;
+    struct read_job job; /* its arena has the response */
+    struct report_query request;
     PB(ReportPageResponse) response;
     ProtobufCBinaryData currencies[PAGE_CURRENCIES];
-    struct arena kept; /* the response; no limit */
-    size_t events_read;
+    size_t cost;
     size_t facts_bytes;
 
     /* Of the current customer. */
     struct arena histories;
+    uint64_t hash;
+    bool is_long;                /* they are the last, and the job sums them */
+    struct history_copy *copies; /* of their actors */
+    size_t copy_count;
+    struct facts_reading facts;
     struct activity_event *events; /* newest recorded first */
     size_t event_capacity;
     uint16_t *placements;
@@ -64,8 +68,8 @@ static uint16_t scan_placement(const struct scan *scan, struct hash128 answer_id
     if (uuid_is_nil(answer_id)) {
         return ATTRIBUTION_NONE;
     }
-    while (placement < scan->request->tag_count &&
-           scan->request->tags[placement] != assignment_tag_of(answer_id)) {
+    while (placement < scan->request.tag_count &&
+           scan->request.tags[placement] != assignment_tag_of(answer_id)) {
         placement++;
     }
     return placement;
@@ -74,22 +78,23 @@ static uint16_t scan_placement(const struct scan *scan, struct hash128 answer_id
 /* False if the report is about another currency. */
 static bool scan_currency(struct scan *scan, struct slice currency)
 {
-    struct slice wanted = scan->request->currency;
+    struct slice wanted = scan->request.currency;
     size_t *count = &scan->response.n_currencies;
     if (currency.size == 0 || wanted.size > 0) {
         return currency.size == 0 || slice_equal(currency, wanted);
     }
     if (*count == 0 || (*count < PAGE_CURRENCIES &&
                         !slice_equal(currency, mapping_slice(scan->currencies[0])))) {
-        scan->currencies[(*count)++] = mapping_bytes(arena_slice(&scan->kept, currency));
+        scan->currencies[(*count)++] =
+            mapping_bytes(arena_slice(&scan->job.arena, currency));
     }
     return true;
 }
 
 static void scan_event(struct scan *scan, const struct customer_event *event)
 {
-    if (event->occurred_ms < scan->request->start_ms ||
-        event->occurred_ms >= scan->request->end_ms ||
+    if (event->occurred_ms < scan->request.start_ms ||
+        event->occurred_ms >= scan->request.end_ms ||
         (event->kind == CUSTOMER_EVENT_PURCHASE &&
          !scan_currency(scan, slice_from_string(event->price.currency)))) {
         return;
@@ -108,15 +113,18 @@ static void scan_event(struct scan *scan, const struct customer_event *event)
                                 .kind = event->kind};
 }
 
-/* Stops at the first event that was recorded too early to have occurred in the period, unless the
- * facts read the whole history anyway, which must count as work. */
+/* Events that were recorded earlier cannot have occurred in the period. */
+static int64_t scan_from_ms(const struct scan *scan)
+{
+    return scan->request.start_ms - CUSTOMER_CLOCK_AHEAD_MS;
+}
+
 static bool scan_visit(void *context, const struct customer_event *event,
                        int64_t recorded_ms)
 {
     struct scan *scan = context;
-    bool early = recorded_ms + CUSTOMER_CLOCK_AHEAD_MS < scan->request->start_ms;
-    scan->events_read++;
-    if (scan->read == REPORT_EVENTS_MAX || (early && scan->request->facts_wants == 0)) {
+    bool early = recorded_ms < scan_from_ms(scan);
+    if (scan->read == REPORT_EVENTS_MAX || early) {
         scan->truncated = scan->truncated || !early;
         return false;
     }
@@ -128,7 +136,7 @@ static bool scan_visit(void *context, const struct customer_event *event,
 static PB(ReportSums) *
     scan_sums(struct scan *scan, uint32_t placement, const struct attribution_sums *sums)
 {
-    PB(ReportSums) *out = arena_alloc(&scan->kept, sizeof *out);
+    PB(ReportSums) *out = arena_alloc(&scan->job.arena, sizeof *out);
     struct customer_money revenue = attribution_money(sums->revenue);
     souk__internal__v1__report_sums__init(out);
     out->placement = placement;
@@ -142,8 +150,9 @@ static PB(ReportSums) *
 
 static void scan_items(struct scan *scan, PB(ReportCustomer) * out)
 {
-    out->item_ids = mapping_array(&scan->kept, scan->count, sizeof *out->item_ids);
-    out->item_kinds = mapping_array(&scan->kept, scan->count, sizeof *out->item_kinds);
+    out->item_ids = mapping_array(&scan->job.arena, scan->count, sizeof *out->item_ids);
+    out->item_kinds =
+        mapping_array(&scan->job.arena, scan->count, sizeof *out->item_kinds);
     for (size_t i = 0; i < scan->count; i++) {
         const struct activity_event *event = &scan->events[i];
         bool answered = scan->placements[event->order] != ATTRIBUTION_NONE;
@@ -154,16 +163,16 @@ static void scan_items(struct scan *scan, PB(ReportCustomer) * out)
                                                                    : EXPOSURE_COUNTS;
         if (what != EXPOSURE_COUNTS) {
             out->item_ids[out->n_item_ids++] =
-                mapping_bytes(arena_slice(&scan->kept, event->sku_id));
+                mapping_bytes(arena_slice(&scan->job.arena, event->sku_id));
             out->item_kinds[out->n_item_kinds++] = what;
         }
     }
 }
 
 /* A sub-profile is in the segments of its customer. */
-static enum status scan_owner(const struct scan *scan, struct hash128 *actor)
+static enum status scan_owner(const struct customer_shard *shard, struct hash128 *actor)
 {
-    struct slice row = persona_row(scan->shard, *actor);
+    struct slice row = persona_row(shard, *actor);
     struct persona persona;
     if (row.size > 0) {
         TRY(persona_decode(row, &persona));
@@ -173,30 +182,21 @@ static enum status scan_owner(const struct scan *scan, struct hash128 *actor)
     return STATUS_OK;
 }
 
-static enum status scan_facts(struct scan *scan, struct hash128 actor,
-                              PB(ReportCustomer) * out)
+static enum status scan_facts(struct scan *scan, PB(ReportCustomer) * out)
 {
-    TRY(scan_owner(scan, &actor));
-    const struct facts_query query = {.customer = actor,
-                                      .now_ms = scan->request->facts_ms,
-                                      .wants = scan->request->facts_wants,
-                                      .as_of = true};
-    struct replica_query request;
     struct slice facts;
-    TRY(facts_request_pack(&query, &scan->histories, &request));
-    TRY(facts_serve(scan->shard, NULL, request.message.request, &scan->histories,
-                    &facts));
-    out->facts = mapping_bytes(arena_slice(&scan->kept, facts));
+    TRY(facts_finish(&scan->facts));
+    TRY(facts_response_pack(&scan->facts.facts, &scan->histories, &facts));
+    out->facts = mapping_bytes(arena_slice(&scan->job.arena, facts));
     scan->facts_bytes += facts.size;
-    scan->events_read += scan->read;
     return STATUS_OK;
 }
 
-static enum status scan_emit(struct scan *scan, struct hash128 actor)
+static enum status scan_emit(struct scan *scan)
 {
     const struct attribution_input input = {scan->events, scan->placements, scan->count,
-                                            scan->request->window_ms};
-    PB(ReportCustomer) *out = arena_alloc(&scan->kept, sizeof *out);
+                                            scan->request.window_ms};
+    PB(ReportCustomer) *out = arena_alloc(&scan->job.arena, sizeof *out);
     struct attribution sums;
     for (size_t i = 0, j = scan->count - 1; i < scan->count; i++, j--) {
         scan->events[i].order = (uint32_t)j;
@@ -208,53 +208,87 @@ static enum status scan_emit(struct scan *scan, struct hash128 actor)
     }
     attribution_sum(&input, &sums);
     souk__internal__v1__report_customer__init(out);
-    out->hash = customer_hash(actor);
+    out->hash = scan->hash;
     out->total = scan_sums(scan, 0, &sums.total);
     out->placements =
-        mapping_array(&scan->kept, scan->request->tag_count + 1, sizeof(void *));
-    for (uint32_t i = 0; scan->request->by_placement && i <= scan->request->tag_count;
+        mapping_array(&scan->job.arena, scan->request.tag_count + 1, sizeof(void *));
+    for (uint32_t i = 0; scan->request.by_placement && i <= scan->request.tag_count;
          i++) {
         if (sums.touched[i]) {
             out->placements[out->n_placements++] =
                 scan_sums(scan, i, &sums.placements[i]);
         }
     }
-    if (scan->request->items) {
+    if (scan->request.items) {
         scan_items(scan, out);
     }
     scan->response.customers[scan->response.n_customers++] = out;
     scan->response.truncated += scan->truncated;
-    return scan->request->facts_wants != 0 ? scan_facts(scan, actor, out) : STATUS_OK;
+    return scan->request.facts_wants != 0 ? scan_facts(scan, out) : STATUS_OK;
+}
+
+static void scan_release(struct scan *scan)
+{
+    while (scan->copy_count > 0) {
+        history_copy_close(&scan->copies[--scan->copy_count]);
+    }
+    facts_end(&scan->facts);
+    arena_reset(&scan->histories);
 }
 
 /* The actors with one hash are a customer and their sub-profiles. */
-static enum status scan_customer(struct scan *scan, const struct hash128 *actors,
-                                 size_t count)
+static enum status scan_copy(const struct customer_shard *shard, struct scan *scan,
+                             const struct hash128 *actors, size_t count)
 {
-    arena_reset(&scan->histories);
-    scan->count = scan->read = 0;
-    scan->truncated = false;
+    struct facts_query query = {.customer = actors[0],
+                                .now_ms = scan->request.facts_ms,
+                                .wants = scan->request.facts_wants,
+                                .as_of = true};
+    scan->hash = customer_hash(actors[0]);
+    scan->copies = arena_zalloc(&scan->histories, count * sizeof *scan->copies);
     for (size_t i = 0; i < count; i++) {
-        TRY(persona_withdrawn(scan->shard, actors[i]) != 0
-                ? STATUS_OK
-                : customer_history_walk(scan->shard, actors[i], scan_visit, scan));
+        if (persona_withdrawn(shard, actors[i]) == 0) {
+            struct history_copy *copy = &scan->copies[scan->copy_count++];
+            TRY(history_copy_open(shard, actors[i], scan_from_ms(scan), &scan->histories,
+                                  copy));
+            scan->cost += copy->cost;
+            scan->is_long = scan->is_long || history_copy_is_long(copy);
+        }
     }
-    return scan->count > 0 ? scan_emit(scan, actors[0]) : STATUS_OK;
+    if (query.wants != 0 && scan->copy_count > 0) {
+        TRY(scan_owner(shard, &query.customer));
+        TRY(facts_begin(shard, NULL, &query, &scan->histories, &scan->facts));
+        scan->cost += scan->facts.history.cost;
+        scan->is_long = scan->is_long || history_copy_is_long(&scan->facts.history);
+    }
+    scan->is_long = scan->is_long || scan->cost >= 2 * PAGE_COST;
+    return STATUS_OK;
 }
 
-static enum status scan_page(struct scan *scan)
+static enum status scan_sum(struct scan *scan)
 {
-    uint64_t first = scan->request->first;
+    scan->count = scan->read = 0;
+    scan->truncated = false;
+    for (size_t i = 0; i < scan->copy_count; i++) {
+        TRY(history_copy_walk(&scan->copies[i], scan_visit, scan));
+    }
+    return scan->count > 0 ? scan_emit(scan) : STATUS_OK;
+}
+
+static enum status scan_page(const struct customer_shard *shard, struct scan *scan)
+{
+    uint64_t first = scan->request.first;
     struct hash128 after =
         first > 0 ? (struct hash128){first - 1, UINT64_MAX} : (struct hash128){0, 0};
     struct customer_actors actors;
-    TRY(customer_actors(scan->shard, after, PAGE_ACTORS, &scan->kept, &actors));
-    scan->response.customers = mapping_array(&scan->kept, actors.count, sizeof(void *));
+    TRY(customer_actors(shard, after, PAGE_ACTORS, &scan->job.arena, &actors));
+    scan->response.customers =
+        mapping_array(&scan->job.arena, actors.count, sizeof(void *));
     scan->response.currencies = scan->currencies;
     scan->response.last = actors.through.high;
     for (size_t begin = 0, end = 0; begin < actors.count; begin = end) {
         uint64_t hash = customer_hash(actors.ids[begin]);
-        if (begin >= PAGE_ACTORS || scan->events_read >= PAGE_EVENTS ||
+        if (scan->is_long || begin >= PAGE_ACTORS || scan->cost >= PAGE_COST ||
             scan->facts_bytes >= PAGE_FACTS_BYTES) {
             scan->response.last = hash - 1;
             break;
@@ -262,30 +296,41 @@ static enum status scan_page(struct scan *scan)
         while (end < actors.count && customer_hash(actors.ids[end]) == hash) {
             end++;
         }
-        TRY(scan_customer(scan, &actors.ids[begin], end - begin));
+        scan_release(scan);
+        TRY(scan_copy(shard, scan, &actors.ids[begin], end - begin));
+        TRY(scan->is_long ? STATUS_OK : scan_sum(scan));
     }
     return STATUS_OK;
 }
 
-enum status report_page_serve(const struct customer_shard *shard, struct slice request,
-                              struct arena *arena, struct slice *out_response)
+static enum status scan_run(struct read_job *job, struct arena *arena,
+                            struct slice *out_response)
 {
+    struct scan *scan = CONTAINER_OF(job, struct scan, job);
+    TRY(scan->is_long ? scan_sum(scan) : STATUS_OK);
+    return message_pack(&scan->response.base, arena, out_response);
+}
+
+static void scan_close(struct read_job *job)
+{
+    struct scan *scan = CONTAINER_OF(job, struct scan, job);
+    scan_release(scan);
+    free(scan->events);
+    free(scan->placements);
+}
+
+enum status report_page_serve(const struct customer_shard *shard, struct slice request,
+                              struct read_result *result)
+{
+    static const struct read_job callbacks = {.run = scan_run, .close = scan_close};
     struct report_query query;
-    struct scan scan = {.shard = shard,
-                        .request = &query,
-                        .response = SOUK__INTERNAL__V1__REPORT_PAGE_RESPONSE__INIT};
-    TRY(report_page_request_from_bytes(request, arena, &query));
-    arena_init(&scan.kept, NULL, 0, 0);
-    arena_init(&scan.histories, NULL, 0, 0);
-    enum status status = scan_page(&scan);
-    if (status == STATUS_OK) {
-        status = message_pack(&scan.response.base, arena, out_response);
-    }
-    arena_close(&scan.kept);
-    arena_close(&scan.histories);
-    free(scan.events);
-    free(scan.placements);
-    return status;
+    TRY(report_page_request_from_bytes(request, result->arena, &query));
+    struct scan *scan = read_job_new(sizeof *scan, &callbacks, result);
+    scan->request = query;
+    souk__internal__v1__report_page_response__init(&scan->response);
+    arena_init_scratch(&scan->histories, &scan->job.arena, NULL, 0);
+    enum status status = scan_page(shard, scan);
+    return read_job_finish(&scan->job, status, scan->is_long, result);
 }
 
 /* --- The caller's end ------------------------------------------------------------------ */

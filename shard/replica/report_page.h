@@ -6,6 +6,7 @@
 #include "shard/experiment/attribution.h"
 #include "shard/experiment/exposure.h"
 #include "shard/insight/facts.h"
+#include "shard/replica/read_job.h"
 
 struct replica_query;
 
@@ -64,8 +65,7 @@ MUST_USE enum status report_page_request(const struct report_query *query,
                                          struct replica_query *out_query);
 /* On the loop that owns the shard. */
 MUST_USE enum status report_page_serve(const struct customer_shard *shard,
-                                       struct slice request, struct arena *arena,
-                                       struct slice *out_response);
+                                       struct slice request, struct read_result *result);
 MUST_USE enum status report_page_read(const struct report_query *query,
                                       struct slice response, struct arena *arena,
                                       struct report_page *out_page);

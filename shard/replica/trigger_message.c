@@ -11,11 +11,11 @@
 #include "shard/replica/message.h"
 #include "shard/replica/work.h"
 
-/* A page ends at the first of these, to keep the shard's loop responsive. */
+/* A page ends with a long history, or at the first of these, to keep the shard's loop responsive. */
 enum {
     SCAN_PROFILES_MAX = 256,
     SCAN_SUBJECTS_MAX = 64,
-    SCAN_EVENTS_MAX = 4096,
+    SCAN_COST_MAX = 2 * HISTORY_SHORT_COST,
     SUBJECT_SKUS_MAX = CANDIDATES_MAX + 2 * TRIGGER_SKUS_MAX,
     FEED_PAGE_MAX = 128,
 };
@@ -82,31 +82,56 @@ enum status trigger_scan_pack(struct hash128 after, const struct trigger_rules *
 }
 
 struct scan {
-    const struct customer_shard *shard;
+    struct read_job job; /* its arena has the subjects */
     struct trigger_rules rules;
     struct facts_query query;
-    struct arena page; /* the subjects */
-    struct arena one;  /* the work on one customer */
-    size_t events;
+    size_t cost;
     uint32_t skus;
     PB(TriggerScanResponse) response;
+    PB(TriggerSubject) * subjects[SCAN_SUBJECTS_MAX];
+
+    /* Of the current customer, copied from the shard. */
+    struct arena one;
+    bool pending; /* not judged yet */
+    struct trigger_subject known;
+    struct slice state;
+    struct history_copy history;
 };
 
-static enum status scan_customer(struct scan *scan, struct slice profile_row)
+static enum status scan_copy(const struct customer_shard *shard, struct scan *scan,
+                             struct slice profile_row)
 {
     struct hash128 customer = scan->query.customer;
-    struct slice row = outbox_row(scan->shard, customer);
+    const struct customer_peek peek = customer_peek(shard, customer);
     struct customer_profile profile;
-    struct trigger_state state;
-    struct activity_event *events;
-    size_t count;
+    struct persona persona;
     TRY(row_profile_decode(profile_row, &scan->one, &profile));
     if (!trigger_consented(&profile)) {
         return STATUS_OK;
     }
-    TRY(trigger_state_decode(row, &scan->one, &state));
-    TRY(facts_events(scan->shard, &scan->query, &scan->one, &events, &count));
-    scan->events += count;
+    TRY(persona_decode(persona_row(shard, customer), &persona));
+    scan->known = (struct trigger_subject){.customer = customer,
+                                           .etag = profile.etag,
+                                           .history_end = peek.mark.end,
+                                           .cart_shared = persona.link_count > 0};
+    scan->state = arena_slice(&scan->one, outbox_row(shard, customer));
+    scan->history = (struct history_copy){0};
+    scan->pending = true;
+    return peek.has_events
+               ? history_copy_open(shard, customer, 0, &scan->one, &scan->history)
+               : STATUS_OK;
+}
+
+static enum status scan_judge(struct scan *scan)
+{
+    struct arena *page = &scan->job.arena;
+    struct trigger_state state;
+    struct activity_event *events;
+    size_t count;
+    scan->pending = false;
+    scan->cost += scan->history.cost;
+    TRY(trigger_state_decode(scan->state, &scan->one, &state));
+    TRY(facts_events(&scan->history, &scan->query, &scan->one, &events, &count));
     const struct trigger_state found = candidate_find(events, count, &state, &scan->rules,
                                                       scan->query.now_ms, &scan->one);
     if (found.trigger_count == 0) {
@@ -115,65 +140,70 @@ static enum status scan_customer(struct scan *scan, struct slice profile_row)
     for (uint32_t i = 0; i < found.trigger_count; i++) {
         scan->skus += found.triggers[i].sku_count;
     }
-    struct trigger_subject known = {.customer = customer,
-                                    .etag = profile.etag,
-                                    .history_end =
-                                        customer_peek(scan->shard, customer).mark.end};
-    if (found.triggers[0].kind == TRIGGER_ABANDONED_CART) {
-        struct persona persona;
-        TRY(persona_decode(persona_row(scan->shard, customer), &persona));
-        known.cart_shared = persona.link_count > 0;
-    }
-    PB(TriggerSubject) *subject = arena_alloc(&scan->page, sizeof *subject);
-    TRY(trigger_subject_encode(&known, subject, &scan->page));
-    subject->state = mapping_bytes(row);
-    subject->candidates = trigger_state_bytes(&found, &scan->page);
+    scan->known.cart_shared &= found.triggers[0].kind == TRIGGER_ABANDONED_CART;
+    PB(TriggerSubject) *subject = arena_alloc(page, sizeof *subject);
+    TRY(trigger_subject_encode(&scan->known, subject, page));
+    subject->state = mapping_bytes(arena_slice(page, scan->state));
+    subject->candidates = trigger_state_bytes(&found, page);
     scan->response.subjects[scan->response.n_subjects++] = subject;
     return STATUS_OK;
 }
 
-static enum status scan_page(struct scan *scan)
+static enum status scan_page(const struct customer_shard *shard, struct scan *scan)
 {
     PB(TriggerScanResponse) *response = &scan->response;
-    for (unsigned seen = 0; seen < SCAN_PROFILES_MAX && scan->events < SCAN_EVENTS_MAX &&
+    for (unsigned seen = 0; seen < SCAN_PROFILES_MAX && scan->cost < SCAN_COST_MAX &&
                             response->n_subjects < SCAN_SUBJECTS_MAX &&
                             scan->skus + SUBJECT_SKUS_MAX <= TRIGGER_SCAN_SKUS_MAX;
          seen++) {
         struct customer_profiles next;
         arena_reset(&scan->one);
-        TRY(customer_profiles(scan->shard, scan->query.customer, 1, &scan->one, &next));
+        TRY(customer_profiles(shard, scan->query.customer, 1, &scan->one, &next));
         scan->query.customer = next.last;
         response->complete = next.complete;
         if (next.count == 0) {
             break;
         }
-        TRY(scan_customer(scan, next.profiles[0].row));
+        TRY(scan_copy(shard, scan, next.profiles[0].row));
+        if (history_copy_is_long(&scan->history)) {
+            break;
+        }
+        TRY(scan->pending ? scan_judge(scan) : STATUS_OK);
     }
     response->last_high = scan->query.customer.high;
     response->last_low = scan->query.customer.low;
     return STATUS_OK;
 }
 
-enum status trigger_scan_serve(const struct customer_shard *shard, struct slice request,
-                               struct arena *arena, struct slice *out_response)
+static enum status scan_run(struct read_job *job, struct arena *arena,
+                            struct slice *out_response)
 {
-    PB(TriggerSubject) * room[SCAN_SUBJECTS_MAX];
+    struct scan *scan = CONTAINER_OF(job, struct scan, job);
+    TRY(scan->pending ? scan_judge(scan) : STATUS_OK);
+    return message_pack(&scan->response.base, arena, out_response);
+}
+
+static void scan_close(struct read_job *job)
+{
+    struct scan *scan = CONTAINER_OF(job, struct scan, job);
+    history_copy_close(&scan->history);
+    arena_close(&scan->one);
+}
+
+enum status trigger_scan_serve(const struct customer_shard *shard, struct slice request,
+                               struct read_result *result)
+{
+    static const struct read_job callbacks = {.run = scan_run, .close = scan_close};
     struct scan_request asked;
-    TRY(trigger_scan_request_from_bytes(request, arena, &asked));
-    struct scan scan = {.shard = shard,
-                        .rules = asked.rules,
-                        .query = {.customer = asked.after, .now_ms = asked.now_ms},
-                        .response = SOUK__INTERNAL__V1__TRIGGER_SCAN_RESPONSE__INIT};
-    scan.response.subjects = room;
-    arena_init(&scan.page, NULL, 0, 0);
-    arena_init(&scan.one, NULL, 0, 0);
-    enum status status = scan_page(&scan);
-    if (status == STATUS_OK) {
-        status = message_pack(&scan.response.base, arena, out_response);
-    }
-    arena_close(&scan.page);
-    arena_close(&scan.one);
-    return status;
+    TRY(trigger_scan_request_from_bytes(request, result->arena, &asked));
+    struct scan *scan = read_job_new(sizeof *scan, &callbacks, result);
+    scan->rules = asked.rules;
+    scan->query = (struct facts_query){.customer = asked.after, .now_ms = asked.now_ms};
+    souk__internal__v1__trigger_scan_response__init(&scan->response);
+    scan->response.subjects = scan->subjects;
+    arena_init_scratch(&scan->one, &scan->job.arena, NULL, 0);
+    enum status status = scan_page(shard, scan);
+    return read_job_finish(&scan->job, status, scan->pending, result);
 }
 
 enum status trigger_scan_unpack(struct slice response, struct arena *arena,

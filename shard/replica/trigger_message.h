@@ -8,6 +8,7 @@
 #define SOUK_SHARD_REPLICA_TRIGGER_MESSAGE_H
 
 #include "shard/customer/customer.h"
+#include "shard/replica/read_job.h"
 #include "shard/trigger/decision.h"
 
 struct replica_query;
@@ -27,8 +28,7 @@ MUST_USE enum status trigger_scan_pack(struct hash128 after,
                                        struct arena *arena,
                                        struct replica_query *out_query);
 MUST_USE enum status trigger_scan_serve(const struct customer_shard *shard,
-                                        struct slice request, struct arena *arena,
-                                        struct slice *out_response);
+                                        struct slice request, struct read_result *result);
 MUST_USE enum status trigger_scan_unpack(struct slice response, struct arena *arena,
                                          struct trigger_scan_page *out_page);
 

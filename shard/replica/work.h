@@ -17,6 +17,7 @@
 #include "shard/base/arena.h"
 #include "shard/base/list.h"
 #include "shard/base/slice.h"
+#include "shard/base/slicing.h"
 #include "shard/base/status.h"
 #include "shard/base/timeline.h"
 #include "shard/customer/customer.h"
@@ -72,7 +73,8 @@ enum replica_query_kind {
      * the newest asks again. */
     REPLICA_QUERY_DIRECTORY = 32,
     /* A hash over the state at one index, from whichever replica is asked: it waits until
-     * that index is applied. NOT_FOUND: it has passed. Walks the whole state. */
+     * that index is applied. NOT_FOUND: it has passed. Walks the whole state, in a job if it may;
+     * the replica applies nothing meanwhile. */
     REPLICA_QUERY_DIGEST = 33,
     /* As STATUS at_leader, after a quorum's word: who belongs to the group, for sure. */
     REPLICA_QUERY_MEMBERS = 34,
@@ -260,12 +262,20 @@ struct replica_read {
         deadline_us;  /* monotonic; a read that waits for a TICK ends at it; 0: none */
     int64_t clock_ms; /* the time that it is made at; 0: the replica's bounded clock */
     bool paced;       /* once it may be served, it waits for replica_serve_paced */
+    bool may_defer;   /* it may take several slices, or come back as done with a job */
     /* out */
-    enum status status; /* equals answer->status when the query was looked at */
+    struct read_job *job; /* not NULL: the answer awaits replica_job_run and _end */
+    enum status status;   /* equals answer->status when the query was looked at */
     struct replica_stamp stamp;
     /* the replica's */
     uint64_t wait_index; /* to be applied first; while it asks, the question's number */
+    struct slicing slicing;
 };
+
+static inline struct slicing *replica_read_slicing(struct replica_read *read)
+{
+    return read->may_defer ? &read->slicing : NULL;
+}
 
 /* A SEARCH begun on the shard's thread, for any other one to run. */
 struct replica_search {

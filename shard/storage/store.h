@@ -12,7 +12,7 @@
  *
  * Threads: write, flush and snapshot_open are called by one thread, the apply writer;
  * they block. Reads (get, cursors, snapshots, file_list) may be made by any thread; one
- * cursor belongs to one thread.
+ * cursor belongs to one thread at a time.
  */
 #ifndef SOUK_SHARD_STORAGE_STORE_H
 #define SOUK_SHARD_STORAGE_STORE_H

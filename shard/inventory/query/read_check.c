@@ -5,6 +5,7 @@
  * check, placed lines come before those that may be taken from anywhere, and what the
  * groups before have claimed is gone.
  */
+#include "shard/base/slicing.h"
 #include "shard/inventory/inventory_private.h"
 
 struct check_group {
@@ -16,6 +17,7 @@ struct check_group {
     wide room;      /* of the level, before this group claims */
     wide available; /* over all levels that count */
     enum status status;
+    bool decided;
     struct check_group *sibling; /* the groups of one SKU form a ring */
 };
 
@@ -25,6 +27,9 @@ struct check_plan {
     struct check_group *groups;
     uint32_t group_count;
     uint32_t *line_groups;
+    /* These two alone keep their content from one slice to the next. */
+    struct inventory_check *checks;
+    bool *shown;
 };
 
 static struct geo_point check_near(const struct check_plan *plan)
@@ -163,30 +168,63 @@ static void check_show(const struct check_plan *plan, uint32_t line, struct aren
     }
 }
 
+/* Decides all groups of one SKU in the order of their lines. Returns the levels looked at. */
+static uint64_t check_decide_sku(struct check_plan *plan, uint32_t first)
+{
+    const struct sku_row *sku = plan->groups[first].sku;
+    uint32_t end = sku != NULL ? plan->group_count : first + 1;
+    uint64_t levels = 0;
+    for (int anywhere = 0; anywhere < 2; anywhere++) {
+        for (uint32_t i = sku != NULL ? 0 : first; i < end; i++) {
+            struct check_group *group = &plan->groups[i];
+            if (group->sku == sku && (group->location == NULL) == anywhere) {
+                check_decide(plan, group);
+                group->decided = true;
+                levels += sku != NULL ? sku->level_count : 0;
+            }
+        }
+    }
+    return levels;
+}
+
 enum status read_check(const struct inventory *inventory,
                        const struct inventory_query *query, struct arena *arena,
                        struct inventory_answer *out)
 {
-    struct check_plan plan = {.inventory = inventory, .query = query};
+    struct check_plan plan;
     size_t count = query->sku_count;
-    struct inventory_check *checks = arena_zalloc(arena, (count + 1) * sizeof *checks);
-    plan.groups = arena_zalloc(arena, (count + 1) * sizeof *plan.groups);
-    plan.line_groups = arena_zalloc(arena, (count + 1) * sizeof *plan.line_groups);
-    if (checks == NULL || plan.groups == NULL || plan.line_groups == NULL) {
+    uint64_t levels = 0;
+    bool left = false;
+    if (!slicing_resume(query->slicing, &plan, sizeof plan)) {
+        plan.checks = arena_zalloc(arena, (count + 1) * sizeof *plan.checks);
+        plan.shown = arena_zalloc(arena, count + 1);
+        plan.groups = arena_zalloc(arena, (count + 1) * sizeof *plan.groups);
+        plan.line_groups = arena_zalloc(arena, (count + 1) * sizeof *plan.line_groups);
+    }
+    if (plan.checks == NULL || plan.shown == NULL || plan.groups == NULL ||
+        plan.line_groups == NULL) {
         return STATUS_TOO_LARGE;
     }
+    plan.inventory = inventory;
+    plan.query = query;
+    plan.group_count = 0;
     check_gather(&plan);
-    for (int anywhere = 0; anywhere < 2; anywhere++) {
-        for (uint32_t i = 0; i < plan.group_count; i++) {
-            if ((plan.groups[i].location == NULL) == anywhere) {
-                check_decide(&plan, &plan.groups[i]);
-            }
-        }
-    }
     for (uint32_t i = 0; i < query->sku_count; i++) {
-        check_show(&plan, i, arena, &checks[i]);
+        const struct check_group *group = &plan.groups[plan.line_groups[i]];
+        if (!plan.shown[i] && !group->decided &&
+            !slicing_stops(query->slicing, levels, READ_SLICE_LEVELS)) {
+            levels += check_decide_sku(&plan, plan.line_groups[i]);
+        }
+        if (group->decided) {
+            check_show(&plan, i, arena, &plan.checks[i]);
+            plan.shown[i] = true;
+        }
+        left = left || !plan.shown[i];
     }
-    out->checks = checks;
+    if (left) {
+        return slicing_pause(query->slicing, arena, &plan, sizeof plan);
+    }
+    out->checks = plan.checks;
     out->check_count = query->sku_count;
     return STATUS_OK;
 }

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Queries about levels, and what of a SKU can be had. */
+#include "shard/base/slicing.h"
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/query/location_set.h"
 #include "shard/inventory/state/rows.h"
 
 enum {
     READ_BRIEF_BYTES = 2048, /* a smaller SKU is copied faster than it is shortened */
+    READ_LEVEL_BYTES = 64,   /* of a SKU, that cost as much to copy as a level to read */
     READ_SKUS_AHEAD = 4,     /* whose levels are asked of the memory, */
     READ_LEVELS_AHEAD = 2,   /* the first of each */
 };
@@ -285,21 +287,28 @@ static const struct sku_row *read_sku_by_hash(const struct inventory *inventory,
     return node != NULL ? CONTAINER_OF(node, const struct sku_row, node) : NULL;
 }
 
-/* The rows that are asked for, and their hashes. Rows lead to levels and documents all
+struct availability_read {
+    struct inventory_availability *items;
+    const struct sku_row **rows; /* valid for one slice */
+    uint32_t next;
+    size_t bytes; /* of the items before `next` */
+};
+
+/* The rows that are still to be read, and their hashes. Rows lead to levels and documents all
  * over memory: finding them all first lets these be asked for early. */
 static void read_rows(const struct inventory *inventory,
-                      const struct inventory_query *query, const struct sku_row **rows,
-                      struct inventory_availability *items)
+                      const struct inventory_query *query, struct availability_read *read)
 {
-    for (uint32_t i = 0; i < query->sku_count; i++) {
-        rows[i] = state_sku_find(inventory, query->sku_ids[i]);
-        items[i].sku_hash = state_hash(inventory, query->sku_ids[i]);
+    uint32_t i = read->next;
+    for (; i < query->sku_count; i++) {
+        read->rows[i] = state_sku_find(inventory, query->sku_ids[i]);
+        read->items[i].sku_hash = state_hash(inventory, query->sku_ids[i]);
     }
-    for (uint32_t i = 0; i < query->sku_hash_count; i++) {
-        uint64_t hash = query->sku_hashes[i];
+    for (; i < query->sku_count + query->sku_hash_count; i++) {
+        uint64_t hash = query->sku_hashes[i - query->sku_count];
         const struct sku_row *row = read_sku_by_hash(inventory, hash);
-        rows[query->sku_count + i] = row;
-        items[query->sku_count + i].sku_hash = hash;
+        read->rows[i] = row;
+        read->items[i].sku_hash = hash;
         if (row != NULL) {
             memory_prefetch(row->levels);
             memory_prefetch(row->document);
@@ -312,25 +321,37 @@ enum status read_availability(const struct inventory *inventory,
                               struct inventory_answer *out)
 {
     uint32_t count = query->sku_count + query->sku_hash_count;
-    struct inventory_availability *items =
-        arena_zalloc(arena, ((size_t)count + 1) * sizeof *items);
-    const struct sku_row **rows = arena_alloc(arena, ((size_t)count + 1) * sizeof *rows);
+    struct availability_read read = {0};
+    if (!slicing_resume(query->slicing, &read, sizeof read)) {
+        read.items = arena_zalloc(arena, ((size_t)count + 1) * sizeof *read.items);
+        read.rows = arena_alloc(arena, ((size_t)count + 1) * sizeof *read.rows);
+    }
     const struct arena mark = *arena;
-    if (items == NULL || rows == NULL) {
+    if (read.items == NULL || read.rows == NULL) {
         return STATUS_TOO_LARGE;
     }
-    read_rows(inventory, query, rows, items);
-    for (uint32_t i = 0; i < count; i++) {
-        read_prefetch(i + READ_SKUS_AHEAD < count ? rows[i + READ_SKUS_AHEAD] : NULL);
-        if (rows[i] != NULL) {
-            TRY(read_availability_of(rows[i], query, arena, &items[i]));
+    read_rows(inventory, query, &read);
+    for (uint64_t levels = 0; read.next < count; read.next++) {
+        uint32_t i = read.next;
+        size_t bytes = arena->used_bytes - mark.used_bytes;
+        if (slicing_stops(query->slicing, levels + bytes / READ_LEVEL_BYTES,
+                          READ_SLICE_LEVELS)) {
+            read.bytes += bytes;
+            return slicing_pause(query->slicing, arena, &read, sizeof read);
         }
-        if (count > 1 && arena->used_bytes - mark.used_bytes > READ_ANSWER_BYTES_MAX) {
+        read_prefetch(i + READ_SKUS_AHEAD < count ? read.rows[i + READ_SKUS_AHEAD]
+                                                  : NULL);
+        if (read.rows[i] != NULL) {
+            TRY(read_availability_of(read.rows[i], query, arena, &read.items[i]));
+            levels += read.rows[i]->level_count;
+        }
+        if (count > 1 &&
+            read.bytes + arena->used_bytes - mark.used_bytes > READ_ANSWER_BYTES_MAX) {
             arena_rewind(arena, &mark);
             return STATUS_TOO_LARGE;
         }
     }
-    out->availabilities = items;
+    out->availabilities = read.items;
     out->availability_count = count;
     return read_missing_locations(inventory, query, arena, out);
 }

@@ -19,8 +19,13 @@ static struct totals walk(struct world *world, int64_t start_ms)
         struct slice response;
         uint64_t clicks = 0;
         EXPECT_OK(report_page_request(&query, &world->arena, &request));
-        EXPECT_OK(report_page_serve(world->shard, request.message.request, &world->arena,
-                                    &response));
+        struct read_result result = {.arena = &world->arena, .may_defer = true};
+        EXPECT_OK(report_page_serve(world->shard, request.message.request, &result));
+        response = result.response;
+        if (result.job != NULL) {
+            EXPECT_OK(result.job->run(result.job, &world->arena, &response));
+            read_job_free(result.job);
+        }
         EXPECT_OK(report_page_read(&query, response, &world->arena, &page));
         for (size_t i = 0; i < page.count; i++) {
             clicks += page.customers[i].total.clicks;

@@ -35,6 +35,24 @@ static void put_profile(struct world *world, uint64_t number, bool withdrawn)
     EXPECT_OK(world_apply(world, &command).status);
 }
 
+static struct slice serve(struct world *world, struct facts_cache *cache,
+                          const struct replica_query *request)
+{
+    struct read_result result = {.arena = &world->arena};
+    EXPECT_OK(facts_serve(world->shard, cache, request->message.request, &result));
+    return result.response;
+}
+
+static struct facts read_facts(struct world *world, struct facts_cache *cache,
+                               const struct facts_query *query)
+{
+    struct facts_reading reading;
+    EXPECT_OK(facts_begin(world->shard, cache, query, &world->arena, &reading));
+    EXPECT_OK(facts_finish(&reading));
+    facts_end(&reading);
+    return reading.facts;
+}
+
 /* Through the messages, as another node would. */
 static struct facts ask(struct world *world, struct facts_cache *cache,
                         const struct facts_query *query)
@@ -43,8 +61,7 @@ static struct facts ask(struct world *world, struct facts_cache *cache,
     struct slice response;
     struct facts facts;
     EXPECT_OK(facts_request_pack(query, &world->arena, &request));
-    EXPECT_OK(facts_serve(world->shard, cache, request.message.request, &world->arena,
-                          &response));
+    response = serve(world, cache, &request);
     EXPECT_OK(facts_response_unpack(response, &world->arena, &facts));
     return facts;
 }
@@ -88,8 +105,7 @@ static struct slice served(struct world *world, struct facts_cache *cache,
     struct replica_query request;
     struct slice response;
     EXPECT_OK(facts_request_pack(query, &world->arena, &request));
-    EXPECT_OK(facts_serve(world->shard, cache, request.message.request, &world->arena,
-                          &response));
+    response = serve(world, cache, &request);
     return response;
 }
 
@@ -138,13 +154,13 @@ TEST(facts, after_a_view_only_that_event_is_read)
     for (unsigned i = 0; i < 50; i++) {
         record(&world, 1, CUSTOMER_EVENT_PURCHASE, i, world.log_ms - 1000);
     }
-    EXPECT_OK(facts_read(world.shard, cache, &query, &world.arena, &facts));
+    facts = read_facts(&world, cache, &query);
     EXPECT(facts.events_read == 50 && facts.activity.stage == ACTIVITY_PURCHASED);
     record(&world, 1, CUSTOMER_EVENT_VIEW, 1, world.log_ms);
-    EXPECT_OK(facts_read(world.shard, cache, &query, &world.arena, &facts));
+    facts = read_facts(&world, cache, &query);
     EXPECT(facts.events_read == 1 && facts.activity.stage == ACTIVITY_BROWSING);
     facts_cache_forget(cache, actor(1));
-    EXPECT_OK(facts_read(world.shard, cache, &query, &world.arena, &facts));
+    facts = read_facts(&world, cache, &query);
     EXPECT_EQ(facts.events_read, 51);
     facts_cache_free(cache);
     world_close(&world);
@@ -167,8 +183,7 @@ TEST(facts, pages_list_each_consenting_profile_once)
         struct replica_query request;
         struct slice response;
         EXPECT_OK(facts_page_request_pack(&query, 4, &world.arena, &request));
-        EXPECT_OK(facts_serve(world.shard, NULL, request.message.request, &world.arena,
-                              &response));
+        response = serve(&world, NULL, &request);
         EXPECT_OK(facts_page_unpack(response, &world.arena, &page));
         listed += page.count;
     }
@@ -267,7 +282,7 @@ TEST(facts, a_digest_is_short_and_cached_and_counts_only_while_linked)
     record(&world, 2, CUSTOMER_EVENT_CART_ADD, 1, world.log_ms);
     for (unsigned i = 0; i < 20; i++) {
         record(&world, 1, CUSTOMER_EVENT_VIEW, i, world.log_ms);
-        EXPECT_OK(facts_read(world.shard, cache, &query, &world.arena, &facts));
+        facts = read_facts(&world, cache, &query);
         EXPECT(facts.events_read == 1 && facts.digest->event_count == 1);
     }
     struct facts before = facts;
@@ -277,5 +292,100 @@ TEST(facts, a_digest_is_short_and_cached_and_counts_only_while_linked)
     merge(&world, cache, &query, &facts);
     EXPECT_EQ(facts.activity.stage, ACTIVITY_BROWSING);
     facts_cache_free(cache);
+    world_close(&world);
+}
+
+/* Most of it is stored, in several blocks. */
+static void record_long_history(struct world *world, uint64_t number)
+{
+    for (unsigned i = 0; i < 3 * HISTORY_SHORT_COST; i++) {
+        record(world, number, CUSTOMER_EVENT_PURCHASE, i % 300, world->log_ms - 5000 + i);
+        if (i % 500 == 0) {
+            world_flush(world);
+        }
+    }
+}
+
+static struct read_job *defer(struct world *world, struct facts_cache *cache,
+                              const struct replica_query *request)
+{
+    struct read_result result = {.arena = &world->arena, .may_defer = true};
+    EXPECT_OK(facts_serve(world->shard, cache, request->message.request, &result));
+    return result.job;
+}
+
+static struct slice finish(struct world *world, struct read_job *job)
+{
+    struct slice response;
+    EXPECT(job != NULL);
+    EXPECT_OK(job->run(job, &world->arena, &response));
+    read_job_free(job);
+    return response;
+}
+
+TEST(facts, a_long_history_is_left_to_a_job_and_then_cached)
+{
+    struct facts_cache *cache = facts_cache_new();
+    struct replica_query request;
+    struct world world;
+    world_open(&world);
+    record_long_history(&world, 1);
+    const struct facts_query query = {actor(1), world.log_ms, EVERYTHING, false};
+    EXPECT_OK(facts_request_pack(&query, &world.arena, &request));
+    const struct slice wanted = serve(&world, NULL, &request);
+    EXPECT_SLICE(finish(&world, defer(&world, cache, &request)), wanted);
+    EXPECT(defer(&world, cache, &request) == NULL);
+    EXPECT_SLICE(serve(&world, cache, &request), wanted);
+    facts_cache_free(cache);
+    world_close(&world);
+}
+
+TEST(facts, a_job_reads_the_history_as_it_was_and_caches_nothing_after_an_erasure)
+{
+    struct facts_cache *cache = facts_cache_new();
+    struct replica_query request;
+    struct world world;
+    world_open(&world);
+    record_long_history(&world, 1);
+    const struct facts_query query = {actor(1), world.log_ms, EVERYTHING, false};
+    EXPECT_OK(facts_request_pack(&query, &world.arena, &request));
+    const struct slice wanted = serve(&world, NULL, &request);
+    struct read_job *first = defer(&world, cache, &request);
+    struct read_job *second = defer(&world, cache, &request);
+    record(&world, 1, CUSTOMER_EVENT_RETURN, 1, world.log_ms);
+    world_reload(&world);
+    facts_cache_forget(cache, actor(1));
+    EXPECT_SLICE(finish(&world, first), wanted);
+    EXPECT_EQ(read_facts(&world, cache, &query).events_read, 3 * HISTORY_SHORT_COST + 1);
+    facts_cache_free(cache);
+    EXPECT_SLICE(finish(&world, second), wanted);
+    world_close(&world);
+}
+
+TEST(facts, a_page_ends_with_a_long_history)
+{
+    struct facts_page page = {0};
+    unsigned listed = 0, jobs = 0;
+    struct world world;
+    world_open(&world);
+    record_long_history(&world, 3);
+    for (uint64_t number = 1; number <= 9; number++) {
+        put_profile(&world, number, false);
+    }
+    while (!page.complete) {
+        const struct facts_query query = {page.last, world.log_ms, EVERYTHING, false};
+        struct replica_query request;
+        EXPECT_OK(facts_page_request_pack(&query, 100, &world.arena, &request));
+        const struct slice response = serve(&world, NULL, &request);
+        struct read_job *job = defer(&world, NULL, &request);
+        EXPECT_OK(facts_page_unpack(response, &world.arena, &page));
+        if (job != NULL) {
+            jobs++;
+            EXPECT_SLICE(finish(&world, job), response);
+            EXPECT_EQ(page.facts[page.count - 1].sku_count, FACTS_SKUS_MAX);
+        }
+        listed += page.count;
+    }
+    EXPECT(listed == 9 && jobs == 1);
     world_close(&world);
 }

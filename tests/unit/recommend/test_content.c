@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include "shard/base/rng.h"
+#include "shard/base/slicing.h"
 #include "shard/recommend/content.h"
 #include "shard/recommend/evidence.h"
 #include "tests/lib/test.h"
@@ -427,6 +428,51 @@ TEST(content, one_item_alone_is_similar_to_nothing_and_a_flood_of_tokens_is_cut)
     degree_delta_close(&delta);
     EXPECT_OK(content_search(index, degrees, &query, &arena, &partial));
     EXPECT_EQ(partial.item_count, 0); /* what everything has tells nothing */
+    arena_close(&arena);
+    degree_table_free(degrees);
+    content_free(index);
+}
+
+TEST(content, a_search_in_slices_finds_the_same_and_skips_what_is_removed_meanwhile)
+{
+    struct content_index *index = content_new();
+    struct degree_table *degrees = degree_table_new();
+    struct recommend_partial whole, sliced;
+    struct slicing slicing = {0};
+    struct degree_delta delta;
+    struct arena arena;
+    uint64_t tokens[CONTENT_TOKENS_MAX];
+    unsigned slices = 0;
+    for (uint64_t sku = 1; sku <= 3000; sku++) {
+        for (uint64_t i = 0; i < CONTENT_TOKENS_MAX; i++) {
+            tokens[i] = 1000 * (i + 1) + sku % (i + 2);
+        }
+        content_put(index, sku, tokens, CONTENT_TOKENS_MAX);
+    }
+    arena_init(&arena, NULL, 0, 0);
+    content_take_degrees(index, 1, &delta);
+    EXPECT_OK(degree_table_apply(degrees, 1, &delta));
+    degree_delta_close(&delta);
+    struct content_query query = {.seeds = {{3000, tokens, CONTENT_TOKENS_MAX, 1}},
+                                  .seed_count = 1,
+                                  .count = 20,
+                                  .reach = 5000,
+                                  .bucket_count = 1,
+                                  .buckets = 1};
+    EXPECT_OK(content_search(index, degrees, &query, &arena, &whole));
+    query.slicing = &slicing;
+    do {
+        slicing.more = false;
+        EXPECT_OK(content_search(index, degrees, &query, &arena, &sliced));
+        if (slices++ == 0) {
+            content_remove(index, whole.items[0]);
+        }
+    } while (slicing.more);
+    EXPECT(slices > 3 && sliced.item_count >= 19);
+    for (uint32_t i = 0; i < 19; i++) {
+        EXPECT(sliced.items[i] == whole.items[i + 1] &&
+               sliced.parts[i] == whole.parts[i + 1]);
+    }
     arena_close(&arena);
     degree_table_free(degrees);
     content_free(index);

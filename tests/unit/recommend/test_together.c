@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Counts without a cut-off, against looking at every session and history in turn. */
 #include "shard/base/rng.h"
+#include "shard/base/slicing.h"
 #include "shard/recommend/evidence.h"
 #include "shard/recommend/histories.h"
 #include "shard/recommend/together.h"
@@ -129,6 +130,26 @@ static uint64_t people_with(const struct people *people,
     return count;
 }
 
+/* Returns the number of slices. */
+static unsigned count_in_slices(const struct evidence *evidence,
+                                const struct histories *histories,
+                                const struct together_query *query, uint64_t *out_counts)
+{
+    struct slicing slicing = {0};
+    const uint64_t *counts;
+    struct arena arena;
+    unsigned slices = 0;
+    arena_init(&arena, NULL, 0, 0);
+    do {
+        slicing.more = false;
+        EXPECT_OK(together_count(evidence, histories, query, &slicing, &arena, &counts));
+        slices++;
+    } while (slicing.more);
+    memcpy(out_counts, counts, query->pair_count * sizeof *counts);
+    arena_close(&arena);
+    return slices;
+}
+
 TEST(together, equals_counting_people_one_by_one)
 {
     static const enum recommend_reason_kind kinds[] = {RECOMMEND_REASON_NEIGHBOURS,
@@ -154,7 +175,7 @@ TEST(together, equals_counting_people_one_by_one)
                                              .exclude_session = rng_below(&rng, 3),
                                              .exclude_customer = rng_below(&rng, 2) == 0,
                                              .customer = who(1)};
-        together_count(evidence, histories, &query, counts);
+        (void)count_in_slices(evidence, histories, &query, counts);
         for (unsigned i = 0; i < PAIRS; i++) {
             uint64_t wanted = people_with(&people, &query, &pairs[i]);
             if (counts[i] != wanted) {
@@ -189,7 +210,8 @@ TEST(together, gives_up_where_too_many_would_have_to_be_looked_at)
     }
     const struct together_query query = {.pairs = pairs,
                                          .pair_count = TOGETHER_PAIRS_MAX};
-    together_count(evidence, histories, &query, counts);
+    EXPECT(count_in_slices(evidence, histories, &query, counts) >=
+           TOGETHER_LOOKS_MAX / TOGETHER_SLICE_LOOKS - 1);
     EXPECT_EQ(counts[0], SESSIONS);
     EXPECT_EQ(counts[TOGETHER_LOOKS_MAX / SESSIONS - 1], SESSIONS);
     EXPECT(counts[TOGETHER_LOOKS_MAX / SESSIONS] == TOGETHER_TOO_MANY);

@@ -2,6 +2,7 @@
 /* A customer shard, the scanner's steps and the feed, in virtual time. */
 #include "shard/base/feature_level.h"
 #include "shard/base/rng.h"
+#include "shard/customer/history_walk.h"
 #include "shard/customer/outbox.h"
 #include "shard/replica/command.h"
 #include "shard/replica/trigger_message.h"
@@ -23,6 +24,7 @@ struct shop {
     struct trigger_rules rules;
     struct trigger_stock stock[ITEMS]; /* of s0 to s9 */
     uint64_t from;                     /* of the watcher */
+    unsigned jobs;                     /* that scans have left */
     char seen[256];
 };
 
@@ -93,14 +95,18 @@ static size_t decide(struct shop *shop, struct slice out[CUSTOMERS])
     struct world *world = &shop->world;
     struct replica_query query;
     struct trigger_scan_page page;
-    struct slice response;
+    struct read_result result = {.arena = &world->arena, .may_defer = true};
     size_t count = 0;
     EXPECT_OK(trigger_scan_pack((struct hash128){0}, &shop->rules, world->log_ms,
                                 &world->arena, &query));
-    EXPECT_OK(trigger_scan_serve(world->shard, query.message.request, &world->arena,
-                                 &response));
-    EXPECT_OK(trigger_scan_unpack(response, &world->arena, &page));
-    EXPECT(page.complete);
+    EXPECT_OK(trigger_scan_serve(world->shard, query.message.request, &result));
+    if (result.job != NULL) {
+        shop->jobs++;
+        EXPECT_OK(result.job->run(result.job, &world->arena, &result.response));
+        read_job_free(result.job);
+    }
+    EXPECT_OK(trigger_scan_unpack(result.response, &world->arena, &page));
+    EXPECT(page.complete || result.job != NULL);
     for (const struct trigger_subject *one = page.subjects;
          one < page.subjects + page.count; one++) {
         struct trigger_stock stock[TRIGGER_SCAN_SKUS_MAX], *next = stock;
@@ -185,6 +191,20 @@ static const char *after(struct shop *shop, int64_t ms)
             test_fail(__FILE__, __LINE__, "got '%s'", shop.seen);                        \
         }                                                                                \
     } while (0)
+
+TEST(trigger, a_long_history_is_scanned_by_a_job)
+{
+    struct shop shop;
+    shop_open(&shop, (struct trigger_rules){.cart_ms = HOUR_MS});
+    record(&shop, 1, CUSTOMER_EVENT_CART_ADD, 1);
+    for (unsigned i = 0; i < HISTORY_SHORT_COST; i++) {
+        record(&shop, 1, CUSTOMER_EVENT_VIEW, 2);
+        world_flush(&shop.world);
+    }
+    EXPECT_AFTER(HOUR_MS, "cart s1;");
+    EXPECT_EQ(shop.jobs, 1);
+    world_close(&shop.world);
+}
 
 TEST(trigger, a_cart_fires_once_with_what_is_in_stock)
 {

@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads that are finished on another thread, and among them the digest. */
+#include "shard/replica/replica_job.h"
+
+#include "shard/replica/read_job.h"
+#include "shard/replica/replica_private.h"
+
+/* --- The digest ---------------------------------------------------------------------------- */
+
+/* It covers the indexes in memory, so it reads the machine itself, which must stand still. */
+struct digest_job {
+    struct read_job job;
+    struct machine *machine;
+    uint64_t *out_digest;
+};
+
+static enum status digest_run(struct read_job *job, struct arena *arena,
+                              struct slice *out_response)
+{
+    struct digest_job *work = CONTAINER_OF(job, struct digest_job, job);
+    (void)arena;
+    (void)out_response;
+    *work->out_digest = work->machine->ops->digest(work->machine);
+    return STATUS_OK;
+}
+
+static void digest_close(struct read_job *job)
+{
+    struct machine *machine = CONTAINER_OF(job, struct digest_job, job)->machine;
+    machine->digests--;
+    atomic_fetch_sub(&machine->readers, 1);
+}
+
+static void digest_serve(struct replica *replica, struct replica_read *read)
+{
+    static const struct read_job callbacks = {.run = digest_run, .close = digest_close};
+    if (!read->may_defer) {
+        read->answer->digest = replica_digest(replica);
+        return;
+    }
+    struct digest_job *work = read_job_new(sizeof *work, &callbacks,
+                                           &(struct read_result){.arena = read->arena});
+    work->machine = replica->machine;
+    work->out_digest = &read->answer->digest;
+    work->machine->digests++;
+    atomic_fetch_add(&work->machine->readers, 1);
+    read->job = &work->job;
+}
+
+void replica_serve_digests(struct replica *replica)
+{
+    for (struct list *link = replica->digest_reads.next, *next;
+         link != &replica->digest_reads; link = next) {
+        struct replica_read *read = LIST_ENTRY(link, struct replica_read, link);
+        next = link->next;
+        if (read->wait_index > replica->applied_index) {
+            continue;
+        }
+        list_remove(link);
+        memset(read->answer, 0, sizeof *read->answer);
+        if (read->wait_index < replica->applied_index) {
+            read->answer->status = STATUS_NOT_FOUND;
+        } else {
+            digest_serve(replica, read);
+        }
+        replica_end_read(replica, read, read->answer->status);
+    }
+}
+
+/* Catches up with what waited for a digest. */
+static void replica_resume(struct replica *replica, struct moment now)
+{
+    struct raft_event event = {.kind = RAFT_EVENT_APPLIED,
+                               .through_index = replica->applied_index};
+    if (replica_is_digesting(replica) || install_freezes(&replica->install)) {
+        return;
+    }
+    replica->machine->ops->flushed(replica->machine, replica->written_index);
+    replica_raft_step(replica, now, &event, 1);
+}
+
+/* --- Any job ------------------------------------------------------------------------------- */
+
+void replica_job_run(struct replica_read *read)
+{
+    struct read_job *job = read->job;
+    job->status = job->run(job, &job->arena, &job->response);
+}
+
+/* The read's arena may be shared with other work of the loop, so the job has not touched it. */
+static enum status job_keep_response(const struct replica_read *read)
+{
+    const struct arena mark = *read->arena;
+    struct slice response = arena_slice(read->arena, read->job->response);
+    if (response.size != read->job->response.size) {
+        return STATUS_TOO_LARGE;
+    }
+    if (!arena_keep(read->arena, &mark)) {
+        return STATUS_OVERLOADED;
+    }
+    read->answer->response = response;
+    return STATUS_OK;
+}
+
+void replica_job_end(struct replica *replica, struct moment now,
+                     struct replica_read *read)
+{
+    bool digest = read->query->kind == REPLICA_QUERY_DIGEST;
+    enum status status = read->job->status;
+    status = status == STATUS_OK && !digest ? job_keep_response(read) : status;
+    read->status = read->answer->status = status;
+    read_job_free(read->job);
+    read->job = NULL;
+    if (replica != NULL && digest) {
+        replica_resume(replica, now);
+    } else if (replica != NULL) {
+        replica_unreadable(replica, status);
+    }
+}
