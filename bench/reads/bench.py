@@ -40,6 +40,7 @@ class Node:
         self.client = costly.Client(f"127.0.0.1:{port}", f"127.0.0.1:{admin}", context.folder)
         self.write(0.1, "--setup")
         costly.fill(self.client)
+        costly.enlarge(self.client)
 
     def write(self, seconds: float, *options: str) -> dict[str, float]:
         self.runs += 1
@@ -96,5 +97,5 @@ def start(context: Context) -> list[Case]:
             functools.partial(node.measure, read),
             bar="turn_ms <= 10",
         )
-        for read in [None, *costly.READS]
+        for read in [None, *costly.READS, *costly.LARGE_READS]
     ]

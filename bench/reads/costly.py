@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A shop that is close to the limits in every direction, and the costliest request of each read RPC.
 
-It fits into the smallest memory budget. tests/integration/read_memory.py uses it too.
+`fill` and READS fit into the smallest memory budget, and tests/integration/read_memory.py uses them
+too. `enlarge` and LARGE_READS add the reads that grow with the data.
 """
 
 import dataclasses
@@ -26,6 +27,8 @@ WIDE = [f"wide-{number}" for number in range(1000)]  # 64 attributes each
 LONG = [f"long-{number}" for number in range(500)]  # the longest names
 LOCATIONS = [f"location-{number}" for number in range(1000)]
 PRODUCTS = [f"product-{number}" for number in range(40)]
+ALIKE = [f"alike-{number}" for number in range(5000)]  # as many as content_reach
+UBIQUITOUS = PLAIN[-200:]  # have a level at every location
 BUSY = PLAIN[0]  # has a level at every location, and a movement in every large log entry
 TIMEOUT_S = 60
 
@@ -145,8 +148,8 @@ def events() -> Iterator[Fields]:
             }
 
 
-def import_rows(client: Client, kind: str, records: Iterator[Fields]) -> None:
-    opening = client.pack("ImportRows", {"open": {"import_id": kind}})
+def import_rows(client: Client, kind: str, records: Iterator[Fields], name: str = "") -> None:
+    opening = client.pack("ImportRows", {"open": {"import_id": kind + name}})
     rows = ({"line": line, kind: record} for line, record in enumerate(records, 1))
     while batch := list(itertools.islice(rows, 250 if kind == "sku" else 1000)):
         message = client.pack("ImportRows", {"batch": {"rows": batch}})
@@ -179,6 +182,26 @@ def fill(client: Client) -> None:
         client.call("CreateHold", owner="bulk", lines=hold_lines(200), ttl={"seconds": 3600})
 
 
+def enlarge(client: Client) -> None:
+    def alike(number: int) -> Fields:
+        rare = [{"name": f"r{at}", "text": f"{at}-{number}"} for at in range(60)]
+        return {"sku_id": ALIKE[number], "brand": "alike", "attributes": rare}
+
+    def bought(customer: int, sku: str) -> Fields:
+        event = {"event_id": sku, "customer_id": f"fan-{customer}", "sku_id": sku}
+        return {**event, "kind": "EVENT_KIND_PURCHASE", "quantity": 1}
+
+    stocked = [*itertools.product(UBIQUITOUS, LOCATIONS), *((sku, LOCATIONS[0]) for sku in ALIKE)]
+    stock = ({"sku_id": sku, "location_id": location, "on_hand": 5} for sku, location in stocked)
+    purchases = (bought(fan, sku) for fan in range(4000) for sku in UBIQUITOUS[fan % 2 : 40 : 2])
+    import_rows(client, "sku", map(alike, range(len(ALIKE))), "more")
+    import_rows(client, "stock", stock, "more")
+    import_rows(client, "event", purchases, "more")
+    consent = {"marketing_granted": True}
+    regular = {"customer_id": "regular", "consent": consent}
+    client.call("UpsertCustomer", customer=regular, update_mask={"paths": ["consent"]})
+
+
 # --- The requests -----------------------------------------------------------------------------
 
 DOCUMENTS: dict[str, Fields] = {
@@ -201,6 +224,7 @@ DOCUMENTS: dict[str, Fields] = {
             for n in range(64)
         ]
     },
+    "triggers": {"triggers": {"replenishment_purchases": 2, "scan_duration": {"nanos": 10**8}}},
     "segments": {
         "segments": [
             {"name": f"s{n}", "when": searches("customer.attributes.a63", 1800, n)}
@@ -278,6 +302,17 @@ READS = [
     Read("Recommend", "256 segments", {"customer_id": "regular"}, "segments"),
     Read("GetSegments", "256 segments", {"customer_id": "regular"}, "segments"),
     Read("GetReport", "by segment", {"by_segment": True, "exposure": 1}, "segments"),
+]
+
+LINES = [{"sku_id": sku, "quantity": 1} for sku in UBIQUITOUS]
+LARGE_READS = [
+    Read("Recommend", "5,000 similar", {"placement": "similar", "seeds": ALIKE[:1], "count": 200}),
+    Read("ExplainAnswer", "2,000 buyers", {"placement": "also-bought", "seeds": UBIQUITOUS[:5], "count": 200}),
+    Read("RankItems", "200,000 levels", {"sku_ids": UBIQUITOUS, "stock": EVERYWHERE}),
+    Read("CheckAvailability", "200,000 levels", {"lines": LINES, **EVERYWHERE}),
+    Read("VerifyShard", "SKUs", {"shard_id": 1}),
+    Read("VerifyShard", "customers", {"shard_id": 5}),
+    Read("GetPersona", "beside trigger scans", PICKY, "triggers"),
 ]
 
 
