@@ -40,6 +40,14 @@ void arena_init_scratch(struct arena *scratch, const struct arena *of, void *inl
     scratch->request = of->request;
 }
 
+/* Closes the children that are newer than `kept`. They lie in the arena's blocks. */
+static void arena_close_children(struct arena *arena, const struct arena *kept)
+{
+    for (; arena->children != kept; arena->children = arena->children->sibling) {
+        arena_reset(arena->children);
+    }
+}
+
 /* Frees the blocks that are newer than `kept`. */
 static void arena_free_blocks(struct arena *arena, const struct arena_block *kept)
 {
@@ -67,6 +75,7 @@ void arena_charge(struct arena *arena, const void *request)
 
 void arena_rewind(struct arena *arena, const struct arena *mark)
 {
+    arena_close_children(arena, mark->children);
     arena_free_blocks(arena, mark->blocks);
     arena->next = mark->next;
     arena->end = mark->end;
@@ -86,6 +95,7 @@ bool arena_keep(struct arena *arena, const struct arena *mark)
 
 void arena_reset(struct arena *arena)
 {
+    arena_close_children(arena, NULL);
     arena_free_blocks(arena, NULL);
     arena->next = arena->inline_start;
     arena->end = arena->inline_start ? arena->inline_start + arena->inline_size : NULL;
@@ -139,6 +149,20 @@ void *arena_alloc(struct arena *arena, size_t size)
     arena->next += rounded;
     arena->used_bytes += size;
     return piece;
+}
+
+struct arena *arena_child(struct arena *parent, size_t limit_bytes)
+{
+    size_t parent_limit = parent->limit_bytes;
+    parent->limit_bytes = SIZE_MAX;
+    struct arena *child = arena_alloc(parent, sizeof *child);
+    parent->limit_bytes = parent_limit;
+    arena_init(child, NULL, 0, limit_bytes);
+    child->charged = parent->charged;
+    child->request = parent->request;
+    child->sibling = parent->children;
+    parent->children = child;
+    return child;
 }
 
 void *arena_zalloc(struct arena *arena, size_t size)

@@ -20,10 +20,12 @@ struct arena {
     struct arena_block *blocks; /* newest first */
     uint8_t *inline_start;      /* caller's own first block, or NULL */
     size_t inline_size;
-    size_t used_bytes;   /* asked for so far */
-    size_t limit_bytes;  /* arena_alloc answers NULL past it */
-    bool charged;        /* its blocks count as working memory */
-    const void *request; /* that they are charged to; may be NULL */
+    size_t used_bytes;      /* asked for so far */
+    size_t limit_bytes;     /* arena_alloc answers NULL past it */
+    bool charged;           /* its blocks count as working memory */
+    const void *request;    /* that they are charged to; may be NULL */
+    struct arena *children; /* newest first */
+    struct arena *sibling;
 };
 
 /* `inline_block` (may be NULL) is used first and stays the caller's. limit 0 = none. */
@@ -32,6 +34,9 @@ void arena_init(struct arena *arena, void *inline_block, size_t inline_size,
 /* For what a step of the work in `of` needs only while it runs; limited to what `of` has left. */
 void arena_init_scratch(struct arena *scratch, const struct arena *of, void *inline_block,
                         size_t inline_size);
+/* An arena for another thread, or for one step of the work. It is charged like `parent` and freed
+ * with it. Never NULL; limit 0 = none. */
+struct arena *arena_child(struct arena *parent, size_t limit_bytes);
 /* Counts its blocks, present and future, as working memory (working_memory.h) of `request`. */
 void arena_charge(struct arena *arena, const void *request);
 /* Frees what was allocated since `mark` was copied from the arena. */

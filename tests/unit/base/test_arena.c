@@ -2,6 +2,7 @@
 #include "shard/base/arena.h"
 
 #include "shard/base/rng.h"
+#include "shard/base/working_memory.h"
 #include "tests/lib/test.h"
 
 TEST(arena, pieces_are_aligned_and_do_not_overlap)
@@ -126,4 +127,25 @@ TEST(arena, a_scratch_arena_has_what_its_parent_has_left_and_takes_none_of_it)
     arena_close(&scratch);
     EXPECT(arena_alloc(&arena, 40) != NULL);
     arena_close(&arena);
+}
+
+TEST(arena, children_are_charged_and_freed_with_their_parent)
+{
+    struct arena parent;
+    size_t before = working_memory_used();
+    arena_init(&parent, NULL, 0, 16);
+    arena_charge(&parent, NULL);
+    EXPECT(arena_alloc(&parent, 16) != NULL);
+    struct arena *child = arena_child(&parent, 1 << 20); /* although the parent is full */
+    EXPECT(arena_alloc(child, 1 << 20) != NULL);
+    EXPECT(arena_alloc(child, 1) == NULL);
+    size_t with_child = working_memory_used();
+    EXPECT(with_child > before + (1 << 20));
+
+    const struct arena mark = parent;
+    EXPECT(arena_alloc(arena_child(arena_child(&parent, 0), 0), 1 << 20) != NULL);
+    arena_rewind(&parent, &mark);
+    EXPECT_EQ(working_memory_used(), with_child);
+    arena_close(&parent);
+    EXPECT_EQ(working_memory_used(), before);
 }
