@@ -203,6 +203,12 @@ bool shard_map_names(const struct shard_map *map, uint64_t shard_id)
     return false;
 }
 
+const struct shard_range *shard_map_owner(const struct shard_map *map,
+                                          enum shard_map_table table, uint64_t hash)
+{
+    return shard_map_range(map, table, shard_map_find(map, table, hash));
+}
+
 unsigned shard_map_count(const struct shard_map *map, enum shard_map_table table)
 {
     return map->counts[table];

@@ -77,6 +77,8 @@ unsigned shard_map_find(const struct shard_map *map, enum shard_map_table table,
                         uint64_t hash);
 const struct shard_range *shard_map_range(const struct shard_map *map,
                                           enum shard_map_table table, unsigned index);
+const struct shard_range *shard_map_owner(const struct shard_map *map,
+                                          enum shard_map_table table, uint64_t hash);
 unsigned shard_map_count(const struct shard_map *map, enum shard_map_table table);
 bool shard_map_names(const struct shard_map *map, uint64_t shard_id);
 /* The part of the hash space that a range owns: 0..1. */

@@ -14,6 +14,10 @@ GENERATED = {"souk_proto": "messages", "souk_stubs": "stubs", "souk_standard_stu
 # Directories that are divided into modules.
 MODULAR = ("shard/inventory", "server/service", "client/cli")
 PLAIN_LIBRARIES = {"souk_options", "souk_warnings"}
+# In server/service, only these hand a call to the runtime. The rest use call/shard_request.h.
+SUBMITTERS = ("server/service/call/", "server/service/hold/hold_run.c",
+              "server/service/ingest/source_run.c", "server/service/recommend/recommend_run.c",
+              "server/service/recommend/recommend_hedge.c")
 
 
 def parse_table(text):
@@ -139,9 +143,16 @@ def cycle_violations(tree):
     return []
 
 
+def submit_violations(tree):
+    return [f"{path}: calls runtime_submit; use shard_request.h or scatter.h"
+            for path in tree.sources(".c", ".h")
+            if path.startswith("server/service/") and not path.startswith(SUBMITTERS)
+            and re.search(r"\bruntime_submit\b", tree.read(path))]
+
+
 def violations(tree):
     return (include_violations(tree, ALLOWED, CLOSED) + link_violations(tree, ALLOWED)
-            + cycle_violations(tree))
+            + cycle_violations(tree) + submit_violations(tree))
 
 
 PLANTED = {
@@ -154,6 +165,8 @@ PLANTED = {
                          "shard/inventory may not include"),
     "a cycle": ({"tests/check/layers.txt": "client/cli:\nclient/cli/a: client/cli/b\n"
                                            "client/cli/b: client/cli/a\n"}, "cycle"),
+    "a direct submission": ({"server/service/stock/x.c": "runtime_submit(runtime, call);\n"},
+                            "calls runtime_submit"),
     "rocksdb elsewhere": ({"shard/replica/x.c": "#include <rocksdb/c.h>\n"}, "not open"),
     "grpc elsewhere": ({"server/service/x.c": "#include <grpc/grpc.h>\n"}, "not open"),
     "uv elsewhere": ({"server/coordinator/x.c": "# include <uv.h>\n"}, "not open"),

@@ -6,7 +6,7 @@
 #ifndef SOUK_SERVER_SERVICE_BATCH_H
 #define SOUK_SERVER_SERVICE_BATCH_H
 
-#include "server/service/call/edge.h"
+#include "server/service/call/edge_many.h"
 
 struct batch_item {
     struct problem *problem;               /* how it was refused here; NULL: proposed */
@@ -18,28 +18,22 @@ struct batch {
     struct edge_many *many;
     void *user; /* the caller's */
     uint32_t count;
-    uint32_t proposed; /* items taken so far, and their command and owner: */
+    uint32_t proposed; /* items taken so far, and their command and routing key: */
     struct slice *commands;
-    unsigned *shards;
+    uint64_t *keys;
     uint32_t *places; /* which item they are */
     struct batch_item *items;
-    /* While it is at the shards. */
-    void (*finish)(struct edge_many *many);
-    void *many_user;
-    struct service *routed_by;
-    struct edge_part *merged; /* room for the parts after a split */
 };
 
 /* INVALID: not 1 to batch_max_items. `count` items, none taken yet. */
 MUST_USE enum status batch_begin(struct batch **out_batch, struct edge_many *many,
                                  size_t count, struct problem *problem);
-/* Item `place` is proposed to the shard. */
-void batch_take(struct batch *batch, uint32_t place, struct slice command,
-                unsigned shard);
+/* Item `place` is proposed to the SKU shard that owns `key`. */
+void batch_take(struct batch *batch, uint32_t place, struct slice command, uint64_t key);
 /* Item `place` is refused. */
 void batch_refuse(struct batch *batch, uint32_t place, const struct problem *problem);
 /* Proposes; `finish` finds many->user to be the batch. */
-void batch_submit(struct batch *batch, void (*finish)(struct edge_many *many));
+void batch_submit(struct batch *batch, edge_many_finish *finish);
 /* In finish: gives each item its outcome. */
 void batch_collect(struct batch *batch);
 /* How an item ended: OK, or a filled problem. `names` of its request. */

@@ -1,95 +1,70 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/call/confirm.h"
 
-#include "server/service/call/service_private.h"
-#include "shard/base/memory.h"
+#include "server/service/service_state.h"
 
-static void confirm_ask(struct confirm *confirm, struct confirm_ask *ask,
-                        uint64_t shard_id, uint64_t node_id, shard_call_done *done)
+static void confirm_heard(struct scatter *scatter)
 {
-    ask->confirm = confirm;
-    shard_call_init_read(&ask->call, shard_id, &confirm->query, &ask->answer);
-    ask->call.at_node = node_id;
-    ask->call.arena = confirm->edge->arena;
-    ask->call.deadline_us = confirm->deadline_us;
-    ask->call.done = done;
-    enum status status = runtime_submit(confirm->edge->service->runtime, &ask->call);
-    if (status != STATUS_OK) {
-        ask->call.status = status;
-        done(&ask->call);
-    }
-}
-
-static void confirm_heard(struct shard_call *call)
-{
-    struct confirm *confirm = CONTAINER_OF(call, struct confirm_ask, call)->confirm;
-    if (--confirm->open > 0) {
-        return;
-    }
+    struct confirm *confirm = CONTAINER_OF(scatter, struct confirm, scatter);
     for (uint32_t i = 0; i < confirm->replica_count; i++) {
-        const struct shard_call *asked = &confirm->replicas[i].call;
-        if (asked->status == STATUS_OK) {
-            confirm->node_ids[confirm->node_count++] = asked->at_node;
+        if (scatter->parts[i]->status == STATUS_OK) {
+            confirm->node_ids[confirm->node_count++] = scatter->parts[i]->to.node_id;
         }
     }
     confirm->done(confirm);
 }
 
-static void confirm_add_node(uint64_t *node_ids, uint32_t *count, uint64_t node_id)
+/* Adds a part for each member's node that has none among the first `known`. */
+static uint32_t confirm_ask(struct confirm *confirm, const struct shard_request *group,
+                            uint32_t known)
 {
-    for (uint32_t i = 0; i < *count; i++) {
-        if (node_ids[i] == node_id) {
-            return;
+    const struct raft_members *members = &group->answer.replica.members;
+    uint32_t count = known;
+    for (uint32_t m = 0; group->status == STATUS_OK && m < members->count; m++) {
+        uint64_t node_id = members->member[m].node_id;
+        uint32_t i = 0;
+        while (i < known && confirm->scatter.parts[i]->to.node_id != node_id) {
+            i++;
+        }
+        if (i == known) {
+            scatter_add(&confirm->scatter, to_replica(confirm->shard_id, node_id))
+                ->query = (struct replica_query){.kind = REPLICA_QUERY_MEMBERS,
+                                                 .at_index = confirm->index};
+            count++;
         }
     }
-    node_ids[(*count)++] = node_id;
+    return count;
 }
 
 /* The shard's members first; then all other nodes, which subscribe to it. */
-static void confirm_members_known(struct shard_call *call)
+static void confirm_members_known(struct shard_request *members)
 {
-    struct confirm *confirm = CONTAINER_OF(call, struct confirm_ask, call)->confirm;
-    const struct raft_members *members = &confirm->members.answer.replica.members;
-    const struct raft_members *all = &confirm->nodes.answer.replica.members;
-    uint64_t node_ids[2 * RAFT_MEMBERS_MAX];
-    uint32_t count = 0;
-    for (; call->status == STATUS_OK && count < members->count; count++) {
-        node_ids[count] = members->member[count].node_id;
-    }
-    confirm->replica_count = count;
-    for (uint32_t i = 0; i < all->count; i++) {
-        confirm_add_node(node_ids, &count, all->member[i].node_id);
-    }
-    confirm->replicas =
-        arena_zalloc(confirm->edge->arena, count * sizeof *confirm->replicas);
-    if (confirm->replicas == NULL) {
-        confirm->replica_count = count = 0;
-    }
-    confirm->query =
-        (struct replica_query){.kind = REPLICA_QUERY_MEMBERS, .at_index = confirm->index};
-    confirm->open = count + 1; /* it must not end while it is asking */
-    for (uint32_t i = 0; i < count; i++) {
-        confirm_ask(confirm, &confirm->replicas[i], confirm->shard_id, node_ids[i],
-                    confirm_heard);
-    }
-    confirm_heard(call);
+    struct confirm *confirm = CONTAINER_OF(members, struct confirm, members);
+    scatter_init(&confirm->scatter, &confirm->waiting);
+    confirm->replica_count = confirm_ask(confirm, members, 0);
+    (void)confirm_ask(confirm, &confirm->nodes, confirm->replica_count);
+    scatter_run(&confirm->scatter, confirm_heard);
 }
 
-static void confirm_nodes_known(struct shard_call *call)
+static void confirm_nodes_known(struct shard_request *nodes)
 {
-    struct confirm *confirm = CONTAINER_OF(call, struct confirm_ask, call)->confirm;
-    confirm->query =
+    struct confirm *confirm = CONTAINER_OF(nodes, struct confirm, nodes);
+    shard_request_init(&confirm->members, &confirm->waiting, to_shard(confirm->shard_id));
+    confirm->members.query =
         (struct replica_query){.kind = REPLICA_QUERY_STATUS, .at_leader = true};
-    confirm_ask(confirm, &confirm->members, confirm->shard_id, 0, confirm_members_known);
+    shard_request_send(&confirm->members, confirm_members_known);
 }
 
 void confirm_start(struct confirm *confirm)
 {
     uint64_t now_us = service_now().monotonic_us, end_us = confirm->edge->deadline_us;
     uint64_t half_us = end_us > now_us ? (end_us - now_us) / 2 : 0;
-    confirm->deadline_us =
+    confirm->waiting = *confirm->edge;
+    confirm->waiting.deadline_us =
         now_us + (half_us < CONFIRM_WAIT_US ? half_us : CONFIRM_WAIT_US);
-    confirm->query = (struct replica_query){.kind = REPLICA_QUERY_STATUS};
-    confirm_ask(confirm, &confirm->nodes, DIRECTORY_SHARD_ID,
-                confirm->edge->service->options.node_id, confirm_nodes_known);
+    shard_request_init(
+        &confirm->nodes, &confirm->waiting,
+        to_replica(DIRECTORY_SHARD_ID, confirm->edge->service->options.node_id));
+    confirm->nodes.query.kind = REPLICA_QUERY_STATUS;
+    shard_request_send(&confirm->nodes, confirm_nodes_known);
 }

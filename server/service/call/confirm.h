@@ -3,22 +3,16 @@
  * Which replicas of a shard have applied an entry: all are asked at once, and each answers
  * when it has come so far. By then its node has told all its loops what the entry changed.
  * Nodes that subscribe to the shard are waited for too, but not listed.
- * On the loop of that shard.
+ * `done` runs on the loop of that shard.
  */
 #ifndef SOUK_SERVER_SERVICE_CONFIRM_H
 #define SOUK_SERVER_SERVICE_CONFIRM_H
 
-#include "server/service/call/edge.h"
+#include "server/service/call/scatter.h"
 
 enum {
     /* For replicas that are silent; never more than half of what the call has left. */
     CONFIRM_WAIT_US = 2 * 1000 * 1000,
-};
-
-struct confirm_ask {
-    struct confirm *confirm;
-    struct shard_call call;
-    struct replica_answer answer;
 };
 
 struct confirm {
@@ -31,13 +25,11 @@ struct confirm {
     uint64_t node_ids[RAFT_MEMBERS_MAX];
     uint32_t node_count;
 
-    uint64_t deadline_us;
-    struct replica_query query;
-    struct confirm_ask nodes; /* the members of the directory's group: every node */
-    struct confirm_ask members;
-    struct confirm_ask *replicas; /* in the edge's arena */
+    struct edge waiting;        /* `edge` with the shorter deadline */
+    struct shard_request nodes; /* the members of the metadata group: every node */
+    struct shard_request members;
+    struct scatter scatter;
     uint32_t replica_count;
-    uint32_t open;
 };
 
 /* All but "in" is zero. `done` runs once, whatever fails. */

@@ -60,6 +60,14 @@ void edge_fail_status(struct edge *edge, enum status status)
     edge_fail(edge, &problem);
 }
 
+bool edge_failed(struct edge *edge, enum status status)
+{
+    if (status != STATUS_OK) {
+        edge_fail_status(edge, status);
+    }
+    return status != STATUS_OK;
+}
+
 void edge_fail_memory(struct edge *edge)
 {
     struct problem problem;
@@ -263,6 +271,21 @@ bool edge_begin(struct edge *edge, struct service *service, struct rpc_call *rpc
         return false;
     }
     return true;
+}
+
+void *edge_new(struct service *service, struct rpc_call *rpc, size_t size)
+{
+    struct edge edge;
+    if (!edge_begin(&edge, service, rpc)) {
+        return NULL;
+    }
+    struct edge *state = arena_zalloc(edge.arena, size);
+    if (state == NULL) {
+        edge_fail_memory(&edge);
+        return NULL;
+    }
+    *state = edge;
+    return state;
 }
 
 /* Rounds down. A bound of more than a century is as good as none. */
@@ -547,9 +570,8 @@ static void edge_ask_done(struct shard_call *call)
 void edge_ask(struct edge_one *one, enum shard_map_table table, uint64_t hash,
               edge_finish *finish)
 {
-    const struct shard_map *map = one->edge.service->map;
     const struct shard_range *range =
-        shard_map_range(map, table, shard_map_find(map, table, hash));
+        shard_map_owner(one->edge.service->map, table, hash);
     one->finish = finish;
     shard_call_init_read(&one->call, range->shard_id, &one->query, &one->answer);
     one->call.fresh = one->edge.fresh;

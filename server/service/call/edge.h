@@ -5,8 +5,8 @@
  * the shard that answered (last), or in a job if a read's answer is large, and replies.
  *
  *     edge_one    one shard: one command, or one question
- *     edge_many   several shards at once: batches
- *     edge_list   a list, one shard after the other
+ *     edge_many   several shards at once (edge_many.h)
+ *     edge_list   a list, one shard after the other (edge_list.h)
  *
  * Refusals never reach `finish`: they are answered, with details, and logged here.
  */
@@ -20,9 +20,8 @@
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_status.h"
 #include "proto/souk/v1/common.pb-c.h"
-#include "server/coordinator/fan_out.h"
-#include "server/coordinator/list_walk.h"
 #include "server/coordinator/session_token.h"
+#include "server/coordinator/shard_map.h"
 #include "server/host/shard_call.h"
 #include "server/runtime/runtime.h"
 #include "server/service/convert/check.h"
@@ -60,6 +59,15 @@ void edge_continue(struct edge *edge, bool costly, void (*next)(void *user), voi
  * answered and the edge is gone. */
 MUST_USE bool edge_begin(struct edge *edge, struct service *service,
                          struct rpc_call *rpc);
+/* edge_begin for a handler's state, a zeroed struct of `size` bytes that begins with its edge. NULL
+ * when the call has been answered. */
+void *edge_new(struct service *service, struct rpc_call *rpc, size_t size);
+/* The same for the type of `pointer`. It does not compile unless the edge comes first. */
+#define EDGE_NEW(pointer, service, rpc)                                                  \
+    edge_new(                                                                            \
+        service, rpc,                                                                    \
+        sizeof(char[offsetof(__typeof__(*(pointer)), edge) == 0 ? (int)sizeof *(pointer) \
+                                                                : -1]))
 /* Takes the read options; BAD_TOKEN and INVALID. `read` may be NULL: strong. */
 MUST_USE enum status edge_read_options(struct edge *edge,
                                        const Souk__V1__ReadOptions *read,
@@ -68,6 +76,8 @@ MUST_USE enum status edge_read_options(struct edge *edge,
 void edge_fail(struct edge *edge, const struct problem *problem);
 /* The same for a status alone. */
 void edge_fail_status(struct edge *edge, enum status status);
+/* Answers the call unless `status` is OK, and returns whether it did. */
+MUST_USE bool edge_failed(struct edge *edge, enum status status);
 /* The same for a command that was decided so: shortages, current values, replay. */
 void edge_fail_outcome(struct edge *edge, const struct inventory_outcome *outcome,
                        const struct refusal_names *names);
@@ -134,103 +144,5 @@ void edge_refuse(struct edge_one *one);
 /* Asks one->query of the owner of a key. */
 void edge_ask(struct edge_one *one, enum shard_map_table table, uint64_t hash,
               edge_finish *finish);
-
-/* --- Several shards ---------------------------------------------------------------- */
-
-struct edge_many;
-struct reply;
-
-struct edge_part {
-    struct edge_many *many;
-    struct shard_call call;
-    struct arena own_arena; /* unused when there is one part */
-    struct fan_group group;
-    struct slice *commands;
-    struct replica_outcome *outcomes;
-    struct replica_query query;
-    struct replica_answer answer;
-};
-
-struct edge_many {
-    struct edge edge;
-    const void *request;
-    void (*finish)(struct edge_many *many);
-    struct edge_part *parts;
-    unsigned part_count;
-    _Atomic unsigned open;
-    void *user;
-};
-
-struct edge_many *edge_many_new(struct service *service, struct rpc_call *rpc,
-                                const void *request);
-/* Goes on with a call that was begun. NULL when it has been answered. */
-struct edge_many *edge_many_from(struct edge *edge, const void *request);
-/* Makes the parts of the groups, empty. False past the arena's limit. */
-MUST_USE bool edge_many_parts(struct edge_many *many, const struct fan_groups *groups,
-                              enum shard_map_table table);
-/* Submits all parts; `finish` runs when the last has ended, whatever its status. */
-void edge_many_submit(struct edge_many *many, void (*finish)(struct edge_many *many));
-/* A batch of questions about SKUs: one part per owner, whose query names its SKUs (in the
- * order of the request) and wants its kind. INVALID: not 1 to batch_max_items ids. */
-MUST_USE enum status edge_many_by_sku(struct edge_many *many, const char *field,
-                                      char *const *sku_ids, size_t count,
-                                      struct problem *problem);
-/* Whether every part was read. When not, the call has been answered. */
-MUST_USE bool edge_many_read_ok(struct edge_many *many);
-/* The stamp of each part. */
-Souk__V1__ReadStamp **edge_many_stamps(const struct edge_many *many, struct reply *reply,
-                                       size_t *out_count);
-void edge_many_trailers(struct edge_many *many);
-/* Whether the response to a batch read may be sent: it was built whole, and is within
- * message_max_bytes. If not, the call is answered with how to ask for less. */
-MUST_USE bool edge_many_fits(struct edge_many *many, const struct reply *reply,
-                             const ProtobufCMessage *response);
-/* After the reply: gives the parts' memory back. The edge is gone. */
-void edge_many_done(struct edge_many *many);
-
-/* --- Lists -------------------------------------------------------------------------- */
-
-struct edge_page {
-    struct edge_page *next;
-    struct replica_stamp stamp;
-    struct inventory_answer answer;
-};
-
-struct edge_list {
-    struct edge edge;
-    struct list_walk walk;
-    struct shard_call call;
-    struct replica_query query; /* filled by the service, but for the page */
-    struct replica_answer answer;
-    uint32_t (*count)(const struct inventory_answer *answer);
-    void (*finish)(struct edge_list *list);
-    const void *request;
-    struct edge_page *first;
-    struct edge_page **last;
-    unsigned page_count;
-    uint32_t item_count;
-    uint32_t empty_slices; /* of the ledger */
-    size_t bytes_before;   /* of the call's arena, before the first shard was asked */
-};
-
-struct edge_list *edge_list_new(struct service *service, struct rpc_call *rpc,
-                                const void *request);
-/* What a list was asked, beside list->query. */
-struct edge_listing {
-    enum page_list list;
-    uint64_t fingerprint; /* of the question's own arguments */
-    int32_t page_size;
-    const char *page_token;
-    const uint64_t *only; /* the one key whose owner is asked; NULL: all SKU shards */
-    const Souk__V1__ReadOptions *read;
-    uint32_t (*count)(const struct inventory_answer *answer);
-    void (*finish)(struct edge_list *list);
-};
-void edge_list_start(struct edge_list *list, const struct edge_listing *listing);
-/* Parts of a list's reply. */
-Souk__V1__ReadStamp **edge_list_stamps(const struct edge_list *list, struct reply *reply,
-                                       size_t *out_count);
-char *edge_list_token(const struct edge_list *list, struct reply *reply);
-void edge_list_trailers(struct edge_list *list);
 
 #endif

@@ -3,7 +3,8 @@
 #ifndef SOUK_SERVER_SERVICE_SERVICE_PRIVATE_H
 #define SOUK_SERVER_SERVICE_SERVICE_PRIVATE_H
 
-#include "server/service/call/edge.h"
+#include "server/service/call/edge_list.h"
+#include "server/service/call/edge_many.h"
 #include "server/service/call/slow_log.h"
 #include "server/service/service_state.h"
 

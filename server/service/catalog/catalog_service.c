@@ -147,8 +147,8 @@ static void catalog_fill_batch(struct edge_many *many, struct reply *reply,
                                Souk__V1__BatchGetSkusResponse *response)
 {
     size_t asked = 0, skus = 0, missing = 0;
-    for (unsigned p = 0; p < many->part_count; p++) {
-        asked += many->parts[p].group.count;
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        asked += many->scatter.parts[p]->item_count;
     }
     response->skus = reply_alloc(reply, (asked + 1) * sizeof *response->skus);
     response->missing_sku_ids =
@@ -157,8 +157,8 @@ static void catalog_fill_batch(struct edge_many *many, struct reply *reply,
     if (reply->failed) {
         return;
     }
-    for (unsigned p = 0; p < many->part_count; p++) {
-        const struct inventory_answer *answer = &many->parts[p].answer.inventory;
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        const struct inventory_answer *answer = &many->scatter.parts[p]->answer.inventory;
         for (uint32_t i = 0; i < answer->sku_count; i++) {
             response->skus[skus++] = reply_sku(reply, &answer->skus[i]);
         }
@@ -181,7 +181,6 @@ static void catalog_got_batch(struct edge_many *many)
             souk__v1__catalog_service__batch_get_skus__reply(many->edge.rpc, &response);
         }
     }
-    edge_many_done(many);
 }
 
 static void catalog_batch_get_skus(struct rpc_call *rpc,
@@ -195,57 +194,32 @@ static void catalog_batch_get_skus(struct rpc_call *rpc,
     }
     if (edge_read_options(&many->edge, request->read, &problem) != STATUS_OK ||
         edge_many_by_sku(many, "sku_ids", request->sku_ids, request->n_sku_ids,
+                         &(struct inventory_query){.kind = INVENTORY_QUERY_SKU_BATCH},
                          &problem) != STATUS_OK) {
         edge_fail(&many->edge, &problem);
         return;
     }
-    for (unsigned p = 0; p < many->part_count; p++) {
-        many->parts[p].query.inventory.kind = INVENTORY_QUERY_SKU_BATCH;
-    }
     edge_many_submit(many, catalog_got_batch);
 }
 
-static uint32_t catalog_count(const struct inventory_answer *answer)
+static void *catalog_item(const struct edge_list *list, struct reply *reply,
+                          const struct edge_page *page, uint32_t index)
 {
-    return answer->sku_count;
-}
-
-static void catalog_listed(struct edge_list *list)
-{
-    struct reply reply = {.arena = list->edge.arena};
-    Souk__V1__ListSkusResponse response = SOUK__V1__LIST_SKUS_RESPONSE__INIT;
-    response.skus = reply_alloc(&reply, (list->item_count + 1) * sizeof *response.skus);
-    response.stamps = edge_list_stamps(list, &reply, &response.n_stamps);
-    response.next_page_token = edge_list_token(list, &reply);
-    for (const struct edge_page *page = list->first; page != NULL && !reply.failed;
-         page = page->next) {
-        for (uint32_t i = 0; i < page->answer.sku_count; i++) {
-            response.skus[response.n_skus++] = reply_sku(&reply, &page->answer.skus[i]);
-        }
-    }
-    if (reply.failed) {
-        edge_fail_memory(&list->edge);
-        return;
-    }
-    edge_list_trailers(list);
-    souk__v1__catalog_service__list_skus__reply(list->edge.rpc, &response);
+    (void)list;
+    return reply_sku(reply, &page->answer.inventory.skus[index]);
 }
 
 static void catalog_list_skus(struct rpc_call *rpc,
                               const Souk__V1__ListSkusRequest *request, void *context)
 {
-    struct edge_list *list = edge_list_new(context, rpc, request);
-    if (list == NULL) {
-        return;
-    }
-    list->query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                         .inventory = {.kind = INVENTORY_QUERY_SKU_LIST}};
-    edge_list_start(list, &(struct edge_listing){.list = PAGE_LIST_SKUS,
-                                                 .page_size = request->page_size,
-                                                 .page_token = request->page_token,
-                                                 .read = request->read,
-                                                 .count = catalog_count,
-                                                 .finish = catalog_listed});
+    edge_list_serve(context, rpc,
+                    &(struct edge_listing){.list = PAGE_LIST_SKUS,
+                                           .page_size = request->page_size,
+                                           .page_token = request->page_token,
+                                           .read = request->read,
+                                           .query = {.kind = INVENTORY_QUERY_SKU_LIST},
+                                           .count_offset = EDGE_LIST_COUNT(sku_count),
+                                           .item = catalog_item});
 }
 
 void catalog_service_register(struct service *service, struct rpc_server *server)

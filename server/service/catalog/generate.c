@@ -84,17 +84,6 @@ static struct hash128 generate_request_id(const struct generate *generate,
     return id;
 }
 
-static void generate_note_stamps(struct generate *generate, const struct edge_many *many)
-{
-    generate->stamp_count = 0;
-    for (unsigned p = 0; p < many->part_count; p++) {
-        if (many->parts[p].call.status == STATUS_OK &&
-            generate->stamp_count < SESSION_TOKEN_SHARDS_MAX) {
-            generate->stamps[generate->stamp_count++] = many->parts[p].call.stamp;
-        }
-    }
-}
-
 /* --- The answer --------------------------------------------------------------------- */
 
 static Souk__V1__GeneratedSku *generate_one(const struct generate *generate,
@@ -155,9 +144,8 @@ static void generate_upserted(struct edge_many *many)
     struct batch *batch = many->user;
     struct generate *generate = batch->user;
     batch_collect(batch);
-    generate_note_stamps(generate, many);
+    generate->stamp_count = scatter_stamps(&many->scatter, generate->stamps);
     generate_reply(generate, batch->items, generate->one->outcome->inventory.replayed);
-    edge_many_done(many);
 }
 
 static bool generate_take(struct generate *generate, struct batch *batch)
@@ -176,7 +164,7 @@ static bool generate_take(struct generate *generate, struct batch *batch)
             edge_fail(&generate->one->edge, &problem);
             return false;
         }
-        batch_take(batch, i, bytes, shard);
+        batch_take(batch, i, bytes, command.identity.anchor);
     }
     return true;
 }
@@ -237,13 +225,13 @@ static bool generate_same(const struct inventory_sku *sku, const struct sku_code
 }
 
 /* What was read of one shard, in the order of its ids: skips those that are not there. */
-static void generate_look(struct generate *generate, const struct edge_part *part,
+static void generate_look(struct generate *generate, const struct shard_request *part,
                           uint32_t *collisions, struct slice *first)
 {
     const struct inventory_answer *answer = &part->answer.inventory;
     uint32_t skus = 0, taken = 0;
-    for (unsigned i = 0; i < part->group.count; i++) {
-        uint32_t place = part->group.items[i];
+    for (unsigned i = 0; i < part->item_count; i++) {
+        uint32_t place = part->items[i];
         const struct sku_code *code = &generate->codes.codes[place];
         bool there = skus < answer->sku_count &&
                      slice_equal(answer->skus[skus].sku_id, code->sku_id);
@@ -268,10 +256,10 @@ static void generate_looked(struct edge_many *many)
     struct problem problem;
     uint32_t collisions = 0;
     bool read = edge_many_read_ok(many);
-    for (unsigned p = 0; read && p < many->part_count; p++) {
-        generate_look(generate, &many->parts[p], &collisions, &first);
+    for (unsigned p = 0; read && p < many->scatter.part_count; p++) {
+        generate_look(generate, many->scatter.parts[p], &collisions, &first);
     }
-    generate_note_stamps(generate, many);
+    generate->stamp_count = scatter_stamps(&many->scatter, generate->stamps);
     if (read && collisions > 0) {
         problem_set(&problem, STATUS_ALREADY_EXISTS, "code_template",
                     "code_template: '%.*s' and %u more are ids or aliases of other SKUs; "
@@ -280,10 +268,8 @@ static void generate_looked(struct edge_many *many)
         edge_fail(&generate->one->edge, &problem);
     }
     if (!read || collisions > 0) {
-        edge_many_done(many);
         return;
     }
-    edge_many_done(many); /* the call is not answered yet, so it lives on */
     if (generate->validate_only) {
         generate_reply(generate, NULL, false);
     } else {
@@ -328,12 +314,10 @@ static void generate_got_product(struct edge_one *one)
     }
     many->user = generate;
     if (edge_many_by_sku(many, "code_template", generate->ids, generate->codes.count,
+                         &(struct inventory_query){.kind = INVENTORY_QUERY_CODES},
                          &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem);
         return;
-    }
-    for (unsigned p = 0; p < many->part_count; p++) {
-        many->parts[p].query.inventory.kind = INVENTORY_QUERY_CODES;
     }
     edge_many_submit(many, generate_looked);
 }

@@ -6,9 +6,9 @@
  */
 #include "proto/souk/v1/location.grpc-c.h"
 #include "server/service/call/service_private.h"
-#include "server/service/catalog/location_copy.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
+#include "shard/replica/command.h"
 
 /* --- Writing ----------------------------------------------------------------------- */
 
@@ -31,20 +31,20 @@ static void location_reply(struct edge_one *one)
 static void location_copied(struct edge_many *many)
 {
     struct edge_one *home = many->user;
-    enum status status = location_copies_status(many);
+    enum status status = scatter_status(&many->scatter);
     if (status == STATUS_OK) {
         location_reply(home);
     } else {
         /* The home has it; the same request id sends the copies again. */
         edge_fail_status(&many->edge, status);
     }
-    edge_many_done(many);
 }
 
 static void location_upserted(struct edge_one *one)
 {
+    const struct shard_map *map = one->edge.service->map;
     struct edge_many *many;
-    if (shard_map_count(one->edge.service->map, SHARD_MAP_SKU) == 1 ||
+    if (shard_map_count(map, SHARD_MAP_SKU) == 1 ||
         !one->outcome->inventory.has_location) {
         location_reply(one);
         return;
@@ -54,10 +54,16 @@ static void location_upserted(struct edge_one *one)
         return;
     }
     many->user = one;
-    if (!location_copies_make(many, one->call.shard_id,
-                              &one->outcome->inventory.location)) {
-        edge_fail_memory(&one->edge);
-        return;
+    const struct inventory_command copy = {
+        .kind = INVENTORY_LOCATION_COPY,
+        .location_upsert = {.location = one->outcome->inventory.location}};
+    for (unsigned s = 0; s < shard_map_count(map, SHARD_MAP_SKU); s++) {
+        uint64_t shard_id = shard_map_range(map, SHARD_MAP_SKU, s)->shard_id;
+        if (shard_id != one->call.shard_id) {
+            struct shard_request *part = scatter_add(&many->scatter, to_shard(shard_id));
+            part->status =
+                command_encode_sku(&copy, part->arena, shard_request_commands(part, 1));
+        }
     }
     edge_many_submit(many, location_copied);
 }
@@ -183,51 +189,27 @@ static void location_get(struct rpc_call *rpc,
     edge_ask(one, SHARD_MAP_SKU, hash64(*id, service->map->hash_seed), location_got);
 }
 
-static uint32_t location_count(const struct inventory_answer *answer)
+static void *location_item(const struct edge_list *list, struct reply *reply,
+                           const struct edge_page *page, uint32_t index)
 {
-    return answer->location_count;
-}
-
-static void location_listed(struct edge_list *list)
-{
-    struct reply reply = {.arena = list->edge.arena};
-    Souk__V1__ListLocationsResponse response = SOUK__V1__LIST_LOCATIONS_RESPONSE__INIT;
-    response.locations =
-        reply_alloc(&reply, (list->item_count + 1) * sizeof *response.locations);
-    response.stamps = edge_list_stamps(list, &reply, &response.n_stamps);
-    response.next_page_token = edge_list_token(list, &reply);
-    for (const struct edge_page *page = list->first; page != NULL && !reply.failed;
-         page = page->next) {
-        for (uint32_t i = 0; i < page->answer.location_count; i++) {
-            response.locations[response.n_locations++] =
-                reply_location(&reply, &page->answer.locations[i]);
-        }
-    }
-    if (reply.failed) {
-        edge_fail_memory(&list->edge);
-        return;
-    }
-    edge_list_trailers(list);
-    souk__v1__location_service__list_locations__reply(list->edge.rpc, &response);
+    (void)list;
+    return reply_location(reply, &page->answer.inventory.locations[index]);
 }
 
 static void location_list(struct rpc_call *rpc,
                           const Souk__V1__ListLocationsRequest *request, void *context)
 {
-    struct edge_list *list = edge_list_new(context, rpc, request);
-    if (list == NULL) {
-        return;
-    }
     /* Homes alone: each location once, from the shard that decides about it. */
-    list->query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_LOCATION_LIST, .homes_only = true}};
-    edge_list_start(list, &(struct edge_listing){.list = PAGE_LIST_LOCATIONS,
-                                                 .page_size = request->page_size,
-                                                 .page_token = request->page_token,
-                                                 .read = request->read,
-                                                 .count = location_count,
-                                                 .finish = location_listed});
+    edge_list_serve(
+        context, rpc,
+        &(struct edge_listing){
+            .list = PAGE_LIST_LOCATIONS,
+            .page_size = request->page_size,
+            .page_token = request->page_token,
+            .read = request->read,
+            .query = {.kind = INVENTORY_QUERY_LOCATION_LIST, .homes_only = true},
+            .count_offset = EDGE_LIST_COUNT(location_count),
+            .item = location_item});
 }
 
 void location_service_register(struct service *service, struct rpc_server *server)

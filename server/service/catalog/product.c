@@ -180,48 +180,23 @@ void product_call_get(struct rpc_call *rpc, const Souk__V1__GetProductRequest *r
              product_got);
 }
 
-static uint32_t product_count(const struct inventory_answer *answer)
+static void *product_item(const struct edge_list *list, struct reply *reply,
+                          const struct edge_page *page, uint32_t index)
 {
-    return answer->product_count;
-}
-
-static void product_listed(struct edge_list *list)
-{
-    struct reply reply = {.arena = list->edge.arena};
-    Souk__V1__ListProductsResponse response = SOUK__V1__LIST_PRODUCTS_RESPONSE__INIT;
-    response.products =
-        reply_alloc(&reply, (list->item_count + 1) * sizeof *response.products);
-    response.stamps = edge_list_stamps(list, &reply, &response.n_stamps);
-    response.next_page_token = edge_list_token(list, &reply);
-    for (const struct edge_page *page = list->first; page != NULL && !reply.failed;
-         page = page->next) {
-        for (uint32_t i = 0; i < page->answer.product_count; i++) {
-            response.products[response.n_products++] =
-                reply_product(&reply, &page->answer.products[i]);
-        }
-    }
-    if (reply.failed) {
-        edge_fail_memory(&list->edge);
-        return;
-    }
-    edge_list_trailers(list);
-    souk__v1__catalog_service__list_products__reply(list->edge.rpc, &response);
+    (void)list;
+    return reply_product(reply, &page->answer.inventory.products[index]);
 }
 
 void product_call_list(struct rpc_call *rpc, const Souk__V1__ListProductsRequest *request,
                        void *context)
 {
-    struct edge_list *list = edge_list_new(context, rpc, request);
-    if (list == NULL) {
-        return;
-    }
-    list->query =
-        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                               .inventory = {.kind = INVENTORY_QUERY_PRODUCT_LIST}};
-    edge_list_start(list, &(struct edge_listing){.list = PAGE_LIST_PRODUCTS,
-                                                 .page_size = request->page_size,
-                                                 .page_token = request->page_token,
-                                                 .read = request->read,
-                                                 .count = product_count,
-                                                 .finish = product_listed});
+    edge_list_serve(
+        context, rpc,
+        &(struct edge_listing){.list = PAGE_LIST_PRODUCTS,
+                               .page_size = request->page_size,
+                               .page_token = request->page_token,
+                               .read = request->read,
+                               .query = {.kind = INVENTORY_QUERY_PRODUCT_LIST},
+                               .count_offset = EDGE_LIST_COUNT(product_count),
+                               .item = product_item});
 }

@@ -182,51 +182,29 @@ void resolve_identifier(struct rpc_call *rpc,
 
 /* --- All of them --------------------------------------------------------------------- */
 
-static uint32_t resolve_count(const struct inventory_answer *answer)
+static void *resolve_item(const struct edge_list *list, struct reply *reply,
+                          const struct edge_page *page, uint32_t index)
 {
-    return answer->alias_count;
-}
-
-static void resolve_listed_all(struct edge_list *list)
-{
-    struct reply reply = {.arena = list->edge.arena};
-    Souk__V1__ListIdentifiersResponse response =
-        SOUK__V1__LIST_IDENTIFIERS_RESPONSE__INIT;
-    response.identifiers = (Souk__V1__Identifier **)reply_array(
-        &reply, list->item_count, sizeof **response.identifiers);
-    response.stamps = edge_list_stamps(list, &reply, &response.n_stamps);
-    response.next_page_token = edge_list_token(list, &reply);
-    for (const struct edge_page *page = list->first; page != NULL && !reply.failed;
-         page = page->next) {
-        for (uint32_t i = 0; i < page->answer.alias_count; i++) {
-            Souk__V1__Identifier *out = response.identifiers[response.n_identifiers++];
-            souk__v1__identifier__init(out);
-            out->identifier = reply_text(&reply, page->answer.aliases[i].identifier);
-            out->sku_id = reply_text(&reply, page->answer.aliases[i].sku_id);
-        }
+    const struct inventory_alias *alias = &page->answer.inventory.aliases[index];
+    Souk__V1__Identifier *out = reply_alloc(reply, sizeof *out);
+    (void)list;
+    if (out != NULL) {
+        souk__v1__identifier__init(out);
+        out->identifier = reply_text(reply, alias->identifier);
+        out->sku_id = reply_text(reply, alias->sku_id);
     }
-    if (reply.failed) {
-        edge_fail_memory(&list->edge);
-        return;
-    }
-    edge_list_trailers(list);
-    souk__v1__catalog_service__list_identifiers__reply(list->edge.rpc, &response);
+    return out;
 }
 
 void resolve_list(struct rpc_call *rpc, const Souk__V1__ListIdentifiersRequest *request,
                   void *context)
 {
-    struct edge_list *list = edge_list_new(context, rpc, request);
-    if (list == NULL) {
-        return;
-    }
-    list->query =
-        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                               .inventory = {.kind = INVENTORY_QUERY_ALIAS_LIST}};
-    edge_list_start(list, &(struct edge_listing){.list = PAGE_LIST_IDENTIFIERS,
-                                                 .page_size = request->page_size,
-                                                 .page_token = request->page_token,
-                                                 .read = request->read,
-                                                 .count = resolve_count,
-                                                 .finish = resolve_listed_all});
+    edge_list_serve(context, rpc,
+                    &(struct edge_listing){.list = PAGE_LIST_IDENTIFIERS,
+                                           .page_size = request->page_size,
+                                           .page_token = request->page_token,
+                                           .read = request->read,
+                                           .query = {.kind = INVENTORY_QUERY_ALIAS_LIST},
+                                           .count_offset = EDGE_LIST_COUNT(alias_count),
+                                           .item = resolve_item});
 }

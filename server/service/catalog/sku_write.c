@@ -123,9 +123,7 @@ static void sku_write_spread(struct sku_write *write, struct inventory_command *
             edge_fail_memory(&write->one->edge);
             return;
         }
-        batch_take(batch, i, bytes,
-                   shard_map_find(map, SHARD_MAP_SKU,
-                                  hash64(write->identifiers[i], map->hash_seed)));
+        batch_take(batch, i, bytes, hash64(write->identifiers[i], map->hash_seed));
     }
     batch_submit(batch, finish);
 }
@@ -179,7 +177,6 @@ static void sku_write_answer(struct sku_write *write)
 static void sku_write_settled(struct edge_many *many)
 {
     sku_write_answer(((struct batch *)many->user)->user);
-    edge_many_done(many);
 }
 
 /* Refused for good, under this id and payload; others may still be decided otherwise. */
@@ -236,10 +233,8 @@ static void sku_write_reserved(struct edge_many *many)
     enum status status = sku_write_collect(write, batch);
     if (status != STATUS_OK) {
         edge_fail_status(&one->edge, status);
-        edge_many_done(many);
         return;
     }
-    edge_many_done(many); /* the call is not answered yet, so it lives on */
     if (write->holder.size > 0) {
         write->command.sku_upsert.taken = write->identifiers[write->taken];
     }

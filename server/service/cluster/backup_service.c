@@ -12,7 +12,6 @@
 #include "shard/base/encode.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
-#include "shard/replica/message.h"
 
 #define STEP(name) SOUK__INTERNAL__V1__SHARD_BACKUP_REQUEST__STEP__STEP_##name
 
@@ -24,42 +23,23 @@ enum {
 };
 
 struct backup_part {
-    struct backup_run *run;
     struct backup_shard shard;
     uint64_t node_id;
     bool pinned;
-    struct shard_call call;
-    struct replica_query query;
-    struct replica_answer answer;
-    struct arena arena; /* parts end on different loops */
 };
 
 struct backup_run {
     struct edge edge;
+    struct scatter scatter;
     Souk__Internal__V1__ShardBackupRequest request;
     struct backup_part *parts;
     size_t part_count;
-    _Atomic size_t open;
     enum status failed;
     uint64_t failed_shard_id;
     struct moment started;
-    struct runtime_task task;
-    struct runtime_timer timer;
 };
 
-static void backup_round(struct backup_run *run, uint64_t deadline_us);
-
-static enum status
-backup_unpack(struct shard_call *call,
-              const Souk__Internal__V1__ShardBackupResponse **out_response)
-{
-    ProtobufCMessage *message;
-    TRY(call->status);
-    TRY(message_unpack(&souk__internal__v1__shard_backup_response__descriptor,
-                       call->answer->response, call->arena, &message));
-    *out_response = (const void *)message;
-    return STATUS_OK;
-}
+static void backup_round(struct backup_run *run, uint64_t deadline_us, uint64_t delay_us);
 
 static ProtobufCBinaryData backup_keep(struct arena *arena, struct buffer *bytes,
                                        bool *out_failed)
@@ -149,20 +129,13 @@ static void backup_refuse(struct backup_run *run)
     edge_fail(&run->edge, &problem);
 }
 
-static void backup_poll(struct runtime_timer *timer, struct moment now)
+/* True when the shard has pinned its state. */
+static bool backup_take_part(struct backup_run *run, const struct shard_request *request)
 {
-    struct backup_run *run = CONTAINER_OF(timer, struct backup_run, timer);
-    (void)now;
-    backup_round(run, run->edge.deadline_us);
-}
-
-/* True when the part has pinned its state. */
-static bool backup_take_part(struct backup_run *run, struct backup_part *part)
-{
-    const Souk__Internal__V1__ShardBackupResponse *response = NULL;
-    enum status status = part->pinned ? STATUS_OK : backup_unpack(&part->call, &response);
-    if (status != STATUS_OK && run->failed == STATUS_OK) {
-        run->failed = status;
+    const Souk__Internal__V1__ShardBackupResponse *response = request->response;
+    struct backup_part *part = request->user;
+    if (request->status != STATUS_OK && run->failed == STATUS_OK) {
+        run->failed = request->status;
         run->failed_shard_id = part->shard.shard_id;
     }
     if (response != NULL && run->request.step == STEP(RESUME) && response->pinned) {
@@ -172,108 +145,69 @@ static bool backup_take_part(struct backup_run *run, struct backup_part *part)
         part->shard.term = response->term;
         part->shard.log_time_ms = response->log_time_ms;
     }
-    arena_close(&part->arena);
-    arena_init(&part->arena, NULL, 0, 0);
     return part->pinned;
 }
 
-/* On the first loop. */
-static void backup_round_ended(struct runtime_task *task, struct moment now)
+static void backup_round_ended(struct scatter *scatter)
 {
-    struct backup_run *run = CONTAINER_OF(task, struct backup_run, task);
+    struct backup_run *run = CONTAINER_OF(scatter, struct backup_run, scatter);
+    struct moment now = service_now();
     bool pinned = true;
-    for (size_t i = 0; i < run->part_count; i++) {
-        pinned = backup_take_part(run, &run->parts[i]) && pinned;
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        pinned = backup_take_part(run, scatter->parts[p]) && pinned;
     }
     if (run->request.step == STEP(ABORT)) {
         backup_refuse(run);
     } else if (run->failed != STATUS_OK) {
         run->request.step = STEP(ABORT);
-        for (size_t i = 0; i < run->part_count; i++) {
-            run->parts[i].pinned = false;
-        }
-        backup_round(run, now.monotonic_us + BACKUP_ABORT_ROUND_US);
+        backup_round(run, now.monotonic_us + BACKUP_ABORT_ROUND_US, 0);
     } else if (pinned) {
         backup_reply(run, now);
-    } else if (run->request.step == STEP(PAUSE)) {
-        run->request.step = STEP(RESUME);
-        backup_round(run, run->edge.deadline_us);
     } else {
-        run->timer.fire = backup_poll;
-        runtime_timer_set(run->edge.service->runtime, 0, &run->timer,
-                          now.monotonic_us + BACKUP_POLL_US);
+        uint64_t delay_us = run->request.step == STEP(RESUME) ? BACKUP_POLL_US : 0;
+        run->request.step = STEP(RESUME);
+        backup_round(run, run->edge.deadline_us, delay_us);
     }
 }
 
-static void backup_leave(struct backup_run *run)
+static void backup_round(struct backup_run *run, uint64_t deadline_us, uint64_t delay_us)
 {
-    if (atomic_fetch_sub(&run->open, 1) == 1) {
-        run->task.run = backup_round_ended;
-        runtime_post(run->edge.service->runtime, 0, &run->task);
-    }
-}
-
-static void backup_part_done(struct shard_call *call)
-{
-    backup_leave(CONTAINER_OF(call, struct backup_part, call)->run);
-}
-
-static void backup_round(struct backup_run *run, uint64_t deadline_us)
-{
-    atomic_store(&run->open, 1); /* the round must not end while it is being sent */
+    scatter_reset(&run->scatter);
     for (size_t i = 0; i < run->part_count; i++) {
         struct backup_part *part = &run->parts[i];
-        if (part->pinned) {
+        if (part->pinned && run->request.step != STEP(ABORT)) {
             continue;
         }
-        part->query = (struct replica_query){.kind = REPLICA_QUERY_MESSAGE,
-                                             .message.method = REPLICA_METHOD_BACKUP};
-        shard_call_init_read(&part->call, part->shard.shard_id, &part->query,
-                             &part->answer);
-        part->call.arena = &part->arena;
-        part->call.deadline_us = deadline_us;
-        part->call.done = backup_part_done;
-        atomic_fetch_add(&run->open, 1);
-        enum status status =
-            message_pack(&run->request.base, &part->arena, &part->query.message.request);
-        status = status == STATUS_OK
-                     ? runtime_submit(run->edge.service->runtime, &part->call)
-                     : status;
-        if (status != STATUS_OK) {
-            part->call.status = status;
-            backup_leave(run);
-        }
+        struct shard_request *request =
+            scatter_add(&run->scatter, to_shard(part->shard.shard_id));
+        shard_request_message(request, REPLICA_METHOD_BACKUP, &run->request.base,
+                              &souk__internal__v1__shard_backup_response__descriptor);
+        request->user = part;
+        request->deadline_us = deadline_us;
+        request->delay_us = delay_us;
     }
-    backup_leave(run);
+    scatter_run(&run->scatter, backup_round_ended);
 }
 
 static void backup_add_part(struct backup_run *run, struct backup_shard shard)
 {
-    struct backup_part *part = &run->parts[run->part_count++];
-    part->run = run;
-    part->shard = shard;
-    arena_init(&part->arena, NULL, 0, 0);
+    run->parts[run->part_count++].shard = shard;
 }
 
 static void backup_begin(struct rpc_call *rpc,
                          const Souk__V1__BeginBackupRequest *request, void *context)
 {
-    struct edge edge;
+    struct backup_run *run = EDGE_NEW(run, context, rpc);
     (void)request;
-    if (!edge_begin(&edge, context, rpc)) {
+    if (run == NULL) {
         return;
     }
-    const struct shard_map *map = edge.service->map;
+    const struct shard_map *map = run->edge.service->map;
     size_t count = 1 + (size_t)shard_map_count(map, SHARD_MAP_SKU) +
                    shard_map_count(map, SHARD_MAP_CUSTOMER);
-    struct backup_run *run = arena_zalloc(edge.arena, sizeof *run);
-    struct backup_part *parts = arena_zalloc(edge.arena, count * sizeof *parts);
-    if (run == NULL || parts == NULL) {
-        edge_fail_memory(&edge);
-        return;
-    }
-    run->edge = edge;
-    run->parts = parts;
+    run->parts =
+        arena_zalloc(arena_child(run->edge.arena, 0), count * sizeof *run->parts);
+    scatter_init(&run->scatter, &run->edge);
     run->started = service_now();
     souk__internal__v1__shard_backup_request__init(&run->request);
     run->request.step = STEP(PAUSE);
@@ -292,23 +226,23 @@ static void backup_begin(struct rpc_call *rpc,
     }
     backup_add_part(run, (struct backup_shard){.shard_id = DIRECTORY_SHARD_ID,
                                                .table = KEY_TABLE_DIRECTORY});
-    backup_round(run, run->started.monotonic_us + BACKUP_PAUSE_ROUND_US);
+    backup_round(run, run->started.monotonic_us + BACKUP_PAUSE_ROUND_US, 0);
 }
 
 struct backup_reading {
     struct edge edge;
     uint64_t backup_id;
-    struct shard_call call;
-    struct replica_query query;
-    struct replica_answer answer;
+    struct shard_request request;
 };
 
-static void backup_page_read(struct shard_call *call)
+static void backup_page_read(struct shard_request *request)
 {
-    struct backup_reading *reading = CONTAINER_OF(call, struct backup_reading, call);
+    struct backup_reading *reading =
+        CONTAINER_OF(request, struct backup_reading, request);
     Souk__V1__ReadBackupResponse response = SOUK__V1__READ_BACKUP_RESPONSE__INIT;
-    const Souk__Internal__V1__ShardBackupResponse *shard = NULL;
-    enum status status = backup_unpack(call, &shard);
+    const Souk__Internal__V1__ShardBackupResponse *shard = request->response;
+    const struct shard_call *call = &request->call;
+    enum status status = request->status;
     bool failed = false;
     if (status == STATUS_SHARD_MOVING || status == STATUS_NOT_LEADER ||
         status == STATUS_EPOCH_CHANGED) {
@@ -340,57 +274,39 @@ static void backup_page_read(struct shard_call *call)
     souk__v1__backup_service__read_backup__reply(reading->edge.rpc, &response);
 }
 
-static enum status backup_ask_page(struct backup_reading *reading, struct slice token)
-{
-    Souk__Internal__V1__ShardBackupRequest request =
-        SOUK__INTERNAL__V1__SHARD_BACKUP_REQUEST__INIT;
-    struct shard_call *call = &reading->call;
-    struct reader reader;
-    reader_init(&reader, token);
-    request.step = STEP(READ);
-    request.backup_id = reading->backup_id = read_le64(&reader);
-    /* Any index: the pinned state is asked for, of a replica that need not lead any more. */
-    reading->query = (struct replica_query){.kind = REPLICA_QUERY_MESSAGE,
-                                            .at_index = 1,
-                                            .message.method = REPLICA_METHOD_BACKUP};
-    shard_call_init_read(call, read_varint(&reader), &reading->query, &reading->answer);
-    call->at_node = read_varint(&reader);
-    struct slice key = read_bytes(&reader);
-    if (reader_finish(&reader) != STATUS_OK || call->at_node == 0 ||
-        request.backup_id == 0) {
-        return STATUS_BAD_TOKEN;
-    }
-    request.from_key = (ProtobufCBinaryData){key.size, (uint8_t *)(uintptr_t)key.data};
-    call->arena = reading->edge.arena;
-    call->deadline_us = reading->edge.deadline_us;
-    call->done = backup_page_read;
-    TRY(message_pack(&request.base, call->arena, &reading->query.message.request));
-    return runtime_submit(reading->edge.service->runtime, call);
-}
-
 static void backup_read_page(struct rpc_call *rpc,
                              const Souk__V1__ReadBackupRequest *request, void *context)
 {
-    struct edge edge;
-    if (!edge_begin(&edge, context, rpc)) {
-        return;
-    }
-    struct backup_reading *reading = arena_zalloc(edge.arena, sizeof *reading);
-    if (reading == NULL) {
-        edge_fail_memory(&edge);
-        return;
-    }
-    reading->edge = edge;
+    struct backup_reading *reading = EDGE_NEW(reading, context, rpc);
     struct slice token = slice_of(request->page_token.data, request->page_token.len);
+    Souk__Internal__V1__ShardBackupRequest asked =
+        SOUK__INTERNAL__V1__SHARD_BACKUP_REQUEST__INIT;
     struct problem problem;
-    if (token_open(edge.service, TOKEN_BACKUP, &token, NULL, &problem) != STATUS_OK) {
-        edge_fail(&edge, &problem);
+    struct reader reader;
+    if (reading == NULL) {
         return;
     }
-    enum status status = backup_ask_page(reading, token);
-    if (status != STATUS_OK) {
-        edge_fail_status(&edge, status);
+    if (token_open(context, TOKEN_BACKUP, &token, NULL, &problem) != STATUS_OK) {
+        edge_fail(&reading->edge, &problem);
+        return;
     }
+    reader_init(&reader, token);
+    asked.step = STEP(READ);
+    asked.backup_id = reading->backup_id = read_le64(&reader);
+    uint64_t shard_id = read_varint(&reader);
+    uint64_t node_id = read_varint(&reader);
+    struct slice key = read_bytes(&reader);
+    if (reader_finish(&reader) != STATUS_OK || node_id == 0 || asked.backup_id == 0) {
+        edge_fail_status(&reading->edge, STATUS_BAD_TOKEN);
+        return;
+    }
+    asked.from_key = (ProtobufCBinaryData){key.size, (uint8_t *)(uintptr_t)key.data};
+    shard_request_init(&reading->request, &reading->edge, to_replica(shard_id, node_id));
+    shard_request_message(&reading->request, REPLICA_METHOD_BACKUP, &asked.base,
+                          &souk__internal__v1__shard_backup_response__descriptor);
+    /* Any index: the pinned state is asked for, of a replica that need not lead any more. */
+    reading->request.query.at_index = 1;
+    shard_request_send(&reading->request, backup_page_read);
 }
 
 void backup_service_register(struct service *service, struct rpc_server *server)

@@ -21,35 +21,15 @@ enum cluster_change_kind {
 
 struct cluster_change {
     struct edge edge;
-    struct shard_call call;
+    struct shard_request request;
     enum cluster_change_kind kind;
     struct directory_command command;
-    struct slice bytes;
-    struct replica_outcome outcome;
     char peer_address[DIRECTORY_ADDRESS_BYTES_MAX + 1];
     /* Of a transfer: whom to ask first. */
-    struct replica_query query;
-    struct replica_answer answer;
     uint64_t shard_id;
     uint64_t node_id;
     void (*allowed)(struct cluster_change *change); /* continues a manual change */
 };
-
-static struct cluster_change *change_new(struct service *service, struct rpc_call *rpc)
-{
-    struct edge edge;
-    struct cluster_change *change;
-    if (!edge_begin(&edge, service, rpc)) {
-        return NULL;
-    }
-    change = arena_zalloc(edge.arena, sizeof *change);
-    if (change == NULL) {
-        edge_fail_memory(&edge);
-        return NULL;
-    }
-    change->edge = edge;
-    return change;
-}
 
 /* --- Refusals ------------------------------------------------------------------------ */
 
@@ -122,19 +102,18 @@ static void change_reply_init(struct cluster_change *change)
     souk__v1__cluster_service__init_cluster__reply(change->edge.rpc, &response);
 }
 
-static void change_done(struct shard_call *call)
+static void change_done(struct shard_request *request)
 {
-    struct cluster_change *change = CONTAINER_OF(call, struct cluster_change, call);
+    struct cluster_change *change = CONTAINER_OF(request, struct cluster_change, request);
     struct rpc_call *rpc = change->edge.rpc;
-    uint64_t replica_id = change->outcome.directory.replica_id;
-    if (call->status != STATUS_OK) {
-        edge_fail_status(&change->edge, call->status);
+    if (edge_failed(&change->edge, request->call.status)) {
         return;
     }
-    if (change->outcome.status != STATUS_OK) {
-        change_refuse(change, change->outcome.status);
+    if (request->status != STATUS_OK) {
+        change_refuse(change, request->status);
         return;
     }
+    uint64_t replica_id = request->outcomes[0].directory.replica_id;
     Souk__V1__AddReplicaResponse added = SOUK__V1__ADD_REPLICA_RESPONSE__INIT;
     Souk__V1__RemoveReplicaResponse removed = SOUK__V1__REMOVE_REPLICA_RESPONSE__INIT;
     Souk__V1__RemoveNodeResponse node = SOUK__V1__REMOVE_NODE_RESPONSE__INIT;
@@ -156,28 +135,15 @@ static void change_done(struct shard_call *call)
     }
 }
 
-static void change_send(struct cluster_change *change, shard_call_done *done)
-{
-    change->call.arena = change->edge.arena;
-    change->call.deadline_us = change->edge.deadline_us;
-    change->call.done = done;
-    enum status status = runtime_submit(change->edge.service->runtime, &change->call);
-    if (status != STATUS_OK) {
-        edge_fail_status(&change->edge, status);
-    }
-}
-
 static void change_propose(struct cluster_change *change,
-                           const struct directory_command *command, shard_call_done *done)
+                           const struct directory_command *command,
+                           shard_request_done *done)
 {
-    if (command_encode_directory(command, change->edge.arena, &change->bytes) !=
-        STATUS_OK) {
-        edge_fail_memory(&change->edge);
-        return;
-    }
-    shard_call_init_propose(&change->call, DIRECTORY_SHARD_ID, &change->bytes, 1,
-                            &change->outcome);
-    change_send(change, done);
+    struct shard_request *request = &change->request;
+    shard_request_init(request, &change->edge, to_metadata());
+    request->status = command_encode_directory(command, request->arena,
+                                               shard_request_commands(request, 1));
+    shard_request_send(request, done);
 }
 
 static void change_submit(struct cluster_change *change)
@@ -187,18 +153,12 @@ static void change_submit(struct cluster_change *change)
 
 /* This node's copy of the directory may predate a pause, so a refusal is confirmed through the
  * log. */
-static void change_guard_read(struct shard_call *call)
+static void change_guard_read(struct shard_request *request)
 {
-    struct cluster_change *change = CONTAINER_OF(call, struct cluster_change, call);
-    bool confirmed = call->kind == SHARD_CALL_PROPOSE;
+    struct cluster_change *change = CONTAINER_OF(request, struct cluster_change, request);
+    bool confirmed = request->kind == SHARD_CALL_PROPOSE;
     struct directory directory;
-    directory_init(&directory);
-    enum status status = call->status;
-    if (status == STATUS_OK) {
-        status = directory_decode(confirmed ? change->outcome.directory.bytes
-                                            : change->answer.directory,
-                                  &directory);
-    }
+    enum status status = shard_request_directory(request, &directory);
     bool managed = directory.generation > 0 && !directory.spec.paused;
     directory_close(&directory);
     if (status != STATUS_OK) {
@@ -218,10 +178,9 @@ static void change_guard(struct cluster_change *change,
                          void (*allowed)(struct cluster_change *change))
 {
     change->allowed = allowed;
-    change->query = (struct replica_query){.kind = REPLICA_QUERY_DIRECTORY};
-    shard_call_init_read(&change->call, DIRECTORY_SHARD_ID, &change->query,
-                         &change->answer);
-    change_send(change, change_guard_read);
+    shard_request_init(&change->request, &change->edge, to_metadata());
+    change->request.query.kind = REPLICA_QUERY_DIRECTORY;
+    shard_request_send(&change->request, change_guard_read);
 }
 
 static enum status change_add_places(struct cluster_change *change)
@@ -254,7 +213,7 @@ void cluster_init(struct rpc_call *rpc, const Souk__V1__InitClusterRequest *requ
                   void *context)
 {
     struct service *service = context;
-    struct cluster_change *change = change_new(service, rpc);
+    struct cluster_change *change = EDGE_NEW(change, service, rpc);
     struct problem problem;
     (void)request;
     if (change == NULL) {
@@ -283,7 +242,7 @@ void cluster_init(struct rpc_call *rpc, const Souk__V1__InitClusterRequest *requ
 static void change_one(struct rpc_call *rpc, void *context, enum cluster_change_kind kind,
                        const struct directory_command *command)
 {
-    struct cluster_change *change = change_new(context, rpc);
+    struct cluster_change *change = EDGE_NEW(change, context, rpc);
     struct problem problem;
     if (change == NULL) {
         return;
@@ -331,12 +290,12 @@ void cluster_remove_replica(struct rpc_call *rpc,
 
 /* --- Leadership ---------------------------------------------------------------------- */
 
-static void transfer_done(struct shard_call *call)
+static void transfer_done(struct shard_request *request)
 {
-    struct cluster_change *change = CONTAINER_OF(call, struct cluster_change, call);
+    struct cluster_change *change = CONTAINER_OF(request, struct cluster_change, request);
     Souk__V1__TransferLeaderResponse response = SOUK__V1__TRANSFER_LEADER_RESPONSE__INIT;
-    if (call->status != STATUS_OK) {
-        change_refuse(change, call->status);
+    if (request->status != STATUS_OK) {
+        change_refuse(change, request->status);
         return;
     }
     souk__v1__cluster_service__transfer_leader__reply(change->edge.rpc, &response);
@@ -353,13 +312,12 @@ static bool transfer_is_silent(const struct replica_status *leader, uint64_t rep
 }
 
 /* The leader's members say which replica lives on the node. */
-static void transfer_asked(struct shard_call *call)
+static void transfer_asked(struct shard_request *request)
 {
-    struct cluster_change *change = CONTAINER_OF(call, struct cluster_change, call);
-    const struct raft_members *members = &change->answer.replica.members;
+    struct cluster_change *change = CONTAINER_OF(request, struct cluster_change, request);
+    const struct raft_members *members = &request->answer.replica.members;
     uint64_t replica_id = 0;
-    if (call->status != STATUS_OK) {
-        edge_fail_status(&change->edge, call->status);
+    if (edge_failed(&change->edge, request->status)) {
         return;
     }
     for (uint32_t i = 0; i < members->count; i++) {
@@ -373,7 +331,7 @@ static void transfer_asked(struct shard_call *call)
         return;
     }
     /* Trying is not harmless: the shard takes no write until the leader gives up. */
-    if (transfer_is_silent(&change->answer.replica, replica_id)) {
+    if (transfer_is_silent(&request->answer.replica, replica_id)) {
         struct problem problem;
         problem_set(&problem, STATUS_NOT_FOUND, "node_id",
                     "the shard's leader hears nothing of node %llu; souk cluster status "
@@ -382,23 +340,22 @@ static void transfer_asked(struct shard_call *call)
         edge_fail(&change->edge, &problem);
         return;
     }
-    shard_call_init_transfer(&change->call, change->shard_id, replica_id);
-    change_send(change, transfer_done);
+    shard_request_transfer(request, replica_id);
+    shard_request_send(request, transfer_done);
 }
 
 static void transfer_begin(struct cluster_change *change)
 {
-    change->query =
+    shard_request_init(&change->request, &change->edge, to_shard(change->shard_id));
+    change->request.query =
         (struct replica_query){.kind = REPLICA_QUERY_STATUS, .at_leader = true};
-    shard_call_init_read(&change->call, change->shard_id, &change->query,
-                         &change->answer);
-    change_send(change, transfer_asked);
+    shard_request_send(&change->request, transfer_asked);
 }
 
 void cluster_transfer(struct rpc_call *rpc,
                       const Souk__V1__TransferLeaderRequest *request, void *context)
 {
-    struct cluster_change *change = change_new(context, rpc);
+    struct cluster_change *change = EDGE_NEW(change, context, rpc);
     struct problem problem;
     if (change == NULL) {
         return;

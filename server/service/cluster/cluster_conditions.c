@@ -23,7 +23,6 @@ enum {
     CONDITIONS_OF_NODE_MAX = 11 + DIRECTORY_NODES_MAX,
     CONDITIONS_LEAD_FAILING_S = 600, /* a quote lasts as long, so fresh ones fail */
     CONDITIONS_MESSAGE_BYTES = 400,
-    CONDITIONS_ARENA_BYTES_MAX = 1 << 20,
 };
 
 /* Conditions in the making, and the node that new ones are about. */
@@ -206,142 +205,75 @@ bool conditions_desk_serve(struct service *service, struct shard_call *call)
 
 /* --- On the node that was called ------------------------------------------------------- */
 
-struct survey_part {
-    struct survey *survey;
-    struct shard_call call;
-    struct arena arena;
-};
-
-struct survey {
-    struct edge edge;
-    struct shard_call call; /* for the directory */
-    struct replica_query query;
-    struct replica_answer answer;
-    _Atomic(size_t) open;
-    size_t part_count;
-    struct survey_part *parts;
-};
-
-static void survey_collect(struct conditions *list, const struct shard_call *call)
+static void survey_collect(struct conditions *list, const struct shard_request *part)
 {
-    ProtobufCMessage *message = NULL;
-    list->node_id = call->at_node;
-    if (call->status == STATUS_OK &&
-        message_unpack(&souk__v1__get_cluster_response__descriptor, call->reply,
-                       list->reply.arena, &message) == STATUS_OK) {
-        const Souk__V1__GetClusterResponse *report = (const void *)message;
+    const Souk__V1__GetClusterResponse *report = part->response;
+    list->node_id = part->to.node_id;
+    if (part->status == STATUS_OK) {
         for (size_t i = 0; i < report->n_conditions; i++) {
             conditions_append(list, report->conditions[i]);
         }
-    } else if (call->status != STATUS_NOT_FOUND) {
+    } else if (part->status != STATUS_NOT_FOUND) {
         /* Whether it is down or only slow shows in its replicas. */
         conditions_add(list, "NO_RESPONSE", false,
                        "it did not report its condition; check that it runs");
     }
 }
 
-static void survey_part_ended(struct survey *survey)
+static void survey_reply(struct edge_many *many)
 {
     struct conditions list;
-    if (atomic_fetch_sub(&survey->open, 1) != 1) {
-        return;
-    }
-    conditions_init(&list, survey->edge.arena,
-                    survey->part_count * CONDITIONS_OF_NODE_MAX);
-    for (size_t i = 0; i < survey->part_count; i++) {
-        survey_collect(&list, &survey->parts[i].call);
-        arena_close(&survey->parts[i].arena);
+    conditions_init(&list, many->edge.arena,
+                    (size_t)many->scatter.part_count * CONDITIONS_OF_NODE_MAX);
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        survey_collect(&list, many->scatter.parts[p]);
     }
     if (list.reply.failed) {
-        edge_fail_memory(&survey->edge);
+        edge_fail_memory(&many->edge);
     } else {
-        souk__v1__cluster_service__get_cluster__reply(survey->edge.rpc, &list.response);
+        souk__v1__cluster_service__get_cluster__reply(many->edge.rpc, &list.response);
     }
 }
 
-static void survey_part_done(struct shard_call *call)
+static void survey_nodes_known(struct edge_many *many)
 {
-    survey_part_ended(CONTAINER_OF(call, struct survey_part, call)->survey);
-}
-
-static void survey_ask(struct survey *survey, struct survey_part *part, uint64_t node_id)
-{
-    struct service *service = survey->edge.service;
-    struct shard_call *call = &part->call;
-    uint64_t wait_us = (uint64_t)rpc_call_time_left_us(survey->edge.rpc) / 2;
-    part->survey = survey;
-    arena_init(&part->arena, NULL, 0, CONDITIONS_ARENA_BYTES_MAX);
-    shard_call_init_node(call, node_id, slice_from_string(CONDITIONS_QUESTION));
-    call->arena = &part->arena;
-    call->deadline_us = service_now().monotonic_us +
-                        (wait_us < CONDITIONS_WAIT_US ? wait_us : CONDITIONS_WAIT_US);
-    call->done = survey_part_done;
-    if (node_id == service->options.node_id) {
-        (void)conditions_desk_serve(service, call);
-        return;
-    }
-    enum status status = runtime_submit(service->runtime, call);
-    if (status != STATUS_OK) {
-        call->status = status;
-        survey_part_ended(survey);
+    if (!edge_failed(&many->edge,
+                     cluster_ask_nodes(many, slice_from_string(CONDITIONS_QUESTION),
+                                       &souk__v1__get_cluster_response__descriptor,
+                                       CONDITIONS_WAIT_US))) {
+        edge_many_submit(many, survey_reply);
     }
 }
 
-static void survey_ask_all(struct survey *survey, const struct directory *directory)
+enum status cluster_ask_nodes(struct edge_many *many, struct slice question,
+                              const ProtobufCMessageDescriptor *response_type,
+                              uint64_t wait_max_us)
 {
-    /* A standalone store lists no node. */
-    size_t count = directory->node_count > 0 ? directory->node_count : 1;
-    survey->parts = arena_zalloc(survey->edge.arena, count * sizeof *survey->parts);
-    if (survey->parts == NULL) {
-        edge_fail_memory(&survey->edge);
-        return;
-    }
-    survey->part_count = count;
-    atomic_init(&survey->open, count + 1);
-    for (size_t i = 0; i < count; i++) {
-        survey_ask(survey, &survey->parts[i],
-                   directory->node_count > 0 ? directory->nodes[i].node_id
-                                             : survey->edge.service->options.node_id);
-    }
-    survey_part_ended(survey);
-}
-
-static void survey_nodes_known(struct shard_call *call)
-{
-    struct survey *survey = CONTAINER_OF(call, struct survey, call);
+    struct scatter *scatter = &many->scatter;
+    uint64_t wait_us = (uint64_t)rpc_call_time_left_us(many->edge.rpc) / 2;
     struct directory directory;
-    directory_init(&directory);
-    enum status status = call->status != STATUS_OK
-                             ? call->status
-                             : directory_decode(survey->answer.directory, &directory);
-    if (status == STATUS_OK) {
-        survey_ask_all(survey, &directory);
-    } else {
-        edge_fail_status(&survey->edge, status);
+    enum status status =
+        shard_request_directory(scatter->parts[scatter->part_count - 1], &directory);
+    many->edge.deadline_us =
+        service_now().monotonic_us + (wait_us < wait_max_us ? wait_us : wait_max_us);
+    for (size_t i = 0; i < directory.node_count; i++) {
+        shard_request_node(scatter_add(scatter, to_metadata()),
+                           directory.nodes[i].node_id, question, response_type);
+    }
+    uint64_t self = many->edge.service->options.node_id;
+    if (directory_find_node(&directory, self) == NULL) { /* as in a standalone store */
+        shard_request_node(scatter_add(scatter, to_metadata()), self, question,
+                           response_type);
     }
     directory_close(&directory);
+    return status;
 }
 
 void cluster_get_conditions(struct service *service, struct rpc_call *rpc)
 {
-    struct edge edge;
-    if (!edge_begin(&edge, service, rpc)) {
-        return;
-    }
-    struct survey *survey = arena_zalloc(edge.arena, sizeof *survey);
-    if (survey == NULL) {
-        edge_fail_memory(&edge);
-        return;
-    }
-    survey->edge = edge;
-    survey->query.kind = REPLICA_QUERY_DIRECTORY;
-    shard_call_init_read(&survey->call, DIRECTORY_SHARD_ID, &survey->query,
-                         &survey->answer);
-    survey->call.arena = edge.arena;
-    survey->call.deadline_us = edge.deadline_us;
-    survey->call.done = survey_nodes_known;
-    enum status status = runtime_submit(service->runtime, &survey->call);
-    if (status != STATUS_OK) {
-        edge_fail_status(&survey->edge, status);
+    struct edge_many *many = edge_many_new(service, rpc, NULL);
+    if (many != NULL) {
+        scatter_add(&many->scatter, to_metadata())->query.kind = REPLICA_QUERY_DIRECTORY;
+        edge_many_submit(many, survey_nodes_known);
     }
 }

@@ -3,9 +3,14 @@
 #ifndef SOUK_SERVER_SERVICE_CLUSTER_CLUSTER_CONDITIONS_H
 #define SOUK_SERVER_SERVICE_CLUSTER_CLUSTER_CONDITIONS_H
 
-struct rpc_call;
-struct service;
+#include "server/service/call/edge_many.h"
 
 void cluster_get_conditions(struct service *service, struct rpc_call *rpc);
+
+/* After a round whose last part read the metadata: adds the question for every node. Silent nodes
+ * are awaited for half of the call's time at most. */
+MUST_USE enum status cluster_ask_nodes(struct edge_many *many, struct slice question,
+                                       const ProtobufCMessageDescriptor *response_type,
+                                       uint64_t wait_max_us);
 
 #endif

@@ -29,7 +29,7 @@ struct placement_report {
 static struct placement_group report_group(const struct placement_report *report,
                                            unsigned index)
 {
-    const struct edge_part *part = &report->many->parts[index];
+    const struct shard_request *part = report->many->scatter.parts[index];
     struct placement_group group = {.shard_id = part->call.shard_id};
     if (part->call.status == STATUS_OK) {
         tend_see(&part->answer.replica, &group);
@@ -184,7 +184,7 @@ static void report_send(struct edge_many *many, const struct directory *director
 {
     struct placement_report report = {.many = many,
                                       .directory = directory,
-                                      .shard_count = many->part_count - 2,
+                                      .shard_count = many->scatter.part_count - 2,
                                       .reply = {.arena = many->edge.arena},
                                       .response = SOUK__V1__GET_PLACEMENT_RESPONSE__INIT};
     Souk__V1__GetPlacementResponse *response = &report.response;
@@ -215,20 +215,13 @@ static void report_send(struct edge_many *many, const struct directory *director
 
 static void report_gathered(struct edge_many *many)
 {
-    const struct edge_part *last = &many->parts[many->part_count - 1];
     struct directory directory;
-    directory_init(&directory);
-    enum status status = last->call.status;
-    if (status == STATUS_OK) {
-        status = directory_decode(last->answer.directory, &directory);
-    }
-    if (status == STATUS_OK) {
+    if (!edge_failed(&many->edge, shard_request_directory(
+                                      many->scatter.parts[many->scatter.part_count - 1],
+                                      &directory))) {
         report_send(many, &directory);
-    } else {
-        edge_fail_status(&many->edge, status);
     }
     directory_close(&directory);
-    edge_many_done(many);
 }
 
 void cluster_get_placement(struct rpc_call *rpc,
@@ -236,33 +229,14 @@ void cluster_get_placement(struct rpc_call *rpc,
 {
     struct service *service = context;
     struct edge_many *many = edge_many_new(service, rpc, request);
-    unsigned skus = shard_map_count(service->map, SHARD_MAP_SKU);
-    unsigned shards = skus + shard_map_count(service->map, SHARD_MAP_CUSTOMER);
-    struct fan_groups groups = {.count = shards + 2};
     if (many == NULL) {
         return;
-    }
-    groups.groups = arena_zalloc(many->edge.arena, groups.count * sizeof *groups.groups);
-    if (groups.groups == NULL || !edge_many_parts(many, &groups, SHARD_MAP_SKU)) {
-        edge_fail_memory(&many->edge);
-        return;
-    }
-    for (unsigned i = 0; i < groups.count; i++) {
-        struct edge_part *part = &many->parts[i];
-        part->call.shard_id = DIRECTORY_SHARD_ID;
-        if (i < shards) {
-            part->call.shard_id =
-                shard_map_range(service->map,
-                                i < skus ? SHARD_MAP_SKU : SHARD_MAP_CUSTOMER,
-                                i < skus ? i : i - skus)
-                    ->shard_id;
-        }
-        part->query.kind = i <= shards ? REPLICA_QUERY_STATUS : REPLICA_QUERY_DIRECTORY;
-        part->query.at_leader = i <= shards;
     }
     uint64_t wait_us = service_now().monotonic_us + PLACEMENT_LEADER_WAIT_US;
     if (wait_us < many->edge.deadline_us) {
         many->edge.deadline_us = wait_us;
     }
+    cluster_ask_groups(&many->scatter, true);
+    scatter_add(&many->scatter, to_metadata())->query.kind = REPLICA_QUERY_DIRECTORY;
     edge_many_submit(many, report_gathered);
 }

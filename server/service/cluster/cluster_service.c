@@ -180,8 +180,8 @@ static Souk__V1__Shard *cluster_shard(const struct edge_many *many, unsigned pla
 {
     const struct service *service = many->edge.service;
     unsigned shards = cluster_shard_count(service->map);
-    bool led = many->parts[place].call.status == STATUS_OK;
-    const struct edge_part *part = &many->parts[led ? place : place + shards];
+    bool led = many->scatter.parts[place]->call.status == STATUS_OK;
+    const struct shard_request *part = many->scatter.parts[led ? place : place + shards];
     enum shard_map_table table = SHARD_MAP_SKU;
     const struct shard_range *range = cluster_range(service->map, place, &table);
     struct replica_status planned;
@@ -321,21 +321,25 @@ static void cluster_reply(struct edge_many *many, const struct directory *direct
 
 static void cluster_got(struct edge_many *many)
 {
-    unsigned shards = cluster_shard_count(many->edge.service->map);
-    const struct edge_part *last = &many->parts[2 * shards];
     struct directory directory;
-    directory_init(&directory);
-    enum status status = last->call.status;
-    if (status == STATUS_OK) {
-        status = directory_decode(last->answer.directory, &directory);
-    }
-    if (status == STATUS_OK) {
+    if (!edge_failed(&many->edge, shard_request_directory(
+                                      many->scatter.parts[many->scatter.part_count - 1],
+                                      &directory))) {
         cluster_reply(many, &directory);
-    } else {
-        edge_fail_status(&many->edge, status);
     }
     directory_close(&directory);
-    edge_many_done(many);
+}
+
+void cluster_ask_groups(struct scatter *scatter, bool at_leader)
+{
+    const struct shard_map *map = scatter->edge->service->map;
+    for (unsigned p = 0; p < cluster_shard_count(map); p++) {
+        enum shard_map_table table;
+        const struct shard_range *range = cluster_range(map, p, &table);
+        scatter_add(scatter, range != NULL ? to_shard(range->shard_id) : to_metadata())
+            ->query =
+            (struct replica_query){.kind = REPLICA_QUERY_STATUS, .at_leader = at_leader};
+    }
 }
 
 static void cluster_get(struct rpc_call *rpc, const Souk__V1__GetClusterRequest *request,
@@ -347,30 +351,16 @@ static void cluster_get(struct rpc_call *rpc, const Souk__V1__GetClusterRequest 
         return;
     }
     struct edge_many *many = edge_many_new(service, rpc, request);
-    unsigned shards = cluster_shard_count(service->map);
-    struct fan_groups groups = {.count = 2 * shards + 1};
     if (many == NULL) {
         return;
     }
-    groups.groups = arena_zalloc(many->edge.arena, groups.count * sizeof *groups.groups);
-    if (groups.groups == NULL || !edge_many_parts(many, &groups, SHARD_MAP_SKU)) {
-        edge_fail_memory(&many->edge);
-        return;
-    }
-    for (unsigned p = 0; p < 2 * shards; p++) {
-        enum shard_map_table table;
-        const struct shard_range *range = cluster_range(service->map, p % shards, &table);
-        many->parts[p].call.shard_id =
-            range != NULL ? range->shard_id : (uint64_t)DIRECTORY_SHARD_ID;
-        many->parts[p].query.kind = REPLICA_QUERY_STATUS;
-        many->parts[p].query.at_leader = p < shards;
-    }
-    many->parts[2 * shards].call.shard_id = DIRECTORY_SHARD_ID;
-    many->parts[2 * shards].query.kind = REPLICA_QUERY_DIRECTORY;
     uint64_t wait_us = service_now().monotonic_us + CLUSTER_LEADER_WAIT_US;
     if (wait_us < many->edge.deadline_us) {
         many->edge.deadline_us = wait_us;
     }
+    cluster_ask_groups(&many->scatter, true);
+    cluster_ask_groups(&many->scatter, false);
+    scatter_add(&many->scatter, to_metadata())->query.kind = REPLICA_QUERY_DIRECTORY;
     edge_many_submit(many, cluster_got);
 }
 

@@ -23,9 +23,7 @@ struct spec_apply {
     struct edge edge;
     const Souk__V1__ApplyClusterSpecRequest *request;
     struct spec spec;
-    struct shard_call call;
-    struct slice command;
-    struct replica_outcome outcome;
+    struct shard_request proposal;
     struct reply reply;
     Souk__V1__ApplyClusterSpecResponse response;
 };
@@ -174,38 +172,22 @@ static void apply_add_step(void *context, const struct directory *directory,
 /* --- The call -------------------------------------------------------------------------- */
 
 static void apply_propose(struct spec_apply *apply,
-                          const struct directory_command *command, shard_call_done *done)
+                          const struct directory_command *command,
+                          shard_request_done *done)
 {
-    if (command_encode_directory(command, apply->edge.arena, &apply->command) !=
-        STATUS_OK) {
-        edge_fail_memory(&apply->edge);
-        return;
-    }
-    shard_call_init_propose(&apply->call, DIRECTORY_SHARD_ID, &apply->command, 1,
-                            &apply->outcome);
-    apply->call.arena = apply->edge.arena;
-    apply->call.deadline_us = apply->edge.deadline_us;
-    apply->call.done = done;
-    enum status status = runtime_submit(apply->edge.service->runtime, &apply->call);
-    if (status != STATUS_OK) {
-        edge_fail_status(&apply->edge, status);
-    }
+    shard_request_init(&apply->proposal, &apply->edge, to_metadata());
+    apply->proposal.status = command_encode_directory(
+        command, apply->edge.arena, shard_request_commands(&apply->proposal, 1));
+    shard_request_send(&apply->proposal, done);
 }
 
-static enum status apply_status(const struct spec_apply *apply)
+static void apply_stored(struct shard_request *proposal)
 {
-    return apply->call.status != STATUS_OK ? apply->call.status : apply->outcome.status;
-}
-
-static void apply_stored(struct shard_call *call)
-{
-    struct spec_apply *apply = CONTAINER_OF(call, struct spec_apply, call);
-    if (apply_status(apply) != STATUS_OK) {
-        edge_fail_status(&apply->edge, apply_status(apply));
-        return;
+    struct spec_apply *apply = CONTAINER_OF(proposal, struct spec_apply, proposal);
+    if (!edge_failed(&apply->edge, proposal->status)) {
+        souk__v1__cluster_service__apply_cluster_spec__reply(apply->edge.rpc,
+                                                             &apply->response);
     }
-    souk__v1__cluster_service__apply_cluster_spec__reply(apply->edge.rpc,
-                                                         &apply->response);
 }
 
 /* Fills the response by applying `command` to `directory`, a copy. */
@@ -247,18 +229,15 @@ static enum status apply_preview(struct spec_apply *apply, struct directory *dir
                          : STATUS_OK;
 }
 
-static void apply_read(struct shard_call *call)
+static void apply_read(struct shard_request *proposal)
 {
-    struct spec_apply *apply = CONTAINER_OF(call, struct spec_apply, call);
+    struct spec_apply *apply = CONTAINER_OF(proposal, struct spec_apply, proposal);
     const Souk__V1__ApplyClusterSpecRequest *request = apply->request;
     struct directory directory;
     struct problem problem;
-    directory_init(&directory);
-    enum status status = apply_status(apply);
-    if (status == STATUS_OK) {
-        status = directory_decode(apply->outcome.directory.bytes, &directory);
-    }
+    enum status status = shard_request_directory(proposal, &directory);
     if (status != STATUS_OK) {
+        directory_close(&directory);
         /* Only a read has failed, whatever became of its log entry. */
         edge_fail_status(&apply->edge,
                          status == STATUS_OUTCOME_UNKNOWN ? STATUS_QUORUM_LOST : status);
@@ -274,7 +253,7 @@ static void apply_read(struct shard_call *call)
     if (status != STATUS_OK) {
         edge_fail(&apply->edge, &problem);
     } else if (request->validate_only || !apply->response.changed) {
-        apply_stored(call);
+        apply_stored(proposal);
     } else {
         apply_propose(apply, &command, apply_stored);
     }
@@ -285,18 +264,12 @@ void cluster_apply_spec(struct rpc_call *rpc,
 {
     struct service *service = context;
     struct problem problem;
-    struct edge edge;
-    if (!edge_begin(&edge, service, rpc)) {
-        return;
-    }
-    struct spec_apply *apply = arena_zalloc(edge.arena, sizeof *apply);
+    struct spec_apply *apply = EDGE_NEW(apply, context, rpc);
     if (apply == NULL) {
-        edge_fail_memory(&edge);
         return;
     }
-    apply->edge = edge;
     apply->request = request;
-    apply->reply.arena = edge.arena;
+    apply->reply.arena = apply->edge.arena;
     souk__v1__apply_cluster_spec_response__init(&apply->response);
     if (service_require_level(service, FEATURE_LEVEL_2, "a cluster manifest", &problem) !=
             STATUS_OK ||

@@ -24,4 +24,8 @@ size_t cluster_preview_limit(const struct spec *spec);
 void cluster_get_placement(struct rpc_call *rpc,
                            const Souk__V1__GetPlacementRequest *request, void *context);
 
+struct scatter;
+/* Adds a status read of each SKU shard, each customer shard and the metadata group, in that order. */
+void cluster_ask_groups(struct scatter *scatter, bool at_leader);
+
 #endif

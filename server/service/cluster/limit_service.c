@@ -9,41 +9,10 @@
 
 struct limit_call {
     struct edge edge;
-    struct shard_call call;
-    struct replica_query query;
-    struct replica_answer answer;
-    struct slice command;
-    struct replica_outcome outcome;
+    struct shard_request request;
     enum cluster_limit limit;
     int64_t value;
 };
-
-/* NULL when the call has been answered. */
-static struct limit_call *limit_begin(struct service *service, struct rpc_call *rpc)
-{
-    struct edge edge;
-    if (!edge_begin(&edge, service, rpc)) {
-        return NULL;
-    }
-    struct limit_call *limit = arena_zalloc(edge.arena, sizeof *limit);
-    if (limit == NULL) {
-        edge_fail_memory(&edge);
-        return NULL;
-    }
-    limit->edge = edge;
-    return limit;
-}
-
-static void limit_submit(struct limit_call *limit, shard_call_done *done)
-{
-    limit->call.arena = limit->edge.arena;
-    limit->call.deadline_us = limit->edge.deadline_us;
-    limit->call.done = done;
-    enum status status = runtime_submit(limit->edge.service->runtime, &limit->call);
-    if (status != STATUS_OK) {
-        edge_fail_status(&limit->edge, status);
-    }
-}
 
 static void limit_describe(struct reply *reply, enum cluster_limit limit, int64_t value,
                            Souk__V1__Limit *out)
@@ -72,24 +41,21 @@ static void limit_reply_list(struct edge *edge, const struct cluster_limits *lim
     }
 }
 
-static void limit_listed(struct shard_call *call)
+static void limit_listed(struct shard_request *request)
 {
-    struct limit_call *limit = CONTAINER_OF(call, struct limit_call, call);
+    struct limit_call *limit = CONTAINER_OF(request, struct limit_call, request);
     struct cluster_limits limits;
-    enum status status = call->status == STATUS_OK
-                             ? cluster_limits_decode(limit->answer.response, &limits)
-                             : call->status;
-    if (status == STATUS_OK) {
+    if (!edge_failed(&limit->edge, request->status) &&
+        !edge_failed(&limit->edge,
+                     cluster_limits_decode(request->answer.response, &limits))) {
         limit_reply_list(&limit->edge, &limits);
-    } else {
-        edge_fail_status(&limit->edge, status);
     }
 }
 
 static void limit_list(struct rpc_call *rpc, const Souk__V1__ListLimitsRequest *request,
                        void *context)
 {
-    struct limit_call *limit = limit_begin(context, rpc);
+    struct limit_call *limit = EDGE_NEW(limit, context, rpc);
     struct problem problem;
     (void)request;
     if (limit == NULL) {
@@ -100,19 +66,18 @@ static void limit_list(struct rpc_call *rpc, const Souk__V1__ListLimitsRequest *
         edge_fail(&limit->edge, &problem);
         return;
     }
-    limit->query = (struct replica_query){.kind = REPLICA_QUERY_MESSAGE,
-                                          .message.method = REPLICA_METHOD_LIMITS};
-    shard_call_init_read(&limit->call, DIRECTORY_SHARD_ID, &limit->query, &limit->answer);
-    limit_submit(limit, limit_listed);
+    shard_request_init(&limit->request, &limit->edge, to_metadata());
+    shard_request_message(&limit->request, REPLICA_METHOD_LIMITS, NULL, NULL);
+    shard_request_send(&limit->request, limit_listed);
 }
 
-static void limit_was_set(struct shard_call *call)
+static void limit_was_set(struct shard_request *request)
 {
-    struct limit_call *limit = CONTAINER_OF(call, struct limit_call, call);
+    struct limit_call *limit = CONTAINER_OF(request, struct limit_call, request);
     Souk__V1__SetLimitResponse response = SOUK__V1__SET_LIMIT_RESPONSE__INIT;
     Souk__V1__Limit row;
     struct reply reply = {.arena = limit->edge.arena};
-    enum status status = call->status == STATUS_OK ? limit->outcome.status : call->status;
+    enum status status = request->status;
     limit_describe(&reply, limit->limit, limit->value, &row);
     if (status != STATUS_OK || reply.failed) {
         edge_fail_status(&limit->edge, status != STATUS_OK ? status : STATUS_TOO_LARGE);
@@ -127,23 +92,22 @@ static void limit_was_set(struct shard_call *call)
 static void limit_set(struct rpc_call *rpc, const Souk__V1__SetLimitRequest *request,
                       void *context)
 {
-    struct limit_call *limit = limit_begin(context, rpc);
+    struct limit_call *limit = EDGE_NEW(limit, context, rpc);
     struct problem problem;
     if (limit == NULL) {
         return;
     }
+    shard_request_init(&limit->request, &limit->edge, to_metadata());
     if (service_require_level(context, FEATURE_LEVEL_2, "SetLimit", &problem) !=
             STATUS_OK ||
         cluster_limits_command(slice_from_string(request->name), request->value,
                                limit->edge.arena, &problem, &limit->limit,
-                               &limit->command) != STATUS_OK) {
+                               shard_request_commands(&limit->request, 1)) != STATUS_OK) {
         edge_fail(&limit->edge, &problem);
         return;
     }
     limit->value = request->value;
-    shard_call_init_propose(&limit->call, DIRECTORY_SHARD_ID, &limit->command, 1,
-                            &limit->outcome);
-    limit_submit(limit, limit_was_set);
+    shard_request_send(&limit->request, limit_was_set);
 }
 
 void limit_service_register(struct service *service, struct rpc_server *server)

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * souk.v1.PurgeService. One call asks, one after another:
- *
- *     each customer shard's leader for its log index --> the directory for the nodes
- *         --> each node whether it has purged through those indexes
+ * souk.v1.PurgeService. One call asks each customer shard's leader for its log index, and then
+ * each node whether it has purged through those indexes.
  *
  * Nothing is remembered between calls, so any node can serve the next one.
  */
@@ -13,6 +11,7 @@
 #include "proto/souk/v1/purge.grpc-c.h"
 #include "server/runtime/purger.h"
 #include "server/service/call/service_private.h"
+#include "server/service/cluster/cluster_conditions.h"
 #include "server/service/convert/reply.h"
 #include "shard/base/memory.h"
 #include "shard/placement/directory.h"
@@ -87,193 +86,99 @@ bool purge_desk_serve(struct service *service, struct shard_call *call)
 
 /* --- On the node that was called ------------------------------------------------------- */
 
-struct purge {
-    struct edge edge;
-    struct reply reply;
-    const Souk__V1__PurgeErasedRequest *request;
-    Souk__V1__PurgeErasedResponse response;
-    struct slice question;
-    size_t nodes_asked;
-    struct shard_call call;
-    struct replica_query query;
-    struct replica_answer answer;
-};
-
-static void purge_submit(struct purge *purge, uint64_t deadline_us, shard_call_done *done)
+static void purge_fill_node(struct reply *reply, const struct shard_request *part,
+                            Souk__V1__NodePurge *node)
 {
-    struct service *service = purge->edge.service;
-    struct shard_call *call = &purge->call;
-    call->arena = purge->edge.arena;
-    call->deadline_us = deadline_us;
-    call->done = done;
-    if (call->kind == SHARD_CALL_NODE && call->at_node == service->options.node_id) {
-        (void)purge_desk_serve(service, call);
-        return;
-    }
-    enum status status = runtime_submit(service->runtime, call);
-    if (status != STATUS_OK) {
-        edge_fail_status(&purge->edge, status);
-    }
-}
-
-static void purge_node_answered(struct shard_call *call);
-
-static void purge_ask_node(struct purge *purge)
-{
-    size_t left = purge->response.n_nodes - purge->nodes_asked;
-    if (purge->reply.failed) {
-        edge_fail_memory(&purge->edge);
-    } else if (left == 0) {
-        souk__v1__purge_service__purge_erased__reply(purge->edge.rpc, &purge->response);
-    } else {
-        /* Silent nodes must leave time for the others, and for the response. */
-        uint64_t wait_us = (uint64_t)rpc_call_time_left_us(purge->edge.rpc) / (left + 1);
-        shard_call_init_node(&purge->call,
-                             purge->response.nodes[purge->nodes_asked]->node_id,
-                             purge->question);
-        purge_submit(purge,
-                     service_now().monotonic_us +
-                         (wait_us < PURGE_NODE_WAIT_US ? wait_us : PURGE_NODE_WAIT_US),
-                     purge_node_answered);
-    }
-}
-
-static void purge_node_answered(struct shard_call *call)
-{
-    struct purge *purge = CONTAINER_OF(call, struct purge, call);
-    Souk__V1__NodePurge *node = purge->response.nodes[purge->nodes_asked++];
-    ProtobufCMessage *message = NULL;
-    if (call->status == STATUS_OK &&
-        message_unpack(&souk__v1__node_purge__descriptor, call->reply, call->arena,
-                       &message) == STATUS_OK) {
-        const Souk__V1__NodePurge *told = (const void *)message;
-        node->done = told->done;
-        node->waiting_for = told->waiting_for;
+    souk__v1__node_purge__init(node);
+    if (part->status == STATUS_OK) {
+        *node = *(const Souk__V1__NodePurge *)part->response;
     } else {
         node->waiting_for = reply_text(
-            &purge->reply,
-            slice_from_string(call->status == STATUS_NOT_FOUND
-                                  ? "the node to be upgraded"
-                                  : "the node to respond; start it or remove it"));
+            reply, slice_from_string(part->status == STATUS_NOT_FOUND
+                                         ? "the node to be upgraded"
+                                         : "the node to respond; start it or remove it"));
     }
-    purge->response.done = purge->response.done && node->done;
-    purge_ask_node(purge);
+    node->node_id = part->to.node_id;
 }
 
-static void purge_add_node(struct purge *purge, uint64_t node_id)
+static void purge_reply(struct edge_many *many)
 {
-    Souk__V1__NodePurge *node = reply_alloc(&purge->reply, sizeof *node);
-    if (!purge->reply.failed) {
-        souk__v1__node_purge__init(node);
-        node->node_id = node_id;
-        purge->response.nodes[purge->response.n_nodes++] = node;
+    Souk__V1__PurgeErasedResponse *response = many->user;
+    struct reply reply = {.arena = many->scatter.arena};
+    response->n_nodes = many->scatter.part_count;
+    response->nodes = (Souk__V1__NodePurge **)reply_array(&reply, response->n_nodes,
+                                                          sizeof **response->nodes);
+    response->done = true;
+    for (size_t i = 0; i < response->n_nodes; i++) {
+        purge_fill_node(&reply, many->scatter.parts[i], response->nodes[i]);
+        response->done = response->done && response->nodes[i]->done;
     }
-}
-
-static void purge_make_question(struct purge *purge)
-{
-    Souk__V1__PurgeErasedRequest request = SOUK__V1__PURGE_ERASED_REQUEST__INIT;
-    request.positions = purge->response.positions;
-    request.n_positions = purge->response.n_positions;
-    size_t prefix = sizeof PURGE_QUESTION - 1;
-    size_t size = prefix + protobuf_c_message_get_packed_size(&request.base);
-    uint8_t *bytes = reply_alloc(&purge->reply, size);
-    if (bytes != NULL) {
-        memcpy(bytes, PURGE_QUESTION, prefix);
-        (void)protobuf_c_message_pack(&request.base, bytes + prefix);
-        purge->question = slice_of(bytes, size);
-    }
-}
-
-static void purge_nodes_known(struct shard_call *call)
-{
-    struct purge *purge = CONTAINER_OF(call, struct purge, call);
-    uint64_t self = purge->edge.service->options.node_id;
-    struct directory directory;
-    directory_init(&directory);
-    enum status status = call->status != STATUS_OK
-                             ? call->status
-                             : directory_decode(purge->answer.directory, &directory);
-    purge->response.nodes =
-        reply_alloc(&purge->reply, (directory.node_count + 1) * sizeof(void *));
-    purge_add_node(purge, self); /* a standalone store lists no node */
-    for (size_t i = 0; i < directory.node_count; i++) {
-        if (directory.nodes[i].node_id != self) {
-            purge_add_node(purge, directory.nodes[i].node_id);
-        }
-    }
-    directory_close(&directory);
-    if (status != STATUS_OK) {
-        edge_fail_status(&purge->edge, status);
-        return;
-    }
-    purge_make_question(purge);
-    purge->response.done = true;
-    purge_ask_node(purge);
-}
-
-static void purge_shard_answered(struct shard_call *call);
-
-static void purge_ask_shard(struct purge *purge)
-{
-    const struct shard_map *map = purge->edge.service->map;
-    unsigned next = (unsigned)purge->response.n_positions;
-    bool shard = next < shard_map_count(map, SHARD_MAP_CUSTOMER);
-    purge->query = (struct replica_query){.kind = shard ? REPLICA_QUERY_MEMBERS
-                                                        : REPLICA_QUERY_DIRECTORY};
-    shard_call_init_read(&purge->call,
-                         shard ? shard_map_range(map, SHARD_MAP_CUSTOMER, next)->shard_id
-                               : DIRECTORY_SHARD_ID,
-                         &purge->query, &purge->answer);
-    purge_submit(purge, purge->edge.deadline_us,
-                 shard ? purge_shard_answered : purge_nodes_known);
+    souk__v1__purge_service__purge_erased__reply(many->edge.rpc, response);
 }
 
 /* A position from the request is never above the log, which a node would wait for in vain. */
-static void purge_shard_answered(struct shard_call *call)
+static void purge_fill_position(const Souk__V1__PurgeErasedRequest *request,
+                                const struct shard_call *call,
+                                Souk__V1__PurgePosition *out)
 {
-    struct purge *purge = CONTAINER_OF(call, struct purge, call);
-    Souk__V1__PurgePosition *position = reply_alloc(&purge->reply, sizeof *position);
-    if (call->status != STATUS_OK || position == NULL) {
-        edge_fail_status(&purge->edge,
-                         position != NULL ? call->status : STATUS_TOO_LARGE);
-        return;
-    }
-    souk__v1__purge_position__init(position);
-    position->shard_id = call->shard_id;
-    position->log_index = call->stamp.log_index;
-    for (size_t i = 0; i < purge->request->n_positions; i++) {
-        const Souk__V1__PurgePosition *given = purge->request->positions[i];
-        if (given->shard_id == position->shard_id &&
-            given->log_index < position->log_index) {
-            position->log_index = given->log_index;
+    souk__v1__purge_position__init(out);
+    out->shard_id = call->shard_id;
+    out->log_index = call->stamp.log_index;
+    for (size_t i = 0; i < request->n_positions; i++) {
+        const Souk__V1__PurgePosition *given = request->positions[i];
+        if (given->shard_id == out->shard_id && given->log_index < out->log_index) {
+            out->log_index = given->log_index;
         }
     }
-    purge->response.positions[purge->response.n_positions++] = position;
-    purge_ask_shard(purge);
+}
+
+static void purge_positions_known(struct edge_many *many)
+{
+    struct scatter *scatter = &many->scatter;
+    struct reply reply = {.arena = scatter->arena};
+    Souk__V1__PurgeErasedRequest asked = SOUK__V1__PURGE_ERASED_REQUEST__INIT;
+    Souk__V1__PurgeErasedResponse *response = reply_alloc(&reply, sizeof *response);
+    if (edge_failed(&many->edge, scatter_status(scatter))) {
+        return;
+    }
+    asked.n_positions = scatter->part_count - 1;
+    asked.positions = (Souk__V1__PurgePosition **)reply_array(&reply, asked.n_positions,
+                                                              sizeof **asked.positions);
+    for (size_t i = 0; i < asked.n_positions; i++) {
+        purge_fill_position(many->request, &scatter->parts[i]->call, asked.positions[i]);
+    }
+    souk__v1__purge_erased_response__init(response);
+    response->positions = asked.positions;
+    response->n_positions = asked.n_positions;
+    many->user = response;
+    size_t prefix = sizeof PURGE_QUESTION - 1;
+    size_t size = prefix + protobuf_c_message_get_packed_size(&asked.base);
+    uint8_t *question = reply_alloc(&reply, size);
+    memcpy(question, PURGE_QUESTION, prefix);
+    (void)protobuf_c_message_pack(&asked.base, question + prefix);
+    if (!edge_failed(&many->edge, cluster_ask_nodes(many, slice_of(question, size),
+                                                    &souk__v1__node_purge__descriptor,
+                                                    PURGE_NODE_WAIT_US))) {
+        edge_many_submit(many, purge_reply);
+    }
+}
+
+static enum status purge_ask_position(struct shard_request *part, void *user)
+{
+    (void)user;
+    part->query.kind = REPLICA_QUERY_MEMBERS;
+    return STATUS_OK;
 }
 
 static void purge_erased(struct rpc_call *rpc,
                          const Souk__V1__PurgeErasedRequest *request, void *context)
 {
-    struct edge edge;
-    if (!edge_begin(&edge, context, rpc)) {
-        return;
+    struct edge_many *many = edge_many_new(context, rpc, request);
+    if (many != NULL) {
+        (void)scatter_all(&many->scatter, SHARD_MAP_CUSTOMER, purge_ask_position, NULL);
+        scatter_add(&many->scatter, to_metadata())->query.kind = REPLICA_QUERY_DIRECTORY;
+        edge_many_submit(many, purge_positions_known);
     }
-    struct purge *purge = arena_zalloc(edge.arena, sizeof *purge);
-    Souk__V1__PurgePosition **positions =
-        arena_zalloc(edge.arena, shard_map_count(edge.service->map, SHARD_MAP_CUSTOMER) *
-                                     sizeof(void *));
-    if (purge == NULL || positions == NULL) {
-        edge_fail_memory(&edge);
-        return;
-    }
-    purge->edge = edge;
-    purge->reply.arena = edge.arena;
-    purge->request = request;
-    souk__v1__purge_erased_response__init(&purge->response);
-    purge->response.positions = positions;
-    purge_ask_shard(purge);
 }
 
 void purge_service_register(struct service *service, struct rpc_server *server)

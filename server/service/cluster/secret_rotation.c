@@ -27,39 +27,29 @@ static void rotation_confirmed(struct confirm *confirm)
     rotation->done(rotation);
 }
 
-static void rotation_applied(struct shard_call *call)
+static void rotation_applied(struct shard_request *request)
 {
-    struct secret_rotation *rotation = CONTAINER_OF(call, struct secret_rotation, call);
-    enum status status =
-        call->status == STATUS_OK ? rotation->outcome.status : call->status;
-    if (status != STATUS_OK) {
-        edge_fail_status(rotation->edge, status);
+    struct secret_rotation *rotation =
+        CONTAINER_OF(request, struct secret_rotation, request);
+    if (edge_failed(rotation->edge, request->status)) {
         return;
     }
-    rotation->secret_id = rotation->outcome.directory.replica_id;
+    rotation->secret_id = request->outcomes[0].directory.replica_id;
     rotation->confirm = (struct confirm){.edge = rotation->edge,
                                          .shard_id = DIRECTORY_SHARD_ID,
-                                         .index = call->stamp.log_index,
+                                         .index = request->call.stamp.log_index,
                                          .done = rotation_confirmed};
     confirm_start(&rotation->confirm);
 }
 
 static void rotation_propose(struct secret_rotation *rotation)
 {
-    struct edge *edge = rotation->edge;
-    shard_call_init_propose(&rotation->call, DIRECTORY_SHARD_ID, &rotation->command, 1,
-                            &rotation->outcome);
-    rotation->call.arena = edge->arena;
-    rotation->call.deadline_us = edge->deadline_us;
-    rotation->call.done = rotation_applied;
-    enum status status = token_keys_command(&rotation->secret, rotation->activates,
-                                            edge->arena, &rotation->command);
-    if (status == STATUS_OK) {
-        status = runtime_submit(edge->service->runtime, &rotation->call);
-    }
-    if (status != STATUS_OK) {
-        edge_fail_status(edge, status);
-    }
+    struct shard_request *request = &rotation->request;
+    shard_request_init(request, rotation->edge, to_metadata());
+    request->status =
+        token_keys_command(&rotation->secret, rotation->activates, request->arena,
+                           shard_request_commands(request, 1));
+    shard_request_send(request, rotation_applied);
 }
 
 void secret_rotation_start(struct secret_rotation *rotation)
@@ -86,23 +76,17 @@ static void secret_rotated(struct secret_rotation *rotation)
 static void secret_rotate(struct rpc_call *rpc,
                           const Souk__V1__RotateSecretRequest *request, void *context)
 {
-    struct edge edge;
+    struct secret_call *call = EDGE_NEW(call, context, rpc);
     struct problem problem;
     (void)request;
-    if (!edge_begin(&edge, context, rpc)) {
+    if (call == NULL) {
         return;
     }
     if (service_require_level(context, FEATURE_LEVEL_3, "RotateSecret", &problem) !=
         STATUS_OK) {
-        edge_fail(&edge, &problem);
+        edge_fail(&call->edge, &problem);
         return;
     }
-    struct secret_call *call = arena_zalloc(edge.arena, sizeof *call);
-    if (call == NULL) {
-        edge_fail_memory(&edge);
-        return;
-    }
-    call->edge = edge;
     call->rotation.edge = &call->edge;
     call->rotation.done = secret_rotated;
     secret_rotation_start(&call->rotation);

@@ -22,9 +22,7 @@ struct secret_rotation {
 
     struct secret secret;
     bool activates;
-    struct slice command;
-    struct replica_outcome outcome;
-    struct shard_call call;
+    struct shard_request request;
 };
 
 /* All but "in" is zero. It either fails the edge, or runs `done` on a loop. */

@@ -6,7 +6,6 @@
 #include "proto/souk/v1/shard.grpc-c.h"
 #include "server/coordinator/shard_layout.h"
 #include "server/service/call/service_private.h"
-#include "shard/base/assert.h"
 #include "shard/placement/split.h"
 #include "shard/replica/command.h"
 
@@ -18,65 +17,27 @@ struct split_call {
     struct edge edge;
     uint64_t shard_id;
     uint64_t operation; /* the attempt that this call waits for; 0: none yet */
-    struct shard_call call;
-    struct arena arena; /* of one call to the directory; empty between them */
-    struct slice command;
-    struct replica_outcome outcome;
-    struct replica_query query;
-    struct replica_answer answer;
-    struct runtime_timer timer;
+    struct shard_request request;
+    struct arena *arena; /* of one request */
 };
 
-static void split_answered(struct shard_call *call);
+static void split_answered(struct shard_request *request);
 
-static void split_fail(struct split_call *split, enum status status)
+/* Proposes the command or, without one, reads the metadata after a pause. */
+static void split_send(struct split_call *split, const struct directory_command *command)
 {
-    arena_reset(&split->arena);
-    edge_fail_status(&split->edge, status);
-}
-
-static void split_submit(struct split_call *split)
-{
-    split->call.arena = &split->arena;
-    split->call.deadline_us = split->edge.deadline_us;
-    split->call.done = split_answered;
-    enum status status = runtime_submit(split->edge.service->runtime, &split->call);
-    if (status != STATUS_OK) {
-        split_fail(split, status);
+    struct shard_request *request = &split->request;
+    arena_reset(split->arena);
+    shard_request_init(request, &split->edge, to_metadata());
+    request->arena = split->arena;
+    if (command != NULL) {
+        request->status = command_encode_directory(command, request->arena,
+                                                   shard_request_commands(request, 1));
+    } else {
+        request->query.kind = REPLICA_QUERY_DIRECTORY;
+        request->delay_us = SPLIT_POLL_US;
     }
-}
-
-static void split_propose(struct split_call *split,
-                          const struct directory_command *command)
-{
-    if (command_encode_directory(command, &split->arena, &split->command) != STATUS_OK) {
-        split_fail(split, STATUS_TOO_LARGE);
-        return;
-    }
-    shard_call_init_propose(&split->call, DIRECTORY_SHARD_ID, &split->command, 1,
-                            &split->outcome);
-    split_submit(split);
-}
-
-static void split_poll(struct runtime_timer *timer, struct moment now)
-{
-    struct split_call *split = CONTAINER_OF(timer, struct split_call, timer);
-    (void)now;
-    split->query = (struct replica_query){.kind = REPLICA_QUERY_DIRECTORY};
-    shard_call_init_read(&split->call, DIRECTORY_SHARD_ID, &split->query, &split->answer);
-    split_submit(split);
-}
-
-/* On the directory's loop. */
-static void split_poll_later(struct split_call *split)
-{
-    struct runtime *runtime = split->edge.service->runtime;
-    unsigned loop;
-    bool found = runtime_loop_of(runtime, DIRECTORY_SHARD_ID, &loop);
-    ASSERT(found);
-    split->timer.fire = split_poll;
-    runtime_timer_set(runtime, loop, &split->timer,
-                      service_now().monotonic_us + SPLIT_POLL_US);
+    shard_request_send(request, split_answered);
 }
 
 static enum status split_check(const struct split_call *split,
@@ -135,8 +96,8 @@ static void split_begin(struct split_call *split, const struct directory *direct
                     &problem) != STATUS_OK) {
         edge_fail(&split->edge, &problem);
     } else {
-        split_propose(
-            split, &(struct directory_command){.kind = DIRECTORY_SPLIT, .split = &begin});
+        split_send(split,
+                   &(struct directory_command){.kind = DIRECTORY_SPLIT, .split = &begin});
     }
     buffer_close(&bytes);
     layout_close(&seed);
@@ -159,36 +120,21 @@ static void split_go_on(struct split_call *split, const struct directory *direct
         souk__v1__shard_service__split_shard__reply(split->edge.rpc, &response);
     } else if (children != NULL || layout->splitting_id != 0 ||
                layout->operation < split->operation) {
-        split_poll_later(split);
+        split_send(split, NULL);
     } else {
         split_begin(split, directory);
     }
 }
 
-static void split_answered(struct shard_call *call)
+static void split_answered(struct shard_request *request)
 {
-    struct split_call *split = CONTAINER_OF(call, struct split_call, call);
-    bool proposed = call->kind == SHARD_CALL_PROPOSE;
+    struct split_call *split = CONTAINER_OF(request, struct split_call, request);
     struct directory directory;
-    enum status status =
-        call->status == STATUS_OK && proposed ? split->outcome.status : call->status;
-    if (status ==
-        STATUS_ETAG_MISMATCH) { /* another split came first, or a repeat of this */
-        arena_reset(&split->arena);
-        split_poll_later(split);
-        return;
-    }
-    directory_init(&directory);
-    if (status == STATUS_OK) {
-        status = directory_decode(proposed ? split->outcome.directory.bytes
-                                           : split->answer.directory,
-                                  &directory);
-    }
-    arena_reset(&split->arena);
-    if (status == STATUS_OK) {
+    enum status status = shard_request_directory(request, &directory);
+    if (status == STATUS_ETAG_MISMATCH) {
+        split_send(split, NULL); /* another split came first, or a repeat of this */
+    } else if (!edge_failed(&split->edge, status)) {
         split_go_on(split, &directory);
-    } else {
-        split_fail(split, status);
     }
     directory_close(&directory);
 }
@@ -197,24 +143,18 @@ static void split_shard(struct rpc_call *rpc, const Souk__V1__SplitShardRequest 
                         void *context)
 {
     struct problem problem;
-    struct edge edge;
-    if (!edge_begin(&edge, context, rpc)) {
-        return;
-    }
-    if (service_require_level(edge.service, FEATURE_LEVEL_2, "splitting a shard",
-                              &problem) != STATUS_OK) {
-        edge_fail(&edge, &problem);
-        return;
-    }
-    struct split_call *split = arena_zalloc(edge.arena, sizeof *split);
+    struct split_call *split = EDGE_NEW(split, context, rpc);
     if (split == NULL) {
-        edge_fail_memory(&edge);
         return;
     }
-    split->edge = edge;
+    if (service_require_level(context, FEATURE_LEVEL_2, "splitting a shard", &problem) !=
+        STATUS_OK) {
+        edge_fail(&split->edge, &problem);
+        return;
+    }
     split->shard_id = request->shard_id;
-    arena_init(&split->arena, NULL, 0, 0);
-    split_propose(split, &(struct directory_command){.kind = DIRECTORY_TICK});
+    split->arena = arena_child(split->edge.arena, 0);
+    split_send(split, &(struct directory_command){.kind = DIRECTORY_TICK});
 }
 
 void shard_service_register(struct service *service, struct rpc_server *server)

@@ -14,10 +14,8 @@
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/secret_rotation.h"
 #include "server/service/token.h"
-#include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
-#include "shard/replica/message.h"
 
 enum {
     UPGRADE_PAUSE_US = 20 * 1000,
@@ -30,14 +28,11 @@ struct upgrade {
     uint32_t previous_level;
     unsigned step; /* 0: the check; then the data shards; then the directory */
     uint64_t step_started_us;
-    struct shard_call call;
-    struct replica_query query;
-    struct replica_answer answer;
-    struct runtime_timer timer;
+    struct shard_request request;
     struct secret_rotation rotation;
 };
 
-static void upgrade_ask(struct runtime_timer *timer, struct moment now);
+static void upgrade_ask(struct upgrade *upgrade, uint64_t delay_us);
 
 static unsigned upgrade_last_step(const struct shard_map *map)
 {
@@ -81,23 +76,11 @@ static void upgrade_refuse(struct upgrade *upgrade, uint64_t node_id, bool silen
     edge_fail(&upgrade->edge, &problem);
 }
 
-/* On the loop of the shard that was asked. */
-static void upgrade_ask_later(struct upgrade *upgrade, struct moment now)
-{
-    struct runtime *runtime = upgrade->edge.service->runtime;
-    unsigned loop;
-    bool found = runtime_loop_of(runtime, upgrade->call.shard_id, &loop);
-    ASSERT(found);
-    upgrade->timer.fire = upgrade_ask;
-    runtime_timer_set(runtime, loop, &upgrade->timer,
-                      now.monotonic_us + UPGRADE_PAUSE_US);
-}
-
 static void upgrade_has_secret(struct secret_rotation *rotation)
 {
     struct upgrade *upgrade = CONTAINER_OF(rotation, struct upgrade, rotation);
     upgrade->step_started_us = service_now().monotonic_us;
-    upgrade_ask(&upgrade->timer, service_now());
+    upgrade_ask(upgrade, 0);
 }
 
 static void upgrade_next_step(struct upgrade *upgrade, struct moment now)
@@ -110,7 +93,7 @@ static void upgrade_next_step(struct upgrade *upgrade, struct moment now)
         upgrade->rotation.done = upgrade_has_secret;
         secret_rotation_start(&upgrade->rotation);
     } else {
-        upgrade_ask(&upgrade->timer, now);
+        upgrade_ask(upgrade, 0);
     }
 }
 
@@ -132,7 +115,7 @@ static void upgrade_go_on(struct upgrade *upgrade,
         }
     }
     if (!done || (last && service_cluster_level(service) < FEATURE_LEVEL_NEWEST)) {
-        upgrade_ask_later(upgrade, now);
+        upgrade_ask(upgrade, UPGRADE_PAUSE_US);
     } else if (last || upgrade->validate_only) {
         upgrade_reply(upgrade);
     } else {
@@ -140,72 +123,50 @@ static void upgrade_go_on(struct upgrade *upgrade,
     }
 }
 
-static void upgrade_answered(struct shard_call *call)
+static void upgrade_answered(struct shard_request *request)
 {
-    struct upgrade *upgrade = CONTAINER_OF(call, struct upgrade, call);
-    ProtobufCMessage *message = NULL;
-    enum status status = call->status;
-    if (status == STATUS_CHECKSUM && call->travel.sent_to != 0) {
-        upgrade_refuse(upgrade, call->travel.sent_to,
-                       false); /* it does not know the query */
-        return;
-    }
-    if (status == STATUS_OK) {
-        status = message_unpack(&souk__internal__v1__feature_level_response__descriptor,
-                                upgrade->answer.response, call->arena, &message);
-    }
-    const Souk__Internal__V1__FeatureLevelResponse *shard = (const void *)message;
-    if (status == STATUS_OK && shard->n_supported_levels == shard->n_node_ids) {
-        upgrade_go_on(upgrade, shard);
+    struct upgrade *upgrade = CONTAINER_OF(request, struct upgrade, request);
+    const Souk__Internal__V1__FeatureLevelResponse *shard = request->response;
+    uint64_t node_id = request->call.travel.sent_to;
+    if (request->call.status == STATUS_CHECKSUM && node_id != 0) {
+        upgrade_refuse(upgrade, node_id, false); /* it does not know the query */
+    } else if (request->status != STATUS_OK) {
+        edge_fail_status(&upgrade->edge, request->status);
+    } else if (shard->n_supported_levels != shard->n_node_ids) {
+        edge_fail_status(&upgrade->edge, STATUS_INTERNAL);
     } else {
-        edge_fail_status(&upgrade->edge, status != STATUS_OK ? status : STATUS_INTERNAL);
+        upgrade_go_on(upgrade, shard);
     }
 }
 
-static void upgrade_ask(struct runtime_timer *timer, struct moment now)
+static void upgrade_ask(struct upgrade *upgrade, uint64_t delay_us)
 {
-    struct upgrade *upgrade = CONTAINER_OF(timer, struct upgrade, timer);
-    struct edge *edge = &upgrade->edge;
-    Souk__Internal__V1__FeatureLevelRequest request =
+    struct shard_request *request = &upgrade->request;
+    Souk__Internal__V1__FeatureLevelRequest message =
         SOUK__INTERNAL__V1__FEATURE_LEVEL_REQUEST__INIT;
-    (void)now;
-    request.raise_to = upgrade->step == 0 ? 0 : FEATURE_LEVEL_NEWEST;
-    upgrade->query = (struct replica_query){
-        .kind = REPLICA_QUERY_MESSAGE, .message.method = REPLICA_METHOD_FEATURE_LEVEL};
-    shard_call_init_read(&upgrade->call, upgrade_shard(edge->service->map, upgrade->step),
-                         &upgrade->query, &upgrade->answer);
-    upgrade->call.arena = edge->arena;
-    upgrade->call.deadline_us = edge->deadline_us;
-    upgrade->call.done = upgrade_answered;
-    enum status status =
-        message_pack(&request.base, edge->arena, &upgrade->query.message.request);
-    if (status == STATUS_OK) {
-        status = runtime_submit(edge->service->runtime, &upgrade->call);
-    }
-    if (status != STATUS_OK) {
-        edge_fail_status(edge, status);
-    }
+    message.raise_to = upgrade->step == 0 ? 0 : FEATURE_LEVEL_NEWEST;
+    shard_request_init(
+        request, &upgrade->edge,
+        to_shard(upgrade_shard(upgrade->edge.service->map, upgrade->step)));
+    shard_request_message(request, REPLICA_METHOD_FEATURE_LEVEL, &message.base,
+                          &souk__internal__v1__feature_level_response__descriptor);
+    request->delay_us = delay_us;
+    shard_request_send(request, upgrade_answered);
 }
 
 static void upgrade_finalize(struct rpc_call *rpc,
                              const Souk__V1__FinalizeUpgradeRequest *request,
                              void *context)
 {
-    struct edge edge;
-    if (!edge_begin(&edge, context, rpc)) {
-        return;
-    }
-    struct upgrade *upgrade = arena_zalloc(edge.arena, sizeof *upgrade);
+    struct upgrade *upgrade = EDGE_NEW(upgrade, context, rpc);
     if (upgrade == NULL) {
-        edge_fail_memory(&edge);
         return;
     }
     struct moment now = service_now();
-    upgrade->edge = edge;
     upgrade->validate_only = request->validate_only;
-    upgrade->previous_level = service_cluster_level(edge.service);
+    upgrade->previous_level = service_cluster_level(context);
     upgrade->step_started_us = now.monotonic_us;
-    upgrade_ask(&upgrade->timer, now);
+    upgrade_ask(upgrade, 0);
 }
 
 void upgrade_service_register(struct service *service, struct rpc_server *server)

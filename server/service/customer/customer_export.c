@@ -38,13 +38,12 @@ enum {
 struct customer_export {
     struct service *service;
     struct rpc_stream *stream;
-    struct edge edge; /* for what the caller has seen; its rpc answers nothing */
-    char *actor_id;   /* in the call's arena */
+    struct edge
+        edge; /* its rpc answers nothing, and its arena lasts as long as the export */
+    char *actor_id;
     bool visitor;
-    uint64_t deadline_us;
-    struct shard_call call;
     struct replica_query query;
-    struct replica_answer answer;
+    struct shard_request request;
     struct arena page; /* of the answer and of the message made of it */
 
     pthread_mutex_t lock;
@@ -106,7 +105,6 @@ static void export_leave(struct customer_export *export)
     if (!last) {
         return;
     }
-    scatter_close(&export->redemptions.scatter);
     arena_close(&export->page);
     arena_close(&export->profile_memory);
     pthread_mutex_destroy(&export->lock);
@@ -143,7 +141,7 @@ static enum status export_send_first(struct customer_export *export)
 static Souk__V1__ExportedEvent *export_event(struct customer_export *export,
                                              struct reply *reply, uint32_t place)
 {
-    const struct customer_history *history = &export->answer.history;
+    const struct customer_history *history = &export->request.answer.history;
     const struct customer_event *event = &history->events[place];
     const struct persona_member *member = export->member;
     Souk__V1__ExportedEvent *message = reply_alloc(reply, sizeof *message);
@@ -164,7 +162,7 @@ static Souk__V1__ExportedEvent *export_event(struct customer_export *export,
 
 static enum status export_send_page(struct customer_export *export)
 {
-    const struct customer_history *history = &export->answer.history;
+    const struct customer_history *history = &export->request.answer.history;
     struct reply reply = {.arena = &export->page};
     Souk__V1__ExportCustomerResponse message = SOUK__V1__EXPORT_CUSTOMER_RESPONSE__INIT;
     message.events =
@@ -173,7 +171,7 @@ static enum status export_send_page(struct customer_export *export)
         message.events[i] = export_event(export, &reply, i);
     }
     message.n_events = history->event_count;
-    message.stamp = reply_stamp(&reply, &export->call.stamp);
+    message.stamp = reply_stamp(&reply, &export->request.call.stamp);
     return reply.failed ? STATUS_TOO_LARGE
                         : souk__v1__customer_service__export_customer__send(
                               export->stream, &message);
@@ -219,7 +217,7 @@ static bool export_advance(struct customer_export *export)
         }
         return read->page.more;
     }
-    export->below = export->answer.history.next_before;
+    export->below = export->request.answer.history.next_before;
     if (export->below != 0 || export_next_member(export)) {
         return true;
     }
@@ -241,7 +239,7 @@ static bool export_flush(struct customer_export *export)
     if (export->events_done) {
         status = export->redemptions.page.count > 0 ? export_send_redemptions(export)
                                                     : STATUS_OK;
-    } else if (status == STATUS_OK && export->answer.history.event_count > 0) {
+    } else if (status == STATUS_OK && export->request.answer.history.event_count > 0) {
         status = export_send_page(export);
     }
     if (status == STATUS_OVERLOADED) {
@@ -267,8 +265,8 @@ static void export_take_profile(struct customer_export *export)
 {
     export->profiled = true;
     export->refs++; /* for the page that is asked for now */
-    if (export->call.status == STATUS_OK) {
-        export->profile = export->answer.profile;
+    if (export->request.status == STATUS_OK) {
+        export->profile = export->request.answer.profile;
         export->triggers_due = service_cluster_level(export->service) >= FEATURE_LEVEL_2;
     }
     if (export->triggers_due) {
@@ -288,7 +286,7 @@ static bool export_take_member_page(struct customer_export *export,
             return false;
         }
         export->skipping = history->before - export->member->event_count;
-        export->stamp = export->call.stamp;
+        export->stamp = export->request.call.stamp;
     } else if (history->before != export->below ||
                (history->event_count > 0 &&
                 history->recorded_ms[0] > export->stamp.log_time_ms)) {
@@ -307,7 +305,7 @@ static bool export_take_member_page(struct customer_export *export,
 /* False when the export has ended. */
 static bool export_take_page(struct customer_export *export)
 {
-    struct customer_history *history = &export->answer.history;
+    struct customer_history *history = &export->request.answer.history;
     struct problem problem;
     /* What was there at the beginning is no newer than that; else somebody new it is. */
     bool newer =
@@ -319,20 +317,21 @@ static bool export_take_page(struct customer_export *export)
         return false;
     }
     if (!export->begun) {
-        if (edge_check_seen(&export->edge, &export->call.stamp, &problem) != STATUS_OK) {
+        if (edge_check_seen(&export->edge, &export->request.call.stamp, &problem) !=
+            STATUS_OK) {
             export_finish(export, &problem);
             return false;
         }
-        export->stamp = export->call.stamp;
+        export->stamp = export->request.call.stamp;
         export->below = history->before;
     }
     export->sending = true;
     return true;
 }
 
-static void export_answered(struct shard_call *call)
+static void export_answered(struct shard_request *call)
 {
-    struct customer_export *export = CONTAINER_OF(call, struct customer_export, call);
+    struct customer_export *export = CONTAINER_OF(call, struct customer_export, request);
     bool again = false;
     pthread_mutex_lock(&export->lock);
     if (export->finished) {
@@ -340,22 +339,18 @@ static void export_answered(struct shard_call *call)
         return;
     }
     if (export->triggers_due && call->status == STATUS_OK) {
-        call->status = trigger_feed_unpack(export->answer.response,
+        call->status = trigger_feed_unpack(export->request.answer.response,
                                            &export->profile_memory, &export->triggers);
     }
     if (call->status == STATUS_NOT_FOUND && export->profiled && !export->begun &&
         export->persona.view.rows[0].size > 0) {
         call->status = STATUS_OK; /* a persona without events of its own */
-        export->answer.history = (struct customer_history){0};
+        export->request.answer.history = (struct customer_history){0};
     }
     if (!export->profiled &&
         (call->status == STATUS_OK || call->status == STATUS_NOT_FOUND)) {
         export_take_profile(export);
         again = true;
-    } else if (call->status == STATUS_EPOCH_CHANGED &&
-               !shard_map_names(shard_map_newest(export->service->map), call->shard_id)) {
-        export->refs++;
-        again = true; /* a child of the shard has the same events */
     } else if (call->status != STATUS_OK) {
         export_fail(export, call->status,
                     call->status != STATUS_NOT_FOUND ? NULL
@@ -386,10 +381,6 @@ static void export_got_redemptions(struct redemption_read *read)
     if (read->status == STATUS_OK) {
         export->sending = true;
         again = export_flush(export);
-    } else if (read->status == STATUS_EPOCH_CHANGED && !export->finished &&
-               service_newest(export->service) != read->scatter.service) {
-        export->refs++;
-        again = true; /* the children of a split shard have its redemptions */
     } else {
         export_fail(export, read->status, NULL);
     }
@@ -406,8 +397,7 @@ static void export_ask_redemptions(struct customer_export *export)
 {
     struct redemption_read *read = &export->redemptions;
     arena_reset(&export->page);
-    scatter_close(&read->scatter);
-    scatter_init(&read->scatter, service_newest(export->service), export->deadline_us);
+    scatter_reset(&read->scatter);
     redemption_read_start(read, export_got_redemptions);
 }
 
@@ -418,33 +408,21 @@ static void export_ask(struct customer_export *export)
         export_ask_redemptions(export);
         return;
     }
-    struct arena *memory = export->profiled ? &export->page : &export->profile_memory;
-    const struct shard_map *map = shard_map_newest(export->service->map);
-    uint64_t hash = customer_hash(export->query.customer.customer);
+    struct shard_request *request = &export->request;
     export->query.kind = export->profiled ? REPLICA_QUERY_HISTORY : REPLICA_QUERY_PROFILE;
     export->query.customer.before = export->below;
     export->query.customer.count = EXPORT_PAGE_EVENTS;
+    shard_request_init(request, &export->edge,
+                       to_customer(export->query.customer.customer));
+    request->query = export->triggers_due ? export->trigger_query : export->query;
     if (export->profiled) {
         arena_reset(&export->page);
+        request->arena = &export->page;
     }
-    shard_call_init_read(&export->call,
-                         shard_map_range(map, SHARD_MAP_CUSTOMER,
-                                         shard_map_find(map, SHARD_MAP_CUSTOMER, hash))
-                             ->shard_id,
-                         export->triggers_due ? &export->trigger_query : &export->query,
-                         &export->answer);
-    if (export->member == NULL) { /* members were counted by a strong read */
-        export->call.fresh = export->edge.fresh;
+    if (export->member != NULL) { /* members were counted by a strong read */
+        request->fresh = (struct call_freshness){0};
     }
-    export->call.deadline_us = export->deadline_us;
-    export->call.arena = memory;
-    export->call.done = export_answered;
-    enum status status = runtime_submit(export->service->runtime, &export->call);
-    if (status != STATUS_OK) {
-        pthread_mutex_lock(&export->lock);
-        export_fail(export, status, NULL);
-        export_leave(export);
-    }
+    shard_request_send(request, export_answered);
 }
 
 /* --- The stream ---------------------------------------------------------------------- */
@@ -465,7 +443,7 @@ static enum status export_begin(struct customer_export *export,
                                     export->visitor ? request->visitor_id : customer_id);
     enum status status = trigger_feed_pack_customer(
         export->query.customer.customer, &export->profile_memory, &export->trigger_query);
-    ASSERT(status == STATUS_OK); /* the arena is empty */
+    ASSERT(status == STATUS_OK); /* the arena is nearly empty */
     return edge_read_options(&export->edge, request->read, problem);
 }
 
@@ -489,13 +467,15 @@ void customer_export_open(struct rpc_stream *stream,
     struct problem problem;
     export->service = context;
     export->stream = rpc_stream_ref(stream);
-    export->edge = (struct edge){
-        .service = context, .rpc = rpc, .arena = rpc_call_arena(rpc), .request_id = ""};
-    export->deadline_us = (uint64_t)rpc_call_deadline_us(rpc);
+    export->edge = (struct edge){.service = context,
+                                 .rpc = rpc,
+                                 .arena = &export->profile_memory,
+                                 .request_id = "",
+                                 .deadline_us = (uint64_t)rpc_call_deadline_us(rpc)};
     pthread_mutex_init(&export->lock, NULL);
     arena_init(&export->page, NULL, 0, EXPORT_PAGE_BYTES_MAX);
     arena_init(&export->profile_memory, NULL, 0, EXPORT_PAGE_BYTES_MAX);
-    scatter_init(&export->redemptions.scatter, context, export->deadline_us);
+    scatter_init(&export->redemptions.scatter, &export->edge);
     export->refs = 2;
     rpc_stream_set_user(stream, export);
     if (export_begin(export, request, &problem) != STATUS_OK) {
@@ -505,9 +485,7 @@ void customer_export_open(struct rpc_stream *stream,
         return;
     }
     export->persona = (struct persona_read){
-        .service = context,
-        .arena = &export->profile_memory,
-        .deadline_us = export->deadline_us,
+        .edge = &export->edge,
         .query = {.actor = export->query.customer.customer, .counts = true},
         .done = export_persona_read};
     persona_read_start(&export->persona);

@@ -11,83 +11,51 @@
 
 /* --- One message, one answer ------------------------------------------------------- */
 
-struct event_call {
-    struct edge edge;
-    struct event_batch batch;
-};
-
-static void event_reply(struct event_call *call)
+static void event_recorded(struct scatter *scatter)
 {
-    struct event_batch *batch = &call->batch;
-    struct reply reply = {.arena = call->edge.arena};
+    struct event_batch *batch = CONTAINER_OF(scatter, struct event_batch, scatter);
+    struct reply reply = {.arena = batch->edge.arena};
     struct replica_stamp stamps[SESSION_TOKEN_SHARDS_MAX];
     struct event_totals totals;
     Souk__V1__RecordEventsResponse response = SOUK__V1__RECORD_EVENTS_RESPONSE__INIT;
-    unsigned stamp_count = 0;
+    if (edge_failed(&batch->edge, event_batch_status(batch))) {
+        return;
+    }
     event_batch_totals(batch, &reply, &totals);
     response.stored = totals.stored;
     response.duplicates = totals.duplicates;
     response.failures = totals.failures;
     response.n_failures = totals.failure_count;
     response.stamps =
-        reply_alloc(&reply, (batch->part_count + 1) * sizeof *response.stamps);
-    for (unsigned p = 0; p < batch->part_count && !reply.failed; p++) {
-        if (batch->parts[p].call.status != STATUS_OK) {
-            continue;
-        }
-        response.stamps[response.n_stamps++] =
-            reply_stamp(&reply, &batch->parts[p].call.stamp);
-        if (stamp_count < SESSION_TOKEN_SHARDS_MAX) {
-            stamps[stamp_count++] = batch->parts[p].call.stamp;
+        reply_alloc(&reply, (scatter->part_count + 1) * sizeof *response.stamps);
+    for (unsigned p = 0; p < scatter->part_count && !reply.failed; p++) {
+        if (scatter->parts[p]->call.status == STATUS_OK) {
+            response.stamps[response.n_stamps++] =
+                reply_stamp(&reply, &scatter->parts[p]->call.stamp);
         }
     }
     if (reply.failed) {
-        edge_fail_memory(&call->edge);
+        edge_fail_memory(&batch->edge);
         return;
     }
-    edge_trailers(&call->edge, stamps, stamp_count, false);
-    souk__v1__event_service__record_events__reply(call->edge.rpc, &response);
-}
-
-static void event_recorded(struct event_batch *batch)
-{
-    struct event_call *call = batch->user;
-    struct rpc_call *rpc = call->edge.rpc;
-    enum status status = event_batch_status(batch);
-    if (status == STATUS_OK) {
-        event_reply(call);
-    } else {
-        edge_fail_status(&call->edge, status);
-    }
-    event_batch_close(batch);
-    rpc_call_unref(rpc);
+    edge_trailers(&batch->edge, stamps, scatter_stamps(scatter, stamps), false);
+    souk__v1__event_service__record_events__reply(batch->edge.rpc, &response);
 }
 
 static void event_record(struct rpc_call *rpc,
                          const Souk__V1__RecordEventsRequest *request, void *context)
 {
-    struct service *service = context;
-    struct edge edge;
-    struct event_call *call;
+    struct event_batch *batch = EDGE_NEW(batch, context, rpc);
     struct problem problem;
-    if (!edge_begin(&edge, service, rpc)) {
+    if (batch == NULL) {
         return;
     }
-    call = arena_alloc(edge.arena, sizeof *call);
-    if (call == NULL) {
-        edge_fail_memory(&edge);
+    if (event_batch_make(batch, request->events, request->n_events, &problem) !=
+        STATUS_OK) {
+        edge_fail(&batch->edge, &problem);
         return;
     }
-    call->edge = edge;
-    if (event_batch_make(&call->batch, service, request->events, request->n_events,
-                         edge.arena, &problem) != STATUS_OK) {
-        edge_fail(&call->edge, &problem);
-        return;
-    }
-    call->batch.user = call;
-    call->batch.timeline = rpc_call_timeline(rpc);
-    rpc_call_ref(rpc); /* the parts' memory outlives the answer */
-    event_batch_submit(&call->batch, edge.deadline_us, event_recorded);
+    scatter_run(&batch->scatter, event_recorded);
 }
 
 /* --- The stream -------------------------------------------------------------------- */
@@ -131,7 +99,6 @@ static enum status event_stream_answer(struct ordered_stream *ordered, void *use
 static void event_message_free(void *user)
 {
     struct event_message *message = user;
-    event_batch_close(&message->batch);
     rpc_taken_free(message->taken);
 }
 
@@ -140,9 +107,10 @@ static void event_stream_free(struct ordered_stream *ordered)
     free(CONTAINER_OF(ordered, struct event_stream, ordered));
 }
 
-static void event_stream_recorded(struct event_batch *batch)
+static void event_stream_recorded(struct scatter *scatter)
 {
-    struct event_message *message = batch->user;
+    struct event_message *message =
+        CONTAINER_OF(scatter, struct event_message, batch.scatter);
     ordered_stream_complete(&message->stream->ordered, message->sequence);
 }
 
@@ -166,28 +134,23 @@ static void event_stream_message(struct rpc_stream *rpc,
     struct event_stream *stream =
         CONTAINER_OF((struct ordered_stream *)user, struct event_stream, ordered);
     struct rpc_taken *taken = rpc_stream_take(rpc);
-    struct event_message *message = arena_alloc(rpc_taken_arena(taken), sizeof *message);
+    struct arena *arena = rpc_taken_arena(taken);
+    struct event_message *message = arena_alloc(arena_child(arena, 0), sizeof *message);
     struct problem problem;
-    if (message == NULL ||
-        event_batch_make(&message->batch, stream->service, request->events,
-                         request->n_events, rpc_taken_arena(taken),
-                         &problem) != STATUS_OK) {
-        if (message == NULL) {
-            problem_set(&problem, STATUS_TOO_LARGE, "", "%s",
-                        status_text(STATUS_TOO_LARGE));
-        }
+    message->batch.edge = (struct edge){.service = stream->service, .arena = arena};
+    if (event_batch_make(&message->batch, request->events, request->n_events, &problem) !=
+        STATUS_OK) {
         rpc_taken_free(taken);
         ordered_stream_fail(&stream->ordered, &problem);
         return;
     }
     message->stream = stream;
     message->taken = taken;
-    message->batch.user = message;
     if (!ordered_stream_begin(&stream->ordered, message, &message->sequence)) {
         event_message_free(message);
         return;
     }
-    event_batch_submit(&message->batch, 0, event_stream_recorded);
+    scatter_run(&message->batch.scatter, event_stream_recorded);
 }
 
 void event_service_register(struct service *service, struct rpc_server *server)

@@ -8,7 +8,7 @@
 #define SOUK_SERVER_SERVICE_EXPERIMENT_REPORT_CALL_H
 
 #include "proto/souk/v1/report.pb-c.h"
-#include "server/service/call/edge.h"
+#include "server/service/call/shard_request.h"
 #include "server/service/convert/reply.h"
 #include "server/service/experiment/sku_cache.h"
 #include "shard/experiment/report.h"
@@ -26,9 +26,7 @@ struct report_call {
     uint32_t tags[ATTRIBUTION_PLACEMENTS_MAX];
     const char *placements[ATTRIBUTION_PLACEMENTS_MAX];
 
-    struct shard_call call;
-    struct replica_query question;
-    struct replica_answer answer;
+    struct shard_request asked;
     struct arena arena; /* of one page */
     struct report_page page;
     struct segment_set *segments; /* of the page's customers, if by segment */

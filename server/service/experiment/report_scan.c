@@ -130,7 +130,8 @@ static enum status report_take_segments(struct report_call *call, struct slice p
 /* Also notes the SKUs that the page names. */
 static enum status report_take_page(struct report_call *call)
 {
-    TRY(report_page_read(&call->query, call->answer.response, &call->arena, &call->page));
+    TRY(report_page_read(&call->query, call->asked.answer.response, &call->arena,
+                         &call->page));
     call->segments =
         arena_alloc(&call->arena, (call->page.count + 1) * sizeof *call->segments);
     for (size_t i = 0; i < call->page.count; i++) {
@@ -147,35 +148,23 @@ static enum status report_take_page(struct report_call *call)
 
 /* --- Asking ---------------------------------------------------------------------------- */
 
-static void report_answered(struct shard_call *done);
+static void report_answered(struct shard_request *asked);
 
 /* For the pending SKUs, or else for the next page. */
 static void report_ask(struct report_call *call)
 {
-    const struct shard_map *map = shard_map_newest(call->edge.service->map);
-    enum status status = STATUS_OK;
-    uint64_t shard_id;
+    struct shard_request *asked = &call->asked;
+    shard_request_init(asked, &call->edge, to_key(SHARD_MAP_CUSTOMER, call->query.first));
+    asked->arena = &call->arena;
     if (call->skus.pending_count > 0) {
-        shard_id = sku_cache_ask(&call->skus, map, &call->arena, &call->question);
+        asked->to =
+            to_shard(sku_cache_ask(&call->skus, shard_map_newest(call->edge.service->map),
+                                   &call->arena, &asked->query));
     } else {
         arena_reset(&call->arena);
-        shard_id =
-            shard_map_range(map, SHARD_MAP_CUSTOMER,
-                            shard_map_find(map, SHARD_MAP_CUSTOMER, call->query.first))
-                ->shard_id;
-        status = report_page_request(&call->query, &call->arena, &call->question);
+        asked->status = report_page_request(&call->query, &call->arena, &asked->query);
     }
-    call->answer = (struct replica_answer){0};
-    shard_call_init_read(&call->call, shard_id, &call->question, &call->answer);
-    call->call.deadline_us = call->edge.deadline_us;
-    call->call.arena = &call->arena;
-    call->call.done = report_answered;
-    status = status == STATUS_OK
-                 ? runtime_submit(call->edge.service->runtime, &call->call)
-                 : status;
-    if (status != STATUS_OK) {
-        report_fail_status(call, status);
-    }
+    shard_request_send(asked, report_answered);
 }
 
 static bool report_is_over(const struct report_call *call)
@@ -189,21 +178,16 @@ static bool report_is_over(const struct report_call *call)
 static void report_take_answer(void *user)
 {
     struct report_call *call = user;
-    const struct shard_call *done = &call->call;
-    enum status status = done->status;
+    bool skus = call->asked.query.kind == REPLICA_QUERY_INVENTORY;
+    enum status status = call->asked.status;
     struct problem problem;
-    if (status == STATUS_EPOCH_CHANGED &&
-        !shard_map_names(shard_map_newest(call->edge.service->map), done->shard_id)) {
-        report_ask(call); /* the shard was split; one of its children goes on */
-        return;
-    }
-    if (status == STATUS_TOO_LARGE && call->question.kind == REPLICA_QUERY_INVENTORY &&
-        sku_cache_ask_less(&call->skus)) {
+    if (shard_request_met_split(&call->asked) ||
+        (status == STATUS_TOO_LARGE && skus && sku_cache_ask_less(&call->skus))) {
         report_ask(call);
         return;
     }
-    if (status == STATUS_OK && call->question.kind == REPLICA_QUERY_INVENTORY) {
-        sku_cache_take(&call->skus, &call->answer.inventory);
+    if (status == STATUS_OK && skus) {
+        sku_cache_take(&call->skus, &call->asked.answer.inventory);
     } else if (status == STATUS_OK) {
         status = report_take_page(call);
     }
@@ -222,9 +206,9 @@ static void report_take_answer(void *user)
     }
 }
 
-static void report_answered(struct shard_call *done)
+static void report_answered(struct shard_request *asked)
 {
-    struct report_call *call = CONTAINER_OF(done, struct report_call, call);
+    struct report_call *call = CONTAINER_OF(asked, struct report_call, asked);
     edge_continue(&call->edge, true, report_take_answer, call);
 }
 

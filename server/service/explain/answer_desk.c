@@ -21,9 +21,9 @@ struct desk {
     unsigned loop;
     struct runtime_task task;
     desk_step *next;
-    struct shard_call call;
+    struct edge edge;
     struct replica_query query;
-    struct replica_answer answer;
+    struct shard_request request;
     struct together_query together;
     uint64_t *totals; /* NULL: none are asked for, or a shard did not answer */
     bool subscribed;  /* to the actor's shard, when it was asked last */
@@ -73,10 +73,12 @@ static void desk_run(struct runtime_task *task, struct moment now)
     }
 }
 
-static void desk_call_done(struct shard_call *call)
+static void desk_call_done(struct shard_request *request)
 {
-    struct desk *desk = CONTAINER_OF(call, struct desk, call);
-    desk->subscribed = runtime_is_subscribed(desk->service->runtime, call->shard_id);
+    struct desk *desk = CONTAINER_OF(request, struct desk, request);
+    desk->subscribed =
+        request->status == STATUS_OK &&
+        runtime_is_subscribed(desk->service->runtime, request->call.shard_id);
     runtime_post_paced(desk->service->runtime, desk->loop, &desk->task);
 }
 
@@ -84,20 +86,13 @@ static void desk_call_done(struct shard_call *call)
 static void desk_ask(struct desk *desk, unsigned shard, desk_step *next)
 {
     const struct service *service = desk->service;
-    struct shard_call *call = &desk->call;
-    shard_call_init_read(
-        call, shard_map_range(service->map, SHARD_MAP_CUSTOMER, shard)->shard_id,
-        &desk->query, &desk->answer);
-    call->at_node = desk->query.at_index != 0 ? service->options.node_id : 0;
-    call->arena = desk->asked->arena;
-    call->deadline_us = desk->asked->deadline_us;
-    call->done = desk_call_done;
+    shard_request_init(
+        &desk->request, &desk->edge,
+        to_replica(shard_map_range(service->map, SHARD_MAP_CUSTOMER, shard)->shard_id,
+                   desk->query.at_index != 0 ? service->options.node_id : 0));
+    desk->request.query = desk->query;
     desk->next = next;
-    enum status status = runtime_submit(service->runtime, call);
-    if (status != STATUS_OK) {
-        call->status = status;
-        runtime_post_paced(service->runtime, desk->loop, &desk->task);
-    }
+    shard_request_send(&desk->request, desk_call_done);
 }
 
 /* --- The steps, last one first --------------------------------------------------------- */
@@ -125,8 +120,8 @@ static void desk_tell(struct desk *desk, const struct answer_head *head)
 
 static void desk_add(struct desk *desk, const struct answer_head *head)
 {
-    const struct replica_answer *answer = &desk->answer;
-    if (desk->call.status != STATUS_OK ||
+    const struct replica_answer *answer = &desk->request.answer;
+    if (desk->request.status != STATUS_OK ||
         answer->count_count != desk->together.pair_count) {
         desk->totals = NULL;
         desk_tell(desk, head);
@@ -170,8 +165,8 @@ static unsigned desk_actor_shard(const struct desk *desk, const struct answer_he
 
 static void desk_caught_up(struct desk *desk, const struct answer_head *head)
 {
-    if (desk->call.status != STATUS_OK) {
-        desk_end(desk, desk->call.status);
+    if (desk->request.status != STATUS_OK) {
+        desk_end(desk, desk->request.status);
         return;
     }
     desk_count(desk, head);
@@ -189,11 +184,12 @@ static bool desk_is_member(const struct desk *desk, const struct raft_members *m
 
 static void desk_catch_up(struct desk *desk, const struct answer_head *head)
 {
-    if (desk->call.status != STATUS_OK) {
-        desk_end(desk, desk->call.status);
+    if (desk->request.status != STATUS_OK) {
+        desk_end(desk, desk->request.status);
         return;
     }
-    if (!desk_is_member(desk, &desk->answer.replica.members) && !desk->subscribed) {
+    if (!desk_is_member(desk, &desk->request.answer.replica.members) &&
+        !desk->subscribed) {
         /* A replica that was removed hears of no erasure any more. */
         answer_memory_forget(desk->service->answers, head->actor, NULL, NULL);
         desk->asked->reply =
@@ -203,7 +199,7 @@ static void desk_catch_up(struct desk *desk, const struct answer_head *head)
         desk_end(desk, STATUS_NOT_FOUND);
         return;
     }
-    desk->query.at_index = desk->call.stamp.log_index;
+    desk->query.at_index = desk->request.call.stamp.log_index;
     desk_ask(desk, desk_actor_shard(desk, head), desk_caught_up);
 }
 
@@ -222,6 +218,8 @@ void answer_desk_serve(void *context, struct shard_call *call)
     struct desk *desk = memory_zalloc(sizeof *desk);
     desk->service = service_newest(context);
     desk->asked = call;
+    desk->edge = (struct edge){
+        .service = desk->service, .arena = call->arena, .deadline_us = call->deadline_us};
     desk->task.run = desk_run;
     desk->next = desk_begin;
     if (!answer_id_parse(call->question, &desk->id) ||

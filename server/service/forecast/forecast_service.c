@@ -38,10 +38,7 @@ struct forecast_call {
     struct forecast_level levels[LEVELS_MAX];
     size_t level_count;
     char *next_page_token;
-    struct shard_call call;
-    struct replica_query query;
-    struct replica_answer answer;
-    struct arena page; /* of one ledger page; empty between reads */
+    struct shard_request request; /* for the ledger, a page at a time */
     size_t movement_count;
     struct demand_extent extent;
 };
@@ -171,54 +168,31 @@ static bool forecast_take_page(struct forecast_call *run,
     return run->movement_count < most && page->next_page_token.size > 0;
 }
 
-static void forecast_read_page(struct forecast_call *run);
-
 static void forecast_fit_all(void *user)
 {
     struct forecast_call *run = user;
-    forecast_reply(run, &run->call.stamp);
+    forecast_reply(run, &run->request.call.stamp);
 }
 
-static void forecast_page_done(struct shard_call *call)
+static void forecast_page_done(struct shard_request *request)
 {
-    struct forecast_call *run = CONTAINER_OF(call, struct forecast_call, call);
-    const struct inventory_answer *page = &run->answer.inventory;
-    struct slice *token = &run->query.inventory.page_token;
-    enum status status = call->status != STATUS_OK ? call->status : run->answer.status;
-    bool more = status == STATUS_OK && forecast_take_page(run, page);
+    struct forecast_call *run = CONTAINER_OF(request, struct forecast_call, request);
+    const struct inventory_answer *page = &request->answer.inventory;
+    struct slice *token = &request->query.inventory.page_token;
+    bool more = request->status == STATUS_OK && forecast_take_page(run, page);
     if (more) {
         *token = arena_slice(run->edge->arena, page->next_page_token);
-        status = token->size > 0 ? STATUS_OK : STATUS_TOO_LARGE;
+        request->status = token->size > 0 ? STATUS_OK : STATUS_TOO_LARGE;
     }
-    arena_close(&run->page);
-    if (status != STATUS_OK) {
-        edge_fail_status(run->edge, status);
+    arena_reset(request->arena);
+    if (request->status != STATUS_OK) {
+        edge_fail_status(run->edge, request->status);
     } else if (more) {
-        forecast_read_page(run);
+        shard_request_send(request, forecast_page_done);
     } else {
         edge_continue(run->edge,
                       run->level_count * run->history_days > FIT_DAYS_ON_LOOP_MAX,
                       forecast_fit_all, run);
-    }
-}
-
-static void forecast_read_page(struct forecast_call *run)
-{
-    const struct shard_map *map = run->edge->service->map;
-    const struct shard_range *range = shard_map_range(
-        map, SHARD_MAP_SKU, shard_map_find(map, SHARD_MAP_SKU, run->sku_hash));
-    arena_init(&run->page, NULL, 0, 0);
-    arena_charge(&run->page, run->edge->rpc);
-    run->answer = (struct replica_answer){0};
-    shard_call_init_read(&run->call, range->shard_id, &run->query, &run->answer);
-    run->call.fresh = run->edge->fresh;
-    run->call.deadline_us = run->edge->deadline_us;
-    run->call.arena = &run->page;
-    run->call.timeline = rpc_call_timeline(run->edge->rpc);
-    run->call.done = forecast_page_done;
-    enum status status = runtime_submit(run->edge->service->runtime, &run->call);
-    if (status != STATUS_OK) {
-        edge_fail_status(run->edge, status);
     }
 }
 
@@ -254,13 +228,16 @@ static void forecast_read_ledger(struct forecast_call *run,
         forecast_reply(run, stamp);
         return;
     }
+    shard_request_init(&run->request, run->edge, to_key(SHARD_MAP_SKU, run->sku_hash));
+    run->request.arena = arena_child(run->edge->arena, 0);
     /* Of all locations, so that MOVEMENTS_MAX bounds the shard's work too. */
-    run->query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                        .inventory = {.kind = INVENTORY_QUERY_MOVEMENTS,
-                                                      .sku_ids = run->ids,
-                                                      .sku_count = 1,
-                                                      .page_size = LEDGER_PAGE_SIZE}};
-    forecast_read_page(run);
+    run->request.query =
+        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
+                               .inventory = {.kind = INVENTORY_QUERY_MOVEMENTS,
+                                             .sku_ids = run->ids,
+                                             .sku_count = 1,
+                                             .page_size = LEDGER_PAGE_SIZE}};
+    shard_request_send(&run->request, forecast_page_done);
 }
 
 static void forecast_got_level(struct edge_one *one)
@@ -271,15 +248,9 @@ static void forecast_got_level(struct edge_one *one)
     }
 }
 
-/* A list of levels, and the call that waits for it. */
-struct forecast_listing {
-    struct edge_list list;
-    struct forecast_call *run;
-};
-
 static void forecast_got_levels(struct edge_list *list)
 {
-    struct forecast_call *run = CONTAINER_OF(list, struct forecast_listing, list)->run;
+    struct forecast_call *run = list->listing.user;
     struct reply reply = {.arena = list->edge.arena};
     int64_t now_ms = service_now().wall_ms;
     run->next_page_token = edge_list_token(list, &reply);
@@ -288,43 +259,36 @@ static void forecast_got_levels(struct edge_list *list)
         return;
     }
     for (const struct edge_page *page = list->first; page != NULL; page = page->next) {
-        if (!forecast_add_levels(run, &page->answer, now_ms)) {
+        if (!forecast_add_levels(run, &page->answer.inventory, now_ms)) {
             return;
         }
     }
-    forecast_read_ledger(run, &list->call.stamp);
-}
-
-static uint32_t forecast_count_levels(const struct inventory_answer *answer)
-{
-    return answer->level_count;
+    forecast_read_ledger(run, &list->request.call.stamp);
 }
 
 static void forecast_list_levels(struct forecast_call *run,
                                  const Souk__V1__ForecastStockRequest *request)
 {
-    struct forecast_listing *listing = arena_zalloc(run->edge->arena, sizeof *listing);
-    if (listing == NULL) {
+    struct edge_list *list = arena_zalloc(run->edge->arena, sizeof *list);
+    if (list == NULL) {
         edge_fail_memory(run->edge);
         return;
     }
-    struct edge_list *list = &listing->list;
-    listing->run = run;
     list->edge = *run->edge;
-    list->last = &list->first;
-    list->query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                         .inventory = {.kind = INVENTORY_QUERY_LEVEL_LIST,
-                                                       .sku_ids = run->ids,
-                                                       .sku_count = 1}};
     run->edge = &list->edge;
-    edge_list_start(list, &(struct edge_listing){.list = PAGE_LIST_LEVELS,
-                                                 .fingerprint = run->sku_hash,
-                                                 .page_size = LEVELS_MAX,
-                                                 .page_token = request->page_token,
-                                                 .only = &run->sku_hash,
-                                                 .read = request->read,
-                                                 .count = forecast_count_levels,
-                                                 .finish = forecast_got_levels});
+    edge_list_start(list,
+                    &(struct edge_listing){.list = PAGE_LIST_LEVELS,
+                                           .fingerprint = run->sku_hash,
+                                           .page_size = LEVELS_MAX,
+                                           .page_token = request->page_token,
+                                           .only = &run->sku_hash,
+                                           .read = request->read,
+                                           .user = run,
+                                           .query = {.kind = INVENTORY_QUERY_LEVEL_LIST,
+                                                     .sku_ids = run->ids,
+                                                     .sku_count = 1},
+                                           .count_offset = EDGE_LIST_COUNT(level_count),
+                                           .finish = forecast_got_levels});
 }
 
 static void forecast_stock(struct rpc_call *rpc,

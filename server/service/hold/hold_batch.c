@@ -53,7 +53,7 @@ struct hold_batch {
     struct hold_batch_run {
         struct hold_batch *holds;
         struct batch_item *item;
-        struct arena arena; /* runs lie on several threads */
+
         struct hold_run run;
     } * runs;
     uint32_t run_count;
@@ -85,10 +85,6 @@ static void hold_batch_reply(struct edge_many *many)
         edge_many_trailers(many);
         souk__v1__hold_service__batch_create_holds__reply(many->edge.rpc, &response);
     }
-    for (uint32_t i = 0; i < holds->run_count; i++) {
-        arena_close(&holds->runs[i].arena);
-    }
-    edge_many_done(many);
 }
 
 static void hold_batch_over(struct hold_batch *holds)
@@ -141,9 +137,10 @@ static void hold_batch_proposed(struct edge_many *many)
         }
         one->holds = holds;
         one->item = &batch->items[i];
-        arena_init(&one->arena, NULL, 0, HOLD_BATCH_ARENA_BYTES_MAX);
+        /* Runs lie on several threads. */
         hold_run_init(
-            &one->run, service, &one->arena, many->edge.deadline_us,
+            &one->run, service, arena_child(many->edge.arena, HOLD_BATCH_ARENA_BYTES_MAX),
+            many->edge.deadline_us,
             shard_map_range(service->map, SHARD_MAP_SKU, holds->shards[i])->shard_id,
             &holds->commands[i]);
         one->run.timeline = rpc_call_timeline(many->edge.rpc);
@@ -205,7 +202,7 @@ void hold_batch_create(struct rpc_call *rpc,
                 STATUS_OK) {
             batch_refuse(batch, i, &problem);
         } else {
-            batch_take(batch, i, bytes, holds->shards[i]);
+            batch_take(batch, i, bytes, command->identity.anchor);
         }
     }
     many->edge.request_id = "";

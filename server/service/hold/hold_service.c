@@ -332,38 +332,18 @@ static void hold_get(struct rpc_call *rpc, const Souk__V1__GetHoldRequest *reque
     edge_ask(one, SHARD_MAP_SKU, hold_id.anchor, hold_got);
 }
 
-static uint32_t hold_count(const struct inventory_answer *answer)
+static void *hold_item(const struct edge_list *list, struct reply *reply,
+                       const struct edge_page *page, uint32_t index)
 {
-    return answer->hold_count;
-}
-
-static void hold_listed(struct edge_list *list)
-{
-    struct reply reply = {.arena = list->edge.arena};
-    Souk__V1__ListHoldsResponse response = SOUK__V1__LIST_HOLDS_RESPONSE__INIT;
-    response.holds = reply_alloc(&reply, (list->item_count + 1) * sizeof *response.holds);
-    response.stamps = edge_list_stamps(list, &reply, &response.n_stamps);
-    response.next_page_token = edge_list_token(list, &reply);
-    for (const struct edge_page *page = list->first; page != NULL && !reply.failed;
-         page = page->next) {
-        for (uint32_t i = 0; i < page->answer.hold_count; i++) {
-            response.holds[response.n_holds++] =
-                reply_hold(&reply, &page->answer.holds[i]);
-        }
-    }
-    if (reply.failed) {
-        edge_fail_memory(&list->edge);
-        return;
-    }
-    edge_list_trailers(list);
-    souk__v1__hold_service__list_holds__reply(list->edge.rpc, &response);
+    (void)list;
+    return reply_hold(reply, &page->answer.inventory.holds[index]);
 }
 
 static void hold_list(struct rpc_call *rpc, const Souk__V1__ListHoldsRequest *request,
                       void *context)
 {
     struct service *service = context;
-    struct edge_list *list = edge_list_new(service, rpc, request);
+    struct edge_list *list = edge_list_new(service, rpc);
     struct slice owner;
     struct problem problem;
     if (list == NULL) {
@@ -379,17 +359,16 @@ static void hold_list(struct rpc_call *rpc, const Souk__V1__ListHoldsRequest *re
         edge_fail(&list->edge, &problem);
         return;
     }
-    list->query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_HOLD_LIST, .owner = owner}};
-    edge_list_start(list, &(struct edge_listing){
-                              .list = PAGE_LIST_HOLDS,
-                              .fingerprint = hash64(owner, service->map->hash_seed),
-                              .page_size = request->page_size,
-                              .page_token = request->page_token,
-                              .read = request->read,
-                              .count = hold_count,
-                              .finish = hold_listed});
+    edge_list_start(list,
+                    &(struct edge_listing){
+                        .list = PAGE_LIST_HOLDS,
+                        .fingerprint = hash64(owner, service->map->hash_seed),
+                        .page_size = request->page_size,
+                        .page_token = request->page_token,
+                        .read = request->read,
+                        .query = {.kind = INVENTORY_QUERY_HOLD_LIST, .owner = owner},
+                        .count_offset = EDGE_LIST_COUNT(hold_count),
+                        .item = hold_item});
 }
 
 void hold_service_register(struct service *service, struct rpc_server *server)

@@ -4,10 +4,10 @@
 #include "server/service/hold/orphan_service.h"
 
 #include "server/coordinator/page_token.h"
+#include "server/service/call/scatter.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
 #include "server/service/hold/hold_change.h"
-#include "server/service/price/scatter.h"
 #include "server/service/token.h"
 #include "shard/base/encode.h"
 #include "shard/base/feature_level.h"
@@ -23,13 +23,14 @@ enum {
 };
 
 struct orphan_run {
-    struct scatter scatter;
     struct edge edge;
+    struct scatter scatter;
     const Souk__V1__ReleaseOrphansRequest *release; /* NULL: a listing */
     struct inventory_hold_id *hold_ids;             /* of `release` */
     struct page_query paging;
     uint64_t shard_hash;
-    struct claim_page page; /* each round narrows its claims */
+    struct claim_page page;     /* each round narrows its claims */
+    enum replica_method method; /* of the round */
 };
 
 static struct orphan_run *orphan_run_of(struct scatter *scatter)
@@ -39,7 +40,6 @@ static struct orphan_run *orphan_run_of(struct scatter *scatter)
 
 static void orphan_fail(struct orphan_run *run, enum status status)
 {
-    scatter_close(&run->scatter);
     /* A node of an earlier release does not know the reads. */
     edge_fail_status(&run->edge,
                      status == STATUS_UNIMPLEMENTED ? STATUS_UPGRADE_PENDING : status);
@@ -116,7 +116,6 @@ static void orphan_reply(struct orphan_run *run)
                     run->release != NULL && run->release->shipped, orphans[i]);
     }
     char *token = orphan_next_token(run, &reply);
-    scatter_close(&run->scatter);
     if (reply.failed) {
         edge_fail_memory(&run->edge);
     } else if (run->release != NULL) {
@@ -142,11 +141,11 @@ static enum status orphan_narrow(struct orphan_run *run)
 {
     uint32_t sent = run->page.count;
     run->page.count = 0;
-    for (struct scatter_call *call = run->scatter.round; call != NULL;
-         call = call->next) {
+    for (unsigned p = 0; p < run->scatter.part_count; p++) {
+        const struct shard_request *call = run->scatter.parts[p];
         struct claim_page kept;
-        TRY(scatter_status(call));
-        TRY(claims_unpack(call->answer.response, &run->scatter.arena, &kept));
+        TRY(call->status);
+        TRY(claims_unpack(call->answer.response, run->scatter.arena, &kept));
         if (kept.count > sent - run->page.count) {
             return STATUS_CHECKSUM;
         }
@@ -157,32 +156,32 @@ static enum status orphan_narrow(struct orphan_run *run)
     return STATUS_OK;
 }
 
+static enum status orphan_fill_claims(struct shard_request *part, void *user)
+{
+    const struct orphan_run *run = user;
+    struct claim_page some = {
+        .claims = arena_alloc(part->arena, part->item_count * sizeof *some.claims)};
+    for (; some.count < part->item_count; some.count++) {
+        some.claims[some.count] = run->page.claims[part->items[some.count]];
+    }
+    return claims_request_pack(run->method, &some, part->arena, &part->query);
+}
+
 /* Sends each claim to its hold's shard to be judged, or else to its own. */
 static void orphan_ask(struct orphan_run *run, enum replica_method method,
                        void (*finish)(struct scatter *scatter))
 {
     struct scatter *scatter = &run->scatter;
     size_t room = (size_t)run->page.count + 1;
-    uint64_t *hashes = arena_alloc(&scatter->arena, room * sizeof *hashes);
-    struct claim_page some = {
-        .claims = arena_alloc(&scatter->arena, room * sizeof *some.claims)};
+    uint64_t *hashes = arena_alloc(scatter->arena, room * sizeof *hashes);
+    run->method = method;
     for (uint32_t i = 0; i < run->page.count; i++) {
         const struct inventory_claim *claim = &run->page.claims[i];
         hashes[i] =
             method == REPLICA_METHOD_CLAIMS_JUDGE ? claim->hold_id.anchor : claim->key;
     }
-    scatter_group(scatter, SHARD_MAP_SKU, hashes, run->page.count);
-    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
-        for (some.count = 0; some.count < call->item_count; some.count++) {
-            some.claims[some.count] = run->page.claims[call->items[some.count]];
-        }
-        enum status status =
-            claims_request_pack(method, &some, &scatter->arena, &call->query);
-        if (status != STATUS_OK) {
-            orphan_fail(run, status);
-            return;
-        }
-    }
+    (void)scatter_group(scatter, SHARD_MAP_SKU, hashes, run->page.count,
+                        orphan_fill_claims, run);
     scatter_run(scatter, finish);
 }
 
@@ -201,15 +200,15 @@ static void orphan_released(struct scatter *scatter)
 {
     struct orphan_run *run = orphan_run_of(scatter);
     enum status failed = STATUS_OK;
-    uint32_t at = 0, count = 0;
-    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
-        enum status status = scatter_status(call);
+    uint32_t count = 0;
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        const struct shard_request *call = scatter->parts[p];
+        enum status status = call->status;
         if (status == STATUS_OK) {
-            run->page.claims[count++] = run->page.claims[at];
+            run->page.claims[count++] = run->page.claims[p];
         } else if (status != STATUS_NOT_FOUND) { /* which means that it has changed */
             failed = status;
         }
-        at++;
     }
     run->page.count = count;
     if (count > 0) {
@@ -224,20 +223,15 @@ static void orphan_released(struct scatter *scatter)
 
 static void orphan_release(struct orphan_run *run)
 {
-    /* Backwards, because a round lists its calls from the last one added. */
-    for (uint32_t i = run->page.count; i-- > 0;) {
+    for (uint32_t i = 0; i < run->page.count; i++) {
         const struct inventory_command command = {
             .kind = INVENTORY_ORPHAN_RELEASE,
             .identity.anchor = run->page.claims[i].key,
             .orphan_release = {run->page.claims[i], run->release->shipped}};
-        struct scatter_call *call =
-            scatter_add(&run->scatter, SHARD_MAP_SKU, command.identity.anchor);
-        enum status status =
-            command_encode_sku(&command, &run->scatter.arena, &call->command);
-        if (status != STATUS_OK) {
-            orphan_fail(run, status);
-            return;
-        }
+        struct shard_request *part =
+            scatter_add(&run->scatter, to_key(SHARD_MAP_SKU, command.identity.anchor));
+        part->status =
+            command_encode_sku(&command, part->arena, shard_request_commands(part, 1));
     }
     scatter_run(&run->scatter, orphan_released);
 }
@@ -269,11 +263,11 @@ static bool orphan_wanted(const struct orphan_run *run, struct inventory_hold_id
 static void orphan_scanned(struct scatter *scatter)
 {
     struct orphan_run *run = orphan_run_of(scatter);
-    enum status status = scatter_status(scatter->round);
+    enum status status = scatter_status(scatter);
     uint32_t count = 0;
     if (status == STATUS_OK) {
         status =
-            claims_unpack(scatter->round->answer.response, &scatter->arena, &run->page);
+            claims_unpack(scatter->parts[0]->answer.response, scatter->arena, &run->page);
     }
     if (status != STATUS_OK) {
         orphan_fail(run, status);
@@ -300,7 +294,7 @@ static enum status orphan_take_release(struct orphan_run *run, struct problem *p
                            "give either hold_ids or all; shipped needs hold_ids");
     }
     TRY(check_count("hold_ids", request->n_hold_ids, 0, ORPHAN_HOLDS_MAX, problem));
-    run->hold_ids = arena_alloc(&run->scatter.arena,
+    run->hold_ids = arena_alloc(run->scatter.arena,
                                 (request->n_hold_ids + 1) * sizeof *run->hold_ids);
     for (size_t i = 0; i < request->n_hold_ids; i++) {
         TRY(hold_id_take("hold_ids", request->hold_ids[i], &run->hold_ids[i], problem));
@@ -321,9 +315,9 @@ static enum status orphan_take(struct orphan_run *run, const char *token,
         TRY(orphan_take_release(run, problem));
     }
     if (token[0] != '\0') {
-        TRY(token_open_text(run->edge.service, TOKEN_PAGE, &token, &run->scatter.arena,
+        TRY(token_open_text(run->edge.service, TOKEN_PAGE, &token, run->scatter.arena,
                             problem));
-        TRY(page_token_read(&run->paging, token, &run->scatter.arena, &key, problem));
+        TRY(page_token_read(&run->paging, token, run->scatter.arena, &key, problem));
         if (key.size != ORPHAN_TOKEN_BYTES || key.data[8] < CLAIM_UNITS) {
             return problem_set(problem, STATUS_BAD_TOKEN, "page_token", "%s",
                                status_text(STATUS_BAD_TOKEN));
@@ -331,13 +325,13 @@ static enum status orphan_take(struct orphan_run *run, const char *token,
         run->shard_hash = load_be64(key.data);
         run->page.cursor = (struct claim_cursor){key.data[8], load_be64(key.data + 9)};
     }
-    struct scatter_call *call =
-        scatter_add(&run->scatter, SHARD_MAP_SKU, run->shard_hash);
-    enum status status = claims_request_pack(REPLICA_METHOD_CLAIMS_SCAN, &run->page,
-                                             &run->scatter.arena, &call->query);
-    return status == STATUS_OK
-               ? status
-               : problem_set(problem, status, "", "%s", status_text(status));
+    struct shard_request *part = scatter_add(
+        &run->scatter,
+        to_shard(shard_map_owner(run->edge.service->map, SHARD_MAP_SKU, run->shard_hash)
+                     ->shard_id));
+    part->status = claims_request_pack(REPLICA_METHOD_CLAIMS_SCAN, &run->page,
+                                       part->arena, &part->query);
+    return STATUS_OK;
 }
 
 static void orphan_start(struct rpc_call *rpc, struct service *service,
@@ -345,21 +339,14 @@ static void orphan_start(struct rpc_call *rpc, struct service *service,
                          const char *token)
 {
     struct problem problem;
-    struct edge edge;
-    if (!edge_begin(&edge, service, rpc)) {
-        return;
-    }
-    struct orphan_run *run = arena_zalloc(edge.arena, sizeof *run);
+    struct orphan_run *run = EDGE_NEW(run, service, rpc);
     if (run == NULL) {
-        edge_fail_memory(&edge);
         return;
     }
-    run->edge = edge;
     run->release = release;
-    scatter_init(&run->scatter, service, edge.deadline_us);
+    scatter_init(&run->scatter, &run->edge);
     if (orphan_take(run, token, &problem) != STATUS_OK) {
-        scatter_close(&run->scatter);
-        edge_fail(&edge, &problem);
+        edge_fail(&run->edge, &problem);
         return;
     }
     scatter_run(&run->scatter, orphan_scanned);

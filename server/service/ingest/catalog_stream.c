@@ -59,7 +59,7 @@ struct catalog_cut {
 static enum status catalog_cut_update(struct catalog_cut *cut, size_t place,
                                       struct problem *problem)
 {
-    const struct service *service = cut->intake->service;
+    struct service *service = cut->intake->service;
     struct inventory_command *command = &cut->commands[cut->count];
     uint64_t sequence = cut->batch->first_sequence + place;
     enum status status = catalog_take_update(service, cut->batch->updates[place],
@@ -81,7 +81,7 @@ static enum status catalog_cut_piece(void *context, const struct fan_group *grou
                                      struct source_piece *piece)
 {
     struct catalog_cut *cut = context;
-    const struct service *service = cut->intake->service;
+    struct service *service = cut->intake->service;
     uint64_t *chain = &cut->intake->chains[group->shard];
     struct slice *bytes = arena_alloc(cut->arena, group->count * sizeof *bytes);
     uint64_t *sequences = arena_alloc(cut->arena, group->count * sizeof *sequences);
@@ -113,7 +113,7 @@ static enum status catalog_cut_piece(void *context, const struct fan_group *grou
         *chain = sequences[i];
         commands[i] = command;
     }
-    return source_names_gather(piece, service->map, cut->arena, commands, bytes)
+    return source_names_gather(piece, service, cut->arena, commands, bytes)
                ? STATUS_OK
                : STATUS_TOO_LARGE;
 }

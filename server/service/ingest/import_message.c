@@ -154,7 +154,7 @@ static bool import_parts_begin(struct import_message *message)
         struct import_part *part = &message->parts[p];
         part->message = message;
         part->last = &part->first;
-        part->call.shard_id =
+        part->shard_id =
             p < skus ? shard_map_range(map, SHARD_MAP_SKU, p)->shard_id
                      : shard_map_range(map, SHARD_MAP_CUSTOMER, p - skus)->shard_id;
     }
@@ -181,20 +181,18 @@ static bool import_take_segment(struct import_message *message)
     }
     for (unsigned p = 0; p < message->part_count; p++) {
         struct import_part *part = &message->parts[p];
-        struct import_command *command;
-        size_t i = 0;
         if (!import_part_flush(part)) {
             return false;
         }
-        part->bytes =
-            arena_alloc(message->arena, (part->command_count + 1) * sizeof *part->bytes);
-        part->outcomes = arena_alloc(message->arena,
-                                     (part->command_count + 1) * sizeof *part->outcomes);
-        if (part->bytes == NULL || part->outcomes == NULL) {
-            return false;
+        if (part->command_count == 0) {
+            continue;
         }
-        for (command = part->first; command != NULL; command = command->next) {
-            part->bytes[i++] = command->bytes;
+        /* By id, because lines are chained per shard. A split ends the stream. */
+        part->request = scatter_add(&message->scatter, to_shard(part->shard_id));
+        struct slice *bytes = shard_request_commands(part->request, part->command_count);
+        for (struct import_command *command = part->first; command != NULL;
+             command = command->next) {
+            *bytes++ = command->bytes;
         }
     }
     return true;
@@ -299,13 +297,13 @@ static void import_count_part(struct import_message *message,
     if (part->command_count == 0) {
         return;
     }
-    if (part->call.status != STATUS_OK) {
+    if (part->request->call.status != STATUS_OK) {
         message->failed =
-            message->failed == STATUS_OK ? part->call.status : message->failed;
+            message->failed == STATUS_OK ? part->request->call.status : message->failed;
         return;
     }
     for (uint32_t i = 0; command != NULL; i++, command = command->next) {
-        import_count_command(message, command, &part->outcomes[i]);
+        import_count_command(message, command, &part->request->outcomes[i]);
     }
 }
 
@@ -313,145 +311,60 @@ static void import_count_part(struct import_message *message,
 
 static void import_next_segment(struct import_message *message);
 
-static void import_copied(struct import_message *message)
+static struct import_message *import_message_of(struct scatter *scatter)
 {
-    for (unsigned p = 0; p < message->copy_count; p++) {
-        const struct import_part *part = &message->copies[p];
-        if (part->command_count > 0 && part->call.status != STATUS_OK &&
-            message->failed == STATUS_OK) {
-            message->failed = part->call.status;
-        }
-        arena_close(&message->copies[p].own_arena);
+    return CONTAINER_OF(scatter, struct import_message, scatter);
+}
+
+static void import_copied(struct scatter *scatter)
+{
+    struct import_message *message = import_message_of(scatter);
+    for (unsigned p = 0; p < scatter->part_count && message->failed == STATUS_OK; p++) {
+        message->failed = scatter->parts[p]->call.status;
     }
     import_next_segment(message);
 }
 
-static void import_copy_done(struct shard_call *call)
+static void import_answered(struct scatter *scatter)
 {
-    struct import_part *part = CONTAINER_OF(call, struct import_part, call);
-    if (atomic_fetch_sub_explicit(&part->message->open, 1, memory_order_acq_rel) == 1) {
-        import_copied(part->message);
-    }
-}
-
-static void import_submit(struct import_message *message, struct import_part *parts,
-                          unsigned count, shard_call_done *done)
-{
-    for (unsigned p = 0; p < count; p++) {
-        struct import_part *part = &parts[p];
-        uint64_t shard_id = part->call.shard_id;
-        enum status status;
-        arena_init(&part->own_arena, NULL, 0, 0);
-        if (part->command_count == 0) {
-            continue;
-        }
-        shard_call_init_propose(&part->call, shard_id, part->bytes, part->command_count,
-                                part->outcomes);
-        part->call.arena = &part->own_arena;
-        part->call.done = done;
-        atomic_fetch_add_explicit(&message->open, 1, memory_order_relaxed);
-        status = runtime_submit(message->service->runtime, &part->call);
-        if (status != STATUS_OK) {
-            part->call.status = status;
-            done(&part->call);
-        }
-    }
-}
-
-/* Encodes the locations of the segment for all other SKU shards. */
-static bool import_make_copies(struct import_message *message)
-{
-    unsigned skus = shard_map_count(message->service->map, SHARD_MAP_SKU);
-    message->copy_count = 0;
-    if (message->failed != STATUS_OK || message->location_count == 0) {
-        return false;
-    }
-    message->copies = arena_zalloc(message->arena, skus * sizeof *message->copies);
-    if (message->copies == NULL || !import_copies_fill(message, message->copies, skus)) {
-        message->failed = STATUS_TOO_LARGE;
-        return false;
-    }
-    message->copy_count = skus;
-    return true;
-}
-
-static void import_answered(struct import_message *message)
-{
-    bool copy;
+    struct import_message *message = import_message_of(scatter);
     for (unsigned p = 0; p < message->part_count; p++) {
         import_count_part(message, &message->parts[p]);
     }
-    copy = import_make_copies(message);
-    for (unsigned p = 0; p < message->part_count; p++) {
-        arena_close(&message->parts[p].own_arena);
-    }
-    if (!copy) {
+    if (message->failed != STATUS_OK || message->location_count == 0) {
         import_next_segment(message);
-        return;
-    }
-    atomic_store_explicit(&message->open, 1, memory_order_relaxed);
-    import_submit(message, message->copies, message->copy_count, import_copy_done);
-    if (atomic_fetch_sub_explicit(&message->open, 1, memory_order_acq_rel) == 1) {
-        import_copied(message);
-    }
-}
-
-static void import_part_done(struct shard_call *call)
-{
-    struct import_part *part = CONTAINER_OF(call, struct import_part, call);
-    if (atomic_fetch_sub_explicit(&part->message->open, 1, memory_order_acq_rel) == 1) {
-        import_answered(part->message);
+    } else if (import_copies_add(message)) {
+        scatter_run(scatter, import_copied);
+    } else {
+        message->failed = STATUS_TOO_LARGE;
+        import_next_segment(message);
     }
 }
 
 /* --- Names at other shards ------------------------------------------------------------ */
 
-static void import_named(struct import_message *message)
+static void import_named(struct scatter *scatter)
 {
-    unsigned skus = shard_map_count(message->service->map, SHARD_MAP_SKU);
+    struct import_message *message = import_message_of(scatter);
     if (!message->settled) {
-        message->failed = import_names_reserved(message, message->named);
+        message->failed = import_names_reserved(message);
     }
-    for (unsigned p = 0; p < skus; p++) {
-        arena_close(&message->named[p].own_arena);
-    }
-    if (message->settled) {
-        message->finish(message); /* what is listed is found, told of or not */
-    } else {
-        import_next_segment(message);
-    }
-}
-
-static void import_name_done(struct shard_call *call)
-{
-    struct import_part *part = CONTAINER_OF(call, struct import_part, call);
-    if (atomic_fetch_sub_explicit(&part->message->open, 1, memory_order_acq_rel) == 1) {
-        import_named(part->message);
-    }
+    message->names = message->settled ? NULL : message->names;
+    import_next_segment(message); /* what is listed is found, settled or not */
 }
 
 /* Reserves the names, or settles them. */
 static void import_tell_names(struct import_message *message)
 {
-    unsigned skus = shard_map_count(message->service->map, SHARD_MAP_SKU);
-    message->named = arena_zalloc(message->arena, skus * sizeof *message->named);
-    if (message->named == NULL ||
-        !import_names_fill(message, message->named, skus, message->settled)) {
-        message->failed = STATUS_TOO_LARGE;
-        message->finish(message);
-        return;
-    }
-    atomic_store_explicit(&message->open, 1, memory_order_relaxed);
-    import_submit(message, message->named, skus, import_name_done);
-    if (atomic_fetch_sub_explicit(&message->open, 1, memory_order_acq_rel) == 1) {
-        import_named(message);
-    }
+    import_names_add(message);
+    scatter_run(&message->scatter, import_named);
 }
 
 /* --- The whole message ---------------------------------------------------------------- */
 
 static void import_next_segment(struct import_message *message)
 {
+    scatter_reset(&message->scatter);
     if (message->failed == STATUS_OK && message->next_row == message->batch->n_rows &&
         message->names != NULL) {
         message->settled = true;
@@ -467,17 +380,15 @@ static void import_next_segment(struct import_message *message)
         message->finish(message);
         return;
     }
-    atomic_store_explicit(&message->open, 1, memory_order_relaxed);
-    import_submit(message, message->parts, message->part_count, import_part_done);
-    if (atomic_fetch_sub_explicit(&message->open, 1, memory_order_acq_rel) == 1) {
-        import_answered(message);
-    }
+    scatter_run(&message->scatter, import_answered);
 }
 
 void import_message_run(struct import_message *message,
                         void (*finish)(struct import_message *message))
 {
     message->finish = finish;
+    message->edge = (struct edge){.service = message->service, .arena = message->arena};
+    scatter_init(&message->scatter, &message->edge);
     if (!import_names_gather(message)) {
         message->failed = STATUS_TOO_LARGE;
         message->finish(message);

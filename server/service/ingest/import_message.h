@@ -10,11 +10,9 @@
 #ifndef SOUK_SERVER_SERVICE_IMPORT_MESSAGE_H
 #define SOUK_SERVER_SERVICE_IMPORT_MESSAGE_H
 
-#include <stdatomic.h>
-
 #include "proto/souk/v1/import.pb-c.h"
 #include "server/coordinator/import_flow.h"
-#include "server/host/shard_call.h"
+#include "server/service/call/scatter.h"
 #include "server/service/convert/reply.h"
 #include "shard/base/hash.h"
 #include "shard/customer/command.h"
@@ -35,13 +33,11 @@ struct import_command {
 /* What goes to one shard in this segment. */
 struct import_part {
     struct import_message *message;
-    struct shard_call call;
-    struct arena own_arena;
+    uint64_t shard_id;
+    struct shard_request *request; /* NULL while it has no command */
     struct import_command *first;
     struct import_command **last;
     uint32_t command_count;
-    struct slice *bytes;
-    struct replica_outcome *outcomes;
     /* The run of events being gathered. */
     struct customer_event *events;
     uint32_t *event_rows;
@@ -65,14 +61,13 @@ struct import_message {
     unsigned part_count;
     uint32_t *locations; /* rows of this segment whose copies are to be sent */
     uint32_t location_count;
-    struct import_part *copies;
-    unsigned copy_count;
+
     struct import_name *names; /* import_names.h: of SKUs, at other shards than theirs */
     uint32_t name_count;
-    struct slice *taken;       /* per row: one that is another SKU's; NULL: no names */
-    struct import_part *named; /* while they are reserved, or settled */
+    struct slice *taken; /* per row: one that is another SKU's; NULL: no names */
     bool settled;
-    _Atomic unsigned open;
+    struct edge edge;
+    struct scatter scatter;
     void (*finish)(struct import_message *message);
     void *user;
 };

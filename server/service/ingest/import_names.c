@@ -47,13 +47,12 @@ static bool names_add(struct import_message *message, uint32_t row,
         if (name == NULL) {
             return false;
         }
-        *name = (struct import_name){
-            .next = message->names,
-            .row = row,
-            .shard = names_shard(message->service, upsert->reserved[i]),
-            .identifier = upsert->reserved[i],
-            .sku_id = upsert->sku.sku_id,
-            .by = inventory_alias_by(command)};
+        *name = (struct import_name){.next = message->names,
+                                     .row = row,
+
+                                     .identifier = upsert->reserved[i],
+                                     .sku_id = upsert->sku.sku_id,
+                                     .by = inventory_alias_by(command)};
         message->names = name;
         message->name_count++;
     }
@@ -101,45 +100,48 @@ static struct inventory_command names_command(const struct import_message *messa
     return command;
 }
 
-bool import_names_fill(struct import_message *message, struct import_part *parts,
-                       unsigned count, bool settle)
+static enum status names_fill(struct shard_request *part, void *user)
 {
-    struct arena *arena = message->arena;
-    for (unsigned p = 0; p < count; p++) {
-        struct import_part *part = &parts[p];
-        part->message = message;
-        part->call.shard_id =
-            shard_map_range(message->service->map, SHARD_MAP_SKU, p)->shard_id;
-        part->bytes = arena_alloc(arena, message->name_count * sizeof *part->bytes);
-        part->outcomes = arena_alloc(arena, message->name_count * sizeof *part->outcomes);
-        if (part->bytes == NULL || part->outcomes == NULL) {
-            return false;
-        }
+    const struct import_message *message =
+        CONTAINER_OF(part->scatter, struct import_message, scatter);
+    struct slice *bytes = shard_request_commands(part, part->item_count);
+    const struct import_name *names = part->user = user;
+    for (uint32_t i = 0; i < part->item_count; i++) {
+        const struct inventory_command command =
+            names_command(message, &names[part->items[i]], message->settled);
+        TRY(command_encode_sku(&command, part->arena, &bytes[i]));
     }
-    for (struct import_name *name = message->names; name != NULL; name = name->next) {
-        const struct inventory_command command = names_command(message, name, settle);
-        struct import_part *part = &parts[name->shard];
-        name->place = part->command_count++;
-        if (command_encode_sku(&command, arena, &part->bytes[name->place]) != STATUS_OK) {
-            return false;
-        }
-    }
-    return true;
+    return STATUS_OK;
 }
 
-enum status import_names_reserved(struct import_message *message,
-                                  const struct import_part *parts)
+void import_names_add(struct import_message *message)
 {
+    struct scatter *scatter = &message->scatter;
+    struct import_name *names =
+        arena_alloc(scatter->arena, message->name_count * sizeof *names);
+    uint64_t *keys = arena_alloc(scatter->arena, message->name_count * sizeof *keys);
+    uint32_t count = 0;
     for (const struct import_name *name = message->names; name != NULL;
          name = name->next) {
-        const struct import_part *part = &parts[name->shard];
-        enum status status = part->call.status != STATUS_OK
-                                 ? part->call.status
-                                 : part->outcomes[name->place].status;
-        if (status == STATUS_ALREADY_EXISTS) {
-            message->taken[name->row] = name->identifier;
-        } else if (status != STATUS_OK) {
-            return status;
+        names[count] = *name;
+        keys[count++] = hash64(name->identifier, message->service->map->hash_seed);
+    }
+    (void)scatter_group(scatter, SHARD_MAP_SKU, keys, count, names_fill, names);
+}
+
+enum status import_names_reserved(struct import_message *message)
+{
+    for (unsigned p = 0; p < message->scatter.part_count; p++) {
+        const struct shard_request *part = message->scatter.parts[p];
+        for (uint32_t i = 0; i < part->item_count; i++) {
+            const struct import_name *name =
+                (const struct import_name *)part->user + part->items[i];
+            enum status status = shard_request_command_status(part, i);
+            if (status == STATUS_ALREADY_EXISTS) {
+                message->taken[name->row] = name->identifier;
+            } else if (status != STATUS_OK) {
+                return status;
+            }
         }
     }
     return STATUS_OK;

@@ -11,8 +11,7 @@
 struct import_name {
     struct import_name *next;
     uint32_t row; /* place in the message */
-    unsigned shard;
-    uint32_t place; /* of its command among those of the shard */
+
     struct slice identifier;
     struct slice sku_id;
     uint64_t by;
@@ -23,11 +22,10 @@ MUST_USE bool import_names_claim(const struct service *service, struct arena *ar
                                  struct inventory_sku_upsert *upsert);
 /* Finds all names of the message; false past the arena's limit. */
 MUST_USE bool import_names_gather(struct import_message *message);
-/* Commands for every SKU shard: to reserve them, or to settle them as their rows ended. */
-MUST_USE bool import_names_fill(struct import_message *message, struct import_part *parts,
-                                unsigned count, bool settle);
+/* Adds commands to the scatter that reserve them or, with `settled`, settle them as their rows
+ * ended. */
+void import_names_add(struct import_message *message);
 /* Notes which are another SKU's; the first failure of a shard. */
-MUST_USE enum status import_names_reserved(struct import_message *message,
-                                           const struct import_part *parts);
+MUST_USE enum status import_names_reserved(struct import_message *message);
 
 #endif

@@ -281,28 +281,19 @@ import_location_outcome(const struct import_message *message, uint32_t row,
              command = command->next, i++) {
             if (command->rows[0] == row) {
                 *out_home = p;
-                return &part->outcomes[i].inventory;
+                return &part->request->outcomes[i].inventory;
             }
         }
     }
     return NULL;
 }
 
-bool import_copies_fill(struct import_message *message, struct import_part *copies,
-                        unsigned count)
+bool import_copies_add(struct import_message *message)
 {
-    struct arena *arena = message->arena;
-    for (unsigned p = 0; p < count; p++) {
-        struct import_part *part = &copies[p];
-        size_t room = message->location_count + 1u;
-        part->message = message;
-        part->call.shard_id = message->parts[p].call.shard_id;
-        part->bytes = arena_alloc(arena, room * sizeof *part->bytes);
-        part->outcomes = arena_alloc(arena, room * sizeof *part->outcomes);
-        if (part->bytes == NULL || part->outcomes == NULL) {
-            return false;
-        }
-    }
+    unsigned skus = shard_map_count(message->service->map, SHARD_MAP_SKU);
+    struct arena *arena = message->scatter.arena;
+    struct shard_request **copies =
+        (struct shard_request **)arena_zalloc(arena, skus * sizeof(void *));
     for (uint32_t i = 0; i < message->location_count; i++) {
         unsigned home = 0;
         const struct inventory_outcome *outcome =
@@ -316,9 +307,15 @@ bool import_copies_fill(struct import_message *message, struct import_part *copi
         if (command_encode_sku(&command, arena, &bytes) != STATUS_OK) {
             return false;
         }
-        for (unsigned p = 0; p < count; p++) {
+        for (unsigned p = 0; p < skus; p++) {
+            if (p != home && copies[p] == NULL) {
+                copies[p] =
+                    scatter_add(&message->scatter, to_shard(message->parts[p].shard_id));
+                (void)shard_request_commands(copies[p], message->location_count);
+                copies[p]->command_count = 0;
+            }
             if (p != home) {
-                copies[p].bytes[copies[p].command_count++] = bytes;
+                copies[p]->commands[copies[p]->command_count++] = bytes;
             }
         }
     }

@@ -25,9 +25,8 @@ void import_row_chain(struct import_row *row, uint64_t previous);
 MUST_USE enum status import_row_encode(const struct import_row *row, struct arena *arena,
                                        struct slice *out_bytes);
 
-/* The copies of the segment's locations as they are now, for every SKU shard but their
+/* Adds to the scatter the copies of the segment's locations as they are now, for every SKU shard but their
  * home. False past the arena's limit. */
-MUST_USE bool import_copies_fill(struct import_message *message,
-                                 struct import_part *copies, unsigned count);
+MUST_USE bool import_copies_add(struct import_message *message);
 
 #endif

@@ -11,67 +11,38 @@
 #include "server/coordinator/page_token.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
-#include "server/service/price/scatter.h"
 #include "server/service/token.h"
 #include "shard/base/encode.h"
 #include "shard/base/feature_level.h"
 #include "shard/replica/command.h"
-#include "shard/replica/message.h"
 
 enum {
     SOURCE_KEY_DIGITS = 32,
 };
 
 struct source_admin {
-    struct scatter scatter;
     struct edge edge;
+    struct scatter scatter;
     struct page_query paging;
+    Souk__Internal__V1__SourcePage page;
+    struct inventory_command command;
 };
 
 static struct source_admin *admin_new(struct service *service, struct rpc_call *rpc)
 {
-    struct edge edge;
-    if (!edge_begin(&edge, service, rpc)) {
-        return NULL;
-    }
-    struct source_admin *admin = arena_zalloc(edge.arena, sizeof *admin);
+    struct source_admin *admin = EDGE_NEW(admin, service, rpc);
     if (admin == NULL) {
-        edge_fail_memory(&edge);
         return NULL;
     }
-    admin->edge = edge;
-    scatter_init(&admin->scatter, service, edge.deadline_us);
+    scatter_init(&admin->scatter, &admin->edge);
     return admin;
-}
-
-static void admin_refuse(struct source_admin *admin, const struct problem *problem)
-{
-    scatter_close(&admin->scatter);
-    edge_fail(&admin->edge, problem);
 }
 
 static void admin_fail(struct source_admin *admin, enum status status)
 {
-    scatter_close(&admin->scatter);
     /* A node of an earlier release does not know the read. */
     edge_fail_status(&admin->edge,
                      status == STATUS_UNIMPLEMENTED ? STATUS_UPGRADE_PENDING : status);
-}
-
-/* Sends the command to every SKU shard, or if it is empty, the query. */
-static void admin_ask_all(struct source_admin *admin, struct slice command,
-                          const struct replica_query *query,
-                          void (*finish)(struct scatter *scatter))
-{
-    const struct shard_map *map = admin->edge.service->map;
-    for (unsigned s = 0; s < shard_map_count(map, SHARD_MAP_SKU); s++) {
-        struct scatter_call *call =
-            scatter_add(&admin->scatter, SHARD_MAP_SKU,
-                        shard_map_range(map, SHARD_MAP_SKU, s)->start);
-        call->command = command;
-        call->query = *query;
-    }
-    scatter_run(&admin->scatter, finish);
 }
 
 /* --- Listing ------------------------------------------------------------------------------- */
@@ -102,16 +73,11 @@ static enum status source_rows_gather(struct scatter *scatter, struct source_row
 {
     struct buffer rows = {0};
     enum status status = STATUS_OK;
-    for (struct scatter_call *call = scatter->round; call != NULL && status == STATUS_OK;
-         call = call->next) {
-        ProtobufCMessage *message = NULL;
-        status = scatter_status(call);
+    for (unsigned p = 0; p < scatter->part_count && status == STATUS_OK; p++) {
+        const struct shard_request *call = scatter->parts[p];
+        status = call->status;
         if (status == STATUS_OK) {
-            status = message_unpack(&souk__internal__v1__source_page__descriptor,
-                                    call->answer.response, &scatter->arena, &message);
-        }
-        if (status == STATUS_OK) {
-            const Souk__Internal__V1__SourcePage *page = (const void *)message;
+            const Souk__Internal__V1__SourcePage *page = call->response;
             buffer_append(&rows, page->sources, page->n_sources * sizeof(void *));
             if (page->rank != 0 && (out->end_rank == 0 || page->rank < out->end_rank)) {
                 out->end_rank = page->rank;
@@ -120,7 +86,7 @@ static enum status source_rows_gather(struct scatter *scatter, struct source_row
     }
     out->count = rows.size / sizeof(void *);
     if (out->count > 0) {
-        out->rows = arena_copy(&scatter->arena, rows.data, rows.size);
+        out->rows = arena_copy(scatter->arena, rows.data, rows.size);
         qsort(out->rows, out->count, sizeof(void *), source_row_order);
     }
     buffer_close(&rows);
@@ -190,7 +156,6 @@ static void admin_listed(struct scatter *scatter)
             page_token_make(&admin->paging, slice_of(rank, sizeof rank), reply.arena),
             reply.arena);
     }
-    scatter_close(scatter);
     if (reply.failed || response.next_page_token == NULL) {
         edge_fail_memory(&admin->edge);
         return;
@@ -205,11 +170,18 @@ static enum status admin_take_token(struct source_admin *admin, const char *toke
     struct slice rank = {0};
     admin->paging = (struct page_query){PAGE_LIST_SOURCES, 0, service->map->hash_seed};
     if (token[0] != '\0') {
-        TRY(token_open_text(service, TOKEN_PAGE, &token, &admin->scatter.arena, problem));
-        TRY(page_token_read(&admin->paging, token, &admin->scatter.arena, &rank,
-                            problem));
+        TRY(token_open_text(service, TOKEN_PAGE, &token, admin->scatter.arena, problem));
+        TRY(page_token_read(&admin->paging, token, admin->scatter.arena, &rank, problem));
     }
     *out_rank = rank.size == sizeof *out_rank ? load_be64(rank.data) : 0;
+    return STATUS_OK;
+}
+
+static enum status admin_fill_list(struct shard_request *part, void *user)
+{
+    const struct source_admin *admin = user;
+    shard_request_message(part, REPLICA_METHOD_SOURCES, &admin->page.base,
+                          &souk__internal__v1__source_page__descriptor);
     return STATUS_OK;
 }
 
@@ -217,24 +189,18 @@ void source_admin_list(struct rpc_call *rpc,
                        const Souk__V1__ListStreamSourcesRequest *request, void *context)
 {
     struct source_admin *admin = admin_new(context, rpc);
-    Souk__Internal__V1__SourcePage page = SOUK__INTERNAL__V1__SOURCE_PAGE__INIT;
-    struct replica_query query = {.kind = REPLICA_QUERY_MESSAGE,
-                                  .message.method = REPLICA_METHOD_SOURCES};
     struct problem problem;
     if (admin == NULL) {
         return;
     }
-    if (admin_take_token(admin, request->page_token, &page.rank, &problem) != STATUS_OK) {
-        admin_refuse(admin, &problem);
+    souk__internal__v1__source_page__init(&admin->page);
+    if (admin_take_token(admin, request->page_token, &admin->page.rank, &problem) !=
+        STATUS_OK) {
+        edge_fail(&admin->edge, &problem);
         return;
     }
-    enum status status =
-        message_pack(&page.base, &admin->scatter.arena, &query.message.request);
-    if (status != STATUS_OK) {
-        admin_fail(admin, status);
-        return;
-    }
-    admin_ask_all(admin, slice_of(NULL, 0), &query, admin_listed);
+    (void)scatter_all(&admin->scatter, SHARD_MAP_SKU, admin_fill_list, admin);
+    scatter_run(&admin->scatter, admin_listed);
 }
 
 /* --- Deleting ------------------------------------------------------------------------------ */
@@ -246,8 +212,9 @@ static void admin_deleted(struct scatter *scatter)
         SOUK__V1__DELETE_STREAM_SOURCE_RESPONSE__INIT;
     struct problem problem;
     bool found = false;
-    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
-        enum status status = scatter_status(call);
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        const struct shard_request *call = scatter->parts[p];
+        enum status status = call->status;
         if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
             admin_fail(admin, status);
             return;
@@ -258,10 +225,9 @@ static void admin_deleted(struct scatter *scatter)
         problem_set(
             &problem, STATUS_NOT_FOUND, "source_id",
             "there is no such source; stock and catalogue streams have separate ones");
-        admin_refuse(admin, &problem);
+        edge_fail(&admin->edge, &problem);
         return;
     }
-    scatter_close(scatter);
     souk__v1__stock_service__delete_stream_source__reply(admin->edge.rpc, &response);
 }
 
@@ -288,27 +254,30 @@ static enum status admin_take_source(const Souk__V1__DeleteStreamSourceRequest *
     return STATUS_OK;
 }
 
+static enum status admin_fill_delete(struct shard_request *part, void *user)
+{
+    const struct source_admin *admin = user;
+    return command_encode_sku(&admin->command, part->arena,
+                              shard_request_commands(part, 1));
+}
+
 void source_admin_delete(struct rpc_call *rpc,
                          const Souk__V1__DeleteStreamSourceRequest *request,
                          void *context)
 {
     struct source_admin *admin = admin_new(context, rpc);
-    struct inventory_command command = {.kind = INVENTORY_SOURCE_DELETE};
     struct problem problem;
-    struct slice bytes;
     if (admin == NULL) {
         return;
     }
     if (service_require_level(context, FEATURE_LEVEL_3, "DeleteStreamSource", &problem) !=
             STATUS_OK ||
-        admin_take_source(request, &command.source_delete.id, &problem) != STATUS_OK) {
-        admin_refuse(admin, &problem);
+        admin_take_source(request, &admin->command.source_delete.id, &problem) !=
+            STATUS_OK) {
+        edge_fail(&admin->edge, &problem);
         return;
     }
-    enum status status = command_encode_sku(&command, &admin->scatter.arena, &bytes);
-    if (status != STATUS_OK) {
-        admin_fail(admin, status);
-        return;
-    }
-    admin_ask_all(admin, bytes, &(struct replica_query){0}, admin_deleted);
+    admin->command.kind = INVENTORY_SOURCE_DELETE;
+    (void)scatter_all(&admin->scatter, SHARD_MAP_SKU, admin_fill_delete, admin);
+    scatter_run(&admin->scatter, admin_deleted);
 }

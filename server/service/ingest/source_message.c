@@ -10,7 +10,6 @@
 #include "server/service/convert/check.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/refusal.h"
-#include "server/service/ingest/source_names.h"
 #include "server/service/ingest/source_run.h"
 #include "shard/base/assert.h"
 #include "shard/replica/command.h"
@@ -328,7 +327,6 @@ void source_message_free(struct source_message *message)
 {
     for (unsigned p = 0; p < message->batch.part_count; p++) {
         arena_close(&message->pieces[p].arena);
-        source_names_free(message->pieces[p].names);
     }
     rpc_taken_free(message->taken);
 }

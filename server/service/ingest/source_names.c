@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/ingest/source_names.h"
 
-#include <stdlib.h>
-
-#include "server/coordinator/shard_map.h"
-#include "shard/base/assert.h"
+#include "server/service/call/scatter.h"
+#include "server/service/service_state.h"
 #include "shard/base/hash.h"
-#include "shard/base/memory.h"
 #include "shard/replica/command.h"
 
 struct source_name {
@@ -14,31 +11,21 @@ struct source_name {
     uint32_t command; /* of the piece, that names it */
 };
 
-/* To one shard. */
-struct names_call {
-    struct source_names *names;
-    struct shard_call call;
-    struct runtime_task back;
-    struct arena arena; /* of what it says and hears */
-    const struct fan_group *group;
-    struct replica_outcome *outcomes;
-};
-
 struct source_names {
     struct source_piece *piece;
     struct inventory_command *const *commands;
     struct slice *bytes;
     struct source_name *names;
-    struct fan_groups groups;
-    struct names_call *calls; /* one per group */
-    struct arena again;       /* of commands that had to be encoded once more */
+    uint64_t *keys;
+    uint32_t count;
+    struct arena *again; /* of commands that had to be encoded once more */
 
-    struct runtime *runtime;
+    struct edge edge;
+    struct scatter scatter;
+    struct runtime_task back;
     unsigned home;
     source_names_told *told;
     bool settles;
-    unsigned open; /* calls */
-    enum status status;
 };
 
 /* --- Which there are --------------------------------------------------------------------- */
@@ -48,51 +35,38 @@ static uint32_t names_of(const struct inventory_command *command)
     return command->kind == INVENTORY_SKU_UPSERT ? command->sku_upsert.reserved_count : 0;
 }
 
-bool source_names_gather(struct source_piece *piece, const struct shard_map *map,
+bool source_names_gather(struct source_piece *piece, struct service *service,
                          struct arena *arena, struct inventory_command *const *commands,
                          struct slice *bytes)
 {
-    struct source_names *names;
-    unsigned *shards;
-    uint32_t count = 0, next = 0;
+    uint32_t count = 0;
     for (uint32_t i = 0; i < piece->command_count; i++) {
         count += names_of(commands[i]);
     }
     if (count == 0) {
         return true;
     }
-    names = arena_zalloc(arena, sizeof *names);
-    shards = arena_alloc(arena, count * sizeof *shards);
-    if (names == NULL || shards == NULL) {
+    struct source_names *names = arena_alloc(arena, sizeof *names);
+    struct source_name *each = arena_alloc(arena, count * sizeof *each);
+    uint64_t *keys = arena_alloc(arena, count * sizeof *keys);
+    if (names == NULL || each == NULL || keys == NULL) {
         return false;
     }
-    *names = (struct source_names){
-        .piece = piece,
-        .commands = commands,
-        .bytes = bytes,
-        .names = arena_alloc(arena, count * sizeof *names->names),
-    };
-    for (uint32_t i = 0; names->names != NULL && i < piece->command_count; i++) {
+    *names = (struct source_names){.piece = piece,
+                                   .commands = commands,
+                                   .bytes = bytes,
+                                   .names = each,
+                                   .keys = keys,
+                                   .count = count,
+                                   .again = arena_child(arena, 0),
+                                   .edge = {.service = service, .arena = arena}};
+    scatter_init(&names->scatter, &names->edge);
+    for (uint32_t i = 0; i < piece->command_count; i++) {
         for (uint32_t n = 0; n < names_of(commands[i]); n++) {
             struct slice identifier = commands[i]->sku_upsert.reserved[n];
-            shards[next] =
-                shard_map_find(map, SHARD_MAP_SKU, hash64(identifier, map->hash_seed));
-            names->names[next++] = (struct source_name){identifier, i};
+            *keys++ = hash64(identifier, service->map->hash_seed);
+            *each++ = (struct source_name){identifier, i};
         }
-    }
-    if (names->names == NULL ||
-        fan_groups_make(arena, shards, count, shard_map_count(map, SHARD_MAP_SKU),
-                        &names->groups) != STATUS_OK) {
-        return false;
-    }
-    arena_init(&names->again, NULL, 0, 0);
-    names->calls = memory_zalloc(names->groups.count * sizeof *names->calls);
-    for (unsigned g = 0; g < names->groups.count; g++) {
-        names->calls[g].names = names;
-        names->calls[g].group = &names->groups.groups[g];
-        names->calls[g].call.shard_id =
-            shard_map_range(map, SHARD_MAP_SKU, names->groups.groups[g].shard)->shard_id;
-        arena_init(&names->calls[g].arena, NULL, 0, 0);
     }
     piece->names = names;
     return true;
@@ -106,72 +80,50 @@ struct slice source_names_taken(const struct source_names *names, uint32_t comma
                                                                 : slice_of(NULL, 0);
 }
 
-void source_names_free(struct source_names *names)
-{
-    if (names == NULL) {
-        return;
-    }
-    for (unsigned g = 0; g < names->groups.count; g++) {
-        arena_close(&names->calls[g].arena);
-    }
-    free(names->calls);
-    arena_close(&names->again);
-}
-
 /* --- What the shards said ---------------------------------------------------------------- */
 
 /* The first that is another SKU's goes with the command, and its home refuses it. */
-static void names_take(struct source_names *names)
+static enum status names_take(struct source_names *names)
 {
     for (uint32_t i = 0; i < names->piece->command_count; i++) {
         if (names->commands[i]->kind == INVENTORY_SKU_UPSERT) {
             names->commands[i]->sku_upsert.taken = slice_of(NULL, 0);
         }
     }
-    arena_reset(&names->again);
-    for (unsigned g = 0; g < names->groups.count; g++) {
-        const struct names_call *call = &names->calls[g];
-        for (unsigned i = 0; i < call->group->count; i++) {
-            const struct source_name *name = &names->names[call->group->items[i]];
-            struct inventory_command *command = names->commands[name->command];
-            enum status status = call->outcomes[i].status;
+    arena_reset(names->again);
+    for (unsigned p = 0; p < names->scatter.part_count; p++) {
+        const struct shard_request *part = names->scatter.parts[p];
+        for (uint32_t i = 0; i < part->item_count; i++) {
+            const struct source_name *name = &names->names[part->items[i]];
+            enum status status = shard_request_command_status(part, i);
             if (status == STATUS_ALREADY_EXISTS) {
-                command->sku_upsert.taken = name->identifier;
+                names->commands[name->command]->sku_upsert.taken = name->identifier;
             } else if (status != STATUS_OK) {
-                names->status = status;
+                return status;
             }
         }
     }
-    for (uint32_t i = 0; names->status == STATUS_OK && i < names->piece->command_count;
-         i++) {
+    for (uint32_t i = 0; i < names->piece->command_count; i++) {
         if (names_of(names->commands[i]) > 0) {
-            names->status =
-                command_encode_sku(names->commands[i], &names->again, &names->bytes[i]);
+            TRY(command_encode_sku(names->commands[i], names->again, &names->bytes[i]));
         }
     }
+    return STATUS_OK;
 }
 
 static void names_back(struct runtime_task *task, struct moment now)
 {
-    struct names_call *call = CONTAINER_OF(task, struct names_call, back);
-    struct source_names *names = call->names;
-    if (call->call.status != STATUS_OK) {
-        names->status = call->call.status;
-    }
-    if (--names->open > 0) {
-        return;
-    }
-    if (names->status == STATUS_OK && !names->settles) {
-        names_take(names);
-    }
-    names->told(names->piece, names->status, now);
+    struct source_names *names = CONTAINER_OF(task, struct source_names, back);
+    names->told(names->piece,
+                names->settles ? scatter_status(&names->scatter) : names_take(names),
+                now);
 }
 
-static void names_done(struct shard_call *base)
+static void names_done(struct scatter *scatter)
 {
-    struct names_call *call = CONTAINER_OF(base, struct names_call, call);
-    call->back.run = names_back;
-    runtime_post(call->names->runtime, call->names->home, &call->back);
+    struct source_names *names = CONTAINER_OF(scatter, struct source_names, scatter);
+    names->back.run = names_back;
+    runtime_post(names->edge.service->runtime, names->home, &names->back);
 }
 
 /* --- Telling them ------------------------------------------------------------------------ */
@@ -197,54 +149,38 @@ static struct inventory_command names_command(const struct source_names *names,
     return command;
 }
 
-static void names_submit(struct names_call *call)
+static enum status names_fill(struct shard_request *part, void *user)
 {
-    struct source_names *names = call->names;
-    uint64_t shard_id = call->call.shard_id;
-    unsigned count = call->group->count;
-    struct slice *bytes;
-    enum status status;
-    arena_reset(&call->arena);
-    bytes = arena_alloc(&call->arena, count * sizeof *bytes);
-    call->outcomes = arena_zalloc(&call->arena, count * sizeof *call->outcomes);
-    for (unsigned i = 0; i < count; i++) {
+    const struct source_names *names = user;
+    struct slice *bytes = shard_request_commands(part, part->item_count);
+    for (uint32_t i = 0; i < part->item_count; i++) {
         const struct inventory_command command =
-            names_command(names, &names->names[call->group->items[i]]);
-        status = command_encode_sku(&command, &call->arena, &bytes[i]);
-        ASSERT(status == STATUS_OK); /* the arena has no limit */
+            names_command(names, &names->names[part->items[i]]);
+        TRY(command_encode_sku(&command, part->arena, &bytes[i]));
     }
-    shard_call_init_propose(&call->call, shard_id, bytes, count, call->outcomes);
-    call->call.arena = &call->arena;
-    call->call.done = names_done;
-    status = runtime_submit(names->runtime, &call->call);
-    if (status != STATUS_OK) {
-        call->call.status = status;
-        names_done(&call->call);
-    }
+    return STATUS_OK;
 }
 
-static void names_tell(struct source_names *names, struct runtime *runtime, unsigned home,
-                       source_names_told *told, bool settles)
+static void names_tell(struct source_names *names, unsigned home, source_names_told *told,
+                       bool settles)
 {
-    names->runtime = runtime;
     names->home = home;
     names->told = told;
     names->settles = settles;
-    names->status = STATUS_OK;
-    names->open = names->groups.count;
-    for (unsigned g = 0; g < names->groups.count; g++) {
-        names_submit(&names->calls[g]);
-    }
+    scatter_reset(&names->scatter);
+    (void)scatter_group(&names->scatter, SHARD_MAP_SKU, names->keys, names->count,
+                        names_fill, names);
+    scatter_run(&names->scatter, names_done);
 }
 
-void source_names_reserve(struct source_names *names, struct runtime *runtime,
-                          unsigned home, source_names_told *told)
+void source_names_reserve(struct source_names *names, unsigned home,
+                          source_names_told *told)
 {
-    names_tell(names, runtime, home, told, false);
+    names_tell(names, home, told, false);
 }
 
-void source_names_settle(struct source_names *names, struct runtime *runtime,
-                         unsigned home, source_names_told *told)
+void source_names_settle(struct source_names *names, unsigned home,
+                         source_names_told *told)
 {
-    names_tell(names, runtime, home, told, true);
+    names_tell(names, home, told, true);
 }

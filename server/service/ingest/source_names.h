@@ -9,26 +9,25 @@
 
 #include "server/service/ingest/source_message.h"
 
-struct shard_map;
+struct service;
 
 /* Of a piece whose commands are encoded into `bytes`; the commands stay valid with the
  * piece. NULL in piece->names: there are none. False past the arena's limit. */
-MUST_USE bool source_names_gather(struct source_piece *piece, const struct shard_map *map,
+MUST_USE bool source_names_gather(struct source_piece *piece, struct service *service,
                                   struct arena *arena,
                                   struct inventory_command *const *commands,
                                   struct slice *bytes);
 /* Which name of the command is another SKU's; empty: none that was reserved. */
 struct slice source_names_taken(const struct source_names *names, uint32_t command);
-void source_names_free(struct source_names *names);
 
 /* On the home loop. OK, or why some shard has not taken it: tell it again. */
 typedef void source_names_told(struct source_piece *piece, enum status status,
                                struct moment now);
 /* What is another SKU's is then written into the piece's commands, whose home refuses them. */
-void source_names_reserve(struct source_names *names, struct runtime *runtime,
-                          unsigned home, source_names_told *told);
+void source_names_reserve(struct source_names *names, unsigned home,
+                          source_names_told *told);
 /* As the piece's outcomes say. */
-void source_names_settle(struct source_names *names, struct runtime *runtime,
-                         unsigned home, source_names_told *told);
+void source_names_settle(struct source_names *names, unsigned home,
+                         source_names_told *told);
 
 #endif

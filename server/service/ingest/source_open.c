@@ -6,7 +6,6 @@
 #include "server/access/warehouse.h"
 #include "server/service/call/service_private.h"
 #include "server/service/ingest/source_run_private.h"
-#include "shard/base/assert.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/log.h"
 #include "shard/replica/command.h"
@@ -43,28 +42,26 @@ static void source_opened(struct source_run *run, struct moment now)
     source_pump(run, now);
 }
 
-void source_ask_submit(struct source_run *run, struct source_ask *ask, uint64_t shard_id,
-                       const struct inventory_command *command, shard_call_done *done)
+static void source_ask_done(struct shard_request *request)
 {
-    enum status status;
-    ask->run = run;
-    arena_reset(&ask->arena);
-    status = command_encode_sku(command, &ask->arena, &ask->command);
-    ASSERT(status == STATUS_OK); /* the arena has no limit */
-    shard_call_init_propose(&ask->call, shard_id, &ask->command, 1, &ask->outcome);
-    ask->call.arena = &ask->arena; /* what another node answers is unpacked there */
-    ask->call.done = done;
-    run->calls++;
-    status = runtime_submit(run->service->runtime, &ask->call);
-    if (status != STATUS_OK) {
-        ask->call.status = status;
-        done(&ask->call);
-    }
+    struct source_ask *ask = CONTAINER_OF(request, struct source_ask, request);
+    runtime_post(ask->run->service->runtime, ask->run->home, &ask->back);
 }
 
-enum status source_ask_status(const struct source_ask *ask)
+void source_ask_submit(struct source_run *run, struct source_ask *ask, uint64_t shard_id,
+                       const struct inventory_command *command,
+                       void (*back)(struct runtime_task *task, struct moment now))
 {
-    return ask->call.status != STATUS_OK ? ask->call.status : ask->outcome.status;
+    struct shard_request *request = &ask->request;
+    ask->run = run;
+    ask->back.run = back;
+    ask->edge = (struct edge){.service = run->service, .arena = &ask->arena};
+    arena_reset(&ask->arena);
+    shard_request_init(request, &ask->edge, to_shard(shard_id));
+    request->status =
+        command_encode_sku(command, &ask->arena, shard_request_commands(request, 1));
+    run->calls++;
+    shard_request_send(request, source_ask_done);
 }
 
 static void source_open_over_quota(struct source_run *run)
@@ -83,19 +80,19 @@ static void source_open_over_quota(struct source_run *run)
 
 static void source_open_failed(struct source_run *run, const struct source_ask *ask)
 {
-    enum status status = source_ask_status(ask);
+    enum status status = ask->request.status;
     if (run->open_problem.status != STATUS_OK) {
         return;
     }
     if (status == STATUS_QUANTITY_LIMIT) {
         source_open_over_quota(run);
-    } else if (status == STATUS_NOT_FOUND && ask->call.status == STATUS_OK) {
+    } else if (status == STATUS_NOT_FOUND && ask->request.call.status == STATUS_OK) {
         problem_set(
             &run->open_problem, status, "open.source_id",
             "this source was deleted, and its updates may be applied already; send "
             "only new ones, numbered from 1, under a higher epoch");
     } else if (status == STATUS_SEQUENCE_GAP) {
-        run->gap_expected = ask->outcome.inventory.source.through + 1;
+        run->gap_expected = ask->request.outcomes->inventory.source.through + 1;
         problem_set(
             &run->open_problem, status, "open.acked_sequence",
             "the store was restored or recovered and may lack updates up to %" PRIu64
@@ -110,13 +107,6 @@ static void source_open_failed(struct source_run *run, const struct source_ask *
 }
 
 static void source_open_back(struct runtime_task *task, struct moment now);
-
-static void source_open_done(struct shard_call *call)
-{
-    struct source_ask *ask = CONTAINER_OF(call, struct source_ask, call);
-    ask->back.run = source_open_back;
-    runtime_post(ask->run->service->runtime, ask->run->home, &ask->back);
-}
 
 static void source_open_shard(struct source_run *run, unsigned shard)
 {
@@ -133,18 +123,19 @@ static void source_open_shard(struct source_run *run, unsigned shard)
     run->asks_open++;
     source_ask_submit(run, &run->asks[shard],
                       shard_map_range(run->service->map, SHARD_MAP_SKU, shard)->shard_id,
-                      &command, source_open_done);
+                      &command, source_open_back);
 }
 
 /* The home has given an incarnation: all others have to know it before anything goes on, so
  * that nothing of an older stream is taken any more. */
 static void source_open_others(struct source_run *run, const struct source_ask *home)
 {
-    run->intake.source.incarnation = home->outcome.inventory.source.incarnation;
-    run->flow.logged = home->outcome.inventory.source.through;
+    run->intake.source.incarnation = home->request.outcomes->inventory.source.incarnation;
+    run->flow.logged = home->request.outcomes->inventory.source.through;
     run->flow.through = run->acked > run->flow.logged ? run->acked : run->flow.logged;
     run->flow.confirmed = run->flow.through;
-    run->flow.options.confirms = run->restored = home->outcome.inventory.source.restored;
+    run->flow.options.confirms = run->restored =
+        home->request.outcomes->inventory.source.restored;
     for (unsigned s = 0; s < run->flow.options.shard_count; s++) {
         if (s != run->home_shard) {
             source_open_shard(run, s);
@@ -192,15 +183,15 @@ static void source_open_back(struct runtime_task *task, struct moment now)
     struct source_ask *ask = CONTAINER_OF(task, struct source_ask, back);
     struct source_run *run = ask->run;
     bool first = run->intake.source.incarnation == 0;
-    enum status status = source_ask_status(ask);
+    enum status status = ask->request.status;
     run->calls--;
     run->asks_open--;
     if (status != STATUS_OK) {
         source_open_failed(run, ask);
     } else {
-        source_open_mark(run, &ask->outcome.inventory.source);
+        source_open_mark(run, &ask->request.outcomes->inventory.source);
         if (first && !run->gone &&
-            source_open_same_store(run, &ask->outcome.inventory.source)) {
+            source_open_same_store(run, &ask->request.outcomes->inventory.source)) {
             source_open_others(run, ask);
         }
     }

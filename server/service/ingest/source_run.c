@@ -105,9 +105,6 @@ static void source_reserved(struct source_piece *piece, enum status status,
     struct source_run *run = message->run;
     run->calls--;
     message->names_open--;
-    if (status == STATUS_EPOCH_CHANGED) {
-        source_flow_split(&run->flow);
-    }
     if (status != STATUS_OK) {
         message->names_failed = true;
         run->names_again_us = now.monotonic_us + SOURCE_NAMES_PAUSE_US;
@@ -123,8 +120,7 @@ static void source_reserve(struct source_run *run, struct source_message *messag
         if (message->pieces[p].names != NULL) {
             message->names_open++;
             run->calls++;
-            source_names_reserve(message->pieces[p].names, run->service->runtime,
-                                 run->home, source_reserved);
+            source_names_reserve(message->pieces[p].names, run->home, source_reserved);
         }
     }
 }
@@ -184,8 +180,7 @@ static void source_piece_back(struct runtime_task *task, struct moment now)
     if (piece->names != NULL && answer.status == STATUS_OK) {
         piece->answer = answer;
         run->calls++;
-        source_names_settle(piece->names, run->service->runtime, run->home,
-                            source_settled);
+        source_names_settle(piece->names, run->home, source_settled);
         return;
     }
     source_flow_answered(&run->flow, &piece->part, &answer, now.monotonic_us);
@@ -234,7 +229,7 @@ static void source_log_back(struct runtime_task *task, struct moment now)
 {
     struct source_ask *ask = CONTAINER_OF(task, struct source_ask, back);
     struct source_run *run = ask->run;
-    enum status status = source_ask_status(ask);
+    enum status status = ask->request.status;
     run->calls--;
     if (status == STATUS_OK) {
         atomic_store_explicit(&run->intake.logged, run->log_value, memory_order_relaxed);
@@ -245,13 +240,6 @@ static void source_log_back(struct runtime_task *task, struct moment now)
         source_log_rest(run);
     }
     source_leave(run);
-}
-
-static void source_log_done(struct shard_call *call)
-{
-    struct source_ask *ask = CONTAINER_OF(call, struct source_ask, call);
-    ask->back.run = source_log_back;
-    runtime_post(ask->run->service->runtime, ask->run->home, &ask->back);
 }
 
 static void source_log_through(struct source_run *run, uint64_t value, uint64_t mark)
@@ -267,7 +255,7 @@ static void source_log_through(struct source_run *run, uint64_t value, uint64_t 
     source_ask_submit(
         run, &run->log,
         shard_map_range(run->service->map, SHARD_MAP_SKU, run->home_shard)->shard_id,
-        &command, source_log_done);
+        &command, source_log_back);
 }
 
 static enum status source_send_ack(struct source_run *run, const struct source_step *step)

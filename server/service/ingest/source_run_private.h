@@ -3,17 +3,17 @@
 #ifndef SOUK_SERVER_SERVICE_SOURCE_RUN_PRIVATE_H
 #define SOUK_SERVER_SERVICE_SOURCE_RUN_PRIVATE_H
 
+#include "server/service/call/shard_request.h"
 #include "server/service/ingest/source_message.h"
 #include "server/service/ingest/source_run.h"
 
 /* A command about the source itself, to one shard. */
 struct source_ask {
     struct source_run *run;
-    struct shard_call call;
+    struct edge edge;
+    struct shard_request request;
     struct runtime_task back;
     struct arena arena;
-    struct slice command;
-    struct replica_outcome outcome;
 };
 
 struct source_run {
@@ -82,8 +82,9 @@ void source_pump(struct source_run *run, struct moment now);
 
 /* To the home: the stream is to be opened. */
 void source_begin(struct runtime_task *task, struct moment now);
+/* `back` runs on the home loop, with ask->back. */
 void source_ask_submit(struct source_run *run, struct source_ask *ask, uint64_t shard_id,
-                       const struct inventory_command *command, shard_call_done *done);
-enum status source_ask_status(const struct source_ask *ask);
+                       const struct inventory_command *command,
+                       void (*back)(struct runtime_task *task, struct moment now));
 
 #endif

@@ -28,11 +28,10 @@ struct insight_call {
     struct edge *edge;
     const char *actor_field;
     int32_t horizon_days;
-    int64_t as_of_ms; /* 0: now */
-    struct shard_call call;
-    struct replica_query query;
-    struct replica_answer answer;
-    struct arena page;          /* of one answer; empty between reads */
+    int64_t as_of_ms;           /* 0: now */
+    struct replica_query query; /* the next one */
+    struct shard_request request;
+    struct arena *page;         /* of one answer */
     struct replica_stamp stamp; /* of the first page of events, or else the profile */
     bool withdrawn;
     bool truncated;
@@ -129,13 +128,13 @@ static void insight_fill_favourites(const struct insight_call *run, struct reply
     struct favourite brands[SKUS_MAX];
     struct favourite categories[SKUS_MAX];
     size_t count = 0;
-    for (unsigned p = 0; p < run->many->part_count; p++) {
-        const struct edge_part *part = &run->many->parts[p];
+    for (unsigned p = 0; p < run->many->scatter.part_count; p++) {
+        const struct shard_request *part = run->many->scatter.parts[p];
         const struct inventory_answer *answer = &part->answer.inventory;
         /* The SKUs that exist, in the order in which they were asked for. */
-        for (unsigned i = 0, found = 0;
-             i < part->group.count && found < answer->sku_count; i++) {
-            const struct favourite *asked = &run->skus[part->group.items[i]];
+        for (unsigned i = 0, found = 0; i < part->item_count && found < answer->sku_count;
+             i++) {
+            const struct favourite *asked = &run->skus[part->items[i]];
             const struct inventory_sku *sku = &answer->skus[found];
             if (slice_equal(sku->sku_id, asked->name)) {
                 brands[count] = (struct favourite){sku->brand, asked->purchases};
@@ -190,7 +189,6 @@ static void insight_got_skus(struct edge_many *many)
     if (edge_many_read_ok(many)) {
         insight_reply(many->user);
     }
-    edge_many_done(many);
 }
 
 static void insight_read_skus(struct insight_call *run)
@@ -218,13 +216,12 @@ static void insight_read_skus(struct insight_call *run)
         edge_fail_memory(run->edge);
     } else if (run->sku_count == 0) {
         insight_reply(run);
-    } else if (edge_many_by_sku(run->many, "sku_ids", ids, run->sku_count, &problem) !=
-               STATUS_OK) {
+    } else if (edge_many_by_sku(
+                   run->many, "sku_ids", ids, run->sku_count,
+                   &(struct inventory_query){.kind = INVENTORY_QUERY_SKU_BATCH},
+                   &problem) != STATUS_OK) {
         edge_fail(run->edge, &problem);
     } else {
-        for (unsigned p = 0; p < run->many->part_count; p++) {
-            run->many->parts[p].query.inventory.kind = INVENTORY_QUERY_SKU_BATCH;
-        }
         edge_many_submit(run->many, insight_got_skus);
     }
 }
@@ -264,10 +261,10 @@ static bool insight_next_member(struct insight_call *run)
 
 static enum status insight_take_page(struct insight_call *run, bool *out_more)
 {
-    const struct customer_history *page = &run->answer.history;
+    const struct customer_history *page = &run->request.answer.history;
     uint32_t i = 0;
     if (run->events == NULL) {
-        run->stamp = run->call.stamp;
+        run->stamp = run->request.call.stamp;
         uint64_t all = page->before + run->persona.member_events;
         run->truncated = all > EVENTS_MAX;
         run->events_left = run->truncated ? EVENTS_MAX : all;
@@ -278,7 +275,7 @@ static enum status insight_take_page(struct insight_call *run, bool *out_more)
         }
     }
     if (run->query.customer.before == 0) {
-        run->begun_ms = run->call.stamp.log_time_ms;
+        run->begun_ms = run->request.call.stamp.log_time_ms;
     } else if (page->before != run->query.customer.before ||
                (page->event_count > 0 && page->recorded_ms[0] > run->begun_ms)) {
         return STATUS_NOT_FOUND; /* erased since the first page, and the id used again */
@@ -297,17 +294,12 @@ static enum status insight_take_page(struct insight_call *run, bool *out_more)
 /* Takes the answer, and says whether run->query is to be sent next. */
 static enum status insight_take(struct insight_call *run, bool *out_more)
 {
-    enum status status = run->call.status;
-    if (status == STATUS_EPOCH_CHANGED &&
-        !shard_map_names(shard_map_newest(run->edge->service->map), run->call.shard_id)) {
-        *out_more = true; /* the shard was split, and a child has the same events */
-        return STATUS_OK;
-    }
+    enum status status = run->request.status;
     if (run->query.kind == REPLICA_QUERY_HISTORY) {
         /* A persona needs no events of its own, and a member may be erased meanwhile. */
         if (status == STATUS_NOT_FOUND && run->query.customer.before == 0 &&
             run->persona.view.rows[0].size > 0) {
-            run->answer.history = (struct customer_history){0};
+            run->request.answer.history = (struct customer_history){0};
             status = STATUS_OK;
         }
         return status == STATUS_OK ? insight_take_page(run, out_more) : status;
@@ -316,9 +308,9 @@ static enum status insight_take(struct insight_call *run, bool *out_more)
         return status;
     }
     run->withdrawn =
-        (status == STATUS_OK && run->answer.profile.personalization_withdrawn) ||
+        (status == STATUS_OK && run->request.answer.profile.personalization_withdrawn) ||
         (run->persona.view.withdrawn & PERSONA_NO_PERSONALIZATION) != 0;
-    run->stamp = run->call.stamp;
+    run->stamp = run->request.call.stamp;
     run->query.kind = REPLICA_QUERY_HISTORY;
     *out_more = !run->withdrawn;
     return STATUS_OK;
@@ -333,13 +325,13 @@ static void insight_settle(void *user)
     insight_read_skus(run);
 }
 
-static void insight_answered(struct shard_call *call)
+static void insight_answered(struct shard_request *request)
 {
-    struct insight_call *run = CONTAINER_OF(call, struct insight_call, call);
+    struct insight_call *run = CONTAINER_OF(request, struct insight_call, request);
     struct problem problem;
     bool more = false;
     enum status status = insight_take(run, &more);
-    arena_close(&run->page);
+    arena_reset(run->page);
     if (status == STATUS_NOT_FOUND) {
         problem_set(&problem, status, run->actor_field,
                     "nothing is stored under this id");
@@ -360,23 +352,11 @@ static void insight_answered(struct shard_call *call)
 
 static void insight_read(struct insight_call *run)
 {
-    const struct shard_map *map = shard_map_newest(run->edge->service->map);
-    uint64_t hash = customer_hash(run->query.customer.customer);
-    const struct shard_range *range = shard_map_range(
-        map, SHARD_MAP_CUSTOMER, shard_map_find(map, SHARD_MAP_CUSTOMER, hash));
-    arena_init(&run->page, NULL, 0, 0);
-    arena_charge(&run->page, run->edge->rpc);
-    run->answer = (struct replica_answer){0};
-    shard_call_init_read(&run->call, range->shard_id, &run->query, &run->answer);
-    run->call.fresh = run->edge->fresh;
-    run->call.deadline_us = run->edge->deadline_us;
-    run->call.arena = &run->page;
-    run->call.timeline = rpc_call_timeline(run->edge->rpc);
-    run->call.done = insight_answered;
-    enum status status = runtime_submit(run->edge->service->runtime, &run->call);
-    if (status != STATUS_OK) {
-        edge_fail_status(run->edge, status);
-    }
+    shard_request_init(&run->request, run->edge,
+                       to_customer(run->query.customer.customer));
+    run->request.query = run->query;
+    run->request.arena = run->page;
+    shard_request_send(&run->request, insight_answered);
 }
 
 static enum status insight_check(struct insight_call *run,
@@ -435,14 +415,13 @@ static void insight_get(struct rpc_call *rpc, const Souk__V1__GetInsightsRequest
     many->user = run;
     run->many = many;
     run->edge = &many->edge;
+    run->page = arena_child(run->edge->arena, 0);
     if (insight_check(run, request, &problem) != STATUS_OK) {
         edge_fail(run->edge, &problem);
         return;
     }
     run->persona = (struct persona_read){
-        .service = context,
-        .arena = run->edge->arena,
-        .deadline_us = run->edge->deadline_us,
+        .edge = run->edge,
         .query = {.actor = run->query.customer.customer, .counts = true},
         .done = insight_persona_read};
     persona_read_start(&run->persona);

@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "server/service/call/shard_request.h"
 #include "server/service/service_state.h"
 #include "shard/base/buffer.h"
 #include "shard/base/memory.h"
@@ -21,7 +22,7 @@ enum {
 
 struct label_loader {
     struct label_source source;
-    struct runtime *runtime;
+    struct edge edge;
     struct runtime_task start;
     struct runtime_timer timer; /* of loop 0 */
     _Atomic(bool) keep;
@@ -37,9 +38,7 @@ struct label_loader {
     unsigned shard;
     struct buffer page_token;
     struct arena arena;
-    struct shard_call call;
-    struct replica_query query;
-    struct replica_answer answer;
+    struct shard_request request;
 };
 
 static void loader_replace(struct label_loader *loader, struct labels *labels)
@@ -69,10 +68,10 @@ static void loader_end(struct label_loader *loader, bool complete)
 
 static void loader_read(struct label_loader *loader);
 
-static void loader_answered(struct shard_call *call)
+static void loader_answered(struct shard_request *call)
 {
-    struct label_loader *loader = CONTAINER_OF(call, struct label_loader, call);
-    const struct inventory_answer *page = &loader->answer.inventory;
+    struct label_loader *loader = CONTAINER_OF(call, struct label_loader, request);
+    const struct inventory_answer *page = &call->answer.inventory;
     buffer_clear(&loader->page_token);
     if (call->status == STATUS_OK) {
         for (uint32_t i = 0; i < page->sku_count; i++) {
@@ -92,27 +91,23 @@ static void loader_answered(struct shard_call *call)
 
 static void loader_read(struct label_loader *loader)
 {
-    loader->query = (struct replica_query){
+    loader->edge.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
+    shard_request_init(
+        &loader->request, &loader->edge,
+        to_shard(shard_map_range(loader->map, SHARD_MAP_SKU, loader->shard)->shard_id));
+    loader->request.query = (struct replica_query){
         .kind = REPLICA_QUERY_INVENTORY,
         .inventory = {.kind = INVENTORY_QUERY_SKU_LIST,
                       .page_size = PAGE_SKUS,
                       .page_token = buffer_slice(&loader->page_token)}};
-    shard_call_init_read(
-        &loader->call,
-        shard_map_range(loader->map, SHARD_MAP_SKU, loader->shard)->shard_id,
-        &loader->query, &loader->answer);
-    loader->call.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
-    loader->call.arena = &loader->arena;
-    loader->call.done = loader_answered;
-    if (runtime_submit(loader->runtime, &loader->call) != STATUS_OK) {
-        loader_end(loader, false);
-    }
+    shard_request_send(&loader->request, loader_answered);
 }
 
 static void loader_fire(struct runtime_timer *timer, struct moment now)
 {
     struct label_loader *loader = CONTAINER_OF(timer, struct label_loader, timer);
-    runtime_timer_set(loader->runtime, 0, timer, now.monotonic_us + TICK_US);
+    runtime_timer_set(loader->edge.service->runtime, 0, timer,
+                      now.monotonic_us + TICK_US);
     if (atomic_load(&loader->busy)) {
         return;
     }
@@ -123,7 +118,7 @@ static void loader_fire(struct runtime_timer *timer, struct moment now)
     } else if (now.monotonic_us >= loader->due_us) {
         atomic_store(&loader->busy, true);
         loader->began_us = now.monotonic_us;
-        loader->map = shard_map_newest(loader->map);
+        loader->map = shard_map_newest(loader->edge.service->map);
         loader->next = labels_new();
         loader->shard = 0;
         buffer_clear(&loader->page_token);
@@ -150,19 +145,17 @@ static enum status loader_favourites(struct label_source *source,
     return status;
 }
 
-struct label_loader *label_loader_start(struct runtime *runtime,
-                                        const struct shard_map *map)
+struct label_loader *label_loader_start(struct service *service)
 {
     struct label_loader *loader = memory_zalloc(sizeof *loader);
     loader->source.favourites = loader_favourites;
-    loader->runtime = runtime;
-    loader->map = map;
+    loader->edge = (struct edge){.service = service, .arena = &loader->arena};
     loader->start.run = loader_start;
     loader->timer.fire = loader_fire;
     loader->timer.lazy = true;
     pthread_rwlock_init(&loader->lock, NULL);
     arena_init(&loader->arena, NULL, 0, 0);
-    runtime_post(runtime, 0, &loader->start);
+    runtime_post(service->runtime, 0, &loader->start);
     return loader;
 }
 

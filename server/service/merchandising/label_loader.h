@@ -8,12 +8,12 @@
 
 #include "shard/merchandising/labels.h"
 
+struct service;
 struct label_loader;
 struct runtime;
 struct shard_map;
 
-struct label_loader *label_loader_start(struct runtime *runtime,
-                                        const struct shard_map *map);
+struct label_loader *label_loader_start(struct service *service);
 /* After runtime_stop. */
 void label_loader_free(struct label_loader *loader);
 

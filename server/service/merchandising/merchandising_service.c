@@ -20,30 +20,15 @@ enum {
 struct document_call {
     struct edge edge;
     const Souk__V1__ApplyMerchandisingRequest *apply; /* NULL: GetMerchandising */
-    struct shard_call call;
-    struct replica_query query;
-    struct replica_answer answer;
+    struct shard_request request;
     struct merchandising_stored current;
     Souk__V1__MerchandisingSpec *current_spec;
     struct merchandising_stored wanted;
-    struct slice command;
-    struct replica_outcome outcome;
     struct confirm confirm;
     unsigned attempts;
 };
 
 static void document_read(struct document_call *call);
-
-static void document_submit(struct document_call *call, shard_call_done *done)
-{
-    call->call.arena = call->edge.arena;
-    call->call.deadline_us = call->edge.deadline_us;
-    call->call.done = done;
-    enum status status = runtime_submit(call->edge.service->runtime, &call->call);
-    if (status != STATUS_OK) {
-        edge_fail_status(&call->edge, status);
-    }
-}
 
 static void apply_reply(struct document_call *call, uint64_t version, bool changed)
 {
@@ -63,10 +48,10 @@ static void apply_confirmed(struct confirm *confirm)
     apply_reply(call, call->wanted.version, true);
 }
 
-static void apply_decided(struct shard_call *done)
+static void apply_decided(struct shard_request *done)
 {
-    struct document_call *call = CONTAINER_OF(done, struct document_call, call);
-    enum status status = done->status == STATUS_OK ? call->outcome.status : done->status;
+    struct document_call *call = CONTAINER_OF(done, struct document_call, request);
+    enum status status = done->status;
     if (status == STATUS_ETAG_MISMATCH && ++call->attempts < APPLY_ATTEMPTS_MAX) {
         document_read(call);
     } else if (status != STATUS_OK) {
@@ -74,7 +59,7 @@ static void apply_decided(struct shard_call *done)
     } else {
         call->confirm = (struct confirm){.edge = &call->edge,
                                          .shard_id = DIRECTORY_SHARD_ID,
-                                         .index = done->stamp.log_index,
+                                         .index = done->call.stamp.log_index,
                                          .done = apply_confirmed};
         confirm_start(&call->confirm);
     }
@@ -113,21 +98,19 @@ static void apply_compare(struct document_call *call)
         edge_fail(&call->edge, &problem);
     } else if (!changed || request->validate_only) {
         apply_reply(call, version, changed);
-    } else if (merchandising_row_command(&call->wanted, call->edge.arena,
-                                         &call->command) != STATUS_OK) {
-        edge_fail_memory(&call->edge);
     } else {
-        shard_call_init_propose(&call->call, DIRECTORY_SHARD_ID, &call->command, 1,
-                                &call->outcome);
-        document_submit(call, apply_decided);
+        shard_request_init(&call->request, &call->edge, to_metadata());
+        call->request.status = merchandising_row_command(
+            &call->wanted, call->edge.arena, shard_request_commands(&call->request, 1));
+        shard_request_send(&call->request, apply_decided);
     }
 }
 
 static enum status document_decode(struct document_call *call)
 {
     ProtobufCMessage *spec;
-    TRY(call->call.status);
-    TRY(merchandising_row_decode(call->answer.response, call->edge.arena,
+    TRY(call->request.status);
+    TRY(merchandising_row_decode(call->request.answer.response, call->edge.arena,
                                  &call->current));
     TRY(message_unpack(&souk__v1__merchandising_spec__descriptor, call->current.spec,
                        call->edge.arena, &spec));
@@ -153,18 +136,17 @@ static void document_take(void *user)
     }
 }
 
-static void document_was_read(struct shard_call *done)
+static void document_was_read(struct shard_request *done)
 {
-    struct document_call *call = CONTAINER_OF(done, struct document_call, call);
+    struct document_call *call = CONTAINER_OF(done, struct document_call, request);
     edge_continue(&call->edge, true, document_take, call);
 }
 
 static void document_read(struct document_call *call)
 {
-    call->query = (struct replica_query){.kind = REPLICA_QUERY_MESSAGE,
-                                         .message.method = REPLICA_METHOD_MERCHANDISING};
-    shard_call_init_read(&call->call, DIRECTORY_SHARD_ID, &call->query, &call->answer);
-    document_submit(call, document_was_read);
+    shard_request_init(&call->request, &call->edge, to_metadata());
+    shard_request_message(&call->request, REPLICA_METHOD_MERCHANDISING, NULL, NULL);
+    shard_request_send(&call->request, document_was_read);
 }
 
 /* Encodes the request's document. */
@@ -188,17 +170,11 @@ static enum status apply_encode(struct document_call *call, struct problem *prob
 static void document_serve(struct rpc_call *rpc, struct service *service,
                            const Souk__V1__ApplyMerchandisingRequest *apply)
 {
-    struct edge edge;
     struct problem problem;
-    if (!edge_begin(&edge, service, rpc)) {
-        return;
-    }
-    struct document_call *call = arena_zalloc(edge.arena, sizeof *call);
+    struct document_call *call = EDGE_NEW(call, service, rpc);
     if (call == NULL) {
-        edge_fail_memory(&edge);
         return;
     }
-    call->edge = edge;
     call->apply = apply;
     if (service_require_level(service, FEATURE_LEVEL_2, "merchandising", &problem) !=
             STATUS_OK ||

@@ -18,11 +18,11 @@ static void read_finish(struct persona_read *read, enum status status)
 static enum status read_list_members(struct persona_read *read)
 {
     const struct persona *persona = &read->view.persona;
-    read->members =
-        arena_alloc(read->arena, (persona->profile_count + persona->link_count + 1) *
-                                     sizeof *read->members);
+    read->members = arena_alloc(read->edge->arena,
+                                (persona->profile_count + persona->link_count + 1) *
+                                    sizeof *read->members);
     read->visitor_view = persona->link_count > 0
-                             ? arena_alloc(read->arena, sizeof *read->visitor_view)
+                             ? arena_alloc(read->edge->arena, sizeof *read->visitor_view)
                              : NULL;
     if (read->members == NULL ||
         (persona->link_count > 0 && read->visitor_view == NULL)) {
@@ -48,10 +48,10 @@ static enum status read_list_members(struct persona_read *read)
 
 static enum status read_take(struct persona_read *read)
 {
-    TRY(read->call.status);
+    TRY(read->request.status);
     if (read->visitor_view != NULL) {
         const struct persona_view *visitor = read->visitor_view;
-        TRY(persona_response_unpack(read->answer.response, read->arena,
+        TRY(persona_response_unpack(read->request.answer.response, read->edge->arena,
                                     read->visitor_view));
         /* It may have been unlinked meanwhile. */
         if (persona_same(visitor->persona.owner, read->query.actor)) {
@@ -61,22 +61,18 @@ static enum status read_take(struct persona_read *read)
         read->member_next++;
         return STATUS_OK;
     }
-    read->stamp = read->call.stamp;
-    TRY(persona_response_unpack(read->answer.response, read->arena, &read->view));
+    read->stamp = read->request.call.stamp;
+    TRY(persona_response_unpack(read->request.answer.response, read->edge->arena,
+                                &read->view));
     if (read->view.unsettled) {
         return STATUS_OUTCOME_UNKNOWN;
     }
     return read->query.counts ? read_list_members(read) : STATUS_OK;
 }
 
-static void read_answered(struct shard_call *call)
+static void read_answered(struct shard_request *request)
 {
-    struct persona_read *read = CONTAINER_OF(call, struct persona_read, call);
-    if (call->status == STATUS_EPOCH_CHANGED &&
-        !shard_map_names(shard_map_newest(read->service->map), call->shard_id)) {
-        read_ask(read); /* the shard was split */
-        return;
-    }
+    struct persona_read *read = CONTAINER_OF(request, struct persona_read, request);
     enum status status = read_take(read);
     if (status == STATUS_OK && read->member_next < read->member_count) {
         read_ask(read);
@@ -87,26 +83,16 @@ static void read_answered(struct shard_call *call)
 
 static void read_ask(struct persona_read *read)
 {
-    const struct shard_map *map = shard_map_newest(read->service->map);
+    struct shard_request *request = &read->request;
     struct persona_query query = read->query;
     if (read->visitor_view != NULL) {
         query = (struct persona_query){.actor = read->members[read->member_next].actor,
                                        .counts = true};
     }
-    unsigned shard = shard_map_find(map, SHARD_MAP_CUSTOMER, customer_hash(query.actor));
-    enum status status = persona_request_pack(&query, read->arena, &read->message);
-    if (status == STATUS_OK) {
-        shard_call_init_read(&read->call,
-                             shard_map_range(map, SHARD_MAP_CUSTOMER, shard)->shard_id,
-                             &read->message, &read->answer);
-        read->call.deadline_us = read->deadline_us;
-        read->call.arena = read->arena;
-        read->call.done = read_answered;
-        status = runtime_submit(read->service->runtime, &read->call);
-    }
-    if (status != STATUS_OK) {
-        read_finish(read, status);
-    }
+    shard_request_init(request, read->edge, to_customer(query.actor));
+    request->fresh = (struct call_freshness){0};
+    request->status = persona_request_pack(&query, request->arena, &request->query);
+    shard_request_send(request, read_answered);
 }
 
 void persona_read_start(struct persona_read *read)
@@ -114,7 +100,7 @@ void persona_read_start(struct persona_read *read)
     read->visitor_view = NULL;
     read->member_count = read->member_next = 0;
     read->member_events = 0;
-    if (service_cluster_level(read->service) >= FEATURE_LEVEL_2) {
+    if (service_cluster_level(read->edge->service) >= FEATURE_LEVEL_2) {
         read_ask(read);
     } else {
         read->view = (struct persona_view){0};

@@ -4,7 +4,8 @@
 #define SOUK_SERVER_SERVICE_PERSONA_PERSONA_READ_H
 
 #include "proto/souk/v1/persona.pb-c.h"
-#include "server/service/call/edge.h"
+#include "server/service/call/shard_request.h"
+#include "server/service/convert/reply.h"
 #include "shard/replica/persona_message.h"
 
 /* A sub-profile or a linked visitor. */
@@ -17,9 +18,7 @@ struct persona_member {
 
 struct persona_read {
     /* In. */
-    struct service *service;
-    struct arena *arena; /* nobody else may use it until `done` */
-    uint64_t deadline_us;
+    const struct edge *edge; /* nobody else may use its arena until `done` */
     struct persona_query query;
     void (*done)(struct persona_read *read);
     /* Out. OUTCOME_UNKNOWN if the wait ran out. */
@@ -30,9 +29,7 @@ struct persona_read {
     uint32_t member_count;
     uint64_t member_events;
 
-    struct shard_call call;
-    struct replica_query message;
-    struct replica_answer answer;
+    struct shard_request request;
     struct persona_view *visitor_view; /* NULL until the actor was read */
     uint32_t member_next;
 };

@@ -84,9 +84,7 @@ static void persona_read_back(struct edge_one *one)
 {
     struct persona_call *call = one->user;
     enum persona_op op = call->command.op;
-    call->read.service = one->edge.service;
-    call->read.arena = one->edge.arena;
-    call->read.deadline_us = one->edge.deadline_us;
+    call->read.edge = &one->edge;
     call->read.query = (struct persona_query){
         .actor = call->command.actor,
         .wait = op == PERSONA_LINK || op == PERSONA_UNLINK ? PERSONA_WAIT_VISITOR

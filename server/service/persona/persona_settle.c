@@ -31,10 +31,11 @@ struct settle_read {
 
 void persona_submit(struct edge_one *one, struct hash128 actor, edge_finish *finish)
 {
-    const struct shard_map *map = one->edge.service->map;
-    unsigned shard = shard_map_find(map, SHARD_MAP_CUSTOMER, customer_hash(actor));
-    edge_submit_command(one, shard_map_range(map, SHARD_MAP_CUSTOMER, shard)->shard_id,
-                        finish);
+    edge_submit_command(
+        one,
+        shard_map_owner(one->edge.service->map, SHARD_MAP_CUSTOMER, customer_hash(actor))
+            ->shard_id,
+        finish);
 }
 
 void persona_fail_wait(struct edge *edge, enum status status)
@@ -83,9 +84,7 @@ static void settle_ask(struct settle *settle, struct persona_query query,
         settle->read = &each->read;
         settle->confirm = &each->confirm;
     }
-    settle->read->service = edge->service;
-    settle->read->arena = edge->arena;
-    settle->read->deadline_us = edge->deadline_us;
+    settle->read->edge = edge;
     settle->read->query = query;
     settle->read->done = done;
     persona_read_start(settle->read);

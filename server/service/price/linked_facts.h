@@ -3,7 +3,7 @@
 #ifndef SOUK_SERVER_SERVICE_PRICE_LINKED_FACTS_H
 #define SOUK_SERVER_SERVICE_PRICE_LINKED_FACTS_H
 
-#include "server/service/price/scatter.h"
+#include "server/service/call/scatter.h"
 #include "shard/insight/facts.h"
 
 /* Makes the scatter's next round, of one call for each link. */

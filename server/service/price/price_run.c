@@ -97,23 +97,22 @@ void price_run_offload(struct price_run *run, const struct merchandising *docume
     run->caller = caller;
     run->chosen = chosen;
     run->job.run = run_choose_slice;
-    runtime_offload(run->scatter.service->runtime, &run->job);
+    runtime_offload(run->scatter.edge->service->runtime, &run->job);
 }
 
 /* --- The buyer ----------------------------------------------------------------------------- */
 
-struct scatter_call *price_buyer_ask(struct scatter *scatter, struct hash128 customer)
+struct shard_request *price_buyer_ask(struct scatter *scatter, struct hash128 customer)
 {
-    struct scatter_call *call =
-        scatter_add(scatter, SHARD_MAP_CUSTOMER, customer_hash(customer));
+    struct shard_request *call = scatter_add(scatter, to_customer(customer));
     call->query = (struct replica_query){.kind = REPLICA_QUERY_PROFILE,
                                          .customer = {.customer = customer}};
     return call;
 }
 
-enum status price_buyer_take(const struct scatter_call *call, struct hash128 *out_buyer)
+enum status price_buyer_take(const struct shard_request *call, struct hash128 *out_buyer)
 {
-    enum status status = scatter_status(call);
+    enum status status = call->status;
     *out_buyer = status == STATUS_OK ? buyer_key(call->query.customer.customer,
                                                  call->answer.profile.create_ms)
                                      : (struct hash128){0};
@@ -149,11 +148,12 @@ static void run_got_uses(struct scatter *scatter)
     struct price_run *run = CONTAINER_OF(scatter, struct price_run, scatter);
     uint32_t members[PROMOTIONS_MAX];
     (void)set_members(run->unchecked, members);
-    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        const struct shard_request *call = scatter->parts[p];
         struct promotion_uses uses[PROMOTIONS_MAX];
-        enum status status = scatter_status(call);
+        enum status status = call->status;
         if (status == STATUS_OK) {
-            status = uses_response_unpack(call->answer.response, &call->arena,
+            status = uses_response_unpack(call->answer.response, call->arena,
                                           call->item_count, uses);
         }
         run_fail(run, status);
@@ -175,32 +175,37 @@ static void run_got_uses(struct scatter *scatter)
     run->finish(run);
 }
 
+static enum status run_fill_uses(struct shard_request *part, void *user)
+{
+    const struct price_run *run = user;
+    uint64_t keys[PROMOTIONS_MAX];
+    const struct uses_query query = {keys, part->item_count, run->buyer, run->replaced,
+                                     run->replaced_count};
+    for (uint32_t i = 0; i < part->item_count; i++) {
+        keys[i] = run->keys[part->items[i]];
+    }
+    return uses_request_pack(&query, part->arena, &part->query);
+}
+
 static void run_ask_uses(struct price_run *run)
 {
     struct scatter *scatter = &run->scatter;
     uint32_t members[PROMOTIONS_MAX];
-    uint64_t all[PROMOTIONS_MAX], keys[PROMOTIONS_MAX];
     uint32_t count = set_members(run->unchecked, members);
+    run->keys = arena_alloc(scatter->arena, (count + 1) * sizeof *run->keys);
     for (uint32_t i = 0; i < count; i++) {
-        all[i] = promotion_key(slice_from_string(run->promotions->all[members[i]].name),
-                               scatter->service->map->hash_seed);
+        run->keys[i] =
+            promotion_key(slice_from_string(run->promotions->all[members[i]].name),
+                          scatter->edge->service->map->hash_seed);
     }
-    scatter_group(scatter, SHARD_MAP_SKU, all, count);
-    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
-        const struct uses_query query = {keys, call->item_count, run->buyer,
-                                         run->replaced, run->replaced_count};
-        for (uint32_t i = 0; i < call->item_count; i++) {
-            keys[i] = all[call->items[i]];
-        }
-        run_fail(run, uses_request_pack(&query, &scatter->arena, &call->query));
-    }
+    (void)scatter_group(scatter, SHARD_MAP_SKU, run->keys, count, run_fill_uses, run);
     scatter_run(scatter, run_got_uses);
 }
 
 static void run_got_buyer(struct scatter *scatter)
 {
     struct price_run *run = CONTAINER_OF(scatter, struct price_run, scatter);
-    enum status status = price_buyer_take(scatter->round, &run->buyer);
+    enum status status = price_buyer_take(scatter->parts[0], &run->buyer);
     run->buyer_read = status == STATUS_OK;
     if (!run->buyer_read) {
         run_fail(run, status);

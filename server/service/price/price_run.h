@@ -9,8 +9,8 @@
 
 #include "proto/rpc/rpc_call.h"
 #include "server/runtime/runtime.h"
+#include "server/service/call/scatter.h"
 #include "server/service/convert/reply.h"
-#include "server/service/price/scatter.h"
 #include "shard/inventory/prices.h"
 #include "shard/merchandising/document.h"
 #include "shard/merchandising/promotions.h"
@@ -43,6 +43,7 @@ struct price_run {
 
     uint64_t open;
     uint64_t unchecked;    /* limited promotions that would lower a price */
+    uint64_t *keys;        /* of those, in order */
     uint32_t chosen_count; /* lines that have their offer */
     struct runtime_job job;
     const struct merchandising *document; /* of the job, as are the next two */
@@ -64,8 +65,8 @@ void price_run_offload(struct price_run *run, const struct merchandising *docume
 void price_run_check(struct price_run *run);
 
 /* Adds a read of the customer's profile to the round, and takes the key from its answer. */
-struct scatter_call *price_buyer_ask(struct scatter *scatter, struct hash128 customer);
-MUST_USE enum status price_buyer_take(const struct scatter_call *call,
+struct shard_request *price_buyer_ask(struct scatter *scatter, struct hash128 customer);
+MUST_USE enum status price_buyer_take(const struct shard_request *call,
                                       struct hash128 *out_buyer);
 
 /* The line as a hold stores it. It borrows from the SKU and the document. */

@@ -20,8 +20,8 @@ enum {
 };
 
 struct quote {
-    struct price_run run;
     struct edge edge;
+    struct price_run run;
     const Souk__V1__QuotePricesRequest *request;
     const struct merchandising *document; /* pinned; NULL: none */
     struct visit visit;
@@ -33,8 +33,8 @@ struct quote {
     struct slice *location_ids;
     struct slice channel;
     struct inventory_hold_id replaced[INVENTORY_REPLACES_MAX];
-    struct scatter_call *facts; /* NULL: not asked */
-    struct scatter_call *buyer;
+    struct shard_request *facts; /* NULL: not asked */
+    struct shard_request *buyer;
     struct facts_query query;
     struct facts shopper;
 };
@@ -44,21 +44,15 @@ static struct quote *quote_of(struct scatter *scatter)
     return CONTAINER_OF(scatter, struct quote, run.scatter);
 }
 
-static void quote_close(struct quote *quote)
-{
-    scatter_close(&quote->run.scatter);
-    merchandising_unpin(quote->document);
-}
-
 static void quote_fail(struct quote *quote, const struct problem *problem)
 {
-    quote_close(quote);
+    merchandising_unpin(quote->document);
     edge_fail(&quote->edge, problem);
 }
 
 static void quote_fail_status(struct quote *quote, enum status status)
 {
-    quote_close(quote);
+    merchandising_unpin(quote->document);
     edge_fail_status(&quote->edge, status);
 }
 
@@ -105,7 +99,7 @@ static void quote_reply(struct quote *quote)
     }
     response.merchandising_version =
         quote->document != NULL ? quote->document->version : 0;
-    quote_close(quote);
+    merchandising_unpin(quote->document);
     if (reply.failed || response.quote_token == NULL) {
         edge_fail_memory(&quote->edge);
         return;
@@ -119,13 +113,13 @@ static void quote_reply(struct quote *quote)
 static void quote_got_profile(struct scatter *scatter)
 {
     struct quote *quote = quote_of(scatter);
-    enum status status = scatter_status(scatter->round);
+    enum status status = scatter_status(scatter);
     if (status != STATUS_OK) {
         quote_fail_status(quote, status);
         return;
     }
-    quote->run.buyer =
-        buyer_key(quote->run.actor, scatter->round->outcome->customer.profile.create_ms);
+    quote->run.buyer = buyer_key(
+        quote->run.actor, scatter->parts[0]->outcomes[0].customer.profile.create_ms);
     quote_reply(quote);
 }
 
@@ -146,13 +140,9 @@ static void quote_make_profile(struct quote *quote)
                    .merges = true,
                    .attributes_max = CUSTOMER_ATTRIBUTES_MAX}};
     command.identity.fingerprint = customer_upsert_fingerprint(&command.upsert);
-    struct scatter_call *call = scatter_add(scatter, SHARD_MAP_CUSTOMER, hash);
-    enum status status =
-        command_encode_customer(&command, &scatter->arena, &call->command);
-    if (status != STATUS_OK) {
-        quote_fail_status(quote, status);
-        return;
-    }
+    struct shard_request *part = scatter_add(scatter, to_customer(quote->run.actor));
+    part->status =
+        command_encode_customer(&command, part->arena, shard_request_commands(part, 1));
     scatter_run(scatter, quote_got_profile);
 }
 
@@ -171,7 +161,7 @@ static void quote_priced(struct price_run *run)
 
 /* --- The SKUs and the shopper -------------------------------------------------------------- */
 
-static enum status quote_take_skus(struct quote *quote, const struct scatter_call *call,
+static enum status quote_take_skus(struct quote *quote, const struct shard_request *call,
                                    struct problem *problem)
 {
     const struct inventory_answer *answer = &call->answer.inventory;
@@ -193,15 +183,15 @@ static enum status quote_take_skus(struct quote *quote, const struct scatter_cal
 
 static enum status quote_take_facts(struct quote *quote)
 {
-    TRY(scatter_status(quote->facts));
-    return facts_response_unpack(quote->facts->answer.response, &quote->run.scatter.arena,
+    TRY(quote->facts->status);
+    return facts_response_unpack(quote->facts->answer.response, quote->run.scatter.arena,
                                  &quote->shopper);
 }
 
-static enum status quote_take(struct quote *quote, const struct scatter_call *call,
+static enum status quote_take(struct quote *quote, const struct shard_request *call,
                               struct problem *problem)
 {
-    enum status status = scatter_status(call);
+    enum status status = call->status;
     if (call == quote->buyer) {
         status = price_buyer_take(call, &quote->run.buyer);
         quote->run.buyer_read = true;
@@ -232,7 +222,7 @@ static void quote_visit(void *user)
                              ? linked_facts_take(scatter, &quote->query, &quote->shopper)
                              : STATUS_OK;
     if (status == STATUS_OK && quote->facts != NULL) {
-        status = segments_visit(quote->document, &quote->shopper, &scatter->arena,
+        status = segments_visit(quote->document, &quote->shopper, scatter->arena,
                                 &quote->visit);
     }
     if (status != STATUS_OK) {
@@ -263,8 +253,8 @@ static void quote_got_inputs(struct scatter *scatter)
 {
     struct quote *quote = quote_of(scatter);
     struct problem problem;
-    for (const struct scatter_call *call = scatter->round; call != NULL;
-         call = call->next) {
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        const struct shard_request *call = scatter->parts[p];
         if (quote_take(quote, call, &problem) != STATUS_OK) {
             quote_fail(quote, &problem);
             return;
@@ -299,31 +289,35 @@ static enum status quote_ask_shopper(struct quote *quote)
     quote->query = (struct facts_query){.customer = run->actor,
                                         .now_ms = quote->visit.now_ms,
                                         .wants = wants | FACTS_LINKED};
-    quote->facts =
-        scatter_add(&run->scatter, SHARD_MAP_CUSTOMER, customer_hash(run->actor));
-    return facts_request_pack(&quote->query, &run->scatter.arena, &quote->facts->query);
+    quote->facts = scatter_add(&run->scatter, to_customer(run->actor));
+    return facts_request_pack(&quote->query, run->scatter.arena, &quote->facts->query);
+}
+
+static enum status quote_fill_skus(struct shard_request *part, void *user)
+{
+    const struct quote *quote = user;
+    struct slice *ids = arena_alloc(part->arena, part->item_count * sizeof *ids);
+    for (uint32_t i = 0; i < part->item_count; i++) {
+        ids[i] = quote->sku_ids[part->items[i]];
+    }
+    part->query = (struct replica_query){
+        .kind = REPLICA_QUERY_INVENTORY,
+        .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
+                      .brief = quote->document == NULL ||
+                               !quote->document->item_cost.attributes,
+                      .sku_ids = ids,
+                      .sku_count = part->item_count,
+                      .location_ids = quote->location_ids,
+                      .location_count = (uint32_t)quote->request->n_location_ids,
+                      .demand.channel = quote->channel}};
+    return STATUS_OK;
 }
 
 static void quote_ask(struct quote *quote)
 {
     struct scatter *scatter = &quote->run.scatter;
-    scatter_group(scatter, SHARD_MAP_SKU, quote->hashes, quote->run.line_count);
-    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
-        struct slice *ids = arena_alloc(&scatter->arena, call->item_count * sizeof *ids);
-        for (uint32_t i = 0; i < call->item_count; i++) {
-            ids[i] = quote->sku_ids[call->items[i]];
-        }
-        call->query = (struct replica_query){
-            .kind = REPLICA_QUERY_INVENTORY,
-            .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
-                          .brief = quote->document == NULL ||
-                                   !quote->document->item_cost.attributes,
-                          .sku_ids = ids,
-                          .sku_count = call->item_count,
-                          .location_ids = quote->location_ids,
-                          .location_count = (uint32_t)quote->request->n_location_ids,
-                          .demand.channel = quote->channel}};
-    }
+    (void)scatter_group(scatter, SHARD_MAP_SKU, quote->hashes, quote->run.line_count,
+                        quote_fill_skus, quote);
     enum status status = quote_ask_shopper(quote);
     if (status != STATUS_OK) {
         quote_fail_status(quote, status);
@@ -338,7 +332,7 @@ static enum status quote_check_lines(struct quote *quote, struct problem *proble
 {
     const Souk__V1__QuotePricesRequest *request = quote->request;
     struct price_run *run = &quote->run;
-    struct arena *arena = &run->scatter.arena;
+    struct arena *arena = run->scatter.arena;
     size_t count = request->n_lines;
     TRY(check_count("lines", count, 1, PRICE_ITEMS_MAX, problem));
     run->lines = arena_zalloc(arena, count * sizeof *run->lines);
@@ -373,7 +367,7 @@ static enum status quote_check_stock(struct quote *quote, struct problem *proble
     size_t count = request->n_location_ids;
     TRY(check_count("location_ids", count, 0, INVENTORY_QUERY_IDS_MAX, problem));
     quote->location_ids =
-        arena_zalloc(&quote->run.scatter.arena, (count + 1) * sizeof(struct slice));
+        arena_zalloc(quote->run.scatter.arena, (count + 1) * sizeof(struct slice));
     for (size_t i = 0; i < count; i++) {
         TRY(check_id_at((struct check_place){"location_ids", i, ""},
                         request->location_ids[i], &quote->location_ids[i], problem));
@@ -424,20 +418,13 @@ void price_quote(struct rpc_call *rpc, const Souk__V1__QuotePricesRequest *reque
 {
     struct service *service = context;
     struct problem problem;
-    struct edge edge;
-    if (!edge_begin(&edge, service, rpc)) {
-        return;
-    }
-    struct quote *quote = arena_zalloc(edge.arena, sizeof *quote);
+    struct quote *quote = EDGE_NEW(quote, service, rpc);
     if (quote == NULL) {
-        edge_fail_memory(&edge);
         return;
     }
-    quote->edge = edge;
     quote->request = request;
     quote->document = merchandising_pin(service->merchandising);
-    scatter_init(&quote->run.scatter, service, edge.deadline_us);
-    arena_charge(&quote->run.scatter.arena, rpc);
+    scatter_init(&quote->run.scatter, &quote->edge);
     quote->run.promotions = quote->document != NULL ? quote->document->promotions : NULL;
     quote->run.visit = &quote->visit;
     quote->run.finish = quote_priced;

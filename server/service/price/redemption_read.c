@@ -19,15 +19,13 @@ static enum status read_merge(struct redemption_read *read)
     struct scatter *scatter = &read->scatter;
     struct redemption_page *page = &read->page;
     struct redemption_id end = {0};
-    size_t room = 1, count = 0;
-    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
-        room += read->query.count;
-    }
-    page->found = arena_alloc(&scatter->arena, room * sizeof *page->found);
-    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
+    size_t room = (size_t)scatter->part_count * read->query.count + 1, count = 0;
+    page->found = arena_alloc(scatter->arena, room * sizeof *page->found);
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        const struct shard_request *call = scatter->parts[p];
         struct redemption_page part;
-        TRY(scatter_status(call));
-        TRY(redemptions_response_unpack(call->answer.response, &scatter->arena, &part));
+        TRY(call->status);
+        TRY(redemptions_response_unpack(call->answer.response, scatter->arena, &part));
         if (part.count > read->query.count) {
             return STATUS_CHECKSUM;
         }
@@ -58,24 +56,22 @@ static void read_got_pages(struct scatter *scatter)
     read->done(read);
 }
 
+static enum status read_fill(struct shard_request *part, void *user)
+{
+    const struct redemption_read *read = user;
+    part->fresh = (struct call_freshness){0};
+    return redemptions_request_pack(&read->query, part->arena, &part->query);
+}
+
 void redemption_read_start(struct redemption_read *read,
                            void (*done)(struct redemption_read *read))
 {
     struct scatter *scatter = &read->scatter;
-    uint64_t key = read->query.key;
-    unsigned count = key != 0 ? 1 : shard_map_count(scatter->service->map, SHARD_MAP_SKU);
     read->done = done;
     read->page = (struct redemption_page){0};
-    for (unsigned i = 0; i < count; i++) {
-        struct scatter_call *call = scatter_add(scatter, SHARD_MAP_SKU, key);
-        call->place = key != 0 ? call->place : i;
-        read->status =
-            redemptions_request_pack(&read->query, &scatter->arena, &call->query);
-        if (read->status != STATUS_OK) {
-            done(read);
-            return;
-        }
-    }
+    (void)(read->query.key != 0 ? scatter_group(scatter, SHARD_MAP_SKU, &read->query.key,
+                                                1, read_fill, read)
+                                : scatter_all(scatter, SHARD_MAP_SKU, read_fill, read));
     scatter_run(scatter, read_got_pages);
 }
 

@@ -4,12 +4,12 @@
 #define SOUK_SERVER_SERVICE_PRICE_REDEMPTION_READ_H
 
 #include "proto/souk/v1/price.pb-c.h"
+#include "server/service/call/scatter.h"
 #include "server/service/convert/reply.h"
-#include "server/service/price/scatter.h"
 #include "shard/replica/redemption_message.h"
 
 struct redemption_read {
-    /* In. The caller initializes and closes the scatter, which holds the page. */
+    /* In. The caller initializes the scatter, which holds the page. */
     struct scatter scatter;
     struct redemption_query query;
     /* Out. */

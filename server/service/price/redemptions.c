@@ -10,24 +10,19 @@
 #include "shard/base/feature_level.h"
 
 struct listing {
-    struct redemption_read read;
     struct edge edge;
+    struct redemption_read read;
     const Souk__V1__ListRedemptionsRequest *request;
     struct page_query paging;
     bool nobody;                /* the customer has no profile, so no redemptions */
     struct slice *customer_ids; /* of each on the page */
     uint32_t *traced;           /* the positions of those that have a buyer */
+    struct hash128 *buyers;     /* of those */
 };
 
 static struct listing *listing_of(struct scatter *scatter)
 {
     return CONTAINER_OF(scatter, struct listing, read.scatter);
-}
-
-static void listing_fail(struct listing *listing, enum status status)
-{
-    scatter_close(&listing->read.scatter);
-    edge_fail_status(&listing->edge, status);
 }
 
 /* --- The response -------------------------------------------------------------------------- */
@@ -52,7 +47,6 @@ static void listing_reply(struct listing *listing)
             reply.arena);
     }
     response.total_uses = page->total_uses;
-    scatter_close(&listing->read.scatter);
     if (reply.failed || response.next_page_token == NULL) {
         edge_fail_memory(&listing->edge);
         return;
@@ -66,15 +60,16 @@ static void listing_reply(struct listing *listing)
 static void listing_got_customers(struct scatter *scatter)
 {
     struct listing *listing = listing_of(scatter);
-    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
-        struct slice *ids = arena_alloc(&scatter->arena, call->item_count * sizeof *ids);
-        enum status status = scatter_status(call);
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        const struct shard_request *call = scatter->parts[p];
+        struct slice *ids = arena_alloc(scatter->arena, call->item_count * sizeof *ids);
+        enum status status = call->status;
         if (status == STATUS_OK) {
-            status = buyers_response_unpack(call->answer.response, &scatter->arena,
+            status = buyers_response_unpack(call->answer.response, scatter->arena,
                                             call->item_count, ids);
         }
         if (status != STATUS_OK) {
-            listing_fail(listing, status);
+            edge_fail_status(&listing->edge, status);
             return;
         }
         for (uint32_t i = 0; i < call->item_count; i++) {
@@ -84,33 +79,36 @@ static void listing_got_customers(struct scatter *scatter)
     listing_reply(listing);
 }
 
+static enum status listing_fill_buyers(struct shard_request *part, void *user)
+{
+    const struct listing *listing = user;
+    struct hash128 *buyers = arena_alloc(part->arena, part->item_count * sizeof *buyers);
+    for (uint32_t i = 0; i < part->item_count; i++) {
+        buyers[i] = listing->buyers[part->items[i]];
+    }
+    return buyers_request_pack(buyers, part->item_count, part->arena, &part->query);
+}
+
 static enum status listing_ask_customers(struct listing *listing)
 {
     struct scatter *scatter = &listing->read.scatter;
     size_t room = (size_t)listing->read.page.count + 1;
-    struct hash128 *all = arena_alloc(&scatter->arena, room * sizeof *all);
-    struct hash128 *buyers = arena_alloc(&scatter->arena, room * sizeof *buyers);
-    uint64_t *hashes = arena_alloc(&scatter->arena, room * sizeof *hashes);
+    listing->buyers = arena_alloc(scatter->arena, room * sizeof *listing->buyers);
+    uint64_t *hashes = arena_alloc(scatter->arena, room * sizeof *hashes);
     uint32_t count = 0;
-    listing->traced = arena_alloc(&scatter->arena, room * sizeof *listing->traced);
-    listing->customer_ids = arena_zalloc(&scatter->arena, room * sizeof(struct slice));
+    listing->traced = arena_alloc(scatter->arena, room * sizeof *listing->traced);
+    listing->customer_ids = arena_zalloc(scatter->arena, room * sizeof(struct slice));
     for (uint32_t i = 0; i < listing->read.page.count; i++) {
         struct price_reader reader;
         prices_open(&reader, listing->read.page.found[i].prices);
         if (buyer_known(reader.buyer)) {
-            all[count] = reader.buyer;
+            listing->buyers[count] = reader.buyer;
             hashes[count] = customer_hash(reader.buyer);
             listing->traced[count++] = i;
         }
     }
-    scatter_group(scatter, SHARD_MAP_CUSTOMER, hashes, count);
-    for (struct scatter_call *call = scatter->round; call != NULL; call = call->next) {
-        for (uint32_t i = 0; i < call->item_count; i++) {
-            buyers[i] = all[call->items[i]];
-        }
-        TRY(buyers_request_pack(buyers, call->item_count, &scatter->arena, &call->query));
-    }
-    return STATUS_OK;
+    return scatter_group(scatter, SHARD_MAP_CUSTOMER, hashes, count, listing_fill_buyers,
+                         listing);
 }
 
 /* --- The page ------------------------------------------------------------------------------ */
@@ -126,7 +124,7 @@ static void listing_got_page(struct redemption_read *read)
         status = listing_ask_customers(listing);
     }
     if (status != STATUS_OK) {
-        listing_fail(listing, status);
+        edge_fail_status(&listing->edge, status);
         return;
     }
     scatter_run(&read->scatter, listing_got_customers);
@@ -135,9 +133,9 @@ static void listing_got_page(struct redemption_read *read)
 static void listing_got_buyer(struct scatter *scatter)
 {
     struct listing *listing = listing_of(scatter);
-    enum status status = price_buyer_take(scatter->round, &listing->read.query.buyer);
+    enum status status = price_buyer_take(scatter->parts[0], &listing->read.query.buyer);
     if (status != STATUS_OK) {
-        listing_fail(listing, status);
+        edge_fail_status(&listing->edge, status);
         return;
     }
     listing->nobody = !buyer_known(listing->read.query.buyer);
@@ -166,7 +164,7 @@ static enum status listing_check_page(struct listing *listing, struct problem *p
                            "required");
     }
     if (request->page_token[0] != '\0') {
-        struct arena *arena = &listing->read.scatter.arena;
+        struct arena *arena = listing->read.scatter.arena;
         const char *token = request->page_token;
         TRY(token_open_text(listing->edge.service, TOKEN_PAGE, &token, arena, problem));
         TRY(page_token_read(&listing->paging, token, arena, &after, problem));
@@ -208,21 +206,14 @@ void price_list_redemptions(struct rpc_call *rpc,
 {
     struct hash128 customer = {0};
     struct problem problem;
-    struct edge edge;
-    if (!edge_begin(&edge, context, rpc)) {
-        return;
-    }
-    struct listing *listing = arena_zalloc(edge.arena, sizeof *listing);
+    struct listing *listing = EDGE_NEW(listing, context, rpc);
     if (listing == NULL) {
-        edge_fail_memory(&edge);
         return;
     }
-    listing->edge = edge;
     listing->request = request;
-    scatter_init(&listing->read.scatter, edge.service, edge.deadline_us);
+    scatter_init(&listing->read.scatter, &listing->edge);
     if (listing_check(listing, &customer, &problem) != STATUS_OK) {
-        scatter_close(&listing->read.scatter);
-        edge_fail(&edge, &problem);
+        edge_fail(&listing->edge, &problem);
     } else if (request->customer_id[0] != '\0') {
         (void)price_buyer_ask(&listing->read.scatter, customer);
         scatter_run(&listing->read.scatter, listing_got_buyer);

@@ -15,6 +15,7 @@ enum {
 
 struct recommend_prices {
     struct price_run prices;
+    struct edge edge; /* the run's, with a deadline and freshness of its own */
     struct recommend_run *run;
     struct runtime_task back;
     struct price_line lines[]; /* of each item shown */
@@ -24,7 +25,6 @@ static void prices_back(struct runtime_task *task, struct moment now)
 {
     struct recommend_prices *state = CONTAINER_OF(task, struct recommend_prices, back);
     struct recommend_run *run = state->run;
-    scatter_close(&state->prices.scatter);
     run->met_split |= state->prices.status == STATUS_EPOCH_CHANGED;
     recommend_job_finish(run);
     run->asks_open--;
@@ -83,8 +83,8 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
 
 static void prices_check(struct recommend_prices *state, uint64_t now_us)
 {
-    state->prices.scatter.deadline_us = prices_deadline_us(state->run, now_us);
-    state->prices.scatter.fresh.since_us = state->run->edge.fresh.since_us;
+    state->edge.deadline_us = prices_deadline_us(state->run, now_us);
+    state->edge.fresh.since_us = state->run->edge.fresh.since_us;
     price_run_check(&state->prices);
 }
 
@@ -109,7 +109,9 @@ void recommend_price_finish(struct recommend_run *run, struct moment now)
         return;
     }
     run->asks_open++; /* keeps the run's memory */
-    scatter_init(&prices->scatter, run->edge.service, 0);
+    run->prices->edge =
+        (struct edge){.service = run->edge.service, .arena = run->edge.arena};
+    scatter_init(&prices->scatter, &run->prices->edge);
     if (costly) {
         price_run_offload(prices, document, run->caller, prices_chosen);
     } else {

@@ -8,7 +8,6 @@
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/label_loader.h"
 #include "server/service/price/linked_facts.h"
-#include "server/service/token.h"
 #include "shard/base/encode.h"
 #include "shard/merchandising/segment.h"
 #include "shard/replica/facts_message.h"
@@ -61,14 +60,12 @@ static enum status segments_fill(struct segments *call,
 static void segments_reply(void *user)
 {
     struct segments *call = user;
-    struct scatter *scatter = &call->scatter;
     struct edge_one *one = call->one;
     Souk__V1__GetSegmentsResponse response = SOUK__V1__GET_SEGMENTS_RESPONSE__INIT;
     const struct merchandising *document =
         merchandising_pin(one->edge.service->merchandising);
     enum status status = segments_fill(call, document, &response);
     merchandising_unpin(document);
-    scatter_close(scatter);
     if (status != STATUS_OK) {
         edge_fail_status(&one->edge, status);
         return;
@@ -81,7 +78,7 @@ static void segments_got_links(struct scatter *scatter)
 {
     struct segments *call = CONTAINER_OF(scatter, struct segments, scatter);
     const struct merchandising *document =
-        merchandising_pin(scatter->service->merchandising);
+        merchandising_pin(scatter->edge->service->merchandising);
     bool costly = call->facts.digest != NULL ||
                   segments_work(document, &call->facts) > FILTER_SLICE_WORK;
     merchandising_unpin(document);
@@ -91,15 +88,13 @@ static void segments_got_links(struct scatter *scatter)
 static void segments_got(struct edge_one *one)
 {
     struct segments *call = one->user;
-    scatter_init(&call->scatter, one->edge.service, one->edge.deadline_us);
-    arena_charge(&call->scatter.arena, one->edge.rpc);
+    scatter_init(&call->scatter, &one->edge);
     enum status status =
         facts_response_unpack(one->answer.response, one->edge.arena, &call->facts);
     if (status == STATUS_OK && call->facts.digest != NULL) {
         status = linked_facts_ask(&call->scatter, &call->facts);
     }
     if (status != STATUS_OK) {
-        scatter_close(&call->scatter);
         edge_fail_status(&one->edge, status);
         return;
     }
@@ -148,58 +143,49 @@ static void segments_get(struct rpc_call *rpc,
 
 struct members {
     const struct filter *condition;
-    struct list_walk walk;
+    struct merchandising no_segments; /* a document that reads the condition's facts */
 };
 
-static enum status members_fill(struct edge_one *one,
-                                Souk__V1__ListSegmentMembersResponse *response)
+static enum status members_ask(struct edge_list *list, const struct list_ask *ask,
+                               struct replica_query *out_query)
 {
-    struct members *members = one->user;
-    struct reply reply = {.arena = one->edge.arena};
-    struct facts_page page;
-    uint8_t next[sizeof page.last];
+    const struct members *members = list->listing.user;
+    struct facts_query query = {
+        .now_ms = service_now().wall_ms,
+        .wants = FACTS_PROFILE | segments_wants_of(members->no_segments.facts_used)};
+    if (ask->page_token.size == sizeof query.customer) {
+        query.customer.high = load_be64(ask->page_token.data);
+        query.customer.low = load_be64(ask->page_token.data + sizeof query.customer.high);
+    }
+    return facts_page_request_pack(&query, ask->page_size, list->edge.arena, out_query);
+}
+
+static enum status members_take(struct edge_list *list, struct edge_page *page)
+{
+    struct facts_page facts;
+    uint8_t *next = arena_alloc(list->edge.arena, sizeof facts.last);
+    TRY(next != NULL ? facts_page_unpack(page->answer.response, list->edge.arena, &facts)
+                     : STATUS_TOO_LARGE);
+    store_be64(next, facts.last.high);
+    store_be64(next + sizeof facts.last.high, facts.last.low);
+    page->count = facts.count;
+    page->next_token = slice_of(next, facts.complete ? 0 : sizeof facts.last);
+    page->decoded = facts.facts;
+    return STATUS_OK;
+}
+
+static void *members_item(const struct edge_list *list, struct reply *reply,
+                          const struct edge_page *page, uint32_t index)
+{
+    const struct members *members = list->listing.user;
+    const struct facts *facts = (const struct facts *)page->decoded + index;
     struct visit visit = {0};
-    const struct merchandising no_segments = {
-        .facts_used = filter_measure(members->condition).facts,
-        .labels = label_loader_source(one->edge.service->labels)};
-    TRY(facts_page_unpack(one->answer.response, reply.arena, &page));
-    response->customer_ids =
-        (char **)reply_alloc(&reply, (page.count + 1) * sizeof(char *));
-    for (uint32_t i = 0; i < page.count && !reply.failed; i++) {
-        TRY(segments_visit(&no_segments, &page.facts[i], reply.arena, &visit));
-        if (visit.shopper_known && condition_match(members->condition, &visit, NULL)) {
-            response->customer_ids[response->n_customer_ids++] =
-                reply_text(&reply, page.facts[i].profile.customer_id);
-        }
-    }
-    store_be64(next, page.last.high);
-    store_be64(next + sizeof page.last.high, page.last.low);
-    list_walk_answered(&members->walk, page.count,
-                       slice_of(next, page.complete ? 0 : sizeof next));
-    const char *token = token_walk_next(one->edge.service, &members->walk);
-    if (token != NULL) {
-        response->next_page_token = reply_text(&reply, slice_from_string(token));
-    }
-    return token == NULL || reply.failed ? STATUS_TOO_LARGE : STATUS_OK;
-}
-
-static void members_reply(void *user)
-{
-    struct edge_one *one = user;
-    Souk__V1__ListSegmentMembersResponse response =
-        SOUK__V1__LIST_SEGMENT_MEMBERS_RESPONSE__INIT;
-    enum status status = members_fill(one, &response);
-    if (status != STATUS_OK) {
-        edge_fail_status(&one->edge, status);
-        return;
-    }
-    edge_trailers(&one->edge, &one->call.stamp, 1, false);
-    souk__v1__segment_service__list_segment_members__reply(one->edge.rpc, &response);
-}
-
-static void members_got(struct edge_one *one)
-{
-    edge_continue(&one->edge, true, members_reply, one);
+    reply->failed =
+        segments_visit(&members->no_segments, facts, reply->arena, &visit) != STATUS_OK;
+    return !reply->failed && visit.shopper_known &&
+                   condition_match(members->condition, &visit, NULL)
+               ? reply_text(reply, facts->profile.customer_id)
+               : NULL;
 }
 
 /* A segment's condition is copied, so that the call need not pin the document. */
@@ -225,67 +211,50 @@ static enum status members_condition(struct edge *edge,
                              "the merchandising document has no segment of this name");
 }
 
-static enum status members_begin(struct edge_one *one, struct members *members,
-                                 struct problem *problem)
+static enum status members_begin(struct edge *edge,
+                                 const Souk__V1__ListSegmentMembersRequest *request,
+                                 struct edge_listing *listing, struct problem *problem)
 {
-    const Souk__V1__ListSegmentMembersRequest *request = one->request;
-    const struct service *service = one->edge.service;
-    struct list_question question = {.query = {.list = PAGE_LIST_SEGMENT_MEMBERS},
-                                     .table = SHARD_MAP_CUSTOMER,
-                                     .page_token = request->page_token};
+    struct members *members = arena_zalloc(arena_child(edge->arena, 0), sizeof *members);
     struct slice text = {0};
-    TRY(service_require_level(service, FEATURE_LEVEL_2, "ListSegmentMembers", problem));
-    TRY(members_condition(&one->edge, request, &text, problem));
-    TRY(condition_parse(text, CONDITION_SHOPPER, one->edge.arena, &members->condition,
+    TRY(service_require_level(edge->service, FEATURE_LEVEL_2, "ListSegmentMembers",
+                              problem));
+    TRY(members_condition(edge, request, &text, problem));
+    TRY(condition_parse(text, CONDITION_SHOPPER, edge->arena, &members->condition,
                         problem));
     if (members->condition == NULL) {
         return problem_set(problem, STATUS_INVALID, "segment",
                            "segment or when is required");
     }
-    TRY(segments_check_labels(service, filter_measure(members->condition).facts,
-                              problem));
-    question.query.fingerprint = hash64(text, 0);
-    TRY(check_page_size(request->page_size, &question.page_size, problem));
-    return token_walk_begin(service, &members->walk, question, one->edge.arena, problem);
-}
-
-static enum status members_ask(struct edge_one *one, const struct members *members)
-{
-    struct facts_query query = {
-        .now_ms = service_now().wall_ms,
-        .wants =
-            FACTS_PROFILE | segments_wants_of(filter_measure(members->condition).facts)};
-    struct list_ask ask;
-    if (!list_walk_next(&members->walk, &ask)) {
-        return STATUS_BAD_TOKEN;
-    }
-    if (ask.page_token.size == sizeof query.customer) {
-        query.customer.high = load_be64(ask.page_token.data);
-        query.customer.low = load_be64(ask.page_token.data + sizeof query.customer.high);
-    }
-    TRY(facts_page_request_pack(&query, ask.page_size, one->edge.arena, &one->query));
-    edge_ask(one, SHARD_MAP_CUSTOMER, ask.range->start, members_got);
-    return STATUS_OK;
+    members->no_segments.facts_used = filter_measure(members->condition).facts;
+    members->no_segments.labels = label_loader_source(edge->service->labels);
+    listing->fingerprint = hash64(text, 0);
+    listing->user = members;
+    return segments_check_labels(edge->service, members->no_segments.facts_used, problem);
 }
 
 static void members_list(struct rpc_call *rpc,
                          const Souk__V1__ListSegmentMembersRequest *request,
                          void *context)
 {
-    struct edge_one *one = edge_one_new(context, rpc, request);
+    struct edge_list *list = edge_list_new(context, rpc);
+    struct edge_listing listing = {.list = PAGE_LIST_SEGMENT_MEMBERS,
+                                   .table = SHARD_MAP_CUSTOMER,
+                                   .page_size = request->page_size,
+                                   .page_token = request->page_token,
+                                   .one_shard = true,
+                                   .costly = true,
+                                   .ask = members_ask,
+                                   .take = members_take,
+                                   .item = members_item};
     struct problem problem;
-    if (one == NULL) {
+    if (list == NULL) {
         return;
     }
-    one->user = arena_zalloc(one->edge.arena, sizeof(struct members));
-    if (one->user != NULL && members_begin(one, one->user, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
-    enum status status =
-        one->user != NULL ? members_ask(one, one->user) : STATUS_TOO_LARGE;
-    if (status != STATUS_OK) {
-        edge_fail_status(&one->edge, status);
+    if (members_begin(&list->edge, request, &listing, &problem) != STATUS_OK) {
+        edge_fail(&list->edge, &problem);
+    } else {
+        edge_list_start(list, &listing);
     }
 }
 

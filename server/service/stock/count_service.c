@@ -22,81 +22,90 @@ enum {
 
 /* --- To several shards ------------------------------------------------------------- */
 
-static enum status count_memory(struct problem *problem)
+/* One request about a count, through all its rounds. */
+struct count_call {
+    struct inventory_command command;
+    struct inventory_query query;
+    const uint64_t *keys; /* of the lines of a submission */
+    char **sku_ids;
+    struct problem problem; /* of a command that is not valid */
+    /* Of a submission that one shard has refused, because it has no such count. */
+    size_t gap_line;   /* the first on that shard */
+    bool gap_recorded; /* other shards have taken their lines */
+};
+
+/* NULL when the call has been answered. */
+static struct edge_many *count_new(void *context, struct rpc_call *rpc,
+                                   const void *request, enum inventory_command_kind kind)
 {
-    return problem_set(problem, STATUS_TOO_LARGE, "", "%s",
-                       status_text(STATUS_TOO_LARGE));
+    struct edge_many *many = edge_many_new(context, rpc, request);
+    if (many != NULL) {
+        struct count_call *call = arena_zalloc(many->scatter.arena, sizeof *call);
+        call->command.kind = kind;
+        many->user = call;
+    }
+    return many;
 }
 
-/* The part's one command. Its shard is known, whatever else lies in the part's group. */
-static enum status count_part(struct edge_many *many, struct edge_part *part,
-                              struct inventory_command *command, struct problem *problem)
+/* A submission gets the shard's lines. Other commands stand under the shard's first hash. */
+static enum status count_fill_command(struct shard_request *part, void *user)
 {
-    const struct shard_map *map = many->edge.service->map;
-    struct arena *arena = many->edge.arena;
-    TRY(service_check_command(many->edge.service, command, problem));
-    command->identity.anchor = inventory_command_anchor(command, map->hash_seed);
-    command->identity.fingerprint = inventory_command_fingerprint(command);
-    part->commands = arena_alloc(arena, sizeof *part->commands);
-    part->outcomes = arena_alloc(arena, sizeof *part->outcomes);
-    part->group.count = 1;
-    if (part->commands == NULL || part->outcomes == NULL ||
-        command_encode_sku(command, arena, &part->commands[0]) != STATUS_OK) {
-        return count_memory(problem);
+    struct edge_many *many = user;
+    struct count_call *call = many->user;
+    struct inventory_command command = call->command;
+    unsigned shard;
+    if (command.kind == INVENTORY_COUNT_SUBMIT) {
+        const Souk__V1__SubmitCountRequest *request = many->request;
+        struct inventory_count_line *lines =
+            arena_zalloc(part->arena, part->item_count * sizeof *lines);
+        for (uint32_t i = 0; i < part->item_count; i++) {
+            lines[i].sku_id = slice_from_string(request->lines[part->items[i]]->sku_id);
+            lines[i].counted = request->lines[part->items[i]]->counted;
+        }
+        command.count_submit.lines = lines;
+        command.count_submit.line_count = part->item_count;
+    } else {
+        command.identity.anchor = part->range->start;
     }
+    return edge_encode_sku(&many->edge, &command, shard_request_commands(part, 1), &shard,
+                           &call->problem);
+}
+
+static enum status count_fill_query(struct shard_request *part, void *user)
+{
+    const struct edge_many *many = user;
+    part->query.kind = REPLICA_QUERY_INVENTORY;
+    part->query.inventory = ((const struct count_call *)many->user)->query;
     return STATUS_OK;
 }
 
-/* A part for every SKU shard. */
-static enum status count_all_parts(struct edge_many *many, struct problem *problem)
+/* Runs a round at the shards of the lines or, with `all`, at every SKU shard. */
+static void count_round(struct edge_many *many, bool all, scatter_fill *fill,
+                        edge_many_finish *finish)
 {
-    const struct shard_map *map = many->edge.service->map;
-    unsigned count = shard_map_count(map, SHARD_MAP_SKU);
-    struct fan_group *groups = arena_zalloc(many->edge.arena, count * sizeof *groups);
-    struct fan_groups all = {.groups = groups, .count = count};
-    for (unsigned i = 0; groups != NULL && i < count; i++) {
-        groups[i] = (struct fan_group){.shard = i, .count = 1};
+    struct count_call *call = many->user;
+    const Souk__V1__SubmitCountRequest *request = many->request;
+    enum status status = all ? scatter_all(&many->scatter, SHARD_MAP_SKU, fill, many)
+                             : scatter_group(&many->scatter, SHARD_MAP_SKU, call->keys,
+                                             (uint32_t)request->n_lines, fill, many);
+    if (status != STATUS_OK) {
+        edge_fail(&many->edge, &call->problem);
+    } else {
+        edge_many_submit(many, finish);
     }
-    if (groups == NULL || !edge_many_parts(many, &all, SHARD_MAP_SKU)) {
-        return count_memory(problem);
-    }
-    return STATUS_OK;
 }
 
-/* The same command for every SKU shard, under the first hash of each. */
-static enum status count_to_all(struct edge_many *many, struct inventory_command *command,
-                                struct problem *problem)
+static void count_read(struct edge_many *many, bool all, struct slice count_id,
+                       uint32_t differences_max, edge_many_finish *finish)
 {
-    const struct shard_map *map = many->edge.service->map;
-    TRY(count_all_parts(many, problem));
-    for (unsigned p = 0; p < many->part_count; p++) {
-        command->identity.anchor = shard_map_range(map, SHARD_MAP_SKU, p)->start;
-        TRY(count_part(many, &many->parts[p], command, problem));
-    }
-    return STATUS_OK;
-}
-
-/* Makes every part a question about the count. */
-static void count_query(struct edge_many *many, struct slice count_id,
-                        uint32_t differences_max)
-{
-    for (unsigned p = 0; p < many->part_count; p++) {
-        many->parts[p].query =
-            (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                   .inventory = {.kind = INVENTORY_QUERY_COUNT,
-                                                 .identifier = count_id,
-                                                 .page_size = differences_max}};
-    }
+    ((struct count_call *)many->user)->query =
+        (struct inventory_query){.kind = INVENTORY_QUERY_COUNT,
+                                 .identifier = count_id,
+                                 .page_size = differences_max};
+    count_round(many, all, count_fill_query, finish);
 }
 
 /* --- Bound warehouses -------------------------------------------------------------- */
-
-/* A submission or a closing names no location, so that of the count is read first. The command
- * then carries it, which from feature level 3 on also stops it at a count that began meanwhile. */
-struct count_guard {
-    struct inventory_command command;
-    void (*go_on)(struct edge_many *many, struct inventory_command *command);
-};
 
 /* False: the count is open at a location that is not the caller's. */
 static bool count_own_location(const struct edge_many *asked, struct slice *out)
@@ -104,9 +113,9 @@ static bool count_own_location(const struct edge_many *asked, struct slice *out)
     const struct warehouse *warehouse = warehouse_of(asked->edge.rpc);
     /* Any of its own will do if none is open: the call may be a retry. */
     *out = slice_from_string((const char *)warehouse->locations.data);
-    for (unsigned p = 0; p < asked->part_count; p++) {
+    for (unsigned p = 0; p < asked->scatter.part_count; p++) {
         const struct inventory_open_count *count =
-            asked->parts[p].answer.inventory.open_count;
+            asked->scatter.parts[p]->answer.inventory.open_count;
         if (count != NULL && !warehouse_has_location(warehouse, count->location_id)) {
             return false;
         }
@@ -115,49 +124,35 @@ static bool count_own_location(const struct edge_many *asked, struct slice *out)
     return true;
 }
 
-static void count_guarded(struct edge_many *asked)
+static void count_submit_lines(struct edge_many *many);
+static void count_closed(struct edge_many *many);
+
+/* A submission or a closing names no location, so that of the count is read first. The command
+ * then carries it, which from feature level 3 on also stops it at a count that began meanwhile. */
+static void count_guarded(struct edge_many *many)
 {
-    struct count_guard *guard = asked->user;
-    struct inventory_command *command = &guard->command;
-    struct slice *kept = command->kind == INVENTORY_COUNT_CLOSE
-                             ? &command->count_close.location_id
-                             : &command->count_submit.location_id;
-    struct edge_many *many;
+    struct inventory_command *command = &((struct count_call *)many->user)->command;
+    bool closing = command->kind == INVENTORY_COUNT_CLOSE;
     struct problem problem;
-    struct slice location;
-    if (!edge_many_read_ok(asked)) {
-        edge_many_done(asked);
+    if (!edge_many_read_ok(many)) {
         return;
     }
-    if (!count_own_location(asked, &location)) {
+    if (!count_own_location(many, closing ? &command->count_close.location_id
+                                          : &command->count_submit.location_id)) {
         problem_set(&problem, STATUS_PERMISSION_DENIED, "count_id",
                     "count_id: this count is of a location that is not in this "
                     "certificate");
-        edge_fail(&asked->edge, &problem);
-    } else if ((*kept = arena_slice(asked->edge.arena, location)).size == 0) {
-        edge_fail_memory(&asked->edge);
-    } else if ((many = edge_many_from(&asked->edge, asked->request)) != NULL) {
-        guard->go_on(many, command);
+        edge_fail(&many->edge, &problem);
+    } else if (closing) {
+        count_round(many, true, count_fill_command, count_closed);
+    } else {
+        count_submit_lines(many);
     }
-    edge_many_done(asked);
-}
-
-/* Asks the shards of `many`, and goes on with a new one that has no parts yet. */
-static void count_guard(struct edge_many *many, struct slice count_id,
-                        const struct count_guard *guard)
-{
-    many->user = arena_copy(many->edge.arena, guard, sizeof *guard);
-    if (many->user == NULL) {
-        edge_fail_memory(&many->edge);
-        return;
-    }
-    count_query(many, count_id, 1);
-    edge_many_submit(many, count_guarded);
 }
 
 /* --- Refusals ---------------------------------------------------------------------- */
 
-static void count_refusal(const struct edge_part *part, const char *count_id,
+static void count_refusal(const struct shard_request *part, const char *count_id,
                           struct problem *out)
 {
     const struct inventory_outcome *outcome = &part->outcomes[0].inventory;
@@ -189,30 +184,26 @@ static void count_unknown_sku(const Souk__V1__SubmitCountRequest *request, size_
 }
 
 /* Where the shard's k-th line of the refused part stands in the request. */
-static void count_refusal_line(const struct edge_part *part,
+static void count_refusal_line(const struct shard_request *part,
                                const Souk__V1__SubmitCountRequest *request,
                                struct problem *out)
 {
     const struct inventory_outcome *outcome = &part->outcomes[0].inventory;
     if (outcome->status == STATUS_NOT_FOUND && outcome->field == INVENTORY_FIELD_SKU_ID) {
-        count_unknown_sku(request, part->group.items[outcome->line], out);
+        count_unknown_sku(request, part->items[outcome->line], out);
     }
-}
-
-static enum status count_part_status(const struct edge_part *part)
-{
-    return part->call.status != STATUS_OK ? part->call.status : part->outcomes[0].status;
 }
 
 /* The first part that was not done; NULL: all were. A shard that does not know a count
  * which others know has nothing to close. */
-static const struct edge_part *count_failed(const struct edge_many *many, bool closing)
+static const struct shard_request *count_failed(const struct edge_many *many,
+                                                bool closing)
 {
-    const struct edge_part *unknown = NULL;
+    const struct shard_request *unknown = NULL;
     unsigned done = 0;
-    for (unsigned p = 0; p < many->part_count; p++) {
-        const struct edge_part *part = &many->parts[p];
-        enum status status = count_part_status(part);
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        const struct shard_request *part = many->scatter.parts[p];
+        enum status status = part->status;
         if (status == STATUS_OK) {
             done++;
         } else if (closing && part->call.status == STATUS_OK &&
@@ -229,7 +220,7 @@ static const struct edge_part *count_failed(const struct edge_many *many, bool c
 static bool count_refused(struct edge_many *many, const char *count_id, bool closing,
                           const Souk__V1__SubmitCountRequest *submitted)
 {
-    const struct edge_part *part = count_failed(many, closing);
+    const struct shard_request *part = count_failed(many, closing);
     struct problem problem;
     if (part == NULL) {
         return false;
@@ -262,7 +253,7 @@ static bool count_replies(struct edge_many *many, const struct reply *reply)
 /* The location is the one thing that a start names and that may be missing. */
 static bool count_nowhere(struct edge_many *many, const char *location_id)
 {
-    const struct edge_part *part = count_failed(many, false);
+    const struct shard_request *part = count_failed(many, false);
     struct problem problem;
     if (part == NULL || part->call.status != STATUS_OK ||
         part->outcomes[0].status != STATUS_NOT_FOUND) {
@@ -281,7 +272,7 @@ static void count_started(struct edge_many *many)
     Souk__V1__StartCountResponse response = SOUK__V1__START_COUNT_RESPONSE__INIT;
     if (!count_nowhere(many, request->location_id) &&
         !count_refused(many, request->count_id, false, NULL)) {
-        int64_t start_ms = many->parts[0].outcomes[0].inventory.count.start_ms;
+        int64_t start_ms = many->scatter.parts[0]->outcomes[0].inventory.count.start_ms;
         response.count_id = request->count_id;
         response.location_id = request->location_id;
         response.start_time = reply_time(&reply, start_ms);
@@ -290,50 +281,42 @@ static void count_started(struct edge_many *many)
             souk__v1__stock_service__start_count__reply(many->edge.rpc, &response);
         }
     }
-    edge_many_done(many);
 }
 
 void stock_start_count(struct rpc_call *rpc, const Souk__V1__StartCountRequest *request,
                        void *context)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    struct inventory_command command = {.kind = INVENTORY_COUNT_START};
-    struct inventory_count_start *start = &command.count_start;
+    struct edge_many *many = count_new(context, rpc, request, INVENTORY_COUNT_START);
     struct problem problem;
     if (many == NULL) {
         return;
     }
+    struct inventory_command *command = &((struct count_call *)many->user)->command;
+    struct inventory_count_start *start = &command->count_start;
     start->at_submit =
         request->baseline == SOUK__V1__COUNT_BASELINE__COUNT_BASELINE_SUBMIT;
     if (edge_identity(&many->edge, request->request_id, request->request_time,
-                      &command.identity, &problem) != STATUS_OK ||
+                      &command->identity, &problem) != STATUS_OK ||
         check_plain_id("count_id", request->count_id, &start->count_id, &problem) !=
             STATUS_OK ||
         check_id("location_id", request->location_id, &start->location_id, &problem) !=
-            STATUS_OK ||
-        count_to_all(many, &command, &problem) != STATUS_OK) {
+            STATUS_OK) {
         edge_fail(&many->edge, &problem);
         return;
     }
-    edge_many_submit(many, count_started);
+    count_round(many, true, count_fill_command, count_started);
 }
 
 /* --- Submit ------------------------------------------------------------------------ */
 
-/* A submission that one shard has refused, because it has no such count. */
-struct count_gap {
-    size_t line;   /* the first on that shard */
-    bool recorded; /* other shards have taken their lines */
-};
-
 static void count_gap_asked(struct edge_many *asked)
 {
     const Souk__V1__SubmitCountRequest *request = asked->request;
-    const struct count_gap *gap = asked->user;
+    const struct count_call *call = asked->user;
     struct problem problem;
-    bool open = gap->recorded;
-    for (unsigned p = 0; p < asked->part_count; p++) {
-        const struct edge_part *part = &asked->parts[p];
+    bool open = call->gap_recorded;
+    for (unsigned p = 0; p < asked->scatter.part_count; p++) {
+        const struct shard_request *part = asked->scatter.parts[p];
         open = open || (part->call.status == STATUS_OK &&
                         part->answer.inventory.open_count != NULL);
     }
@@ -342,40 +325,29 @@ static void count_gap_asked(struct edge_many *asked)
                     "the count is open, but not on the shard of lines[%zu], as after a "
                     "recovery; %s recorded. Start the count again with the same id, then "
                     "submit again",
-                    gap->line, gap->recorded ? "only some lines were" : "no line was");
+                    call->gap_line,
+                    call->gap_recorded ? "only some lines were" : "no line was");
     } else {
         refusal_missing(&problem, "count_id", "open count",
                         slice_from_string(request->count_id), "StartCount");
     }
     edge_fail(&asked->edge, &problem);
-    edge_many_done(asked);
 }
 
 /* Fails the call, once it is known whether other shards have the count. */
-static void count_gap_ask(struct edge_many *submitted, const struct edge_part *refused)
+static void count_gap_ask(struct edge_many *many, const struct shard_request *refused)
 {
-    const Souk__V1__SubmitCountRequest *request = submitted->request;
-    struct edge_many *many = edge_many_from(&submitted->edge, request);
-    struct count_gap gap = {.line = refused->group.items[0]};
-    struct problem problem;
-    if (many == NULL) {
-        return;
+    struct count_call *call = many->user;
+    call->gap_line = refused->items[0];
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        call->gap_recorded |= many->scatter.parts[p]->status == STATUS_OK;
     }
-    for (unsigned p = 0; p < submitted->part_count; p++) {
-        gap.recorded |= count_part_status(&submitted->parts[p]) == STATUS_OK;
-    }
-    many->user = arena_copy(many->edge.arena, &gap, sizeof gap);
-    if (many->user == NULL || count_all_parts(many, &problem) != STATUS_OK) {
-        edge_fail_memory(&many->edge);
-        return;
-    }
-    count_query(many, slice_from_string(request->count_id), 1);
-    edge_many_submit(many, count_gap_asked);
+    count_read(many, true, call->command.count_submit.count_id, 1, count_gap_asked);
 }
 
 static void count_submitted(struct edge_many *many)
 {
-    const struct edge_part *failed = count_failed(many, false);
+    const struct shard_request *failed = count_failed(many, false);
     const Souk__V1__SubmitCountRequest *request = many->request;
     struct reply reply = {.arena = many->edge.arena};
     Souk__V1__SubmitCountResponse response = SOUK__V1__SUBMIT_COUNT_RESPONSE__INIT;
@@ -384,28 +356,24 @@ static void count_submitted(struct edge_many *many)
         failed->outcomes[0].inventory.field == INVENTORY_FIELD_COUNT_ID) {
         count_gap_ask(many, failed);
     } else if (!count_refused(many, request->count_id, false, request)) {
-        for (unsigned p = 0; p < many->part_count; p++) {
-            response.lines += many->parts[p].outcomes[0].inventory.count.lines;
+        for (unsigned p = 0; p < many->scatter.part_count; p++) {
+            response.lines += many->scatter.parts[p]->outcomes[0].inventory.count.lines;
         }
         response.stamps = edge_many_stamps(many, &reply, &response.n_stamps);
         if (count_replies(many, &reply)) {
             souk__v1__stock_service__submit_count__reply(many->edge.rpc, &response);
         }
     }
-    edge_many_done(many);
 }
 
-/* Checks the lines, and makes a part for each shard that has some. */
-static enum status count_line_parts(struct edge_many *many, struct problem *problem)
+static enum status count_check_lines(struct edge_many *many, struct problem *problem)
 {
     const Souk__V1__SubmitCountRequest *request = many->request;
     char field[COUNT_FIELD_BYTES];
-    char **sku_ids;
+    struct count_call *call = many->user;
     TRY(check_count("lines", request->n_lines, 1, INVENTORY_COUNT_SUBMIT_MAX, problem));
-    sku_ids = arena_alloc(many->edge.arena, request->n_lines * sizeof *sku_ids);
-    if (sku_ids == NULL) {
-        return count_memory(problem);
-    }
+    call->sku_ids =
+        (char **)arena_alloc(many->scatter.arena, request->n_lines * sizeof(char *));
     for (size_t i = 0; i < request->n_lines; i++) {
         const Souk__V1__CountedLine *line = request->lines[i];
         snprintf(field, sizeof field, "lines[%zu].sku_id", i);
@@ -415,55 +383,20 @@ static enum status count_line_parts(struct edge_many *many, struct problem *prob
             return problem_set(problem, STATUS_INVALID, field, "%s: must not be negative",
                                field);
         }
-        sku_ids[i] = line->sku_id;
+        call->sku_ids[i] = line->sku_id;
     }
-    return edge_many_by_sku(many, "lines", sku_ids, request->n_lines, problem);
-}
-
-/* Each part gets its lines, in the order of the request. */
-static enum status count_split(struct edge_many *many,
-                               const Souk__V1__SubmitCountRequest *request,
-                               struct inventory_command *command, struct problem *problem)
-{
-    for (unsigned p = 0; p < many->part_count; p++) {
-        struct edge_part *part = &many->parts[p];
-        uint32_t count = part->group.count;
-        struct inventory_count_line *lines =
-            arena_alloc(many->edge.arena, count * sizeof *lines);
-        if (lines == NULL) {
-            return count_memory(problem);
-        }
-        for (uint32_t i = 0; i < count; i++) {
-            const Souk__V1__CountedLine *line = request->lines[part->group.items[i]];
-            lines[i].sku_id = slice_from_string(line->sku_id);
-            lines[i].counted = line->counted;
-        }
-        command->count_submit.lines = lines;
-        command->count_submit.line_count = count;
-        TRY(count_part(many, part, command, problem));
-    }
-    return STATUS_OK;
-}
-
-/* Into the logs. */
-static void count_propose(struct edge_many *many, struct inventory_command *command)
-{
-    struct problem problem;
-    if (count_split(many, many->request, command, &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-        return;
-    }
-    edge_many_submit(many, count_submitted);
+    return edge_many_sku_keys(many, "lines", call->sku_ids, request->n_lines, &call->keys,
+                              problem);
 }
 
 /* The SKU of the first line that a shard does not know; false: all are known. */
 static bool count_unknown(const struct edge_many *many, struct problem *out)
 {
     const Souk__V1__SubmitCountRequest *request = many->request;
-    for (unsigned p = 0; p < many->part_count; p++) {
-        const struct edge_part *part = &many->parts[p];
-        for (uint32_t i = 0; i < part->group.count; i++) {
-            size_t index = part->group.items[i];
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        const struct shard_request *part = many->scatter.parts[p];
+        for (uint32_t i = 0; i < part->item_count; i++) {
+            size_t index = part->items[i];
             if (part->answer.inventory.checks[i].status == STATUS_NOT_FOUND) {
                 count_unknown_sku(request, index, out);
                 return true;
@@ -474,81 +407,66 @@ static bool count_unknown(const struct edge_many *many, struct problem *out)
 }
 
 /* Every shard has been asked for its SKUs: now they may be submitted. */
-static void count_known(struct edge_many *asked)
+static void count_known(struct edge_many *many)
 {
-    const Souk__V1__SubmitCountRequest *request = asked->request;
-    struct edge_many *many;
     struct problem problem;
-    if (edge_many_read_ok(asked)) {
-        if (count_unknown(asked, &problem)) {
-            edge_fail(&asked->edge, &problem);
-        } else if ((many = edge_many_from(&asked->edge, request)) != NULL) {
-            if (count_line_parts(many, &problem) != STATUS_OK) {
-                edge_fail(&many->edge, &problem);
-            } else {
-                count_propose(many, asked->user);
-            }
-        }
+    if (!edge_many_read_ok(many)) {
+        return;
     }
-    edge_many_done(asked);
+    if (count_unknown(many, &problem)) {
+        edge_fail(&many->edge, &problem);
+    } else {
+        count_round(many, false, count_fill_command, count_submitted);
+    }
 }
 
 /* Lines on several shards are decided by each for itself: that none is refused for a SKU
  * that another shard lacks, all are asked first. */
-static void count_ask(struct edge_many *many, const struct inventory_command *command)
+static void count_submit_lines(struct edge_many *many)
 {
     const Souk__V1__SubmitCountRequest *request = many->request;
-    struct arena *arena = many->edge.arena;
+    const struct count_call *call = many->user;
+    const struct shard_map *map = shard_map_newest(many->edge.service->map);
     struct inventory_check_line *lines =
-        arena_zalloc(arena, request->n_lines * sizeof *lines);
-    many->user = arena_copy(arena, command, sizeof *command);
-    if (lines == NULL || many->user == NULL) {
-        edge_fail_memory(&many->edge);
-        return;
-    }
-    for (size_t i = 0; i < request->n_lines; i++) {
-        lines[i].quantity = 1;
-    }
-    for (unsigned p = 0; p < many->part_count; p++) {
-        many->parts[p].query.inventory.kind = INVENTORY_QUERY_CHECK;
-        many->parts[p].query.inventory.check_lines = lines;
-    }
-    edge_many_submit(many, count_known);
-}
-
-static void count_submit_lines(struct edge_many *many, struct inventory_command *command)
-{
+        arena_alloc(many->scatter.arena, request->n_lines * sizeof *lines);
+    const struct inventory_query query = {.kind = INVENTORY_QUERY_CHECK,
+                                          .check_lines = lines};
     struct problem problem;
-    if (count_line_parts(many, &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-    } else if (many->part_count > 1) {
-        count_ask(many, command);
+    bool several = false;
+    for (size_t i = 0; i < request->n_lines; i++) {
+        lines[i] = (struct inventory_check_line){.quantity = 1};
+        several = several || shard_map_find(map, SHARD_MAP_SKU, call->keys[i]) !=
+                                 shard_map_find(map, SHARD_MAP_SKU, call->keys[0]);
+    }
+    if (!several) {
+        count_round(many, false, count_fill_command, count_submitted);
+    } else if (edge_many_by_sku(many, "lines", call->sku_ids, request->n_lines, &query,
+                                &problem) == STATUS_OK) {
+        edge_many_submit(many, count_known);
     } else {
-        count_propose(many, command);
+        edge_fail(&many->edge, &problem);
     }
 }
 
 void stock_submit_count(struct rpc_call *rpc, const Souk__V1__SubmitCountRequest *request,
                         void *context)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    struct inventory_command command = {.kind = INVENTORY_COUNT_SUBMIT};
+    struct edge_many *many = count_new(context, rpc, request, INVENTORY_COUNT_SUBMIT);
     struct problem problem;
     if (many == NULL) {
         return;
     }
+    struct inventory_command *command = &((struct count_call *)many->user)->command;
     if (edge_identity(&many->edge, request->request_id, request->request_time,
-                      &command.identity, &problem) != STATUS_OK ||
-        check_plain_id("count_id", request->count_id, &command.count_submit.count_id,
-                       &problem) != STATUS_OK) {
+                      &command->identity, &problem) != STATUS_OK ||
+        check_plain_id("count_id", request->count_id, &command->count_submit.count_id,
+                       &problem) != STATUS_OK ||
+        count_check_lines(many, &problem) != STATUS_OK) {
         edge_fail(&many->edge, &problem);
     } else if (warehouse_of(rpc) == NULL) {
-        count_submit_lines(many, &command);
-    } else if (count_line_parts(many, &problem) == STATUS_OK) {
-        count_guard(many, command.count_submit.count_id,
-                    &(struct count_guard){command, count_submit_lines});
+        count_submit_lines(many);
     } else {
-        edge_fail(&many->edge, &problem);
+        count_read(many, false, command->count_submit.count_id, 1, count_guarded);
     }
 }
 
@@ -562,8 +480,9 @@ static int64_t count_sum(int64_t sum, int64_t more)
 static void count_close_fill(const struct edge_many *many, struct reply *reply,
                              Souk__V1__CloseCountResponse *response)
 {
-    for (unsigned p = 0; p < many->part_count; p++) {
-        const struct inventory_outcome *outcome = &many->parts[p].outcomes[0].inventory;
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        const struct inventory_outcome *outcome =
+            &many->scatter.parts[p]->outcomes[0].inventory;
         const struct inventory_count_totals *count = &outcome->count;
         if (outcome->status != STATUS_OK) {
             continue; /* it never heard of the count */
@@ -591,41 +510,27 @@ static void count_closed(struct edge_many *many)
             souk__v1__stock_service__close_count__reply(many->edge.rpc, &response);
         }
     }
-    edge_many_done(many);
-}
-
-static void count_close_all(struct edge_many *many, struct inventory_command *command)
-{
-    struct problem problem;
-    if (count_to_all(many, command, &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-        return;
-    }
-    edge_many_submit(many, count_closed);
 }
 
 void stock_close_count(struct rpc_call *rpc, const Souk__V1__CloseCountRequest *request,
                        void *context)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    struct inventory_command command = {.kind = INVENTORY_COUNT_CLOSE,
-                                        .count_close = {.discard = request->discard}};
+    struct edge_many *many = count_new(context, rpc, request, INVENTORY_COUNT_CLOSE);
     struct problem problem;
     if (many == NULL) {
         return;
     }
+    struct inventory_command *command = &((struct count_call *)many->user)->command;
+    command->count_close.discard = request->discard;
     if (edge_identity(&many->edge, request->request_id, request->request_time,
-                      &command.identity, &problem) != STATUS_OK ||
-        check_plain_id("count_id", request->count_id, &command.count_close.count_id,
+                      &command->identity, &problem) != STATUS_OK ||
+        check_plain_id("count_id", request->count_id, &command->count_close.count_id,
                        &problem) != STATUS_OK) {
         edge_fail(&many->edge, &problem);
     } else if (warehouse_of(rpc) == NULL) {
-        count_close_all(many, &command);
-    } else if (count_all_parts(many, &problem) == STATUS_OK) {
-        count_guard(many, command.count_close.count_id,
-                    &(struct count_guard){command, count_close_all});
+        count_round(many, true, count_fill_command, count_closed);
     } else {
-        edge_fail(&many->edge, &problem);
+        count_read(many, true, command->count_close.count_id, 1, count_guarded);
     }
 }
 
@@ -657,9 +562,9 @@ static bool count_get_fill(const struct edge_many *many, struct reply *reply,
     bool found = false;
     response->differences =
         reply_alloc(reply, COUNT_DIFFERENCES_MAX * sizeof *response->differences);
-    for (unsigned p = 0; p < many->part_count && !reply->failed; p++) {
+    for (unsigned p = 0; p < many->scatter.part_count && !reply->failed; p++) {
         const struct inventory_open_count *count =
-            many->parts[p].answer.inventory.open_count;
+            many->scatter.parts[p]->answer.inventory.open_count;
         if (count == NULL ||
             !warehouse_has_location(warehouse_of(many->edge.rpc), count->location_id)) {
             continue;
@@ -696,24 +601,21 @@ static void count_got(struct edge_many *many)
             souk__v1__stock_service__get_count__reply(many->edge.rpc, &response);
         }
     }
-    edge_many_done(many);
 }
 
 void stock_get_count(struct rpc_call *rpc, const Souk__V1__GetCountRequest *request,
                      void *context)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
+    struct edge_many *many = count_new(context, rpc, request, 0);
     struct slice count_id;
     struct problem problem;
     if (many == NULL) {
         return;
     }
     if (check_plain_id("count_id", request->count_id, &count_id, &problem) != STATUS_OK ||
-        edge_read_options(&many->edge, request->read, &problem) != STATUS_OK ||
-        count_all_parts(many, &problem) != STATUS_OK) {
+        edge_read_options(&many->edge, request->read, &problem) != STATUS_OK) {
         edge_fail(&many->edge, &problem);
         return;
     }
-    count_query(many, count_id, COUNT_DIFFERENCES_MAX);
-    edge_many_submit(many, count_got);
+    count_read(many, true, count_id, COUNT_DIFFERENCES_MAX, count_got);
 }

@@ -17,7 +17,7 @@ enum {
 /* What each line wants, in the order of the request. */
 static enum status check_lines_take(struct edge_many *many,
                                     const Souk__V1__CheckAvailabilityRequest *request,
-                                    struct inventory_check_line **out_lines,
+                                    const struct inventory_check_line **out_lines,
                                     char ***out_sku_ids, struct problem *problem)
 {
     size_t count = request->n_lines;
@@ -135,10 +135,10 @@ static void check_fill(const struct edge_many *many, struct reply *reply,
     response->results = reply_alloc(reply, request->n_lines * sizeof *response->results);
     response->stamps = edge_many_stamps(many, reply, &response->n_stamps);
     response->all_available = true;
-    for (unsigned p = 0; p < many->part_count && !reply->failed; p++) {
-        const struct edge_part *part = &many->parts[p];
-        for (uint32_t i = 0; i < part->group.count; i++) {
-            size_t index = part->group.items[i];
+    for (unsigned p = 0; p < many->scatter.part_count && !reply->failed; p++) {
+        const struct shard_request *part = many->scatter.parts[p];
+        for (uint32_t i = 0; i < part->item_count; i++) {
+            size_t index = part->items[i];
             const struct inventory_check *check = &part->answer.inventory.checks[i];
             response->results[index] =
                 check_result(reply, request->lines[index], index, check);
@@ -161,7 +161,6 @@ static void check_answered(struct edge_many *many)
             souk__v1__stock_service__check_availability__reply(many->edge.rpc, &response);
         }
     }
-    edge_many_done(many);
 }
 
 void stock_check_availability(struct rpc_call *rpc,
@@ -170,34 +169,19 @@ void stock_check_availability(struct rpc_call *rpc,
 {
     struct edge_many *many = edge_many_new(context, rpc, request);
     struct inventory_query asked = {.kind = INVENTORY_QUERY_CHECK};
-    struct inventory_check_line *lines = NULL, *grouped;
+
     struct problem problem;
     char **sku_ids = NULL;
     if (many == NULL) {
         return;
     }
-    if (check_lines_take(many, request, &lines, &sku_ids, &problem) != STATUS_OK ||
+    if (check_lines_take(many, request, &asked.check_lines, &sku_ids, &problem) !=
+            STATUS_OK ||
         check_question_take(&many->edge, request, &asked, &problem) != STATUS_OK ||
-        edge_many_by_sku(many, "lines", sku_ids, request->n_lines, &problem) !=
+        edge_many_by_sku(many, "lines", sku_ids, request->n_lines, &asked, &problem) !=
             STATUS_OK) {
         edge_fail(&many->edge, &problem);
         return;
-    }
-    grouped = arena_alloc(many->edge.arena, request->n_lines * sizeof *grouped);
-    if (grouped == NULL) {
-        edge_fail_memory(&many->edge);
-        return;
-    }
-    for (unsigned p = 0; p < many->part_count; p++) {
-        struct edge_part *part = &many->parts[p];
-        struct inventory_query *query = &part->query.inventory;
-        asked.sku_ids = query->sku_ids;
-        asked.sku_count = query->sku_count;
-        asked.check_lines = grouped;
-        *query = asked;
-        for (uint32_t i = 0; i < part->group.count; i++) {
-            *grouped++ = lines[part->group.items[i]];
-        }
     }
     edge_many_submit(many, check_answered);
 }

@@ -64,16 +64,16 @@ static void stock_fill_levels(struct edge_many *many, struct reply *reply,
                               Souk__V1__BatchGetStockLevelsResponse *response)
 {
     size_t levels = 0, missing = 0;
-    for (unsigned p = 0; p < many->part_count; p++) {
-        levels += many->parts[p].answer.inventory.level_count;
-        missing += many->parts[p].answer.inventory.missing_count;
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        levels += many->scatter.parts[p]->answer.inventory.level_count;
+        missing += many->scatter.parts[p]->answer.inventory.missing_count;
     }
     response->levels = reply_alloc(reply, (levels + 1) * sizeof *response->levels);
     response->missing_sku_ids =
         reply_alloc(reply, (missing + 1) * sizeof *response->missing_sku_ids);
     response->stamps = edge_many_stamps(many, reply, &response->n_stamps);
-    for (unsigned p = 0; p < many->part_count && !reply->failed; p++) {
-        const struct inventory_answer *answer = &many->parts[p].answer.inventory;
+    for (unsigned p = 0; p < many->scatter.part_count && !reply->failed; p++) {
+        const struct inventory_answer *answer = &many->scatter.parts[p]->answer.inventory;
         for (uint32_t i = 0; i < answer->level_count; i++) {
             response->levels[response->n_levels++] =
                 reply_level(reply, &answer->levels[i]);
@@ -98,7 +98,6 @@ static void stock_got_levels(struct edge_many *many)
                                                                    &response);
         }
     }
-    edge_many_done(many);
 }
 
 enum status stock_ids(struct edge *edge, const char *field, char *const *texts,
@@ -123,7 +122,9 @@ void stock_batch_get_levels(struct rpc_call *rpc,
                             void *context)
 {
     struct edge_many *many = edge_many_new(context, rpc, request);
-    struct slice *locations = NULL, channel;
+    struct inventory_query query = {.kind = INVENTORY_QUERY_LEVEL_BATCH,
+                                    .location_count = (uint32_t)request->n_location_ids};
+    struct slice *locations = NULL;
     struct problem problem;
     if (many == NULL) {
         return;
@@ -131,35 +132,28 @@ void stock_batch_get_levels(struct rpc_call *rpc,
     if (edge_read_options(&many->edge, request->read, &problem) != STATUS_OK ||
         stock_ids(&many->edge, "location_ids", request->location_ids,
                   request->n_location_ids, &locations, &problem) != STATUS_OK ||
-        check_text("channel", request->channel, INVENTORY_ID_BYTES_MAX, &channel,
-                   &problem) != STATUS_OK ||
-        edge_many_by_sku(many, "sku_ids", request->sku_ids, request->n_sku_ids,
-                         &problem) != STATUS_OK) {
+        check_text("channel", request->channel, INVENTORY_ID_BYTES_MAX,
+                   &query.demand.channel, &problem) != STATUS_OK) {
         edge_fail(&many->edge, &problem);
         return;
     }
-    for (unsigned p = 0; p < many->part_count; p++) {
-        struct inventory_query *query = &many->parts[p].query.inventory;
-        query->kind = INVENTORY_QUERY_LEVEL_BATCH;
-        query->location_ids = locations;
-        query->location_count = (uint32_t)request->n_location_ids;
-        query->demand.channel = channel;
+    query.location_ids = locations;
+    if (edge_many_by_sku(many, "sku_ids", request->sku_ids, request->n_sku_ids, &query,
+                         &problem) != STATUS_OK) {
+        edge_fail(&many->edge, &problem);
+        return;
     }
     edge_many_submit(many, stock_got_levels);
 }
 
 /* --- Lists ------------------------------------------------------------------------- */
 
-static uint32_t stock_count_levels(const struct inventory_answer *answer)
-{
-    return answer->level_count;
-}
-
 /* A level includes the movements of its shard's ancestors, which keep their shard_id. Stamps for
  * those let a client compare any movement with the page. */
 static void stock_stamp_ancestors(const struct edge_list *list, struct reply *reply,
-                                  Souk__V1__ListStockLevelsResponse *response)
+                                  void *message)
 {
+    Souk__V1__ListStockLevelsResponse *response = message;
     const struct shard_map *map = list->edge.service->map;
     size_t own = response->n_stamps;
     Souk__V1__ReadStamp **stamps =
@@ -184,29 +178,11 @@ static void stock_stamp_ancestors(const struct edge_list *list, struct reply *re
     }
 }
 
-static void stock_listed_levels(struct edge_list *list)
+static void *stock_level_item(const struct edge_list *list, struct reply *reply,
+                              const struct edge_page *page, uint32_t index)
 {
-    struct reply reply = {.arena = list->edge.arena};
-    Souk__V1__ListStockLevelsResponse response =
-        SOUK__V1__LIST_STOCK_LEVELS_RESPONSE__INIT;
-    response.levels =
-        reply_alloc(&reply, (list->item_count + 1) * sizeof *response.levels);
-    response.stamps = edge_list_stamps(list, &reply, &response.n_stamps);
-    stock_stamp_ancestors(list, &reply, &response);
-    response.next_page_token = edge_list_token(list, &reply);
-    for (const struct edge_page *page = list->first; page != NULL && !reply.failed;
-         page = page->next) {
-        for (uint32_t i = 0; i < page->answer.level_count; i++) {
-            response.levels[response.n_levels++] =
-                reply_level(&reply, &page->answer.levels[i]);
-        }
-    }
-    if (reply.failed) {
-        edge_fail_memory(&list->edge);
-        return;
-    }
-    edge_list_trailers(list);
-    souk__v1__stock_service__list_stock_levels__reply(list->edge.rpc, &response);
+    (void)list;
+    return reply_level(reply, &page->answer.inventory.levels[index]);
 }
 
 /* The SKU that a list is about, and the fingerprint of what was asked. */
@@ -241,7 +217,7 @@ static enum status stock_subject_make(struct edge_list *list, const char *sku_id
 void stock_list_levels(struct rpc_call *rpc,
                        const Souk__V1__ListStockLevelsRequest *request, void *context)
 {
-    struct edge_list *list = edge_list_new(context, rpc, request);
+    struct edge_list *list = edge_list_new(context, rpc);
     struct stock_subject *subject;
     struct slice channel;
     struct problem problem;
@@ -256,55 +232,34 @@ void stock_list_levels(struct rpc_call *rpc,
         return;
     }
     one = subject->ids[0].size > 0;
-    list->query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                         .inventory = {.kind = INVENTORY_QUERY_LEVEL_LIST,
-                                                       .sku_ids = subject->ids,
-                                                       .sku_count = one ? 1 : 0,
-                                                       .demand.channel = channel}};
-    edge_list_start(list, &(struct edge_listing){.list = PAGE_LIST_LEVELS,
-                                                 .fingerprint = subject->fingerprint,
-                                                 .page_size = request->page_size,
-                                                 .page_token = request->page_token,
-                                                 .only = one ? &subject->sku_hash : NULL,
-                                                 .read = request->read,
-                                                 .count = stock_count_levels,
-                                                 .finish = stock_listed_levels});
+    const struct inventory_query query = {.kind = INVENTORY_QUERY_LEVEL_LIST,
+                                          .sku_ids = subject->ids,
+                                          .sku_count = one ? 1 : 0,
+                                          .demand.channel = channel};
+    edge_list_start(list,
+                    &(struct edge_listing){.list = PAGE_LIST_LEVELS,
+                                           .fingerprint = subject->fingerprint,
+                                           .page_size = request->page_size,
+                                           .page_token = request->page_token,
+                                           .only = one ? &subject->sku_hash : NULL,
+                                           .read = request->read,
+                                           .query = query,
+                                           .count_offset = EDGE_LIST_COUNT(level_count),
+                                           .item = stock_level_item,
+                                           .amend = stock_stamp_ancestors});
 }
 
-static uint32_t stock_count_movements(const struct inventory_answer *answer)
-{
-    return answer->movement_count;
-}
-
-static void stock_listed_movements(struct edge_list *list)
+static void *stock_movement_item(const struct edge_list *list, struct reply *reply,
+                                 const struct edge_page *page, uint32_t index)
 {
     const struct warehouse *warehouse = warehouse_of(list->edge.rpc);
-    const struct inventory_movements_wanted *wanted = &list->query.inventory.wanted;
+    const struct inventory_movements_wanted *wanted = &list->listing.query.wanted;
+    const struct inventory_movement *movement = &page->answer.inventory.movements[index];
     /* A match would reveal what a foreign movement leaves out. */
     bool own_only = wanted->reference.size + wanted->lot.size + wanted->serial.size > 0;
-    struct reply reply = {.arena = list->edge.arena};
-    Souk__V1__ListMovementsResponse response = SOUK__V1__LIST_MOVEMENTS_RESPONSE__INIT;
-    response.movements =
-        reply_alloc(&reply, (list->item_count + 1) * sizeof *response.movements);
-    response.next_page_token = edge_list_token(list, &reply);
-    for (const struct edge_page *page = list->first; page != NULL && !reply.failed;
-         page = page->next) {
-        for (uint32_t i = 0; i < page->answer.movement_count; i++) {
-            const struct inventory_movement *movement = &page->answer.movements[i];
-            if (!own_only || warehouse_owns_movement(warehouse, movement)) {
-                response.movements[response.n_movements++] =
-                    warehouse_reply_movement(warehouse, &reply, movement);
-            }
-        }
-        response.stamp = reply_stamp(&reply, &page->stamp);
-    }
-    response.stamps = edge_list_stamps(list, &reply, &response.n_stamps);
-    if (reply.failed) {
-        edge_fail_memory(&list->edge);
-        return;
-    }
-    edge_list_trailers(list);
-    souk__v1__stock_service__list_movements__reply(list->edge.rpc, &response);
+    return !own_only || warehouse_owns_movement(warehouse, movement)
+               ? warehouse_reply_movement(warehouse, reply, movement)
+               : NULL;
 }
 
 static enum status stock_movements_traced(const struct service *service,
@@ -359,7 +314,7 @@ static enum status stock_movements_wanted(const Souk__V1__ListMovementsRequest *
 void stock_list_movements(struct rpc_call *rpc,
                           const Souk__V1__ListMovementsRequest *request, void *context)
 {
-    struct edge_list *list = edge_list_new(context, rpc, request);
+    struct edge_list *list = edge_list_new(context, rpc);
     struct stock_subject *subject;
     struct problem problem;
     bool one;
@@ -376,21 +331,22 @@ void stock_list_movements(struct rpc_call *rpc,
         return;
     }
     one = subject->ids[0].size > 0;
-    list->query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = one && !request->with_deleted ? INVENTORY_QUERY_MOVEMENTS
-                                                            : INVENTORY_QUERY_LEDGER,
-                      .sku_ids = &subject->ids[0],
-                      .sku_count = one ? 1 : 0,
-                      .location_ids = &subject->ids[1],
-                      .location_count = subject->ids[1].size > 0 ? 1 : 0,
-                      .wanted = subject->wanted}};
-    edge_list_start(list, &(struct edge_listing){.list = PAGE_LIST_MOVEMENTS,
-                                                 .fingerprint = subject->fingerprint,
-                                                 .page_size = request->page_size,
-                                                 .page_token = request->page_token,
-                                                 .only = one ? &subject->sku_hash : NULL,
-                                                 .read = request->read,
-                                                 .count = stock_count_movements,
-                                                 .finish = stock_listed_movements});
+    const struct inventory_query query = {
+        .kind = one && !request->with_deleted ? INVENTORY_QUERY_MOVEMENTS
+                                              : INVENTORY_QUERY_LEDGER,
+        .sku_ids = &subject->ids[0],
+        .sku_count = one ? 1 : 0,
+        .location_ids = &subject->ids[1],
+        .location_count = subject->ids[1].size > 0 ? 1 : 0,
+        .wanted = subject->wanted};
+    edge_list_start(
+        list, &(struct edge_listing){.list = PAGE_LIST_MOVEMENTS,
+                                     .fingerprint = subject->fingerprint,
+                                     .page_size = request->page_size,
+                                     .page_token = request->page_token,
+                                     .only = one ? &subject->sku_hash : NULL,
+                                     .read = request->read,
+                                     .query = query,
+                                     .count_offset = EDGE_LIST_COUNT(movement_count),
+                                     .item = stock_movement_item});
 }

@@ -97,7 +97,6 @@ static void stock_batch_adjusted(struct edge_many *many)
         edge_many_trailers(many);
         souk__v1__stock_service__batch_adjust_stock__reply(many->edge.rpc, &response);
     }
-    edge_many_done(many);
 }
 
 static void stock_batch_adjust(struct rpc_call *rpc,
@@ -124,7 +123,7 @@ static void stock_batch_adjust(struct rpc_call *rpc,
                 STATUS_OK) {
             batch_refuse(batch, i, &problem);
         } else {
-            batch_take(batch, i, bytes, shard);
+            batch_take(batch, i, bytes, command.identity.anchor);
         }
     }
     many->edge.request_id = "";

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * One scanner per loop. Its timer starts at most one page per tick, which bounds its share of the
- * loop. A page is a chain of calls, each started by the end of the one before, on any loop:
+ * loop. A page is a chain of rounds, each started by the end of the one before, on any loop:
  *
  *     candidates (the customer shard) -> purchases of visitors linked to a cart (their shards)
  *         -> stock (each SKU shard) -> proposal (the customer shard)
@@ -43,7 +43,7 @@ struct scan_place {
 };
 
 struct scanner {
-    const struct service *service;
+    struct edge edge;
     unsigned loop;
     struct runtime_task start;
     struct runtime_timer timer;
@@ -56,9 +56,7 @@ struct scanner {
     const struct shard_map *map;
     struct trigger_rules rules;
     struct arena arena;
-    struct shard_call call;
-    struct replica_query query;
-    struct replica_answer answer;
+    struct scatter scatter;
     struct trigger_scan_page page;
     struct {
         uint32_t subject;
@@ -69,8 +67,6 @@ struct scanner {
     uint64_t *hashes; /* of each SKU of each candidate */
     struct trigger_stock *stock;
     uint32_t sku_count;
-    uint32_t *asked; /* the SKUs of the read at hand */
-    unsigned sku_shard;
 };
 
 struct trigger_scanners {
@@ -87,7 +83,7 @@ static void scanner_note(struct scanner *scanner, enum status status)
         status != STATUS_EPOCH_CHANGED &&
         log_limit_admit(&scanner->log, service_now().monotonic_us, &left_out)) {
         log_event(LOG_WARN, "triggers wait for the next scan",
-                  LOG_U64("shard", scanner->call.shard_id), LOG_STATUS(status),
+                  LOG_U64("shard", scanner->place->shard_id), LOG_STATUS(status),
                   LOG_U64("left_out", left_out));
     }
 }
@@ -95,24 +91,20 @@ static void scanner_note(struct scanner *scanner, enum status status)
 static void scanner_end(struct scanner *scanner, enum status status)
 {
     scanner_note(scanner, status);
-    arena_reset(&scanner->arena);
+    scatter_reset(&scanner->scatter);
     atomic_store(&scanner->busy, false);
 }
 
-static void scanner_submit(struct scanner *scanner, shard_call_done *done)
+static struct shard_request *scanner_add(struct scanner *scanner, struct shard_address to)
 {
-    scanner->call.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
-    scanner->call.arena = &scanner->arena;
-    scanner->call.done = done;
-    enum status status = runtime_submit(scanner->service->runtime, &scanner->call);
-    if (status != STATUS_OK) {
-        scanner_end(scanner, status);
-    }
+    scanner->edge.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
+    return scatter_add(&scanner->scatter, to);
 }
 
-static void scanner_proposed(struct shard_call *call)
+static void scanner_proposed(struct scatter *scatter)
 {
-    scanner_end(CONTAINER_OF(call, struct scanner, call), call->status);
+    scanner_end(CONTAINER_OF(scatter, struct scanner, scatter),
+                scatter->parts[0]->call.status);
 }
 
 static struct slice scanner_command(struct scanner *scanner,
@@ -130,7 +122,8 @@ static struct slice scanner_command(struct scanner *scanner,
                      .history_end = subject->history_end,
                      .cap = scanner->rules.cap,
                      .change = buffer_slice(&bytes)}};
-    enum status status = command_encode_customer(&command, &scanner->arena, &encoded);
+    enum status status =
+        command_encode_customer(&command, scanner->scatter.arena, &encoded);
     ASSERT(status == STATUS_OK); /* the arena has no limit */
     buffer_close(&bytes);
     return encoded;
@@ -138,7 +131,7 @@ static struct slice scanner_command(struct scanner *scanner,
 
 static void scanner_propose(struct scanner *scanner)
 {
-    struct arena *arena = &scanner->arena;
+    struct arena *arena = scanner->scatter.arena;
     struct slice *commands =
         arena_alloc(arena, (scanner->page.count + 1) * sizeof *commands);
     const struct trigger_stock *stock = scanner->stock;
@@ -158,72 +151,65 @@ static void scanner_propose(struct scanner *scanner)
         scanner_end(scanner, STATUS_OK);
         return;
     }
-    shard_call_init_propose(&scanner->call, scanner->place->shard_id, commands, count,
-                            arena_zalloc(arena, count * sizeof(struct replica_outcome)));
-    scanner_submit(scanner, scanner_proposed);
+    memcpy(shard_request_commands(
+               scanner_add(scanner, to_shard(scanner->place->shard_id)), count),
+           commands, count * sizeof *commands);
+    scatter_run(&scanner->scatter, scanner_proposed);
 }
 
-static void scanner_read_stock(struct scanner *scanner);
-
-static void scanner_got_stock(struct shard_call *call)
+static void scanner_got_stock(struct scatter *scatter)
 {
-    struct scanner *scanner = CONTAINER_OF(call, struct scanner, call);
-    const struct inventory_answer *answer = &scanner->answer.inventory;
-    uint32_t count = scanner->query.inventory.sku_hash_count;
-    bool known = call->status == STATUS_OK && answer->availability_count == count;
-    scanner_note(scanner, call->status);
-    for (uint32_t i = 0; known && i < count; i++) {
-        const struct inventory_availability *one = &answer->availabilities[i];
-        struct trigger_stock *stock = &scanner->stock[scanner->asked[i]];
-        *stock = (struct trigger_stock){.known = true, .in_stock = one->sellable};
-        if (one->sku != NULL) {
-            memcpy(stock->price.currency, one->sku->price.currency,
-                   sizeof stock->price.currency);
-            stock->price.units = one->sku->price.units;
-            stock->price.nanos = one->sku->price.nanos;
-        }
-    }
-    scanner_read_stock(scanner);
-}
-
-/* Asks the next SKU shard that owns a candidate or, after the last, proposes. */
-static void scanner_read_stock(struct scanner *scanner)
-{
-    const struct shard_map *map = scanner->map;
-    uint64_t *hashes =
-        arena_alloc(&scanner->arena, (scanner->sku_count + 1) * sizeof *hashes);
-    while (scanner->sku_shard < shard_map_count(map, SHARD_MAP_SKU)) {
-        const struct shard_range *range =
-            shard_map_range(map, SHARD_MAP_SKU, scanner->sku_shard++);
-        uint32_t count = 0;
-        for (uint32_t i = 0; i < scanner->sku_count; i++) {
-            if (scanner->hashes[i] >= range->start &&
-                scanner->hashes[i] <= range->end - 1) {
-                scanner->asked[count] = i;
-                hashes[count++] = scanner->hashes[i];
+    struct scanner *scanner = CONTAINER_OF(scatter, struct scanner, scatter);
+    scanner_note(scanner, scatter_status(scatter));
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        const struct shard_request *part = scatter->parts[p];
+        const struct inventory_answer *answer = &part->answer.inventory;
+        bool known =
+            part->status == STATUS_OK && answer->availability_count == part->item_count;
+        for (uint32_t i = 0; known && i < part->item_count; i++) {
+            const struct inventory_availability *one = &answer->availabilities[i];
+            struct trigger_stock *stock = &scanner->stock[part->items[i]];
+            *stock = (struct trigger_stock){.known = true, .in_stock = one->sellable};
+            if (one->sku != NULL) {
+                memcpy(stock->price.currency, one->sku->price.currency,
+                       sizeof stock->price.currency);
+                stock->price.units = one->sku->price.units;
+                stock->price.nanos = one->sku->price.nanos;
             }
-        }
-        if (count > 0) {
-            scanner->query =
-                (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                       .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
-                                                     .brief = true,
-                                                     .sku_hashes = hashes,
-                                                     .sku_hash_count = count}};
-            shard_call_init_read(&scanner->call, range->shard_id, &scanner->query,
-                                 &scanner->answer);
-            scanner_submit(scanner, scanner_got_stock);
-            return;
         }
     }
     scanner_propose(scanner);
 }
 
+static enum status scanner_fill_stock(struct shard_request *part, void *user)
+{
+    const struct scanner *scanner = user;
+    uint64_t *hashes = arena_alloc(part->arena, part->item_count * sizeof *hashes);
+    for (uint32_t i = 0; i < part->item_count; i++) {
+        hashes[i] = scanner->hashes[part->items[i]];
+    }
+    part->query =
+        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
+                               .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
+                                             .brief = true,
+                                             .sku_hashes = hashes,
+                                             .sku_hash_count = part->item_count}};
+    return STATUS_OK;
+}
+
+static void scanner_read_stock(struct scanner *scanner)
+{
+    scanner->edge.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
+    (void)scatter_group(&scanner->scatter, SHARD_MAP_SKU, scanner->hashes,
+                        scanner->sku_count, scanner_fill_stock, scanner);
+    scatter_run(&scanner->scatter, scanner_got_stock);
+}
+
 static enum status scanner_list_skus(struct scanner *scanner)
 {
-    struct arena *arena = &scanner->arena;
+    struct arena *arena = scanner->scatter.arena;
     scanner->hashes = arena_alloc(arena, TRIGGER_SCAN_SKUS_MAX * sizeof *scanner->hashes);
-    scanner->sku_count = scanner->sku_shard = 0;
+    scanner->sku_count = 0;
     for (uint32_t i = 0; i < scanner->page.count; i++) {
         const struct trigger_state *candidates = &scanner->page.subjects[i].candidates;
         for (uint32_t c = 0; c < candidates->trigger_count; c++) {
@@ -239,23 +225,22 @@ static enum status scanner_list_skus(struct scanner *scanner)
     }
     scanner->stock =
         arena_zalloc(arena, (scanner->sku_count + 1) * sizeof *scanner->stock);
-    scanner->asked =
-        arena_alloc(arena, (scanner->sku_count + 1) * sizeof *scanner->asked);
     return STATUS_OK;
 }
 
 static void scanner_check_carts(struct scanner *scanner, enum status status);
 
-static void scanner_got_digest(struct shard_call *call)
+static void scanner_got_digest(struct scatter *scatter)
 {
-    struct scanner *scanner = CONTAINER_OF(call, struct scanner, call);
+    struct scanner *scanner = CONTAINER_OF(scatter, struct scanner, scatter);
+    const struct shard_request *call = scatter->parts[0];
     const struct trigger_subject *subject =
         &scanner->page.subjects[scanner->cart.subject];
     static const struct facts_digest nothing;
     struct facts facts = {0};
     enum status status =
         call->status == STATUS_OK
-            ? facts_response_unpack(scanner->answer.response, &scanner->arena, &facts)
+            ? facts_response_unpack(call->answer.response, scanner->scatter.arena, &facts)
             : call->status;
     const struct facts_digest *digest = facts.digest != NULL ? facts.digest : &nothing;
     if (scanner->cart.own == NULL) {
@@ -276,15 +261,9 @@ static void scanner_got_digest(struct shard_call *call)
 static void scanner_read_digest(struct scanner *scanner, struct hash128 actor)
 {
     const struct facts_query query = {.customer = actor, .wants = FACTS_DIGEST};
-    unsigned shard =
-        shard_map_find(scanner->map, SHARD_MAP_CUSTOMER, customer_hash(actor));
-    enum status status = facts_request_pack(&query, &scanner->arena, &scanner->query);
-    ASSERT(status == STATUS_OK); /* the arena has no limit */
-    shard_call_init_read(
-        &scanner->call,
-        shard_map_range(scanner->map, SHARD_MAP_CUSTOMER, shard)->shard_id,
-        &scanner->query, &scanner->answer);
-    scanner_submit(scanner, scanner_got_digest);
+    struct shard_request *part = scanner_add(scanner, to_customer(actor));
+    part->status = facts_request_pack(&query, part->arena, &part->query);
+    scatter_run(&scanner->scatter, scanner_got_digest);
 }
 
 /* Reads the next actor of a shared cart or, after the last, the stock. Once a read has failed, the
@@ -321,12 +300,13 @@ static void scanner_check_carts(struct scanner *scanner, enum status status)
     scanner_read_stock(scanner);
 }
 
-static void scanner_got_candidates(struct shard_call *call)
+static void scanner_got_candidates(struct scatter *scatter)
 {
-    struct scanner *scanner = CONTAINER_OF(call, struct scanner, call);
+    struct scanner *scanner = CONTAINER_OF(scatter, struct scanner, scatter);
+    const struct shard_request *call = scatter->parts[0];
     enum status status = call->status;
     if (status == STATUS_OK) {
-        status = trigger_scan_unpack(scanner->answer.response, &scanner->arena,
+        status = trigger_scan_unpack(call->answer.response, scanner->scatter.arena,
                                      &scanner->page);
     }
     if (status != STATUS_OK) {
@@ -346,15 +326,15 @@ static void scanner_got_candidates(struct shard_call *call)
 
 static bool scanner_leads(const struct scanner *scanner, uint64_t shard_id)
 {
-    const struct replica *replica =
-        host_replica(runtime_host(scanner->service->runtime, scanner->loop), shard_id);
+    const struct replica *replica = host_replica(
+        runtime_host(scanner->edge.service->runtime, scanner->loop), shard_id);
     return replica != NULL && replica_leader(replica) == replica_id(replica);
 }
 
 /* Starts a page of the next shard that is due; false if none is. */
 static bool scanner_start_page(struct scanner *scanner, struct moment now)
 {
-    scanner->map = shard_map_newest(scanner->service->map);
+    scanner->map = shard_map_newest(scanner->edge.service->map);
     unsigned count = shard_map_count(scanner->map, SHARD_MAP_CUSTOMER);
     for (unsigned i = 0; i < count; i++) {
         const struct shard_range *range =
@@ -371,14 +351,12 @@ static bool scanner_start_page(struct scanner *scanner, struct moment now)
         }
         place->start_us = place->under_way ? place->start_us : now.monotonic_us;
         scanner->place = place;
-        enum status status =
+        struct shard_request *part = scanner_add(scanner, to_shard(range->shard_id));
+        part->status =
             trigger_scan_pack(place->after, &scanner->rules, service_now().wall_ms,
-                              &scanner->arena, &scanner->query);
-        ASSERT(status == STATUS_OK); /* the arena has no limit */
-        shard_call_init_read(&scanner->call, range->shard_id, &scanner->query,
-                             &scanner->answer);
+                              part->arena, &part->query);
         atomic_store(&scanner->busy, true);
-        scanner_submit(scanner, scanner_got_candidates);
+        scatter_run(&scanner->scatter, scanner_got_candidates);
         return true;
     }
     return false;
@@ -391,7 +369,7 @@ static uint64_t scanner_tick(struct scanner *scanner, struct moment now)
         return TICK_SCANNING_US;
     }
     const struct merchandising *document =
-        merchandising_pin(scanner->service->merchandising);
+        merchandising_pin(scanner->edge.service->merchandising);
     bool wanted = document != NULL && document->triggers != NULL;
     if (wanted) {
         scanner->rules = *document->triggers;
@@ -408,7 +386,7 @@ static void scanner_fire(struct runtime_timer *timer, struct moment now)
     struct scanner *scanner = CONTAINER_OF(timer, struct scanner, timer);
     uint64_t pause_us = scanner_tick(scanner, now);
     timer->lazy = pause_us > RUNTIME_LAZY_US;
-    runtime_timer_set(scanner->service->runtime, scanner->loop, timer,
+    runtime_timer_set(scanner->edge.service->runtime, scanner->loop, timer,
                       now.monotonic_us + pause_us);
 }
 
@@ -417,7 +395,7 @@ static void scanner_start(struct runtime_task *task, struct moment now)
     scanner_fire(&CONTAINER_OF(task, struct scanner, start)->timer, now);
 }
 
-struct trigger_scanners *trigger_scanners_start(const struct service *service)
+struct trigger_scanners *trigger_scanners_start(struct service *service)
 {
     unsigned count = runtime_loop_count(service->runtime);
     struct trigger_scanners *all =
@@ -425,12 +403,13 @@ struct trigger_scanners *trigger_scanners_start(const struct service *service)
     all->count = count;
     for (unsigned i = 0; i < count; i++) {
         struct scanner *scanner = &all->scanners[i];
-        scanner->service = service;
+        scanner->edge = (struct edge){.service = service, .arena = &scanner->arena};
         scanner->loop = i;
         scanner->start.run = scanner_start;
         scanner->timer.fire = scanner_fire;
         log_limit_init(&scanner->log);
         arena_init(&scanner->arena, NULL, 0, 0);
+        scatter_init(&scanner->scatter, &scanner->edge);
         runtime_post(service->runtime, i, &scanner->start);
     }
     return all;

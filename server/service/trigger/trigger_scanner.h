@@ -9,7 +9,7 @@
 struct service;
 struct trigger_scanners;
 
-struct trigger_scanners *trigger_scanners_start(const struct service *service);
+struct trigger_scanners *trigger_scanners_start(struct service *service);
 /* After runtime_stop. */
 void trigger_scanners_free(struct trigger_scanners *scanners);
 

@@ -16,26 +16,16 @@ enum {
 
 /* --- Asking ---------------------------------------------------------------------------- */
 
-static void holds_ask(const struct watch_part *part, struct inventory_query *query)
+static void holds_ask(struct watch_part *part)
 {
-    const struct watch *watch = part->watch;
-    *query = (struct inventory_query){.kind = INVENTORY_QUERY_HOLD_OPEN,
-                                      .hold_ids = part->hold_ids,
-                                      .hold_id_count = part->hold_id_count,
-                                      .owner = watch->owner,
-                                      .page_size = WATCH_PAGE_HOLDS};
-    if (part->phase == WATCH_SNAPSHOT) {
-        query->page_token = buffer_slice(&part->list_next);
-    } else {
-        query->kind = INVENTORY_QUERY_HOLD_FEED;
-        query->from = part->next;
-        query->keep_ms = watch->service->settings->watch_keep_s * 1000;
-    }
-}
-
-static bool holds_snapshot_over(struct watch_part *part)
-{
-    return part->list_next.size == 0;
+    watch_ledger_query(part,
+                       (struct inventory_query){.kind = part->phase == WATCH_SNAPSHOT
+                                                            ? INVENTORY_QUERY_HOLD_OPEN
+                                                            : INVENTORY_QUERY_HOLD_FEED,
+                                                .hold_ids = part->hold_ids,
+                                                .hold_id_count = part->hold_id_count,
+                                                .owner = part->watch->owner,
+                                                .page_size = WATCH_PAGE_HOLDS});
 }
 
 /* --- Messages -------------------------------------------------------------------------- */
@@ -53,7 +43,7 @@ static enum status holds_send(struct watch *watch, Souk__V1__WatchHoldsResponse 
 
 static enum status holds_send_snapshot(struct watch *watch, struct watch_part *part)
 {
-    const struct inventory_answer *answer = &part->answer.inventory;
+    const struct inventory_answer *answer = &part->request.answer.inventory;
     struct reply reply = {.arena = &part->arena};
     Souk__V1__WatchHoldsResponse message = SOUK__V1__WATCH_HOLDS_RESPONSE__INIT;
     Souk__V1__HoldSnapshot snapshot = SOUK__V1__HOLD_SNAPSHOT__INIT;
@@ -68,7 +58,7 @@ static enum status holds_send_snapshot(struct watch *watch, struct watch_part *p
     if (snapshot.n_holds == 0 && !reply.failed) {
         return STATUS_OK;
     }
-    snapshot.stamp = reply_stamp(&reply, &part->call.stamp);
+    snapshot.stamp = reply_stamp(&reply, &part->request.call.stamp);
     message.message_case = SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_SNAPSHOT;
     message.snapshot = &snapshot;
     return holds_send(watch, &message, &reply);
@@ -92,7 +82,7 @@ static Souk__V1__HoldChange *holds_change(const struct watch *watch, struct repl
 
 static enum status holds_send_changes(struct watch *watch, struct watch_part *part)
 {
-    const struct inventory_answer *answer = &part->answer.inventory;
+    const struct inventory_answer *answer = &part->request.answer.inventory;
     struct reply reply = {.arena = &part->arena};
     Souk__V1__WatchHoldsResponse message = SOUK__V1__WATCH_HOLDS_RESPONSE__INIT;
     Souk__V1__HoldChanges changes = SOUK__V1__HOLD_CHANGES__INIT;
@@ -189,7 +179,6 @@ static void holds_make_parts(struct watch *watch, struct inventory_hold_id *ids,
 {
     const struct shard_map *map = watch->service->map;
     size_t next = 0;
-    watch_parts_init(watch);
     for (unsigned s = 0; s < shard_map_count(map, SHARD_MAP_SKU); s++) {
         size_t first = next;
         while (next < count &&
@@ -197,7 +186,7 @@ static void holds_make_parts(struct watch *watch, struct inventory_hold_id *ids,
             next++;
         }
         if (count == 0 || next > first) {
-            struct watch_part *part = watch_part_add(watch, s);
+            struct watch_part *part = watch_ledger_add(watch, s);
             part->hold_ids = ids + first;
             part->hold_id_count = (uint32_t)(next - first);
         }
@@ -215,7 +204,7 @@ static enum status holds_take_request(struct watch *watch,
                    problem));
     watch->changes_only = request->changes_only;
     holds_make_parts(watch, ids, request->n_hold_ids);
-    return watch_take_token(watch, request->resume_token, problem);
+    return watch_ledger_resume(watch, request->resume_token, problem);
 }
 
 void watch_holds_open(struct rpc_stream *stream,
@@ -224,8 +213,9 @@ void watch_holds_open(struct rpc_stream *stream,
     static const struct watch_kind kind = {
         .token_salt = WATCH_TOKEN_OF_HOLDS,
         .ask = holds_ask,
+        .read = watch_ledger_read,
         .send_snapshot = holds_send_snapshot,
-        .snapshot_over = holds_snapshot_over,
+        .snapshot_over = watch_ledger_list_over,
         .send_changes = holds_send_changes,
         .send_complete = holds_send_complete,
         .send_heartbeat = holds_send_heartbeat,

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "server/coordinator/watch_token.h"
-#include "server/service/convert/refusal.h"
 #include "server/service/token.h"
 #include "server/service/watch/watch_private.h"
 #include "shard/base/assert.h"
@@ -24,14 +23,15 @@ static void watch_pump(struct watch_part *part);
 static void watch_free(struct watch *watch)
 {
     for (unsigned p = 0; p < watch->part_count; p++) {
-        arena_close(&watch->parts[p].arena);
-        buffer_close(&watch->parts[p].list_next);
+        arena_close(&watch->parts[p]->arena);
+        buffer_close(&watch->parts[p]->list_next);
+        free(watch->parts[p]);
     }
     pthread_mutex_destroy(&watch->mutex);
     rpc_stream_unref(watch->stream);
     metric_gauge_add(METRIC_WATCHES_OPEN, -1);
     free(watch->places);
-    free(watch->parts);
+    free((void *)watch->parts);
     free(watch);
 }
 
@@ -62,12 +62,23 @@ char *watch_token(struct watch *watch, struct arena *arena)
     return token != NULL ? token : none;
 }
 
+enum status watch_read_token(struct watch *watch, const char *token,
+                             const struct ledger_position **out_places,
+                             unsigned *out_count, struct problem *problem)
+{
+    struct arena *arena = rpc_call_arena(rpc_stream_call(watch->stream));
+    TRY(token_open_text(watch->service, TOKEN_RESUME, &token, arena, problem));
+    return watch_token_read(token, watch_token_cluster(watch), arena, out_places,
+                            out_count, problem);
+}
+
 /* Ends the stream; with the token, once there is one. */
-static void watch_end(struct watch *watch, const struct problem *problem, const char *key)
+static void watch_finish(struct watch *watch, const struct problem *problem)
 {
     struct rpc_status status;
     struct rpc_violation violation;
-    struct rpc_detail detail = {.key = key};
+    bool compacted = problem->status == STATUS_RESUME_POINT_COMPACTED;
+    struct rpc_detail detail = {.key = compacted ? "oldest_token" : "resume_token"};
     struct arena arena;
     if (watch->finished) {
         return;
@@ -84,22 +95,6 @@ static void watch_end(struct watch *watch, const struct problem *problem, const 
     }
     rpc_stream_finish_status(watch->stream, &status);
     arena_close(&arena);
-}
-
-static void watch_finish(struct watch *watch, const struct problem *problem)
-{
-    watch_end(watch, problem, "resume_token");
-}
-
-/* With the oldest token that this part knows. */
-static void watch_finish_compacted(struct watch *watch, const struct watch_part *part)
-{
-    struct problem problem;
-    problem_set(&problem, STATUS_RESUME_POINT_COMPACTED, "resume_token",
-                "older than the setting watch_keep_s allows; resume from oldest_token, "
-                "or start with a snapshot");
-    watch->places[part->place] = part->answer.inventory.next;
-    watch_end(watch, &problem, "oldest_token");
 }
 
 static void watch_fail(struct watch *watch, enum status status)
@@ -143,27 +138,23 @@ static void watch_going(struct runtime_task *task, struct moment now)
     struct watch_part *part = CONTAINER_OF(task, struct watch_part, going);
     (void)now;
     atomic_store_explicit(&part->going_posted, false, memory_order_release);
-    part->moved = part->moved || !watch_hears_shard(part);
+    part->moved =
+        part->moved || part->watch->kind->poll_us != 0 || !watch_hears_shard(part);
     watch_pump(part);
     watch_leave(part->watch);
 }
 
-/* The task has a reference of its own: it may come behind the part's end. */
-static void watch_wake(struct watch_part *part)
-{
-    if (!atomic_exchange_explicit(&part->going_posted, true, memory_order_acq_rel)) {
-        pthread_mutex_lock(&part->watch->mutex);
-        part->watch->refs++;
-        pthread_mutex_unlock(&part->watch->mutex);
-        watch_post(part, &part->going, watch_going);
-    }
-}
-
 static void watch_wake_all(struct watch *watch)
 {
+    pthread_mutex_lock(&watch->mutex);
     for (unsigned p = 0; p < watch->part_count; p++) {
-        watch_wake(&watch->parts[p]);
+        struct watch_part *part = watch->parts[p];
+        if (!atomic_exchange_explicit(&part->going_posted, true, memory_order_acq_rel)) {
+            watch->refs++; /* the task may come after the part's end */
+            watch_post(part, &part->going, watch_going);
+        }
     }
+    pthread_mutex_unlock(&watch->mutex);
 }
 
 /* --- Sending --------------------------------------------------------------------------- */
@@ -171,6 +162,7 @@ static void watch_wake_all(struct watch *watch)
 enum status watch_sent(struct watch *watch, enum status status)
 {
     if (status == STATUS_OK) {
+        watch->sent = true;
         watch->sent_us = service_now().monotonic_us;
         watch->blocked_us = 0;
     } else if (status == STATUS_OVERLOADED && watch->blocked_us == 0) {
@@ -214,88 +206,53 @@ static void watch_ready(struct watch_part *part, struct ledger_position next)
     part->owes_ready = watch->parts_unready == 0;
 }
 
-static enum status watch_take_snapshot(struct watch_part *part)
+static enum status watch_take_snapshot(struct watch_part *part,
+                                       struct ledger_position end)
 {
     TRY(part->watch->kind->send_snapshot(part->watch, part));
-    if (part->first_index == 0) {
-        part->first_index = part->call.stamp.log_index + 1;
-    }
-    buffer_clear(&part->list_next);
-    buffer_append_slice(&part->list_next, part->answer.inventory.next_page_token);
+    part->first_index = part->first_index != 0 ? part->first_index : end.index;
     if (part->watch->kind->snapshot_over(part)) {
-        watch_ready(part, (struct ledger_position){part->shard_id, part->first_index, 0});
+        watch_ready(part, (struct ledger_position){end.shard_id, part->first_index, 0});
     }
     return STATUS_OK;
 }
 
-static enum status watch_take_changes(struct watch_part *part)
-{
-    struct ledger_position end = {part->shard_id, part->call.stamp.log_index + 1, 0};
-    struct ledger_position next = part->answer.inventory.next;
-    bool more = next.index != 0;
-    enum status status;
-    if (part->next.index > end.index) {
-        struct problem problem;
-        problem_set(&problem, STATUS_BAD_TOKEN, "resume_token",
-                    "ahead of what this cluster has; begin with a snapshot");
-        watch_finish(part->watch, &problem);
-        return STATUS_CANCELLED;
-    }
-    next = more ? next : end;
-    status = watch_send_changes(part->watch, part, next);
-    if (status == STATUS_OK) {
-        part->next = next;
-        part->moved = part->moved || more;
-    }
-    return status;
-}
-
 /* Under the mutex. False: it has to wait for room. */
-static bool watch_take(struct watch_part *part)
+static bool watch_take(struct watch_part *part, struct watch_step step)
 {
     enum status status = STATUS_OK;
     if (part->phase == WATCH_SNAPSHOT) {
-        status = watch_take_snapshot(part);
+        status = watch_take_snapshot(part, step.next);
     } else if (part->phase == WATCH_TAIL) {
-        watch_ready(part, (struct ledger_position){part->shard_id,
-                                                   part->call.stamp.log_index + 1, 0});
+        watch_ready(part, step.next);
     } else {
-        status = watch_take_changes(part);
+        status = watch_send_changes(part->watch, part, step.next);
+        part->next = status == STATUS_OK ? step.next : part->next;
     }
-    if (status == STATUS_OVERLOADED) {
-        part->moved = true; /* the same page again */
-        return false;
-    }
+    part->moved = part->moved || step.more || status == STATUS_OVERLOADED;
     return status == STATUS_OK;
 }
 
-static void watch_answered(struct shard_call *call)
+static void watch_answering(struct runtime_task *task, struct moment now)
 {
-    struct watch_part *part = CONTAINER_OF(call, struct watch_part, call);
+    struct watch_part *part = CONTAINER_OF(task, struct watch_part, answering);
     struct watch *watch = part->watch;
-    enum status status = call->status != STATUS_OK ? call->status : part->answer.status;
+    struct problem problem = {.status = STATUS_OK};
+    struct watch_step step;
     bool go_on = false;
+    (void)now;
     part->busy = false;
     if (part->stopped) {
         watch_leave(watch);
         return;
     }
     pthread_mutex_lock(&watch->mutex);
-    if (status == STATUS_OK) {
-        go_on = watch_take(part);
-    } else if (status == STATUS_RESUME_POINT_COMPACTED) {
-        watch_finish_compacted(watch, part);
-    } else if (status == STATUS_OVERLOADED) {
-        part->moved = true; /* memory is short; the timer asks again */
-    } else {
-        const struct inventory_answer *answer = &part->answer.inventory;
-        struct problem problem;
-        problem_set(&problem, status, "", "%s", status_text(status));
-        if (status == STATUS_NOT_FOUND && answer->missing_count > 0) {
-            (void)refusal_missing(&problem, "location_ids", "location",
-                                  answer->missing[0], "UpsertLocation");
-        }
+    if (watch->kind->read(part, &step, &problem)) {
+        go_on = watch_take(part, step);
+    } else if (problem.status != STATUS_OK) {
         watch_finish(watch, &problem);
+    } else {
+        part->moved = true; /* the timer asks again */
     }
     pthread_mutex_unlock(&watch->mutex);
     arena_reset(&part->arena);
@@ -304,17 +261,17 @@ static void watch_answered(struct shard_call *call)
     }
 }
 
-/* --- Asking ---------------------------------------------------------------------------- */
-
-static void watch_query(struct watch_part *part)
+static void watch_answered(struct shard_request *request)
 {
-    part->query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY};
-    part->watch->kind->ask(part, &part->query.inventory);
-    if (part->phase == WATCH_TAIL) {
-        part->query.inventory.from.index =
-            UINT64_MAX - 1; /* the state's stamp alone is wanted */
+    struct watch_part *part = CONTAINER_OF(request, struct watch_part, request);
+    if (runtime_on_loop(part->watch->service->runtime, part->loop)) {
+        watch_answering(&part->answering, (struct moment){0});
+    } else {
+        watch_post(part, &part->answering, watch_answering);
     }
 }
+
+/* --- Asking ---------------------------------------------------------------------------- */
 
 /* False: not yet. Tells the watcher that all parts are ready, if that is this one's turn. */
 static bool watch_may_ask(struct watch_part *part)
@@ -337,22 +294,15 @@ static bool watch_may_ask(struct watch_part *part)
 
 static void watch_pump(struct watch_part *part)
 {
-    struct watch *watch = part->watch;
-    enum status status;
     if (part->busy || part->stopped || !watch_may_ask(part)) {
         return;
     }
     part->busy = true;
     part->moved = false;
-    watch_query(part);
-    shard_call_init_read(&part->call, part->shard_id, &part->query, &part->answer);
-    part->call.arena = &part->arena;
-    part->call.done = watch_answered;
-    status = runtime_submit(watch->service->runtime, &part->call);
-    if (status != STATUS_OK) {
-        part->busy = false;
-        watch_fail(watch, status);
-    }
+    shard_request_init(&part->request, &part->watch->edge, to_shard(part->shard_id));
+    part->request.arena = &part->arena;
+    part->watch->kind->ask(part);
+    shard_request_send(&part->request, watch_answered);
 }
 
 static void watch_moved(struct runtime_watcher *watcher, struct moment now)
@@ -401,10 +351,14 @@ static void watch_set_timer(struct watch *watch, struct moment now)
     if (pause_ms > settings->watch_slow_max_ms) {
         pause_ms = settings->watch_slow_max_ms;
     }
+    uint64_t pause_us = (uint64_t)pause_ms * UINT64_C(1000) / 2;
+    if (watch->kind->poll_us != 0 && watch->kind->poll_us < pause_us) {
+        pause_us = watch->kind->poll_us;
+    }
     if (!watch_is_over(watch)) {
         watch->timer.fire = watch_fire;
-        runtime_timer_set(watch->service->runtime, watch->parts[0].loop, &watch->timer,
-                          now.monotonic_us + (uint64_t)pause_ms * UINT64_C(1000) / 2);
+        runtime_timer_set(watch->service->runtime, watch->parts[0]->loop, &watch->timer,
+                          now.monotonic_us + pause_us);
     }
 }
 
@@ -417,7 +371,9 @@ static void watch_starting(struct runtime_task *task, struct moment now)
     part->watcher.shard_id = part->shard_id;
     part->watcher.moved = watch_moved;
     part->moved = true;
-    runtime_watch(watch->service->runtime, part->loop, &part->watcher);
+    if (watch->kind->poll_us == 0) {
+        runtime_watch(watch->service->runtime, part->loop, &part->watcher);
+    }
     if (part->place == 0) {
         watch_set_timer(watch, now);
     }
@@ -430,6 +386,7 @@ struct watch *watch_new(const struct watch_kind *kind, struct service *service,
     struct watch *watch = memory_zalloc(sizeof *watch);
     watch->kind = kind;
     watch->service = service;
+    watch->edge.service = service;
     watch->stream = rpc_stream_ref(stream);
     watch->refs = 1;
     watch->sent_us = service_now().monotonic_us;
@@ -439,96 +396,58 @@ struct watch *watch_new(const struct watch_kind *kind, struct service *service,
     return watch;
 }
 
-void watch_parts_init(struct watch *watch)
+void watch_parts_init(struct watch *watch, unsigned count)
 {
-    unsigned count = shard_map_count(watch->service->map, SHARD_MAP_SKU);
-    watch->parts = memory_zalloc(count * sizeof *watch->parts);
+    watch->parts = (struct watch_part **)memory_zalloc(count * sizeof(void *));
     watch->places = memory_zalloc(count * sizeof *watch->places);
 }
 
-struct watch_part *watch_part_add(struct watch *watch, unsigned shard)
+struct watch_part *watch_part_add(struct watch *watch, uint64_t shard_id)
 {
-    struct watch_part *part = &watch->parts[watch->part_count];
+    struct watch_part *part = memory_zalloc(sizeof *part);
     part->watch = watch;
-    part->place = watch->part_count++;
-    part->shard_id = shard_map_range(watch->service->map, SHARD_MAP_SKU, shard)->shard_id;
+    part->place = watch->part_count;
+    part->shard_id = shard_id;
     arena_init(&part->arena, NULL, 0, 0);
     buffer_init(&part->list_next);
+    watch->parts[watch->part_count++] = part;
     return part;
 }
 
-/* A child continues its parent's log and reads its own keys from it, so a place in any ancestor
- * is a place in the child. */
-static const struct ledger_position *
-watch_find_place(const struct shard_map *map, uint64_t shard_id,
-                 const struct ledger_position *places, unsigned count)
+void watch_part_fork(struct watch_part *part, struct ledger_position next)
 {
-    for (; shard_id != 0; shard_id = shard_map_parent(map, shard_id)) {
-        for (unsigned i = 0; i < count; i++) {
-            if (places[i].shard_id == shard_id) {
-                return &places[i];
-            }
+    struct watch *watch = part->watch;
+    pthread_mutex_lock(&watch->mutex);
+    if (!watch->finished) {
+        struct watch_part *added = watch_part_add(watch, 0);
+        added->loop = part->loop;
+        added->phase = part->phase;
+        added->resumed = part->resumed;
+        added->next = next;
+        /* A token lists its ranges in order. */
+        added->place = part->place + 1;
+        memmove(&watch->places[added->place + 1], &watch->places[added->place],
+                (watch->part_count - 1 - added->place) * sizeof *watch->places);
+        watch->places[added->place] = next;
+        for (unsigned p = 0; p + 1 < watch->part_count; p++) {
+            watch->parts[p]->place += watch->parts[p]->place >= added->place;
         }
+        watch->parts_unready += part->phase != WATCH_CHANGES;
+        watch->refs++;
+        watch_post(added, &added->starting, watch_starting);
     }
-    return NULL;
-}
-
-/* Children get the next ids, so the newest shard of a map has its highest. */
-static bool watch_token_is_newer(const struct shard_map *map,
-                                 const struct ledger_position *places, unsigned count)
-{
-    for (unsigned i = 0; i < count; i++) {
-        if (!shard_map_names(map, places[i].shard_id) &&
-            places[i].shard_id >= map->parent_count) {
-            return true;
-        }
-    }
-    return false;
-}
-
-enum status watch_take_token(struct watch *watch, const char *token,
-                             struct problem *problem)
-{
-    struct arena *arena = rpc_call_arena(rpc_stream_call(watch->stream));
-    const struct ledger_position *places;
-    unsigned count;
-    watch->parts_unready = watch->part_count;
-    for (unsigned p = 0; p < watch->part_count; p++) {
-        watch->parts[p].phase = watch->changes_only ? WATCH_TAIL : WATCH_SNAPSHOT;
-    }
-    if (token[0] == '\0') {
-        return STATUS_OK;
-    }
-    TRY(token_open_text(watch->service, TOKEN_RESUME, &token, arena, problem));
-    TRY(watch_token_read(token, watch_token_cluster(watch), arena, &places, &count,
-                         problem));
-    for (unsigned p = 0; p < watch->part_count; p++) {
-        struct watch_part *part = &watch->parts[p];
-        const struct ledger_position *place =
-            watch_find_place(watch->service->map, part->shard_id, places, count);
-        if (place == NULL && watch_token_is_newer(watch->service->map, places, count)) {
-            return problem_set(
-                problem, STATUS_SHARD_MOVING, "resume_token",
-                "this node is still splitting a shard of the token; try again");
-        }
-        if (place == NULL) {
-            return problem_set(problem, STATUS_BAD_TOKEN, "resume_token",
-                               "the token does not cover this filter; resume with the "
-                               "original filter or a narrower one");
-        }
-        part->phase = WATCH_CHANGES;
-        part->next = watch->places[p] =
-            (struct ledger_position){part->shard_id, place->index, place->sub};
-    }
-    watch->parts_unready = 0;
-    return STATUS_OK;
+    pthread_mutex_unlock(&watch->mutex);
 }
 
 static bool watch_find_loops(struct watch *watch)
 {
+    unsigned any = atomic_fetch_add(&watch->service->next_loop, 1) %
+                   runtime_loop_count(watch->service->runtime);
     for (unsigned p = 0; p < watch->part_count; p++) {
-        struct watch_part *part = &watch->parts[p];
-        if (!runtime_loop_of(watch->service->runtime, part->shard_id, &part->loop)) {
+        struct watch_part *part = watch->parts[p];
+        part->loop = any;
+        if (watch->kind->poll_us == 0 &&
+            !runtime_loop_of(watch->service->runtime, part->shard_id, &part->loop)) {
             return false;
         }
     }
@@ -547,9 +466,10 @@ void watch_start(struct watch *watch, enum status status, const struct problem *
         watch_fail(watch, STATUS_NOT_LEADER);
         return;
     }
-    watch->refs += watch->part_count;
-    for (unsigned p = 0; p < watch->part_count; p++) {
-        watch_post(&watch->parts[p], &watch->parts[p].starting, watch_starting);
+    unsigned count = watch->part_count; /* a part that has started may add others */
+    watch->refs += count;
+    for (unsigned p = 0; p < count; p++) {
+        watch_post(watch->parts[p], &watch->parts[p]->starting, watch_starting);
     }
 }
 
@@ -602,7 +522,7 @@ void watch_run_done(struct rpc_stream *stream, const struct rpc_status *status,
     started = watch->refs > 1;
     pthread_mutex_unlock(&watch->mutex);
     for (unsigned p = 0; started && p < watch->part_count; p++) {
-        watch_post(&watch->parts[p], &watch->parts[p].stopping, watch_stopping);
+        watch_post(watch->parts[p], &watch->parts[p]->stopping, watch_stopping);
     }
     watch_leave(watch);
 }

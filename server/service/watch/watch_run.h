@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One watch, of stock or of holds: what is there, then every change of it. A part of it per
- * shard lives on that shard's loop; it asks for a page of the feed whenever the shard has
- * applied something, and sends it from there. Nothing is kept for a watcher: a page that
+ * One watch, of stock, holds or triggers: what is there, then every change of it. A part of it per
+ * shard asks for a page of the feed whenever the shard has applied something, or at intervals
+ * (watch_kind.poll_us), and sends it.
+ * Nothing is kept for a watcher: a page that
  * finds no room is asked for again once there is some, and who makes none is sent away.
  *
  *     SNAPSHOT --last page---> \

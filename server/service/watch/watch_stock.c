@@ -18,44 +18,33 @@ enum {
 
 /* --- Asking ---------------------------------------------------------------------------- */
 
-static void stock_ask(const struct watch_part *part, struct inventory_query *query)
+static void stock_ask(struct watch_part *part)
 {
-    const struct watch *watch = part->watch;
     uint32_t left = part->sku_count - part->sku_next;
+    struct inventory_query query = {.location_ids = part->watch->stock.location_ids,
+                                    .location_count = part->watch->stock.location_count,
+                                    .locations_known = true};
     if (part->phase == WATCH_SNAPSHOT && part->sku_count > 0) {
-        *query = (struct inventory_query){
-            .kind = INVENTORY_QUERY_LEVEL_BATCH,
-            .sku_ids = part->sku_ids + part->sku_next,
-            .sku_count = left < WATCH_PAGE_SKUS ? left : WATCH_PAGE_SKUS,
-            .location_ids = watch->stock.location_ids,
-            .location_count = watch->stock.location_count,
-            .locations_known = true};
+        query.kind = INVENTORY_QUERY_LEVEL_BATCH;
+        query.sku_ids = part->sku_ids + part->sku_next;
+        query.sku_count = left < WATCH_PAGE_SKUS ? left : WATCH_PAGE_SKUS;
     } else if (part->phase == WATCH_SNAPSHOT) {
-        *query = (struct inventory_query){.kind = INVENTORY_QUERY_LEVEL_LIST,
-                                          .location_ids = watch->stock.location_ids,
-                                          .location_count = watch->stock.location_count,
-                                          .locations_known = true,
-                                          .page_size = WATCH_PAGE_LEVELS,
-                                          .page_token = buffer_slice(&part->list_next)};
+        query.kind = INVENTORY_QUERY_LEVEL_LIST;
+        query.page_size = WATCH_PAGE_LEVELS;
     } else {
-        *query = (struct inventory_query){
-            .kind = INVENTORY_QUERY_FEED,
-            .from = part->next,
-            .keep_ms = watch->service->settings->watch_keep_s * 1000,
-            .sku_hashes = part->sku_hashes,
-            .sku_hash_count = part->sku_count,
-            .location_ids = watch->stock.location_ids,
-            .location_count = watch->stock.location_count,
-            .locations_known = true,
-            .page_size = WATCH_PAGE_CHANGES};
+        query.kind = INVENTORY_QUERY_FEED;
+        query.sku_hashes = part->sku_hashes;
+        query.sku_hash_count = part->sku_count;
+        query.page_size = WATCH_PAGE_CHANGES;
     }
+    watch_ledger_query(part, query);
 }
 
 static bool stock_snapshot_over(struct watch_part *part)
 {
-    part->sku_next += part->query.inventory.sku_count;
+    part->sku_next += part->request.query.inventory.sku_count;
     return part->sku_count > 0 ? part->sku_next == part->sku_count
-                               : part->list_next.size == 0;
+                               : watch_ledger_list_over(part);
 }
 
 /* --- Messages -------------------------------------------------------------------------- */
@@ -83,7 +72,7 @@ static bool watch_wants_location(const struct watch *watch, struct slice locatio
 
 static enum status stock_send_levels(struct watch *watch, struct watch_part *part)
 {
-    const struct inventory_answer *answer = &part->answer.inventory;
+    const struct inventory_answer *answer = &part->request.answer.inventory;
     struct reply reply = {.arena = &part->arena};
     Souk__V1__WatchStockResponse message = SOUK__V1__WATCH_STOCK_RESPONSE__INIT;
     Souk__V1__StockSnapshot snapshot = SOUK__V1__STOCK_SNAPSHOT__INIT;
@@ -98,7 +87,7 @@ static enum status stock_send_levels(struct watch *watch, struct watch_part *par
     if (snapshot.n_levels == 0) {
         return STATUS_OK;
     }
-    snapshot.stamp = reply_stamp(&reply, &part->call.stamp);
+    snapshot.stamp = reply_stamp(&reply, &part->request.call.stamp);
     message.message_case = SOUK__V1__WATCH_STOCK_RESPONSE__MESSAGE_SNAPSHOT;
     message.snapshot = &snapshot;
     return stock_send(watch, &message, &reply);
@@ -163,7 +152,7 @@ static enum status stock_send_changes(struct watch *watch, struct watch_part *pa
     struct reply reply = {.arena = &part->arena};
     Souk__V1__WatchStockResponse message = SOUK__V1__WATCH_STOCK_RESPONSE__INIT;
     Souk__V1__StockChanges changes = SOUK__V1__STOCK_CHANGES__INIT;
-    watch_changes(watch, &part->answer.inventory, &reply, &changes);
+    watch_changes(watch, &part->request.answer.inventory, &reply, &changes);
     if (changes.n_changes == 0 && !reply.failed) {
         return STATUS_OK;
     }
@@ -264,7 +253,7 @@ static enum status watch_take_skus(struct watch *watch,
     if (here == 0 && watched->count > 0) {
         return STATUS_OK;
     }
-    part = watch_part_add(watch, shard);
+    part = watch_ledger_add(watch, shard);
     part->sku_ids = arena_alloc(arena, (here + 1) * sizeof *part->sku_ids);
     part->sku_hashes = arena_alloc(arena, (here + 1) * sizeof *part->sku_hashes);
     if (part->sku_ids == NULL || part->sku_hashes == NULL) {
@@ -297,7 +286,6 @@ static enum status watch_make_parts(struct watch *watch, const struct slice *sku
         watched.hashes[i] = key_hash(sku_ids[i], map->hash_seed);
         watched.shards[i] = shard_map_find(map, SHARD_MAP_SKU, watched.hashes[i]);
     }
-    watch_parts_init(watch);
     for (unsigned s = 0; s < shard_map_count(map, SHARD_MAP_SKU); s++) {
         TRY(watch_take_skus(watch, &watched, s, arena));
     }
@@ -331,7 +319,7 @@ static enum status watch_take_request(struct watch *watch,
         return problem_set(problem, STATUS_TOO_LARGE, "sku_ids",
                            "too many for one watch; watch them in several");
     }
-    return watch_take_token(watch, request->resume_token, problem);
+    return watch_ledger_resume(watch, request->resume_token, problem);
 }
 
 void watch_stock_open(struct rpc_stream *stream,
@@ -339,6 +327,7 @@ void watch_stock_open(struct rpc_stream *stream,
 {
     static const struct watch_kind kind = {
         .ask = stock_ask,
+        .read = watch_ledger_read,
         .send_snapshot = stock_send_levels,
         .snapshot_over = stock_snapshot_over,
         .send_changes = stock_send_changes,

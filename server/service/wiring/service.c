@@ -74,7 +74,7 @@ struct service *service_new(const struct service_options *options)
     service->answers = answer_memory_new(service->runtime, service->settings,
                                          options->node_id, service_nonce());
     service->erasures = erasures_start(service->runtime, service->map, service->answers);
-    service->labels = label_loader_start(service->runtime, service->map);
+    service->labels = label_loader_start(service);
     service->merchandising = merchandising_holder_start(
         service->runtime, options->placements, service->labels);
     service->desk = (struct shard_call_desk){service_desk_serve, service};

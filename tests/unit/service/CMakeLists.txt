@@ -5,3 +5,8 @@ souk_test(test_service SOURCES test_answer_ring.c test_check.c test_intake.c tes
 target_include_directories(test_service SYSTEM PRIVATE ${CMAKE_BINARY_DIR})
 souk_test(test_answer_memory SOURCES test_answer_memory.c ../runtime/runtime_world.c
           LINKS souk_service souk_test_storage)
+# Without souk_runtime, whose functions the test defines.
+set(call ${CMAKE_SOURCE_DIR}/server/service/call)
+souk_test(test_scatter SOURCES test_scatter.c ${call}/scatter.c ${call}/shard_request.c
+          LINKS souk_coordinator souk_host souk_replica souk_rpc souk_stubs)
+target_include_directories(test_scatter SYSTEM PRIVATE ${CMAKE_BINARY_DIR})
