@@ -196,7 +196,14 @@ struct request_record {
     uint32_t attempt;
     uint32_t result_size;
     bool replaced; /* by a higher attempt: no longer in the map */
+    uint8_t share; /* 1 + its place in inventory->shares; 0: none. Not stored. */
     uint8_t result[];
+};
+
+/* The memory that one bound warehouse's records take, of those applied since the shard was loaded. */
+struct request_share {
+    uint64_t scope;
+    uint64_t bytes; /* 0: the place is free */
 };
 
 struct request_slab {
@@ -279,6 +286,8 @@ struct inventory {
     struct list chunks; /* oldest first */
     uint64_t chunk_next;
     uint64_t request_bytes;
+    struct request_share shares[UINT8_MAX]; /* for admission; not of the state */
+    uint8_t share_count;
     int64_t floor_ms;
     int64_t log_ms;
     uint64_t hold_sequence;
@@ -473,6 +482,8 @@ struct hash128 requests_key(const struct inventory *inventory,
                             const struct inventory_command *command);
 /* Before a request is applied: notes, once, which requests predate key spaces. */
 void requests_begin_scopes(struct inventory *inventory);
+/* For request_record.share; 0 if there is no scope, or no place for one more. */
+uint8_t requests_share(struct inventory *inventory, uint64_t scope);
 /* Is its outcome remembered, and for good? Nothing is written when it is asked for again. */
 bool requests_stands(const struct inventory *inventory, struct hash128 id);
 /* Sets out->next_attempt for the outcome of this attempt. */

@@ -9,6 +9,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/inventory/heritage.h"
 #include "shard/inventory/retention.h"
 #include "shard/replica/claim_message.h"
 #include "shard/replica/eligibility_message.h"
@@ -310,17 +311,6 @@ static void sku_allow(struct machine *machine, const struct shard_allowance *all
                         .ledger_retention_ms = allowance->ledger_retention_ms});
 }
 
-/* A request that is remembered needs no room, whichever key space it is in. */
-static enum status sku_request_room(const struct inventory *inventory,
-                                    const struct command_peek *peek)
-{
-    enum status status = inventory_room(inventory, peek->request_id);
-    uint64_t scope = status != STATUS_OK ? command_peek_scope(peek) : 0;
-    return scope != 0 ? inventory_room(inventory,
-                                       inventory_request_scoped(peek->request_id, scope))
-                      : status;
-}
-
 static enum status sku_admit(const struct machine *machine,
                              const struct command_peek *peek, bool disk_full)
 {
@@ -340,7 +330,8 @@ static enum status sku_admit(const struct machine *machine,
         return inventory_room(sku_of_const(machine)->inventory, (struct hash128){0, 0});
     }
     return peek->has_request && !message
-               ? sku_request_room(sku_of_const(machine)->inventory, peek)
+               ? inventory_scoped_room(sku_of_const(machine)->inventory, peek->request_id,
+                                       command_peek_scope(peek))
                : STATUS_OK;
 }
 

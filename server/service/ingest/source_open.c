@@ -91,6 +91,10 @@ static void source_open_failed(struct source_run *run, const struct source_ask *
             &run->open_problem, status, "open.source_id",
             "this source was deleted, and its updates may be applied already; send "
             "only new ones, numbered from 1, under a higher epoch");
+    } else if (status == STATUS_PERMISSION_DENIED) {
+        problem_set(&run->open_problem, status, "open.source_id",
+                    "this source belongs to another caller; use an id that begins with "
+                    "your certificate's name, or ask an operator to delete the source");
     } else if (status == STATUS_SEQUENCE_GAP) {
         run->gap_expected = ask->request.outcomes->inventory.source.through + 1;
         problem_set(

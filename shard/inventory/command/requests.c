@@ -78,6 +78,11 @@ static void *requests_chunk_alloc(struct inventory *inventory,
     return space;
 }
 
+static size_t requests_record_bytes(size_t result_size)
+{
+    return offsetof(struct request_record, result) + result_size;
+}
+
 static struct request_record *requests_chunk_append(struct inventory *inventory,
                                                     struct request_chunk *chunk,
                                                     const struct request_record *values,
@@ -85,11 +90,14 @@ static struct request_record *requests_chunk_append(struct inventory *inventory,
 {
     struct hash128 id = {.high = values->id_high, .low = id_low};
     struct request_record *earlier = requests_find(inventory, id);
-    struct request_record *record = requests_chunk_alloc(
-        inventory, chunk, offsetof(struct request_record, result) + result.size);
+    struct request_record *record =
+        requests_chunk_alloc(inventory, chunk, requests_record_bytes(result.size));
     if (earlier != NULL) {
         earlier->replaced = true;
         map_remove(&inventory->requests, &earlier->node);
+    }
+    if (values->share != 0) {
+        inventory->shares[values->share - 1].bytes += requests_record_bytes(result.size);
     }
     *record = *values;
     record->result_size = (uint32_t)result.size;
@@ -148,6 +156,7 @@ void requests_remember(struct inventory *inventory, const struct inventory_ident
         .fingerprint = id->fingerprint,
         .request_ms = id->request_ms,
         .attempt = id->attempt,
+        .share = requests_share(inventory, id->scope),
     };
     requests_add(inventory, &values, id->request_id.low, result);
 }
@@ -158,6 +167,10 @@ static void requests_chunk_free(struct inventory *inventory, struct request_chun
          record = record->next_in_chunk) {
         if (!record->replaced) {
             map_remove(&inventory->requests, &record->node);
+        }
+        if (record->share != 0) {
+            inventory->shares[record->share - 1].bytes -=
+                requests_record_bytes(record->result_size);
         }
     }
     while (chunk->slabs != NULL) {

@@ -31,6 +31,13 @@ static void source_open_home(struct inventory *inventory,
     lane->incarnation++;
 }
 
+/* A source that was last opened before level 3 has no name and no known owner yet. */
+static bool source_is_foreign(const struct source_lane *lane, struct slice warehouse)
+{
+    return lane != NULL && warehouse.size > 0 && lane->name.size > 0 &&
+           !slice_equal(lane->warehouse, warehouse);
+}
+
 /* False: refused in `out`. Changes nothing, so a sender that is refused disturbs no other. */
 static bool source_may_open(const struct inventory *inventory,
                             const struct inventory_source_open *command,
@@ -41,7 +48,9 @@ static bool source_may_open(const struct inventory *inventory,
     bool resumes = lane != NULL && lane->epoch == source->epoch;
     struct slice warehouse =
         state_level_3(inventory) ? command->warehouse : slice_of(NULL, 0);
-    if (deleted && source->epoch <= lane->epoch) {
+    if (source->incarnation == 0 && source_is_foreign(lane, warehouse)) {
+        outcome_refuse(out, STATUS_PERMISSION_DENIED, INVENTORY_FIELD_OTHER);
+    } else if (deleted && source->epoch <= lane->epoch) {
         outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_OTHER);
     } else if ((lane == NULL || deleted) &&
                source_lanes_count(&inventory->sources, warehouse) >=

@@ -152,6 +152,36 @@ TEST(scope, a_request_that_was_fenced_before_level_3_stays_so)
     world_close(&world);
 }
 
+static enum status room(struct world *world, uint64_t scope)
+{
+    return inventory_scoped_room(world->inventory, (struct hash128){0, 0}, scope);
+}
+
+TEST(scope, one_warehouse_leaves_room_for_the_keys_of_others)
+{
+    struct world world;
+    world_open(&world);
+    inventory_free(world.inventory);
+    world.options.request_memory_max_bytes = 1 << 20;
+    world.inventory = inventory_new(&world.options);
+    world.feature_level = FEATURE_LEVEL_3;
+    world_stock(&world, "A", "berlin", 1);
+    EXPECT_OK(deliver(&world, BERLIN, "berlin")->status);
+    while (room(&world, BERLIN) == STATUS_OK) {
+        struct inventory_command command = world_adjust_command("A", "berlin", 1);
+        world_identify(&world, &command);
+        command.identity.scope = BERLIN;
+        EXPECT_OK(world_apply(&world, command)->status);
+    }
+    EXPECT_OK(room(&world, HAMBURG));
+    EXPECT_OK(room(&world, 0));
+    EXPECT_OK(inventory_scoped_room(world.inventory, (struct hash128){7, 7}, BERLIN));
+    world.now_ms += 2 * INVENTORY_REQUEST_KEEP_AIM_MS;
+    world_tick(&world);
+    EXPECT_OK(room(&world, BERLIN));
+    world_close(&world);
+}
+
 TEST(scope, is_stored_as_ever)
 {
     static const uint8_t golden[] = {1, 3, 0xd0, 0x0f};

@@ -194,6 +194,27 @@ TEST(source_fence, each_warehouse_has_its_own_quota)
     shards_close(&shards);
 }
 
+TEST(source_fence, a_bound_warehouse_takes_over_no_source_of_another_caller)
+{
+    static struct shards shards;
+    struct world *home = begin(&shards, FEATURE_LEVEL_2);
+    const struct opening old = {.id = 1, .warehouse = "berlin"};
+    EXPECT_OK(open_as(home, old));
+    EXPECT_OK(open_as(home, (struct opening){.id = 2}));
+    world_reload(home);
+    EXPECT_STATUS(
+        open_as(home, (struct opening){.id = 1, .epoch = 9, .warehouse = "hamburg"}),
+        STATUS_PERMISSION_DENIED);
+    EXPECT_STATUS(open_as(home, (struct opening){.id = 2, .warehouse = "berlin"}),
+                  STATUS_PERMISSION_DENIED);
+    EXPECT_OK(open_as(home, (struct opening){.id = 1}));
+    EXPECT_OK(open_as(home, old));
+    EXPECT_OK(delete_source(home, 2));
+    EXPECT_OK(
+        open_as(home, (struct opening){.id = 2, .epoch = 2, .warehouse = "berlin"}));
+    shards_close(&shards);
+}
+
 TEST(source_fence, a_deleted_source_takes_nothing_of_its_epoch)
 {
     static struct shards shards;
