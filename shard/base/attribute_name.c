@@ -23,17 +23,29 @@ static bool name_resembles(struct slice masked, struct slice name)
     }
 }
 
-enum attribute_match attribute_name_match(const struct slice *masked, uint32_t count,
-                                          struct slice name, enum attribute_match least)
+bool attribute_name_listed(const struct slice *names, uint32_t count, struct slice name)
 {
-    for (uint32_t i = 0; i < count && least != ATTRIBUTE_MATCH_EXACT; i++) {
-        if (slice_equal(masked[i], name)) {
-            least = ATTRIBUTE_MATCH_EXACT;
-        } else if (name_resembles(masked[i], name)) {
-            least = ATTRIBUTE_MATCH_SIMILAR;
+    for (uint32_t i = 0; i < count; i++) {
+        if (slice_equal(names[i], name)) {
+            return true;
         }
     }
-    return least;
+    return false;
+}
+
+bool attribute_name_misspelled(const struct slice *masked, uint32_t masked_count,
+                               const struct slice *names, uint32_t name_count)
+{
+    for (uint32_t m = 0; m < masked_count; m++) {
+        bool exists = attribute_name_listed(names, name_count, masked[m]);
+        for (uint32_t i = 0; !exists && i < name_count; i++) {
+            if (name_resembles(masked[m], names[i]) &&
+                !attribute_name_listed(masked, masked_count, names[i])) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 struct slice attribute_name_unquote(struct slice text, struct arena *arena)

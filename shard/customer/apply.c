@@ -340,22 +340,20 @@ static bool profile_merge(const struct customer_upsert *upsert,
     return count <= upsert->attributes_max && count <= CUSTOMER_ATTRIBUTES_MAX;
 }
 
-/* Whether the command would change nothing, because its mask misspells an attribute. */
 static bool profile_mask_misspelled(const struct customer_upsert *upsert,
                                     const struct customer_profile *stored)
 {
     const struct customer_profile *profiles[] = {stored, &upsert->profile};
-    enum attribute_match match = ATTRIBUTE_MATCH_NONE;
-    bool consent_kept =
-        !upsert->marketing_written &&
-        (upsert->consent_kept || (upsert->personalization_kept && upsert->evidence_kept));
-    for (unsigned n = 0; upsert->merges && consent_kept && n < 2; n++) {
-        for (uint32_t i = 0; i < profiles[n]->attribute_count; i++) {
-            match = attribute_name_match(upsert->merged_names, upsert->merged_count,
-                                         profiles[n]->attributes[i].name, match);
+    struct slice names[2 * CUSTOMER_ATTRIBUTES_MAX];
+    uint32_t count = 0;
+    for (unsigned n = 0; n < 2; n++) {
+        for (uint32_t i = 0;
+             i < profiles[n]->attribute_count && i < CUSTOMER_ATTRIBUTES_MAX; i++) {
+            names[count++] = profiles[n]->attributes[i].name;
         }
     }
-    return match == ATTRIBUTE_MATCH_SIMILAR;
+    return attribute_name_misspelled(upsert->merged_names, upsert->merged_count, names,
+                                     count);
 }
 
 static void profile_write(struct customer_shard *shard,
@@ -375,7 +373,7 @@ static void profile_write(struct customer_shard *shard,
     if (exists) {
         profile_copy_out(row, arena, &before);
     }
-    if ((exists && shard->feature_level >= FEATURE_LEVEL_3 &&
+    if ((upsert->merges && shard->feature_level >= FEATURE_LEVEL_3 &&
          profile_mask_misspelled(upsert, &before)) ||
         (upsert->merges && shard->feature_level >= FEATURE_LEVEL_2 &&
          !profile_merge(upsert, &before, arena, &profile))) {

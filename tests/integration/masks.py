@@ -24,7 +24,8 @@ CASES = [
     (["Colour"], [], ["Colour.text"], REJECTED),
     (["colour"], ["Colour"], ["colour"], {}),
     (["fit_size", "fitSize"], [], ["fitSize"], {"fit_size": "old"}),
-    (["fit_size"], ["size"], ["fitSize", "size"], {"fit_size": "old", "size": "new"}),
+    (["fit_size"], ["size"], ["fitSize", "size"], REJECTED),
+    ([], ["fit_size"], ["fitSize", "fit_size"], {"fit_size": "new"}),
     (["a"], ["a.b"], ["a.b"], {"a": "old", "a.b": "new"}),
     (["colour"], ["colour"], ["colours"], {"colour": "old"}),
 ]

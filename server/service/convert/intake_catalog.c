@@ -37,12 +37,6 @@ const char *intake_attribute_path(const char *path)
                : NULL;
 }
 
-static bool intake_names_has(const struct intake_names *names, struct slice name)
-{
-    return attribute_name_match(names->items, names->count, name, ATTRIBUTE_MATCH_NONE) ==
-           ATTRIBUTE_MATCH_EXACT;
-}
-
 /* Backticks are legal in a name. So a quoted path means the attribute with the backticks if the
  * request has it. Otherwise it means the one without, and removes the other as far as the mask has
  * room for both. */
@@ -62,7 +56,7 @@ enum status intake_merged_names(const Google__Protobuf__FieldMask *mask,
         struct slice literal = slice_from_string(name != NULL ? name : "");
         struct slice plain = attribute_name_unquote(literal, arena);
         if (plain.size > 0 && plain.size <= INTAKE_NAME_BYTES_MAX &&
-            !intake_names_has(written, literal)) {
+            !attribute_name_listed(written->items, written->count, literal)) {
             names[count++] = plain;
             literals[literal_count] = literal;
             literal_count += literal.size <= INTAKE_NAME_BYTES_MAX;

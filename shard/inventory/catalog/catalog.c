@@ -98,19 +98,20 @@ static bool catalog_merge_attributes(const struct inventory_sku_upsert *command,
     return count <= command->attributes_max && count <= INVENTORY_ATTRIBUTES_MAX;
 }
 
-/* Whether the command would change nothing, because its mask misspells an attribute. */
 static bool catalog_mask_misspelled(const struct inventory_sku_upsert *command,
                                     const struct inventory_sku *stored)
 {
     const struct inventory_sku *skus[] = {stored, &command->sku};
-    enum attribute_match match = ATTRIBUTE_MATCH_NONE;
-    for (unsigned n = 0; command->update_mask == SKU_FIELD_ATTRIBUTES && n < 2; n++) {
-        for (uint32_t i = 0; i < skus[n]->attribute_count; i++) {
-            match = attribute_name_match(command->merged_names, command->merged_count,
-                                         skus[n]->attributes[i].name, match);
+    struct slice names[2 * INVENTORY_ATTRIBUTES_MAX];
+    uint32_t count = 0;
+    for (unsigned n = 0; n < 2; n++) {
+        for (uint32_t i = 0; i < skus[n]->attribute_count && i < INVENTORY_ATTRIBUTES_MAX;
+             i++) {
+            names[count++] = skus[n]->attributes[i].name;
         }
     }
-    return match == ATTRIBUTE_MATCH_SIMILAR;
+    return attribute_name_misspelled(command->merged_names, command->merged_count, names,
+                                     count);
 }
 
 /* What is promised to somebody cannot be a mere draft. */
@@ -291,14 +292,15 @@ void catalog_sku_upsert(struct inventory *inventory,
             catalog_sku_show(&merged, out);
             return;
         }
-        if (state_level_3(inventory) && catalog_mask_misspelled(command, &merged)) {
-            outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_UPDATE_MASK);
-            return;
-        }
         if (!catalog_state_allowed(inventory, command, mask, row, out) ||
             !catalog_meaning_kept(inventory, row, &merged, &written, mask, out)) {
             return;
         }
+    }
+    if (command->merged_count > 0 && state_level_3(inventory) &&
+        catalog_mask_misspelled(command, &merged)) {
+        outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_UPDATE_MASK);
+        return;
     }
     if (command->merged_count > 0 &&
         !catalog_merge_attributes(command, &merged, arena, &written)) {

@@ -171,6 +171,12 @@ TEST(catalog, a_misspelled_mask_is_rejected_only_from_level_3)
     world.feature_level = FEATURE_LEVEL_3;
     EXPECT_STATUS(world_apply(&world, command)->status, STATUS_INVALID);
     command.sku_upsert.update_mask |= SKU_FIELD_NAME;
+    EXPECT_STATUS(world_apply(&world, command)->status, STATUS_INVALID);
+    struct inventory_command create = command;
+    create.sku_upsert.sku.sku_id = S("B");
+    create.sku_upsert.sku.attribute_count = 1;
+    EXPECT_STATUS(world_apply(&world, create)->status, STATUS_INVALID);
+    world.feature_level = FEATURE_LEVEL_2;
     EXPECT_OK(world_apply(&world, command)->status);
     EXPECT_SLICE(read_sku(&world, "A").attributes[0].name, fit.name);
     world_close(&world);
