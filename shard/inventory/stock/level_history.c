@@ -300,7 +300,10 @@ static int64_t history_time(const struct inventory *inventory, int64_t occurred_
 {
     wide latest_ms = (wide)inventory->log_ms + LEVEL_HISTORY_AHEAD_MS;
     wide time_ms = occurred_ms > 0 ? occurred_ms : inventory->log_ms;
-    time_ms = time_ms < latest_ms ? time_ms : latest_ms;
+    /* A wrong clock or time zone. Left ahead, a value would supersede the next sales. */
+    if (time_ms > latest_ms) {
+        time_ms = state_level_3(inventory) ? inventory->log_ms : latest_ms;
+    }
     return time_ms < 1                  ? 1
            : time_ms < HISTORY_TIME_MAX ? (int64_t)time_ms
                                         : HISTORY_TIME_MAX;

@@ -42,6 +42,19 @@ static const struct inventory_answer *movements(struct shop *shop,
     return answer;
 }
 
+TEST(dated, from_level_3_a_count_dated_far_ahead_does_not_swallow_the_next_sales)
+{
+    for (uint32_t level = FEATURE_LEVEL_2; level <= FEATURE_LEVEL_3; level++) {
+        struct shop *shop = shop_open_at(1, level);
+        send_dated(shop, "A@L1", (struct update){true, 10, -120});
+        shop_world(shop, 'A')->now_ms += MINUTE_MS;
+        send_dated(shop, "A@L1", (struct update){false, -3, -1});
+        EXPECT_SLICE(shop_buckets(shop, "A@L1"),
+                     S(level == FEATURE_LEVEL_3 ? "7/0/0" : "10/0/0"));
+        shop_close(shop);
+    }
+}
+
 TEST(dated, a_late_count_keeps_the_sales_since_and_covers_those_before)
 {
     struct shop *shop = shop_open(1);
