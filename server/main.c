@@ -15,6 +15,7 @@
 #include "server/node/config.h"
 #include "server/node/node.h"
 #include "server/restore/restore.h"
+#include "server/runtime/system_clock.h"
 #include "shard/base/build_info.h"
 #include "shard/base/log.h"
 #include "shard/base/mutant.h"
@@ -143,7 +144,7 @@ static bool main_restore(const struct settings *settings,
                          const struct config_flags *flags)
 {
     const struct recover_options options = {
-        flags->recover_from, flags->accept_missing_shards, flags->rewind_time};
+        flags->recover_from, flags->accept_missing_shards, flags->rewind_time != NULL};
     struct problem problem;
     enum status status;
     if ((flags->restore == NULL && !flags->recover) ||
@@ -153,10 +154,14 @@ static bool main_restore(const struct settings *settings,
     if (settings->dir[0] == '\0') {
         status = problem_set(&problem, STATUS_INVALID, "dir",
                              "name the data directory with --dir DIR");
+    } else if (options.rewind_time &&
+               restore_check_clock(flags->rewind_time, system_clock_wall_ms(),
+                                   &problem) != STATUS_OK) {
+        status = problem.status;
     } else {
         status = flags->recover ? restore_survivors(settings, &options, &problem)
                                 : restore_backup(settings, flags->restore,
-                                                 flags->rewind_time, &problem);
+                                                 options.rewind_time, &problem);
     }
     if (status != STATUS_OK) {
         fprintf(stderr, "soukd: cannot %s: %s\n", flags->recover ? "recover" : "restore",

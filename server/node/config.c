@@ -303,8 +303,6 @@ static bool config_take_switch(const struct config_flag *flag, struct config_fla
         out->recover = true;
     } else if (strcmp(flag->name, "accept_missing_shards") == 0) {
         out->accept_missing_shards = true;
-    } else if (strcmp(flag->name, "rewind_time") == 0) {
-        out->rewind_time = true;
     } else if (strcmp(flag->name, "no_serve") == 0) {
         out->no_serve = true;
     } else {
@@ -319,6 +317,9 @@ static const char **config_action_value(const struct config_flag *flag,
 {
     if (strcmp(flag->name, "restore") == 0) {
         return &flags->restore;
+    }
+    if (strcmp(flag->name, "rewind_time") == 0) {
+        return &flags->rewind_time;
     }
     return strcmp(flag->name, "recover_from") == 0 ? &flags->recover_from : NULL;
 }
@@ -392,7 +393,7 @@ enum status config_read_flags(struct settings *settings, int argc, char *const a
         return config_fail(error,
                            "--recover-from and --accept-missing-shards need --recover");
     }
-    if ((out_flags->no_serve || out_flags->rewind_time) && !out_flags->recover &&
+    if ((out_flags->no_serve || out_flags->rewind_time != NULL) && !out_flags->recover &&
         out_flags->restore == NULL) {
         return config_fail(error, "%s needs --restore or --recover",
                            out_flags->no_serve ? "--no-serve" : "--rewind-time");

@@ -16,6 +16,11 @@
 MUST_USE enum status restore_backup(const struct settings *settings, const char *backup,
                                     bool rewind_time, struct problem *problem);
 
+/* The guard of --rewind-time. A store that is ahead looks the same as a clock that is behind, so
+ * the operator states the time. INVALID unless the clock agrees with it. */
+MUST_USE enum status restore_check_clock(const char *stated, int64_t now_ms,
+                                         struct problem *problem);
+
 struct recover_options {
     const char *others; /* further survivors' directories, separated by commas; or NULL */
     bool accept_missing_shards;

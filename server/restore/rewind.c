@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/restore/rewind.h"
 
+#include "server/restore/restore.h"
+#include "shard/base/calendar.h"
 #include "shard/base/log.h"
 #include "shard/base/steady_clock.h"
 #include "shard/customer/rewind.h"
@@ -15,6 +17,30 @@ struct rewinder {
     struct inventory_rewind *inventory;
     const struct customer_rewind *customer;
 };
+
+enum status restore_check_clock(const char *stated, int64_t now_ms,
+                                struct problem *problem)
+{
+    char clock[CALENDAR_TEXT_BYTES] = "";
+    int64_t stated_s;
+    int32_t nanos;
+    if (!calendar_parse(stated, CALENDAR_TYPED, &stated_s, &nanos)) {
+        return problem_set(
+            problem, STATUS_INVALID, "rewind_time",
+            "--rewind-time needs the present UTC time by another machine's "
+            "clock, as in 2026-03-01T14:05Z");
+    }
+    int64_t off_ms = now_ms - stated_s * 1000;
+    if (off_ms >= -CLOCK_SKEW_HARMFUL_MS && off_ms <= CLOCK_SKEW_HARMFUL_MS) {
+        return STATUS_OK;
+    }
+    (void)calendar_format(now_ms / 1000, clock);
+    return problem_set(
+        problem, STATUS_INVALID, "rewind_time",
+        "--rewind-time is %.32s, but this machine's clock says %sZ; nothing "
+        "was changed. Correct the clock; the store may need no repair",
+        stated, clock);
+}
 
 static enum status rewind_failed(const struct staging *staging, enum status status)
 {
@@ -83,7 +109,7 @@ enum status rewind_ledger(struct staging *staging, const struct backup_header *h
     } else if (ahead_ms > CLOCK_SKEW_HARMFUL_MS) {
         log_event(LOG_WARN, "the data's log time is ahead of this machine's clock",
                   LOG_I64("ahead_s", ahead_ms / 1000),
-                  LOG_STRING("next", "if the clock is right, add --rewind-time"));
+                  LOG_STRING("next", "if the clock is right, add --rewind-time NOW"));
     }
     if (!staging->rewinds || ahead_ms == 0) {
         return STATUS_OK;

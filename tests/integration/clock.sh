@@ -161,7 +161,10 @@ souk backup create "$folder/backup" > /dev/null
 node_stop 4
 for repair in --recover "--restore $folder/backup"; do
   # shellcheck disable=SC2086
-  node_up 4 $repair --rewind-time
+  { timeout 20 "$bin/soukd" --dir "$folder/node4" $repair --no-serve --rewind-time "$(date -ud '20 hours' +%FT%TZ)" 2>&1 || true; } |
+    grep -q "clock says" || fail "${repair%% *} rewinds to a clock that is behind"
+  # shellcheck disable=SC2086
+  node_up 4 $repair --rewind-time "$(date -u +%FT%TZ)"
   node_stop 4
   node_up 4
   facts | diff -u "$folder/before.txt" - >&2 || fail "$repair changed more than times"
