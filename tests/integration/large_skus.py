@@ -88,6 +88,10 @@ def what_reads_attributes_gets_them():
     rule = {"name": "no-g1", "items": "attributes.group = g1", "exclude": True}
     node.ApplyMerchandising(spec={"rules": [rule]})
     assert recommended(count=200) == set(SKUS) - set(SKUS[1::3])
+    promotion = {"name": "g2", "items": "attributes.group = g2", "percent": "20"}
+    node.ApplyMerchandising(spec={"promotions": [promotion]})
+    prices = node.QuotePrices(lines=[{"sku_id": sku} for sku in SKUS]).prices
+    assert [price.promotion for price in prices] == ["", "", "g2"] * (len(SKUS) // 3)
     node.ApplyMerchandising(spec={})
 
 

@@ -30,6 +30,9 @@ struct quote {
     struct slice *sku_ids;
     uint64_t *hashes;
     int64_t *quantities;
+    /* The lines whose SKUs the round reads: all, unless a shard's answer was too large. */
+    uint32_t *asked;
+    uint32_t asked_max;
     struct slice *location_ids;
     struct slice channel;
     struct inventory_hold_id replaced[INVENTORY_REPLACES_MAX];
@@ -170,10 +173,11 @@ static enum status quote_take_skus(struct quote *quote, const struct shard_reque
                                "UpsertLocation");
     }
     for (uint32_t i = 0; i < call->item_count; i++) {
-        struct price_line *line = &quote->run.lines[call->items[i]];
+        struct price_line *line = &quote->run.lines[quote->asked[call->items[i]]];
         if (i >= answer->availability_count || answer->availabilities[i].sku == NULL) {
             return refusal_missing(problem, "lines", "SKU",
-                                   quote->sku_ids[call->items[i]], "UpsertSku");
+                                   quote->sku_ids[quote->asked[call->items[i]]],
+                                   "UpsertSku");
         }
         line->sku = answer->availabilities[i].sku;
         line->available = answer->availabilities[i].available;
@@ -199,6 +203,9 @@ static enum status quote_take(struct quote *quote, const struct shard_request *c
         status = quote_take_facts(quote);
     } else if (status == STATUS_OK || status == STATUS_NOT_FOUND) {
         return quote_take_skus(quote, call, problem);
+    } else if (status == STATUS_TOO_LARGE && call->item_count > 1) {
+        quote->asked_max = call->item_count / 2;
+        return STATUS_OK;
     }
     return status == STATUS_OK
                ? STATUS_OK
@@ -249,6 +256,46 @@ static void quote_choose(struct scatter *scatter)
     edge_continue(&quote->edge, costly, quote_visit, quote);
 }
 
+static enum status quote_fill_skus(struct shard_request *part, void *user)
+{
+    const struct quote *quote = user;
+    struct slice *ids = arena_alloc(part->arena, part->item_count * sizeof *ids);
+    for (uint32_t i = 0; i < part->item_count; i++) {
+        ids[i] = quote->sku_ids[quote->asked[part->items[i]]];
+    }
+    part->query = (struct replica_query){
+        .kind = REPLICA_QUERY_INVENTORY,
+        .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
+                      .brief = quote->document == NULL ||
+                               !quote->document->item_cost.attributes,
+                      .sku_ids = ids,
+                      .sku_count = part->item_count,
+                      .location_ids = quote->location_ids,
+                      .location_count = (uint32_t)quote->request->n_location_ids,
+                      .demand.channel = quote->channel}};
+    return STATUS_OK;
+}
+
+/* Adds reads of the SKUs that are still missing to the round. False: there are none. */
+static bool quote_ask_skus(struct quote *quote)
+{
+    struct scatter *scatter = &quote->run.scatter;
+    uint64_t *hashes = arena_alloc(scatter->arena, quote->asked_max * sizeof *hashes);
+    uint32_t count = 0;
+    quote->asked = arena_alloc(scatter->arena, quote->asked_max * sizeof *quote->asked);
+    for (uint32_t i = 0; i < quote->run.line_count && count < quote->asked_max; i++) {
+        if (quote->run.lines[i].sku == NULL) {
+            hashes[count] = quote->hashes[i];
+            quote->asked[count++] = i;
+        }
+    }
+    if (count > 0) {
+        (void)scatter_group(scatter, SHARD_MAP_SKU, hashes, count, quote_fill_skus,
+                            quote);
+    }
+    return count > 0;
+}
+
 static void quote_got_inputs(struct scatter *scatter)
 {
     struct quote *quote = quote_of(scatter);
@@ -259,6 +306,10 @@ static void quote_got_inputs(struct scatter *scatter)
             quote_fail(quote, &problem);
             return;
         }
+    }
+    if (quote_ask_skus(quote)) {
+        scatter_run(scatter, quote_got_inputs);
+        return;
     }
     if (quote->shopper.digest == NULL) {
         quote_choose(scatter);
@@ -293,31 +344,11 @@ static enum status quote_ask_shopper(struct quote *quote)
     return facts_request_pack(&quote->query, run->scatter.arena, &quote->facts->query);
 }
 
-static enum status quote_fill_skus(struct shard_request *part, void *user)
-{
-    const struct quote *quote = user;
-    struct slice *ids = arena_alloc(part->arena, part->item_count * sizeof *ids);
-    for (uint32_t i = 0; i < part->item_count; i++) {
-        ids[i] = quote->sku_ids[part->items[i]];
-    }
-    part->query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
-                      .brief = quote->document == NULL ||
-                               !quote->document->item_cost.attributes,
-                      .sku_ids = ids,
-                      .sku_count = part->item_count,
-                      .location_ids = quote->location_ids,
-                      .location_count = (uint32_t)quote->request->n_location_ids,
-                      .demand.channel = quote->channel}};
-    return STATUS_OK;
-}
-
 static void quote_ask(struct quote *quote)
 {
     struct scatter *scatter = &quote->run.scatter;
-    (void)scatter_group(scatter, SHARD_MAP_SKU, quote->hashes, quote->run.line_count,
-                        quote_fill_skus, quote);
+    quote->asked_max = quote->run.line_count;
+    (void)quote_ask_skus(quote);
     enum status status = quote_ask_shopper(quote);
     if (status != STATUS_OK) {
         quote_fail_status(quote, status);
