@@ -157,8 +157,9 @@ static int64_t insight_now_ms(const struct insight_call *run)
     return newest_ms > now_ms ? newest_ms : now_ms;
 }
 
-static void insight_reply(struct insight_call *run)
+static void insight_reply(void *user)
 {
+    struct insight_call *run = user;
     struct reply reply = {.arena = run->edge->arena};
     Souk__V1__GetInsightsResponse response = SOUK__V1__GET_INSIGHTS_RESPONSE__INIT;
     Souk__V1__Insights insights = SOUK__V1__INSIGHTS__INIT;
@@ -186,8 +187,10 @@ static void insight_reply(struct insight_call *run)
 
 static void insight_got_skus(struct edge_many *many)
 {
+    struct insight_call *run = many->user;
     if (edge_many_read_ok(many)) {
-        insight_reply(many->user);
+        edge_continue(run->edge, run->event_count > EVENTS_ON_LOOP_MAX, insight_reply,
+                      run);
     }
 }
 
