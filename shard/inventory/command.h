@@ -299,7 +299,12 @@ struct inventory_hold_create {
     uint32_t replace_count; /* to INVENTORY_REPLACES_MAX */
     /* Level 2. The quote to freeze (prices.h), verified by the handler; empty: none. */
     struct slice prices;
-    int64_t quote_expire_ms;
+    int64_t quote_expire_ms; /* or INVENTORY_QUOTE_UNVERIFIED */
+};
+
+enum {
+    /* Level 3. The prices only identify a retry. A new request is BAD_TOKEN, and not remembered. */
+    INVENTORY_QUOTE_UNVERIFIED = -1,
 };
 
 /* EXTEND, COMMIT, RELEASE, FULFIL, CANCEL. */
@@ -534,6 +539,9 @@ enum claim_kind {
     CLAIM_UNITS = 1,     /* a part: held, committed or backordered units of one SKU */
     CLAIM_STEP = 2,      /* a prepared step */
     CLAIM_PROMOTION = 3, /* a use of a promotion */
+    CLAIM_LINES =
+        4, /* the reverse: lines of a hold that another shard should reserve; no command */
+    CLAIM_LAST = CLAIM_LINES,
 };
 
 struct inventory_claim_line {

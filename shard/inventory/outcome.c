@@ -25,7 +25,9 @@ static void outcome_path(const struct inventory_outcome *outcome,
         outcome->status == STATUS_SKU_NOT_ACTIVE ||
         outcome->status == STATUS_PROMOTION_EXHAUSTED || outcome->line > 0 ||
         (outcome->shortage_count > 0 && outcome->field == INVENTORY_FIELD_QUANTITY);
-    if (outcome->field == INVENTORY_FIELD_CHANNEL) {
+    if (outcome->status == STATUS_BAD_TOKEN) {
+        snprintf(out_path, OUTCOME_PATH_BYTES, "quote_token");
+    } else if (outcome->field == INVENTORY_FIELD_CHANNEL) {
         snprintf(out_path, OUTCOME_PATH_BYTES, "allotments[%u].channel", outcome->line);
     } else if (outcome->field == INVENTORY_FIELD_REPLACES) {
         snprintf(out_path, OUTCOME_PATH_BYTES, "replaces[%u]", outcome->line);
@@ -52,9 +54,13 @@ static const char *outcome_sentence(const struct inventory_outcome *outcome)
          "a SKU with stock or open holds cannot become untracked; bring its levels to 0 "
          "first"},
         {STATUS_INVALID, INVENTORY_FIELD_UPDATE_MASK,
-         "update_mask: names no attribute of the request or the stored SKU, but one is "
-         "spelled similarly; write attributes.NAME with the exact name, and nothing "
+         "update_mask: a path names no attribute of the request or the stored SKU, but "
+         "one is spelled similarly; write attributes.NAME with the exact name, and "
+         "nothing "
          "after it"},
+        {STATUS_BAD_TOKEN, INVENTORY_FIELD_NONE,
+         "quote_token: not issued by this cluster, or altered; pass the token of "
+         "QuotePrices unchanged"},
         {STATUS_NOT_FOUND, INVENTORY_FIELD_DONOR, "from_hold_id: no such hold"},
         {STATUS_INVALID, INVENTORY_FIELD_DONOR,
          "from_hold_id: the two holds have different channels"},

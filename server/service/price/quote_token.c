@@ -2,6 +2,7 @@
 #include "server/service/price/quote_token.h"
 
 #include <openssl/crypto.h>
+#include <string.h>
 
 #include "server/coordinator/page_token.h"
 #include "server/service/token.h"
@@ -43,12 +44,17 @@ enum status quote_token_read(const struct service *service, const char *text,
 {
     struct slice body = slice_from_string(text);
     uint8_t mac[MAC_BYTES];
-    bool retired;
+    bool retired = false;
     if (body.size == 0) {
         return STATUS_OK;
     }
     TRY(service_require_level(service, FEATURE_LEVEL_2, "quote_token", problem));
-    TRY(token_open(service, TOKEN_QUOTE, &body, &retired, problem));
+    enum status status = token_open(service, TOKEN_QUOTE, &body, &retired, problem);
+    /* It may be from before a restore, and its hold may exist. The shard knows. */
+    bool unverified =
+        status == STATUS_BAD_TOKEN && service_cluster_level(service) >= FEATURE_LEVEL_3;
+    TRY(unverified ? STATUS_OK : status);
+    body = unverified ? slice_of(text, strcspn(text, ".")) : body;
     uint8_t *bytes = arena_alloc(arena, body.size);
     if (bytes == NULL) {
         return problem_set(problem, STATUS_TOO_LARGE, "quote_token", "%s",
@@ -59,7 +65,9 @@ enum status quote_token_read(const struct service *service, const char *text,
         size -= TOKEN_MAC_BYTES;
         quote_check(service, slice_of(bytes, size), mac);
         if (CRYPTO_memcmp(mac, bytes + size, TOKEN_MAC_BYTES) == 0) {
-            hold->quote_expire_ms = retired ? 0 : (int64_t)load_be64(bytes);
+            hold->quote_expire_ms = unverified ? INVENTORY_QUOTE_UNVERIFIED
+                                    : retired  ? 0
+                                               : (int64_t)load_be64(bytes);
             hold->prices = slice_of(bytes + TOKEN_TIME_BYTES, size - TOKEN_TIME_BYTES);
             return STATUS_OK;
         }

@@ -154,12 +154,13 @@ static void apply_decide(struct inventory *inventory,
     backorder_fill(inventory);
 }
 
-/* Refusals of the range are nobody's decision: another shard may decide otherwise. */
+/* Refusals of the range are nobody's decision: another shard may decide otherwise. Nor is that
+ * of an unverified quote, so that the request can be repeated with a new one. */
 static bool apply_decided(const struct inventory_outcome *outcome)
 {
     return outcome->status != STATUS_EPOCH_CHANGED &&
            outcome->status != STATUS_MULTI_SHARD_HOLD &&
-           outcome->status != STATUS_OVERLOADED;
+           outcome->status != STATUS_OVERLOADED && outcome->status != STATUS_BAD_TOKEN;
 }
 
 static void apply_replay(struct inventory *inventory, const struct request_record *record,

@@ -519,6 +519,11 @@ void hold_create(struct inventory *inventory, const struct inventory_hold_create
     /* Where hold_id_mint will look, unless a hold expires first. */
     map_prefetch_bucket(&inventory->holds,
                         hash_mix(hash_mix(command->nonce ^ state_etag_next(inventory))));
+    if (command->quote_expire_ms == INVENTORY_QUOTE_UNVERIFIED &&
+        state_level_3(inventory)) {
+        outcome_refuse(out, STATUS_BAD_TOKEN, INVENTORY_FIELD_NONE);
+        return;
+    }
     if (!hold_ranges(inventory, command, out)) {
         return;
     }
