@@ -13,6 +13,9 @@
  *
  * So the claim was as scanned while its hold was as judged. INVENTORY_ORPHAN_RELEASE repeats
  * the last test, which also makes it idempotent. The reads work at every feature level.
+ *
+ * The same reads find the reverse, CLAIM_LINES: units of an open hold that the shard of their SKU
+ * no longer reserves. There the two shards swap roles, and nothing is released.
  */
 #ifndef SOUK_SHARD_INVENTORY_ORPHAN_H
 #define SOUK_SHARD_INVENTORY_ORPHAN_H
@@ -25,9 +28,20 @@ enum {
 };
 
 struct claim_cursor {
-    enum claim_kind kind; /* above CLAIM_PROMOTION: the end */
+    enum claim_kind kind; /* above CLAIM_LAST: the end */
     uint64_t rank;        /* map.h */
 };
+
+/* A hash of the shard that scans a claim and says whether it stands, and of the one that judges. */
+static inline uint64_t claim_scan_hash(const struct inventory_claim *claim)
+{
+    return claim->kind == CLAIM_LINES ? claim->hold_id.anchor : claim->key;
+}
+
+static inline uint64_t claim_judge_hash(const struct inventory_claim *claim)
+{
+    return claim->kind == CLAIM_LINES ? claim->key : claim->hold_id.anchor;
+}
 
 /* The claim borrows until the call returns. */
 typedef void claim_visit(void *context, const struct inventory_claim *claim);

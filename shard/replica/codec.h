@@ -112,7 +112,7 @@ CODEC(claim_line, ClaimLine, struct inventory_claim_line,
     (NUMBER, place) (BYTES, location_id) (NUMBER, quantity) (NUMBER, shipped))
 
 CODEC(claim, Claim, struct inventory_claim,
-    (CHECK, in->kind >= CLAIM_UNITS && in->kind <= CLAIM_PROMOTION, STATUS_CHECKSUM)
+    (CHECK, in->kind >= CLAIM_UNITS && in->kind <= CLAIM_LAST, STATUS_CHECKSUM)
     (CHECK, in->state <= HOLD_STATE_ABORTED && in->hold_state <= HOLD_STATE_ABORTED, STATUS_CHECKSUM)
     (ENUM, kind) (HOLD_ID, hold, hold_id) (NUMBER, key) (NUMBER, step) (NUMBER, fingerprint)
     (ENUM, state) (ENUM, hold_state) (BYTES, name) (BYTES, reference)

@@ -54,13 +54,15 @@ release_the_orphans() {
   souk stock audit -o json > "$folder/audit.json" 2> /dev/null || status=$?
   [ $status = 3 ] || fail "the audit exits with $status"
   [ "$(value 'sorted((o["quantity"], o["hold_state"], o["kind"]) for o in c["orphans"])' < "$folder/audit.json")" = \
-    "[(2, 'lost', 'committed'), (3, 'lost', 'committed')]" ] || fail "the audit: $(cat "$folder/audit.json")"
+    "[(2, 'lost', 'committed'), (3, 'held', 'unreserved'), (3, 'lost', 'committed'), (4, 'committed', 'unreserved')]" ] || fail "the audit: $(cat "$folder/audit.json")"
   souk hold release-orphans "$shipped" "$survivor" --shipped > /dev/null || fail "release-orphans --shipped"
   expect "$kept" 8/4
   souk hold release-orphans --all | grep -q cancelled || fail "release-orphans --all"
   expect "$kept" 8/1
   souk stock movements "$kept" --limit 1 | grep -q 'cancel .* cancelled' || fail "no row in the ledger"
-  souk stock audit > /dev/null 2>&1 || fail "the audit after the release"
+  { souk stock audit 2>&1 || true; } > "$folder/audit.txt"
+  { grep -q "2 lines of open holds have lost" "$folder/audit.txt" && ! grep -q "belong to no hold" "$folder/audit.txt"; } ||
+    fail "the audit after the release: $(cat "$folder/audit.txt")"
   souk sku put "$lost" --name item > /dev/null
 }
 
@@ -86,6 +88,8 @@ fails_with() {
 fails_with "requested 3, available 0" hold commit "$cart" --require-stock
 [ "$(souk hold commit "$cart" -o json | value '[line.get("missing", 0) for line in c["lines"]]')" = "[0, 3]" ] ||
   fail "the commit reports no missing units"
+souk hold cancel "$cart" > /dev/null
+souk stock audit > /dev/null 2>&1 || fail "the audit after the holds without a reservation have ended"
 fails_with "shard of lines.0.*no line was" stock count submit yearly "$lost=4"
 fails_with "shard of lines.1.*only some lines were" stock count submit yearly "$kept=5" "$lost=4"
 fails_with "no open count" stock count submit other "$lost=4"

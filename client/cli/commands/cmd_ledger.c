@@ -98,10 +98,23 @@ static bool audit_show_orphans(struct audit_run *run)
     if (run->cli->output.format != OUTPUT_JSON) {
         orphans_show(run->cli, json_incref(run->orphans));
     }
-    fprintf(
-        stderr,
-        "%zu reservations belong to no hold; end them with souk hold release-orphans\n",
-        count);
+    size_t unreserved = 0;
+    for (size_t i = 0; i < count; i++) {
+        const json_t *kind = json_object_get(json_array_get(run->orphans, i), "kind");
+        unreserved += strcmp(json_string_value(kind), "unreserved") == 0;
+    }
+    if (count > unreserved) {
+        fprintf(stderr,
+                "%zu reservations belong to no hold; end them with souk hold "
+                "release-orphans\n",
+                count - unreserved);
+    }
+    if (unreserved > 0) {
+        fprintf(stderr,
+                "%zu lines of open holds have lost their reservation; ship, release or "
+                "cancel those holds\n",
+                unreserved);
+    }
     return true;
 }
 

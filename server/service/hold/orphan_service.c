@@ -49,6 +49,9 @@ static void orphan_fail(struct orphan_run *run, enum status status)
 
 static Souk__V1__OrphanKind orphan_kind(const struct inventory_claim *claim)
 {
+    if (claim->kind == CLAIM_LINES) {
+        return SOUK__V1__ORPHAN_KIND__ORPHAN_KIND_UNRESERVED;
+    }
     if (claim->kind != CLAIM_UNITS) {
         return claim->kind == CLAIM_STEP ? SOUK__V1__ORPHAN_KIND__ORPHAN_KIND_PREPARED
                                          : SOUK__V1__ORPHAN_KIND__ORPHAN_KIND_PROMOTION;
@@ -86,7 +89,7 @@ static char *orphan_next_token(const struct orphan_run *run, struct reply *reply
     struct claim_cursor cursor = run->page.cursor;
     uint64_t shard_hash = run->shard_hash;
     uint8_t key[ORPHAN_TOKEN_BYTES];
-    if (cursor.kind > CLAIM_PROMOTION) {
+    if (cursor.kind > (run->release != NULL ? CLAIM_PROMOTION : CLAIM_LAST)) {
         unsigned next = shard_map_find(map, SHARD_MAP_SKU, shard_hash) + 1;
         if (next == shard_map_count(map, SHARD_MAP_SKU)) {
             return reply_text(reply, slice_of(NULL, 0));
@@ -167,7 +170,7 @@ static enum status orphan_fill_claims(struct shard_request *part, void *user)
     return claims_request_pack(run->method, &some, part->arena, &part->query);
 }
 
-/* Sends each claim to its hold's shard to be judged, or else to its own. */
+/* Sends each claim to the shard that judges it, or else to its own. */
 static void orphan_ask(struct orphan_run *run, enum replica_method method,
                        void (*finish)(struct scatter *scatter))
 {
@@ -177,8 +180,8 @@ static void orphan_ask(struct orphan_run *run, enum replica_method method,
     run->method = method;
     for (uint32_t i = 0; i < run->page.count; i++) {
         const struct inventory_claim *claim = &run->page.claims[i];
-        hashes[i] =
-            method == REPLICA_METHOD_CLAIMS_JUDGE ? claim->hold_id.anchor : claim->key;
+        hashes[i] = method == REPLICA_METHOD_CLAIMS_JUDGE ? claim_judge_hash(claim)
+                                                          : claim_scan_hash(claim);
     }
     (void)scatter_group(scatter, SHARD_MAP_SKU, hashes, run->page.count,
                         orphan_fill_claims, run);
@@ -249,8 +252,13 @@ static void orphan_judged(struct scatter *scatter)
     }
 }
 
-static bool orphan_wanted(const struct orphan_run *run, struct inventory_hold_id id)
+static bool orphan_wanted(const struct orphan_run *run,
+                          const struct inventory_claim *claim)
 {
+    const struct inventory_hold_id id = claim->hold_id;
+    if (claim->kind == CLAIM_LINES) {
+        return run->release == NULL;
+    }
     for (size_t i = 0; run->release != NULL && i < run->release->n_hold_ids; i++) {
         if (run->hold_ids[i].anchor == id.anchor &&
             run->hold_ids[i].unique == id.unique) {
@@ -274,7 +282,7 @@ static void orphan_scanned(struct scatter *scatter)
         return;
     }
     for (uint32_t i = 0; i < run->page.count; i++) {
-        if (orphan_wanted(run, run->page.claims[i].hold_id)) {
+        if (orphan_wanted(run, &run->page.claims[i])) {
             run->page.claims[count++] = run->page.claims[i];
         }
     }

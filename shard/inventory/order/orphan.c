@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/inventory/orphan.h"
 
+#include <stdlib.h>
+
 #include "shard/inventory/inventory_private.h"
 
 static bool orphan_state_open(enum hold_state state)
@@ -20,7 +22,7 @@ static uint64_t part_fingerprint(const struct part_row *part)
 
 /* --- Scanning ------------------------------------------------------------------------------ */
 
-/* Each fills in the claim of one row. False: the row is none. */
+/* Each fills in the claim of one row. False: the row is none. A hold has one for each share. */
 typedef bool claim_view(const struct map_node *node, struct arena *arena,
                         struct inventory_claim *out);
 
@@ -95,6 +97,70 @@ static bool claim_of_redemption(const struct map_node *node, struct arena *arena
     return orphan_state_open(row->view.state);
 }
 
+/* Whether all shares have the hold as it is here, and so must have its open units. */
+static bool hold_expects_parts(const struct hold_row *hold)
+{
+    return hold != NULL && hold->home != NULL &&
+           (hold->state == HOLD_STATE_HELD || hold->state == HOLD_STATE_COMMITTED) &&
+           !hold_busy(hold) && hold_home_settled(hold) && !hold->home->fulfilling &&
+           !hold->home->own_fulfilled;
+}
+
+/* False: the share has no open units. */
+static bool claim_of_share(const struct hold_row *hold, const struct hold_share *share,
+                           struct arena *arena, struct inventory_claim *out)
+{
+    struct inventory_claim_line *lines =
+        arena_alloc(arena, hold->line_count * sizeof *lines);
+    *out = (struct inventory_claim){.kind = CLAIM_LINES,
+                                    .hold_id = hold->id,
+                                    .key = share->sku_hash,
+                                    .fingerprint = hold->home->version,
+                                    .state = hold->state,
+                                    .hold_state = hold->state,
+                                    .reference = hold->reference,
+                                    .lines = lines};
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        const struct hold_line_row *line = &hold->lines[i];
+        if (!line->remote || line->sku->node.hash != share->sku_hash) {
+            continue;
+        }
+        out->name = line->sku->node.id;
+        out->fingerprint =
+            hash_mix(hash_mix(out->fingerprint) ^ (uint64_t)line->granted) ^
+            (uint64_t)hold_line_open(line);
+        if (line->location.size > 0 && hold_line_open(line) > 0) {
+            lines[out->line_count++] =
+                (struct inventory_claim_line){.place = line->origin,
+                                              .location_id = line->location,
+                                              .quantity = hold_line_open(line)};
+        }
+    }
+    return out->line_count > 0 && share->report != HOLD_REPORT_FULFILLED;
+}
+
+/* Returns how many claims it has visited. */
+static uint32_t claims_of_row(const struct map_node *node, claim_view *view,
+                              struct arena *arena, claim_visit *visit, void *context)
+{
+    const struct hold_row *hold =
+        view == NULL ? CONTAINER_OF(node, const struct hold_row, node) : NULL;
+    uint32_t count = view != NULL               ? 1
+                     : hold_expects_parts(hold) ? hold->home->share_count
+                                                : 0;
+    uint32_t found = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct inventory_claim claim;
+        if (view != NULL ? view(node, arena, &claim)
+                         : claim_of_share(hold, &hold->home->shares[i], arena, &claim)) {
+            visit(context, &claim);
+            found++;
+        }
+        arena_reset(arena);
+    }
+    return found;
+}
+
 void claims_scan(const struct inventory *inventory, struct claim_cursor *cursor,
                  claim_visit *visit, void *context)
 {
@@ -105,23 +171,21 @@ void claims_scan(const struct inventory *inventory, struct claim_cursor *cursor,
         [CLAIM_UNITS] = {&inventory->parts, claim_of_part},
         [CLAIM_STEP] = {&inventory->prepared, claim_of_step},
         [CLAIM_PROMOTION] = {&inventory->redemptions.rows, claim_of_redemption},
+        [CLAIM_LINES] = {&inventory->holds, NULL},
     };
     struct arena arena;
     uint32_t found = 0;
     arena_init(&arena, NULL, 0, 0);
-    for (uint32_t looked = 0;
-         looked < CLAIMS_LOOK_MAX && found < CLAIMS_PAGE && cursor->kind >= CLAIM_UNITS &&
-         cursor->kind <= CLAIM_PROMOTION;
+    for (uint32_t looked = 0; looked < CLAIMS_LOOK_MAX && found < CLAIMS_PAGE &&
+                              cursor->kind >= CLAIM_UNITS && cursor->kind <= CLAIM_LAST;
          looked++) {
         uint64_t first = cursor->rank;
         for (const struct map_node *node =
                  map_chain(tables[cursor->kind].rows, first, &cursor->rank);
              node != NULL; node = node->next) {
-            struct inventory_claim claim;
-            if (map_rank(node->hash) >= first &&
-                tables[cursor->kind].view(node, &arena, &claim)) {
-                visit(context, &claim);
-                found++;
+            if (map_rank(node->hash) >= first) {
+                found += claims_of_row(node, tables[cursor->kind].view, &arena, visit,
+                                       context);
             }
         }
         if (cursor->rank == 0) {
@@ -131,8 +195,25 @@ void claims_scan(const struct inventory *inventory, struct claim_cursor *cursor,
     arena_close(&arena);
 }
 
+static bool claim_lines_stand(const struct hold_row *hold,
+                              const struct inventory_claim *claim)
+{
+    const struct hold_share *share =
+        hold_expects_parts(hold) ? hold_home_share(hold, claim->key) : NULL;
+    struct inventory_claim now;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    bool stands = share != NULL && claim_of_share(hold, share, &arena, &now) &&
+                  now.fingerprint == claim->fingerprint;
+    arena_close(&arena);
+    return stands;
+}
+
 bool claim_stands(const struct inventory *inventory, const struct inventory_claim *claim)
 {
+    if (claim->kind == CLAIM_LINES) {
+        return claim_lines_stand(state_hold_find(inventory, claim->hold_id), claim);
+    }
     if (claim->kind == CLAIM_UNITS) {
         const struct part_row *part =
             state_part_find(inventory, claim->hold_id, claim->key);
@@ -214,12 +295,46 @@ static void orphan_cut(struct hold_row *hold, const struct inventory_hold *view,
     claim->line_count = count;
 }
 
+/* Visits the claim with the units that the part, which may be NULL, does not reserve. */
+static void claim_lines_judge(const struct part_row *part,
+                              const struct inventory_claim *claim, claim_visit *visit,
+                              void *context)
+{
+    struct inventory_claim lost = *claim;
+    struct inventory_claim_line *lines =
+        memory_alloc((claim->line_count + 1) * sizeof *lines);
+    lost.lines = lines;
+    lost.line_count = 0;
+    for (uint32_t i = 0; i < claim->line_count; i++) {
+        struct inventory_claim_line line = claim->lines[i];
+        for (uint32_t k = 0; part != NULL && k < part->line_count; k++) {
+            const struct part_line *own = &part->lines[k];
+            if (own->place == line.place && own->level != NULL &&
+                slice_equal(own->level->location->node.id, line.location_id)) {
+                line.quantity -= own->quantity;
+            }
+        }
+        if (line.quantity > 0) {
+            lines[lost.line_count++] = line;
+        }
+    }
+    if (lost.line_count > 0) {
+        visit(context, &lost);
+    }
+    free(lines);
+}
+
 enum status claim_judge(const struct inventory *inventory,
                         const struct inventory_claim *claim, claim_visit *visit,
                         void *context)
 {
-    if (!state_owns(inventory, claim->hold_id.anchor)) {
+    if (!state_owns(inventory, claim_judge_hash(claim))) {
         return STATUS_EPOCH_CHANGED;
+    }
+    if (claim->kind == CLAIM_LINES) {
+        claim_lines_judge(state_part_find(inventory, claim->hold_id, claim->key), claim,
+                          visit, context);
+        return STATUS_OK;
     }
     struct hold_row *hold = state_hold_find(inventory, claim->hold_id);
     if (orphan_accounted(hold, claim)) {
@@ -312,7 +427,9 @@ void orphan_release(struct inventory *inventory,
                                          .request_ms = inventory->log_ms,
                                          .step = claim->step,
                                          .phase = ORDER_PHASE_ABORT};
-    if (!state_owns(inventory, claim->key)) {
+    if (claim->kind == CLAIM_LINES) {
+        outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_OTHER);
+    } else if (!state_owns(inventory, claim->key)) {
         outcome_refuse(out, STATUS_EPOCH_CHANGED, INVENTORY_FIELD_NONE);
     } else if (!claim_stands(inventory, claim)) {
         outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_HOLD_ID);

@@ -94,7 +94,7 @@ static struct claims scan(struct shop *shop)
     struct claims all = {.shop = shop};
     for (unsigned s = 0; s < shop->shards.count; s++) {
         struct claim_cursor cursor = {.kind = CLAIM_UNITS};
-        while (cursor.kind <= CLAIM_PROMOTION) {
+        while (cursor.kind <= CLAIM_LAST) {
             claims_scan(shop->shards.worlds[s].inventory, &cursor, keep, &all);
         }
     }
@@ -105,11 +105,11 @@ static struct claims judge(const struct claims *all)
 {
     struct claims suspects = {.shop = all->shop}, found = {.shop = all->shop};
     for (unsigned i = 0; i < all->count; i++) {
-        EXPECT_OK(claim_judge(owner(all->shop, all->at[i].hold_id.anchor)->inventory,
+        EXPECT_OK(claim_judge(owner(all->shop, claim_judge_hash(&all->at[i]))->inventory,
                               &all->at[i], keep, &suspects));
     }
     for (unsigned i = 0; i < suspects.count; i++) {
-        if (claim_stands(owner(all->shop, suspects.at[i].key)->inventory,
+        if (claim_stands(owner(all->shop, claim_scan_hash(&suspects.at[i]))->inventory,
                          &suspects.at[i])) {
             found.at[found.count++] = suspects.at[i];
         }
@@ -135,12 +135,18 @@ static enum status release_one(struct shop *shop, const struct inventory_claim *
 static unsigned release(struct shop *shop, bool shipped)
 {
     const struct claims found = orphans(shop);
+    unsigned count = 0;
     for (unsigned i = 0; i < found.count; i++) {
+        if (found.at[i].kind == CLAIM_LINES) {
+            EXPECT_STATUS(release_one(shop, &found.at[i], shipped), STATUS_INVALID);
+            continue;
+        }
+        count++;
         EXPECT_OK(release_one(shop, &found.at[i], shipped));
         EXPECT_STATUS(release_one(shop, &found.at[i], shipped), STATUS_NOT_FOUND);
     }
     shards_carry(&shop->shards);
-    return found.count;
+    return count;
 }
 
 /* --- The coordinating shard has lost writes ------------------------------------------------ */
@@ -318,6 +324,31 @@ TEST(orphan, a_cart_whose_part_is_lost_commits_with_missing_units)
     EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
     EXPECT_SLICE(shop_describe(shop, id), S("committed A:1@L1 B:3@L1 missing=3 C:2@L1"));
     EXPECT_LEVEL("B@L1", "10/10/0");
+    shop_close(shop);
+}
+
+TEST(orphan, a_hold_that_lost_a_reservation_is_listed_until_it_ends)
+{
+    struct shop *shop = stocked();
+    const struct inventory_hold_id cart = shop_hold(shop, "A:1 B:3 C:2");
+    struct store_batch before = copy_of(shop_world(shop, 'B'));
+    EXPECT_OK(shop_ask(shop, shop_merge_command(cart, shop_hold(shop, "B:2"))));
+    const struct inventory_hold_id order = shop_sell(shop, "A:1 B:4");
+    EXPECT_EQ(orphans(shop).count, 0);
+    go_back(shop, shop_world(shop, 'B'), &before);
+    const struct claims found = orphans(shop);
+    EXPECT_EQ(found.count, 2);
+    for (const struct inventory_claim *claim = found.at; claim < found.at + 2; claim++) {
+        bool sold = claim->hold_id.unique == order.unique;
+        EXPECT(claim->kind == CLAIM_LINES && claim->line_count == 1);
+        EXPECT_EQ(claim->hold_state, sold ? HOLD_STATE_COMMITTED : HOLD_STATE_HELD);
+        EXPECT_SLICE(claim->name, shop_sku(shop, 'B'));
+        EXPECT_SLICE(claim->lines[0].location_id, S("L1"));
+        EXPECT_EQ(claim->lines[0].quantity, sold ? 4 : 2);
+    }
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, order));
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_RELEASE, cart));
+    EXPECT_EQ(orphans(shop).count, 0);
     shop_close(shop);
 }
 
