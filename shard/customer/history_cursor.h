@@ -7,7 +7,8 @@
 #include "shard/storage/store.h"
 
 /* The ordinal after the last event of the row, which may be NULL. */
-uint64_t history_end(const struct customer_shard *shard, const struct customer_row *row);
+uint64_t customer_history_end(const struct customer_shard *shard,
+                              const struct customer_row *row);
 /* The blocks below `before` that only the store has, newest first; NULL if there can be none. */
 MUST_USE enum status history_cursor_open(const struct customer_shard *shard,
                                          struct hash128 customer, uint64_t before,

@@ -67,7 +67,7 @@ enum status history_copy_open(const struct customer_shard *shard, struct hash128
 {
     const struct customer_row *row = customer_find(shard, customer);
     struct copying copying = {out_copy, &out_copy->blocks, arena, from_ms, false};
-    *out_copy = (struct history_copy){.before = history_end(shard, row)};
+    *out_copy = (struct history_copy){.before = customer_history_end(shard, row)};
     for (const struct list *node = row != NULL ? row->blocks.previous : NULL;
          row != NULL && node != &row->blocks && !copying.complete;
          node = node->previous) {

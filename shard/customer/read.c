@@ -399,7 +399,8 @@ enum status customer_event_count(const struct customer_shard *shard,
     return status;
 }
 
-uint64_t history_end(const struct customer_shard *shard, const struct customer_row *row)
+uint64_t customer_history_end(const struct customer_shard *shard,
+                              const struct customer_row *row)
 {
     if (row != NULL && row->event_count > 0) {
         return row->first_ordinal + row->event_count;
@@ -431,7 +432,7 @@ enum status customer_history(const struct customer_shard *shard, struct hash128 
 {
     const struct customer_row *row = customer_find(shard, customer);
     struct history history = {.customer = customer, .arena = arena};
-    uint64_t end = history_end(shard, row);
+    uint64_t end = customer_history_end(shard, row);
     uint64_t total = 0;
     TRY(before == 0 ? customer_event_count(shard, customer, &total) : STATUS_OK);
     history.count_max = count < CUSTOMER_HISTORY_MAX ? count : CUSTOMER_HISTORY_MAX;
