@@ -2,6 +2,7 @@
 add_subdirectory(host)
 add_subdirectory(runtime)
 add_subdirectory(coordinator)
+add_subdirectory(pipeline)
 add_subdirectory(access)
 add_subdirectory(admin)
 add_subdirectory(peer)

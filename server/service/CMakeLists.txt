@@ -4,7 +4,7 @@ find_package(OpenSSL REQUIRED COMPONENTS Crypto)
 souk_sources(sources)
 souk_library(souk_service
   SOURCES ${sources}
-  PUBLIC souk_base souk_coordinator souk_host souk_runtime souk_replica souk_rpc
+  PUBLIC souk_base souk_coordinator souk_pipeline souk_host souk_runtime souk_replica souk_rpc
          souk_stubs souk_merchandising
   PRIVATE souk_access souk_backup souk_build_info souk_forecast souk_insight souk_price m OpenSSL::Crypto)
 # Generated headers are not held to our warnings.

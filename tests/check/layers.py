@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Refuses an include, or a link in CMake, that tests/check/layers.txt does not allow."""
+import collections
 import graphlib
 import re
 
@@ -13,6 +14,8 @@ OURS = ("shard/", "server/", "client/", "proto/", "bench/", "tests/")
 GENERATED = {"souk_proto": "messages", "souk_stubs": "stubs", "souk_standard_stubs": "stubs"}
 # Directories that are divided into modules.
 MODULAR = ("shard/inventory", "server/service", "client/cli")
+# Directories whose files may not include each other in a cycle.
+ACYCLIC = ("server/pipeline",)
 PLAIN_LIBRARIES = {"souk_options", "souk_warnings"}
 # In server/service, only these hand a call to the runtime. The rest use call/shard_request.h.
 SUBMITTERS = ("server/service/call/", "server/service/hold/hold_run.c",
@@ -150,9 +153,24 @@ def submit_violations(tree):
             and re.search(r"\bruntime_submit\b", tree.read(path))]
 
 
+def file_cycle_violations(tree):
+    """Files that depend on each other. A source file and its header count as one."""
+    uses = collections.defaultdict(set)
+    for path in tree.sources(".c", ".h"):
+        if path.rpartition("/")[0] in ACYCLIC:
+            unit = path.rpartition(".")[0]
+            includes = INCLUDE.findall(tree.read(path))
+            uses[unit] |= {name.strip('"').rpartition(".")[0] for name in includes} - {unit}
+    try:
+        graphlib.TopologicalSorter(uses).prepare()
+    except graphlib.CycleError as error:
+        return [f"files form a cycle: {' -> '.join(reversed(error.args[1]))}"]
+    return []
+
+
 def violations(tree):
     return (include_violations(tree, ALLOWED, CLOSED) + link_violations(tree, ALLOWED)
-            + cycle_violations(tree) + submit_violations(tree))
+            + cycle_violations(tree) + submit_violations(tree) + file_cycle_violations(tree))
 
 
 PLANTED = {
@@ -167,6 +185,9 @@ PLANTED = {
                                            "client/cli/b: client/cli/a\n"}, "cycle"),
     "a direct submission": ({"server/service/stock/x.c": "runtime_submit(runtime, call);\n"},
                             "calls runtime_submit"),
+    "a cycle of files": ({"server/pipeline/a.c": '#include "server/pipeline/b.h"\n',
+                          "server/pipeline/b.c": '#include "server/pipeline/a.h"\n'},
+                         "files form a cycle"),
     "rocksdb elsewhere": ({"shard/replica/x.c": "#include <rocksdb/c.h>\n"}, "not open"),
     "grpc elsewhere": ({"server/service/x.c": "#include <grpc/grpc.h>\n"}, "not open"),
     "uv elsewhere": ({"server/coordinator/x.c": "# include <uv.h>\n"}, "not open"),
@@ -185,6 +206,7 @@ CLEAN = {
     "shard/storage/CMakeLists.txt":
         "souk_library(souk_storage SOURCES s.c PUBLIC souk_base PRIVATE ${ROCKSDB_LIBRARY})\n",
     "shard/base/CMakeLists.txt": "souk_library(souk_base SOURCES a.c)\n",
+    "server/pipeline/a.c": '#include "server/pipeline/a.h"\n#include "server/pipeline/b.h"\n',
     "client/cli/x.c": '#include "client/include/souk/souk.h"\n',
 }
 

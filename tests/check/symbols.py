@@ -13,7 +13,7 @@ import subprocess
 import common
 
 PURE = ["base", "inventory", "customer", "recommend", "raft", "replica", "placement",
-        "coordinator", "host"]
+        "coordinator", "pipeline", "host"]
 FORBIDDEN = re.compile(
     r"^(?:clock|clock_(?:gettime|getres|nanosleep)|time|times|gettimeofday|timespec_get|ftime|"
     r"localtime\w*|mktime|nanosleep|usleep|sleep|alarm|setitimer|timerfd_\w+|"

@@ -12,7 +12,7 @@ add_library(souk_sim STATIC
   plot.c reconciler.c report.c schedule.c shrink.c
   streamer.c watch.c world.c
   ../lib/crash_files.c ../lib/memory_store.c)
-target_link_libraries(souk_sim PUBLIC souk_sim_check souk_coordinator souk_host souk_roster souk_replica souk_storage
+target_link_libraries(souk_sim PUBLIC souk_sim_check souk_pipeline souk_host souk_roster souk_replica souk_storage
                                       m PRIVATE souk_build_info souk_warnings)
 souk_program(souk-sim SOURCES main.c LINKS souk_sim)
 target_link_options(souk-sim PRIVATE -Wl,--as-needed)

@@ -10,9 +10,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "server/coordinator/recommend_flow.h"
 #include "server/host/reconcile.h"
 #include "server/host/shard_host.h"
+#include "server/pipeline/flow.h"
 #include "shard/base/steady_clock.h"
 #include "shard/placement/directory.h"
 #include "tests/lib/crash_files.h"

@@ -6,8 +6,8 @@
  */
 #include <stdlib.h>
 
-#include "server/coordinator/recommend_call.h"
 #include "server/host/host_reads.h"
+#include "server/pipeline/recommend_call.h"
 #include "shard/base/assert.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/memory.h"
@@ -80,8 +80,8 @@ static void flow_reply(struct node_flow *flow)
 {
     const struct sim_world *world = flow->node->world;
     struct sim_result result = {.status = flow->flow.status, .decided = true};
-    for (uint32_t i = 0; i < flow->flow.shown_count && i < SIM_ITEMS_MAX; i++) {
-        const struct recommend_shown *shown = &flow->flow.shown[i];
+    for (uint32_t i = 0; i < flow->flow.answer.count && i < SIM_ITEMS_MAX; i++) {
+        const struct recommend_shown *shown = &flow->flow.answer.items[i];
         unsigned sku =
             shown->stock != NULL ? flow_sku(world, shown->stock->sku_hash) : UINT32_MAX;
         if (sku < world->sku_count) {
@@ -207,7 +207,7 @@ void node_flow_ask(struct sim_node *node, const struct sim_packet *packet)
     shard_call_init_read(&call->call, shard_id, &call->query, &call->answer);
     if (flow_reads_here(flow)) {
         call->request.routed = true;
-        call->call.fresh.since_us = flow->flow.start_us;
+        call->call.fresh.since_us = flow->flow.budget.start_us;
     }
     /* How long the asker listens, by the clock here. */
     call->call.deadline_us =

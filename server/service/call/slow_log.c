@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "server/coordinator/recommend_flow.h"
+#include "server/pipeline/flow.h"
 #include "shard/base/metric.h"
 
 enum {
@@ -70,11 +70,11 @@ static const char *slow_log_step_key(unsigned step)
 {
     static const char *const keys[] = {
 #define SLOW_LOG_STEP(name, text) [RECOMMEND_##name] = text "_us",
-        RECOMMEND_STATE_TABLE(SLOW_LOG_STEP)
+        RECOMMEND_PHASE_TABLE(SLOW_LOG_STEP)
 #undef SLOW_LOG_STEP
     };
     _Static_assert((int)RECOMMEND_DONE <= (int)TIMELINE_STEPS_MAX, "a place for each");
-    return step < RECOMMEND_STATES ? keys[step] : "step_us";
+    return step < RECOMMEND_PHASES ? keys[step] : "step_us";
 }
 
 size_t slow_log_fields(const struct rpc_call_record *record, struct slice trace_id,

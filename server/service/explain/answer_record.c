@@ -48,8 +48,8 @@ struct answer_record {
     uint64_t own_session;
     uint32_t walk_window;
     struct recommend_source_report sources[PLACEMENT_SOURCES_MAX];
-    struct recommend_dropped dropped;
-    struct recommend_stage_report stages[RECOMMEND_STATES];
+    uint32_t dropped[DROP_CAUSES];
+    struct recommend_phase_report stages[RECOMMEND_PHASES];
     struct coverage coverage; /* its map lives as long as the node */
     struct answer_seed *seeds;
     uint32_t seed_count;
@@ -102,15 +102,16 @@ static size_t answer_block_bytes(const struct recommend_flow *flow,
                                  Souk__V1__RecommendedItem *const *items,
                                  size_t item_count)
 {
-    size_t size = answer_round(sizeof(struct answer_record)) +
-                  answer_round(flow->found_from_count * sizeof(struct answer_seed)) +
-                  answer_round(item_count * sizeof(struct answer_item));
+    size_t size =
+        answer_round(sizeof(struct answer_record)) +
+        answer_round(flow->answer.found_from_count * sizeof(struct answer_seed)) +
+        answer_round(item_count * sizeof(struct answer_item));
     for (enum shard_map_table table = SHARD_MAP_SKU; table <= SHARD_MAP_CUSTOMER;
          table++) {
         size += answer_round(answer_range_bytes(&flow->coverage, table));
     }
-    for (uint32_t i = 0; i < flow->found_from_count; i++) {
-        size += recommend_flow_sku_id(flow, flow->seeds[i].sku_hash).size + 1;
+    for (uint32_t i = 0; i < flow->answer.found_from_count; i++) {
+        size += recommend_flow_sku_id(flow, flow->answer.found_from[i].sku_hash).size + 1;
     }
     for (size_t i = 0; i < item_count; i++) {
         const Souk__V1__RecommendedItem *item = items[i];
@@ -178,16 +179,16 @@ static void answer_take_texts(struct answer_block *block, struct answer_item *ou
 static void answer_take_facts(struct answer_record *record, struct answer_block *block,
                               const struct recommend_flow *flow)
 {
-    record->wall_ms = flow->wall_ms;
+    record->wall_ms = flow->env.wall_ms;
     record->placement = *flow->plan.placement;
-    record->personal = flow->personal;
-    record->own_session = flow->own_session;
+    record->personal = flow->answer.personal;
+    record->own_session = flow->history.session_hash;
     record->walk_window = flow->plan.walk.window;
     record->consent_used =
-        flow->personal == RECOMMEND_PERSONAL_USED && flow->plan.has_actor;
-    memcpy(record->sources, flow->sources, sizeof record->sources);
-    memcpy(record->stages, flow->stages, sizeof record->stages);
-    record->dropped = flow->dropped;
+        flow->answer.personal == RECOMMEND_PERSONAL_USED && flow->plan.has_actor;
+    memcpy(record->sources, flow->candidates.sources.reports, sizeof record->sources);
+    memcpy(record->stages, flow->budget.phases, sizeof record->stages);
+    memcpy(record->dropped, flow->answer.dropped, sizeof record->dropped);
     record->coverage = flow->coverage;
     for (enum shard_map_table table = SHARD_MAP_SKU; table <= SHARD_MAP_CUSTOMER;
          table++) {
@@ -214,7 +215,7 @@ struct answer_head *answer_record_new(const struct recommend_flow *flow,
     answer_take(&block, sizeof *record);
     record->head = (struct answer_head){.has_actor = flow->plan.has_actor,
                                         .actor = flow->plan.actor,
-                                        .start_us = flow->start_us,
+                                        .start_us = flow->budget.start_us,
                                         .end_us = now_us,
                                         .bytes = size};
     answer_take_facts(record, &block, flow);
@@ -223,20 +224,23 @@ struct answer_head *answer_record_new(const struct recommend_flow *flow,
     if (rule_bytes > 0) {
         memcpy(record->rules.effects, rules->effects, rule_bytes);
     }
-    record->seeds = answer_take(&block, flow->found_from_count * sizeof *record->seeds);
-    record->seed_count = flow->found_from_count;
+    record->seeds =
+        answer_take(&block, flow->answer.found_from_count * sizeof *record->seeds);
+    record->seed_count = flow->answer.found_from_count;
     record->items = answer_take(&block, item_count * sizeof *record->items);
     record->item_count = item_count;
     for (size_t i = 0; i < item_count; i++) {
-        answer_take_item(&block, &record->items[i], items[i], flow->shown[i].left_out);
+        answer_take_item(&block, &record->items[i], items[i],
+                         flow->answer.items[i].left_out);
     }
     for (size_t i = 0; i < item_count; i++) {
         answer_take_texts(&block, &record->items[i], items[i]);
     }
-    for (uint32_t i = 0; i < flow->found_from_count; i++) {
-        struct slice id = recommend_flow_sku_id(flow, flow->seeds[i].sku_hash);
+    for (uint32_t i = 0; i < flow->answer.found_from_count; i++) {
+        struct slice id =
+            recommend_flow_sku_id(flow, flow->answer.found_from[i].sku_hash);
         record->seeds[i].sku_id = answer_text(&block, id.data, id.size);
-        record->seeds[i].origin = flow->seeds[i].origin;
+        record->seeds[i].origin = flow->answer.found_from[i].origin;
     }
     record->placement.name = answer_text(&block, placement, strlen(placement));
     return &record->head;
@@ -318,16 +322,16 @@ static void answer_tell_seeds(const struct answer_record *record, struct reply *
 static void answer_tell_stages(const struct answer_record *record, struct reply *reply,
                                Souk__V1__ExplainAnswerResponse *out)
 {
-    Souk__V1__AnswerStage *stages = reply_alloc(reply, RECOMMEND_STATES * sizeof *stages);
-    out->stages = reply_alloc(reply, RECOMMEND_STATES * sizeof *out->stages);
+    Souk__V1__AnswerStage *stages = reply_alloc(reply, RECOMMEND_PHASES * sizeof *stages);
+    out->stages = reply_alloc(reply, RECOMMEND_PHASES * sizeof *out->stages);
     for (unsigned i = 0; i < RECOMMEND_DONE && !reply->failed; i++) {
-        const struct recommend_stage_report *report = &record->stages[i];
+        const struct recommend_phase_report *report = &record->stages[i];
         if (report->rounds == 0) {
             continue;
         }
         souk__v1__answer_stage__init(&stages[i]);
         stages[i].stage = reply_text(
-            reply, slice_from_string(recommend_state_text((enum recommend_state)i)));
+            reply, slice_from_string(recommend_phase_text((enum recommend_phase)i)));
         stages[i].elapsed = reply_duration_us(reply, report->elapsed_us);
         stages[i].allowed = reply_duration_us(reply, report->allowed_us);
         stages[i].rounds = report->rounds;
@@ -410,12 +414,12 @@ static void answer_tell_dropped(const struct answer_record *record, struct reply
     out->dropped = reply_alloc(reply, sizeof *out->dropped);
     if (out->dropped != NULL) {
         souk__v1__answer_dropped__init(out->dropped);
-        out->dropped->not_sellable = record->dropped.not_sellable;
-        out->dropped->filtered = record->dropped.filtered;
-        out->dropped->not_diverse = record->dropped.not_diverse;
-        out->dropped->not_listed = record->dropped.not_listed;
-        out->dropped->unanswered = record->dropped.unanswered;
-        out->dropped->excluded = record->dropped.excluded;
+        out->dropped->not_sellable = record->dropped[DROP_NOT_SELLABLE];
+        out->dropped->filtered = record->dropped[DROP_FILTERED];
+        out->dropped->not_diverse = record->dropped[DROP_NOT_DIVERSE];
+        out->dropped->not_listed = record->dropped[DROP_NOT_LISTED];
+        out->dropped->unanswered = record->dropped[DROP_UNANSWERED];
+        out->dropped->excluded = record->dropped[DROP_EXCLUDED];
     }
 }
 

@@ -10,7 +10,7 @@
 #define SOUK_SERVER_SERVICE_ANSWER_RECORD_H
 
 #include "proto/souk/v1/recommend.pb-c.h"
-#include "server/coordinator/recommend_flow.h"
+#include "server/pipeline/flow.h"
 #include "server/service/convert/reply.h"
 #include "server/service/explain/answer_ring.h"
 #include "server/service/explain/rule_effects.h"

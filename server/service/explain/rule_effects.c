@@ -5,15 +5,15 @@ struct rule_effects rule_effects_of(const struct recommend_flow *flow,
                                     struct reply *reply)
 {
     const struct merchandising *document = flow->plan.merchandising;
-    const struct rules *rules = flow->rules.rules;
+    const struct rules *rules = flow->targeting.rules;
     struct rule_effects out = {.version = document != NULL ? document->version : 0};
     uint32_t counts[RULES_MAX], acted = 0;
-    if (flow->rules.dropped == NULL) {
+    if (flow->selection.dropped_by_rule == NULL) {
         return out;
     }
-    memcpy(counts, flow->rules.dropped, rules->count * sizeof *counts);
-    for (uint32_t i = 0; i < flow->shown_count; i++) {
-        const struct recommend_verdict *verdict = &flow->shown[i].verdict;
+    memcpy(counts, flow->selection.dropped_by_rule, rules->count * sizeof *counts);
+    for (uint32_t i = 0; i < flow->answer.count; i++) {
+        const struct recommend_verdict *verdict = &flow->answer.items[i].verdict;
         for (uint32_t n = 0; n < verdict->rule_count; n++) {
             counts[verdict->rules[n]] +=
                 rule_acted(&rules->entries[verdict->rules[n]], verdict);

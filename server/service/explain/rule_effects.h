@@ -4,7 +4,7 @@
 #define SOUK_SERVER_SERVICE_EXPLAIN_RULE_EFFECTS_H
 
 #include "proto/souk/v1/recommend.pb-c.h"
-#include "server/coordinator/recommend_flow.h"
+#include "server/pipeline/flow.h"
 #include "server/service/convert/reply.h"
 #include "shard/merchandising/document.h"
 

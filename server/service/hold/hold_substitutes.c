@@ -49,8 +49,8 @@ static void substitutes_write(struct substitute_run *line)
 {
     const struct recommend_flow *flow = &line->run.flow;
     size_t size = 0;
-    for (uint32_t i = 0; flow->status == STATUS_OK && i < flow->shown_count; i++) {
-        const struct recommend_shown *shown = &flow->shown[i];
+    for (uint32_t i = 0; flow->status == STATUS_OK && i < flow->answer.count; i++) {
+        const struct recommend_shown *shown = &flow->answer.items[i];
         struct slice id = slice_of(NULL, 0);
         if (shown->stock != NULL && shown->stock->sku != NULL) {
             id = shown->stock->sku->sku_id;

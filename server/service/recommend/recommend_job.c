@@ -91,8 +91,8 @@ void recommend_job_finish(struct recommend_run *run)
 {
     const struct recommend_flow *flow = &run->flow;
     size_t bytes = 0;
-    for (uint32_t i = 0; i < flow->shown_count; i++) {
-        const struct recommend_shown *shown = &flow->shown[i];
+    for (uint32_t i = 0; i < flow->answer.count; i++) {
+        const struct recommend_shown *shown = &flow->answer.items[i];
         size_t reasons =
             shown->verdict.rule_count + (size_t)__builtin_popcount(shown->favours);
         bytes += reasons * JOB_REASON_BYTES;

@@ -57,25 +57,25 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
         return NULL;
     }
     struct recommend_prices *state = arena_zalloc(
-        run->edge.arena, sizeof *state + flow->shown_count * sizeof state->lines[0]);
+        run->edge.arena, sizeof *state + flow->answer.count * sizeof state->lines[0]);
     if (state == NULL) {
         return NULL;
     }
     state->run = run;
     state->prices.promotions = document->promotions;
-    state->prices.visit = &flow->visit;
-    state->prices.allowed =
-        experiments_promotions(document, customer_hash(run->plan.actor), flow->wall_ms);
-    state->prices.shopper_work = segments_work(document, flow->facts);
+    state->prices.visit = &flow->targeting.visit;
+    state->prices.allowed = experiments_promotions(
+        document, customer_hash(run->plan.actor), flow->env.wall_ms);
+    state->prices.shopper_work = segments_work(document, flow->history.facts);
     state->prices.is_customer = run->plan.is_customer;
     state->prices.actor = run->plan.actor;
     state->prices.lines = state->lines;
-    state->prices.line_count = flow->shown_count;
+    state->prices.line_count = flow->answer.count;
     state->prices.finish = prices_checked;
-    for (uint32_t i = 0; i < flow->shown_count; i++) {
-        if (flow->shown[i].stock != NULL) {
-            state->lines[i].sku = flow->shown[i].stock->sku;
-            state->lines[i].available = flow->shown[i].stock->available;
+    for (uint32_t i = 0; i < flow->answer.count; i++) {
+        if (flow->answer.items[i].stock != NULL) {
+            state->lines[i].sku = flow->answer.items[i].stock->sku;
+            state->lines[i].available = flow->answer.items[i].stock->available;
         }
     }
     return state;
@@ -129,7 +129,7 @@ Souk__V1__ItemPrice *recommend_price_reply(const struct recommend_run *run,
 
 bool recommend_price_personalized(const struct recommend_run *run)
 {
-    for (uint32_t i = 0; run->prices != NULL && i < run->flow.shown_count; i++) {
+    for (uint32_t i = 0; run->prices != NULL && i < run->flow.answer.count; i++) {
         const struct promotion *promotion = run->prices->lines[i].offer.promotion;
         if (promotion != NULL && promotion->targeting.personal) {
             return true;

@@ -42,10 +42,9 @@ static void recommend_reasons(const struct recommend_flow *flow,
                               Souk__V1__RecommendedItem *message, struct reply *reply)
 {
     const struct recommend_ranked_item *item = shown->item;
-    const struct recommend_preferences *preferences = flow->persona.preferences;
     message->reasons =
         reply_alloc(reply, (item->reason_count + shown->verdict.rule_count +
-                            (preferences != NULL ? preferences->count : 0) + 1) *
+                            flow->preferences.count + 1) *
                                sizeof *message->reasons);
     if (shown->verdict.pinned && shown->fallback) {
         return; /* it is no substitute for something closer */
@@ -93,7 +92,8 @@ static void recommend_rule_reasons(const struct recommend_flow *flow,
                                    struct reply *reply)
 {
     for (uint32_t i = 0; i < shown->verdict.rule_count && !reply->failed; i++) {
-        const struct rule *rule = &flow->rules.rules->entries[shown->verdict.rules[i]];
+        const struct rule *rule =
+            &flow->targeting.rules->entries[shown->verdict.rules[i]];
         Souk__V1__Reason *reason =
             rule_acted(rule, &shown->verdict) ? recommend_reason(reply, message) : NULL;
         if (reason != NULL) {
@@ -104,7 +104,7 @@ static void recommend_rule_reasons(const struct recommend_flow *flow,
     }
 }
 
-static void recommend_preference_reasons(const struct recommend_preferences *preferences,
+static void recommend_preference_reasons(const struct stage_preferences *preferences,
                                          uint32_t favours,
                                          Souk__V1__RecommendedItem *message,
                                          struct reply *reply)
@@ -150,7 +150,7 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run
                                                  uint32_t place, struct reply *reply)
 {
     const struct recommend_flow *flow = &run->flow;
-    const struct recommend_shown *shown = &flow->shown[place];
+    const struct recommend_shown *shown = &flow->answer.items[place];
     Souk__V1__RecommendedItem *message = reply_alloc(reply, sizeof *message);
     if (message == NULL) {
         return NULL;
@@ -168,8 +168,7 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run
     }
     recommend_rule_reasons(flow, shown, message, reply);
     if (shown->favours != 0) {
-        recommend_preference_reasons(flow->persona.preferences, shown->favours, message,
-                                     reply);
+        recommend_preference_reasons(&flow->preferences, shown->favours, message, reply);
     }
     return message;
 }
@@ -193,12 +192,13 @@ static Souk__V1__RecommendedItem **recommend_reply_items(const struct recommend_
         return run->items;
     }
     Souk__V1__RecommendedItem **items =
-        reply_alloc(reply, (run->flow.shown_count + 1) * sizeof *items);
-    for (uint32_t i = 0; i < run->flow.shown_count && !reply->failed; i++) {
+        reply_alloc(reply, (run->flow.answer.count + 1) * sizeof *items);
+    for (uint32_t i = 0; i < run->flow.answer.count && !reply->failed; i++) {
         items[i] = recommend_item(run, i, reply);
         if (items[i] != NULL && items[i]->sku_id[0] == '\0' &&
             run->plan.given_count > 0) {
-            items[i]->sku_id = recommend_given_id(run, run->flow.shown[i].item->sku_hash);
+            items[i]->sku_id =
+                recommend_given_id(run, run->flow.answer.items[i].item->sku_hash);
         }
     }
     return items;
@@ -209,7 +209,7 @@ void recommend_reply_prepare(struct recommend_run *run, struct reply *reply)
     run->items = recommend_reply_items(run, reply);
     const struct rule_effects effects = rule_effects_of(&run->flow, reply);
     if (!reply->failed) {
-        run->record = answer_record_new(&run->flow, run->items, run->flow.shown_count,
+        run->record = answer_record_new(&run->flow, run->items, run->flow.answer.count,
                                         &effects, service_now().monotonic_us);
     }
 }
@@ -219,7 +219,7 @@ static Souk__V1__RankedItem *recommend_ranked(const struct recommend_run *run,
                                               Souk__V1__RecommendedItem *item,
                                               struct reply *reply)
 {
-    const struct recommend_shown *shown = &run->flow.shown[place];
+    const struct recommend_shown *shown = &run->flow.answer.items[place];
     Souk__V1__RankedItem *message = reply_alloc(reply, sizeof *message);
     if (message == NULL) {
         return NULL;
@@ -236,14 +236,15 @@ static Souk__V1__RankedItem *recommend_ranked(const struct recommend_run *run,
 /* Personal data was used, so consent to that was needed. */
 static bool recommend_consent(const struct recommend_run *run)
 {
-    return (run->flow.personal == RECOMMEND_PERSONAL_USED && run->plan.has_actor) ||
+    return (run->flow.answer.personal == RECOMMEND_PERSONAL_USED &&
+            run->plan.has_actor) ||
            recommend_price_personalized(run);
 }
 
 static Souk__V1__ExperimentAssignment *
 recommend_experiment(const struct recommend_flow *flow, struct reply *reply)
 {
-    const struct recommend_trial *trial = &flow->trial;
+    const struct recommend_trial *trial = &flow->enrollment.trial;
     Souk__V1__ExperimentAssignment *message =
         trial->arm != NULL ? reply_alloc(reply, sizeof *message) : NULL;
     if (message != NULL) {
@@ -266,7 +267,7 @@ static char *recommend_remember(struct recommend_run *run,
     struct rng rng;
     struct answer_id id;
     rng_init(&rng, service_nonce());
-    id = answer_ring_name(ring, &rng, run->flow.wall_ms,
+    id = answer_ring_name(ring, &rng, run->flow.env.wall_ms,
                           assignment_tag(run->plan.placement_name));
     answer_id_format(&id, text);
     bool erasable = !run->plan.has_actor ||
@@ -287,11 +288,12 @@ void recommend_reply_answer(struct recommend_run *run, struct reply *reply,
 {
     const struct recommend_flow *flow = &run->flow;
     answer->items = recommend_reply_items(run, reply);
-    answer->n_items = reply->failed ? 0 : flow->shown_count;
-    answer->coverage = recommend_reply_coverage(reply, &flow->coverage, flow->wall_ms);
+    answer->n_items = reply->failed ? 0 : flow->answer.count;
+    answer->coverage =
+        recommend_reply_coverage(reply, &flow->coverage, flow->env.wall_ms);
     answer->consent_used =
         recommend_reply_consent(recommend_consent(run), &answer->n_consent_used);
-    answer->answer_time = reply_time(reply, flow->wall_ms);
+    answer->answer_time = reply_time(reply, flow->env.wall_ms);
     const struct rule_effects effects = rule_effects_of(flow, reply);
     answer->merchandising_version = effects.version;
     answer->experiment = recommend_experiment(flow, reply);
@@ -305,17 +307,18 @@ void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
 {
     const struct recommend_flow *flow = &run->flow;
     Souk__V1__RecommendedItem **items = recommend_reply_items(run, reply);
-    answer->items = reply_alloc(reply, (flow->shown_count + 1) * sizeof *answer->items);
-    for (uint32_t i = 0; i < flow->shown_count && !reply->failed; i++) {
+    answer->items = reply_alloc(reply, (flow->answer.count + 1) * sizeof *answer->items);
+    for (uint32_t i = 0; i < flow->answer.count && !reply->failed; i++) {
         Souk__V1__RankedItem *item = recommend_ranked(run, i, items[i], reply);
         if (item != NULL) {
             answer->items[answer->n_items++] = item;
         }
     }
-    answer->coverage = recommend_reply_coverage(reply, &flow->coverage, flow->wall_ms);
+    answer->coverage =
+        recommend_reply_coverage(reply, &flow->coverage, flow->env.wall_ms);
     answer->consent_used =
         recommend_reply_consent(recommend_consent(run), &answer->n_consent_used);
-    answer->answer_time = reply_time(reply, flow->wall_ms);
+    answer->answer_time = reply_time(reply, flow->env.wall_ms);
     const struct rule_effects effects = rule_effects_of(flow, reply);
     answer->merchandising_version = effects.version;
     answer->experiment = recommend_experiment(flow, reply);

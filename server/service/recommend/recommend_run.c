@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "server/coordinator/hedge.h"
-#include "server/coordinator/recommend_call.h"
+#include "server/pipeline/recommend_call.h"
 #include "server/service/call/service_private.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/recommend/recommend_price.h"
@@ -119,7 +119,7 @@ static bool recommend_question_orphaned(const struct recommend_question *questio
  * none, so nothing is done twice if all of it goes elsewhere. */
 static bool recommend_question_hedges(const struct recommend_question *question)
 {
-    enum recommend_state kind = question->ask->kind;
+    enum recommend_phase kind = question->ask->kind;
     bool cheap =
         question->run->plan.feature_level >= FEATURE_LEVEL_2 &&
         (kind == RECOMMEND_CONTEXT || kind == RECOMMEND_TOKENS || kind == RECOMMEND_RANK);
@@ -173,8 +173,7 @@ static bool recommend_question_lacked_memory(const struct recommend_question *qu
     const struct recommend_run *run = question->run;
     return question->answer.status == STATUS_OVERLOADED && !run->working &&
            question->ask->kind == RECOMMEND_RANK &&
-           question->ask->round == run->flow.round &&
-           !run->flow.answered[question->ask->slot];
+           recommend_flow_awaits(&run->flow, question->ask);
 }
 
 static void recommend_run_take(struct recommend_question *question, struct moment now)
@@ -337,16 +336,16 @@ bool recommend_run_ask_again(struct recommend_question *late, uint64_t node_id,
 static void recommend_run_note_stages(const struct recommend_run *run)
 {
     static const struct {
-        enum recommend_state state;
+        enum recommend_phase phase;
         enum metric metric;
     } shown[] = {{RECOMMEND_CONTEXT, METRIC_RECOMMEND_CONTEXT},
                  {RECOMMEND_TOKENS, METRIC_RECOMMEND_TOKENS},
                  {RECOMMEND_SEARCH, METRIC_RECOMMEND_SEARCH},
                  {RECOMMEND_RANK, METRIC_RECOMMEND_RANK}};
-    const struct recommend_stage_report *stages = run->flow.stages;
+    const struct recommend_phase_report *stages = run->flow.budget.phases;
     for (size_t i = 0; i < sizeof shown / sizeof shown[0]; i++) {
-        if (stages[shown[i].state].rounds > 0) {
-            metric_observe_us(shown[i].metric, stages[shown[i].state].elapsed_us);
+        if (stages[shown[i].phase].rounds > 0) {
+            metric_observe_us(shown[i].metric, stages[shown[i].phase].elapsed_us);
         }
     }
     for (unsigned state = 0; run->edge.rpc != NULL && state < RECOMMEND_DONE; state++) {
@@ -363,7 +362,7 @@ static void recommend_run_finish(struct recommend_run *run, struct moment now)
     run->finished = true;
     recommend_run_note_stages(run);
     metric_add(METRIC_RECOMMENDATIONS, 1);
-    metric_observe_us(METRIC_RECOMMEND_LATENCY, now.monotonic_us - flow->start_us);
+    metric_observe_us(METRIC_RECOMMEND_LATENCY, now.monotonic_us - flow->budget.start_us);
     if (coverage_fraction(&flow->coverage) < 1.0) {
         metric_add(METRIC_RECOMMEND_PARTIAL, 1);
     }

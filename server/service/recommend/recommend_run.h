@@ -8,8 +8,8 @@
 #define SOUK_SERVER_SERVICE_RECOMMEND_RUN_H
 
 #include "proto/souk/v1/recommend.pb-c.h"
-#include "server/coordinator/recommend_flow.h"
 #include "server/coordinator/scan_gate.h"
+#include "server/pipeline/flow.h"
 #include "server/runtime/runtime.h"
 #include "server/service/call/edge.h"
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "server/coordinator/recommend_flow.h"
+#include "server/pipeline/flow.h"
 #include "tests/lib/test.h"
 
 static bool is_trace(const char *header, const char *trace_id)

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Appends the tier's blended list to the queue of candidates, each SKU once. What a later tier or a
+ * longer list adds comes after the earlier candidates and scores no higher. Given items are queued
+ * in one go, in the order that the tiers would have found them. */
+#ifndef SOUK_SERVER_PIPELINE_CANDIDATES_H
+#define SOUK_SERVER_PIPELINE_CANDIDATES_H
+
+#include "server/pipeline/exclusions.h"
+#include "server/pipeline/sources.h"
+
+struct candidate {
+    const struct recommend_ranked_item *item;
+    bool fallback; /* from a later tier, or from no source */
+};
+
+struct stage_candidates {
+    const struct tier *tier;
+    const struct stage_history *history;
+    const struct stage_seeds *seeds;
+    const struct stage_exclusions *exclusions;
+    const struct stage_search *search;
+    const struct stage_merge *merge;
+
+    struct candidate *queue;
+    uint32_t count;
+    uint32_t capacity;
+    struct hash_index index; /* into the queue */
+    struct hash_index given; /* into plan.given */
+    struct sources_output sources;
+};
+
+/* Whether the SKU is neither queued nor excluded. */
+bool candidates_is_new(const struct stage_candidates *candidates, uint64_t sku_hash);
+/* Queues a SKU that no source has ranked. A SKU is queued only once. */
+MUST_USE enum status candidates_add_unranked(struct stage_candidates *candidates,
+                                             uint64_t sku_hash, struct arena *arena);
+
+#endif

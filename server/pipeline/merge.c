@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/pipeline/merge.h"
+
+#include <string.h>
+
+/* The shards' results, sorted by source. */
+struct merge_parts {
+    const struct recommend_partial **neighbours, **content;
+    const struct walk_partial **walk, **walk_then;
+    struct arrivals_list *arrivals;
+    size_t neighbours_count, content_count, walk_count, walk_then_count, arrivals_count;
+};
+
+static enum status merge_gather(const struct stage_search *search,
+                                const struct stage_env *env, struct merge_parts *out)
+{
+    TRY(STAGE_NEW(env, out->neighbours, search->result_count));
+    TRY(STAGE_NEW(env, out->content, search->result_count));
+    TRY(STAGE_NEW(env, out->walk, search->result_count));
+    TRY(STAGE_NEW(env, out->walk_then, search->result_count));
+    TRY(STAGE_NEW(env, out->arrivals, search->result_count));
+    for (uint32_t i = 0; i < search->result_count; i++) {
+        const struct search_result *result = &search->results[i];
+        if ((result->sources & SOURCE_BIT(NEIGHBOURS)) != 0) {
+            out->neighbours[out->neighbours_count++] = &result->customer->neighbours;
+        }
+        if ((result->sources & SOURCE_BIT(WALK)) != 0) {
+            out->walk[out->walk_count++] = &result->customer->walk;
+        }
+        if ((result->sources & SOURCE_BIT(WALK_THEN)) != 0) {
+            out->walk_then[out->walk_then_count++] = &result->customer->walk_then;
+        }
+        if ((result->sources & SOURCE_BIT(CONTENT)) != 0 &&
+            result->sku->content.item_count > 0) {
+            out->content[out->content_count++] = &result->sku->content;
+        }
+        if ((result->sources & SOURCE_BIT(ARRIVALS)) != 0) {
+            out->arrivals[out->arrivals_count++] = result->sku->arrivals;
+        }
+    }
+    return STATUS_OK;
+}
+
+/* Each SKU is on one shard, so the rows are concatenated. */
+static enum status merge_content(const struct merge_parts *parts, uint32_t related,
+                                 const struct stage_env *env,
+                                 struct recommend_partial *out)
+{
+    size_t rows = 0;
+    for (size_t i = 0; i < parts->content_count; i++) {
+        rows += parts->content[i]->item_count;
+    }
+    *out = (struct recommend_partial){.bucket_count = SHARD_MAP_VIRTUAL_BUCKETS,
+                                      .buckets = UINT64_MAX,
+                                      .related = related};
+    TRY(STAGE_NEW(env, out->items, rows));
+    TRY(STAGE_NEW(env, out->parts, rows * related));
+    TRY(STAGE_NEW(env, out->evidence, rows * related));
+    for (size_t i = 0; i < parts->content_count; i++) {
+        const struct recommend_partial *from = parts->content[i];
+        size_t to = (size_t)out->item_count * related;
+        size_t cells = (size_t)from->item_count * related;
+        memcpy(out->items + out->item_count, from->items,
+               from->item_count * sizeof *out->items);
+        memcpy(out->parts + to, from->parts, cells * sizeof *out->parts);
+        memcpy(out->evidence + to, from->evidence, cells * sizeof *out->evidence);
+        out->item_count += from->item_count;
+    }
+    return STATUS_OK;
+}
+
+static enum status merge_start(void *stage, struct stage_env *env)
+{
+    struct stage_merge *self = stage;
+    const struct stage_search *search = self->search;
+    uint32_t sources = self->tier->content_only ? SOURCE_BIT(CONTENT) : search->sources;
+    struct merge_parts parts = {0};
+    TRY(stage_round_open(env, 0)); /* an empty round reports the phase */
+    if ((sources & SOURCES_OF_SHARDS) == 0) {
+        return STATUS_OK;
+    }
+    TRY(self->scores == NULL ? STAGE_NEW(env, self->scores, 1) : STATUS_OK);
+    TRY(merge_gather(search, env, &parts));
+    struct merged_scores *out = self->scores;
+    struct arena *arena = env->arena;
+    if ((sources & SOURCE_BIT(NEIGHBOURS)) != 0) {
+        TRY(recommend_merge(parts.neighbours, parts.neighbours_count, arena,
+                            &out->neighbours));
+    }
+    if ((sources & SOURCE_BIT(WALK)) != 0) {
+        TRY(walk_merge(parts.walk, parts.walk_count, arena, &out->walk));
+    }
+    if ((sources & SOURCE_BIT(WALK_THEN)) != 0) {
+        TRY(walk_merge(parts.walk_then, parts.walk_then_count, arena, &out->walk_then));
+    }
+    if ((sources & SOURCE_BIT(CONTENT)) != 0) {
+        TRY(merge_content(&parts, search->sku.content.seed_count, env, &out->content));
+    }
+    if ((sources & SOURCE_BIT(ARRIVALS)) != 0) {
+        TRY(arrivals_merge(parts.arrivals, parts.arrivals_count, env->plan->arrivals.pool,
+                           arena, &out->arrivals));
+    }
+    return STATUS_OK;
+}
+
+const struct stage_ops stage_merge_ops = {.start = merge_start};

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/pipeline/pins.h"
+
+/* Per item of the batch. Rules are tried in ascending order. */
+struct pin_cursor {
+    struct checked_item item; /* of a reference; `read` is NULL until it is checked */
+    uint16_t next;            /* in the verdict's rules */
+    bool tried;               /* it is pinned, or the answer has no room for it */
+};
+
+uint32_t pins_position(const struct stage_pins *pins,
+                       const struct recommend_shown *pinned)
+{
+    return pins->targeting->rules->entries[pinned->verdict.rules[0]].position;
+}
+
+static bool position_taken(const struct stage_pins *self, uint32_t position)
+{
+    for (uint32_t i = 0; i < self->list.count; i++) {
+        if (pins_position(self, &self->list.items[i]) == position) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Pins the item if the rule matches it and the answer has room for it. */
+static bool pin_try(struct stage_pins *self, const struct recommend_plan *plan,
+                    uint32_t rule, const struct checked_item *item,
+                    struct pin_cursor *cursor)
+{
+    const struct recommend_verdict *verdict = &item->verdict;
+    while (cursor->next < verdict->rule_count && verdict->rules[cursor->next] < rule) {
+        cursor->next++;
+    }
+    if (cursor->tried || cursor->next == verdict->rule_count ||
+        verdict->rules[cursor->next] != rule) {
+        return false;
+    }
+    cursor->tried = true;
+    if (shortlist_has(&self->list, item->read->sku_hash) ||
+        (plan->given_count == 0 &&
+         shortlist_check(&self->list, plan, self->products, item) != DROP_NONE)) {
+        return false;
+    }
+    shortlist_add(&self->list, plan, item);
+    self->list.items[self->list.count - 1].verdict = (struct recommend_verdict){
+        .rules = &verdict->rules[cursor->next], .rule_count = 1, .pinned = true};
+    return true;
+}
+
+/* A reference that is also a candidate keeps that candidate's score and reasons. */
+static enum status reference_check(const struct stage_pins *self,
+                                   const struct stage_env *env, uint32_t index,
+                                   struct checked_item *out_item)
+{
+    TRY(verdicts_check(self->verdicts, env, index, out_item));
+    struct stock_item *read = arena_copy(env->arena, out_item->read, sizeof *read);
+    uint32_t queued;
+    TRY(stage_allocated(read));
+    if (hash_index_find(&self->candidates->index, read->sku_hash, &queued)) {
+        read->candidate = self->candidates->queue[queued];
+    } else {
+        const struct recommend_ranked_item item = {.sku_hash = read->sku_hash};
+        read->candidate.item = arena_copy(env->arena, &item, sizeof item);
+    }
+    out_item->read = read;
+    return stage_allocated(read->candidate.item);
+}
+
+/* Tries the SKUs that the rule names, in the order of its condition. */
+static enum status pin_named(struct stage_pins *self, const struct stage_env *env,
+                             uint32_t index, struct pin_cursor *cursors)
+{
+    const struct rule *rule = &self->targeting->rules->entries[index];
+    for (uint32_t i = 0; i < rule->sku_id_count; i++) {
+        uint64_t sku_hash = hash64(rule->sku_ids[i], env->plan->map->hash_seed);
+        const struct stock_item *read = stock_reference(self->stock, sku_hash);
+        if (read == NULL || hash_list_has_sorted(self->exclusions->skus, sku_hash)) {
+            continue;
+        }
+        uint32_t at = (uint32_t)(read - self->stock->first.items);
+        if (cursors[at].item.read == NULL) {
+            TRY(reference_check(self, env, at, &cursors[at].item));
+        }
+        if (pin_try(self, env->plan, index, &cursors[at].item, &cursors[at])) {
+            break;
+        }
+    }
+    return STATUS_OK;
+}
+
+/* Tries the candidates in the order of their rank. */
+static void pin_best(struct stage_pins *self, const struct stage_env *env, uint32_t index,
+                     struct pin_cursor *cursors)
+{
+    for (uint32_t i = 0; i < self->verdicts->count; i++) {
+        if (pin_try(self, env->plan, index, &self->verdicts->items[i], &cursors[i])) {
+            return;
+        }
+    }
+}
+
+static enum status pins_start(void *stage, struct stage_env *env)
+{
+    struct stage_pins *self = stage;
+    const struct rules *rules = self->targeting->rules;
+    const struct stock_batch *batch = &self->stock->first;
+    if (!self->targeting->has_pins || self->stock->batch_count > 1) {
+        return STATUS_OK;
+    }
+    struct pin_cursor *cursors = arena_zalloc(env->arena, batch->count * sizeof *cursors);
+    TRY(stage_allocated(cursors));
+    TRY(shortlist_init(&self->list, &(struct shortlist){0}, env));
+    for (uint32_t i = 0;
+         (i = rule_set_next(rules, &self->targeting->selected, i)) < rules->count; i++) {
+        const struct rule *rule = &rules->entries[i];
+        if (rule->action != RULE_PIN || position_taken(self, rule->position)) {
+            continue;
+        }
+        if (rule->sku_id_count > 0 && env->plan->given_count == 0) {
+            TRY(pin_named(self, env, i, cursors));
+        } else {
+            pin_best(self, env, i, cursors + batch->reference_count);
+        }
+    }
+    return STATUS_OK;
+}
+
+const struct stage_ops stage_pins_ops = {.start = pins_start};

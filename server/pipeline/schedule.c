@@ -1,0 +1,347 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/pipeline/schedule.h"
+
+enum {
+    BATCHES_MAX = 64,
+    BATCH_SIZE_MAX = 256, /* unless more items are missing */
+    /* If rules may reorder, the first batch has this many candidates more than twice the count. */
+    BATCH_RULES_WINDOW = 10,
+    SELECTIVE_RATIO =
+        4, /* a request is selective if fewer than one in so many candidates pass */
+};
+
+static enum status go_to(struct recommend_flow *flow, enum stage_id stage)
+{
+    flow->stage = stage;
+    return STATUS_OK;
+}
+
+static enum status finish(struct recommend_flow *flow, bool cut_short)
+{
+    flow->cut_short = cut_short;
+    return go_to(flow, STAGE_answer);
+}
+
+/* --- Batches --------------------------------------------------------------------------- */
+
+static uint32_t checked_count(const struct recommend_flow *flow)
+{
+    return flow->batch.first + flow->batch.count;
+}
+
+static uint32_t queued_count(const struct recommend_flow *flow)
+{
+    return flow->candidates.count - checked_count(flow);
+}
+
+static uint32_t missing_count(const struct recommend_flow *flow)
+{
+    return flow->plan.count - flow->selection.list.count;
+}
+
+/* Somewhat more than are missing, scaled by the share that has passed so far. */
+static uint32_t batch_size(const struct recommend_flow *flow)
+{
+    uint32_t missing = missing_count(flow);
+    uint32_t least = flow->targeting.reorders && flow->stock.batch_count == 0
+                         ? BATCH_RULES_WINDOW + 2 * missing
+                         : missing + missing / 4 + 4;
+    if (!stage_pushes_down(&flow->plan) &&
+        flow->budget.phases[RECOMMEND_CATALOGUE].rounds > 0) {
+        return RECOMMEND_CATALOGUE_PAGE;
+    }
+    uint64_t size =
+        (uint64_t)least * (checked_count(flow) + 1) / (flow->selection.list.count + 1);
+    size = size < BATCH_SIZE_MAX ? size : BATCH_SIZE_MAX;
+    return size > least ? (uint32_t)size : least;
+}
+
+/* References serve reasons and pins, which need a tier to have run. */
+static bool references_due(const struct recommend_flow *flow)
+{
+    return flow->stock.batch_count == 0 && flow->tier.end > 0 &&
+           flow->references.count > 0;
+}
+
+static enum status check_batch(struct recommend_flow *flow, uint32_t size)
+{
+    flow->batch = (struct candidate_batch){.first = checked_count(flow),
+                                           .count = stage_min(size, queued_count(flow)),
+                                           .selected = flow->selection.list.count,
+                                           .with_references = references_due(flow)};
+    return go_to(flow, STAGE_stock);
+}
+
+static enum status queue_if_new(struct recommend_flow *flow, uint64_t sku_hash)
+{
+    return candidates_is_new(&flow->candidates, sku_hash)
+               ? candidates_add_unranked(&flow->candidates, sku_hash, flow->env.arena)
+               : STATUS_OK;
+}
+
+/* --- Eligible SKUs --------------------------------------------------------------------- */
+
+/* It opens no round, so it needs no turn of the loop. */
+static enum status update_pushdown(struct recommend_flow *flow)
+{
+    return stage_pushdown_ops.start(&flow->pushdown, &flow->env);
+}
+
+static enum status find_eligible(struct recommend_flow *flow, bool scan)
+{
+    flow->tier.scan = scan;
+    budget_begin_scan(&flow->budget, flow->tier.end == 0);
+    TRY(update_pushdown(flow));
+    return go_to(flow, STAGE_eligible);
+}
+
+/* A pass that ended with slices unread has searched those shards in part. */
+static void note_unread_slices(struct recommend_flow *flow)
+{
+    const struct coverage_range partial = {.outcome = COVERAGE_PARTIAL};
+    if (flow->eligible.pass.early || flow->eligible.knowledge == ELIGIBLE_MANY) {
+        return;
+    }
+    for (unsigned i = 0; i < shard_map_count(flow->plan.map, SHARD_MAP_SKU); i++) {
+        if (flow->eligible.cursors[i].open) {
+            coverage_note(&flow->coverage, SHARD_MAP_SKU, i, &partial);
+        }
+    }
+}
+
+/* Whether every eligible SKU is known to be among the candidates. */
+static bool eligible_exhausted(struct recommend_flow *flow)
+{
+    eligible_prune(&flow->eligible);
+    return flow->eligible.knowledge == ELIGIBLE_ALL && flow->eligible.count == 0;
+}
+
+/* A late shard may still read an earlier set, so each gets its own memory. */
+static enum status restrict_to_eligible(struct recommend_flow *flow)
+{
+    struct tier *tier = &flow->tier;
+    struct arena *arena = flow->env.arena;
+    eligible_prune(&flow->eligible);
+    uint32_t count = flow->eligible.count;
+    bool arrivals = tier_has_ahead(tier, flow->plan.placement, RECOMMEND_SOURCE_ARRIVALS);
+    struct sku_set *within = arena_alloc(arena, sizeof *within);
+    uint64_t *hashes = arena_alloc(arena, count * sizeof *hashes);
+    struct arrivals_list all = {.item_count = arrivals ? count : 0};
+    all.items = arena_alloc(arena, all.item_count * sizeof *all.items);
+    if (within == NULL || hashes == NULL || all.items == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        hashes[i] = flow->eligible.skus[i].sku_hash;
+    }
+    for (uint32_t i = 0; i < all.item_count; i++) {
+        all.items[i] = (struct arrival){hashes[i], flow->eligible.skus[i].create_ms};
+    }
+    *within = (struct sku_set){.hashes = hashes, .count = count};
+    tier->within_rounds = tier->depth == TIER_WITHIN ? tier->within_rounds + 1 : 0;
+    tier->depth = TIER_WITHIN;
+    tier->widened = true;
+    tier->within = within;
+    return arrivals
+               ? arrivals_merge(&all, 1, flow->plan.arrivals.pool, arena, &tier->arrivals)
+               : STATUS_OK;
+}
+
+/* --- Tiers ----------------------------------------------------------------------------- */
+
+/* New candidates score no higher than the last one, in the order that the rules gave its batch. */
+static enum status retrieve(struct recommend_flow *flow, enum stage_id from)
+{
+    const struct stage_candidates *candidates = &flow->candidates;
+    const struct stage_verdicts *verdicts = &flow->verdicts;
+    flow->tier.score_max = 1.0;
+    if (queued_count(flow) > 0) {
+        flow->tier.score_max = candidates->queue[candidates->count - 1].item->score;
+    } else if (verdicts->count > 0) {
+        flow->tier.score_max =
+            verdicts->items[verdicts->count - 1].read->candidate.item->score;
+    }
+    return go_to(flow, from);
+}
+
+static uint32_t usable_sources(const struct recommend_flow *flow, uint32_t first,
+                               uint32_t end)
+{
+    return tier_sources(flow->plan.placement, first, end) & flow->seeds.sources;
+}
+
+static enum status next_tier(struct recommend_flow *flow)
+{
+    uint32_t first = flow->tier.end;
+    uint32_t end =
+        flow->plan.given_count > 0 ? tier_count(flow->plan.placement) : first + 1;
+    flow->tier = (struct tier){.first = first,
+                               .end = end,
+                               .sources = usable_sources(flow, first, end),
+                               .scan = flow->tier.scan};
+    if (flow->eligible.knowledge == ELIGIBLE_ALL) {
+        TRY(restrict_to_eligible(flow));
+    }
+    return retrieve(flow, STAGE_tokens);
+}
+
+/* Groups that have closed since the last probe shrink the set, so another probe pays. */
+static bool probe_due(const struct recommend_flow *flow)
+{
+    if (flow->eligible.knowledge == ELIGIBLE_UNKNOWN) {
+        return flow->tier.depth == TIER_LONG ||
+               flow->selection.list.count * SELECTIVE_RATIO < checked_count(flow);
+    }
+    return !flow->tier.scan &&
+           flow->eligible.pass.closed_count != flow->pushdown.closed.count;
+}
+
+/* The queue is empty, and the tier's lists were truncated. */
+static enum status widen_tier(struct recommend_flow *flow)
+{
+    struct tier *tier = &flow->tier;
+    TRY(update_pushdown(flow));
+    if (probe_due(flow)) {
+        return find_eligible(flow, false);
+    }
+    if (flow->eligible.knowledge == ELIGIBLE_MANY && tier->depth != TIER_SHORT) {
+        return find_eligible(flow, true);
+    }
+    if (flow->eligible.knowledge != ELIGIBLE_ALL && tier->depth == TIER_SHORT) {
+        tier->depth = TIER_LONG;
+        tier->widened = true;
+    } else {
+        TRY(restrict_to_eligible(flow));
+    }
+    tier->content_only = flow->candidates.sources.content_truncated;
+    return retrieve(flow, tier->content_only ? STAGE_search : STAGE_candidates);
+}
+
+/* --- Fallbacks ------------------------------------------------------------------------- */
+
+/* Consecutive pages share one deadline, from feature level 2. */
+static bool catalogue_due(struct recommend_flow *flow)
+{
+    bool slices = stage_pushes_down(&flow->plan);
+    if (!catalogue_advance(&flow->catalogue, &flow->env)) {
+        return false;
+    }
+    if (flow->budget.phase != RECOMMEND_CATALOGUE || !slices) {
+        budget_begin_scan(&flow->budget, false);
+    }
+    return !slices || !budget_scan_spent(&flow->budget);
+}
+
+/* Other variants of the released SKUs' products are reconsidered, and come first. */
+static enum status relax_exclusions(struct recommend_flow *flow)
+{
+    struct hash_list skus;
+    flow->exclusions_relaxed = true;
+    TRY(exclusions_optional(&flow->exclusions, &flow->env, &skus));
+    for (uint32_t i = 0; i < skus.count; i++) {
+        TRY(candidates_add_unranked(&flow->candidates, skus.hashes[i], flow->env.arena));
+    }
+    if (skus.count > 0) {
+        products_release(&flow->products, skus);
+        selection_release(&flow->selection, &flow->plan, skus.count);
+    }
+    return STATUS_OK;
+}
+
+/* No source and no shard has more candidates. */
+static enum status last_resort(struct recommend_flow *flow)
+{
+    if (flow->selection.list.count == 0 && !flow->exclusions_relaxed) {
+        TRY(relax_exclusions(flow));
+    }
+    return queued_count(flow) > 0 || references_due(flow)
+               ? check_batch(flow, UINT32_MAX)
+               : finish(flow, flow->catalogue.unfinished);
+}
+
+/* --- What comes next ------------------------------------------------------------------- */
+
+/* The current tier has nothing to add to the queue. */
+static enum status next_after_tier(struct recommend_flow *flow)
+{
+    uint32_t size = batch_size(flow), queued = queued_count(flow),
+             missing = missing_count(flow);
+    uint32_t tier = flow->tier.end;
+    bool more = !flow->candidates.sources.truncated && !eligible_exhausted(flow);
+    /* The batch waits for the next tier if it is certainly too small, or if that costs no round. */
+    if (more && tier < tier_count(flow->plan.placement) &&
+        (queued < missing || (queued < size && (usable_sources(flow, tier, tier + 1) &
+                                                SOURCES_OF_SHARDS) == 0))) {
+        return next_tier(flow);
+    }
+    if (more && queued < (stage_pushes_down(&flow->plan) ? missing : 1)) {
+        bool listed = flow->eligible.knowledge == ELIGIBLE_ALL;
+        if (!listed && catalogue_due(flow)) {
+            TRY(update_pushdown(flow));
+            return go_to(flow, STAGE_catalogue);
+        }
+        for (uint32_t i = 0;
+             listed && i < flow->eligible.count && i < RECOMMEND_CATALOGUE_PAGE; i++) {
+            TRY(queue_if_new(flow, flow->eligible.skus[i].sku_hash));
+        }
+    }
+    return queued_count(flow) > 0 ? check_batch(flow, size) : last_resort(flow);
+}
+
+static enum status next_for_placement(struct recommend_flow *flow)
+{
+    bool late = budget_spent(&flow->budget) || flow->stock.batch_count >= BATCHES_MAX;
+    bool truncated = flow->candidates.sources.truncated;
+    if (missing_count(flow) == 0 || late || flow->upsell.impossible) {
+        return finish(flow, late);
+    }
+    if (truncated && !stage_pushes_down(&flow->plan) &&
+        queued_count(flow) < batch_size(flow)) {
+        flow->tier.widened = true;
+        return retrieve(flow, STAGE_candidates);
+    }
+    if (truncated && queued_count(flow) == 0 && !eligible_exhausted(flow)) {
+        return widen_tier(flow);
+    }
+    return next_after_tier(flow);
+}
+
+static enum status next_for_given(struct recommend_flow *flow)
+{
+    bool late = budget_spent(&flow->budget);
+    if (flow->stock.batch_count == 0) {
+        return check_batch(flow, UINT32_MAX);
+    }
+    /* If nothing is sellable, a probe tells whether the channel is the cause. */
+    if (!late && stage_pushes_down(&flow->plan) && flow->plan.demand.channel.size > 0 &&
+        !flow->selection.list.items[0].sellable && flow->stage != STAGE_eligible) {
+        return find_eligible(flow, false);
+    }
+    return finish(flow, late);
+}
+
+static enum status next_after_preparation(struct recommend_flow *flow)
+{
+    bool given = flow->plan.given_count > 0;
+    if (!given && flow->enrollment.trial.holdout) {
+        return finish(flow, false);
+    }
+    return !given && stage_pushes_down(&flow->plan) && flow->preferences.filter_narrows
+               ? find_eligible(flow, false)
+               : next_tier(flow);
+}
+
+enum status schedule_next(struct recommend_flow *flow)
+{
+    if (flow->stage < STAGE_tokens) {
+        return next_after_preparation(flow);
+    }
+    if (flow->stage == STAGE_eligible) {
+        note_unread_slices(flow);
+    }
+    for (uint32_t i = 0; flow->stage == STAGE_catalogue && i < flow->catalogue.page.count;
+         i++) {
+        TRY(queue_if_new(flow, flow->catalogue.page.hashes[i]));
+    }
+    return flow->plan.given_count > 0 ? next_for_given(flow) : next_for_placement(flow);
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Asks every shard for the partial scores of the tier's sources. */
+#ifndef SOUK_SERVER_PIPELINE_SEARCH_H
+#define SOUK_SERVER_PIPELINE_SEARCH_H
+
+#include "server/pipeline/exclusions.h"
+#include "server/pipeline/tokens.h"
+
+enum {
+    SEARCH_CONTENT_BASE = 40, /* of tier_list_length */
+};
+
+/* One shard's results. `sources` omits those that do not fit the query. */
+struct search_result {
+    const struct recommend_customer_found *customer; /* or */
+    const struct recommend_sku_found *sku;
+    uint32_t sources;
+};
+
+struct stage_search {
+    const struct tier *tier;
+    const struct stage_history *history;
+    const struct stage_seeds *seeds;
+    const struct stage_exclusions *exclusions;
+    const struct stage_tokens *tokens;
+
+    uint32_t sources; /* the tier's, without CONTENT if no seed has tokens */
+    struct recommend_customer_search customer;
+    struct recommend_sku_search sku;
+    struct search_result *results;
+    uint32_t result_count;
+    bool neighbours_sampled; /* evidence counts of NEIGHBOURS are lower bounds */
+    uint64_t seeds_sampled;  /* bit i: so are those of walks from seed i */
+};
+
+/* Whether the reason's evidence count is a lower bound because the search took a sample. */
+bool search_sampled(const struct stage_search *search,
+                    const struct recommend_reason *reason);
+
+#endif

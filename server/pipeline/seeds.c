@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/pipeline/seeds.h"
+
+#include "shard/recommend/adapt.h"
+#include "shard/recommend/habits.h"
+
+enum {
+    SEED_WEIGHT = 1000,
+    HISTORY_SEEDS_MIN = 3, /* kept whatever they cost */
+};
+
+uint32_t seeds_count_from(const struct stage_seeds *seeds,
+                          enum recommend_seed_origin origin)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < seeds->count; i++) {
+        count += seeds->origins[i] == origin;
+    }
+    return count;
+}
+
+void seeds_weigh(const struct stage_seeds *seeds, uint32_t decay_percent,
+                 uint32_t out_weights[static RECOMMEND_FLOW_SEEDS_MAX])
+{
+    for (uint32_t i = 0; i < seeds->count; i++) {
+        uint32_t weight = i == 0 || seeds->origins[i] != seeds->origins[i - 1]
+                              ? SEED_WEIGHT
+                              : (out_weights[i - 1] * decay_percent + 50) / 100;
+        out_weights[i] = weight > 0 ? weight : 1;
+    }
+}
+
+static void seed_add(struct stage_seeds *self, uint64_t sku_hash,
+                     enum recommend_seed_origin origin, uint32_t limit)
+{
+    if (self->count < limit &&
+        !hash_list_has((struct hash_list){self->hashes, self->count}, sku_hash)) {
+        self->hashes[self->count] = sku_hash;
+        self->origins[self->count++] = origin;
+    }
+}
+
+/* The number of histories that walks from the seeds visit. */
+static double seeds_visits(const struct stage_seeds *self,
+                           const struct degree_table *degrees)
+{
+    int64_t visits = 0;
+    for (uint32_t i = 0; i < self->count; i++) {
+        int64_t degree = degree_table_items(degrees, self->hashes[i]);
+        visits += degree < self->walk_customers ? degree : self->walk_customers;
+    }
+    return (double)visits;
+}
+
+/* Where histories are long, fewer customers are visited per seed. If one per bucket is still too
+ * many, the oldest seeds are dropped. Halving keeps the sample sizes few, for the cache of walks. */
+static void seeds_fit_budget(struct stage_seeds *self, const struct stage_env *env)
+{
+    const struct recommend_plan *plan = env->plan;
+    const struct degree_table *degrees =
+        env->tables->degrees[RECOMMEND_DEGREES_CUSTOMERS];
+    uint32_t history = seeds_count_from(self, RECOMMEND_SEED_HISTORY);
+    double visits_max = plan->walk.budget / habit_length(degrees);
+    if (plan->placement->adaptive && self->history->action_count > 0) {
+        visits_max *= adapt_walk_budget(habit_share(degrees, HABIT_REPEATS));
+    }
+    while (self->walk_customers > plan->bucket_count &&
+           seeds_visits(self, degrees) > visits_max) {
+        self->walk_customers = (self->walk_customers + 1) / 2;
+    }
+    for (; history > HISTORY_SEEDS_MIN && seeds_visits(self, degrees) > visits_max;
+         history--) {
+        self->count--;
+    }
+}
+
+static void seeds_choose_clicks(struct stage_seeds *self, uint32_t limit)
+{
+    struct hash_list session = self->history->clicks;
+    uint32_t count =
+        stage_min(session.count > 0 ? session.count
+                                    : seeds_count_from(self, RECOMMEND_SEED_REQUEST),
+                  limit);
+    for (uint32_t i = 0; i < count; i++) {
+        self->clicks[i] = session.count > 0 ? session.hashes[session.count - count + i]
+                                            : self->hashes[count - 1 - i];
+    }
+    self->click_count = count;
+}
+
+static enum status seeds_start(void *stage, struct stage_env *env)
+{
+    struct stage_seeds *self = stage;
+    const struct stage_history *history = self->history;
+    const struct recommend_plan *plan = env->plan;
+    bool blend = context_needs(plan, RECOMMEND_NEEDS_HISTORY);
+    uint32_t limit = plan->walk.seeds_max;
+    /* A long session leaves half of the seeds to the history. */
+    uint32_t click_limit = blend && history->action_count > 0 ? limit - limit / 2 : limit;
+    self->click_origin = plan->session_item_count > 0 ? RECOMMEND_SEED_SESSION_ITEMS
+                                                      : RECOMMEND_SEED_RECORDED_SESSION;
+    for (uint32_t i = 0; i < plan->seed_count; i++) {
+        seed_add(self, plan->seeds[i], RECOMMEND_SEED_REQUEST, limit);
+    }
+    for (uint32_t i = blend || self->count == 0 ? history->clicks.count : 0; i-- > 0;) {
+        seed_add(self, history->clicks.hashes[i], self->click_origin, click_limit);
+    }
+    for (uint32_t i = blend || self->count == 0 ? history->action_count : 0;
+         self->count < limit && i-- > 0;) {
+        seed_add(self, history->actions[i].sku_hash, RECOMMEND_SEED_HISTORY, limit);
+    }
+    self->walk_customers = plan->walk.customers;
+    if (plan->walk.budget > 0 && self->count > 1 &&
+        (blend || self->origins[0] == RECOMMEND_SEED_HISTORY)) {
+        seeds_fit_budget(self, env);
+    }
+    seeds_choose_clicks(self, plan->neighbours.clicks_max);
+    const bool present[] = {[RECOMMEND_NEEDS_NOTHING] = true,
+                            [RECOMMEND_NEEDS_CLICKS] = self->click_count > 0,
+                            [RECOMMEND_NEEDS_SEEDS] = self->count > 0,
+                            [RECOMMEND_NEEDS_HISTORY] = history->action_count > 0};
+    for (uint32_t i = 0; i < plan->placement->source_count; i++) {
+        enum recommend_source source = plan->placement->sources[i].source;
+        self->sources |= (uint32_t)present[recommend_source_needs(source)] << source;
+    }
+    return STATUS_OK;
+}
+
+const struct stage_ops stage_seeds_ops = {.start = seeds_start};

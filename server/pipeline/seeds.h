@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Chooses what the sources start from: the request's items, the session's clicks and the customer's
+ * history, in this order and newest first. A placement that uses the history takes all three, so
+ * that a page view adds to what is known. The others take the first that is present. */
+#ifndef SOUK_SERVER_PIPELINE_SEEDS_H
+#define SOUK_SERVER_PIPELINE_SEEDS_H
+
+#include "server/pipeline/history.h"
+
+/* Numbered as souk.v1.AnswerSeedOrigin. */
+enum recommend_seed_origin {
+    RECOMMEND_SEED_REQUEST = 1,
+    RECOMMEND_SEED_SESSION_ITEMS = 2,
+    RECOMMEND_SEED_RECORDED_SESSION = 3,
+    RECOMMEND_SEED_HISTORY = 4,
+};
+
+struct stage_seeds {
+    const struct stage_history *history;
+
+    uint64_t hashes[RECOMMEND_FLOW_SEEDS_MAX];
+    enum recommend_seed_origin origins[RECOMMEND_FLOW_SEEDS_MAX];
+    uint32_t count;
+    /* For NEIGHBOURS, oldest first. Without a session, the request's seeds serve as its clicks. */
+    uint64_t clicks[RECOMMEND_CLICKS_MAX];
+    uint32_t click_count;
+    enum recommend_seed_origin click_origin;
+    uint32_t walk_customers; /* that a walk visits per seed, within the budget */
+    uint32_t sources;        /* the set of sources that have the input they need */
+};
+
+uint32_t seeds_count_from(const struct stage_seeds *seeds,
+                          enum recommend_seed_origin origin);
+/* One weight per seed. Each origin starts at the full weight and decays. */
+void seeds_weigh(const struct stage_seeds *seeds, uint32_t decay_percent,
+                 uint32_t out_weights[static RECOMMEND_FLOW_SEEDS_MAX]);
+
+#endif

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/pipeline/stock.h"
+
+#include "shard/base/mutant.h"
+
+enum {
+    STOCK_PIECE_SKUS = 8, /* so many of the largest fit into one reply */
+};
+
+const struct stock_item *stock_reference(const struct stage_stock *stock,
+                                         uint64_t sku_hash)
+{
+    for (uint32_t i = 0; i < stock->first.reference_count; i++) {
+        if (stock->first.items[i].sku_hash == sku_hash) {
+            return &stock->first.items[i];
+        }
+    }
+    return NULL;
+}
+
+static enum status stock_start(void *stage, struct stage_env *env)
+{
+    struct stage_stock *self = stage;
+    uint32_t references = self->batch->with_references ? self->references->count : 0;
+    uint32_t count = references + self->batch->count;
+    struct stock_item *items = arena_zalloc(env->arena, count * sizeof *items);
+    uint64_t *hashes = arena_alloc(env->arena, count * sizeof *hashes);
+    if (items == NULL || hashes == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (uint32_t i = 0; i < references; i++) {
+        items[i].sku_hash = hashes[i] = self->references->hashes[i];
+    }
+    for (uint32_t i = references; i < count; i++) {
+        items[i].candidate = self->candidates->queue[self->batch->first + i - references];
+        items[i].sku_hash = hashes[i] = items[i].candidate.item->sku_hash;
+    }
+    self->current = (struct stock_batch){items, references, count};
+    if (self->batch_count++ == 0) {
+        self->first = self->current;
+    }
+    if (env->late) {
+        return STATUS_OK; /* given items are returned even without their stock */
+    }
+    TRY(stage_ask_owners(env, RECOMMEND_RANK, hashes, count, 0));
+    for (uint32_t i = 0; i < env->round.count; i++) {
+        env->round.asks[i].brief = !self->targeting->reads_attributes;
+    }
+    return STATUS_OK;
+}
+
+/* The reply was too large: requests the same SKUs in pieces. */
+static enum status stock_split(struct stage_env *env, const struct recommend_ask *ask)
+{
+    uint32_t count = ask->sku_hash_count;
+    uint32_t piece = count > STOCK_PIECE_SKUS ? STOCK_PIECE_SKUS : 1;
+    if (count == 1) {
+        return STATUS_TOO_LARGE;
+    }
+    TRY(stage_round_extend(env, (count + piece - 1) / piece));
+    for (uint32_t first = 0; first < count; first += piece) {
+        struct recommend_ask *part = stage_ask(env, ask->kind, ask->table, ask->shard);
+        part->sku_hashes = ask->sku_hashes + first;
+        part->indexes = ask->indexes + first;
+        part->sku_hash_count = stage_min(count - first, piece);
+        part->brief = ask->brief;
+    }
+    return STATUS_OK;
+}
+
+static enum status stock_reply(void *stage, struct stage_env *env,
+                               const struct recommend_ask *ask,
+                               const struct recommend_reply *reply,
+                               struct coverage_range *effect)
+{
+    struct stage_stock *self = stage;
+    bool any_stock = env->plan->stock == RECOMMEND_STOCK_NONE || MUTANT(stock_unchecked);
+    effect->candidates = ask->sku_hash_count;
+    if (reply->status == STATUS_TOO_LARGE) {
+        effect->outcome = COVERAGE_NONE;
+        return stock_split(env, ask);
+    }
+    if (reply->status != STATUS_OK) {
+        return STATUS_OK;
+    }
+    if (reply->availability_count != ask->sku_hash_count) {
+        effect->outcome = COVERAGE_PARTIAL;
+        return STATUS_OK;
+    }
+    const struct recommend_reply *copy = arena_copy(env->arena, reply, sizeof *reply);
+    for (uint32_t i = 0; i < ask->sku_hash_count; i++) {
+        struct stock_item *item = &self->current.items[ask->indexes[i]];
+        item->stock = &reply->availabilities[i];
+        item->sku = item->stock->found ? item->stock->sku : NULL;
+        item->reply = copy;
+        item->shard = ask->shard;
+        item->sellable =
+            item->sku != NULL &&
+            (any_stock ? item->sku->state == SKU_STATE_ACTIVE : item->stock->sellable);
+    }
+    return stage_allocated(copy);
+}
+
+const struct stage_ops stage_stock_ops = {.start = stock_start, .reply = stock_reply};

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads a batch of candidates from their owners: the SKU and its live stock. */
+#ifndef SOUK_SERVER_PIPELINE_STOCK_H
+#define SOUK_SERVER_PIPELINE_STOCK_H
+
+#include "server/pipeline/candidates.h"
+#include "server/pipeline/references.h"
+
+struct stock_item {
+    uint64_t sku_hash;
+    struct candidate candidate;                 /* no item for a reference */
+    const struct inventory_availability *stock; /* NULL: the owner did not reply */
+    const struct inventory_sku *sku;            /* NULL: unknown */
+    const struct recommend_reply *reply;
+    unsigned shard;
+    bool sellable; /* as the request's stock mode defines it */
+};
+
+/* The references, if this batch has them, and then the candidates. */
+struct stock_batch {
+    struct stock_item *items;
+    uint32_t reference_count;
+    uint32_t count;
+};
+
+struct stage_stock {
+    const struct candidate_batch *batch;
+    const struct stage_targeting *targeting;
+    const struct stage_references *references;
+    const struct stage_candidates *candidates;
+
+    struct stock_batch current;
+    struct stock_batch first;
+    uint32_t batch_count;
+};
+
+/* NULL if the SKU is no reference that has been requested. */
+const struct stock_item *stock_reference(const struct stage_stock *stock,
+                                         uint64_t sku_hash);
+
+#endif

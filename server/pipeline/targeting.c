@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/pipeline/targeting.h"
+
+#include "shard/merchandising/document.h"
+#include "shard/merchandising/segment.h"
+
+static bool rule_fits(const struct stage_history *history,
+                      const struct recommend_plan *plan, const struct rule *rule)
+{
+    if (plan->only_exclusions) {
+        return rule->action == RULE_EXCLUDE;
+    }
+    if (rule->action == RULE_PIN) {
+        return rule->position <= plan->count;
+    }
+    return rule->action != RULE_CAP || (history->read && history->impressions.count > 0);
+}
+
+static void targeting_select(struct stage_targeting *self,
+                             const struct recommend_plan *plan)
+{
+    const struct rules *rules = plan->merchandising->rules;
+    const struct rule_set *set =
+        rules_of_placement(plan->merchandising, plan->placement->name);
+    for (uint32_t i = 0; (i = rule_set_next(rules, set, i)) < rules->count; i++) {
+        const struct rule *rule = &rules->entries[i];
+        if (!rule_fits(self->history, plan, rule) ||
+            !targeting_matches(&rule->targeting, &self->visit)) {
+            continue;
+        }
+        rule_set_add(&self->selected, i);
+        self->rules = rules;
+        self->has_pins |= rule->action == RULE_PIN;
+        self->reorders |= rule->action == RULE_BOOST || rule->action == RULE_BURY ||
+                          (rule->action == RULE_PIN && rule->sku_id_count == 0);
+        self->personal |= rule->targeting.personal || rule->action == RULE_CAP;
+    }
+}
+
+static enum status targeting_evaluate(struct stage_targeting *self,
+                                      const struct stage_env *env)
+{
+    const struct merchandising *document = env->plan->merchandising;
+    const struct facts *facts = self->history->facts;
+    visit_init(&self->visit, document, &env->plan->context, env->wall_ms);
+    if (self->history->consents && context_facts_wanted(env->plan) != 0) {
+        self->facts_missing = facts == NULL || facts->digest != NULL;
+        if (!self->facts_missing &&
+            segments_visit(document, facts, env->arena, &self->visit) != STATUS_OK) {
+            return STATUS_TOO_LARGE;
+        }
+    }
+    if (document->rules != NULL) {
+        targeting_select(self, env->plan);
+    }
+    if (self->rules != NULL) {
+        self->cost = document->item_cost;
+    }
+    self->reads_attributes = document->item_cost.attributes;
+    return STATUS_OK;
+}
+
+static enum status targeting_start(void *stage, struct stage_env *env)
+{
+    struct stage_targeting *self = stage;
+    const struct stage_preferences *preferences = self->preferences;
+    const struct recommend_plan *plan = env->plan;
+    if (plan->merchandising != NULL) {
+        TRY(targeting_evaluate(self, env));
+    }
+    /* Given items that fail a preference are not dropped, but reordered to the end. */
+    self->reorders |=
+        preferences->boosts != 0 || (preferences->count > 0 && plan->given_count > 0);
+    filter_cost_add(&self->cost, preferences->filter_text);
+    self->cost.tests += preferences->cost.tests;
+    self->cost.searches += preferences->cost.searches;
+    self->reads_attributes |= self->cost.attributes || preferences->cost.attributes ||
+                              (plan->diversity == RECOMMEND_DIVERSITY_ATTRIBUTE &&
+                               plan->diversity_group_items_max > 0);
+    return STATUS_OK;
+}
+
+static bool targeting_costly(const void *stage, const struct stage_env *env)
+{
+    const struct stage_targeting *self = stage;
+    return segments_work(env->plan->merchandising, self->history->facts) >
+           FILTER_SLICE_WORK;
+}
+
+const struct stage_ops stage_targeting_ops = {.start = targeting_start,
+                                              .costly = targeting_costly};

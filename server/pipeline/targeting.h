@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Evaluates the actor's segments and selects the merchandising rules that apply to the request. */
+#ifndef SOUK_SERVER_PIPELINE_TARGETING_H
+#define SOUK_SERVER_PIPELINE_TARGETING_H
+
+#include "server/pipeline/history.h"
+#include "server/pipeline/preferences.h"
+#include "shard/merchandising/rules.h"
+
+struct stage_targeting {
+    const struct stage_history *history;
+    const struct stage_preferences *preferences;
+
+    struct visit visit;        /* set only if there is a document */
+    const struct rules *rules; /* NULL: none applies */
+    struct rule_set selected;
+    bool reorders; /* rules or preferences may change the order */
+    bool has_pins;
+    bool personal;           /* a selected rule depends on the actor */
+    bool facts_missing;      /* segments could not be evaluated */
+    struct filter_cost cost; /* of all conditions that a candidate is tested against */
+    bool reads_attributes;   /* a condition, a promotion or the diversity limit may */
+};
+
+#endif

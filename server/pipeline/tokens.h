@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the attribute tokens of the seeds, before the first tier that searches by CONTENT. */
+#ifndef SOUK_SERVER_PIPELINE_TOKENS_H
+#define SOUK_SERVER_PIPELINE_TOKENS_H
+
+#include "server/pipeline/seeds.h"
+#include "server/pipeline/tier.h"
+
+struct stage_tokens {
+    const struct tier *tier;
+    const struct stage_seeds *seeds;
+
+    struct recommend_tokens of_seed[CONTENT_SEEDS_MAX];
+    uint32_t count; /* 0: not read */
+};
+
+#endif

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "shard/base/feature_level.h"
+#include "tests/unit/merchandising/document_json.h"
+#include "tests/unit/pipeline/flow_world.h"
+
+struct shop {
+    struct world world;
+    struct recommend_plan plan; /* ten trending items */
+    struct recommend_flow flow;
+    unsigned order[40]; /* the SKUs as they trend without rules */
+};
+
+static void shop_open(struct shop *shop, unsigned shards)
+{
+    world_init(&shop->world,
+               &(struct world_options){.customer_shards = shards, .sku_shards = shards});
+    shop->plan = world_plan_of(&shop->world, PLACEMENT_TRENDING);
+    shop->plan.count = 40;
+    world_ask(&shop->world, &shop->plan, &shop->flow);
+    for (unsigned i = 0; i < 40; i++) {
+        shop->order[i] =
+            world_sku_of(&shop->world, shop->flow.answer.items[i].item->sku_hash);
+    }
+    shop->plan = world_plan_of(&shop->world, PLACEMENT_TRENDING);
+}
+
+static void shop_close(struct shop *shop)
+{
+    merchandising_unpin(shop->plan.merchandising);
+    world_close(&shop->world);
+}
+
+static const char *id_at(const struct shop *shop, unsigned place)
+{
+    return shop->world.ids[shop->order[place]];
+}
+
+__attribute__((format(printf, 2, 3))) static void shop_rules(struct shop *shop,
+                                                             const char *format, ...)
+{
+    char rules[2048], json[sizeof rules + 16];
+    struct problem problem = {0};
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(rules, sizeof rules, format, arguments);
+    va_end(arguments);
+    (void)snprintf(json, sizeof json, "{'rules': [%s]}", rules);
+    merchandising_unpin(shop->plan.merchandising);
+    shop->plan.merchandising = document_from_json(json, &problem);
+    EXPECT_STRING(problem.message, "");
+}
+
+/* The answer, as the places that its items have without rules. */
+static const char *shop_ask(struct shop *shop)
+{
+    static char text[256];
+    size_t size = 0;
+    shop->plan.soft_us = shop->plan.grace_us =
+        shop->world.now.monotonic_us + WORLD_SOFT_US;
+    world_ask(&shop->world, &shop->plan, &shop->flow);
+    EXPECT_OK(shop->flow.status);
+    text[0] = '\0';
+    for (uint32_t i = 0; i < shop->flow.answer.count; i++) {
+        const struct recommend_shown *shown = &shop->flow.answer.items[i];
+        unsigned place = 0;
+        while (place < 40 &&
+               shop->world.hashes[shop->order[place]] != shown->item->sku_hash) {
+            place++;
+        }
+        size += (size_t)snprintf(text + size, sizeof text - size, i > 0 ? " %u" : "%u",
+                                 place);
+        EXPECT(i == 0 || shop->plan.given_count > 0 || shown->score <= shown[-1].score);
+    }
+    return text;
+}
+
+TEST(recommend_rules, boosts_divide_and_buries_multiply_a_position)
+{
+    for (unsigned shards = 1; shards <= 3; shards += 2) {
+        struct shop shop;
+        shop_open(&shop, shards);
+        shop.world.stock[shop.order[11]] = 9000;
+        shop_rules(
+            &shop,
+            "{'name': 'over', 'items': 'stock.available > 5000', 'boost': 3},"
+            "{'name': 'down', 'items': 'sku_id = %s', 'bury': 2},"
+            "{'name': 'more', 'items': 'sku_id = %s', 'bury': 3},"
+            "{'name': 'last', 'items': 'sku_id = %s OR sku_id = %s', 'boost': 1000}",
+            id_at(&shop, 0), id_at(&shop, 0), id_at(&shop, 29), id_at(&shop, 39));
+        EXPECT_STRING(shop_ask(&shop), "29 1 2 11 3 4 5 0 6 7");
+        EXPECT_EQ(shop.flow.answer.items[7].verdict.rule_count, 2);
+        EXPECT_EQ(shop.flow.budget.phases[RECOMMEND_RANK].rounds, 1);
+        shop_close(&shop);
+    }
+}
+
+TEST(recommend_rules, a_pin_obeys_stock_the_cart_and_exclusions)
+{
+    struct shop shop;
+    shop_open(&shop, 3);
+    shop_rules(&shop,
+               "{'name': 'p', 'pin': 3, 'items': 'sku_id = nothing OR sku_id = %s OR "
+               "sku_id = %s OR sku_id = %s'},"
+               "{'name': 'q', 'pin': 3, 'items': 'sku_id = %s'},"
+               "{'name': 'far', 'pin': 11, 'items': 'sku_id = %s'},"
+               "{'name': 'x', 'exclude': true, 'when': 'context.device = tv',"
+               " 'items': 'sku_id = %s'}",
+               id_at(&shop, 39), id_at(&shop, 38), id_at(&shop, 0), id_at(&shop, 5),
+               id_at(&shop, 37), id_at(&shop, 0));
+    EXPECT_STRING(shop_ask(&shop), "0 1 39 2 3 4 5 6 7 8");
+    EXPECT(shop.flow.answer.items[2].verdict.pinned);
+    shop.world.stock[shop.order[39]] = 0;
+    EXPECT_STRING(shop_ask(&shop), "0 1 38 2 3 4 5 6 7 8");
+    shop.plan.excluded = &shop.world.hashes[shop.order[38]];
+    shop.plan.excluded_count = 1;
+    EXPECT_STRING(shop_ask(&shop), "1 2 0 3 4 5 6 7 8 9");
+    shop.plan.context.device = slice_from_string("tv");
+    EXPECT_STRING(shop_ask(&shop), "1 2 5 3 4 6 7 8 9 10");
+    EXPECT_EQ(shop.flow.selection.dropped_by_rule[3], 1);
+    shop_close(&shop);
+}
+
+TEST(recommend_rules, a_pin_by_condition_takes_the_best_match_and_its_group)
+{
+    struct shop shop;
+    shop_open(&shop, 3);
+    shop.world.stock[shop.order[20]] = shop.world.stock[shop.order[25]] = 9000;
+    for (unsigned i = 0; i < shop.world.sku_count; i++) {
+        shop.world.sku[i].brand = shop.world.sku[i].sku_id;
+    }
+    shop.world.sku[shop.order[20]].brand = slice_from_string("one");
+    shop.world.sku[shop.order[0]].brand = slice_from_string("one");
+    shop.plan.diversity = RECOMMEND_DIVERSITY_BRAND;
+    shop.plan.diversity_group_items_max = 1;
+    shop_rules(&shop, "{'name': 'b', 'pin': 10, 'items': 'stock.available > 5000'},"
+                      "{'name': 'a', 'pin': 1, 'items': 'stock.available > 5000'}");
+    EXPECT_STRING(shop_ask(&shop), "25 1 2 3 4 5 6 7 8 20");
+    shop_close(&shop);
+}
+
+TEST(recommend_rules, given_items_are_reordered_and_none_is_dropped)
+{
+    struct shop shop;
+    uint64_t given[6];
+    shop_open(&shop, 3);
+    for (unsigned i = 0; i < 6; i++) {
+        given[i] = shop.world.hashes[shop.order[5 - i]];
+    }
+    shop.world.stock[shop.order[1]] = 0;
+    shop.plan.given = given;
+    shop.plan.count = shop.plan.given_count = 6;
+    shop_rules(&shop,
+               "{'name': 'x', 'exclude': true, 'items': 'sku_id = %s'},"
+               "{'name': 'p', 'pin': 6, 'items': 'sku_id = %s OR sku_id = %s'},"
+               "{'name': 'b', 'boost': 9, 'items': 'sku_id = %s'}",
+               id_at(&shop, 0), id_at(&shop, 30), id_at(&shop, 2), id_at(&shop, 5));
+    EXPECT_STRING(shop_ask(&shop), "5 3 4 2 0 1");
+    shop_close(&shop);
+}
+
+TEST(recommend_rules, an_exclusion_that_has_acted_is_sent_to_the_shards)
+{
+    struct shop shop;
+    shop_open(&shop, 3);
+    shop.plan.feature_level = FEATURE_LEVEL_2;
+    shop.world.sku[shop.order[39]].brand = slice_from_string("one");
+    shop_rules(&shop, "{'name': 'x', 'exclude': true, 'items': 'NOT brand = one'},"
+                      "{'name': 'idle', 'exclude': true, 'items': 'brand = two'}");
+    EXPECT_STRING(shop_ask(&shop), "39");
+    EXPECT_SLICE(shop.flow.pushdown.filter, slice_from_string("NOT (NOT brand = one)"));
+    shop_close(&shop);
+}
+
+TEST(recommend_rules, an_upsell_costs_more_but_at_most_twice_as_much_in_one_category)
+{
+    static const struct inventory_money prices[] = {
+        {"EUR", 10, 600000000}, {"EUR", 10, 600000000}, {"EUR", 21, 200000000},
+        {"EUR", 21, 210000000}, {"USD", 15, 0},         {"EUR", 15, 0}};
+    const struct slice category = slice_from_string("5\" \\ tablets");
+    struct shop shop;
+    shop_open(&shop, 3);
+    shop.plan.placement = placement_at(PLACEMENT_UPSELL);
+    shop.plan.seeds = &shop.world.hashes[shop.order[0]];
+    shop.plan.seed_count = 1;
+    EXPECT_STRING(shop_ask(&shop), "");
+    for (unsigned i = 0; i < 6; i++) {
+        struct inventory_sku *sku = &shop.world.sku[shop.order[i]];
+        sku->price = prices[i];
+        sku->categories = &category;
+        sku->category_count = i < 5;
+    }
+    EXPECT_STRING(shop_ask(&shop), "2");
+    shop_close(&shop);
+}
+
+/* 1,000 rules of 36 tests each. The first three act. */
+static void shop_costly_rules(struct shop *shop)
+{
+    static const char *const actions[] = {"'boost': 1000", "'pin': 3", "'exclude': true"};
+    static const unsigned places[] = {15, 12, 1};
+    struct buffer json = {0};
+    struct problem problem = {0};
+    buffer_append_slice(&json, slice_from_string("{'rules': ["));
+    for (unsigned rule = 0; rule < RULES_MAX; rule++) {
+        char text[128];
+        (void)snprintf(text, sizeof text, "%s{'name': 'r%u', %s, 'items': 'sku_id = %s",
+                       rule > 0 ? "," : "", rule, actions[rule % 3],
+                       rule < 3 ? id_at(shop, places[rule]) : "none");
+        buffer_append_slice(&json, slice_from_string(text));
+        for (unsigned test = 0; test < 35; test++) {
+            buffer_append_slice(&json, slice_from_string(" OR name:zz"));
+        }
+        buffer_append(&json, "'}", 2);
+    }
+    buffer_append(&json, "]}", 3);
+    shop->plan.merchandising = document_from_json((const char *)json.data, &problem);
+    EXPECT_STRING(problem.message, "");
+    buffer_close(&json);
+}
+
+TEST(recommend_rules, costly_rules_pause_the_flow_and_give_the_same_answer)
+{
+    struct shop shop;
+    shop_open(&shop, 3);
+    shop.world.tables.offloads = true;
+    EXPECT_STRING(shop_ask(&shop), "0 1 2 3 4 5 6 7 8 9");
+    EXPECT_EQ(shop.world.work_slices, 0);
+    shop_costly_rules(&shop);
+    EXPECT_STRING(shop_ask(&shop), "15 0 12 2 3 4 5 6 7 8");
+    EXPECT(shop.world.work_slices > 10); /* of 30 candidates, two fit into one */
+    shop.world.tables.offloads = false;
+    shop.world.work_slices = 0;
+    EXPECT_STRING(shop_ask(&shop), "15 0 12 2 3 4 5 6 7 8");
+    EXPECT_EQ(shop.world.work_slices, 0);
+    shop_close(&shop);
+}
