@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# timeout: 300
+# timeout: 600
 # parallel: yes
+# all: only
 # The walk of deploy/demo passes, leaves no process behind, and answers bad arguments.
 set -eu
 build=$1

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
+# targets: soukd souk shoppers souk-check
 # timeout: 900
 # all: only
 # A cluster of an earlier release is upgraded, rolled back, upgraded and finalized, under load.

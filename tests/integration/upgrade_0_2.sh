@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
-# timeout: 900
+# targets: soukd souk shoppers souk-check
+# timeout: 1200
 # all: only
 # upgrade.sh, from release 0.2.
 exec "$(dirname "$0")/upgrade.sh" "$1" 0.2

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Prints the directory that holds soukd and souk of a release, for compatibility tests.
 #     released.sh BUILD [0.1|0.2]     builds the release from git history beside BUILD, once
+#     released.sh --available [0.1|0.2]   only tells, by its exit code, whether that is possible
 # SOUK_RELEASED_BIN (0.1) and SOUK_RELEASED_0_2_BIN name existing builds instead.
 # Exit 77: the history lacks the release.
 set -eu
@@ -15,15 +16,16 @@ case $release in
     ;;
 esac
 if [ -n "$existing" ]; then
-    echo "$existing"
+    [ "$1" = --available ] || echo "$existing"
     exit 0
 fi
 top=$(cd "$(dirname "$0")/../.." && pwd)
-work=$(cd "$1/.." && pwd)/released-$release
 if ! git -C "$top" cat-file -e "$commit^{commit}" 2> /dev/null; then
     echo "probe failed: commit $commit is not in this clone; run git fetch --unshallow"
     exit 77
 fi
+[ "$1" != --available ] || exit 0
+work=$(cd "$1/.." && pwd)/released-$release
 mkdir -p "$work/source"
 exec 9> "$work/lock"
 flock 9

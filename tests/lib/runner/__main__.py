@@ -18,7 +18,8 @@ def parse():
         prog="tests/run",
         description="Builds what the tests need and runs them.",
         epilog="NAME is a group (check, unit, unit-asan, fuzz, interop, ...), or part of the "
-               "name of a program, a script, or one test. Programs are then taken from the "
+               "name of a program, a script, or one test. GROUP/NAME.sh is exactly that "
+               "script. Programs are then taken from the "
                "release build alone; say unit-asan/NAME for the other. A NAME also selects "
                "tests that otherwise run only with --all, and builds only what they need.")
     parser.add_argument("names", nargs="*", metavar="NAME")
@@ -56,7 +57,8 @@ def groups_wanted(options):
 
 
 def is_named(job, names):
-    return any(name == job.group or name in job.full_name for name in names)
+    return any(name in (job.group, f"{job.full_name}.sh") or name in job.full_name
+               for name in names)
 
 
 def test_names(job, names):

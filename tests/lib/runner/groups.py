@@ -73,7 +73,7 @@ def check_jobs():
     for path in executables(places.TESTS / "check", "*.py"):
         command = ["/usr/bin/python3", str(path)]
         needs = {"release": CHECK_TARGETS[path.stem]} if path.stem in CHECK_TARGETS else {}
-        # Without its cache, clang-tidy alone takes about five minutes of one core.
+        # Without its cache, clang-tidy alone takes about three minutes of one core.
         timeout_s = places.TIMEOUT_S * (4 if path.stem == "lint" else 1)
         found.append(jobs.Job("check", path.stem, command, "script", needs=needs,
                               timeout_s=timeout_s, length_s=timeout_s))

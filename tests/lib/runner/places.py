@@ -8,21 +8,21 @@ TESTS = TOP / "tests"
 BUILD = pathlib.Path(os.environ.get("SOUK_BUILD_ROOT") or TOP / "build").resolve()
 LOGS = BUILD / "test-logs"
 
-# Seconds on two cores for plain `tests/run`, together 12 minutes from an empty build folder
+# Seconds on two cores for plain `tests/run`, together 15 minutes from an empty build folder
 # and an empty ccache. A group over its budget is marked in the closing table; it does not
 # fail, because a shared machine is not the fault of the code.
 BUDGET_S = {
-    "build": 280,
-    "check": 30,
-    "unit": 45,
-    "unit-asan": 150,
-    "sim": 30,
+    "build": 400,
+    "check": 105,
+    "unit": 85,
+    "unit-asan": 115,
+    "sim": 50,
     "crash": 15,
     "golden": 5,
     "install": 5,
     "interop": 45,
-    "demo": 45,
-    "integration": 70,
+    "demo": 25,
+    "integration": 50,
 }
 
 JOBS = int(os.environ.get("SOUK_JOBS") or max(1, len(os.sched_getaffinity(0))))
