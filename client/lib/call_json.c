@@ -12,13 +12,14 @@
 struct json_method {
     struct call_method base;
     unsigned format;
+    const struct message_json_rows *rows; /* of call_json_tree */
 };
 
 /* A request that is known to be valid before its call starts. */
 struct json_prepared {
     struct arena *arena; /* holds the other members */
     struct json_request request;
-    struct call_method *method;
+    struct json_method *method;
 };
 
 /* The soft budget of a request that has one, else 0. */
@@ -72,7 +73,7 @@ static void tree_decode(struct call *call, const ProtobufCMessage *response,
 {
     const struct json_method *method = (const void *)call_method(call);
     ((struct tree_reply *)out_reply)->response =
-        message_json_tree(response, method->format);
+        message_json_tree(response, method->format, method->rows);
 }
 
 static void json_deliver(rpc_function *done, void *context, const void *reply,
@@ -124,7 +125,8 @@ enum souk_code souk_json_call(struct souk_client *client,
     arena_init(&arena, NULL, 0, 0);
     enum souk_code code = json_prepare(client, request, &prepared, out_error);
     if (code == SOUK_OK) {
-        code = call_wait(client, prepared.method, &prepared, options, &reply, out_error);
+        code = call_wait(client, &prepared.method->base, &prepared, options, &reply,
+                         out_error);
     }
     if (code == SOUK_OK) {
         *out_reply = reply;
@@ -136,8 +138,7 @@ enum souk_code souk_json_call(struct souk_client *client,
 enum souk_code call_json_tree(struct souk_client *client,
                               const struct souk_json_request *request,
                               const struct souk_call_options *options,
-                              struct call_json_tree *out_tree,
-                              struct souk_error *out_error)
+                              struct call_json_tree *tree, struct souk_error *out_error)
 {
     struct arena arena;
     struct json_prepared prepared = {.arena = &arena};
@@ -145,13 +146,16 @@ enum souk_code call_json_tree(struct souk_client *client,
     arena_init(&arena, NULL, 0, 0);
     enum souk_code code = json_prepare(client, request, &prepared, out_error);
     if (code == SOUK_OK) {
-        prepared.method->reply_size = sizeof(struct tree_reply);
-        prepared.method->decode = tree_decode;
-        code = call_wait(client, prepared.method, &prepared, options, &reply, out_error);
+        prepared.method->rows = tree->rows;
+        prepared.method->base.reply_size = sizeof(struct tree_reply);
+        prepared.method->base.decode = tree_decode;
+        code = call_wait(client, &prepared.method->base, &prepared, options, &reply,
+                         out_error);
     }
     if (code == SOUK_OK) {
         const struct tree_reply *whole = reply;
-        *out_tree = (struct call_json_tree){whole->response, whole->answer.replayed};
+        tree->response = whole->response;
+        tree->replayed = whole->answer.replayed;
     }
     souk_reply_free(reply);
     arena_close(&arena);
@@ -168,8 +172,8 @@ void souk_json_call_start(struct souk_client *client,
     struct souk_error error = SOUK_ERROR_INIT;
     arena_init(&arena, NULL, 0, 0);
     if (json_prepare(client, request, &prepared, &error) == SOUK_OK) {
-        call_start(client, prepared.method, &prepared, options, (rpc_function *)done,
-                   context);
+        call_start(client, &prepared.method->base, &prepared, options,
+                   (rpc_function *)done, context);
     } else {
         done(context, NULL, &error);
     }

@@ -4,8 +4,11 @@
 #define SOUK_CLIENT_LIB_CALL_JSON_H
 
 #include "client/include/souk/json.h"
+#include "proto/json/message_json.h"
 
 struct call_json_tree {
+    const struct message_json_rows
+        *rows;               /* set by the caller; runs on a thread of the library */
     struct json_t *response; /* a new jansson value; NULL if a string is not UTF-8 */
     bool replayed;
 };
@@ -13,7 +16,6 @@ struct call_json_tree {
 enum souk_code call_json_tree(struct souk_client *client,
                               const struct souk_json_request *request,
                               const struct souk_call_options *options,
-                              struct call_json_tree *out_tree,
-                              struct souk_error *out_error);
+                              struct call_json_tree *tree, struct souk_error *out_error);
 
 #endif

@@ -48,8 +48,17 @@ void message_json_write(const ProtobufCMessage *message, unsigned format,
 /* The same as a NUL-terminated text in `arena`. */
 const char *message_json_text(const ProtobufCMessage *message, unsigned format,
                               struct arena *arena);
+/* Replaces each element of one repeated field of the outermost message as soon as it is built, so
+ * that a long list is never in memory twice. `replace` borrows `row` and returns a new reference. */
+struct message_json_rows {
+    const char *field;
+    struct json_t *(*replace)(void *context, struct json_t *row);
+    void *context;
+};
+
 /* The same as a new jansson value, at a fraction of the cost of parsing that text. NULL if a
- * string is not UTF-8. */
-struct json_t *message_json_tree(const ProtobufCMessage *message, unsigned format);
+ * string is not UTF-8. `rows` may be NULL. */
+struct json_t *message_json_tree(const ProtobufCMessage *message, unsigned format,
+                                 const struct message_json_rows *rows);
 
 #endif

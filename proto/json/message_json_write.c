@@ -20,6 +20,8 @@ struct writer {
     struct buffer *out;
     unsigned format;
     size_t depth;
+    const struct message_json_rows *rows;       /* of a tree */
+    const ProtobufCFieldDescriptor *rows_field; /* NULL: none */
 };
 
 static void write_text(struct writer *writer, const char *text)
@@ -356,9 +358,13 @@ static json_t *tree_field(struct writer *writer, const ProtobufCMessage *message
     }
     json_t *array = json_array();
     for (size_t i = 0; i < values.count; i++) {
-        if (json_array_append_new(
-                array, tree_value(writer, field, values.first + i * values.stride)) !=
-            0) {
+        json_t *value = tree_value(writer, field, values.first + i * values.stride);
+        if (value != NULL && field == writer->rows_field) {
+            json_t *row = value;
+            value = writer->rows->replace(writer->rows->context, row);
+            json_decref(row);
+        }
+        if (json_array_append_new(array, value) != 0) {
             json_decref(array);
             return NULL;
         }
@@ -394,11 +400,16 @@ static json_t *tree_message(struct writer *writer, const ProtobufCMessage *messa
 
 /* NOLINTEND(misc-no-recursion) */
 
-json_t *message_json_tree(const ProtobufCMessage *message, unsigned format)
+json_t *message_json_tree(const ProtobufCMessage *message, unsigned format,
+                          const struct message_json_rows *rows)
 {
     struct buffer text = {0};
-    json_t *tree =
-        tree_message(&(struct writer){.out = &text, .format = format}, message);
+    struct writer writer = {.out = &text, .format = format, .rows = rows};
+    if (rows != NULL) {
+        writer.rows_field = protobuf_c_message_descriptor_get_field_by_name(
+            message->descriptor, rows->field);
+    }
+    json_t *tree = tree_message(&writer, message);
     buffer_close(&text);
     return tree;
 }

@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "client/lib/call_json.h"
 #include "client/lib/error.h"
 #include "shard/base/buffer.h"
 
@@ -112,19 +113,28 @@ enum command_exit rpc_command_bind(struct cli *cli, const struct rpc_command *rp
 
 /* --- The call and its output ---------------------------------------------------------- */
 
-/* Renders the rows of one response that pass the filter, up to `left` of them. */
+struct row_renderer {
+    const struct output *output;
+    const struct view *view;
+};
+
+static json_t *row_render(void *context, json_t *message)
+{
+    const struct row_renderer *renderer = context;
+    return view_render(renderer->output, renderer->view, message);
+}
+
+/* Appends the rendered rows of one response that pass the filter, up to `left` of them. */
 static int64_t rows_append(struct cli *cli, const struct rpc_command *rpc,
                            const json_t *response, int64_t left, json_t *rows)
 {
-    const json_t *messages = json_object_get(response, rpc->result);
+    const json_t *page = json_object_get(response, rpc->result);
     int64_t count = 0;
-    for (size_t i = 0; i < json_array_size(messages) && count < left; i++) {
-        json_t *row = view_render(&cli->output, rpc->view, json_array_get(messages, i));
-        if (rpc->filter == NULL || rpc->filter(cli, row)) {
-            json_array_append(rows, row);
+    for (size_t i = 0; i < json_array_size(page) && count < left; i++) {
+        if (rpc->filter == NULL || rpc->filter(cli, json_array_get(page, i))) {
+            json_array_append(rows, json_array_get(page, i));
             count++;
         }
-        json_decref(row);
     }
     return count;
 }
@@ -201,8 +211,12 @@ static enum command_exit rpc_command_call(struct cli_pager *pager,
 
 enum command_exit rpc_command_run(struct cli *cli, const struct rpc_command *rpc)
 {
-    struct cli_pager pager = {
-        .cli = cli, .method = rpc->method, .request = json_object()};
+    const struct message_json_rows rows = {
+        rpc->result, row_render, &(struct row_renderer){&cli->output, rpc->view}};
+    struct cli_pager pager = {.cli = cli,
+                              .method = rpc->method,
+                              .request = json_object(),
+                              .rows = rpc->rows != NULL ? &rows : NULL};
     enum command_exit result = rpc_command_bind(cli, rpc, pager.request);
     if (result == COMMAND_OK) {
         result = rpc_command_call(&pager, rpc);

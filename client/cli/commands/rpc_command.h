@@ -20,7 +20,7 @@ typedef bool rpc_command_check(struct cli *cli, json_t *request);
 /* Returns whether a rendered row is wanted. */
 typedef bool rpc_command_filter(const struct cli *cli, const json_t *row);
 /* Prints `shown` (the rendered message, or an array of rows) and returns the exit code.
- * `response` is the last one received. Both are borrowed. */
+ * `response` is the last one received, with any rows rendered. Both are borrowed. */
 typedef enum command_exit rpc_command_show(struct cli *cli, json_t *shown,
                                            const json_t *response);
 

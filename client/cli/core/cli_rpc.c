@@ -9,7 +9,8 @@
 
 static enum command_exit rpc_call(struct cli *cli, const char *method, unsigned format,
                                   const struct souk_call_options *options,
-                                  json_t *request, json_t **out_response)
+                                  const struct message_json_rows *rows, json_t *request,
+                                  json_t **out_response)
 {
     char *text = json_dumps(request, JSON_COMPACT);
     /* A command that writes may read as well, and a read takes no idempotency key. */
@@ -22,7 +23,7 @@ static enum command_exit rpc_call(struct cli *cli, const char *method, unsigned 
         .request_id = request_id,
         .request_time_ms = request_id != NULL ? cli->request_time_ms : 0,
     };
-    struct call_json_tree reply;
+    struct call_json_tree reply = {.rows = rows};
     enum command_exit result = COMMAND_OK;
     if (text == NULL) {
         /* json_pack returns NULL for such a string. */
@@ -49,14 +50,14 @@ static enum command_exit rpc_call(struct cli *cli, const char *method, unsigned 
 enum command_exit cli_rpc_as(struct cli *cli, const char *method, unsigned format,
                              json_t *request, json_t **out_response)
 {
-    return rpc_call(cli, method, format, NULL, request, out_response);
+    return rpc_call(cli, method, format, NULL, NULL, request, out_response);
 }
 
 enum command_exit cli_rpc_within(struct cli *cli, const char *method, int64_t deadline_ms,
                                  json_t *request, json_t **out_response)
 {
     const struct souk_call_options options = {.deadline_ms = deadline_ms};
-    return rpc_call(cli, method, CLI_JSON_FORMAT, &options, request, out_response);
+    return rpc_call(cli, method, CLI_JSON_FORMAT, &options, NULL, request, out_response);
 }
 
 enum command_exit cli_rpc_try(struct cli *cli, const char *method, json_t *request,
@@ -83,8 +84,8 @@ bool cli_pager_next(struct cli_pager *pager)
         json_decref(pager->response);
         pager->response = NULL;
     }
-    pager->result = cli_rpc_try(pager->cli, pager->method, json_incref(pager->request),
-                                &pager->response);
+    pager->result = rpc_call(pager->cli, pager->method, CLI_JSON_FORMAT, NULL,
+                             pager->rows, json_incref(pager->request), &pager->response);
     return pager->result == COMMAND_OK;
 }
 

@@ -34,8 +34,9 @@ struct cli_pager {
     struct cli *cli;
     const char *method;
     json_t *request;
-    json_t *response;         /* the current page */
-    enum command_exit result; /* as of cli_rpc_try */
+    const struct message_json_rows *rows; /* may be set: replaces the rows of each page */
+    json_t *response;                     /* the current page */
+    enum command_exit result;             /* as of cli_rpc_try */
 };
 /* Fetches the next page. Returns false after the last one, which stays in `response`, and on
  * failure. A response without next_page_token is the only page. */

@@ -25,7 +25,7 @@ static const char *text_of(const ProtobufCMessage *message, unsigned format)
     snprintf(text, sizeof text, "%.*s", (int)out.size, (const char *)out.data);
     /* The tree must be what that text parses to. */
     json_t *parsed = json_loadb((const char *)out.data, out.size, JSON_DECODE_ANY, NULL);
-    json_t *tree = message_json_tree(message, format);
+    json_t *tree = message_json_tree(message, format, NULL);
     EXPECT(json_equal(tree, parsed));
     json_decref(tree);
     json_decref(parsed);
