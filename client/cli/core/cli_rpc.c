@@ -7,9 +7,14 @@
 #include "client/lib/call_json.h"
 #include "client/lib/error.h"
 
-static enum command_exit rpc_call(struct cli *cli, const char *method, unsigned format,
-                                  const struct souk_call_options *options,
-                                  const struct message_json_rows *rows, json_t *request,
+struct rpc_options {
+    unsigned format;
+    struct souk_call_options call;
+    const struct message_json_rows *rows;
+};
+
+static enum command_exit rpc_call(struct cli *cli, const char *method,
+                                  struct rpc_options options, json_t *request,
                                   json_t **out_response)
 {
     char *text = json_dumps(request, JSON_COMPACT);
@@ -19,18 +24,18 @@ static enum command_exit rpc_call(struct cli *cli, const char *method, unsigned 
     const struct souk_json_request call = {
         .method = method,
         .json = text,
-        .format = format,
+        .format = options.format,
         .request_id = request_id,
         .request_time_ms = request_id != NULL ? cli->request_time_ms : 0,
     };
-    struct call_json_tree reply = {.rows = rows};
+    struct call_json_tree reply = {.rows = options.rows};
     enum command_exit result = COMMAND_OK;
     if (text == NULL) {
         /* json_pack returns NULL for such a string. */
         result = cli_usage(cli, "an argument is not valid UTF-8");
     } else if (cli_client(cli) == NULL) {
         result = COMMAND_USAGE;
-    } else if (call_json_tree(cli->client, &call, options, &reply, &cli->error) !=
+    } else if (call_json_tree(cli->client, &call, &options.call, &reply, &cli->error) !=
                SOUK_OK) {
         result = COMMAND_FAILED;
     } else {
@@ -50,14 +55,16 @@ static enum command_exit rpc_call(struct cli *cli, const char *method, unsigned 
 enum command_exit cli_rpc_as(struct cli *cli, const char *method, unsigned format,
                              json_t *request, json_t **out_response)
 {
-    return rpc_call(cli, method, format, NULL, NULL, request, out_response);
+    return rpc_call(cli, method, (struct rpc_options){.format = format}, request,
+                    out_response);
 }
 
 enum command_exit cli_rpc_within(struct cli *cli, const char *method, int64_t deadline_ms,
                                  json_t *request, json_t **out_response)
 {
-    const struct souk_call_options options = {.deadline_ms = deadline_ms};
-    return rpc_call(cli, method, CLI_JSON_FORMAT, &options, NULL, request, out_response);
+    const struct rpc_options options = {.format = CLI_JSON_FORMAT,
+                                        .call.deadline_ms = deadline_ms};
+    return rpc_call(cli, method, options, request, out_response);
 }
 
 enum command_exit cli_rpc_try(struct cli *cli, const char *method, json_t *request,
@@ -75,6 +82,7 @@ enum command_exit cli_rpc(struct cli *cli, const char *method, json_t *request,
 
 bool cli_pager_next(struct cli_pager *pager)
 {
+    const struct rpc_options options = {.format = CLI_JSON_FORMAT, .rows = pager->rows};
     if (pager->response != NULL) {
         json_t *token = json_object_get(pager->response, "next_page_token");
         if (json_string_length(token) == 0) {
@@ -84,8 +92,8 @@ bool cli_pager_next(struct cli_pager *pager)
         json_decref(pager->response);
         pager->response = NULL;
     }
-    pager->result = rpc_call(pager->cli, pager->method, CLI_JSON_FORMAT, NULL,
-                             pager->rows, json_incref(pager->request), &pager->response);
+    pager->result = rpc_call(pager->cli, pager->method, options,
+                             json_incref(pager->request), &pager->response);
     return pager->result == COMMAND_OK;
 }
 
