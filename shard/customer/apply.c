@@ -145,7 +145,6 @@ static void event_store(struct customer_shard *shard, const struct customer_even
     customer_block_add(shard, row, &stored);
     shard->events++;
     if (event->sku_hash != 0) {
-        customer_name_sku(shard, event->sku_hash, event->sku_id);
         impressions_add(shard, row, &stored.event);
         if (session_event_counts((uint8_t)event->kind)) {
             customer_keep_event(shard, row, &stored.event,

@@ -290,11 +290,6 @@ MUST_USE enum status customer_profiles(const struct customer_shard *shard,
                                        struct arena *arena,
                                        struct customer_profiles *out);
 
-/* The SKU id behind a hash that some event named; false when none did. Borrowed from the
- * shard, until it is freed. */
-bool customer_sku_id(const struct customer_shard *shard, uint64_t sku_hash,
-                     struct slice *out_sku_id);
-
 struct customer_counters {
     uint64_t customers; /* with a profile or an event */
     uint64_t profiles;

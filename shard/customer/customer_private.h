@@ -2,7 +2,7 @@
 /*
  * The state behind customer.h, as its own files see it.
  *
- *     apply.c     events and profiles        memory.c   requests, SKU ids
+ *     apply.c     events and profiles        memory.c   requests
  *     derive.c    sessions and the sink      shard.c    life, load, counters, digest
  *     flush.c     collect and flushed        read.c     what can be asked
  *     erase.c     what is left of a customer who goes: nothing
@@ -107,19 +107,12 @@ struct request_row {
     struct row_request row;
 };
 
-struct sku_name {
-    struct map_node node;
-    uint32_t size;
-    uint8_t bytes[];
-};
-
 struct customer_shard {
     struct customer_options options;
     struct customer_sink sink;
     struct map customers;
     struct import_lanes lanes;
     struct map requests;
-    struct map sku_names;
     struct personas personas;
     struct list request_order;
     struct list request_gone; /* forgotten, their rows still in the store */
@@ -169,7 +162,6 @@ struct customer_shard {
     uint64_t places;       /* places in rows, those not filled included */
     uint64_t sessions;
     uint64_t dirty_bytes;
-    uint64_t name_bytes;
 };
 
 /* memory.c */
@@ -188,8 +180,6 @@ bool customer_imported_has(const struct customer_row *row, struct slice event_id
 /* Once more is harmless. */
 void customer_imported_add(struct customer_shard *shard, struct customer_row *row,
                            struct slice event_id);
-void customer_name_sku(struct customer_shard *shard, uint64_t sku_hash,
-                       struct slice sku_id);
 struct request_row *customer_request_find(const struct customer_shard *shard,
                                           struct hash128 request_id);
 struct request_row *customer_request_add(struct customer_shard *shard,

@@ -14,7 +14,6 @@ static bool customer_equal(const struct map_node *node, const void *key)
 }
 _Static_assert(offsetof(struct customer_row, node) == 0, "the node comes first");
 _Static_assert(offsetof(struct request_row, node) == 0, "the node comes first");
-_Static_assert(offsetof(struct sku_name, node) == 0, "the node comes first");
 
 struct customer_row *customer_find(const struct customer_shard *shard,
                                    struct hash128 customer)
@@ -156,37 +155,6 @@ void customer_imported_add(struct customer_shard *shard, struct customer_row *ro
     shard->imported_ids += row->imported.count - before;
 }
 
-/* --- SKU ids by hash ------------------------------------------------------------------ */
-
-static bool sku_name_equal(const struct map_node *node, const void *key)
-{
-    return node->hash == *(const uint64_t *)key;
-}
-
-void customer_name_sku(struct customer_shard *shard, uint64_t sku_hash,
-                       struct slice sku_id)
-{
-    if (map_find(&shard->sku_names, sku_hash, sku_name_equal, &sku_hash) == NULL) {
-        struct sku_name *name = memory_alloc(sizeof *name + sku_id.size);
-        name->size = (uint32_t)sku_id.size;
-        memcpy(name->bytes, sku_id.data, sku_id.size);
-        map_insert(&shard->sku_names, &name->node, sku_hash);
-        shard->name_bytes += sizeof *name + sku_id.size;
-    }
-}
-
-bool customer_sku_id(const struct customer_shard *shard, uint64_t sku_hash,
-                     struct slice *out_sku_id)
-{
-    const struct sku_name *name =
-        (const void *)map_find(&shard->sku_names, sku_hash, sku_name_equal, &sku_hash);
-    if (name == NULL) {
-        return false;
-    }
-    *out_sku_id = slice_of(name->bytes, name->size);
-    return true;
-}
-
 /* --- Requests -------------------------------------------------------------------------- */
 
 static bool request_equal(const struct map_node *node, const void *key)
@@ -303,7 +271,6 @@ void customer_memory_close(struct customer_shard *shard)
     }
     map_free_nodes(&shard->requests);
     import_lanes_close(&shard->lanes);
-    map_free_nodes(&shard->sku_names);
     event_ids_close(&shard->ids);
     session_cut_close(&shard->cut);
     free(shard->items);

@@ -140,7 +140,6 @@ static enum status load_events(struct load *load, struct hash128 customer,
         uint64_t place = customer_run_extend(shard, row, event.log_ms);
         shard->events++;
         if (event.event.sku_hash != 0) {
-            customer_name_sku(shard, event.event.sku_hash, event.event.sku_id);
             impressions_add(shard, row, &event.event);
             if (session_event_counts((uint8_t)event.event.kind)) {
                 customer_keep_event(shard, row, &event.event, place);
@@ -379,8 +378,8 @@ struct customer_counters customer_counters(const struct customer_shard *shard)
                         shard->ids.capacity *
                             (sizeof *shard->ids.ring + 2 * sizeof *shard->ids.index) +
                         shard->requests.count * sizeof(struct request_row) +
-                        outbox_bytes(shard->outbox) + shard->name_bytes +
-                        shard->personas.bytes + shard->dirty_bytes,
+                        outbox_bytes(shard->outbox) + shard->personas.bytes +
+                        shard->dirty_bytes,
     };
 }
 

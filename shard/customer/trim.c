@@ -96,7 +96,7 @@ struct customer_usage customer_usage(const struct customer_shard *shard)
         ring_bytes > id_bytes ? ring_bytes - id_bytes : 0; /* never shrinks */
     return (struct customer_usage){
         .fixed_bytes = shard->profiles * (row_bytes + TRIM_ALLOCATION_BYTES) +
-                       shard->profile_bytes + shard->name_bytes + shard->personas.bytes +
+                       shard->profile_bytes + shard->personas.bytes +
                        outbox_bytes(shard->outbox) + spare_bytes,
         .evidence_bytes =
             shard->actors * (row_bytes + 2 * (uint64_t)TRIM_ALLOCATION_BYTES) +
