@@ -67,6 +67,8 @@ static const struct role_rule role_table[] = {
     {"HoldService/CancelHold",               RULE_STOREFRONT | RULE_UNBOUND | RULE_URGENT},
     {"HoldService/FulfilHold",               RULE_LOCATED | RULE_URGENT},
     {"HoldService/ReturnHold",               RULE_LOCATED | RULE_URGENT},
+    {"HoldService/ListOrders",               RULE_STOREFRONT},
+    {"HoldService/BatchGetBuyers",           OPERATOR},
     {"HoldService/ListOrphans",              RULE_UNBOUND | RULE_ANALYST},
     {"HoldService/ReleaseOrphans",           OPERATOR},
     {"ImportService/ImportRows",             OPERATOR},

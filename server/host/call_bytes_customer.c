@@ -7,7 +7,7 @@
 WIRE_KNOWS(customer_attribute, 48);
 WIRE_KNOWS(customer_profile, 64);
 WIRE_KNOWS(customer_erasure, 40);
-WIRE_KNOWS(customer_event, 200);
+WIRE_KNOWS(customer_event, 216);
 WIRE_KNOWS(customer_action, 24);
 WIRE_KNOWS(customer_context, 72);
 WIRE_KNOWS(customer_actions, 16);
@@ -31,6 +31,8 @@ enum {
     /* Added to the kind: an answer id follows the event. Only level 2 stores such events, so
      * the layout of level 1 is unchanged. */
     CUSTOMER_KIND_ANSWERED = CUSTOMER_KIND_LAST + 1,
+    CUSTOMER_KIND_ORDERED =
+        2 * CUSTOMER_KIND_ANSWERED, /* likewise for a hold id; level 3 */
 };
 
 void wire_customer_query(struct wire *wire, struct replica_customer_query *query)
@@ -96,8 +98,10 @@ static void wire_event(struct wire *wire, struct customer_event *event)
     wire_slice(wire, &event->event_id);
     wire_hash(wire, &event->customer);
     uint32_t kind = wire_number(
-        wire, event->kind | (uuid_is_nil(event->answer_id) ? 0 : CUSTOMER_KIND_ANSWERED),
-        CUSTOMER_KIND_LAST | CUSTOMER_KIND_ANSWERED);
+        wire,
+        event->kind | (uuid_is_nil(event->answer_id) ? 0 : CUSTOMER_KIND_ANSWERED) |
+            (customer_event_has_hold(event) ? CUSTOMER_KIND_ORDERED : 0),
+        CUSTOMER_KIND_LAST | CUSTOMER_KIND_ANSWERED | CUSTOMER_KIND_ORDERED);
     event->kind = (enum customer_event_kind)(kind & CUSTOMER_KIND_LAST);
     wire_fixed(wire, &event->sku_hash);
     wire_slice(wire, &event->sku_id);
@@ -113,6 +117,9 @@ static void wire_event(struct wire *wire, struct customer_event *event)
     wire_u64(wire, &event->prev_line);
     if (kind & CUSTOMER_KIND_ANSWERED) {
         wire_hash(wire, &event->answer_id);
+    }
+    if (kind & CUSTOMER_KIND_ORDERED) {
+        wire_hash(wire, &event->hold_id);
     }
 }
 

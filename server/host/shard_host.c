@@ -429,7 +429,6 @@ bool host_take_parcel(struct shard_host *host, struct moment now,
         struct host_shard *shard =
             LIST_ENTRY(host->telling.next, struct host_shard, telling);
         if (replica_take_parcel(shard->replica, now, &out_parcel->parcel)) {
-            out_parcel->kind = replica_kind(shard->replica);
             host_reckon_tick(shard, host, now);
             return true;
         }

@@ -112,7 +112,6 @@ void host_receive(struct shard_host *host, struct moment now,
  * Ask after host_turn and host_apply; host_next_due_us says when it is due.
  */
 struct host_parcel {
-    enum replica_kind kind;
     struct replica_parcel parcel; /* valid until the next call to the host */
 };
 MUST_USE bool host_take_parcel(struct shard_host *host, struct moment now,

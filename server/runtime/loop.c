@@ -378,7 +378,8 @@ static void loop_carry(struct loop *loop, struct moment now)
     struct host_parcel parcel;
     while (host_take_parcel(loop->host, now, &parcel)) {
         uint64_t shard_id;
-        if (runtime_owner(loop->runtime, parcel.kind, parcel.parcel.hash, &shard_id)) {
+        if (runtime_owner(loop->runtime, parcel.parcel.kind, parcel.parcel.hash,
+                          &shard_id)) {
             runtime_carry(loop->runtime, shard_id, parcel.parcel.command);
         }
     }

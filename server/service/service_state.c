@@ -55,6 +55,21 @@ struct hash128 service_pseudonym(const struct service *service, enum service_act
     return (struct hash128){.high = load_be64(digest), .low = load_be64(digest + 8)};
 }
 
+void service_seal(const struct service *service, uint64_t hash, uint8_t *bytes,
+                  size_t size)
+{
+    uint8_t block[sizeof hash + 1], stream[MAC_BYTES];
+    store_be64(block, hash);
+    for (size_t i = 0; i < size; i++) {
+        if (i % MAC_BYTES == 0) {
+            block[sizeof hash] = (uint8_t)(i / MAC_BYTES);
+            mac_compute(&service->pseudonym_key, 's', slice_of(block, sizeof block),
+                        stream);
+        }
+        bytes[i] ^= stream[i % MAC_BYTES];
+    }
+}
+
 uint64_t service_nonce(void)
 {
     static _Thread_local uint64_t nonces[SERVICE_NONCES];

@@ -83,6 +83,10 @@ enum service_actor {
 };
 struct hash128 service_pseudonym(const struct service *service, enum service_actor kind,
                                  struct slice id);
+/* Encrypts or decrypts an actor's id in place, so that SKU shards can carry it. `hash` is the actor's
+ * routing hash. */
+void service_seal(const struct service *service, uint64_t hash, uint8_t *bytes,
+                  size_t size);
 /* 64 bits nobody can foresee. */
 uint64_t service_nonce(void);
 struct moment service_now(void);

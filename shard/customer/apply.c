@@ -23,6 +23,7 @@ void customer_entry_begin(struct customer_shard *shard, uint64_t index, int64_t 
     }
     customer_forget(shard);
     outbox_expire(shard->outbox, shard->log_ms);
+    orders_forget_old(shard);
 }
 
 void customer_set_feature_level(struct customer_shard *shard, uint32_t feature_level)
@@ -82,6 +83,10 @@ static enum status event_check(const struct customer_shard *shard,
                                const struct customer_event *event)
 {
     TRY(customer_event_check(event, NULL));
+    if (shard->feature_level < FEATURE_LEVEL_3 &&
+        (event->kind == CUSTOMER_EVENT_CANCEL || customer_event_has_hold(event))) {
+        return STATUS_INVALID;
+    }
     if (event->profile_id.size > 0) {
         TRY(shard->feature_level >= FEATURE_LEVEL_2 ? persona_event_check(shard, event)
                                                     : STATUS_INVALID);
@@ -143,6 +148,7 @@ static void event_store(struct customer_shard *shard, const struct customer_even
         customer_imported_add(shard, row, event->event_id);
     }
     customer_block_add(shard, row, &stored);
+    orders_note_event(shard, &stored.event);
     shard->events++;
     if (event->sku_hash != 0) {
         impressions_add(shard, row, &stored.event);
@@ -152,6 +158,17 @@ static void event_store(struct customer_shard *shard, const struct customer_even
             touch(shard, row);
         }
     }
+}
+
+void customer_store_event(struct customer_shard *shard,
+                          const struct customer_event *event)
+{
+    struct hash128 id = customer_event_identity(event->customer, event->event_id);
+    if (!event_ids_has(&shard->ids, id)) {
+        customer_remember_event(shard, customer_find_or_add(shard, event->customer), id,
+                                shard->log_ms);
+    }
+    event_store(shard, event);
 }
 
 static enum status event_room(const struct customer_shard *shard,
@@ -180,7 +197,7 @@ static bool event_imported(const struct customer_shard *shard,
 static bool event_known(const struct customer_shard *shard,
                         const struct customer_event *event)
 {
-    return event_imported(shard, event) ||
+    return event_imported(shard, event) || orders_have_event(shard, event) ||
            (event->event_id.size > 0 &&
             event_ids_has(&shard->ids,
                           customer_event_identity(event->customer, event->event_id)));
@@ -241,7 +258,8 @@ static void event_apply(struct customer_shard *shard,
         return;
     }
     struct hash128 id = customer_event_identity(event->customer, event->event_id);
-    out->duplicate = command->record.imported_ids && event_imported(shard, event);
+    out->duplicate = (command->record.imported_ids && event_imported(shard, event)) ||
+                     orders_have_event(shard, event);
     if (out->duplicate) {
         return;
     }
@@ -558,6 +576,10 @@ static bool command_anchor(const struct customer_command *command, uint64_t *out
         *out_anchor = customer_hash(command->erase.customer);
         return true;
     }
+    if (command->kind == CUSTOMER_SALE) {
+        *out_anchor = command->sale.route;
+        return true;
+    }
     if (command_is_persona(command)) {
         *out_anchor = customer_hash(command->persona.actor);
         return true;
@@ -591,6 +613,9 @@ void customer_apply(struct customer_shard *shard, const struct customer_command 
         break;
     case CUSTOMER_TRIGGERS:
         out->status = outbox_apply(shard, &command->triggers, arena);
+        return;
+    case CUSTOMER_SALE:
+        out->status = orders_apply(shard, &command->sale);
         return;
     case CUSTOMER_PERSONA_ADD:
     case CUSTOMER_PERSONA:

@@ -80,6 +80,11 @@ enum status customer_event_check(const struct customer_event *event,
             : !kind_without_item(event->kind) || event->sku_hash != 0) {
         return refuse(problem, "sku_id", "must be " IDENTIFIER_RULE);
     }
+    if (customer_event_has_hold(event) && event->kind != CUSTOMER_EVENT_PURCHASE &&
+        !customer_event_undoes_purchase(event->kind)) {
+        return refuse(problem, "hold_id",
+                      "is only for a purchase, a return or a cancellation");
+    }
     if (event->quantity < 0) {
         return refuse(problem, "quantity", "must not be negative");
     }

@@ -9,6 +9,7 @@
 #ifndef SOUK_SHARD_CUSTOMER_COMMAND_H
 #define SOUK_SHARD_CUSTOMER_COMMAND_H
 
+#include "shard/base/sale.h"
 #include "shard/customer/persona.h"
 #include "shard/customer/trigger.h"
 #include "shard/customer/types.h"
@@ -24,6 +25,7 @@ enum customer_command_kind {
     CUSTOMER_PERSONA_ADD = 7,
     CUSTOMER_PERSONA = 8,
     CUSTOMER_TRIGGERS = 9, /* level 2: what the scanner decided for one customer */
+    CUSTOMER_SALE = 10,    /* level 3: a report from the shard of an order */
 };
 
 /* What makes a command exactly-once. Events are so by event_id, or by import line. */
@@ -124,6 +126,7 @@ struct customer_command {
         struct customer_trim trim;
         struct persona_command persona;
         struct customer_triggers triggers;
+        struct sale_report sale;
     };
 };
 

@@ -21,6 +21,7 @@
 #include "shard/base/memory.h"
 #include "shard/customer/customer.h"
 #include "shard/customer/event_ids.h"
+#include "shard/customer/orders.h"
 #include "shard/customer/outbox.h"
 #include "shard/customer/persona_private.h"
 #include "shard/customer/row.h"
@@ -131,6 +132,7 @@ struct customer_shard {
     struct list flying; /* blocks collected and not known to be stored, in that order */
     struct event_ids ids;
     struct outbox *outbox;
+    struct orders *orders;
     struct session_cut cut; /* scratch */
     struct tally tally;     /* scratch */
     uint64_t *items;        /* scratch of derive: the items of one session */
@@ -163,6 +165,11 @@ struct customer_shard {
     uint64_t sessions;
     uint64_t dirty_bytes;
 };
+
+/* apply.c */
+/* Stores a valid event and remembers its id. */
+void customer_store_event(struct customer_shard *shard,
+                          const struct customer_event *event);
 
 /* memory.c */
 struct customer_row *customer_find(const struct customer_shard *shard,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Erasing a customer. Nothing is marked or kept aside: after the entry the shard is what
- * it would be had the customer never been there, but for log time, the places of imports
- * and the memory of requests (customer.h says what is in it).
+ * Erasing a customer. After the entry the shard is what
+ * it would be had the customer never been there, but for log time, the places of imports,
+ * the memory of requests (customer.h says what is in it) and the marker of orders.h.
  *
  * The row stays until the end of the entry, empty, so that the sink learns from
  * customer_derive alone what left, also when the same id does something new at once.
@@ -74,6 +74,7 @@ void customer_erase_actor(struct customer_shard *shard, struct hash128 actor,
                           struct customer_erasure *erased)
 {
     struct customer_row *row = customer_find(shard, actor);
+    orders_erase(shard, actor);
     if (row != NULL) {
         erased->events += row->event_count;
         erased->sessions += row->told_count;

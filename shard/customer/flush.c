@@ -140,6 +140,7 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch)
         collect_customer(&collect, LIST_ENTRY(node, struct customer_row, dirty));
     }
     outbox_collect(shard->outbox, batch);
+    orders_collect(shard->orders, batch);
     personas_collect(&shard->personas, batch);
     collect_lanes(&collect);
     collect_requests(&collect);
@@ -183,5 +184,6 @@ void customer_flushed(struct customer_shard *shard, uint64_t index)
 
 uint64_t customer_dirty_bytes(const struct customer_shard *shard)
 {
-    return outbox_dirty_bytes(shard->outbox) + shard->dirty_bytes;
+    return outbox_dirty_bytes(shard->outbox) + orders_dirty_bytes(shard->orders) +
+           shard->dirty_bytes;
 }

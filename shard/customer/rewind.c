@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/customer/rewind.h"
 
+#include "shard/customer/orders.h"
 #include "shard/customer/persona.h"
 #include "shard/customer/row.h"
 #include "shard/customer/trigger.h"
@@ -120,6 +121,9 @@ static enum status rewind_value(const struct customer_rewind *rewind, uint8_t ki
         return rewind_persona(rewind->now_ms, value, out);
     case ROW_TRIGGERS:
         return rewind_triggers(rewind->now_ms, value, arena, out);
+    case ROW_ORDER:
+    case ROW_ERASED:
+        return orders_rewind(value, rewind->now_ms, out);
     case ROW_REQUEST:
         return rewind_request(rewind->now_ms, value, out);
     case ROW_SHARD:

@@ -23,6 +23,8 @@ enum {
     EVENT_HAS_LOCATION = 128, /* in a block of ROW_VERSION_PLACES */
     EVENT_HAS_ANSWER = 256,   /* ROW_VERSION_ANSWERS; stored as KIND_HAS_ANSWER */
     KIND_HAS_ANSWER = 128,
+    EVENT_HAS_HOLD = 512, /* ROW_VERSION_ORDERS; stored as KIND_HAS_HOLD */
+    KIND_HAS_HOLD = 64,
 };
 
 /* --- Keys ---------------------------------------------------------------------------- */
@@ -189,7 +191,9 @@ void row_events_add(struct buffer *value, const struct row_event *row)
     const struct customer_event *event = &row->event;
     uint8_t flags = event_flags(event);
     bool answered = !uuid_is_nil(event->answer_id);
-    encode_u8(value, (uint8_t)(event->kind | (answered ? KIND_HAS_ANSWER : 0)));
+    bool ordered = customer_event_has_hold(event);
+    encode_u8(value, (uint8_t)(event->kind | (answered ? KIND_HAS_ANSWER : 0) |
+                               (ordered ? KIND_HAS_HOLD : 0)));
     encode_u8(value, flags);
     encode_zigzag(value, row->log_ms);
     encode_zigzag(value, event->occurred_ms);
@@ -226,7 +230,16 @@ void row_events_add(struct buffer *value, const struct row_event *row)
     if (answered) {
         encode_le64(value, event->answer_id.high);
         encode_le64(value, event->answer_id.low);
-        value->data[0] = ROW_VERSION_ANSWERS;
+        if (value->data[0] < ROW_VERSION_ANSWERS) {
+            value->data[0] = ROW_VERSION_ANSWERS;
+        }
+    }
+    if (ordered) {
+        encode_le64(value, event->hold_id.high);
+        encode_le64(value, event->hold_id.low);
+    }
+    if (ordered || event->kind == CUSTOMER_EVENT_CANCEL) {
+        value->data[0] = ROW_VERSION_ORDERS;
     }
 }
 
@@ -238,12 +251,13 @@ enum status row_events_open(struct row_events_reader *reader, struct slice value
     if (version == 0 || bytes.failed) {
         return STATUS_CHECKSUM;
     }
-    if (version > ROW_VERSION_ANSWERS) {
+    if (version > ROW_VERSION_ORDERS) {
         return STATUS_VERSION;
     }
     reader->flags = EVENT_FLAGS |
                     (version >= ROW_VERSION_PLACES ? EVENT_HAS_LOCATION : 0) |
-                    (version >= ROW_VERSION_ANSWERS ? EVENT_HAS_ANSWER : 0);
+                    (version >= ROW_VERSION_ANSWERS ? EVENT_HAS_ANSWER : 0) |
+                    (version >= ROW_VERSION_ORDERS ? EVENT_HAS_HOLD : 0);
     reader->left = slice_of(bytes.next, reader_left(&bytes));
     return STATUS_OK;
 }
@@ -274,8 +288,9 @@ enum status row_events_next(struct row_events_reader *events, struct row_event *
     }
     reader_init(&reader, events->left);
     uint8_t kind = read_u8(&reader);
-    uint32_t flags = read_u8(&reader) | (kind & KIND_HAS_ANSWER ? EVENT_HAS_ANSWER : 0u);
-    kind &= (uint8_t)~KIND_HAS_ANSWER;
+    uint32_t flags = read_u8(&reader) | (kind & KIND_HAS_ANSWER ? EVENT_HAS_ANSWER : 0u) |
+                     (kind & KIND_HAS_HOLD ? EVENT_HAS_HOLD : 0u);
+    kind &= (uint8_t) ~(KIND_HAS_ANSWER | KIND_HAS_HOLD);
     row.log_ms = read_zigzag(&reader);
     event->kind = (enum customer_event_kind)kind;
     event->occurred_ms = read_zigzag(&reader);
@@ -307,6 +322,10 @@ enum status row_events_next(struct row_events_reader *events, struct row_event *
     if (flags & EVENT_HAS_ANSWER) {
         event->answer_id.high = read_le64(&reader);
         event->answer_id.low = read_le64(&reader);
+    }
+    if (flags & EVENT_HAS_HOLD) {
+        event->hold_id.high = read_le64(&reader);
+        event->hold_id.low = read_le64(&reader);
     }
     if (reader.failed || (flags & ~events->flags) != 0 || kind < CUSTOMER_EVENT_VIEW ||
         kind >= CUSTOMER_EVENT_KINDS) {

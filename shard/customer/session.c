@@ -32,7 +32,7 @@ static bool kind_clicks(uint8_t kind)
 bool session_event_counts(uint8_t kind)
 {
     return kind_clicks(kind) || kind == CUSTOMER_EVENT_CART_REMOVE ||
-           kind == CUSTOMER_EVENT_RETURN || kind == CUSTOMER_EVENT_DISMISS;
+           customer_event_undoes_purchase(kind) || kind == CUSTOMER_EVENT_DISMISS;
 }
 
 uint64_t session_explicit_hash(struct slice session_id)
@@ -97,11 +97,11 @@ void session_cut_close(struct session_cut *cut)
     }
 }
 
-/* A CART_REMOVE or RETURN takes back what stands newest before it. */
+/* A CART_REMOVE, RETURN or CANCEL takes back what stands newest before it. */
 static void take_back(struct session_cut *cut, const struct session_event *events,
                       uint32_t place)
 {
-    bool is_return = events[place].kind == CUSTOMER_EVENT_RETURN;
+    bool is_return = customer_event_undoes_purchase(events[place].kind);
     uint8_t wanted = is_return ? CUSTOMER_EVENT_PURCHASE : CUSTOMER_EVENT_CART_ADD;
     uint32_t left = is_return ? events[place].quantity : 1;
     for (uint32_t i = place; i-- > 0 && left > 0;) {
@@ -129,7 +129,7 @@ static void cut_take_back(struct session_cut *cut, const struct session_event *e
     }
     for (uint32_t i = 0; i < event_count; i++) {
         if (events[i].kind == CUSTOMER_EVENT_CART_REMOVE ||
-            events[i].kind == CUSTOMER_EVENT_RETURN) {
+            customer_event_undoes_purchase(events[i].kind)) {
             take_back(cut, events, i);
         }
     }
@@ -236,7 +236,7 @@ static bool return_is_final(const struct session_cut *cut,
     for (uint32_t i = 0; i < event_count; i++) {
         const struct session_event *event = &events[i];
         if (event->sku_hash == events[place].sku_hash &&
-            ((event->kind == CUSTOMER_EVENT_RETURN && i > place) ||
+            ((customer_event_undoes_purchase(event->kind) && i > place) ||
              (event->kind == CUSTOMER_EVENT_PURCHASE &&
               cut->taken[i] < event->quantity))) {
             return false;

@@ -38,6 +38,7 @@ struct customer_shard *customer_new(const struct customer_options *options,
     personas_init(&shard->personas);
     event_ids_init(&shard->ids);
     shard->outbox = outbox_new();
+    shard->orders = orders_new();
     session_cut_init(&shard->cut);
     return shard;
 }
@@ -47,6 +48,7 @@ void customer_free(struct customer_shard *shard)
     if (shard != NULL) {
         customer_memory_close(shard);
         outbox_free(shard->outbox);
+        orders_free(shard->orders);
         free(shard);
     }
 }
@@ -230,6 +232,9 @@ static enum status load_row(struct load *load, struct slice key, struct slice va
     case ROW_TRIGGERS:
         return parts.id.size == 8 ? outbox_load(load->shard->outbox, customer, value)
                                   : STATUS_CHECKSUM;
+    case ROW_ORDER:
+    case ROW_ERASED:
+        return orders_load(load->shard->orders, &parts, value);
     case ROW_REQUEST:
         return parts.id.size == 16 ? load_request(load, parts.hash, parts.id, value)
                                    : STATUS_CHECKSUM;
@@ -378,8 +383,8 @@ struct customer_counters customer_counters(const struct customer_shard *shard)
                         shard->ids.capacity *
                             (sizeof *shard->ids.ring + 2 * sizeof *shard->ids.index) +
                         shard->requests.count * sizeof(struct request_row) +
-                        outbox_bytes(shard->outbox) + shard->personas.bytes +
-                        shard->dirty_bytes,
+                        outbox_bytes(shard->outbox) + orders_bytes(shard->orders) +
+                        shard->personas.bytes + shard->dirty_bytes,
     };
 }
 
@@ -464,6 +469,7 @@ uint64_t customer_digest(const struct customer_shard *shard)
     digest += personas_digest(&shard->personas);
     digest += import_lanes_digest(&shard->lanes);
     digest += outbox_digest(shard->outbox);
+    digest += orders_digest(shard->orders);
     for (struct map_node *node = map_next(&shard->requests, NULL); node != NULL;
          node = map_next(&shard->requests, node)) {
         digest += digest_request(CONTAINER_OF(node, struct request_row, node));

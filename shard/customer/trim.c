@@ -97,7 +97,8 @@ struct customer_usage customer_usage(const struct customer_shard *shard)
     return (struct customer_usage){
         .fixed_bytes = shard->profiles * (row_bytes + TRIM_ALLOCATION_BYTES) +
                        shard->profile_bytes + shard->personas.bytes +
-                       outbox_bytes(shard->outbox) + spare_bytes,
+                       outbox_bytes(shard->outbox) + orders_bytes(shard->orders) +
+                       spare_bytes,
         .evidence_bytes =
             shard->actors * (row_bytes + 2 * (uint64_t)TRIM_ALLOCATION_BYTES) +
             shard->event_slots * sizeof(struct session_event) +

@@ -52,8 +52,14 @@ enum customer_event_kind {
     CUSTOMER_EVENT_CLICK = 10,
     CUSTOMER_EVENT_DISMISS = 11,
     CUSTOMER_EVENT_STORE_VISIT = 12,
-    CUSTOMER_EVENT_KINDS = 13,
+    CUSTOMER_EVENT_CANCEL = 13, /* level 3 */
+    CUSTOMER_EVENT_KINDS = 14,
 };
+
+static inline bool customer_event_undoes_purchase(unsigned kind)
+{
+    return kind == CUSTOMER_EVENT_RETURN || kind == CUSTOMER_EVENT_CANCEL;
+}
 
 /* ISO 4217 and units + nanos / 1e9, both of one sign; an empty currency: no price. */
 struct customer_money {
@@ -79,11 +85,17 @@ struct customer_event {
     struct slice location_id;
     struct hash128 answer_id; /* level 2: the recommendation that it follows; nil: none */
     struct slice profile_id;  /* level 2, in commands only: a sub-profile of `customer` */
+    struct hash128 hold_id;   /* level 3: anchor and unique of its order; zero: none */
     /* Import only: line > prev_line >= 0 are the place of this row, and of the import's
      * row before it that went to the same key range (0: none). line 0: not an import. */
     uint64_t line;
     uint64_t prev_line;
 };
+
+static inline bool customer_event_has_hold(const struct customer_event *event)
+{
+    return (event->hold_id.high | event->hold_id.low) != 0;
+}
 
 /* A standing action: an event with an item of a kind that makes sessions, less what a
  * CART_REMOVE or RETURN took back. */

@@ -38,23 +38,74 @@ static void activity_sort(struct activity_event *events, size_t count)
     }
 }
 
+struct activity_event activity_event_of(const struct customer_event *event,
+                                        uint32_t order)
+{
+    return (struct activity_event){.at_ms = event->occurred_ms,
+                                   .sku_hash = event->sku_hash,
+                                   .sku_id = event->sku_id,
+                                   .quantity = event->quantity > 0 ? event->quantity : 1,
+                                   .price = event->price,
+                                   .kind = event->kind,
+                                   .order = order,
+                                   .hold = event->hold_id.low};
+}
+
+/* A correction that names an order undoes that order's purchases, whose price may differ from that of
+ * later ones. It keeps the units that it finds no purchase for. */
+static void activity_undo_orders(struct activity_event *events, size_t count)
+{
+    struct sku_places places;
+    size_t *newest =
+        memory_zalloc(count * sizeof *newest); /* by order and SKU: 1 + a purchase */
+    size_t *earlier =
+        memory_zalloc(count * sizeof *earlier); /* by purchase: the one before it */
+    sku_places_init(&places, count);
+    for (size_t i = 0; i < count; i++) {
+        struct activity_event *event = &events[i];
+        if (event->hold == 0) {
+            continue;
+        }
+        size_t *top = &newest[sku_places_add(&places, event->sku_hash ^ event->hold)];
+        if (event->kind == CUSTOMER_EVENT_PURCHASE) {
+            earlier[i] = *top;
+            *top = i + 1;
+        }
+        while (customer_event_undoes_purchase(event->kind) && event->quantity > 0 &&
+               *top != 0) {
+            int64_t *bought = &events[*top - 1].quantity;
+            int64_t undone = event->quantity < *bought ? event->quantity : *bought;
+            *bought -= undone;
+            event->quantity -= undone;
+            *top = *bought > 0 ? *top : earlier[*top - 1];
+        }
+    }
+    sku_places_close(&places);
+    free(newest);
+    free(earlier);
+}
+
 /* What later events of a SKU have yet to undo. */
 struct undoing {
-    int64_t returned;
+    int64_t returned
+        [2]; /* without and with an order; the latter only of purchases without one */
     size_t removed;
 };
 
 static void activity_undo(struct activity_event *event, struct undoing *left)
 {
-    if (event->kind == CUSTOMER_EVENT_RETURN) {
-        if (__builtin_add_overflow(left->returned, event->quantity, &left->returned)) {
-            left->returned = INT64_MAX;
+    if (customer_event_undoes_purchase(event->kind)) {
+        int64_t *returned = &left->returned[event->hold != 0];
+        if (__builtin_add_overflow(*returned, event->quantity, returned)) {
+            *returned = INT64_MAX;
         }
     } else if (event->kind == CUSTOMER_EVENT_PURCHASE) {
-        int64_t undone =
-            left->returned < event->quantity ? left->returned : event->quantity;
-        event->quantity -= undone;
-        left->returned -= undone;
+        for (size_t i = event->hold == 0 ? 2 : 1; i-- > 0;) {
+            int64_t undone =
+                left->returned[i] < event->quantity ? left->returned[i] : event->quantity;
+            event->quantity -= undone;
+            left->returned[i] -= undone;
+        }
     } else if (event->kind == CUSTOMER_EVENT_CART_REMOVE) {
         left->removed++;
     } else if (event->kind == CUSTOMER_EVENT_CART_ADD && left->removed > 0) {
@@ -67,12 +118,18 @@ void activity_settle(struct activity_event *events, size_t count)
 {
     struct sku_places places;
     activity_sort(events, count);
-    while (count > 0 && events[count - 1].kind != CUSTOMER_EVENT_RETURN &&
+    while (count > 0 && !customer_event_undoes_purchase(events[count - 1].kind) &&
            events[count - 1].kind != CUSTOMER_EVENT_CART_REMOVE) {
         count--;
     }
     if (count == 0) {
         return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (events[i].hold != 0 && customer_event_undoes_purchase(events[i].kind)) {
+            activity_undo_orders(events, count);
+            break;
+        }
     }
     struct undoing *skus = memory_zalloc(count * sizeof *skus);
     sku_places_init(&places, count);

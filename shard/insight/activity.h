@@ -17,7 +17,13 @@ struct activity_event {
     struct customer_money price;
     enum customer_event_kind kind;
     uint32_t order; /* of recording; breaks ties in time */
+    uint64_t
+        hold; /* identifies the order of a purchase, return or cancellation; 0: none */
 };
+
+/* It borrows the SKU id. */
+struct activity_event activity_event_of(const struct customer_event *event,
+                                        uint32_t order);
 
 /* The numbers are those of souk.v1.FunnelStage. */
 enum activity_stage {

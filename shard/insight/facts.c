@@ -19,19 +19,6 @@ enum {
 
 /* --- From events to facts -------------------------------------------------------------- */
 
-/* Borrows the SKU id. */
-static struct activity_event facts_event(const struct customer_event *event,
-                                         uint32_t order)
-{
-    return (struct activity_event){.at_ms = event->occurred_ms,
-                                   .sku_hash = event->sku_hash,
-                                   .sku_id = event->sku_id,
-                                   .quantity = event->quantity > 0 ? event->quantity : 1,
-                                   .price = event->price,
-                                   .kind = event->kind,
-                                   .order = order};
-}
-
 struct facts_walk {
     const struct facts_query *query;
     struct arena *arena; /* has no limit */
@@ -57,7 +44,7 @@ static bool facts_visit(void *context, const struct customer_event *event,
                            : grown;
     }
     if (!walk->query->as_of || event->occurred_ms <= walk->query->now_ms) {
-        walk->events[walk->count] = facts_event(event, walk->left);
+        walk->events[walk->count] = activity_event_of(event, walk->left);
         walk->events[walk->count++].sku_id = arena_slice(walk->arena, event->sku_id);
     }
     return --walk->left > 0;
@@ -154,7 +141,8 @@ static int64_t facts_until_ms(const struct activity_event *events, size_t count,
 /* False if the event can change more than the funnel stage. */
 static bool facts_entry_add(struct facts_entry *entry, const struct activity_event *event)
 {
-    if (event->kind == CUSTOMER_EVENT_PURCHASE || event->kind == CUSTOMER_EVENT_RETURN ||
+    if (event->kind == CUSTOMER_EVENT_PURCHASE ||
+        customer_event_undoes_purchase(event->kind) ||
         event->kind == CUSTOMER_EVENT_CART_REMOVE || event->at_ms < entry->newest_ms ||
         event->at_ms + ACTIVITY_FUNNEL_WINDOW_MS < entry->until_ms) {
         return false;
@@ -177,7 +165,7 @@ static bool facts_entry_catch_up(const struct customer_shard *shard,
                                &page) == STATUS_OK &&
               page.event_count == count;
     for (uint64_t i = count; ok && i-- > 0;) {
-        const struct activity_event event = facts_event(&page.events[i], 0);
+        const struct activity_event event = activity_event_of(&page.events[i], 0);
         ok = facts_entry_add(entry, &event);
     }
     arena_close(&scratch);
@@ -212,7 +200,7 @@ static bool facts_cache_get(const struct customer_shard *shard, struct facts_cac
 
 static bool digest_keeps_all(enum customer_event_kind kind)
 {
-    return kind == CUSTOMER_EVENT_PURCHASE || kind == CUSTOMER_EVENT_RETURN ||
+    return kind == CUSTOMER_EVENT_PURCHASE || customer_event_undoes_purchase(kind) ||
            kind == CUSTOMER_EVENT_CART_ADD || kind == CUSTOMER_EVENT_CART_REMOVE;
 }
 
@@ -280,7 +268,7 @@ static bool digest_catch_up(const struct customer_shard *shard,
     struct activity_event *events =
         arena_alloc(&reading->scratch, count * sizeof *events);
     for (uint32_t i = 0; i < page.event_count; i++) {
-        events[i] = facts_event(&page.events[i], 0);
+        events[i] = activity_event_of(&page.events[i], 0);
     }
     memcpy(events + added, entry->events, entry->event_count * sizeof *events);
     reading->facts.events_read = (uint32_t)added;

@@ -300,6 +300,7 @@ struct inventory_hold_create {
     /* Level 2. The quote to freeze (prices.h), verified by the handler; empty: none. */
     struct slice prices;
     int64_t quote_expire_ms; /* or INVENTORY_QUOTE_UNVERIFIED */
+    struct slice buyer; /* level 3; shard/base/sale.h; empty: none */
 };
 
 enum {
@@ -328,6 +329,7 @@ struct inventory_hold_change {
      * from before it took that for done. */
     bool whole;
     bool require_stock; /* COMMIT: refused if units have vanished */
+    struct slice buyer; /* COMMIT: as of hold_create, and in place of that one */
 };
 
 enum order_action {
@@ -443,6 +445,8 @@ struct inventory_hold_message {
     uint32_t item_count;
     /* PREPARE, STATE to the shard of a promotion (redemption.h): its discounted units. */
     struct slice prices;
+    /* Level 3. ACK, ORDER_REPLY: of the SKU, for the purchase of a buyer. */
+    struct inventory_money list_price;
 };
 
 /* What waiting reads touch, and what the shard's memory needs. Due holds on the SKUs and

@@ -85,6 +85,9 @@
       check_step, command_put_nothing, order_peer_take) \
     X(INVENTORY_ORDER_REPLY, 66, hold_message, order_reply, MESSAGE, GIVEN, \
       check_step, command_put_nothing, order_step_take) \
+    /* Level 3. A buyer's shard has the lines of a sale up to `version` (sales.h). */ \
+    X(INVENTORY_SALE_ACK, 67, hold_message, sale_ack, MESSAGE, GIVEN, \
+      check_sale_ack, command_put_nothing, sale_acknowledged) \
     /* Before and after a SKU is written with an alias that another shard owns. */ \
     X(INVENTORY_ALIAS_RESERVE, 70, alias_reserve, alias_reserve, NONE, ID(identifier), \
       check_alias_reserve, command_put_nothing, alias_reserve) \

@@ -24,6 +24,7 @@
 struct backorder;
 struct level_row;
 struct order_step;
+struct sale_row;
 struct sku_row;
 
 /* How a line stands with the stock of its level (backorder.c). */
@@ -190,6 +191,7 @@ struct hold_row {
     struct slice channel;
     struct slice prices;         /* owned; prices.h */
     struct order_step *step;     /* NULL: none is under way */
+    struct sale_row *sale;       /* NULL: it has no buyer */
     int64_t kept_ms;             /* an ended hold: when it last changed; 0: not since */
     struct hold_line_row *lines; /* first_lines, until it grows */
     struct hold_line_row first_lines[];

@@ -19,6 +19,7 @@
 #define SOUK_SHARD_INVENTORY_INVENTORY_H
 
 #include "shard/base/arena.h"
+#include "shard/base/sale.h"
 #include "shard/inventory/command.h"
 #include "shard/inventory/outcome.h"
 #include "shard/inventory/query.h"
@@ -135,6 +136,9 @@ MUST_USE bool inventory_take_parcel(struct inventory *inventory,
 /* Monotonic time at which to ask for parcels again; UINT64_MAX: never. */
 uint64_t inventory_parcel_due_us(const struct inventory *inventory,
                                  const struct inventory_moment *now);
+/* Likewise for what orders tell the shards of their buyers. It borrows until the next entry. */
+MUST_USE bool inventory_take_sale(struct inventory *inventory, uint64_t now_us,
+                                  struct sale_report *out_report);
 /* Would this OUTCOME query be answered now, and not only at its deadline? */
 bool inventory_outcome_ripe(const struct inventory *inventory,
                             const struct inventory_query *query);

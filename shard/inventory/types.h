@@ -319,9 +319,12 @@ struct inventory_hold {
     uint32_t line_count;
     bool allow_backorder;
     int64_t create_ms;
-    int64_t expire_ms;   /* a hold is gone at this very millisecond */
-    int64_t end_ms;      /* 0 while HELD or COMMITTED */
-    bool unsettled;      /* shards of some lines have not applied this state yet */
+    int64_t expire_ms; /* a hold is gone at this very millisecond */
+    int64_t end_ms;    /* 0 while HELD or COMMITTED */
+    bool unsettled;    /* shards of some lines have not applied this state yet */
+    /* For the hold feed; neither travels to other nodes. */
+    bool has_buyer;
+    uint8_t buyer_bucket;
     struct slice prices; /* prices.h; empty: it was created without a quote */
 };
 

@@ -14,7 +14,7 @@ CODEC(command_event, CommandEvent, struct customer_event,
     (OPTIONAL, answer_id, answer_id, hash128, !uuid_is_nil(in->answer_id))
     (BYTES, event_id) (ENUM, kind) (NUMBER, sku_hash) (BYTES, sku_id) (NUMBER, quantity)
     (NUMBER, occurred_ms) (BYTES, session_id) (BYTES, detail) (BYTES, location_id)
-    (BYTES, profile_id) (NUMBER, line) (NUMBER, prev_line))
+    (BYTES, profile_id) (HALVES, hold, hold_id) (NUMBER, line) (NUMBER, prev_line))
 
 CODEC(event_record, EventRecord, struct customer_record,
     (LIST, events, events, event_count, UINT32_MAX, command_event) (NUMBER, imported_ids))
@@ -51,6 +51,9 @@ CODEC(persona_command, PersonaCommand, struct persona_command,
     (ENUM, effect) (BYTES, filter) (NUMBER, version) (ENUM, withdrawn) (NUMBER, owned)
     (NUMBER, events) (NUMBER, sessions))
 
+CODEC(sale_report, SaleReport, struct sale_report,
+    (HALVES, hold, hold_id) (NUMBER, route) (BYTES, buyer) (NUMBER, named_ms) (BYTES, lines))
+
 CODEC(request_seal, RequestSeal, struct customer_command, )
 CODEC(tick, Tick, struct customer_command, )
 
@@ -70,6 +73,7 @@ CODEC_FRAMED(command, customer_command, CustomerCommand, struct customer_command
     (CASE, CUSTOMER_PERSONA_ADD, MESSAGE, persona_add, persona, persona_command)
     (CASE, CUSTOMER_PERSONA, MESSAGE, persona, persona, persona_command)
     (CASE, CUSTOMER_TRIGGERS, MESSAGE, triggers, triggers, customer_triggers)
+    (CASE, CUSTOMER_SALE, MESSAGE, sale, sale, sale_report)
     (UNKNOWN, STATUS_VERSION))
 /* clang-format on */
 

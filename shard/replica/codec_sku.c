@@ -150,13 +150,13 @@ CODEC(hold_create, HoldCreate, struct inventory_hold_create,
     (ENUM, ttl_kind) (NUMBER, ttl_ms) (NUMBER, expire_ms) (NUMBER, life_max_ms)
     (NUMBER, owner_holds_max) (NUMBER, unowned_holds_max) (NUMBER, lines_max) (NUMBER, nonce)
     (NUMBER, prepare_ms) (NUMBER, best_effort_spans) (NUMBER, uncountable_is_short)
-    (BYTES, prices) (NUMBER, quote_expire_ms) (NUMBER, allow_split) NEAR_ROWS)
+    (BYTES, prices) (BYTES, buyer) (NUMBER, quote_expire_ms) (NUMBER, allow_split) NEAR_ROWS)
 
 CODEC(hold_change, HoldChange, struct inventory_hold_change,
     (MESSAGE, hold_id, hold_id, command_hold_id)
     (LIST, lines, lines, line_count, INVENTORY_HOLD_LINES_MAX, command_hold_line)
     (BYTES, owner) (ENUM, ttl_kind) (NUMBER, ttl_ms) (NUMBER, expire_ms) (NUMBER, life_max_ms)
-    (NUMBER, retake) (NUMBER, whole) (NUMBER, require_stock) (NUMBER, prepare_ms))
+    (NUMBER, retake) (NUMBER, whole) (NUMBER, require_stock) (NUMBER, prepare_ms) (BYTES, buyer))
 
 CODEC(order_item, OrderItem, struct inventory_order_item,
     (ENUM, action) (BYTES, sku_id) (BYTES, location_id) (BYTES, to_location_id) (NUMBER, quantity)
@@ -180,6 +180,7 @@ CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (LIST, shortages, shortages, shortage_count, INVENTORY_SHORTAGES_MAX, hold_message_shortage)
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
     (NUMBERS, replaces, replaces, replace_count, INVENTORY_REPLACES_MAX)
+    (OPTIONAL, list_price, list_price, command_money, in->list_price.currency[0] != '\0')
     (NUMBER, sku_hash) (NUMBER, version) (ENUM, state) (NUMBER, expire_ms) (NUMBER, fulfil)
     (NUMBER, code) (NUMBER, field) (NUMBER, line) (ENUM, report) (BYTES, sku_id) (BYTES, reference)
     (NUMBER, allow_backorder) (BYTES, channel) (NUMBER, request_ms) (NUMBER, attempt)

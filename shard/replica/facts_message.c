@@ -80,7 +80,7 @@ CODEC(facts_sku, FactsSku, struct favourite, (BYTES, sku_id, name) (NUMBER, purc
 
 CODEC(facts_event, FactsEvent, struct activity_event,
     (CHECK, in->kind < CUSTOMER_EVENT_KINDS && in->quantity >= 1, STATUS_CHECKSUM)
-    (ENUM, kind) (NUMBER, at_ms) (NUMBER, sku_hash) (BYTES, sku_id) (NUMBER, quantity)
+    (ENUM, kind) (NUMBER, at_ms) (NUMBER, sku_hash) (BYTES, sku_id) (NUMBER, quantity) (NUMBER, hold)
     (CHARS, currency, price.currency) (NUMBER, units, price.units) (NUMBER, nanos, price.nanos))
 
 CODEC(facts_digest, FactsDigest, struct facts_digest,

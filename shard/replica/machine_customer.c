@@ -15,6 +15,7 @@
 #include "shard/replica/facts_message.h"
 #include "shard/replica/impressions_message.h"
 #include "shard/replica/machine.h"
+#include "shard/replica/order_message.h"
 #include "shard/replica/persona_message.h"
 #include "shard/replica/profile_page.h"
 #include "shard/replica/redemption_message.h"
@@ -324,10 +325,11 @@ static enum status customer_machine_room(const struct machine_customer *customer
 static enum status customer_machine_admit(const struct machine *machine,
                                           const struct command_peek *peek, bool disk_full)
 {
-    if (peek->kind == CUSTOMER_TRIGGERS && customer_of_const(machine)->allowance.full) {
+    if ((peek->kind == CUSTOMER_TRIGGERS || peek->kind == CUSTOMER_SALE) &&
+        customer_of_const(machine)->allowance.full) {
         return STATUS_MEMORY_FULL;
     }
-    if (peek->kind > CUSTOMER_TRIGGERS || peek->kind == CUSTOMER_TRIM) {
+    if (peek->kind > CUSTOMER_SALE || peek->kind == CUSTOMER_TRIM) {
         return STATUS_VERSION;
     }
     if (disk_full && peek->kind != CUSTOMER_TICK && peek->kind != CUSTOMER_ERASE &&
@@ -479,6 +481,10 @@ static enum status customer_machine_message(const struct machine_customer *custo
         return impressions_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_BUYERS:
         return buyers_serve(customer->shard, query->request, arena, out);
+    case REPLICA_METHOD_ORDERS:
+        return order_list_serve(customer->shard, query->request, arena, out);
+    case REPLICA_METHOD_ORDER_BUYERS:
+        return order_buyers_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_PROFILES:
         return profile_page_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_REPORT:
@@ -642,7 +648,8 @@ static bool customer_machine_take_parcel(struct machine *machine, struct moment 
                                          struct replica_parcel *out_parcel)
 {
     (void)bounded_ms;
-    return persona_take_parcel(customer_of(machine)->shard, now.monotonic_us, scratch,
+    return order_take_ack(customer_of(machine)->shard, scratch, out_parcel) ||
+           persona_take_parcel(customer_of(machine)->shard, now.monotonic_us, scratch,
                                out_parcel);
 }
 
@@ -650,7 +657,9 @@ static uint64_t customer_machine_parcel_due_us(const struct machine *machine,
                                                struct moment now, int64_t bounded_ms)
 {
     (void)bounded_ms;
-    return persona_message_due_us(customer_of_const(machine)->shard, now.monotonic_us);
+    const struct customer_shard *shard = customer_of_const(machine)->shard;
+    return orders_have_acks(shard) ? now.monotonic_us
+                                   : persona_message_due_us(shard, now.monotonic_us);
 }
 
 static bool customer_machine_query_waits(const struct machine *machine,

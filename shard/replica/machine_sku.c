@@ -14,6 +14,7 @@
 #include "shard/replica/claim_message.h"
 #include "shard/replica/eligibility_message.h"
 #include "shard/replica/machine.h"
+#include "shard/replica/order_message.h"
 #include "shard/replica/redemption_message.h"
 #include "shard/replica/source_page.h"
 
@@ -290,7 +291,7 @@ static bool sku_frees(uint32_t kind)
 {
     return kind == INVENTORY_HOLD_RELEASE || kind == INVENTORY_HOLD_CANCEL ||
            kind == INVENTORY_TICK ||
-           (kind > INVENTORY_HOLD_PREPARE && kind <= INVENTORY_ORDER_REPLY);
+           (kind > INVENTORY_HOLD_PREPARE && kind <= INVENTORY_SALE_ACK);
 }
 
 /* What takes memory that nothing evicts. Orders under way and stock changes are not among it. */
@@ -412,10 +413,12 @@ static bool sku_take_parcel(struct machine *machine, struct moment now,
     struct inventory_command command;
     memset(&command, 0, sizeof command);
     if (!inventory_take_parcel(sku_of(machine)->inventory, &moment, scratch, &command)) {
-        return false;
+        return order_take_report(sku_of(machine)->inventory, now.monotonic_us, scratch,
+                                 out_parcel);
     }
     enum status status = command_encode_sku(&command, scratch, &out_parcel->command);
     ASSERT(status == STATUS_OK); /* our own, into an arena without a limit */
+    out_parcel->kind = REPLICA_SKU;
     out_parcel->hash = command.identity.anchor;
     return true;
 }

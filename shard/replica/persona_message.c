@@ -18,6 +18,7 @@ bool persona_take_parcel(struct customer_shard *shard, uint64_t now_us,
     if (!persona_take_message(shard, now_us, &command.persona)) {
         return false;
     }
+    out_parcel->kind = REPLICA_CUSTOMER;
     out_parcel->hash = command.identity.anchor = customer_hash(command.persona.actor);
     return command_encode_customer(&command, scratch, &out_parcel->command) == STATUS_OK;
 }

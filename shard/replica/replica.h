@@ -256,8 +256,9 @@ bool replica_has_message(const struct replica *replica);
  * several shards. Only who leads tells; a parcel that is lost or late is told again.
  */
 struct replica_parcel {
-    uint64_t hash;        /* the key that it goes to */
-    struct slice command; /* valid until the next call to the replica */
+    enum replica_kind kind; /* of the shard that it goes to */
+    uint64_t hash;          /* the key that it goes to */
+    struct slice command;   /* valid until the next call to the replica */
 };
 MUST_USE bool replica_take_parcel(struct replica *replica, struct moment now,
                                   struct replica_parcel *out_parcel);

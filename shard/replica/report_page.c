@@ -110,7 +110,8 @@ static void scan_event(struct scan *scan, const struct customer_event *event)
                                 .sku_id = arena_slice(&scan->histories, event->sku_id),
                                 .quantity = event->quantity > 0 ? event->quantity : 1,
                                 .price = event->price,
-                                .kind = event->kind};
+                                .kind = event->kind,
+                                .hold = event->hold_id.low};
 }
 
 /* Events that were recorded earlier cannot have occurred in the period. */

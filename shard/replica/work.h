@@ -110,6 +110,8 @@ enum replica_method {
     REPLICA_METHOD_CLAIMS_SCAN = 141, /* SKU shards, as the next two; claim_message.h */
     REPLICA_METHOD_CLAIMS_JUDGE = 142,
     REPLICA_METHOD_CLAIMS_STAND = 143,
+    REPLICA_METHOD_ORDERS = 150, /* customer shards; order_message.h */
+    REPLICA_METHOD_ORDER_BUYERS = 151,
 };
 
 struct replica_message_query {

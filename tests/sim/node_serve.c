@@ -374,7 +374,8 @@ static void node_take_parcel(struct sim_node *node, const struct sim_packet *pac
 static void node_send_parcel(struct sim_node *node, const struct host_parcel *parcel)
 {
     struct sim_world *world = node->world;
-    uint64_t shard_id = world_owner(node->split.map, SHARD_MAP_SKU, parcel->parcel.hash);
+    uint64_t shard_id = world_owner(
+        node->split.map, (enum shard_map_table)parcel->parcel.kind, parcel->parcel.hash);
     const struct replica *member = host_replica(node->host, shard_id);
     uint64_t leader = member != NULL ? replica_leader(member) : 0;
     const struct sim_shard *shard = &world->shards[world_shard(world, shard_id)];

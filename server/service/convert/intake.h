@@ -107,4 +107,9 @@ MUST_USE enum status intake_event(const struct service *service,
 MUST_USE enum status allot_take(const Souk__V1__StockAllotment *from, const char *path,
                                 struct inventory_allotment *out, struct problem *problem);
 
+/* Encodes a hold's buyer (shard/base/sale.h) into the arena; no bytes for NULL. */
+MUST_USE enum status intake_buyer(const struct service *service,
+                                  const Souk__V1__Buyer *buyer, struct arena *arena,
+                                  struct slice *out, struct problem *problem);
+
 #endif

@@ -6,6 +6,7 @@
 #include "server/service/convert/intake.h"
 #include "server/service/service_state.h"
 #include "shard/base/identifier.h"
+#include "shard/base/sale.h"
 #include "shard/base/uuid.h"
 
 enum {
@@ -301,6 +302,79 @@ static enum status intake_answer_id(const struct service *service, const char *t
     return service_require_level(service, FEATURE_LEVEL_2, "answer_id", problem);
 }
 
+static enum status intake_order(const struct service *service,
+                                const Souk__V1__Event *event, struct customer_event *out,
+                                struct problem *problem)
+{
+    struct inventory_hold_id id;
+    if (out->kind == CUSTOMER_EVENT_CANCEL) {
+        TRY(service_require_level(service, FEATURE_LEVEL_3, "the kind CANCEL", problem));
+    }
+    if (event->hold_id[0] == '\0') {
+        return STATUS_OK;
+    }
+    if (inventory_hold_id_parse(slice_from_string(event->hold_id), &id) != STATUS_OK ||
+        (id.anchor | id.unique) == 0) {
+        return problem_set(problem, STATUS_INVALID, "hold_id",
+                           "hold_id: must be an id that CreateHold returned");
+    }
+    out->hold_id = (struct hash128){id.anchor, id.unique};
+    return service_require_level(service, FEATURE_LEVEL_3, "hold_id", problem);
+}
+
+static enum status intake_buyer_fields(const struct service *service,
+                                       const Souk__V1__Buyer *buyer,
+                                       struct sale_buyer *out, struct problem *problem)
+{
+    bool customer = buyer->actor_case == SOUK__V1__BUYER__ACTOR_CUSTOMER_ID;
+    bool visitor = buyer->actor_case == SOUK__V1__BUYER__ACTOR_VISITOR_ID;
+    struct customer_event probe = {.event_id = slice_from_string("buyer"),
+                                   .kind = CUSTOMER_EVENT_SEARCH};
+    struct problem refusal;
+    TRY(intake_person(service, customer ? buyer->customer_id : NULL,
+                      visitor ? buyer->visitor_id : NULL, &out->actor, problem));
+    TRY(intake_profile_id(service, buyer->profile_id, customer, &out->profile_id,
+                          problem));
+    TRY(intake_answer_id(service, buyer->answer_id, &out->answer_id, problem));
+    /* The purchase must not be refused once the order stands. */
+    probe.session_id = out->session_id = slice_from_string(buyer->session_id);
+    return customer_event_check(&probe, &refusal) == STATUS_OK
+               ? STATUS_OK
+               : problem_set(problem, refusal.status, refusal.field, "%s: %s",
+                             refusal.field, refusal.message);
+}
+
+enum status intake_buyer(const struct service *service, const Souk__V1__Buyer *buyer,
+                         struct arena *arena, struct slice *out, struct problem *problem)
+{
+    struct sale_buyer plain = {0};
+    struct problem inner;
+    *out = slice_of(NULL, 0);
+    if (buyer == NULL) {
+        return STATUS_OK;
+    }
+    TRY(service_require_level(service, FEATURE_LEVEL_3, "buyer", problem));
+    if (intake_buyer_fields(service, buyer, &plain, &inner) != STATUS_OK) {
+        char field[sizeof "buyer." + sizeof inner.field];
+        (void)snprintf(field, sizeof field, "buyer.%s", inner.field);
+        return problem_set(problem, inner.status, field, "buyer: %s", inner.message);
+    }
+    bool customer = buyer->actor_case == SOUK__V1__BUYER__ACTOR_CUSTOMER_ID;
+    struct buffer id = {0}, bytes = {0};
+    encode_u8(&id, customer ? SERVICE_ACTOR_CUSTOMER : SERVICE_ACTOR_VISITOR);
+    buffer_append_slice(
+        &id, slice_from_string(customer ? buyer->customer_id : buyer->visitor_id));
+    service_seal(service, customer_hash(plain.actor), id.data, id.size);
+    plain.sealed_id = buffer_slice(&id);
+    sale_buyer_encode(&bytes, &plain);
+    *out = arena_slice(arena, buffer_slice(&bytes));
+    buffer_close(&id);
+    buffer_close(&bytes);
+    return out->size > 0 ? STATUS_OK
+                         : problem_set(problem, STATUS_TOO_LARGE, "buyer", "%s",
+                                       status_text(STATUS_TOO_LARGE));
+}
+
 enum status intake_event(const struct service *service, const Souk__V1__Event *event,
                          uint64_t line, int64_t now_ms, struct customer_event *out,
                          struct problem *problem)
@@ -330,6 +404,7 @@ enum status intake_event(const struct service *service, const Souk__V1__Event *e
     TRY(service_require_id(service, "sku_id", out->sku_id, problem));
     TRY(service_require_id(service, "location_id", out->location_id, problem));
     TRY(intake_answer_id(service, event->answer_id, &out->answer_id, problem));
+    TRY(intake_order(service, event, out, problem));
     if (event->quantity < 0) {
         return problem_set(
             problem, STATUS_INVALID, "quantity",

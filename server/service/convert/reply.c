@@ -522,6 +522,10 @@ Souk__V1__Event *reply_event(struct reply *reply, const struct customer_event *e
         uuid_format(event->answer_id, text);
         message->answer_id = reply_text(reply, slice_of(text, UUID_TEXT_BYTES));
     }
+    if (customer_event_has_hold(event)) {
+        message->hold_id = reply_hold_id(
+            reply, (struct inventory_hold_id){event->hold_id.high, event->hold_id.low});
+    }
     return message;
 }
 

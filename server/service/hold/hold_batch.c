@@ -19,6 +19,8 @@ enum status hold_intake(struct edge *edge, const Souk__V1__CreateHoldRequest *re
     TRY(edge_identity(edge, request->request_id, request->request_time, &out->identity,
                       problem));
     TRY(intake_hold(request, service->settings, edge->arena, &out->hold_create, problem));
+    TRY(intake_buyer(service, request->buyer, edge->arena, &out->hold_create.buyer,
+                     problem));
     return quote_token_read(service, request->quote_token, edge->arena, &out->hold_create,
                             problem);
 }

@@ -7,6 +7,7 @@
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
 #include "server/service/convert/warehouse_view.h"
+#include "server/service/hold/buyer_service.h"
 #include "server/service/hold/hold_change.h"
 #include "server/service/hold/hold_many.h"
 #include "server/service/hold/hold_run.h"
@@ -231,7 +232,9 @@ static void hold_commit(struct rpc_call *rpc, const Souk__V1__CommitHoldRequest 
     if (check_count("lines", request->n_lines, 0,
                     (size_t)service->settings->hold_lines_max, &problem) != STATUS_OK ||
         intake_hold_lines(request->lines, request->n_lines, one->edge.arena,
-                          &change->lines, &problem) != STATUS_OK) {
+                          &change->lines, &problem) != STATUS_OK ||
+        intake_buyer(service, request->buyer, one->edge.arena, &change->buyer,
+                     &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem);
         return;
     }
@@ -377,6 +380,8 @@ void hold_service_register(struct service *service, struct rpc_server *server)
         .create_hold = hold_create,
         .batch_create_holds = hold_batch_create,
         .get_hold = hold_get,
+        .list_orders = buyer_list_orders,
+        .batch_get_buyers = buyer_get_buyers,
         .list_holds = hold_list,
         .extend_hold = hold_extend,
         .commit_hold = hold_commit,

@@ -235,13 +235,8 @@ static enum status insight_take_event(struct insight_call *run,
                                       const struct customer_event *event)
 {
     struct activity_event *taken = &run->events[run->event_count++];
-    *taken =
-        (struct activity_event){.at_ms = event->occurred_ms,
-                                .sku_hash = event->sku_hash,
-                                .quantity = event->quantity > 0 ? event->quantity : 1,
-                                .price = event->price,
-                                .kind = event->kind,
-                                .order = (uint32_t)run->events_left};
+    *taken = activity_event_of(event, (uint32_t)run->events_left);
+    taken->sku_id = slice_of(NULL, 0);
     if (event->kind != CUSTOMER_EVENT_PURCHASE) {
         return STATUS_OK;
     }

@@ -31,6 +31,7 @@ void inventory_entry_end(struct inventory *inventory)
         hold_part_mutant(inventory);
     }
     backorder_fill(inventory);
+    sales_follow(inventory);
     retention_forget_old(inventory);
     redemptions_forget_old(inventory);
     ledger_block_close(inventory);
@@ -120,6 +121,7 @@ static void apply_to_home(struct inventory *inventory,
                           struct arena *arena, struct inventory_outcome *out)
 {
     (void)arena;
+    sale_hear(inventory, command);
     hold_home_take(inventory, inventory->apply.kind, command, out);
 }
 
@@ -152,6 +154,12 @@ static void apply_decide(struct inventory *inventory,
     }
 #undef COMMAND_APPLY
     backorder_fill(inventory);
+    if (!list_empty(&inventory->sales.changed)) {
+        sales_follow(inventory);
+        const struct hold_row *hold =
+            out->has_hold ? state_hold_find(inventory, out->hold.hold_id) : NULL;
+        out->hold.unsettled = out->hold.unsettled || (hold != NULL && sale_pending(hold));
+    }
 }
 
 /* Refusals of the range are nobody's decision: another shard may decide otherwise. Nor is that

@@ -4,6 +4,7 @@
 
 #include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
+#include "shard/base/sale.h"
 #include "shard/base/utf8.h"
 #include "shard/inventory/command/check_private.h"
 #include "shard/inventory/geo.h"
@@ -284,9 +285,34 @@ static bool check_prices(const struct inventory_hold_create *command,
                          "the quote is for other SKUs or quantities; quote these lines"));
 }
 
+static bool check_level_3(const char *path, struct check_fault *fault)
+{
+    return fault->feature_level >= FEATURE_LEVEL_3 ||
+           check_refuse(fault, INVENTORY_FIELD_OTHER, path, "needs feature level 3");
+}
+
+static bool check_buyer(struct slice buyer, struct check_fault *fault)
+{
+    struct sale_buyer decoded;
+    return buyer.size == 0 ||
+           (check_level_3("buyer", fault) &&
+            (sale_buyer_decode(buyer, &decoded) ||
+             check_refuse(fault, INVENTORY_FIELD_OTHER, "buyer", "is malformed")));
+}
+
+static bool check_sale_ack(const struct inventory_hold_message *command,
+                           struct check_fault *fault)
+{
+    (void)command;
+    return check_level_3("buyer", fault);
+}
+
 static bool check_create(const struct inventory_hold_create *command,
                          struct check_fault *fault)
 {
+    if (!check_buyer(command->buyer, fault)) {
+        return false;
+    }
     if (command->line_count == 0 || command->line_count > command->lines_max ||
         command->line_count > INVENTORY_HOLD_LINES_MAX) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "lines",
@@ -340,12 +366,6 @@ static bool check_source_open(const struct inventory_source_open *command,
     }
     return command->source.epoch != 0 ||
            check_refuse(fault, INVENTORY_FIELD_OTHER, "source_epoch", "not above 0");
-}
-
-static bool check_level_3(const char *path, struct check_fault *fault)
-{
-    return fault->feature_level >= FEATURE_LEVEL_3 ||
-           check_refuse(fault, INVENTORY_FIELD_OTHER, path, "needs feature level 3");
 }
 
 static bool check_source_delete(const struct inventory_source_delete *command,
@@ -499,6 +519,7 @@ static bool check_commit(const struct inventory_hold_change *command,
                          struct check_fault *fault)
 {
     return check_level_2(command->require_stock, "require_stock", fault) &&
+           check_buyer(command->buyer, fault) &&
            check_lines(command->lines, command->line_count, fault);
 }
 

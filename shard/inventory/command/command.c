@@ -273,6 +273,7 @@ static void command_put_create(struct buffer *out,
     if (command->prices.size > 0) {
         encode_bytes(out, command->prices);
     }
+    buffer_append_slice(out, command->buyer);
 }
 
 static void command_put_change(struct buffer *out,
@@ -293,6 +294,7 @@ static void command_put_change(struct buffer *out,
     if (change->require_stock) {
         encode_u8(out, 2);
     }
+    buffer_append_slice(out, change->buyer);
 }
 
 static void command_put_sku_delete(struct buffer *out,

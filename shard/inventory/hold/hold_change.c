@@ -105,6 +105,9 @@ void hold_move(struct inventory *inventory, const struct hold_moved *moved,
 void hold_dirty(struct inventory *inventory, struct hold_row *hold)
 {
     state_changed(&inventory->dirty_holds, &hold->dirty);
+    if (hold->sale != NULL) {
+        state_changed(&inventory->sales.changed, &hold->sale->changed);
+    }
 }
 
 static void hold_move_lines(struct inventory *inventory, struct hold_row *hold,
@@ -454,6 +457,9 @@ void hold_change(struct inventory *inventory, enum inventory_command_kind kind,
         out->field = INVENTORY_FIELD_HOLD_ID;
     } else if (kind == INVENTORY_HOLD_EXTEND || hold->state != hold_target(kind)) {
         hold_carry_out(inventory, kind, hold, command, arena, out);
+    }
+    if (kind == INVENTORY_HOLD_COMMIT && out->status == STATUS_OK) {
+        sale_name(inventory, hold, command->buyer);
     }
     view_hold(hold, arena, &out->hold);
     out->has_hold = true;

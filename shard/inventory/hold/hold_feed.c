@@ -23,7 +23,8 @@ enum {
     HOLD_EVENT_SOME_LEFT = 4, /* each line says whether it is fulfilled */
     HOLD_EVENT_COUNTED = 8,
     HOLD_EVENT_PRICES = 16, /* `bytes prices` follow the channel */
-    HOLD_EVENT_FLAGS = 31,
+    HOLD_EVENT_BUYER = 32,  /* level 3: `u8 bucket` follows those */
+    HOLD_EVENT_FLAGS = 63,
     HOLD_EVENT_BLOCK_BYTES = 2048,        /* enough for the view of most holds */
     HOLD_FEED_READ_BYTES_MAX = 512 << 10, /* of events decoded for one page */
     HOLD_FEED_ROWS_MAX = 8000,            /* passed over for one page */
@@ -73,6 +74,7 @@ void hold_event_encode(struct buffer *out, const struct inventory_hold *hold,
     encode_u8(out, (uint8_t)kind);
     encode_u8(out, HOLD_EVENT_COUNTED | HOLD_EVENT_SOME_LEFT | HOLD_EVENT_CHANNEL |
                        (hold->prices.size > 0 ? HOLD_EVENT_PRICES : 0) |
+                       (hold->has_buyer ? HOLD_EVENT_BUYER : 0) |
                        (hold->allow_backorder ? HOLD_EVENT_BACKORDER : 0));
     encode_u8(out, (uint8_t)hold->state);
     encode_be64(out, hold->hold_id.anchor);
@@ -82,6 +84,9 @@ void hold_event_encode(struct buffer *out, const struct inventory_hold *hold,
     encode_bytes(out, hold->channel);
     if (hold->prices.size > 0) {
         encode_bytes(out, hold->prices);
+    }
+    if (hold->has_buyer) {
+        encode_u8(out, hold->buyer_bucket);
     }
     encode_zigzag(out, hold->create_ms);
     encode_zigzag(out, hold->expire_ms);
@@ -128,7 +133,10 @@ void hold_tell(struct inventory *inventory, const struct hold_row *hold,
                enum inventory_hold_event_kind kind)
 {
     struct buffer *out = &ledger_block_open(inventory)->holds;
-    bool counted = kind > HOLD_EVENT_CANCELLED || hold->prices.size > 0, shipped = false;
+    bool sold = hold->sale != NULL && (hold->state == HOLD_STATE_FULFILLED ||
+                                       hold->state == HOLD_STATE_CANCELLED);
+    bool counted = kind > HOLD_EVENT_CANCELLED || hold->prices.size > 0 || sold,
+         shipped = false;
     if (out->size == 0) {
         hold_events_begin(out, inventory->log_ms);
     }
@@ -138,7 +146,7 @@ void hold_tell(struct inventory *inventory, const struct hold_row *hold,
         counted = counted || inventory_line_extended(&line);
         shipped = shipped || inventory_line_shipped(&line) > 0;
     }
-    if (shipped && hold->end_ms != 0) { /* for order_archive.c */
+    if ((shipped || sold) && hold->end_ms != 0) { /* for order_archive.c */
         ledger_index_add(inventory, ledger_term_of_order(inventory, hold->id));
     }
     if (counted) {
@@ -273,6 +281,8 @@ enum status hold_events_next(struct hold_events *events, struct arena *arena,
     if (flags & HOLD_EVENT_PRICES) {
         hold->prices = read_bytes(reader);
     }
+    hold->has_buyer = flags & HOLD_EVENT_BUYER;
+    hold->buyer_bucket = hold->has_buyer ? read_u8(reader) % SALE_BUCKETS : 0;
     hold->create_ms = read_zigzag(reader);
     hold->expire_ms = read_zigzag(reader);
     hold->end_ms = read_zigzag(reader);

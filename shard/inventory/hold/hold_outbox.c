@@ -120,6 +120,7 @@ void hold_mail_clear(struct inventory *inventory)
 void inventory_set_leads(struct inventory *inventory, bool leads)
 {
     if (leads && !inventory->leads) {
+        sales_send_all(&inventory->sales);
         for (size_t i = 0; i < inventory->outbox.count; i++) {
             struct hold_home *home =
                 CONTAINER_OF(inventory->outbox.nodes[i], struct hold_home, outbox);
@@ -165,6 +166,9 @@ static void parcel_reply(const struct inventory *inventory,
         kind == INVENTORY_HOLD_VOTE || (kind == INVENTORY_HOLD_ACK && message->code != 0);
     if (part != NULL && (lists || part->allow_backorder || part->unreported != 0)) {
         backorder_report(part, arena, message);
+    }
+    if (kind == INVENTORY_HOLD_ACK || kind == INVENTORY_ORDER_REPLY) {
+        sale_tell_price(inventory, message);
     }
     if (step != NULL && message->phase == ORDER_PHASE_PREPARE) {
         message->items = step->items;
@@ -391,8 +395,10 @@ uint64_t inventory_parcel_due_us(const struct inventory *inventory,
     if (!list_empty(&inventory->mail)) {
         return now->monotonic_us;
     }
+    due_us = sales_due_us(&inventory->sales);
     if (sent != NULL) {
-        due_us = CONTAINER_OF(sent, const struct hold_home, outbox)->send_us;
+        uint64_t send_us = CONTAINER_OF(sent, const struct hold_home, outbox)->send_us;
+        due_us = send_us < due_us ? send_us : due_us;
     }
     if (inventory->steps.count > 0) {
         uint64_t step_us =

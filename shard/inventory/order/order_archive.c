@@ -88,7 +88,8 @@ enum status order_read(const struct inventory *inventory, struct inventory_hold_
     } else {
         view_hold(hold, arena, out_hold);
     }
-    if (out_copy == NULL || !archive_returnable(out_hold->state) || out_hold->unsettled) {
+    if (out_copy == NULL || !archive_returnable(out_hold->state) ||
+        (hold != NULL && !hold_home_settled(hold))) {
         return STATUS_OK;
     }
     struct buffer copy;
@@ -141,6 +142,9 @@ static struct hold_row *archive_build(struct inventory *inventory,
     }
     state_hold_link(inventory, hold);
     hold_home_cover(inventory, hold, 0, 0);
+    if (from->has_buyer) {
+        sale_revive(inventory, hold, from->buyer_bucket);
+    }
     retention_hold_ended(inventory, hold);
     hold_dirty(inventory, hold);
     return hold;

@@ -374,6 +374,7 @@ void order_step_take(struct inventory *inventory,
                      const struct inventory_hold_message *message, struct arena *arena,
                      struct inventory_outcome *out)
 {
+    sale_hear(inventory, message);
     struct hold_row *hold = state_hold_find(inventory, message->hold_id);
     struct order_step *step = hold != NULL ? hold->step : NULL;
     struct order_peer *peer = step != NULL ? step_peer(step, message->sku_hash) : NULL;

@@ -342,7 +342,10 @@ static const struct hold_row *read_awaited(const struct inventory *inventory,
     const struct hold_row *hold =
         outcome->has_hold ? state_hold_find(inventory, outcome->hold.hold_id) : NULL;
     bool decides = query->asked->kind == INVENTORY_HOLD_CREATE && !outcome->pending;
-    return hold != NULL && !decides && !hold_home_settled(hold) ? hold : NULL;
+    return hold != NULL && !decides &&
+                   (!hold_home_settled(hold) || sale_awaited(inventory, hold))
+               ? hold
+               : NULL;
 }
 
 static enum status read_outcome(const struct inventory *inventory,
@@ -412,7 +415,8 @@ static void read_counters(const struct inventory *inventory,
         .holds_open = inventory->holds_open,
         .holds_expired = inventory->holds_expired,
         .holds_unsettled = inventory->outbox.count + inventory->parts_undecided +
-                           inventory->steps.count + inventory->prepared.count,
+                           inventory->steps.count + inventory->prepared.count +
+                           inventory->sales.outbox.count,
         .movements = inventory->movement_count,
         .requests = inventory->requests.count,
         .request_bytes = inventory->request_bytes,

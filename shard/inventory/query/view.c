@@ -90,7 +90,9 @@ void view_hold_row(const struct hold_row *hold, struct arena *arena,
         .create_ms = hold->create_ms,
         .expire_ms = hold->expire_ms,
         .end_ms = hold->end_ms,
-        .unsettled = !hold_home_settled(hold),
+        .unsettled = !hold_home_settled(hold) || sale_pending(hold),
+        .has_buyer = hold->sale != NULL,
+        .buyer_bucket = hold->sale != NULL ? hold->sale->bucket : 0,
         .prices = arena_slice(arena, hold->prices),
     };
     for (uint32_t i = 0; i < out->line_count; i++) {

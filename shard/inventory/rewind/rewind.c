@@ -255,6 +255,8 @@ static enum status rewind_state_row(struct inventory_rewind *rewind, struct slic
         return rewind_part(rewind, value);
     case ROW_REDEMPTION:
         return rewind_redemption(rewind, key, value, batch);
+    case ROW_SALE:
+        return sale_rewind(value, rewind->now_ms, &rewind->value);
     case ROW_SOURCE:
         return rewind_source(rewind, value);
     case ROW_ALIAS:

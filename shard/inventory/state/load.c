@@ -533,6 +533,8 @@ static enum status load_row(struct load *load, enum load_pass pass,
     case ROW_REDEMPTION:
         return pass == LOAD_SHARD ? redemption_load(load->inventory, key, value)
                                   : STATUS_OK;
+    case ROW_SALE:
+        return pass == LOAD_SHARD ? sale_load(load->inventory, key, value) : STATUS_OK;
     case ROW_LEVEL:
         return pass == LOAD_STOCK ? load_level(load, key, value) : STATUS_OK;
     case ROW_COUNT:
@@ -642,5 +644,6 @@ enum status inventory_load(struct inventory *inventory)
     }
     load_order_holds(inventory);
     load_link_replacing(inventory);
+    sales_link(inventory);
     return STATUS_OK;
 }

@@ -41,6 +41,7 @@ struct inventory *inventory_new(const struct inventory_options *options)
     map_init(&inventory->part_requests);
     map_init(&inventory->prepared);
     redemptions_init(&inventory->redemptions);
+    sales_init(&inventory->sales);
     list_init(&inventory->refills);
     hold_heaps_init(inventory);
     list_init(&inventory->ended);
@@ -123,6 +124,7 @@ void inventory_free(struct inventory *inventory)
     }
     count_free_all(inventory);
     redemptions_close(inventory);
+    sales_close(inventory);
     hold_mail_clear(inventory);
     state_free_rows(inventory);
     requests_free(inventory);
@@ -561,6 +563,7 @@ void state_hold_undue(struct inventory *inventory, struct hold_row *hold)
 void state_hold_forget(struct inventory *inventory, struct hold_row *hold)
 {
     struct owner_row *owner = hold->owner;
+    sale_detach(inventory, hold);
     state_hold_undue(inventory, hold);
     map_remove(&inventory->holds, &hold->node);
     list_remove(&hold->owned);

@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/hold/buyer_service.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/souk/internal/v1/buyer.pb-c.h"
+#include "server/service/call/service_private.h"
+#include "server/service/convert/intake.h"
+#include "server/service/persona/persona_read.h"
+#include "server/service/token.h"
+#include "shard/customer/orders.h"
+
+enum {
+    ORDERS_PAGE_BYTES = 2 << 20, /* a page ends after the order that passes it */
+    BUYERS_MAX = 1000,
+    PLACE_BYTES = 24,
+};
+
+/* --- ListOrders: the person's actors, then their orders' ids, then the orders ---------------- */
+
+struct order_list {
+    struct edge_many *many;
+    struct page_query paging;
+    struct persona_read persona;
+    Souk__Internal__V1__OrderPlace after;
+    uint32_t page_size;
+    struct order_place *places;
+    size_t count;
+};
+
+static char *orders_token(const struct order_list *list, const struct order_place *last,
+                          struct reply *reply)
+{
+    uint8_t key[PLACE_BYTES];
+    store_be64(key, (uint64_t)last->placed_ms);
+    store_be64(key + 8, last->hold_id.high);
+    store_be64(key + 16, last->hold_id.low);
+    char *token = token_sign_text(
+        list->many->edge.service, TOKEN_PAGE,
+        page_token_make(&list->paging, slice_of(key, sizeof key), reply->arena),
+        reply->arena);
+    reply->failed = reply->failed || token == NULL;
+    return token;
+}
+
+static void orders_reply(struct edge_many *many)
+{
+    const struct order_list *list = many->user;
+    Souk__V1__ListOrdersResponse response = SOUK__V1__LIST_ORDERS_RESPONSE__INIT;
+    struct reply reply = {.arena = many->edge.arena};
+    size_t bytes = 0, read = 0;
+    response.orders =
+        (Souk__V1__Hold **)reply_alloc(&reply, ORDERS_PAGE_MAX * sizeof(void *));
+    for (; read < many->scatter.part_count && bytes < ORDERS_PAGE_BYTES && !reply.failed;
+         read++) {
+        const struct shard_request *part = many->scatter.parts[read];
+        if (part->status == STATUS_NOT_FOUND) {
+            continue;
+        }
+        if (edge_failed(&many->edge, part->status)) {
+            return;
+        }
+        Souk__V1__Hold *order = reply_hold(&reply, &part->answer.inventory.holds[0]);
+        bytes += reply.failed ? 0 : protobuf_c_message_get_packed_size(&order->base);
+        response.orders[response.n_orders++] = order;
+    }
+    if (!reply.failed && read > 0 && (read < list->count || read == list->page_size)) {
+        response.next_page_token = orders_token(list, &list->places[read - 1], &reply);
+    }
+    if (reply.failed) {
+        edge_fail_memory(&many->edge);
+        return;
+    }
+    edge_many_trailers(many);
+    souk__v1__hold_service__list_orders__reply(many->edge.rpc, &response);
+}
+
+static int orders_compare(const void *a, const void *b)
+{
+    return order_place_compare(a, b);
+}
+
+static void orders_listed(struct edge_many *many)
+{
+    struct order_list *list = many->user;
+    struct scatter *scatter = &many->scatter;
+    if (!edge_many_read_ok(many)) {
+        return;
+    }
+    list->places =
+        arena_alloc(scatter->arena,
+                    (size_t)scatter->part_count * list->page_size * sizeof *list->places);
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        const Souk__Internal__V1__OrderPlaces *found = scatter->parts[p]->response;
+        for (size_t i = 0; i < found->n_places && i < list->page_size; i++) {
+            const Souk__Internal__V1__OrderPlace *place = found->places[i];
+            list->places[list->count++] = (struct order_place){
+                place->placed_ms, {place->hold_high, place->hold_low}};
+        }
+    }
+    qsort(list->places, list->count, sizeof *list->places, orders_compare);
+    for (size_t i = 0; i < list->count && i < list->page_size; i++) {
+        const struct inventory_hold_id id = {list->places[i].hold_id.high,
+                                             list->places[i].hold_id.low};
+        scatter_add(scatter, to_key(SHARD_MAP_SKU, id.anchor))->query =
+            (struct replica_query){
+                .kind = REPLICA_QUERY_INVENTORY,
+                .inventory = {.kind = INVENTORY_QUERY_HOLD, .hold_id = id}};
+    }
+    edge_many_submit(many, orders_reply);
+}
+
+static void orders_ask(struct order_list *list, struct hash128 actor)
+{
+    Souk__Internal__V1__OrderListRequest request =
+        SOUK__INTERNAL__V1__ORDER_LIST_REQUEST__INIT;
+    request.actor_high = actor.high;
+    request.actor_low = actor.low;
+    request.after = &list->after;
+    request.count = list->page_size;
+    shard_request_message(scatter_add(&list->many->scatter, to_customer(actor)),
+                          REPLICA_METHOD_ORDERS, &request.base,
+                          &souk__internal__v1__order_places__descriptor);
+}
+
+static void orders_persona_read(struct persona_read *read)
+{
+    struct order_list *list = CONTAINER_OF(read, struct order_list, persona);
+    if (edge_failed(&list->many->edge, read->status)) {
+        return;
+    }
+    orders_ask(list, read->query.actor);
+    for (uint32_t i = 0; i < read->member_count; i++) {
+        orders_ask(list, read->members[i].actor);
+    }
+    edge_many_submit(list->many, orders_listed);
+}
+
+static enum status orders_check(struct order_list *list,
+                                const Souk__V1__ListOrdersRequest *request,
+                                struct problem *problem)
+{
+    const struct service *service = list->many->edge.service;
+    struct arena *arena = list->many->scatter.arena;
+    struct hash128 *actor = &list->persona.query.actor;
+    bool customer =
+        request->actor_case == SOUK__V1__LIST_ORDERS_REQUEST__ACTOR_CUSTOMER_ID;
+    bool visitor = request->actor_case == SOUK__V1__LIST_ORDERS_REQUEST__ACTOR_VISITOR_ID;
+    const char *token = request->page_token;
+    struct slice key = {0};
+    TRY(service_require_level(service, FEATURE_LEVEL_3, "ListOrders", problem));
+    TRY(intake_person(service, customer ? request->customer_id : NULL,
+                      visitor ? request->visitor_id : NULL, actor, problem));
+    TRY(check_page_size(request->page_size, &list->page_size, problem));
+    list->page_size =
+        list->page_size < ORDERS_PAGE_MAX ? list->page_size : ORDERS_PAGE_MAX;
+    list->paging =
+        (struct page_query){PAGE_LIST_ORDERS, actor->low, service->map->hash_seed};
+    souk__internal__v1__order_place__init(&list->after);
+    if (token[0] != '\0') {
+        TRY(token_open_text(service, TOKEN_PAGE, &token, arena, problem));
+        TRY(page_token_read(&list->paging, token, arena, &key, problem));
+    }
+    if (key.size == PLACE_BYTES) {
+        list->after.placed_ms = (int64_t)load_be64(key.data);
+        list->after.hold_high = load_be64(key.data + 8);
+        list->after.hold_low = load_be64(key.data + 16);
+    }
+    return STATUS_OK;
+}
+
+void buyer_list_orders(struct rpc_call *rpc, const Souk__V1__ListOrdersRequest *request,
+                       void *context)
+{
+    struct edge_many *many = edge_many_new(context, rpc, request);
+    struct problem problem;
+    if (many == NULL) {
+        return;
+    }
+    struct order_list *list = many->user =
+        arena_zalloc(many->scatter.arena, sizeof *list);
+    list->many = many;
+    if (orders_check(list, request, &problem) != STATUS_OK) {
+        edge_fail(&many->edge, &problem);
+        return;
+    }
+    list->persona.edge = &many->edge;
+    list->persona.query.counts = true;
+    list->persona.done = orders_persona_read;
+    persona_read_start(&list->persona);
+}
+
+/* --- BatchGetBuyers: a hold does not say whose it is, so every customer shard is asked ------- */
+
+static void buyers_name(const struct service *service,
+                        const Souk__Internal__V1__OrderBuyer *found, struct reply *reply,
+                        Souk__V1__OrderBuyer *out)
+{
+    ProtobufCBinaryData id = found->customer_id;
+    bool visitor = false;
+    if (found->sealed_id.len > 0) {
+        id = found->sealed_id;
+        service_seal(service, found->actor_high, id.data, id.len);
+        visitor = *id.data++ == SERVICE_ACTOR_VISITOR;
+        id.len--;
+    }
+    /* A shard that has only events of the order may not know the id, while another does. */
+    if (id.len > 0 && (found->sealed_id.len > 0 || out->actor_case == 0)) {
+        out->actor_case = visitor ? SOUK__V1__ORDER_BUYER__ACTOR_VISITOR_ID
+                                  : SOUK__V1__ORDER_BUYER__ACTOR_CUSTOMER_ID;
+        *(visitor ? &out->visitor_id : &out->customer_id) =
+            reply_text(reply, slice_of(id.data, id.len));
+    }
+}
+
+static void buyers_reply(struct edge_many *many)
+{
+    const Souk__V1__BatchGetBuyersRequest *request = many->request;
+    Souk__V1__BatchGetBuyersResponse response = SOUK__V1__BATCH_GET_BUYERS_RESPONSE__INIT;
+    struct reply reply = {.arena = many->scatter.arena};
+    if (!edge_many_read_ok(many)) {
+        return;
+    }
+    response.n_buyers = request->n_hold_ids;
+    response.buyers = (Souk__V1__OrderBuyer **)reply_array(&reply, response.n_buyers,
+                                                           sizeof **response.buyers);
+    for (size_t i = 0; i < response.n_buyers; i++) {
+        souk__v1__order_buyer__init(response.buyers[i]);
+        response.buyers[i]->hold_id = request->hold_ids[i];
+    }
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        const Souk__Internal__V1__OrderBuyers *found = many->scatter.parts[p]->response;
+        for (size_t i = 0; i < found->n_buyers; i++) {
+            if (found->buyers[i]->index < response.n_buyers) {
+                buyers_name(many->edge.service, found->buyers[i], &reply,
+                            response.buyers[found->buyers[i]->index]);
+            }
+        }
+    }
+    edge_many_trailers(many);
+    souk__v1__hold_service__batch_get_buyers__reply(many->edge.rpc, &response);
+}
+
+static enum status buyers_fill(struct shard_request *part, void *asked)
+{
+    shard_request_message(part, REPLICA_METHOD_ORDER_BUYERS, asked,
+                          &souk__internal__v1__order_buyers__descriptor);
+    return STATUS_OK;
+}
+
+static enum status buyers_ask(struct edge_many *many, struct problem *problem)
+{
+    const Souk__V1__BatchGetBuyersRequest *request = many->request;
+    struct reply memory = {.arena = many->scatter.arena};
+    Souk__Internal__V1__OrderPlaces *asked = reply_alloc(&memory, sizeof *asked);
+    TRY(service_require_level(many->edge.service, FEATURE_LEVEL_3, "BatchGetBuyers",
+                              problem));
+    TRY(check_count("hold_ids", request->n_hold_ids, 1, BUYERS_MAX, problem));
+    souk__internal__v1__order_places__init(asked);
+    asked->n_places = request->n_hold_ids;
+    asked->places = (Souk__Internal__V1__OrderPlace **)reply_array(
+        &memory, asked->n_places, sizeof **asked->places);
+    for (size_t i = 0; i < asked->n_places; i++) {
+        struct inventory_hold_id id;
+        if (inventory_hold_id_parse(slice_from_string(request->hold_ids[i]), &id) !=
+            STATUS_OK) {
+            char field[32];
+            (void)snprintf(field, sizeof field, "hold_ids[%zu]", i);
+            return problem_set(problem, STATUS_INVALID, field,
+                               "%s: must be an id that CreateHold returned", field);
+        }
+        souk__internal__v1__order_place__init(asked->places[i]);
+        asked->places[i]->hold_high = id.anchor;
+        asked->places[i]->hold_low = id.unique;
+    }
+    (void)scatter_all(&many->scatter, SHARD_MAP_CUSTOMER, buyers_fill, asked);
+    return STATUS_OK;
+}
+
+void buyer_get_buyers(struct rpc_call *rpc,
+                      const Souk__V1__BatchGetBuyersRequest *request, void *context)
+{
+    struct edge_many *many = edge_many_new(context, rpc, request);
+    struct problem problem;
+    if (many == NULL) {
+        return;
+    }
+    if (buyers_ask(many, &problem) != STATUS_OK) {
+        edge_fail(&many->edge, &problem);
+    } else {
+        edge_many_submit(many, buyers_reply);
+    }
+}

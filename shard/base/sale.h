@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What an order tells the shard of its buyer (feature level 3). A SKU shard writes the lines
+ * (shard/inventory/sales.h), and a customer shard turns them into events (shard/customer/orders.h).
+ *
+ *     buyer: be64 actor (twice), be64 answer_id (twice), bytes sealed_id, profile_id, session_id
+ *     line:  varint version, u8 action, bytes sku_id, le64 sku_hash, varint quantity, zigzag at_ms,
+ *            bytes currency, zigzag units, zigzag nanos
+ */
+#ifndef SOUK_SHARD_BASE_SALE_H
+#define SOUK_SHARD_BASE_SALE_H
+
+#include "shard/base/buffer.h"
+#include "shard/base/encode.h"
+#include "shard/base/hash.h"
+
+enum {
+    SALE_BUYER_BYTES_MAX = 512,
+    SALE_BUCKET_SHIFT = 58, /* customer shards begin at one of 64 hashes */
+    SALE_BUCKETS = 64,
+};
+
+struct sale_buyer {
+    struct hash128 actor; /* the pseudonym of the customer or visitor */
+    struct hash128 answer_id;
+    struct slice
+        sealed_id; /* the id, encrypted by the RPC handler; only handlers can read it */
+    struct slice profile_id;
+    struct slice session_id;
+};
+
+void sale_buyer_encode(struct buffer *out, const struct sale_buyer *buyer);
+/* False if the bytes are no buyer. The slices borrow from them. */
+MUST_USE bool sale_buyer_decode(struct slice bytes, struct sale_buyer *out);
+
+enum sale_action {
+    SALE_BOUGHT,
+    SALE_CANCELLED,
+    SALE_RETURNED,
+    SALE_ACTIONS,
+};
+
+struct sale_price {
+    char currency[4]; /* empty: no price */
+    int64_t units;
+    int32_t nanos;
+};
+
+/* Units of one SKU that one change of an order concerns. */
+struct sale_line {
+    uint64_t version; /* the log index of the change */
+    enum sale_action action;
+    struct slice sku_id;
+    uint64_t sku_hash;
+    int64_t quantity;
+    int64_t at_ms;
+    struct sale_price price; /* of one unit that was bought */
+};
+
+void sale_price_encode(struct buffer *out, const struct sale_price *price);
+struct sale_price sale_price_decode(struct reader *reader);
+void sale_line_encode(struct buffer *out, const struct sale_line *line);
+/* False at the end, and after malformed bytes, which fail the reader. */
+bool sale_line_next(struct reader *reader, struct sale_line *out);
+bool sale_lines_valid(struct slice lines);
+
+/* The lines that the buyer's shard has not acknowledged, oldest first. */
+struct sale_report {
+    struct hash128 hold_id; /* anchor and unique */
+    uint64_t route;         /* a hash in the buyer's shard */
+    struct slice buyer;     /* empty once that shard has acknowledged a line */
+    int64_t named_ms;       /* when a request named the buyer */
+    struct slice lines;
+};
+
+#endif

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The orders of a shard's actors (feature level 3).
+ *
+ * A report from an order's SKU shard (shard/base/sale.h) becomes purchases, cancellations and
+ * returns in the buyer's history. The order's row has the last version that was stored, so a report
+ * that comes again adds nothing, however late. Only the first report names the buyer. Later ones find
+ * the row by the hold id, and are dropped once an erasure has deleted it.
+ *
+ * A shop may send an order's purchases as events that name the hold. The side that comes first is
+ * stored, and the other's purchases are duplicates.
+ *
+ * An erasure leaves a marker for a week, so that a report that was under way does not bring the person
+ * back. The marker has 64 bits of a hash of the pseudonym, and the time.
+ */
+#ifndef SOUK_SHARD_CUSTOMER_ORDERS_H
+#define SOUK_SHARD_CUSTOMER_ORDERS_H
+
+#include "shard/base/arena.h"
+#include "shard/base/sale.h"
+#include "shard/customer/types.h"
+
+struct customer_shard;
+struct key_state;
+struct orders;
+struct store_batch;
+
+/* After its last change. Later corrections are dropped. */
+#define ORDER_KEEP_MS  (INT64_C(400) * 24 * 60 * 60 * 1000)
+#define ERASED_KEEP_MS (INT64_C(7) * 24 * 60 * 60 * 1000)
+
+enum {
+    ORDERS_PAGE_MAX = 100,
+};
+
+/* Lists are in the order of placed_ms and then hold_id, newest first. */
+struct order_place {
+    int64_t placed_ms;
+    struct hash128 hold_id;
+};
+/* Negative if `a` is listed before `b`. */
+int order_place_compare(const struct order_place *a, const struct order_place *b);
+
+/* Up to `count` (ORDERS_PAGE_MAX) orders of the actor that are listed after `after`; with a placed_ms
+ * of 0, from the newest. Returns their number. */
+uint32_t orders_list(const struct customer_shard *shard, struct hash128 actor,
+                     const struct order_place *after, uint32_t count,
+                     struct order_place *out);
+/* False if this shard knows no buyer of the hold. The sealed id is empty for an order that only
+ * events have named, and is borrowed until the next entry. */
+bool orders_buyer(const struct customer_shard *shard, struct hash128 hold_id,
+                  struct hash128 *out_actor, struct slice *out_sealed_id);
+
+/* --- Acknowledgements to SKU shards; no part of the replicated state --------------------- */
+
+struct order_ack {
+    struct hash128 hold_id;
+    uint64_t version;
+};
+bool orders_take_ack(struct customer_shard *shard, struct order_ack *out);
+bool orders_have_acks(const struct customer_shard *shard);
+
+/* --- For the other files of this directory ----------------------------------------------- */
+
+struct orders *orders_new(void);
+void orders_free(struct orders *orders);
+/* INVALID. */
+MUST_USE enum status orders_apply(struct customer_shard *shard,
+                                  const struct sale_report *report);
+/* Whether an event that names a hold repeats what the order itself has reported. */
+bool orders_have_event(const struct customer_shard *shard,
+                       const struct customer_event *event);
+/* After such an event was stored. */
+void orders_note_event(struct customer_shard *shard, const struct customer_event *event);
+void orders_erase(struct customer_shard *shard, struct hash128 actor);
+void orders_forget_old(struct customer_shard *shard);
+void orders_collect(struct orders *orders, struct store_batch *batch);
+/* For rows of the kinds ROW_ORDER and ROW_ERASED. CHECKSUM, VERSION. */
+MUST_USE enum status orders_load(struct orders *orders, const struct key_state *key,
+                                 struct slice value);
+MUST_USE enum status orders_rewind(struct slice value, int64_t now_ms,
+                                   struct buffer *out);
+uint64_t orders_bytes(const struct orders *orders);
+uint64_t orders_dirty_bytes(const struct orders *orders);
+uint64_t orders_digest(const struct orders *orders);
+
+#endif

@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The orders and erasure markers of a shard, in memory and in the store.
+ *
+ *     ROW_ORDER   actor's hash; id = be64(low) be64(anchor) be64(unique)
+ *     ROW_ERASED  a hash of the actor within its bucket; no id
+ *     value       version, zigzag changed_ms, placed_ms, varint version, u8 by_events, bytes sealed_id
+ */
+#include <stdlib.h>
+
+#include "shard/base/memory.h"
+#include "shard/customer/orders_private.h"
+#include "shard/customer/persona.h"
+#include "shard/customer/row.h"
+#include "shard/storage/key.h"
+
+enum {
+    OVERHEAD_BYTES = 40, /* of the allocator, the map and the heap */
+};
+
+int order_place_compare(const struct order_place *a, const struct order_place *b)
+{
+    if (a->placed_ms != b->placed_ms) {
+        return a->placed_ms > b->placed_ms ? -1 : 1;
+    }
+    if (a->hold_id.high != b->hold_id.high) {
+        return a->hold_id.high > b->hold_id.high ? -1 : 1;
+    }
+    return (a->hold_id.low < b->hold_id.low) - (a->hold_id.low > b->hold_id.low);
+}
+
+static bool order_older(const struct heap_node *left, const struct heap_node *right)
+{
+    const struct order_row *a = CONTAINER_OF(left, const struct order_row, aging);
+    const struct order_row *b = CONTAINER_OF(right, const struct order_row, aging);
+    return a->changed_ms != b->changed_ms ? a->changed_ms < b->changed_ms
+                                          : order_place_compare(&a->place, &b->place) > 0;
+}
+
+struct orders *orders_new(void)
+{
+    struct orders *orders = memory_zalloc(sizeof *orders);
+    map_init(&orders->rows);
+    map_init(&orders->actors);
+    heap_init(&orders->aging[0], order_older);
+    heap_init(&orders->aging[1], order_older);
+    store_batch_init(&orders->staged);
+    return orders;
+}
+
+struct order_key {
+    struct hash128 id;
+    bool marker;
+};
+
+static bool order_equal(const struct map_node *node, const void *context)
+{
+    const struct order_row *row = CONTAINER_OF(node, const struct order_row, node);
+    const struct order_key *key = context;
+    return persona_same(row->place.hold_id, key->id) &&
+           (row->actor == NULL) == key->marker;
+}
+
+struct order_row *order_find(const struct orders *orders, struct hash128 id, bool marker)
+{
+    struct map_node *node = map_find(&orders->rows, hash_mix(id.low ^ id.high),
+                                     order_equal, &(const struct order_key){id, marker});
+    return node != NULL ? CONTAINER_OF(node, struct order_row, node) : NULL;
+}
+
+static bool actor_equal(const struct map_node *node, const void *id)
+{
+    return persona_same(CONTAINER_OF(node, const struct order_actor, node)->id,
+                        *(const struct hash128 *)id);
+}
+
+struct order_actor *order_actor_find(const struct orders *orders, struct hash128 id)
+{
+    struct map_node *node = map_find(&orders->actors, id.low, actor_equal, &id);
+    return node != NULL ? CONTAINER_OF(node, struct order_actor, node) : NULL;
+}
+
+static struct order_actor *order_actor_get(struct orders *orders, struct hash128 id)
+{
+    struct order_actor *actor = order_actor_find(orders, id);
+    if (actor == NULL) {
+        actor = memory_zalloc(sizeof *actor);
+        actor->id = id;
+        list_init(&actor->orders);
+        map_insert(&orders->actors, &actor->node, id.low);
+        orders->bytes += sizeof *actor + OVERHEAD_BYTES;
+    }
+    return actor;
+}
+
+struct order_row *order_add(struct orders *orders, struct order_place place,
+                            const struct hash128 *actor)
+{
+    struct order_row *row = memory_zalloc(sizeof *row);
+    row->place = place;
+    list_init(&row->of_actor);
+    if (actor != NULL) {
+        row->actor = order_actor_get(orders, *actor);
+        list_append(&row->actor->orders, &row->of_actor);
+    }
+    map_insert(&orders->rows, &row->node,
+               hash_mix(place.hold_id.low ^ place.hold_id.high));
+    orders->bytes += sizeof *row + OVERHEAD_BYTES;
+    return row;
+}
+
+void order_name(struct orders *orders, struct order_row *row, struct slice sealed_id)
+{
+    struct order_actor *actor = row->actor;
+    row->named = sealed_id.size > 0;
+    if (row->named && actor->sealed_id.size == 0) {
+        actor->sealed_id =
+            slice_of(memory_copy(sealed_id.data, sealed_id.size), sealed_id.size);
+        orders->bytes += sealed_id.size;
+    }
+}
+
+static void order_free(struct orders *orders, struct order_row *row)
+{
+    struct order_actor *actor = row->actor;
+    map_remove(&orders->rows, &row->node);
+    heap_remove(&orders->aging[actor == NULL], &row->aging);
+    list_remove(&row->of_actor);
+    orders->bytes -= sizeof *row + OVERHEAD_BYTES;
+    free(row);
+    if (actor != NULL && list_empty(&actor->orders)) {
+        map_remove(&orders->actors, &actor->node);
+        orders->bytes -= sizeof *actor + OVERHEAD_BYTES + actor->sealed_id.size;
+        free((void *)(uintptr_t)actor->sealed_id.data);
+        free(actor);
+    }
+}
+
+void orders_free(struct orders *orders)
+{
+    for (struct map_node *node = map_next(&orders->rows, NULL); node != NULL;) {
+        struct order_row *row = CONTAINER_OF(node, struct order_row, node);
+        node = map_next(&orders->rows, node);
+        order_free(orders, row);
+    }
+    map_close(&orders->rows);
+    map_close(&orders->actors);
+    heap_close(&orders->aging[0]);
+    heap_close(&orders->aging[1]);
+    store_batch_close(&orders->staged);
+    free(orders->acks);
+    free(orders);
+}
+
+uint64_t orders_bytes(const struct orders *orders)
+{
+    return orders->bytes;
+}
+
+/* --- The store ----------------------------------------------------------------------------- */
+
+static void order_key(struct buffer *key, const struct order_row *row)
+{
+    if (row->actor == NULL) {
+        key_append_state(key, &(struct key_state){.table = KEY_TABLE_CUSTOMER,
+                                                  .kind = ROW_ERASED,
+                                                  .hash = row->place.hold_id.low});
+        return;
+    }
+    row_key_customer(key, ROW_ORDER, row->actor->id);
+    encode_be64(key, row->place.hold_id.high);
+    encode_be64(key, row->place.hold_id.low);
+}
+
+static void order_encode(struct buffer *out, const struct order_row *row,
+                         struct slice sealed_id)
+{
+    encode_u8(out, ROW_VERSION);
+    encode_zigzag(out, row->changed_ms);
+    encode_zigzag(out, row->place.placed_ms);
+    encode_varint(out, row->version);
+    encode_u8(out, row->by_events);
+    encode_bytes(out, sealed_id);
+}
+
+static enum status order_decode(struct slice value, struct order_row *out,
+                                struct slice *out_sealed_id)
+{
+    struct reader reader;
+    reader_init(&reader, value);
+    if (read_u8(&reader) > ROW_VERSION) {
+        return STATUS_VERSION;
+    }
+    out->changed_ms = read_zigzag(&reader);
+    out->place.placed_ms = read_zigzag(&reader);
+    out->version = read_varint(&reader);
+    out->by_events = read_u8(&reader) != 0;
+    *out_sealed_id = read_bytes(&reader);
+    return reader_finish(&reader);
+}
+
+static void order_age(struct orders *orders, struct order_row *row, int64_t changed_ms)
+{
+    struct heap *aging = &orders->aging[row->actor == NULL];
+    heap_remove(aging, &row->aging);
+    row->changed_ms = changed_ms;
+    heap_push(aging, &row->aging);
+}
+
+void order_put(struct orders *orders, struct order_row *row, int64_t changed_ms)
+{
+    struct buffer key = {0}, value = {0};
+    order_age(orders, row, changed_ms);
+    order_key(&key, row);
+    order_encode(&value, row, order_sealed_id(row));
+    store_batch_put(&orders->staged, buffer_slice(&key), buffer_slice(&value));
+    buffer_close(&key);
+    buffer_close(&value);
+}
+
+void order_delete(struct orders *orders, struct order_row *row)
+{
+    struct buffer key = {0};
+    order_key(&key, row);
+    store_batch_delete(&orders->staged, buffer_slice(&key));
+    buffer_close(&key);
+    order_free(orders, row);
+}
+
+void orders_collect(struct orders *orders, struct store_batch *batch)
+{
+    store_batch_append(batch, &orders->staged);
+    store_batch_clear(&orders->staged);
+}
+
+uint64_t orders_dirty_bytes(const struct orders *orders)
+{
+    return orders->staged.change_count > 0 ? store_batch_bytes(&orders->staged) : 0;
+}
+
+enum status orders_load(struct orders *orders, const struct key_state *key,
+                        struct slice value)
+{
+    bool marker = key->kind == ROW_ERASED;
+    struct order_row stored = {.place.hold_id.low = key->hash};
+    struct hash128 actor = {.high = key->hash};
+    struct slice sealed_id;
+    TRY(order_decode(value, &stored, &sealed_id));
+    if (key->id.size != (marker ? 0 : 3 * sizeof(uint64_t)) ||
+        (marker && sealed_id.size > 0)) {
+        return STATUS_CHECKSUM;
+    }
+    if (!marker) {
+        actor.low = load_be64(key->id.data);
+        stored.place.hold_id =
+            (struct hash128){load_be64(key->id.data + 8), load_be64(key->id.data + 16)};
+    }
+    struct order_row *row = order_add(orders, stored.place, marker ? NULL : &actor);
+    row->version = stored.version;
+    row->by_events = stored.by_events;
+    order_name(orders, row, sealed_id);
+    order_age(orders, row, stored.changed_ms);
+    return STATUS_OK;
+}
+
+enum status orders_rewind(struct slice value, int64_t now_ms, struct buffer *out)
+{
+    struct order_row row = {0};
+    struct slice sealed_id;
+    TRY(order_decode(value, &row, &sealed_id));
+    row.changed_ms = row.changed_ms < now_ms ? row.changed_ms : now_ms;
+    row.place.placed_ms = row.place.placed_ms < now_ms ? row.place.placed_ms : now_ms;
+    order_encode(out, &row, sealed_id);
+    return STATUS_OK;
+}
+
+uint64_t orders_digest(const struct orders *orders)
+{
+    struct buffer bytes = {0};
+    uint64_t sum = 0;
+    for (const struct map_node *node = map_next(&orders->rows, NULL); node != NULL;
+         node = map_next(&orders->rows, node)) {
+        const struct order_row *row = CONTAINER_OF(node, const struct order_row, node);
+        buffer_clear(&bytes);
+        order_key(&bytes, row);
+        order_encode(&bytes, row, order_sealed_id(row));
+        sum += hash64(buffer_slice(&bytes), ROW_ORDER);
+    }
+    buffer_close(&bytes);
+    return sum;
+}

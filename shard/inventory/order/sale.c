@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What an order's buyer is told, and when. sales.h has the protocol. */
+#include <string.h>
+
+#include "shard/inventory/inventory_private.h"
+#include "shard/inventory/state/rows.h"
+
+enum {
+    SALE_SKU_BLOCK_BYTES = 2048, /* enough to decode most SKUs */
+};
+
+static void sale_changed(struct inventory *inventory, struct sale_row *sale)
+{
+    state_changed(&inventory->sales.changed, &sale->changed);
+}
+
+static bool sale_reported(const struct sale_row *sale)
+{
+    return sale->lines.size > 0 || sale->buyer.size == 0;
+}
+
+void sale_name(struct inventory *inventory, struct hold_row *hold, struct slice buyer)
+{
+    if (buyer.size == 0 || (hold->sale != NULL && sale_reported(hold->sale))) {
+        return;
+    }
+    struct sale_row *sale = sale_get(inventory, hold);
+    buffer_clear(&sale->buyer);
+    buffer_append_slice(&sale->buyer, buyer);
+    sale->bucket = (uint8_t)(load_be64(buyer.data) >> SALE_BUCKET_SHIFT);
+    sale->named_ms = inventory->log_ms;
+    sale_changed(inventory, sale);
+    /* The other shards have reported no prices for an order that had no buyer. */
+    if (hold->state == HOLD_STATE_COMMITTED && hold->home != NULL &&
+        hold_home_settled(hold)) {
+        hold_home_changed(inventory, hold);
+        hold_dirty(inventory, hold);
+    }
+}
+
+/* --- Prices -------------------------------------------------------------------------------- */
+
+static struct sale_price sale_price_of(const struct inventory_money *money)
+{
+    struct sale_price price = {.units = money->units, .nanos = money->nanos};
+    memcpy(price.currency, money->currency, sizeof price.currency);
+    return price;
+}
+
+/* No currency if the SKU is not on this shard, or has no price. */
+static struct inventory_money sale_list_price(const struct inventory *inventory,
+                                              uint64_t sku_hash)
+{
+    const struct table_node *node = table_find_hash(&inventory->skus, sku_hash);
+    struct inventory_sku sku = {0};
+    if (node != NULL) {
+        const struct sku_row *row = CONTAINER_OF(node, const struct sku_row, node);
+        uint8_t block[SALE_SKU_BLOCK_BYTES];
+        struct arena arena;
+        arena_init(&arena, block, sizeof block, 0);
+        enum status status =
+            rows_sku_decode(slice_of(row->document, row->document_size), &arena, &sku);
+        ASSERT(status == STATUS_OK); /* it was checked when it was loaded */
+        arena_close(&arena);
+    }
+    return sku.price;
+}
+
+void sale_tell_price(const struct inventory *inventory,
+                     struct inventory_hold_message *message)
+{
+    if (state_level_3(inventory)) {
+        message->list_price = sale_list_price(inventory, message->sku_hash);
+    }
+}
+
+void sale_hear(struct inventory *inventory, const struct inventory_hold_message *message)
+{
+    struct sale_row *sale = message->list_price.currency[0] != '\0'
+                                ? sale_find(inventory, message->hold_id)
+                                : NULL;
+    if (sale != NULL && sale->hold != NULL) {
+        sale_sku_get(sale, message->sku_hash)->list = sale_price_of(&message->list_price);
+        sale_changed(inventory, sale);
+    }
+}
+
+/* --- Lines --------------------------------------------------------------------------------- */
+
+static void sale_add_line(struct sale_row *sale, struct sale_line line, int64_t quantity)
+{
+    line.quantity = quantity;
+    if (quantity > 0) {
+        sale_line_encode(&sale->lines, &line);
+    }
+}
+
+/* The first units of a SKU have the prices of the quote, in its order, and the rest its list price. */
+static void sale_add_bought(struct sale_row *sale, const struct sale_sku *sku,
+                            struct sale_line line, int64_t to)
+{
+    struct price_reader reader;
+    struct price_item item;
+    int64_t from = sku->units[SALE_BOUGHT], quoted = 0;
+    prices_open(&reader, sale->hold->prices);
+    while (sale->hold->prices.size > 0 && from < to && prices_next(&reader, &item)) {
+        if (slice_equal(item.sku_id, line.sku_id)) {
+            quoted = level_clip((wide)quoted + item.quantity);
+            int64_t units = (quoted < to ? quoted : to) - from;
+            line.price = sale_price_of(&item.offered);
+            sale_add_line(sale, line, units);
+            from += units > 0 ? units : 0;
+        }
+    }
+    line.price = sku->list;
+    sale_add_line(sale, line, to - from);
+}
+
+/* Sums the lines of the SKU that line `first` has. */
+static void sale_count(const struct hold_row *hold, uint32_t first,
+                       int64_t out[SALE_ACTIONS])
+{
+    wide sums[SALE_ACTIONS] = {0};
+    for (uint32_t i = first; i < hold->line_count; i++) {
+        struct inventory_hold_line line;
+        if (hold->lines[i].sku->node.hash == hold->lines[first].sku->node.hash) {
+            hold_line_count(hold, &hold->lines[i], &line);
+            sums[SALE_BOUGHT] += line.granted;
+            sums[SALE_CANCELLED] += inventory_line_cancelled(&line, hold->state);
+            sums[SALE_RETURNED] += line.returned;
+        }
+    }
+    for (unsigned action = 0; action < SALE_ACTIONS; action++) {
+        out[action] = level_clip(sums[action]);
+    }
+}
+
+/* Counts only grow, so a SKU's later lines, which sum fewer, add nothing. */
+static void sale_count_lines(struct inventory *inventory, struct sale_row *sale,
+                             bool report)
+{
+    const struct hold_row *hold = sale->hold;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        struct sale_line line = {.version = inventory->apply.position.index,
+                                 .sku_id = hold->lines[i].sku->node.id,
+                                 .sku_hash = hold->lines[i].sku->node.hash,
+                                 .at_ms = inventory->log_ms};
+        struct sale_sku *sku = sale_sku_get(sale, line.sku_hash);
+        int64_t units[SALE_ACTIONS];
+        sale_count(hold, i, units);
+        for (line.action = SALE_BOUGHT; line.action < SALE_ACTIONS; line.action++) {
+            int64_t more = units[line.action] - sku->units[line.action];
+            if (report && line.action == SALE_BOUGHT) {
+                sale_add_bought(sale, sku, line, units[SALE_BOUGHT]);
+            } else if (report) {
+                sale_add_line(sale, line, more);
+            }
+            sku->units[line.action] += more > 0 ? more : 0;
+        }
+    }
+}
+
+void sale_revive(struct inventory *inventory, struct hold_row *hold, uint8_t bucket)
+{
+    struct sale_row *sale = sale_get(inventory, hold);
+    sale->bucket = bucket;
+    sale_count_lines(inventory, sale, false);
+    sale_changed(inventory, sale);
+}
+
+static void sale_follow(struct inventory *inventory, struct sale_row *sale)
+{
+    struct hold_row *hold = sale->hold;
+    size_t before = sale->lines.size;
+    bool sold = hold->state == HOLD_STATE_COMMITTED ||
+                hold->state == HOLD_STATE_FULFILLED ||
+                hold->state == HOLD_STATE_CANCELLED;
+    if (hold->state == HOLD_STATE_RELEASED || hold->state == HOLD_STATE_ABORTED) {
+        sale_detach(inventory, hold);
+        return;
+    }
+    /* Before the other shards answer, since a split may then move these SKUs away. */
+    for (uint32_t i = 0; hold->state == HOLD_STATE_COMMITTED && i < hold->line_count;
+         i++) {
+        uint64_t sku_hash = hold->lines[i].sku->node.hash;
+        const struct inventory_money list = sale_list_price(inventory, sku_hash);
+        if (list.currency[0] != '\0') {
+            sale_sku_get(sale, sku_hash)->list = sale_price_of(&list);
+        }
+    }
+    if (sold && hold_home_settled(hold)) {
+        sale_count_lines(inventory, sale, true);
+    }
+    if (sale->lines.size > before) {
+        sale_send(inventory, sale);
+    }
+    sale_put(inventory, sale);
+}
+
+void sales_follow(struct inventory *inventory)
+{
+    struct list *link;
+    while ((link = list_pop(&inventory->sales.changed)) != NULL) {
+        sale_follow(inventory, LIST_ENTRY(link, struct sale_row, changed));
+    }
+}
+
+void sale_detach(struct inventory *inventory, struct hold_row *hold)
+{
+    struct sale_row *sale = hold->sale;
+    if (sale != NULL) {
+        hold->sale = NULL;
+        sale->hold = NULL;
+        list_remove(&sale->changed);
+        sale_put(inventory, sale);
+    }
+}
+
+/* --- Acknowledgements ---------------------------------------------------------------------- */
+
+void sale_acknowledged(struct inventory *inventory,
+                       const struct inventory_hold_message *message, struct arena *arena,
+                       struct inventory_outcome *out)
+{
+    struct sale_row *sale = sale_find(inventory, message->hold_id);
+    struct sale_line line;
+    struct reader reader;
+    (void)arena;
+    if (sale == NULL || sale->lines.size == 0) {
+        out->status = STATUS_NOT_FOUND; /* a repeat */
+        return;
+    }
+    size_t left = sale->lines.size;
+    reader_init(&reader, buffer_slice(&sale->lines));
+    while (sale_line_next(&reader, &line) && line.version <= message->version) {
+        left = reader_left(&reader);
+    }
+    memmove(sale->lines.data, sale->lines.data + sale->lines.size - left, left);
+    sale->lines.size = left;
+    if (left == 0) {
+        buffer_close(&sale->lines);
+    }
+    buffer_close(&sale->buyer);
+    inventory->sales.silent_buckets &= ~(UINT64_C(1) << sale->bucket);
+    sale_put(inventory, sale);
+}
+
+bool sale_awaited(const struct inventory *inventory, const struct hold_row *hold)
+{
+    return sale_pending(hold) &&
+           (inventory->sales.silent_buckets >> hold->sale->bucket & 1) == 0;
+}

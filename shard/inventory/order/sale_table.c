@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The sales of a shard in memory, in the store and on their way to customer shards.
+ *
+ *     row: version, u8 bucket, zigzag named_ms, bytes buyer, bytes lines, sku...
+ *     sku: le64 sku_hash, varint bought, cancelled, returned, price
+ */
+#include <stdlib.h>
+
+#include "shard/inventory/inventory_private.h"
+
+enum {
+    SALE_RESEND_US = 200 * 1000,
+    SALE_RESEND_SHIFT_MAX = 4, /* the pause is doubled so often */
+    SALE_SENDS_AWAITED = 2,    /* so a request waits 600 ms at most */
+    SALE_ALLOCATION_BYTES = 80,
+};
+
+static bool sale_sooner(const struct heap_node *a, const struct heap_node *b)
+{
+    return CONTAINER_OF(a, const struct sale_row, outbox)->send_us <
+           CONTAINER_OF(b, const struct sale_row, outbox)->send_us;
+}
+
+void sales_init(struct sales *sales)
+{
+    map_init(&sales->rows);
+    list_init(&sales->changed);
+    heap_init(&sales->outbox, sale_sooner);
+}
+
+static bool sale_equal(const struct map_node *node, const void *id)
+{
+    return order_id_equal(CONTAINER_OF(node, const struct sale_row, node)->id,
+                          *(const struct inventory_hold_id *)id);
+}
+
+struct sale_row *sale_find(const struct inventory *inventory, struct inventory_hold_id id)
+{
+    struct map_node *node =
+        map_find(&inventory->sales.rows, hash_mix(id.unique), sale_equal, &id);
+    return node != NULL ? CONTAINER_OF(node, struct sale_row, node) : NULL;
+}
+
+static struct sale_row *sale_add(struct inventory *inventory, struct inventory_hold_id id)
+{
+    struct sale_row *sale = memory_zalloc(sizeof *sale);
+    sale->id = id;
+    list_init(&sale->changed);
+    map_insert(&inventory->sales.rows, &sale->node, hash_mix(id.unique));
+    return sale;
+}
+
+struct sale_row *sale_get(struct inventory *inventory, struct hold_row *hold)
+{
+    struct sale_row *sale = sale_find(inventory, hold->id);
+    hold->sale = sale != NULL ? sale : sale_add(inventory, hold->id);
+    hold->sale->hold = hold;
+    return hold->sale;
+}
+
+struct sale_sku *sale_sku_get(struct sale_row *sale, uint64_t sku_hash)
+{
+    for (uint32_t i = 0; i < sale->sku_count; i++) {
+        if (sale->skus[i].sku_hash == sku_hash) {
+            return &sale->skus[i];
+        }
+    }
+    if (sale->sku_count == sale->sku_capacity) {
+        sale->sku_capacity = 2 * sale->sku_capacity + 1;
+        sale->skus = memory_realloc(sale->skus, sale->sku_capacity * sizeof *sale->skus);
+    }
+    sale->skus[sale->sku_count] = (struct sale_sku){.sku_hash = sku_hash};
+    return &sale->skus[sale->sku_count++];
+}
+
+/* The hold's share of the memory includes its sale. */
+static void sale_count_bytes(struct inventory *inventory, struct sale_row *sale,
+                             size_t bytes)
+{
+    inventory->row_bytes += bytes - sale->bytes;
+    inventory->retention.hold_bytes += bytes - sale->bytes;
+    sale->bytes = bytes;
+}
+
+static size_t sale_size(const struct sale_row *sale)
+{
+    return sizeof *sale + SALE_ALLOCATION_BYTES + sale->buyer.size + sale->lines.size +
+           sale->sku_count * sizeof *sale->skus;
+}
+
+static void sale_free(struct inventory *inventory, struct sale_row *sale)
+{
+    if (sale->hold != NULL) {
+        sale->hold->sale = NULL;
+    }
+    sale_count_bytes(inventory, sale, 0);
+    map_remove(&inventory->sales.rows, &sale->node);
+    heap_remove(&inventory->sales.outbox, &sale->outbox);
+    buffer_close(&sale->buyer);
+    buffer_close(&sale->lines);
+    free(sale->skus);
+    free(sale);
+}
+
+void sales_close(struct inventory *inventory)
+{
+    struct sales *sales = &inventory->sales;
+    for (struct map_node *node = map_next(&sales->rows, NULL); node != NULL;) {
+        struct sale_row *sale = CONTAINER_OF(node, struct sale_row, node);
+        node = map_next(&sales->rows, node);
+        sale_free(inventory, sale);
+    }
+    map_close(&sales->rows);
+    heap_close(&sales->outbox);
+}
+
+/* --- The store ----------------------------------------------------------------------------- */
+
+static void sale_key(struct buffer *key, struct inventory_hold_id id)
+{
+    buffer_clear(key);
+    key_append_state(
+        key,
+        &(struct key_state){.table = KEY_TABLE_SKU, .kind = ROW_SALE, .hash = id.anchor});
+    encode_be64(key, id.unique);
+}
+
+static void sale_encode(struct buffer *out, const struct sale_row *sale)
+{
+    encode_u8(out, ROW_VERSION);
+    encode_u8(out, sale->bucket);
+    encode_zigzag(out, sale->named_ms);
+    encode_bytes(out, buffer_slice(&sale->buyer));
+    encode_bytes(out, buffer_slice(&sale->lines));
+    for (uint32_t i = 0; i < sale->sku_count; i++) {
+        encode_le64(out, sale->skus[i].sku_hash);
+        for (unsigned action = 0; action < SALE_ACTIONS; action++) {
+            encode_varint(out, (uint64_t)sale->skus[i].units[action]);
+        }
+        sale_price_encode(out, &sale->skus[i].list);
+    }
+}
+
+static enum status sale_decode(struct slice value, struct sale_row *sale)
+{
+    struct reader reader;
+    reader_init(&reader, value);
+    if (read_u8(&reader) > ROW_VERSION) {
+        return STATUS_VERSION;
+    }
+    sale->bucket = read_u8(&reader);
+    sale->named_ms = read_zigzag(&reader);
+    buffer_append_slice(&sale->buyer, read_bytes(&reader));
+    buffer_append_slice(&sale->lines, read_bytes(&reader));
+    while (!reader.failed && reader_left(&reader) > 0) {
+        struct sale_sku *sku = sale_sku_get(sale, read_le64(&reader));
+        for (unsigned action = 0; action < SALE_ACTIONS; action++) {
+            sku->units[action] = level_clip(read_varint(&reader));
+        }
+        sku->list = sale_price_decode(&reader);
+    }
+    return reader.failed || sale->bucket >= SALE_BUCKETS ||
+                   !sale_lines_valid(buffer_slice(&sale->lines))
+               ? STATUS_CHECKSUM
+               : STATUS_OK;
+}
+
+void sale_put(struct inventory *inventory, struct sale_row *sale)
+{
+    struct flush_scratch *scratch = &inventory->scratch;
+    sale_key(&scratch->key, sale->id);
+    if (sale->lines.size == 0) {
+        heap_remove(&inventory->sales.outbox, &sale->outbox);
+    }
+    if (sale->hold == NULL && sale->lines.size == 0) {
+        store_batch_delete(&inventory->staged, buffer_slice(&scratch->key));
+        sale_free(inventory, sale);
+        return;
+    }
+    sale_encode(&scratch->value, sale);
+    store_batch_put(&inventory->staged, buffer_slice(&scratch->key),
+                    buffer_slice(&scratch->value));
+    buffer_clear(&scratch->value);
+    sale_count_bytes(inventory, sale, sale_size(sale));
+}
+
+enum status sale_load(struct inventory *inventory, const struct key_state *key,
+                      struct slice value)
+{
+    if (key->id.size != sizeof(uint64_t)) {
+        return STATUS_CHECKSUM;
+    }
+    struct sale_row *sale = sale_add(
+        inventory, (struct inventory_hold_id){key->hash, load_be64(key->id.data)});
+    TRY(sale_decode(value, sale));
+    sale_count_bytes(inventory, sale, sale_size(sale));
+    if (sale->lines.size > 0) {
+        sale_send(inventory, sale);
+    }
+    return STATUS_OK;
+}
+
+void sales_link(struct inventory *inventory)
+{
+    const struct map *rows = &inventory->sales.rows;
+    for (struct map_node *node = map_next(rows, NULL); node != NULL;
+         node = map_next(rows, node)) {
+        struct sale_row *sale = CONTAINER_OF(node, struct sale_row, node);
+        sale->hold = state_hold_find(inventory, sale->id);
+        if (sale->hold != NULL) {
+            sale->hold->sale = sale;
+        }
+    }
+}
+
+/* The times of lines are clamped by the shard that stores them. */
+enum status sale_rewind(struct slice value, int64_t now_ms, struct buffer *out)
+{
+    struct sale_row sale = {0};
+    enum status status = sale_decode(value, &sale);
+    if (status == STATUS_OK && sale.named_ms > now_ms) {
+        sale.named_ms = now_ms;
+        sale_encode(out, &sale);
+    }
+    buffer_close(&sale.buyer);
+    buffer_close(&sale.lines);
+    free(sale.skus);
+    return status;
+}
+
+uint64_t sales_digest(const struct inventory *inventory)
+{
+    const struct map *rows = &inventory->sales.rows;
+    struct buffer bytes = {0};
+    uint64_t sum = 0;
+    for (const struct map_node *node = map_next(rows, NULL); node != NULL;
+         node = map_next(rows, node)) {
+        const struct sale_row *sale = CONTAINER_OF(node, const struct sale_row, node);
+        sale_key(&bytes, sale->id);
+        sale_encode(&bytes, sale);
+        sum += hash64(buffer_slice(&bytes), ROW_SALE);
+    }
+    buffer_close(&bytes);
+    return sum;
+}
+
+/* --- The outbox ---------------------------------------------------------------------------- */
+
+void sale_send(struct inventory *inventory, struct sale_row *sale)
+{
+    heap_remove(&inventory->sales.outbox, &sale->outbox);
+    sale->send_us = 0;
+    sale->sends = 0;
+    heap_push(&inventory->sales.outbox, &sale->outbox);
+}
+
+void sales_send_all(struct sales *sales)
+{
+    sales->silent_buckets = 0;
+    for (size_t i = 0; i < sales->outbox.count; i++) {
+        struct sale_row *sale =
+            CONTAINER_OF(sales->outbox.nodes[i], struct sale_row, outbox);
+        sale->send_us = 0; /* all of them, so the heap stays in order */
+        sale->sends = 0;
+    }
+}
+
+uint64_t sales_due_us(const struct sales *sales)
+{
+    const struct heap_node *first = heap_peek(&sales->outbox);
+    return first != NULL ? CONTAINER_OF(first, const struct sale_row, outbox)->send_us
+                         : UINT64_MAX;
+}
+
+bool inventory_take_sale(struct inventory *inventory, uint64_t now_us,
+                         struct sale_report *out)
+{
+    struct sales *sales = &inventory->sales;
+    if (!inventory->leads || sales_due_us(sales) > now_us) {
+        return false;
+    }
+    struct sale_row *sale =
+        CONTAINER_OF(heap_peek(&sales->outbox), struct sale_row, outbox);
+    *out = (struct sale_report){.hold_id = {sale->id.anchor, sale->id.unique},
+                                .route = (uint64_t)sale->bucket << SALE_BUCKET_SHIFT,
+                                .buyer = buffer_slice(&sale->buyer),
+                                .named_ms = sale->named_ms,
+                                .lines = buffer_slice(&sale->lines)};
+    if (sale->sends >= SALE_SENDS_AWAITED) {
+        sales->silent_buckets |= UINT64_C(1) << sale->bucket;
+    }
+    sale->send_us = now_us + ((uint64_t)SALE_RESEND_US << sale->sends);
+    sale->sends += sale->sends < SALE_RESEND_SHIFT_MAX;
+    heap_update(&sales->outbox, &sale->outbox);
+    return true;
+}

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The buyers of holds (feature level 3). Private to this directory.
+ *
+ * A hold with a buyer has a sale. Whenever its units are bought, cancelled or returned and all its
+ * shards have applied that, the sale gets lines for the difference. The leader sends the lines to the
+ * buyer's shard until that acknowledges them (shard/base/sale.h).
+ *
+ * The first acknowledgement removes the buyer, and only its bucket stays. The buyer's shard finds the
+ * person by the hold id, so after an erasure there nothing leads from the order to anybody.
+ *
+ * A sale outlives its hold while it has lines to send.
+ */
+#ifndef SOUK_SHARD_INVENTORY_SALES_H
+#define SOUK_SHARD_INVENTORY_SALES_H
+
+#include "shard/base/sale.h"
+#include "shard/inventory/hold.h"
+#include "shard/storage/key.h"
+
+struct sale_sku {
+    uint64_t sku_hash;
+    int64_t units[SALE_ACTIONS]; /* that lines have been made for */
+    struct sale_price list;      /* for units without a quoted price */
+};
+
+struct sale_row {
+    struct map_node node;
+    struct list changed;
+    struct hold_row *hold; /* NULL once that has left memory */
+    struct inventory_hold_id id;
+    uint8_t bucket;
+    int64_t named_ms;
+    struct buffer buyer;
+    struct buffer lines;
+    struct sale_sku *skus;
+    uint32_t sku_count;
+    size_t sku_capacity;
+    size_t bytes; /* as counted in row_bytes */
+    /* Not part of the state. */
+    struct heap_node outbox;
+    uint64_t send_us;
+    uint32_t sends;
+};
+
+struct sales {
+    struct map rows;
+    struct list changed; /* by the command at hand */
+    /* Not part of the state. */
+    struct heap outbox;
+    uint64_t silent_buckets; /* whose shards are late; requests do not wait for them */
+};
+
+/* --- order/sale.c: deciding ---------------------------------------------------------------- */
+
+/* Gives the hold this buyer, unless its purchase has been reported. Empty bytes change nothing. */
+void sale_name(struct inventory *inventory, struct hold_row *hold, struct slice buyer);
+/* For an order that comes back into memory, and whose lines have all been reported. */
+void sale_revive(struct inventory *inventory, struct hold_row *hold, uint8_t bucket);
+/* Takes the list price that the shard of a line has sent. */
+void sale_hear(struct inventory *inventory, const struct inventory_hold_message *message);
+/* Adds that price to a reply to the hold's shard. */
+void sale_tell_price(const struct inventory *inventory,
+                     struct inventory_hold_message *message);
+/* Brings the sales of the holds that have changed up to date. */
+void sales_follow(struct inventory *inventory);
+void sale_acknowledged(struct inventory *inventory,
+                       const struct inventory_hold_message *message, struct arena *arena,
+                       struct inventory_outcome *out);
+/* Before the hold is freed. */
+void sale_detach(struct inventory *inventory, struct hold_row *hold);
+
+static inline bool sale_pending(const struct hold_row *hold)
+{
+    return hold->sale != NULL && hold->sale->lines.size > 0;
+}
+
+/* Whether a request should wait for the acknowledgement. Not part of the state. */
+bool sale_awaited(const struct inventory *inventory, const struct hold_row *hold);
+
+/* --- order/sale_table.c: memory, the store and the outbox ---------------------------------- */
+
+void sales_init(struct sales *sales);
+void sales_close(struct inventory *inventory);
+struct sale_row *sale_find(const struct inventory *inventory,
+                           struct inventory_hold_id id);
+/* Finds or adds the hold's sale. */
+struct sale_row *sale_get(struct inventory *inventory, struct hold_row *hold);
+struct sale_sku *sale_sku_get(struct sale_row *sale, uint64_t sku_hash);
+/* Stores the row as it is now, or deletes it if it has neither a hold nor lines. */
+void sale_put(struct inventory *inventory, struct sale_row *sale);
+/* Sends its lines at once. */
+void sale_send(struct inventory *inventory, struct sale_row *sale);
+MUST_USE enum status sale_load(struct inventory *inventory, const struct key_state *key,
+                               struct slice value);
+/* After the holds are loaded. */
+void sales_link(struct inventory *inventory);
+MUST_USE enum status sale_rewind(struct slice value, int64_t now_ms, struct buffer *out);
+uint64_t sales_digest(const struct inventory *inventory);
+/* A new leader does not know what the one before it has sent. */
+void sales_send_all(struct sales *sales);
+uint64_t sales_due_us(const struct sales *sales);
+
+#endif
