@@ -4,6 +4,7 @@
 #include "shard/customer/persona_context.h"
 #include "shard/insight/facts.h"
 #include "shard/merchandising/document.h"
+#include "shard/merchandising/experiments.h"
 #include "shard/merchandising/rules.h"
 #include "shard/merchandising/segment.h"
 
@@ -50,10 +51,23 @@ uint32_t context_facts_wanted(const struct recommend_plan *plan)
     return document != NULL && document->personal ? segments_wants(document) : 0;
 }
 
-static enum recommend_actions actions_wanted(const struct recommend_plan *plan)
+const struct experiment *context_experiment(const struct stage_env *env)
 {
-    return plan->exclude_purchased ? RECOMMEND_ACTIONS_AND_OLDER
-                                   : context_actions_used(plan);
+    const struct recommend_plan *plan = env->plan;
+    return plan->merchandising != NULL && !plan->only_exclusions && plan->has_actor &&
+                   !plan->no_personalization
+               ? experiments_on(plan->merchandising, plan->placement->name, env->wall_ms)
+               : NULL;
+}
+
+/* In an experiment the placement is not known yet. */
+static enum recommend_actions actions_wanted(const struct stage_env *env)
+{
+    if (env->plan->exclude_purchased) {
+        return RECOMMEND_ACTIONS_AND_OLDER;
+    }
+    return context_experiment(env) != NULL ? RECOMMEND_ACTIONS_ALWAYS
+                                           : context_actions_used(env->plan);
 }
 
 /* How far back frequency caps look; 0: there are none. */
@@ -82,6 +96,7 @@ static enum status context_start(void *stage, struct stage_env *env)
     struct stage_context *self = stage;
     const struct recommend_plan *plan = env->plan;
     bool personal = plan->has_actor && !plan->no_personalization;
+    self->variant_key = customer_hash(plan->actor);
     TRY(aliases_collect(&self->aliases, self->plan, env));
     if (self->aliases.count > 0) {
         TRY(stage_ask_owners(env, RECOMMEND_LOOKUP, self->aliases.hashes,
@@ -93,7 +108,7 @@ static enum status context_start(void *stage, struct stage_env *env)
         return STATUS_OK;
     }
     uint32_t facts = context_facts_wanted(plan);
-    context_ask(env, NULL)->actions = actions_wanted(plan);
+    context_ask(env, NULL)->actions = actions_wanted(env);
     if (facts != 0) {
         struct recommend_ask *ask = context_ask(env, NULL);
         ask->facts_wants = facts | FACTS_LINKED;
@@ -139,6 +154,9 @@ static enum status context_take(struct stage_context *self, struct stage_env *en
     }
     if (persona_context_read(context, &persona) != STATUS_OK) {
         return STATUS_OK; /* as if the shard had not replied */
+    }
+    if (!member) {
+        self->variant_key = persona_variant_key(&persona, env->plan->actor);
     }
     if (member == profile) {
         self->customer = context;
@@ -198,7 +216,7 @@ static enum status members_ask(struct stage_context *self, struct stage_env *env
     TRY(stage_round_open(env, 2 * self->member_count + links));
     for (uint32_t i = 0; i < self->member_count; i++) {
         context_ask(env, &self->members[i].actor)->actions =
-            profile ? actions_wanted(plan) : RECOMMEND_ACTIONS_NONE;
+            profile ? actions_wanted(env) : RECOMMEND_ACTIONS_NONE;
     }
     for (uint32_t i = 0; i < self->member_count && !profile && cap_window_ms(plan) > 0;
          i++) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the actor's consent, session, history, facts and impressions, as far as they are needed.
  * In the same round the SKU shards resolve aliases and GTINs. A second round reads the request's
- * sub-profile or the customer's linked visitors. */
+ * sub-profile or the linked visitors that the customer's shard has no copy of. */
 #ifndef SOUK_SERVER_PIPELINE_CONTEXT_H
 #define SOUK_SERVER_PIPELINE_CONTEXT_H
 
@@ -31,6 +31,7 @@ struct stage_context {
     const struct customer_actions *actions;  /* may be NULL */
     const struct customer_context *with_preferences; /* NULL: there are none */
     const struct facts *facts;                       /* NULL: not needed, or late */
+    uint64_t variant_key;                            /* assigns experiments */
     struct impression_list impressions;
     struct context_member *members;
     uint32_t member_count;
@@ -47,6 +48,8 @@ unsigned context_shard(const struct recommend_plan *plan, struct hash128 actor);
 bool context_needs(const struct recommend_plan *plan, enum recommend_needs needs);
 /* The history that sources and seeds use. */
 enum recommend_actions context_actions_used(const struct recommend_plan *plan);
+/* The one that runs on the requested placement, if the request can take part. */
+const struct experiment *context_experiment(const struct stage_env *env);
 /* The facts that the merchandising document asks about; 0: none. */
 uint32_t context_facts_wanted(const struct recommend_plan *plan);
 

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The two stages of an experiment on the placement. `assignment` chooses the actor's variant before
- * consent is known, so that `context` reads what the variant needs. `enrollment` confirms it, or
- * without consent restores the requested placement. */
+/* Gives the request the placement of the actor's variant, once `context` has read their consent. */
 #ifndef SOUK_SERVER_PIPELINE_EXPERIMENT_H
 #define SOUK_SERVER_PIPELINE_EXPERIMENT_H
 
@@ -14,16 +12,8 @@ struct recommend_trial {
     bool holdout;
 };
 
-struct stage_assignment {
-    struct recommend_plan *plan; /* gets the variant's placement */
-
-    struct recommend_trial trial;
-    const struct placement *requested;
-};
-
 struct stage_enrollment {
-    const struct stage_assignment *assignment;
-    const struct stage_history *history;
+    const struct stage_context *context;
     struct recommend_plan *plan; /* final after this stage */
 
     struct recommend_trial trial;

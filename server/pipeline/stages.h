@@ -23,10 +23,9 @@ enum stage_group {
  */
 /* clang-format off */
 #define STAGE_TABLE(X, IN) \
-    X(assignment,  PREPARE,   CONTEXT,   IN(plan)) \
     X(context,     PREPARE,   CONTEXT,   IN(plan)) \
+    X(enrollment,  PREPARE,   CONTEXT,   IN(context) IN(plan)) \
     X(history,     PREPARE,   CONTEXT,   IN(context)) \
-    X(enrollment,  PREPARE,   CONTEXT,   IN(assignment) IN(history) IN(plan)) \
     X(preferences, PREPARE,   CONTEXT,   IN(context)) \
     X(seeds,       PREPARE,   CONTEXT,   IN(history)) \
     X(targeting,   PREPARE,   CONTEXT,   IN(history) IN(preferences)) \

@@ -7,7 +7,6 @@
 #include "shard/base/identifier.h"
 #include "shard/base/uuid.h"
 #include "shard/customer/customer_private.h"
-#include "shard/customer/impressions.h"
 
 #define CLOCK_BEHIND_MS ((int64_t)CUSTOMER_CLOCK_BEHIND_DAYS * 24 * 60 * 60 * 1000)
 
@@ -24,6 +23,7 @@ void customer_entry_begin(struct customer_shard *shard, uint64_t index, int64_t 
     customer_forget(shard);
     outbox_expire(shard->outbox, shard->log_ms);
     orders_forget_old(shard);
+    erased_expire(shard->markers, shard->log_ms);
 }
 
 void customer_set_feature_level(struct customer_shard *shard, uint32_t feature_level)
@@ -58,12 +58,6 @@ int64_t customer_clamp_ms(int64_t occurred_ms, int64_t log_ms, bool imported)
 static bool range_has(const struct customer_shard *shard, uint64_t hash)
 {
     return hash >= shard->options.range.first && hash <= shard->options.range.last;
-}
-
-static void touch(struct customer_shard *shard, struct customer_row *row)
-{
-    list_remove(&row->touched);
-    list_append(&shard->touched, &row->touched);
 }
 
 /* The fixed caps of level 1 refuse in apply. From level 2 on the leader trims instead. */
@@ -133,31 +127,36 @@ static enum status event_id_judge(const struct customer_shard *shard,
                : STATUS_OK;
 }
 
+void customer_append_event(struct customer_shard *shard,
+                           const struct customer_event *event)
+{
+    struct customer_row *row = customer_find_or_add(shard, event->customer);
+    customer_block_add(shard, row, &(const struct row_event){*event, shard->log_ms});
+    uint64_t ordinal = row->first_ordinal + row->event_count - 1;
+    if (customer_index_event(shard, row, event, ordinal)) {
+        customer_touch(shard, row);
+    }
+    person_add_event(shard, row, event, ordinal);
+}
+
 static void event_store(struct customer_shard *shard, const struct customer_event *event)
 {
+    struct customer_event stored = *event;
     if (event->profile_id.size > 0) {
         persona_profile_add(shard,
                             persona_profile_actor(event->customer, event->profile_id),
                             event->profile_id);
     }
-    struct customer_row *row = customer_find_or_add(shard, event->customer);
-    struct row_event stored = {.event = *event, .log_ms = shard->log_ms};
-    stored.event.occurred_ms =
+    stored.occurred_ms =
         customer_clamp_ms(event->occurred_ms, shard->log_ms, event->line != 0);
     if (event->line != 0 && event->event_id.size > 0) {
-        customer_imported_add(shard, row, event->event_id);
+        customer_imported_add(shard, customer_find_or_add(shard, event->customer),
+                              event->event_id);
     }
-    customer_block_add(shard, row, &stored);
-    orders_note_event(shard, &stored.event);
+    customer_append_event(shard, &stored);
+    orders_note_event(shard, &stored);
     shard->events++;
-    if (event->sku_hash != 0) {
-        impressions_add(shard, row, &stored.event);
-        if (session_event_counts((uint8_t)event->kind)) {
-            customer_keep_event(shard, row, &stored.event,
-                                row->first_ordinal + row->event_count - 1);
-            touch(shard, row);
-        }
-    }
+    (void)visitor_changed(shard, event->customer, false);
 }
 
 void customer_store_event(struct customer_shard *shard,
@@ -225,8 +224,9 @@ static void event_apply_import(struct customer_shard *shard,
     }
     /* A row that is refused has had its turn; one for lack of room has not. */
     out->status = event_check(shard, event);
-    out->duplicate = out->status == STATUS_OK && command->record.imported_ids &&
-                     event_known(shard, event);
+    out->duplicate = out->status == STATUS_OK &&
+                     ((command->record.imported_ids && event_known(shard, event)) ||
+                      erased_has_event(shard->markers, event));
     if (out->status == STATUS_OK && !out->duplicate) {
         out->status = event_room(shard, event);
         if (out->status != STATUS_OK) {
@@ -259,7 +259,8 @@ static void event_apply(struct customer_shard *shard,
     }
     struct hash128 id = customer_event_identity(event->customer, event->event_id);
     out->duplicate = (command->record.imported_ids && event_imported(shard, event)) ||
-                     orders_have_event(shard, event);
+                     orders_have_event(shard, event) ||
+                     erased_has_event(shard->markers, event);
     if (out->duplicate) {
         return;
     }
@@ -289,6 +290,8 @@ static void record_apply(struct customer_shard *shard,
             event.customer = persona_profile_actor(event.customer, event.profile_id);
         }
         event_apply(shard, command, &event, &out->events[i]);
+        const struct persona_node *node = persona_find(shard, event.customer);
+        out->unsettled |= node != NULL && node->awaited;
         out->duplicates += out->events[i].duplicate;
         out->stored += out->events[i].status == STATUS_OK && !out->events[i].duplicate;
     }
@@ -422,12 +425,12 @@ static void profile_write(struct customer_shard *shard,
     shard->profile_bytes += row->profile_size;
     row->profile_dirty = true;
     row->etag = profile.etag;
-    row->personalization_withdrawn = profile.personalization_withdrawn;
-    if (row->evidence_withdrawn != profile.evidence_withdrawn) {
-        row->evidence_withdrawn = profile.evidence_withdrawn;
-        touch(shard, row);
+    if (row->profile_withdrawn != customer_profile_withdrawn(&profile)) {
+        row->profile_withdrawn = customer_profile_withdrawn(&profile);
+        persona_refresh_row(shard, row);
+        persona_consent_pass(shard, row->id);
+        (void)visitor_changed(shard, row->id, true);
     }
-    persona_consent_pass(shard, row->id);
     shard->profiles += !exists;
     shard->dirty_bytes += row->profile_size;
     customer_mark_dirty(shard, row);
@@ -481,8 +484,8 @@ static void erase_decide(struct customer_shard *shard,
 {
     out->erased =
         (struct customer_erasure){.log_index = shard->index, .log_ms = shard->log_ms};
-    persona_erase(shard, command->erase.customer, command->identity.request_id,
-                  &out->erased);
+    persona_erase(shard, command->erase.customer, command->erase.customer,
+                  command->identity.request_id, &out->erased);
 }
 
 /* --- Requests -------------------------------------------------------------------------------- */
@@ -623,7 +626,7 @@ void customer_apply(struct customer_shard *shard, const struct customer_command 
             out->status = STATUS_INVALID;
             return;
         }
-        if (command->persona.op >= PERSONA_CLAIM) {
+        if (persona_op_is_message(command->persona.op)) {
             persona_apply(shard, &command->persona, out);
             return;
         }

@@ -110,7 +110,7 @@ struct customer_trim {
 struct customer_triggers {
     struct hash128 customer;
     uint64_t etag;        /* of the profile */
-    uint64_t history_end; /* as in peek.h */
+    uint64_t history_end; /* customer_peek.version */
     struct trigger_cap cap;
     /* A trigger_state: the revision that was read, all notes, and the new triggers. */
     struct slice change;
@@ -132,7 +132,8 @@ struct customer_command {
 
 static inline enum customer_command_kind customer_persona_kind(enum persona_op op)
 {
-    return op <= PERSONA_PREFERENCE_SET ? CUSTOMER_PERSONA_ADD : CUSTOMER_PERSONA;
+    return op <= PERSONA_PREFERENCE_SET || op == PERSONA_COPY ? CUSTOMER_PERSONA_ADD
+                                                              : CUSTOMER_PERSONA;
 }
 
 /* 64 bits over what the caller asked for in canonical form, without the identity. */

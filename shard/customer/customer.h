@@ -38,6 +38,8 @@ enum {
     CUSTOMER_REQUEST_KEEP_LEAST_MS = 10 * 60 * 1000,
     /* Newest events of one customer that make sessions; older ones stay in the history. */
     CUSTOMER_EVIDENCE_EVENTS_MAX = 1024,
+    CUSTOMER_LASTING_EVENTS_MAX =
+        1024, /* older purchases and dismissals that reads still see */
     CUSTOMER_LEFT_OUT_MAX = 4096, /* items of older ones that are told apart */
     CUSTOMER_LEFT_OUT_ANY = 0,    /* in the place of more: it may be any */
     /* What an occurred time may differ from log time by. */
@@ -102,7 +104,7 @@ struct customer_outcome {
     bool replayed;
     bool duplicate; /* an import line applied before */
     bool created;   /* UPSERT: the profile is new */
-    bool unsettled; /* UPSERT, ERASE: persona_unsettled */
+    bool unsettled; /* UPSERT, ERASE: persona_unsettled. Else persona_copies_awaited. */
     uint64_t expected_line;
     /* UPSERT and ETAG_MISMATCH; in the arena. Empty in a replay of one who was erased. */
     struct customer_profile profile;

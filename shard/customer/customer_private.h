@@ -20,6 +20,7 @@
 #include "shard/base/map.h"
 #include "shard/base/memory.h"
 #include "shard/customer/customer.h"
+#include "shard/customer/erased.h"
 #include "shard/customer/event_ids.h"
 #include "shard/customer/orders.h"
 #include "shard/customer/outbox.h"
@@ -53,8 +54,14 @@ struct left_out {
     struct customer_left_out *items;
     size_t capacity;
     uint32_t count;
-    uint32_t told; /* so many items were told */
-    bool changed;  /* since then */
+    bool changed; /* since the sink was told */
+};
+
+/* lasting.c; sorted. */
+struct lasting {
+    uint32_t count;
+    uint32_t capacity;
+    struct session_event events[];
 };
 
 struct customer_row {
@@ -71,12 +78,18 @@ struct customer_row {
     /* Hashes of the ids of its imported events. They follow from the stored events and never
      * expire, unlike struct event_ids. */
     struct hash_table imported;
+    uint8_t
+        profile_withdrawn; /* enum persona_withdrawn; the next four follow the persona too */
     bool personalization_withdrawn;
     bool evidence_withdrawn;
+    bool counts_elsewhere; /* a copy, or an actor that has a complete one */
+    bool is_copy;
+    bool person_stale;
     uint64_t etag;
     /* The run: the actor's events since it last left memory. */
     uint64_t event_count;
     uint64_t first_ordinal;
+    uint32_t action_count;        /* those other than impressions; it may wrap */
     int64_t last_ms;              /* log time of the last */
     struct list recent;           /* among the actors with a run, by last_ms */
     struct session_event *events; /* sorted; the newest of those that count */
@@ -84,12 +97,28 @@ struct customer_row {
     uint32_t event_kept;
     uint32_t event_capacity;
     uint32_t told_count;
+    uint32_t told_left_out;    /* items */
     struct told_session *told; /* by session_hash */
     uint64_t told_history;     /* hash of the actions told; 0: none */
     struct customer_habits told_habits;
     struct impressions *impressions; /* NULL: none */
     struct left_out *left_out; /* NULL: all events are kept, as of nearly everybody */
+    struct lasting *lasting;
+    struct customer_row *person; /* person.c; NULL unless a copy that counts has a run */
 };
+
+/* The row that has the person's events. */
+static inline const struct customer_row *
+customer_history_row(const struct customer_row *row)
+{
+    return row->person != NULL ? row->person : row;
+}
+
+static inline bool customer_is_evidence(const struct customer_row *row)
+{
+    return !row->evidence_withdrawn && !row->counts_elsewhere &&
+           !customer_history_row(row)->evidence_withdrawn;
+}
 
 /* A customer whose stored rows are to be deleted. */
 struct erased_row {
@@ -133,6 +162,7 @@ struct customer_shard {
     struct event_ids ids;
     struct outbox *outbox;
     struct orders *orders;
+    struct erased *markers;
     struct session_cut cut; /* scratch */
     struct tally tally;     /* scratch */
     uint64_t *items;        /* scratch of derive: the items of one session */
@@ -155,7 +185,9 @@ struct customer_shard {
     uint64_t events;
     uint64_t events_erased; /* since the shard was made */
     uint64_t memory_events;
-    uint64_t actors;      /* with a run */
+    uint64_t actors; /* with a run */
+    uint64_t copy_rows;
+    uint64_t persons;     /* rows that have one */
     uint64_t event_slots; /* capacity of the rows' `events` */
     uint64_t impression_slots;
     uint64_t profile_bytes;
@@ -171,7 +203,14 @@ struct customer_shard {
 void customer_store_event(struct customer_shard *shard,
                           const struct customer_event *event);
 
+/* Adds it to the history of event->customer as it is. */
+void customer_append_event(struct customer_shard *shard,
+                           const struct customer_event *event);
+
 /* memory.c */
+struct customer_row *customer_row_new(struct hash128 id); /* in no map */
+/* Its sessions are derived at the end of the entry, or of the load. */
+void customer_touch(struct customer_shard *shard, struct customer_row *row);
 struct customer_row *customer_find(const struct customer_shard *shard,
                                    struct hash128 customer);
 struct customer_row *customer_find_or_add(struct customer_shard *shard,
@@ -199,7 +238,8 @@ void customer_row_drop(struct customer_shard *shard, struct customer_row *row);
 /* A row that is only there until its blocks are flushed counts as absent. */
 static inline bool customer_row_empty(const struct customer_row *row)
 {
-    return row->event_count == 0 && row->profile == NULL;
+    return row->event_count == 0 && row->profile == NULL && row->person == NULL &&
+           !row->person_stale;
 }
 /* Adds an event of this log time to the row's run; returns its ordinal. */
 uint64_t customer_run_extend(struct customer_shard *shard, struct customer_row *row,
@@ -217,12 +257,36 @@ void customer_forget(struct customer_shard *shard);
 void customer_memory_close(struct customer_shard *shard);
 
 /* derive.c */
-/* Puts the customer's event number `ordinal` in its sorted place; the oldest leaves beyond
- * the limit. */
-void customer_keep_event(struct customer_shard *shard, struct customer_row *row,
-                         const struct customer_event *event, uint64_t ordinal);
+/* Puts an event in its sorted place; the oldest leaves beyond the limit. `place` is a hash_place. */
+void customer_keep(struct customer_shard *shard, struct customer_row *row,
+                   const struct session_event *kept, uint64_t place);
+/* Adds the actor's event number `ordinal` to its impressions or kept events. True for the latter. */
+bool customer_index_event(struct customer_shard *shard, struct customer_row *row,
+                          const struct customer_event *event, uint64_t ordinal);
 /* Compares the customer's sessions with what the sink was told, and tells it. */
 void customer_derive(struct customer_shard *shard, struct customer_row *row);
+
+/* person.c */
+/* After an event was added to the part's own row. */
+void person_add_event(struct customer_shard *shard, struct customer_row *part,
+                      const struct customer_event *event, uint64_t ordinal);
+/* Before the part's run is cleared. */
+void person_run_ends(struct customer_shard *shard, struct customer_row *part);
+/* After the persona of a row, which may be a copy, has changed. */
+void person_copy_changed(struct customer_shard *shard, const struct customer_row *copy,
+                         const struct persona_node *before,
+                         const struct persona_node *after);
+void person_invalidate(struct customer_shard *shard, struct customer_row *row);
+void person_build(struct customer_shard *shard, struct customer_row *row);
+
+/* lasting.c */
+/* For every event that leaves the kept ones. */
+void lasting_add(struct customer_shard *shard, struct customer_row *row,
+                 const struct session_event *event);
+void lasting_clear(struct customer_shard *shard, struct customer_row *row);
+/* The person's lasting and kept events as one row; only the kept ones if the arena is full. */
+struct customer_row customer_row_to_read(const struct customer_row *row,
+                                         struct arena *arena);
 
 /* limits.c */
 /* The newest rules, for reads. */
@@ -252,6 +316,9 @@ MUST_USE enum status customer_row_actions_add_older(const struct customer_row *r
 /* Erases one actor's profile and events, and adds them to `erased`. */
 void customer_erase_actor(struct customer_shard *shard, struct hash128 actor,
                           struct customer_erasure *erased);
+/* The same without its orders and its marker, for a copy. */
+void customer_erase_history(struct customer_shard *shard, struct hash128 actor,
+                            struct customer_erasure *erased);
 /* Empties the row but for what the sink was told, which leaves at the end of the entry. */
 void customer_erase_row(struct customer_shard *shard, struct customer_row *row);
 
@@ -282,11 +349,11 @@ void customer_block_add(struct customer_shard *shard, struct customer_row *row,
 
 /* --- left_out.c ------------------------------------------------------------------------ */
 
-void left_out_free(struct left_out *left);
-/* The event is not kept. */
+void left_out_clear(struct customer_shard *shard, struct customer_row *row);
+/* Events of these kinds are not kept. */
 void left_out_add(struct customer_shard *shard, struct customer_row *row,
-                  const struct session_event *event);
-/* Tells the sink, if anything changed; forgets it after an erasure (count is 0 then). */
+                  struct customer_left_out item);
+/* Tells the sink, if anything changed. */
 void left_out_tell(struct customer_shard *shard, struct customer_row *row);
 
 #endif

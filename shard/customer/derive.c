@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "shard/customer/customer_private.h"
+#include "shard/customer/impressions.h"
 
 enum {
     EVENTS_CAPACITY_MIN = 4,
@@ -63,19 +64,18 @@ static void events_put(struct customer_row *row, uint32_t at,
     }
 }
 
-void customer_keep_event(struct customer_shard *shard, struct customer_row *row,
-                         const struct customer_event *event, uint64_t ordinal)
+void customer_keep(struct customer_shard *shard, struct customer_row *row,
+                   const struct session_event *kept, uint64_t place)
 {
-    struct session_event kept = session_event_make(event, ordinal);
-    uint64_t place = event->location_id.size > 0
-                         ? hash_place(event->location_id, shard->options.hash_seed)
-                         : 0;
     uint32_t at = row->event_kept;
-    while (at > 0 && session_event_compare(&row->events[at - 1], &kept) > 0) {
+    while (at > 0 && session_event_compare(&row->events[at - 1], kept) > 0) {
         at--;
     }
     if (row->event_kept == CUSTOMER_EVIDENCE_EVENTS_MAX) {
-        left_out_add(shard, row, at > 0 ? &row->events[0] : &kept);
+        const struct session_event *leaves = at > 0 ? &row->events[0] : kept;
+        left_out_add(shard, row,
+                     (struct customer_left_out){leaves->sku_hash, 1u << leaves->kind});
+        lasting_add(shard, row, leaves);
         if (at == 0) {
             return; /* older than all that are kept */
         }
@@ -83,7 +83,7 @@ void customer_keep_event(struct customer_shard *shard, struct customer_row *row,
             places_begin(shard, row);
         }
         events_move(row, 0, 1, at - 1);
-        events_put(row, at - 1, &kept, place);
+        events_put(row, at - 1, kept, place);
         return;
     }
     if (row->event_kept == row->event_capacity) {
@@ -93,9 +93,28 @@ void customer_keep_event(struct customer_shard *shard, struct customer_row *row,
         places_begin(shard, row);
     }
     events_move(row, at + 1, at, row->event_kept - at);
-    events_put(row, at, &kept, place);
+    events_put(row, at, kept, place);
     row->event_kept++;
     shard->memory_events++;
+}
+
+bool customer_index_event(struct customer_shard *shard, struct customer_row *row,
+                          const struct customer_event *event, uint64_t ordinal)
+{
+    bool kept = event->sku_hash != 0 && session_event_counts((uint8_t)event->kind);
+    row->action_count += event->kind != CUSTOMER_EVENT_IMPRESSION;
+    if (kept) {
+        const struct session_event made = session_event_make(event, ordinal);
+        customer_keep(shard, row, &made,
+                      event->location_id.size > 0
+                          ? hash_place(event->location_id, shard->options.hash_seed)
+                          : 0);
+    } else if (event->sku_hash != 0 && event->kind == CUSTOMER_EVENT_IMPRESSION) {
+        impressions_add(
+            shard, row,
+            (struct customer_impression){event->sku_hash, event->occurred_ms});
+    }
+    return kept;
 }
 
 static int told_compare(const void *left, const void *right)
@@ -129,26 +148,28 @@ static uint64_t session_content(const struct customer_session *session)
 static uint32_t derive_session(struct customer_shard *shard, struct customer_row *row,
                                uint32_t items_max, uint32_t place, uint32_t told_count)
 {
+    const struct customer_row *history = customer_history_row(row);
     const struct session_part *part = &shard->cut.sessions[place];
     struct customer_session session = {
         .session_hash = part->session_hash, .customer = row->id, .end_ms = part->end_ms};
     memory_reserve((void **)&shard->items, &shard->item_capacity, part->click_count,
                    sizeof *shard->items);
-    session.item_count = session_cut_items(&shard->cut, place, row->events, shard->items);
+    session.item_count =
+        session_cut_items(&shard->cut, place, history->events, shard->items);
     session.items = shard->items;
     if (session.item_count > items_max) {
         return told_count;
     }
-    if (row->places != NULL) {
+    if (history->places != NULL) {
         memory_reserve((void **)&shard->here, &shard->here_capacity, part->click_count,
                        sizeof *shard->here);
-        session.place_count =
-            session_cut_here(&shard->cut, place, row->events, row->places, shard->here);
+        session.place_count = session_cut_here(&shard->cut, place, history->events,
+                                               history->places, shard->here);
         session.places = shard->here;
     }
     uint64_t content = session_content(&session);
     uint64_t marks =
-        tally_session(&shard->tally, &shard->cut, place, row->events, &session);
+        tally_session(&shard->tally, &shard->cut, place, history->events, &session);
     const struct told_session *told = told_find(row, session.session_hash);
     if (told == NULL || told->content != content || told->marks != marks) {
         shard->sink.session_put(shard->sink.context, &session);
@@ -175,14 +196,15 @@ static uint64_t actions_content(const struct customer_action *actions, uint32_t 
 /* Tells the whole history, when it differs from what was told. */
 static void derive_history(struct customer_shard *shard, struct customer_row *row)
 {
+    const struct customer_row *history = customer_history_row(row);
     uint32_t count = 0;
     if (shard->sink.history_put == NULL) {
         return;
     }
-    if (!row->evidence_withdrawn) {
+    if (customer_is_evidence(row)) {
         memory_reserve((void **)&shard->actions, &shard->action_capacity,
                        shard->cut.click_count, sizeof *shard->actions);
-        count = session_cut_actions(&shard->cut, row->events, row->event_kept,
+        count = session_cut_actions(&shard->cut, history->events, history->event_kept,
                                     shard->actions);
     }
     uint64_t content = actions_content(shard->actions, count);
@@ -198,8 +220,9 @@ static void derive_habits(struct customer_shard *shard, struct customer_row *row
     if (shard->sink.habits_change == NULL) {
         return;
     }
-    if (!row->evidence_withdrawn) {
-        habits = tally_habits(&shard->tally, &shard->cut, row->events);
+    if (customer_is_evidence(row)) {
+        habits =
+            tally_habits(&shard->tally, &shard->cut, customer_history_row(row)->events);
     }
     shard->sink.habits_change(shard->sink.context, &row->told_habits, &habits);
     row->told_habits = habits;
@@ -207,14 +230,19 @@ static void derive_habits(struct customer_shard *shard, struct customer_row *row
 
 void customer_derive(struct customer_shard *shard, struct customer_row *row)
 {
+    if (row->person_stale) {
+        person_build(shard, row);
+    }
+    const struct customer_row *history = customer_history_row(row);
     const struct session_rules rules = customer_rules_of(shard, row);
     uint32_t count = 0, seen = 0;
-    session_cut_make(&shard->cut, row->id, row->events, row->event_kept, &rules);
+    session_cut_make(&shard->cut, row->id, history->events,
+                     customer_is_evidence(row) ? history->event_kept : 0, &rules);
     derive_history(shard, row);
     left_out_tell(shard, row);
     derive_habits(shard, row);
     tally_begin(&shard->tally, &shard->cut);
-    for (uint32_t i = 0; i < shard->cut.session_count && !row->evidence_withdrawn; i++) {
+    for (uint32_t i = 0; i < shard->cut.session_count; i++) {
         count = derive_session(shard, row, rules.items_max, i, count);
     }
     if (count > 0) {

@@ -2,13 +2,14 @@
 /*
  * Erasing a customer. After the entry the shard is what
  * it would be had the customer never been there, but for log time, the places of imports,
- * the memory of requests (customer.h says what is in it) and the marker of orders.h.
+ * the memory of requests (customer.h says what is in it) and the marker of erased.h.
  *
  * The row stays until the end of the entry, empty, so that the sink learns from
  * customer_derive alone what left, also when the same id does something new at once.
  */
 #include <stdlib.h>
 
+#include "shard/base/feature_level.h"
 #include "shard/customer/customer_private.h"
 
 enum {
@@ -49,12 +50,12 @@ void customer_erase_row(struct customer_shard *shard, struct customer_row *row)
     event_ids_erase(&shard->ids, &row->ids_head);
     shard->profiles -= row->profile != NULL;
     shard->profile_bytes -= row->profile_size;
-    shard->events -= row->event_count;
-    shard->events_erased += row->event_count;
+    shard->events -= row->is_copy ? 0 : row->event_count;
+    shard->events_erased += row->is_copy ? 0 : row->event_count;
     customer_run_clear(shard, row);
-    struct left_out *left_out = row->left_out;
+
     row->told = NULL;
-    row->left_out = NULL;
+
     /* Blocks that a batch on its way holds are deleted by the batch behind it. */
     customer_row_clear(row);
     list_remove(&row->dirty);
@@ -63,26 +64,33 @@ void customer_erase_row(struct customer_shard *shard, struct customer_row *row)
     row->profile_size = 0;
     row->profile_dirty = false;
     row->stored = false;
-    row->personalization_withdrawn = false;
-    row->evidence_withdrawn = false;
+    row->profile_withdrawn = 0;
     row->etag = 0;
     row->told = told;
-    row->left_out = left_out;
+    persona_refresh_row(shard, row);
 }
 
-void customer_erase_actor(struct customer_shard *shard, struct hash128 actor,
-                          struct customer_erasure *erased)
+void customer_erase_history(struct customer_shard *shard, struct hash128 actor,
+                            struct customer_erasure *erased)
 {
     struct customer_row *row = customer_find(shard, actor);
-    orders_erase(shard, actor);
+
     if (row != NULL) {
         erased->events += row->event_count;
         erased->sessions += row->told_count;
         erased->profile |= row->profile != NULL;
         customer_erase_row(shard, row);
-        list_remove(&row->touched);
-        list_append(&shard->touched, &row->touched);
+        customer_touch(shard, row);
     } else if (customer_has_cold(shard)) {
         customer_erase_stored(shard, actor);
     }
+}
+
+void customer_erase_actor(struct customer_shard *shard, struct hash128 actor,
+                          struct customer_erasure *erased)
+{
+    if (shard->feature_level >= FEATURE_LEVEL_3) {
+        erased_mark(shard, actor, orders_erase(shard, actor));
+    }
+    customer_erase_history(shard, actor, erased);
 }

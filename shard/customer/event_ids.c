@@ -166,6 +166,17 @@ int64_t event_ids_forget(struct event_ids *ids, int64_t keep_from_ms)
     return newest;
 }
 
+bool event_ids_next(const struct event_ids *ids, uint64_t *next, struct hash128 *out_id)
+{
+    if (*next <= ids->first) {
+        return false;
+    }
+    const struct event_id_entry *entry = ring_at(ids, *next - 1);
+    *out_id = entry->id;
+    *next = entry->before != 0 && entry->before < *next ? *next - entry->before : 0;
+    return true;
+}
+
 void event_ids_erase(struct event_ids *ids, uint64_t *head)
 {
     uint64_t next = *head;

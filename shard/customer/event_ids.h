@@ -45,6 +45,8 @@ void event_ids_add(struct event_ids *ids, struct hash128 id, int64_t log_ms,
 int64_t event_ids_forget(struct event_ids *ids, int64_t keep_from_ms);
 /* The log time in the ring's place `skip`, counted from the oldest; `skip` < count. */
 int64_t event_ids_time_at(const struct event_ids *ids, size_t skip);
+/* Steps along a customer's chain, from a copy of its head. False at the end. */
+bool event_ids_next(const struct event_ids *ids, uint64_t *next, struct hash128 *out_id);
 /* Forgets the ids of one customer, whose head becomes 0. */
 void event_ids_erase(struct event_ids *ids, uint64_t *head);
 /* A hash over the content, whatever the order within one log time. */

@@ -141,6 +141,7 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch)
     }
     outbox_collect(shard->outbox, batch);
     orders_collect(shard->orders, batch);
+    erased_collect(shard->markers, batch);
     personas_collect(&shard->personas, batch);
     collect_lanes(&collect);
     collect_requests(&collect);
@@ -185,5 +186,5 @@ void customer_flushed(struct customer_shard *shard, uint64_t index)
 uint64_t customer_dirty_bytes(const struct customer_shard *shard)
 {
     return outbox_dirty_bytes(shard->outbox) + orders_dirty_bytes(shard->orders) +
-           shard->dirty_bytes;
+           erased_dirty_bytes(shard->markers) + shard->dirty_bytes;
 }

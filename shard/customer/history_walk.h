@@ -8,12 +8,13 @@
 
 #include "shard/customer/customer.h"
 
-/* An actor's events at one moment. It needs the store but not the shard. Zeroed, it is empty. */
+/* The events of an actor or a person at one moment. It needs the store but not the shard. Zeroed, it is empty. */
 struct history_copy {
     struct history_block *blocks; /* newest first */
     struct store_cursor *rest;    /* the older blocks of a long history */
-    uint64_t before;              /* ordinals below it count */
-    size_t cost;                  /* of walking `blocks`, in about one event each */
+    struct history_part *parts;   /* by pseudonym */
+    size_t part_count;
+    size_t cost; /* of walking `blocks`, in about one event each */
 };
 
 enum {
@@ -26,6 +27,10 @@ MUST_USE enum status history_copy_open(const struct customer_shard *shard,
                                        struct hash128 customer, int64_t from_ms,
                                        struct arena *arena,
                                        struct history_copy *out_copy);
+/* The same for the whole person (person.h). */
+MUST_USE enum status history_copy_open_person(const struct customer_shard *shard,
+                                              struct hash128 person, struct arena *arena,
+                                              struct history_copy *out_copy);
 void history_copy_close(struct history_copy *copy);
 
 /* Whether working on it takes too long for a shard loop. */
@@ -34,11 +39,12 @@ static inline bool history_copy_is_long(const struct history_copy *copy)
     return copy->cost >= HISTORY_SHORT_COST;
 }
 
-/* The event is borrowed for the call, and does not name its customer. False ends the walk. */
+/* The event is borrowed for the call, and names its actor and origin. False ends the walk. */
 typedef bool history_visit(void *context, const struct customer_event *event,
                            int64_t recorded_ms);
 
-/* Visits the events, most recently recorded first. Once, on any thread. */
+/* Visits the events of each actor, most recently recorded first; actors may alternate. Once, on any
+ * thread. */
 MUST_USE enum status history_copy_walk(struct history_copy *copy, history_visit *visit,
                                        void *context);
 

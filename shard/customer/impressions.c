@@ -31,14 +31,12 @@ static struct impressions *impressions_grow(struct customer_shard *shard,
 }
 
 void impressions_add(struct customer_shard *shard, struct customer_row *row,
-                     const struct customer_event *event)
+                     struct customer_impression impression)
 {
     struct impressions *kept = row->impressions;
-    if (event->kind != CUSTOMER_EVENT_IMPRESSION) {
-        return;
-    }
+
     if (kept != NULL && kept->count == CUSTOMER_IMPRESSIONS_MAX) {
-        if (event->occurred_ms < kept->items[0].at_ms) {
+        if (impression.at_ms < kept->items[0].at_ms) {
             return;
         }
         memmove(kept->items, kept->items + 1, --kept->count * sizeof kept->items[0]);
@@ -46,10 +44,18 @@ void impressions_add(struct customer_shard *shard, struct customer_row *row,
         kept = row->impressions = impressions_grow(shard, kept);
     }
     uint32_t at = kept->count++;
-    for (; at > 0 && kept->items[at - 1].at_ms > event->occurred_ms; at--) {
+    for (; at > 0 && kept->items[at - 1].at_ms > impression.at_ms; at--) {
         kept->items[at] = kept->items[at - 1];
     }
-    kept->items[at] = (struct customer_impression){event->sku_hash, event->occurred_ms};
+    kept->items[at] = impression;
+}
+
+void impressions_merge(struct customer_shard *shard, struct customer_row *row,
+                       const struct customer_row *from)
+{
+    for (uint32_t i = 0; from->impressions != NULL && i < from->impressions->count; i++) {
+        impressions_add(shard, row, from->impressions->items[i]);
+    }
 }
 
 void impressions_clear(struct customer_shard *shard, struct customer_row *row)
@@ -74,8 +80,9 @@ enum status customer_impressions(const struct customer_shard *shard,
                                  uint32_t *out_count)
 {
     const struct customer_row *row = customer_find(shard, customer);
-    const struct impressions *kept =
-        row != NULL && !row->personalization_withdrawn ? row->impressions : NULL;
+    const struct impressions *kept = row != NULL && !row->personalization_withdrawn
+                                         ? customer_history_row(row)->impressions
+                                         : NULL;
     struct customer_impression *found = NULL;
     uint32_t count = 0;
     while (kept != NULL && count < kept->count &&

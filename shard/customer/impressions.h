@@ -27,9 +27,11 @@ customer_impressions(const struct customer_shard *shard, struct hash128 customer
                      const struct customer_impression **out_impressions,
                      uint32_t *out_count);
 
-/* For this directory. Events of other kinds are ignored. */
+/* For this directory. */
 void impressions_add(struct customer_shard *shard, struct customer_row *row,
-                     const struct customer_event *event);
+                     struct customer_impression impression);
+void impressions_merge(struct customer_shard *shard, struct customer_row *row,
+                       const struct customer_row *from);
 void impressions_clear(struct customer_shard *shard, struct customer_row *row);
 
 #endif

@@ -10,11 +10,13 @@
 #include "shard/base/memory.h"
 #include "shard/customer/customer_private.h"
 
-void left_out_free(struct left_out *left)
+void left_out_clear(struct customer_shard *shard, struct customer_row *row)
 {
-    if (left != NULL) {
-        free(left->items);
-        free(left);
+    if (row->left_out != NULL) {
+        shard->left_out -= row->left_out->capacity;
+        free(row->left_out->items);
+        free(row->left_out);
+        row->left_out = NULL;
     }
 }
 
@@ -38,25 +40,28 @@ static void left_out_join(struct left_out *left)
     for (uint32_t i = 1; i < left->count; i++) {
         left->items[0].kinds |= left->items[i].kinds;
     }
+    left->changed |= left->items[0].sku_hash != CUSTOMER_LEFT_OUT_ANY;
     left->items[0].sku_hash = CUSTOMER_LEFT_OUT_ANY;
     left->count = 1;
 }
 
 void left_out_add(struct customer_shard *shard, struct customer_row *row,
-                  const struct session_event *event)
+                  struct customer_left_out item)
 {
     if (row->left_out == NULL) {
         row->left_out = memory_zalloc(sizeof *row->left_out);
     }
     struct left_out *left = row->left_out;
-    if (left->count == CUSTOMER_LEFT_OUT_MAX &&
-        left->items[left_out_place(left, event->sku_hash) % left->count].sku_hash !=
-            event->sku_hash) {
+    if (left->count > 0 &&
+        (item.sku_hash == CUSTOMER_LEFT_OUT_ANY ||
+         (left->count == CUSTOMER_LEFT_OUT_MAX &&
+          left->items[left_out_place(left, item.sku_hash) % left->count].sku_hash !=
+              item.sku_hash))) {
         left_out_join(left);
     }
     bool any = left->count > 0 && left->items[0].sku_hash == CUSTOMER_LEFT_OUT_ANY;
-    uint64_t sku_hash = any ? CUSTOMER_LEFT_OUT_ANY : event->sku_hash;
-    uint32_t at = left_out_place(left, sku_hash), kind = 1u << event->kind;
+    uint64_t sku_hash = any ? CUSTOMER_LEFT_OUT_ANY : item.sku_hash;
+    uint32_t at = left_out_place(left, sku_hash);
     if (at == left->count || left->items[at].sku_hash != sku_hash) {
         size_t capacity = left->capacity;
         memory_reserve((void **)&left->items, &left->capacity, left->count + 1,
@@ -67,26 +72,21 @@ void left_out_add(struct customer_shard *shard, struct customer_row *row,
         left->items[at] = (struct customer_left_out){.sku_hash = sku_hash};
         left->count++;
     }
-    left->changed = left->changed || (left->items[at].kinds & kind) == 0;
-    left->items[at].kinds |= kind;
+    left->changed = left->changed || (item.kinds & ~left->items[at].kinds) != 0;
+    left->items[at].kinds |= item.kinds;
 }
 
 void left_out_tell(struct customer_shard *shard, struct customer_row *row)
 {
-    struct left_out *left = row->left_out;
-    uint32_t count = left == NULL || row->evidence_withdrawn ? 0 : left->count;
-    if (left == NULL) {
-        return;
-    }
+    struct left_out *left = customer_history_row(row)->left_out;
+    uint32_t count = left != NULL && customer_is_evidence(row) ? left->count : 0;
     if (shard->sink.history_left_out != NULL &&
-        (count != left->told || (count > 0 && left->changed))) {
-        shard->sink.history_left_out(shard->sink.context, row->id, left->items, count);
+        (count != row->told_left_out || (count > 0 && left->changed))) {
+        shard->sink.history_left_out(shard->sink.context, row->id,
+                                     count > 0 ? left->items : NULL, count);
     }
-    left->told = count;
-    left->changed = false;
-    if (left->count == 0) { /* erased */
-        shard->left_out -= left->capacity;
-        left_out_free(left);
-        row->left_out = NULL;
+    row->told_left_out = count;
+    if (left != NULL) {
+        left->changed = false;
     }
 }

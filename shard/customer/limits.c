@@ -71,9 +71,9 @@ static void limits_touch(struct customer_shard *shard, uint64_t from, uint64_t t
              node != NULL; node = node->next) {
             struct customer_row *row = CONTAINER_OF(node, struct customer_row, node);
             uint64_t own = map_rank(node->hash);
-            if (own >= from && own <= to - 1 && row->event_kept > 0) {
-                list_remove(&row->touched);
-                list_append(&shard->touched, &row->touched);
+            if (own >= from && own <= to - 1 &&
+                customer_history_row(row)->event_kept > 0) {
+                customer_touch(shard, row);
             }
         }
     } while (rank != 0 && rank <= to - 1);

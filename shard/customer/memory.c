@@ -21,21 +21,35 @@ struct customer_row *customer_find(const struct customer_shard *shard,
     return (void *)map_find(&shard->customers, customer.low, customer_equal, &customer);
 }
 
+struct customer_row *customer_row_new(struct hash128 id)
+{
+    struct customer_row *row = memory_zalloc(sizeof *row);
+    row->id = id;
+    list_init(&row->touched);
+    list_init(&row->dirty);
+    list_init(&row->blocks);
+    list_init(&row->recent);
+    return row;
+}
+
 struct customer_row *customer_find_or_add(struct customer_shard *shard,
                                           struct hash128 customer)
 {
     struct customer_row *row = customer_find(shard, customer);
     if (row == NULL) {
-        row = memory_zalloc(sizeof *row);
-        row->id = customer;
-        list_init(&row->touched);
-        list_init(&row->dirty);
-        list_init(&row->blocks);
-        list_init(&row->recent);
+        row = customer_row_new(customer);
         map_insert(&shard->customers, &row->node, customer.low);
-        persona_inherit(shard, row);
+        persona_refresh_row(shard, row);
     }
     return row;
+}
+
+void customer_touch(struct customer_shard *shard, struct customer_row *row)
+{
+    if (shard->open) {
+        list_remove(&row->touched);
+        list_append(&shard->touched, &row->touched);
+    }
 }
 
 void customer_mark_dirty(struct customer_shard *shard, struct customer_row *row)
@@ -58,12 +72,19 @@ void customer_row_clear(struct customer_row *row)
     free(row->places);
     free(row->told);
     free(row->impressions);
-    left_out_free(row->left_out);
+    free(row->lasting);
+    free(row->left_out != NULL ? row->left_out->items : NULL);
+    free(row->left_out);
     hash_table_close(&row->imported);
+    if (row->person != NULL) {
+        customer_row_clear(row->person);
+        free(row->person);
+    }
 }
 
 void customer_row_drop(struct customer_shard *shard, struct customer_row *row)
 {
+    shard->copy_rows -= row->is_copy;
     map_remove(&shard->customers, &row->node);
     list_remove(&row->touched);
     list_remove(&row->dirty);
@@ -83,10 +104,9 @@ uint64_t customer_run_extend(struct customer_shard *shard, struct customer_row *
 
 void customer_run_clear(struct customer_shard *shard, struct customer_row *row)
 {
-    if (row->left_out != NULL) {
-        row->left_out->count = 0; /* what was told is taken back */
-        row->left_out->changed = true;
-    }
+    person_run_ends(shard, row);
+    left_out_clear(shard, row);
+    lasting_clear(shard, row);
     shard->actors -= row->event_count > 0;
     shard->memory_events -= row->event_kept;
     shard->event_slots -= row->event_capacity;
@@ -98,6 +118,7 @@ void customer_run_clear(struct customer_shard *shard, struct customer_row *row)
     hash_table_close(&row->imported);
     list_remove(&row->recent);
     row->event_count = 0;
+    row->action_count = 0;
     row->events = NULL;
     row->places = NULL;
     row->event_kept = 0;

@@ -15,64 +15,33 @@ enum {
 
 /* --- Erasure ------------------------------------------------------------------------------- */
 
-static struct hash128 marker_id(struct hash128 actor)
+int64_t orders_erase(struct customer_shard *shard, struct hash128 actor)
 {
-    const uint64_t bucket = UINT64_MAX << SALE_BUCKET_SHIFT;
-    return (struct hash128){.low =
-                                (actor.high & bucket) |
-                                (hash_mix(actor.low ^ hash_mix(actor.high)) & ~bucket)};
-}
-
-static bool erased_since(const struct orders *orders, struct hash128 actor,
-                         int64_t time_ms)
-{
-    const struct order_row *marker = order_find(orders, marker_id(actor), true);
-    return marker != NULL && time_ms < marker->place.placed_ms;
-}
-
-void orders_erase(struct customer_shard *shard, struct hash128 actor)
-{
-    struct orders *orders = shard->orders;
-    struct order_place place = {shard->log_ms, marker_id(actor)};
-    if (shard->feature_level < FEATURE_LEVEL_3) {
-        return;
-    }
+    int64_t after_ms = shard->log_ms;
     for (const struct order_actor *owner;
-         (owner = order_actor_find(orders, actor)) != NULL;) {
+         (owner = order_actor_find(shard->orders, actor)) != NULL;) {
         struct order_row *row =
             LIST_ENTRY(owner->orders.next, struct order_row, of_actor);
         /* The clock of the order's shard may be ahead, and its report may come again. */
-        if (row->version > 0 && row->place.placed_ms >= place.placed_ms) {
-            place.placed_ms = row->place.placed_ms + 1;
+        if (row->version > 0 && row->place.placed_ms >= after_ms) {
+            after_ms = row->place.placed_ms + 1;
         }
-        order_delete(orders, row);
+        order_delete(shard->orders, row);
     }
-    struct order_row *earlier = order_find(orders, place.hold_id, true);
-    if (earlier != NULL) {
-        place.placed_ms = place.placed_ms > earlier->place.placed_ms
-                              ? place.placed_ms
-                              : earlier->place.placed_ms;
-        order_delete(orders, earlier);
-    }
-    order_put(orders, order_add(orders, place, NULL), shard->log_ms);
+    return after_ms;
 }
 
 void orders_forget_old(struct customer_shard *shard)
 {
     int64_t purged_ms = shard->trimmed.purge_before_ms,
             kept_ms = shard->log_ms - ORDER_KEEP_MS;
-    const int64_t before_ms[] = {purged_ms > kept_ms ? purged_ms : kept_ms,
-                                 shard->log_ms - ERASED_KEEP_MS};
-    for (unsigned kind = 0; kind < 2; kind++) {
-        const struct heap *aging = &shard->orders->aging[kind];
-        for (unsigned i = 0; i < FORGET_PER_ENTRY_MAX && aging->count > 0; i++) {
-            struct order_row *row =
-                CONTAINER_OF(heap_peek(aging), struct order_row, aging);
-            if (row->changed_ms >= before_ms[kind]) {
-                break;
-            }
-            order_delete(shard->orders, row);
+    const struct heap *aging = &shard->orders->aging;
+    for (unsigned i = 0; i < FORGET_PER_ENTRY_MAX && aging->count > 0; i++) {
+        struct order_row *row = CONTAINER_OF(heap_peek(aging), struct order_row, aging);
+        if (row->changed_ms >= purged_ms && row->changed_ms >= kept_ms) {
+            break;
         }
+        order_delete(shard->orders, row);
     }
 }
 
@@ -89,8 +58,9 @@ static struct order_row *order_open(struct customer_shard *shard,
         .profile_id = buyer->profile_id};
     bool profile = buyer->profile_id.size > 0 &&
                    persona_event_check(shard, &of_profile) == STATUS_OK;
-    if (erased_since(orders, buyer->actor, report->named_ms) ||
-        (profile && erased_since(orders, of_profile.customer, report->named_ms))) {
+    if (erased_has_order(shard->markers, buyer->actor, report->named_ms) ||
+        (profile &&
+         erased_has_order(shard->markers, of_profile.customer, report->named_ms))) {
         return NULL;
     }
     if (profile) {
@@ -98,7 +68,7 @@ static struct order_row *order_open(struct customer_shard *shard,
     }
     struct order_row *row =
         order_add(orders, (struct order_place){placed_ms, report->hold_id},
-                  profile ? &of_profile.customer : &buyer->actor);
+                  profile ? of_profile.customer : buyer->actor);
     order_name(orders, row, buyer->sealed_id);
     return row;
 }
@@ -146,7 +116,7 @@ static void orders_acknowledge(struct customer_shard *shard, struct order_ack ac
 
 enum status orders_apply(struct customer_shard *shard, const struct sale_report *report)
 {
-    struct order_row *row = order_find(shard->orders, report->hold_id, false);
+    struct order_row *row = order_find(shard->orders, report->hold_id);
     struct sale_buyer buyer = {0};
     struct sale_line line;
     struct reader lines;
@@ -179,22 +149,38 @@ enum status orders_apply(struct customer_shard *shard, const struct sale_report 
         row->version = newest;
         order_put(shard->orders, row, shard->log_ms);
     }
-    orders_acknowledge(shard, (struct order_ack){report->hold_id, newest});
+    orders_acknowledge(
+        shard, (struct order_ack){report->hold_id, newest,
+                                  row != NULL ? row->actor->id : (struct hash128){0}});
     return STATUS_OK;
+}
+
+/* The purchase of a linked visitor first reaches the customer, so that their next request sees it. */
+static struct order_ack *orders_next_ack(const struct customer_shard *shard)
+{
+    for (size_t i = shard->orders->ack_count; i-- > 0;) {
+        const struct persona_node *node =
+            persona_find(shard, shard->orders->acks[i].actor);
+        if (node == NULL || !node->awaited) {
+            return &shard->orders->acks[i];
+        }
+    }
+    return NULL;
 }
 
 bool orders_have_acks(const struct customer_shard *shard)
 {
-    return shard->orders->ack_count > 0;
+    return orders_next_ack(shard) != NULL;
 }
 
 bool orders_take_ack(struct customer_shard *shard, struct order_ack *out)
 {
-    if (!orders_have_acks(shard)) {
-        return false;
+    struct order_ack *ack = orders_next_ack(shard);
+    if (ack != NULL) {
+        *out = *ack;
+        *ack = shard->orders->acks[--shard->orders->ack_count];
     }
-    *out = shard->orders->acks[--shard->orders->ack_count];
-    return true;
+    return ack != NULL;
 }
 
 /* --- Events that name an order ------------------------------------------------------------- */
@@ -202,9 +188,8 @@ bool orders_take_ack(struct customer_shard *shard, struct order_ack *out)
 bool orders_have_event(const struct customer_shard *shard,
                        const struct customer_event *event)
 {
-    const struct order_row *row = customer_event_has_hold(event)
-                                      ? order_find(shard->orders, event->hold_id, false)
-                                      : NULL;
+    const struct order_row *row =
+        customer_event_has_hold(event) ? order_find(shard->orders, event->hold_id) : NULL;
     return row != NULL &&
            (event->kind == CUSTOMER_EVENT_PURCHASE ? !row->by_events : row->version > 0);
 }
@@ -212,10 +197,10 @@ bool orders_have_event(const struct customer_shard *shard,
 void orders_note_event(struct customer_shard *shard, const struct customer_event *event)
 {
     if (event->kind == CUSTOMER_EVENT_PURCHASE && customer_event_has_hold(event) &&
-        order_find(shard->orders, event->hold_id, false) == NULL) {
+        order_find(shard->orders, event->hold_id) == NULL) {
         const struct order_place place = {event->occurred_ms > 0 ? event->occurred_ms : 1,
                                           event->hold_id};
-        struct order_row *row = order_add(shard->orders, place, &event->customer);
+        struct order_row *row = order_add(shard->orders, place, event->customer);
         row->by_events = true;
         order_put(shard->orders, row, shard->log_ms);
     }
@@ -253,7 +238,7 @@ uint32_t orders_list(const struct customer_shard *shard, struct hash128 actor,
 bool orders_buyer(const struct customer_shard *shard, struct hash128 hold_id,
                   struct hash128 *out_actor, struct slice *out_sealed_id)
 {
-    const struct order_row *row = order_find(shard->orders, hold_id, false);
+    const struct order_row *row = order_find(shard->orders, hold_id);
     if (row != NULL) {
         *out_actor = row->actor->id;
         *out_sealed_id = order_sealed_id(row);

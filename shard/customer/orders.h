@@ -9,9 +9,6 @@
  *
  * A shop may send an order's purchases as events that name the hold. The side that comes first is
  * stored, and the other's purchases are duplicates.
- *
- * An erasure leaves a marker for a week, so that a report that was under way does not bring the person
- * back. The marker has 64 bits of a hash of the pseudonym, and the time.
  */
 #ifndef SOUK_SHARD_CUSTOMER_ORDERS_H
 #define SOUK_SHARD_CUSTOMER_ORDERS_H
@@ -26,8 +23,7 @@ struct orders;
 struct store_batch;
 
 /* After its last change. Later corrections are dropped. */
-#define ORDER_KEEP_MS  (INT64_C(400) * 24 * 60 * 60 * 1000)
-#define ERASED_KEEP_MS (INT64_C(7) * 24 * 60 * 60 * 1000)
+#define ORDER_KEEP_MS (INT64_C(400) * 24 * 60 * 60 * 1000)
 
 enum {
     ORDERS_PAGE_MAX = 100,
@@ -56,6 +52,7 @@ bool orders_buyer(const struct customer_shard *shard, struct hash128 hold_id,
 struct order_ack {
     struct hash128 hold_id;
     uint64_t version;
+    struct hash128 actor;
 };
 bool orders_take_ack(struct customer_shard *shard, struct order_ack *out);
 bool orders_have_acks(const struct customer_shard *shard);
@@ -72,10 +69,11 @@ bool orders_have_event(const struct customer_shard *shard,
                        const struct customer_event *event);
 /* After such an event was stored. */
 void orders_note_event(struct customer_shard *shard, const struct customer_event *event);
-void orders_erase(struct customer_shard *shard, struct hash128 actor);
+/* Returns a time after that of every report so far. */
+int64_t orders_erase(struct customer_shard *shard, struct hash128 actor);
 void orders_forget_old(struct customer_shard *shard);
 void orders_collect(struct orders *orders, struct store_batch *batch);
-/* For rows of the kinds ROW_ORDER and ROW_ERASED. CHECKSUM, VERSION. */
+/* CHECKSUM, VERSION. */
 MUST_USE enum status orders_load(struct orders *orders, const struct key_state *key,
                                  struct slice value);
 MUST_USE enum status orders_rewind(struct slice value, int64_t now_ms,

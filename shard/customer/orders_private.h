@@ -16,14 +16,12 @@ struct order_actor {
     struct slice sealed_id; /* owned */
 };
 
-/* An order or, without an actor, the marker of an erasure. */
 struct order_row {
     struct map_node node;
     struct heap_node aging;
     struct list of_actor;
     struct order_actor *actor;
-    struct order_place
-        place; /* of a marker: the time of the erasure, and {0, its hash} */
+    struct order_place place;
     int64_t changed_ms;
     uint64_t version; /* of the newest line stored; 0: only events have named it */
     bool by_events;   /* the shop's events are its purchases */
@@ -33,7 +31,7 @@ struct order_row {
 struct orders {
     struct map rows;
     struct map actors;
-    struct heap aging[2]; /* orders, markers */
+    struct heap aging;
     struct store_batch staged;
     uint64_t bytes;
     struct order_ack *acks;
@@ -46,11 +44,11 @@ static inline struct slice order_sealed_id(const struct order_row *row)
     return row->named ? row->actor->sealed_id : slice_of(NULL, 0);
 }
 
-struct order_row *order_find(const struct orders *orders, struct hash128 id, bool marker);
+struct order_row *order_find(const struct orders *orders, struct hash128 id);
 struct order_actor *order_actor_find(const struct orders *orders, struct hash128 id);
-/* `actor` NULL: a marker. */
+
 struct order_row *order_add(struct orders *orders, struct order_place place,
-                            const struct hash128 *actor);
+                            struct hash128 actor);
 /* Gives its actor the sealed id, if that has none. */
 void order_name(struct orders *orders, struct order_row *row, struct slice sealed_id);
 void order_put(struct orders *orders, struct order_row *row, int64_t changed_ms);

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The orders and erasure markers of a shard, in memory and in the store.
+ * The orders of a shard, in memory and in the store.
  *
  *     ROW_ORDER   actor's hash; id = be64(low) be64(anchor) be64(unique)
- *     ROW_ERASED  a hash of the actor within its bucket; no id
  *     value       version, zigzag changed_ms, placed_ms, varint version, u8 by_events, bytes sealed_id
  */
 #include <stdlib.h>
@@ -42,29 +41,21 @@ struct orders *orders_new(void)
     struct orders *orders = memory_zalloc(sizeof *orders);
     map_init(&orders->rows);
     map_init(&orders->actors);
-    heap_init(&orders->aging[0], order_older);
-    heap_init(&orders->aging[1], order_older);
+    heap_init(&orders->aging, order_older);
     store_batch_init(&orders->staged);
     return orders;
 }
 
-struct order_key {
-    struct hash128 id;
-    bool marker;
-};
-
-static bool order_equal(const struct map_node *node, const void *context)
+static bool order_equal(const struct map_node *node, const void *id)
 {
-    const struct order_row *row = CONTAINER_OF(node, const struct order_row, node);
-    const struct order_key *key = context;
-    return persona_same(row->place.hold_id, key->id) &&
-           (row->actor == NULL) == key->marker;
+    return persona_same(CONTAINER_OF(node, const struct order_row, node)->place.hold_id,
+                        *(const struct hash128 *)id);
 }
 
-struct order_row *order_find(const struct orders *orders, struct hash128 id, bool marker)
+struct order_row *order_find(const struct orders *orders, struct hash128 id)
 {
-    struct map_node *node = map_find(&orders->rows, hash_mix(id.low ^ id.high),
-                                     order_equal, &(const struct order_key){id, marker});
+    struct map_node *node =
+        map_find(&orders->rows, hash_mix(id.low ^ id.high), order_equal, &id);
     return node != NULL ? CONTAINER_OF(node, struct order_row, node) : NULL;
 }
 
@@ -94,15 +85,12 @@ static struct order_actor *order_actor_get(struct orders *orders, struct hash128
 }
 
 struct order_row *order_add(struct orders *orders, struct order_place place,
-                            const struct hash128 *actor)
+                            struct hash128 actor)
 {
     struct order_row *row = memory_zalloc(sizeof *row);
     row->place = place;
-    list_init(&row->of_actor);
-    if (actor != NULL) {
-        row->actor = order_actor_get(orders, *actor);
-        list_append(&row->actor->orders, &row->of_actor);
-    }
+    row->actor = order_actor_get(orders, actor);
+    list_append(&row->actor->orders, &row->of_actor);
     map_insert(&orders->rows, &row->node,
                hash_mix(place.hold_id.low ^ place.hold_id.high));
     orders->bytes += sizeof *row + OVERHEAD_BYTES;
@@ -124,11 +112,11 @@ static void order_free(struct orders *orders, struct order_row *row)
 {
     struct order_actor *actor = row->actor;
     map_remove(&orders->rows, &row->node);
-    heap_remove(&orders->aging[actor == NULL], &row->aging);
+    heap_remove(&orders->aging, &row->aging);
     list_remove(&row->of_actor);
     orders->bytes -= sizeof *row + OVERHEAD_BYTES;
     free(row);
-    if (actor != NULL && list_empty(&actor->orders)) {
+    if (list_empty(&actor->orders)) {
         map_remove(&orders->actors, &actor->node);
         orders->bytes -= sizeof *actor + OVERHEAD_BYTES + actor->sealed_id.size;
         free((void *)(uintptr_t)actor->sealed_id.data);
@@ -145,8 +133,7 @@ void orders_free(struct orders *orders)
     }
     map_close(&orders->rows);
     map_close(&orders->actors);
-    heap_close(&orders->aging[0]);
-    heap_close(&orders->aging[1]);
+    heap_close(&orders->aging);
     store_batch_close(&orders->staged);
     free(orders->acks);
     free(orders);
@@ -161,12 +148,6 @@ uint64_t orders_bytes(const struct orders *orders)
 
 static void order_key(struct buffer *key, const struct order_row *row)
 {
-    if (row->actor == NULL) {
-        key_append_state(key, &(struct key_state){.table = KEY_TABLE_CUSTOMER,
-                                                  .kind = ROW_ERASED,
-                                                  .hash = row->place.hold_id.low});
-        return;
-    }
     row_key_customer(key, ROW_ORDER, row->actor->id);
     encode_be64(key, row->place.hold_id.high);
     encode_be64(key, row->place.hold_id.low);
@@ -201,10 +182,9 @@ static enum status order_decode(struct slice value, struct order_row *out,
 
 static void order_age(struct orders *orders, struct order_row *row, int64_t changed_ms)
 {
-    struct heap *aging = &orders->aging[row->actor == NULL];
-    heap_remove(aging, &row->aging);
+    heap_remove(&orders->aging, &row->aging);
     row->changed_ms = changed_ms;
-    heap_push(aging, &row->aging);
+    heap_push(&orders->aging, &row->aging);
 }
 
 void order_put(struct orders *orders, struct order_row *row, int64_t changed_ms)
@@ -241,21 +221,14 @@ uint64_t orders_dirty_bytes(const struct orders *orders)
 enum status orders_load(struct orders *orders, const struct key_state *key,
                         struct slice value)
 {
-    bool marker = key->kind == ROW_ERASED;
-    struct order_row stored = {.place.hold_id.low = key->hash};
-    struct hash128 actor = {.high = key->hash};
+    struct order_row stored = {0};
     struct slice sealed_id;
-    TRY(order_decode(value, &stored, &sealed_id));
-    if (key->id.size != (marker ? 0 : 3 * sizeof(uint64_t)) ||
-        (marker && sealed_id.size > 0)) {
-        return STATUS_CHECKSUM;
-    }
-    if (!marker) {
-        actor.low = load_be64(key->id.data);
-        stored.place.hold_id =
-            (struct hash128){load_be64(key->id.data + 8), load_be64(key->id.data + 16)};
-    }
-    struct order_row *row = order_add(orders, stored.place, marker ? NULL : &actor);
+    TRY(key->id.size == 3 * sizeof(uint64_t) ? order_decode(value, &stored, &sealed_id)
+                                             : STATUS_CHECKSUM);
+    stored.place.hold_id =
+        (struct hash128){load_be64(key->id.data + 8), load_be64(key->id.data + 16)};
+    struct order_row *row = order_add(
+        orders, stored.place, (struct hash128){key->hash, load_be64(key->id.data)});
     row->version = stored.version;
     row->by_events = stored.by_events;
     order_name(orders, row, sealed_id);

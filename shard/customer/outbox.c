@@ -184,7 +184,7 @@ static enum status outbox_judge(const struct customer_shard *shard,
     struct customer_profile profile;
     if (customer_get(shard, command->customer, arena, &profile) != STATUS_OK ||
         !trigger_consented(&profile) || profile.etag != command->etag ||
-        customer_peek(shard, command->customer).mark.end != command->history_end ||
+        customer_peek(shard, command->customer).version != command->history_end ||
         state->revision != change->revision) {
         return STATUS_ETAG_MISMATCH;
     }

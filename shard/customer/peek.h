@@ -14,7 +14,13 @@ struct customer_history_mark {
 
 struct customer_peek {
     struct customer_history_mark mark;
-    bool has_events; /* false: certainly none */
+    /* Changes with the person's copies and sub-profiles, except for their impressions; 0 without any. */
+    uint64_t members;
+    uint64_t
+        version; /* for commands that depend on the history: from level 3 on, the person's */
+    uint64_t variant_key; /* inherited; 0: none */
+    bool linked;          /* to a customer: a visitor, or a merged account */
+    bool has_events;      /* false: the person certainly has none */
     bool personalization_withdrawn;
 };
 struct customer_peek customer_peek(const struct customer_shard *shard,

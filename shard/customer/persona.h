@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A persona is what ties actors together and what they prefer: a customer's linked visitors
- * and sub-profiles, the customer of such a visitor or sub-profile, and preferences. Events
- * never move; readers combine the actors. Feature level 2.
+ * and sub-profiles, the customer of such a visitor or sub-profile, and preferences. Feature level 2.
  *
  * A sub-profile is on its customer's shard and changes in the same entry. A visitor is on any
  * shard. The customer's row holds the wanted state of each link, and its leader resends it
@@ -19,6 +18,16 @@
  *
  * Versions make late and repeated messages harmless. While a link is ACTIVE its visitor
  * belongs to no other customer.
+ *
+ * From level 3 on, the visitor's shard also replicates the visitor's events to a *copy*, an actor
+ * beside the customer. The visitor keeps its own, so unlinking only has to delete the copy:
+ *
+ *     appends what follows its end  <-- COPY --    the events from the last confirmed position
+ *                                   -- COPIED -->  the copy's end
+ *
+ * person.h reads a customer and their copies as one history. A merged account is linked like a
+ * visitor. The customer's row holds the newest PERSONA_LINKS_MAX links, and each older one is in the
+ * row of its copy.
  */
 #ifndef SOUK_SHARD_CUSTOMER_PERSONA_H
 #define SOUK_SHARD_CUSTOMER_PERSONA_H
@@ -31,6 +40,7 @@ struct customer_shard;
 
 enum {
     PERSONA_LINKS_MAX = 100,
+    PERSONA_OLDER_LINKS_MAX = 9900,
     PERSONA_PROFILES_MAX = 16,
     PERSONA_PREFERENCES_MAX = 32,
     PERSONA_FILTER_BYTES_MAX = 1024,
@@ -40,7 +50,15 @@ enum {
 enum persona_withdrawn {
     PERSONA_NO_PERSONALIZATION = 1,
     PERSONA_NO_EVIDENCE = 2,
+    PERSONA_NO_CONSENT = 3,
 };
+
+static inline uint8_t customer_profile_withdrawn(const struct customer_profile *profile)
+{
+    return (
+        uint8_t)((profile->personalization_withdrawn ? PERSONA_NO_PERSONALIZATION : 0) |
+                 (profile->evidence_withdrawn ? PERSONA_NO_EVIDENCE : 0));
+}
 
 enum persona_link_state {
     PERSONA_LINK_ACTIVE = 1,
@@ -58,6 +76,19 @@ struct persona_link {
     uint64_t first_version;
     uint64_t version;
     struct hash128 erasure; /* ERASING: the request whose proof counts the visitor */
+    bool
+        account; /* level 3: the other end is a merged account, or one of its sub-profiles */
+    struct hash128
+        former; /* level 3, CLAIMING: the owner whose place it takes; zero: none */
+};
+
+/* The state of a copy, at both of its ends. Level 3. */
+struct persona_copy {
+    uint64_t end;  /* the visitor's events below this ordinal are in the copy */
+    bool complete; /* it has caught up once, and counts in the visitor's place */
+    bool current;  /* at the visitor: there is nothing to send */
+    bool is_copy;
+    struct hash128 of; /* at the copy: the visitor */
 };
 
 /* Numbered as souk.v1.PreferenceEffect. */
@@ -80,6 +111,14 @@ struct persona {
     struct hash128 owner;
     uint8_t withdrawn; /* the customer's consent: enum persona_withdrawn */
     uint64_t version;  /* the newest that was sent or, if owned, received */
+    /* Level 3. */
+    uint8_t refused;      /* by the visitor itself: enum persona_withdrawn */
+    uint8_t kept;         /* what its customer had withdrawn when it was unlinked */
+    uint32_t refusals;    /* changes of its own consent, to order their messages */
+    uint32_t older_links; /* in the rows of their copies */
+    uint64_t variant_key; /* assigns experiments in place of the actor's hash; 0: none */
+    struct persona_copy copy;
+
     uint32_t link_count;
     uint32_t profile_count;
     uint32_t preference_count;
@@ -105,6 +144,20 @@ static inline struct hash128 persona_profile_actor(struct hash128 actor,
     return (struct hash128){actor.high, actor.low ^ hash64(profile_id, actor.high)};
 }
 
+/* The pseudonym of the copy that `owner` keeps of a linked actor. It has the owner's routing hash. */
+static inline struct hash128 persona_copy_actor(struct hash128 owner,
+                                                struct hash128 linked)
+{
+    return (struct hash128){owner.high,
+                            owner.low ^ hash_mix(linked.high ^ hash_mix(linked.low))};
+}
+
+static inline uint64_t persona_variant_key(const struct persona *persona,
+                                           struct hash128 actor)
+{
+    return persona->variant_key != 0 ? persona->variant_key : customer_hash(actor);
+}
+
 /* An empty persona is no bytes. */
 void persona_encode(struct buffer *value, const struct persona *persona);
 /* CHECKSUM, VERSION. */
@@ -128,7 +181,16 @@ enum persona_op {
     PERSONA_ERASE = 8,
     PERSONA_REPORT = 9,
     PERSONA_GONE = 10,
+    /* Level 3: two messages and a request. */
+    PERSONA_COPY = 11,
+    PERSONA_COPIED = 12,
+    PERSONA_CONSENT = 13,
 };
+
+static inline bool persona_op_is_message(enum persona_op op)
+{
+    return op >= PERSONA_CLAIM && op <= PERSONA_COPIED;
+}
 
 struct persona_command {
     enum persona_op op;
@@ -139,10 +201,19 @@ struct persona_command {
     enum persona_effect effect;
     struct slice filter;
     uint64_t version;
-    uint8_t withdrawn; /* CLAIM */
+    uint8_t withdrawn; /* CLAIM, COPY, CONSENT */
     bool owned;        /* REPORT: the visitor belongs to the customer */
     uint64_t events;   /* REPORT: what an ERASE removed */
     uint64_t sessions;
+    /* Level 3. */
+    bool account;          /* LINK */
+    struct hash128 former; /* LINK, CLAIM */
+    uint8_t purposes;      /* CONSENT: those that it sets */
+    uint32_t refusals;     /* COPY, COPIED */
+    uint64_t first;        /* COPY: the ordinal that `block` follows on from */
+    uint64_t end;          /* COPY, COPIED: the ordinal after the last event */
+    bool complete;         /* COPY: it has the newest event. COPIED: the copy's */
+    struct slice block;    /* COPY: as in ROW_EVENTS */
 };
 
 /* --- Reads ----------------------------------------------------------------------------- */
@@ -153,13 +224,28 @@ struct slice persona_row(const struct customer_shard *shard, struct hash128 acto
 uint8_t persona_withdrawn(const struct customer_shard *shard, struct hash128 actor);
 /* Whether another shard has yet to confirm a change of the actor's links. */
 bool persona_unsettled(const struct customer_shard *shard, struct hash128 actor);
+/* Whether the link waits for the visitor's shard: for a change, or for the first complete copy. */
+bool persona_link_unsettled(const struct customer_shard *shard, struct hash128 owner,
+                            struct hash128 visitor);
+/* The links that the actor's own row does not hold: older ones, and those of its sub-profiles. The
+ * link is borrowed for the call. `holder` is the actor or the sub-profile. */
+typedef void persona_link_visit(void *context, struct hash128 holder,
+                                const struct persona_link *link);
+void persona_other_links(const struct customer_shard *shard, struct hash128 actor,
+                         persona_link_visit *visit, void *context);
+/* Leaves the active links whose events this shard has no complete copy of. */
+void persona_keep_uncopied(const struct customer_shard *shard, struct hash128 actor,
+                           struct persona *persona);
 
 /* --- Messages to other shards; no part of the replicated state --------------------------- */
 
 void persona_set_leads(struct customer_shard *shard, bool leads);
+/* Its slices are valid until the next call. */
 bool persona_take_message(struct customer_shard *shard, uint64_t now_us,
                           struct persona_command *out_command);
 /* When the next message is due; UINT64_MAX if there is none. */
 uint64_t persona_message_due_us(const struct customer_shard *shard, uint64_t now_us);
+/* Whether events that entries up to `index` gave linked visitors are on their first way to a copy. */
+bool persona_copies_awaited(const struct customer_shard *shard, uint64_t index);
 
 #endif

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Links, sub-profiles and preferences: the requests and messages of persona.h. */
+/* Sub-profiles and preferences, and what consent and erasure do to a persona. */
 #include <string.h>
 
+#include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
 #include "shard/customer/customer_private.h"
-
-enum {
-    VERSION_INDEX_BITS = 20,
-};
 
 static void array_remove(void *items, size_t item_size, uint32_t *count, uint32_t index)
 {
@@ -15,39 +12,16 @@ static void array_remove(void *items, size_t item_size, uint32_t *count, uint32_
     memmove(item, item + item_size, (--*count - index) * item_size);
 }
 
-static void link_remove(struct persona *persona, uint32_t index)
+void persona_get_for_change(const struct customer_shard *shard, struct hash128 actor,
+                            struct persona *out_persona)
 {
-    array_remove(persona->links, sizeof persona->links[0], &persona->link_count, index);
-}
-
-/* Log time keeps versions rising after the row was deleted and made again. */
-static void link_change(const struct customer_shard *shard, struct persona *persona,
-                        struct persona_link *link, enum persona_link_state state)
-{
-    uint64_t now = (uint64_t)shard->log_ms << VERSION_INDEX_BITS |
-                   (shard->index & ((1u << VERSION_INDEX_BITS) - 1));
-    persona->version = now > persona->version ? now : persona->version + 1;
-    link->version = persona->version;
-    link->state = state;
-    if (state == PERSONA_LINK_RELEASING || state == PERSONA_LINK_ERASING) {
-        link->visitor_id = slice_of(NULL, 0);
+    persona_get(shard, actor, out_persona);
+    if (!out_persona->owned) {
+        out_persona->withdrawn = persona_withdrawn(shard, actor);
     }
 }
 
-static bool link_wanted(const struct persona_link *link)
-{
-    return persona_link_active(link) || link->state == PERSONA_LINK_CLAIMING;
-}
-
-/* The customer's persona, with their consent even if the row is new. */
-static void customer_persona(const struct customer_shard *shard, struct hash128 customer,
-                             struct persona *out_persona)
-{
-    persona_get(shard, customer, out_persona);
-    out_persona->withdrawn = persona_withdrawn(shard, customer);
-}
-
-static void note_erased(const struct customer_shard *shard, struct customer_outcome *out)
+void persona_note_erased(const struct customer_shard *shard, struct customer_outcome *out)
 {
     out->erased.log_index = shard->index;
     out->erased.log_ms = shard->log_ms;
@@ -55,19 +29,35 @@ static void note_erased(const struct customer_shard *shard, struct customer_outc
 
 /* --- Sub-profiles ------------------------------------------------------------------------ */
 
+static bool profile_exists(const struct customer_shard *shard, struct hash128 actor)
+{
+    const struct persona_node *node = persona_find(shard, actor);
+    return node != NULL && node->owned && !node->leaving;
+}
+
+static uint32_t profile_find(const struct persona *persona, struct slice profile_id)
+{
+    uint32_t i = 0;
+    while (i < persona->profile_count && !slice_equal(persona->profiles[i], profile_id)) {
+        i++;
+    }
+    return i;
+}
+
 static enum status profile_check(const struct customer_shard *shard,
                                  struct hash128 customer, struct slice profile_id)
 {
     struct persona persona;
-    if (persona_find(shard, persona_profile_actor(customer, profile_id)) != NULL) {
+    if (profile_exists(shard, persona_profile_actor(customer, profile_id))) {
         return STATUS_OK;
     }
     if (!identifier_valid(profile_id)) {
         return STATUS_INVALID;
     }
     persona_get(shard, customer, &persona);
-    return persona.profile_count < PERSONA_PROFILES_MAX ? STATUS_OK
-                                                        : STATUS_QUANTITY_LIMIT;
+    return profile_find(&persona, profile_id) < PERSONA_PROFILES_MAX
+               ? STATUS_OK
+               : STATUS_QUANTITY_LIMIT;
 }
 
 enum status persona_event_check(const struct customer_shard *shard,
@@ -82,25 +72,23 @@ void persona_profile_add(struct customer_shard *shard, struct hash128 customer,
 {
     struct hash128 actor = persona_profile_actor(customer, profile_id);
     struct persona persona;
-    if (persona_find(shard, actor) != NULL) {
+    if (profile_exists(shard, actor)) {
         return;
     }
-    customer_persona(shard, customer, &persona);
-    ASSERT(persona.profile_count < PERSONA_PROFILES_MAX);
-    persona.profiles[persona.profile_count++] = profile_id;
-    persona_put(shard, customer, &persona);
-    persona = (struct persona){
-        .owned = true, .owner = customer, .withdrawn = persona.withdrawn};
-    persona_put(shard, actor, &persona);
-}
-
-/* Erases the events and the persona of a visitor or sub-profile. */
-static void member_erase(struct customer_shard *shard, struct hash128 actor,
-                         struct customer_erasure *erased)
-{
-    static const struct persona none;
-    customer_erase_actor(shard, actor, erased);
-    persona_put(shard, actor, &none);
+    persona_get_for_change(shard, customer, &persona);
+    if (profile_find(&persona, profile_id) == persona.profile_count) {
+        ASSERT(persona.profile_count < PERSONA_PROFILES_MAX);
+        persona.profiles[persona.profile_count++] = profile_id;
+        persona_put(shard, customer, &persona);
+    }
+    /* An erased one of this id may still have messages to send. */
+    persona_get(shard, actor, &persona);
+    if (!persona.leaving) {
+        persona.owned = true;
+        persona.owner = customer;
+        persona.withdrawn = persona_withdrawn(shard, customer);
+        persona_put(shard, actor, &persona);
+    }
 }
 
 static enum status profile_delete(struct customer_shard *shard,
@@ -109,19 +97,17 @@ static enum status profile_delete(struct customer_shard *shard,
 {
     struct persona persona;
     persona_get(shard, command->actor, &persona);
-    for (uint32_t i = 0; i < persona.profile_count; i++) {
-        if (slice_equal(persona.profiles[i], command->profile_id)) {
-            array_remove(persona.profiles, sizeof persona.profiles[0],
-                         &persona.profile_count, i);
-            persona_put(shard, command->actor, &persona);
-            member_erase(shard,
-                         persona_profile_actor(command->actor, command->profile_id),
-                         &out->erased);
-            note_erased(shard, out);
-            return STATUS_OK;
-        }
+    uint32_t index = profile_find(&persona, command->profile_id);
+    if (index == persona.profile_count) {
+        return STATUS_NOT_FOUND;
     }
-    return STATUS_NOT_FOUND;
+    array_remove(persona.profiles, sizeof persona.profiles[0], &persona.profile_count,
+                 index);
+    persona_put(shard, command->actor, &persona);
+    persona_erase(shard, persona_profile_actor(command->actor, command->profile_id),
+                  command->actor, (struct hash128){0}, &out->erased);
+    persona_note_erased(shard, out);
+    return STATUS_OK;
 }
 
 /* --- Preferences ------------------------------------------------------------------------- */
@@ -156,7 +142,7 @@ static enum status preference_set(struct customer_shard *shard,
         TRY(profile_check(shard, command->actor, command->profile_id));
         persona_profile_add(shard, command->actor, command->profile_id);
     }
-    customer_persona(shard, preference_actor(command), &persona);
+    persona_get_for_change(shard, preference_actor(command), &persona);
     uint32_t index = preference_find(&persona, command->name);
     if (index == PERSONA_PREFERENCES_MAX) {
         return STATUS_QUANTITY_LIMIT;
@@ -183,202 +169,38 @@ static enum status preference_delete(struct customer_shard *shard,
     return STATUS_OK;
 }
 
-/* --- The customer's end of a link -------------------------------------------------------- */
-
-static enum status link_add(struct customer_shard *shard,
-                            const struct persona_command *command)
-{
-    struct persona persona;
-    struct persona_link link = {.visitor = command->other};
-    if (!identifier_valid(command->name)) {
-        return STATUS_INVALID;
-    }
-    customer_persona(shard, command->actor, &persona);
-    uint32_t index = persona_link_find(&persona, command->other);
-    if (index == PERSONA_LINKS_MAX) {
-        return STATUS_QUANTITY_LIMIT;
-    }
-    if (index < persona.link_count) {
-        link = persona.links[index];
-        link_remove(&persona, index);
-    }
-    if (link.state == PERSONA_LINK_ERASING) {
-        return STATUS_ETAG_MISMATCH;
-    }
-    if (!link_wanted(&link)) {
-        link_change(shard, &persona, &link, PERSONA_LINK_CLAIMING);
-        link.first_version = link.version;
-    }
-    link.visitor_id = command->name;
-    link.link_ms = shard->log_ms;
-    persona.links[persona.link_count++] = link;
-    persona_put(shard, command->actor, &persona);
-    return STATUS_OK;
-}
-
-static enum status link_release(struct customer_shard *shard,
-                                const struct persona_command *command,
-                                struct customer_outcome *out)
-{
-    struct persona persona;
-    persona_get(shard, command->actor, &persona);
-    uint32_t index = persona_link_find(&persona, command->other);
-    if (index == persona.link_count || !link_wanted(&persona.links[index])) {
-        return STATUS_NOT_FOUND;
-    }
-    link_change(shard, &persona, &persona.links[index], PERSONA_LINK_RELEASING);
-    persona_put(shard, command->actor, &persona);
-    note_erased(shard, out);
-    return STATUS_OK;
-}
-
-static void reply_release(struct customer_shard *shard,
-                          const struct persona_command *command)
-{
-    persona_reply(&shard->personas,
-                  &(const struct persona_command){.op = PERSONA_RELEASE,
-                                                  .actor = command->other,
-                                                  .other = command->actor,
-                                                  .version = command->version});
-}
-
-/* Adds an erased visitor to the proof that a retry of the erasure returns. */
-static void proof_add(struct customer_shard *shard, struct hash128 request_id,
-                      const struct persona_command *report)
-{
-    struct request_row *request = customer_request_find(shard, request_id);
-    if (request != NULL && request->row.erased.log_index != 0) {
-        request->row.erased.events += report->events;
-        request->row.erased.sessions += report->sessions;
-        list_remove(&request->dirty);
-        list_append(&shard->dirty_requests, &request->dirty);
-    }
-}
-
-static void link_reported(struct customer_shard *shard,
-                          const struct persona_command *report)
-{
-    struct persona persona;
-    persona_get(shard, report->actor, &persona);
-    uint32_t index = persona_link_find(&persona, report->other);
-    if (index == persona.link_count) {
-        if (report->owned) {
-            reply_release(shard, report); /* a late CLAIM outlived its link */
-        }
-        return;
-    }
-    struct persona_link *link = &persona.links[index];
-    if (link->version != report->version || link->state == PERSONA_LINK_ACTIVE) {
-        return;
-    }
-    if (link->state == PERSONA_LINK_ERASING) {
-        proof_add(shard, link->erasure, report);
-    }
-    if (report->owned) {
-        link->state = PERSONA_LINK_ACTIVE;
-    } else {
-        link_remove(&persona, index);
-    }
-    persona_put(shard, report->actor, &persona);
-}
-
-static void link_gone(struct customer_shard *shard, const struct persona_command *gone,
-                      struct customer_outcome *out)
-{
-    struct persona persona;
-    persona_get(shard, gone->actor, &persona);
-    uint32_t index = persona_link_find(&persona, gone->other);
-    if (index < persona.link_count &&
-        persona.links[index].first_version <= gone->version) {
-        link_remove(&persona, index);
-        persona_put(shard, gone->actor, &persona);
-        note_erased(shard, out);
-    }
-    reply_release(shard, gone);
-}
-
-/* --- The visitor's end of a link --------------------------------------------------------- */
-
-static void reply_report(struct customer_shard *shard,
-                         const struct persona_command *command, bool owned,
-                         const struct customer_erasure *erased)
-{
-    persona_reply(&shard->personas,
-                  &(const struct persona_command){.op = PERSONA_REPORT,
-                                                  .actor = command->other,
-                                                  .other = command->actor,
-                                                  .version = command->version,
-                                                  .owned = owned,
-                                                  .events = erased->events,
-                                                  .sessions = erased->sessions});
-}
-
-static void visitor_claim(struct customer_shard *shard,
-                          const struct persona_command *claim)
-{
-    static const struct customer_erasure nothing;
-    struct persona persona;
-    persona_get(shard, claim->actor, &persona);
-    if (persona.leaving) {
-        return; /* it is sent again */
-    }
-    if (persona.owned && !persona_same(persona.owner, claim->other)) {
-        /* The owner answers with a RELEASE if it has no such link. */
-        const struct persona_command held = {
-            .actor = claim->actor, .other = persona.owner, .version = persona.version};
-        reply_report(shard, &held, true, &nothing);
-        reply_report(shard, claim, false, &nothing);
-        return;
-    }
-    if (claim->version > persona.version) {
-        persona.owned = true;
-        persona.owner = claim->other;
-        persona.version = claim->version;
-        persona.withdrawn =
-            claim->withdrawn & (PERSONA_NO_PERSONALIZATION | PERSONA_NO_EVIDENCE);
-        persona_put(shard, claim->actor, &persona);
-    }
-    reply_report(shard, claim, true, &nothing);
-}
-
-/* The counts are remembered like a request's, in case the report is lost. */
-static void visitor_release(struct customer_shard *shard,
-                            const struct persona_command *command,
-                            struct customer_outcome *out)
-{
-    static const struct persona none;
-    const struct hash128 id = {hash_mix(command->version), hash_mix(command->actor.low)};
-    const struct request_row *earlier = customer_request_find(shard, id);
-    struct persona persona;
-    persona_get(shard, command->actor, &persona);
-    bool applies = persona.owned && persona_same(persona.owner, command->other) &&
-                   persona.version <= command->version;
-    if (applies && command->op == PERSONA_ERASE && earlier == NULL) {
-        member_erase(shard, command->actor, &out->erased);
-        note_erased(shard, out);
-        const struct row_request row = {
-            .request_ms = shard->log_ms, .log_ms = shard->log_ms, .erased = out->erased};
-        list_append(
-            &shard->dirty_requests,
-            &customer_request_add(shard, id, customer_hash(command->actor), &row)->dirty);
-    } else if (applies) {
-        persona_put(shard, command->actor, &none);
-    }
-    reply_report(shard, command, false,
-                 earlier != NULL ? &earlier->row.erased : &out->erased);
-}
-
 /* --- Entry points ------------------------------------------------------------------------ */
+
+/* Level 3: a link of a sub-profile, which only a merge makes. */
+static enum status link_of_actor(struct customer_shard *shard,
+                                 const struct persona_command *command)
+{
+    struct persona_command link = *command;
+    if (command->account && command->profile_id.size > 0) {
+        TRY(profile_check(shard, command->actor, command->profile_id));
+        persona_profile_add(shard, command->actor, command->profile_id);
+        link.actor = persona_profile_actor(command->actor, command->profile_id);
+    }
+    return link_add(shard, &link);
+}
 
 void persona_apply(struct customer_shard *shard, const struct persona_command *command,
                    struct customer_outcome *out)
 {
+    if (shard->feature_level < FEATURE_LEVEL_3 &&
+        (command->op >= PERSONA_COPY || command->account || command->former.high != 0)) {
+        out->status = STATUS_INVALID;
+        return;
+    }
     switch (command->op) {
     case PERSONA_LINK:
-        out->status = link_add(shard, command);
+        out->status = link_of_actor(shard, command);
         return;
     case PERSONA_UNLINK:
-        out->status = link_release(shard, command, out);
+        out->status = link_release(shard, command);
+        if (out->status == STATUS_OK) {
+            persona_note_erased(shard, out);
+        }
         return;
     case PERSONA_PREFERENCE_SET:
         out->status = preference_set(shard, command);
@@ -388,6 +210,9 @@ void persona_apply(struct customer_shard *shard, const struct persona_command *c
         return;
     case PERSONA_PROFILE_DELETE:
         out->status = profile_delete(shard, command, out);
+        return;
+    case PERSONA_CONSENT:
+        visitor_set_consent(shard, command);
         return;
     case PERSONA_CLAIM:
         visitor_claim(shard, command);
@@ -400,7 +225,15 @@ void persona_apply(struct customer_shard *shard, const struct persona_command *c
         link_reported(shard, command);
         return;
     case PERSONA_GONE:
-        link_gone(shard, command, out);
+        if (link_gone(shard, command)) {
+            persona_note_erased(shard, out);
+        }
+        return;
+    case PERSONA_COPY:
+        link_take_copy(shard, command);
+        return;
+    case PERSONA_COPIED:
+        visitor_copied(shard, command);
         return;
     }
     out->status = STATUS_INVALID;
@@ -409,47 +242,48 @@ void persona_apply(struct customer_shard *shard, const struct persona_command *c
 void persona_consent_pass(struct customer_shard *shard, struct hash128 customer)
 {
     const struct persona_node *node = persona_find(shard, customer);
-    struct persona persona;
+    uint8_t withdrawn = persona_withdrawn(shard, customer);
     struct persona profile;
-    if (node == NULL || node->withdrawn == persona_withdrawn(shard, customer)) {
+    if (node == NULL || (!node->owned && node->passed == withdrawn)) {
         return;
     }
-    customer_persona(shard, customer, &persona);
-    for (uint32_t i = 0; i < persona.profile_count; i++) {
-        struct hash128 actor = persona_profile_actor(customer, persona.profiles[i]);
-        persona_get(shard, actor, &profile);
-        profile.withdrawn = persona.withdrawn;
-        persona_put(shard, actor, &profile);
-    }
-    for (uint32_t i = 0; i < persona.link_count; i++) {
-        struct persona_link *link = &persona.links[i];
-        if (link_wanted(link)) {
-            link_change(shard, &persona, link,
-                        persona_link_active(link) ? PERSONA_LINK_UPDATING : link->state);
+    for (const struct list *link = node->members.next; link != &node->members;
+         link = link->next) {
+        const struct persona_node *member = persona_member(link);
+        if (!member->is_copy && member->passed != withdrawn) {
+            persona_get(shard, member->actor, &profile);
+            profile.withdrawn = withdrawn;
+            persona_put(shard, member->actor, &profile);
+            links_update(shard, member->actor);
         }
     }
-    persona_put(shard, customer, &persona);
+    links_update(shard, customer);
 }
 
-void persona_erase(struct customer_shard *shard, struct hash128 actor,
+static void erase_one(struct customer_shard *shard, struct hash128 actor,
+                      struct hash128 by, struct hash128 request_id,
+                      struct customer_erasure *erased)
+{
+    struct persona persona;
+    customer_erase_actor(shard, actor, erased);
+    links_erase(shard, actor, request_id);
+    persona_get(shard, actor, &persona);
+    persona.owned = persona.leaving = persona.owned && !persona_same(persona.owner, by);
+    persona.profile_count = persona.preference_count = persona.refusals = 0;
+    persona.withdrawn = persona.refused = persona.kept = 0;
+    persona.variant_key = 0;
+    persona.copy = (struct persona_copy){0};
+    persona_put(shard, actor, &persona);
+}
+
+void persona_erase(struct customer_shard *shard, struct hash128 actor, struct hash128 by,
                    struct hash128 request_id, struct customer_erasure *out_erased)
 {
     struct persona persona;
-    customer_erase_actor(shard, actor, out_erased);
     persona_get(shard, actor, &persona);
     for (uint32_t i = 0; i < persona.profile_count; i++) {
-        member_erase(shard, persona_profile_actor(actor, persona.profiles[i]),
-                     out_erased);
+        erase_one(shard, persona_profile_actor(actor, persona.profiles[i]), actor,
+                  request_id, out_erased);
     }
-    for (uint32_t i = 0; i < persona.link_count; i++) {
-        if (link_wanted(&persona.links[i])) {
-            link_change(shard, &persona, &persona.links[i], PERSONA_LINK_ERASING);
-            persona.links[i].erasure = request_id;
-        }
-    }
-    persona.profile_count = 0;
-    persona.preference_count = 0;
-    persona.withdrawn = 0;
-    persona.leaving = persona.owned;
-    persona_put(shard, actor, &persona);
+    erase_one(shard, actor, by, request_id, out_erased);
 }

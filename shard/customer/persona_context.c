@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The attachment is the persona's row and then, if there is anything to merge, the shard's clock
+ * The attachment is the persona's row, with the links that have no complete copy, and then, if there is anything to merge, the shard's clock
  * and session gap, the actor's kept events and the items of its older purchases.
  */
 #include "shard/customer/persona_context.h"
@@ -47,18 +47,29 @@ enum status persona_context_attach(const struct customer_shard *shard,
         return STATUS_OK;
     }
     context->personalization_withdrawn =
-        (node->withdrawn & PERSONA_NO_PERSONALIZATION) != 0;
+        (persona_withdrawn(shard, query->customer) & PERSONA_NO_PERSONALIZATION) != 0;
     if (context->personalization_withdrawn ||
-        !(merged || node->has_links || node->has_preferences)) {
+        !(merged || node->has_links || node->has_preferences || node->variant_key != 0)) {
         return STATUS_OK;
     }
-    encode_bytes(&bytes, slice_of(node->bytes, node->size));
-    if (merged || node->has_links) {
+    struct persona persona;
+    struct buffer row = {0};
+    persona_get(shard, query->customer, &persona);
+    persona_keep_uncopied(shard, query->customer, &persona);
+    if (!merged && persona.link_count + persona.preference_count == 0 &&
+        persona.variant_key == 0) {
+        return STATUS_OK;
+    }
+    persona_encode(&row, &persona);
+    encode_bytes(&bytes, buffer_slice(&row));
+    buffer_close(&row);
+    if (merged || persona.link_count > 0) {
         encode_zigzag(&bytes, query->now_ms);
         struct session_rules rules;
         customer_rules(shard, &rules);
         encode_zigzag(&bytes, rules.gap_ms);
-        attach_events(&bytes, customer_find(shard, query->customer));
+        const struct customer_row *own = customer_find(shard, query->customer);
+        attach_events(&bytes, own != NULL ? customer_history_row(own) : NULL);
     }
     context->persona = arena_slice(arena, buffer_slice(&bytes));
     bool whole = context->persona.size == bytes.size;

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What a recommendation needs of a persona. Each shard attaches it to the actor's context, and
- * the node that responds merges the events of linked actors as if one actor had sent them.
+ * the node that responds merges the events of linked actors as if one actor had sent them. That is
+ * needed at level 2, and afterwards until a link has its copy (persona.h).
  */
 #ifndef SOUK_SHARD_CUSTOMER_PERSONA_CONTEXT_H
 #define SOUK_SHARD_CUSTOMER_PERSONA_CONTEXT_H
 
 #include "shard/customer/customer.h"
 
-/* Sets context->persona if the actor has preferences or links, or if `merged`: its events are
+/* Sets context->persona if the actor has preferences, inherited variants or such links, or if `merged`: its events are
  * to be merged with a customer's. TOO_LARGE. */
 MUST_USE enum status persona_context_attach(const struct customer_shard *shard,
                                             const struct customer_context_query *query,

@@ -14,21 +14,41 @@ struct persona_node {
     struct hash128 actor;
     uint8_t *bytes; /* as stored; NULL: the row is yet to be deleted */
     size_t size;
+    /* Of the row. */
     bool owned;
+    bool leaving;
     bool has_links;
     bool has_preferences;
-    uint8_t withdrawn;
-    uint64_t version;
+    bool is_copy;
+    bool copy_complete;
+    uint8_t withdrawn; /* whatever the reason, except the actor's own profile */
+    uint8_t passed;    /* persona.withdrawn */
+    struct hash128 owner;
+    uint64_t variant_key;
+    uint64_t version;    /* the newest of the row and its links */
+    struct list members; /* its sub-profiles and copies */
+    struct list member;
     struct list dirty;
     struct list unsettled;
     uint64_t due_us;    /* of the leader: when its messages are sent again */
     uint32_t next_link; /* and how far that has come */
+    /* While the actor's copy is behind. No part of the state. */
+    struct list copying;
+    bool awaited; /* in `to_copy` or `copying` */
+    uint64_t copy_due_us;
+    uint64_t behind_index; /* the first entry that the copy may lack */
+    uint64_t sent_index;   /* the last that a message has covered */
 };
 
 struct personas {
     struct map nodes;
     struct list dirty;
     struct list unsettled; /* by due_us */
+    struct list to_copy;   /* changed, and to be sent at once */
+    struct list copying;   /* sent once; by copy_due_us */
+    struct list backlog;   /* unanswered, or behind at startup; by copy_due_us */
+    uint64_t backlog_us;   /* when the next of those may be sent */
+    struct buffer block;   /* of the last COPY */
     uint64_t bytes;
     bool leads;
     struct persona_command *replies; /* sent once; the other shard asks again */
@@ -51,9 +71,55 @@ void persona_get(const struct customer_shard *shard, struct hash128 actor,
                  struct persona *out_persona);
 void persona_put(struct customer_shard *shard, struct hash128 actor,
                  const struct persona *persona);
-/* Gives a new row the consent of its customer, if it has one. */
-void persona_inherit(const struct customer_shard *shard, struct customer_row *row);
+/* Brings the consent of a row up to date with its profile and its persona. */
+void persona_refresh_row(struct customer_shard *shard, struct customer_row *row);
 void persona_reply(struct personas *personas, const struct persona_command *reply);
+
+static inline const struct persona_node *persona_member(const struct list *link)
+{
+    return LIST_ENTRY(link, const struct persona_node, member);
+}
+
+/* Whether it is a linked visitor or a merged account. */
+static inline bool persona_is_linked(const struct persona_node *node)
+{
+    return node != NULL && node->owned && !node->leaving &&
+           node->owner.high != node->actor.high;
+}
+
+/* link_owner.c: the customer's end of a link */
+MUST_USE enum status link_add(struct customer_shard *shard,
+                              const struct persona_command *command);
+MUST_USE enum status link_release(struct customer_shard *shard,
+                                  const struct persona_command *command);
+void link_reported(struct customer_shard *shard, const struct persona_command *report);
+/* True if a link went. */
+bool link_gone(struct customer_shard *shard, const struct persona_command *gone);
+void link_take_copy(struct customer_shard *shard, const struct persona_command *copy);
+/* Sends the actor's consent over all of its links. */
+void links_update(struct customer_shard *shard, struct hash128 owner);
+/* Deletes its copies, and begins to erase the other ends. */
+void links_erase(struct customer_shard *shard, struct hash128 owner,
+                 struct hash128 request_id);
+
+/* link_visitor.c: the other end */
+void visitor_claim(struct customer_shard *shard, const struct persona_command *claim);
+void visitor_release(struct customer_shard *shard, const struct persona_command *command,
+                     struct customer_outcome *out);
+void visitor_copied(struct customer_shard *shard, const struct persona_command *copied);
+void visitor_set_consent(struct customer_shard *shard,
+                         const struct persona_command *command);
+/* After an event or a change of its own consent. True if the actor has a copy to update. */
+bool visitor_changed(struct customer_shard *shard, struct hash128 actor, bool consent);
+
+/* link_sender.c: when and what the leader sends to copies */
+void sender_schedule(struct customer_shard *shard, struct persona_node *node,
+                     const struct persona *persona);
+/* After a confirmation or a new claim, which the messages under way do not cover. */
+void sender_continue(struct customer_shard *shard, struct hash128 actor);
+bool sender_take(struct customer_shard *shard, uint64_t now_us,
+                 struct persona_command *out);
+uint64_t sender_due_us(const struct customer_shard *shard);
 
 /* persona_apply.c */
 /* Decides a request or a message; `out->erased.log_index` is set if personal data left. */
@@ -67,8 +133,14 @@ void persona_profile_add(struct customer_shard *shard, struct hash128 customer,
                          struct slice profile_id);
 /* Passes the customer's consent on, after a profile write. */
 void persona_consent_pass(struct customer_shard *shard, struct hash128 customer);
-/* Erases an actor with its sub-profiles and preferences, and begins to erase its links. */
-void persona_erase(struct customer_shard *shard, struct hash128 actor,
+/* Erases an actor with its sub-profiles and preferences, and begins to erase its links. `by` is the
+ * owner whose erasure this is part of, or else the actor. */
+void persona_erase(struct customer_shard *shard, struct hash128 actor, struct hash128 by,
                    struct hash128 request_id, struct customer_erasure *out_erased);
+/* The actor's persona, with a customer's consent even if the row is new. */
+void persona_get_for_change(const struct customer_shard *shard, struct hash128 actor,
+                            struct persona *out_persona);
+void persona_note_erased(const struct customer_shard *shard,
+                         struct customer_outcome *out);
 
 #endif

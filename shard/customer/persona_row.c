@@ -7,10 +7,20 @@
 #include "shard/customer/row.h"
 
 enum {
-    FLAGS_WITHDRAWN = PERSONA_NO_PERSONALIZATION | PERSONA_NO_EVIDENCE,
+
     FLAG_OWNED = 4,
     FLAG_LEAVING = 8,
     FLAGS_ALL = 15,
+    /* ROW_VERSION_PERSON. */
+    LINK_STATE = 7,
+    LINK_ACCOUNT = 8,
+    LINK_FORMER = 16,
+    LINK_ALL = 31,
+    PERSON_KEPT_SHIFT = 2,
+    PERSON_COMPLETE = 16,
+    PERSON_CURRENT = 32,
+    PERSON_COPY = 64,
+    PERSON_ALL = 127,
 };
 
 static void encode_actor(struct buffer *value, struct hash128 actor)
@@ -25,26 +35,66 @@ static struct hash128 read_actor(struct reader *reader)
     return (struct hash128){high, read_le64(reader)};
 }
 
+static uint8_t link_flags(const struct persona_link *link)
+{
+    return (uint8_t)((link->account ? LINK_ACCOUNT : 0) |
+                     ((link->former.high | link->former.low) != 0 ? LINK_FORMER : 0));
+}
+
+static uint8_t person_flags(const struct persona *persona)
+{
+    return (uint8_t)(persona->refused | persona->kept << PERSON_KEPT_SHIFT |
+                     (persona->copy.complete ? PERSON_COMPLETE : 0) |
+                     (persona->copy.current ? PERSON_CURRENT : 0) |
+                     (persona->copy.is_copy ? PERSON_COPY : 0));
+}
+
+static bool needs_level_3(const struct persona *persona)
+{
+    uint8_t flags = person_flags(persona);
+    for (uint32_t i = 0; i < persona->link_count; i++) {
+        flags |= link_flags(&persona->links[i]);
+    }
+    return (flags | persona->refusals | persona->older_links | persona->variant_key |
+            persona->copy.end) != 0;
+}
+
+static void encode_person(struct buffer *value, const struct persona *persona)
+{
+    encode_u8(value, person_flags(persona));
+    encode_varint(value, persona->refusals);
+    encode_varint(value, persona->older_links);
+    encode_varint(value, persona->variant_key);
+    encode_varint(value, persona->copy.end);
+    if (persona->copy.is_copy) {
+        encode_actor(value, persona->copy.of);
+    }
+}
+
 static void encode_link(struct buffer *value, const struct persona_link *link)
 {
     encode_actor(value, link->visitor);
     encode_bytes(value, link->visitor_id);
-    encode_u8(value, (uint8_t)link->state);
+    encode_u8(value, (uint8_t)(link->state | link_flags(link)));
     encode_zigzag(value, link->link_ms);
     encode_le64(value, link->first_version);
     encode_varint(value, link->version - link->first_version);
     if (link->state == PERSONA_LINK_ERASING) {
         encode_actor(value, link->erasure);
     }
+    if (link_flags(link) & LINK_FORMER) {
+        encode_actor(value, link->former);
+    }
 }
 
 void persona_encode(struct buffer *value, const struct persona *persona)
 {
-    if (!persona->owned &&
+    bool person = needs_level_3(persona);
+    if (!persona->owned && !person &&
         persona->link_count + persona->profile_count + persona->preference_count == 0) {
         return;
     }
-    encode_u8(value, ROW_VERSION);
+    encode_u8(value, person ? ROW_VERSION_PERSON : ROW_VERSION);
     encode_u8(value, (uint8_t)(persona->withdrawn | (persona->owned ? FLAG_OWNED : 0) |
                                (persona->leaving ? FLAG_LEAVING : 0)));
     if (persona->owned) {
@@ -65,6 +115,9 @@ void persona_encode(struct buffer *value, const struct persona *persona)
         encode_u8(value, (uint8_t)persona->preferences[i].effect);
         encode_bytes(value, persona->preferences[i].filter);
     }
+    if (person) {
+        encode_person(value, persona);
+    }
 }
 
 /* Fails the reader, and returns `least`, if the number is out of range. */
@@ -78,17 +131,42 @@ static uint32_t read_within(struct reader *reader, uint32_t least, uint32_t most
     return (uint32_t)number;
 }
 
-static void read_link(struct reader *reader, struct persona_link *link)
+static void read_link(struct reader *reader, bool person, struct persona_link *link)
 {
     *link = (struct persona_link){.visitor = read_actor(reader)};
     link->visitor_id = read_bytes(reader);
-    link->state = (enum persona_link_state)read_within(reader, PERSONA_LINK_ACTIVE,
-                                                       PERSONA_LINK_ERASING);
+    uint32_t flags =
+        read_within(reader, PERSONA_LINK_ACTIVE, person ? LINK_ALL : LINK_STATE);
+    link->state = (enum persona_link_state)(flags & LINK_STATE);
+    if (link->state < PERSONA_LINK_ACTIVE || link->state > PERSONA_LINK_ERASING) {
+        reader_fail(reader);
+    }
+    link->account = (flags & LINK_ACCOUNT) != 0;
     link->link_ms = read_zigzag(reader);
     link->first_version = read_le64(reader);
     link->version = link->first_version + read_varint(reader);
     if (link->state == PERSONA_LINK_ERASING) {
         link->erasure = read_actor(reader);
+    }
+    if (flags & LINK_FORMER) {
+        link->former = read_actor(reader);
+    }
+}
+
+static void read_person(struct reader *reader, struct persona *persona)
+{
+    uint32_t flags = read_within(reader, 0, PERSON_ALL);
+    persona->refused = (uint8_t)(flags & PERSONA_NO_CONSENT);
+    persona->kept = (uint8_t)(flags >> PERSON_KEPT_SHIFT & PERSONA_NO_CONSENT);
+    persona->copy.complete = (flags & PERSON_COMPLETE) != 0;
+    persona->copy.current = (flags & PERSON_CURRENT) != 0;
+    persona->copy.is_copy = (flags & PERSON_COPY) != 0;
+    persona->refusals = read_within(reader, 0, UINT32_MAX);
+    persona->older_links = read_within(reader, 0, PERSONA_OLDER_LINKS_MAX);
+    persona->variant_key = read_varint(reader);
+    persona->copy.end = read_varint(reader);
+    if (persona->copy.is_copy) {
+        persona->copy.of = read_actor(reader);
     }
 }
 
@@ -102,11 +180,12 @@ enum status persona_decode(struct slice value, struct persona *out_persona)
     }
     reader_init(&reader, value);
     uint8_t version = read_u8(&reader);
-    if (version != ROW_VERSION) {
+    bool person = version == ROW_VERSION_PERSON;
+    if (version != ROW_VERSION && !person) {
         return version == 0 ? STATUS_CHECKSUM : STATUS_VERSION;
     }
     uint32_t flags = read_within(&reader, 0, FLAGS_ALL);
-    persona->withdrawn = (uint8_t)(flags & FLAGS_WITHDRAWN);
+    persona->withdrawn = (uint8_t)(flags & PERSONA_NO_CONSENT);
     persona->owned = (flags & FLAG_OWNED) != 0;
     persona->leaving = (flags & FLAG_LEAVING) != 0;
     if (persona->owned) {
@@ -115,7 +194,7 @@ enum status persona_decode(struct slice value, struct persona *out_persona)
     persona->version = read_varint(&reader);
     persona->link_count = read_within(&reader, 0, PERSONA_LINKS_MAX);
     for (uint32_t i = 0; i < persona->link_count; i++) {
-        read_link(&reader, &persona->links[i]);
+        read_link(&reader, person, &persona->links[i]);
     }
     persona->profile_count = read_within(&reader, 0, PERSONA_PROFILES_MAX);
     for (uint32_t i = 0; i < persona->profile_count; i++) {
@@ -128,6 +207,9 @@ enum status persona_decode(struct slice value, struct persona *out_persona)
         preference->effect =
             (enum persona_effect)read_within(&reader, PERSONA_PREFER, PERSONA_NEVER);
         preference->filter = read_bytes(&reader);
+    }
+    if (person) {
+        read_person(&reader, persona);
     }
     return reader_finish(&reader);
 }

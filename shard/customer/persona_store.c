@@ -52,26 +52,39 @@ uint8_t persona_withdrawn(const struct customer_shard *shard, struct hash128 act
                      (row->evidence_withdrawn ? PERSONA_NO_EVIDENCE : 0));
     }
     const struct persona_node *node = persona_find(shard, actor);
-    return node != NULL && node->owned ? node->withdrawn : 0;
+    return node != NULL ? node->withdrawn : 0;
+}
+
+static bool node_unsettled(const struct persona_node *node)
+{
+    bool unsettled = !list_empty(&node->unsettled);
+    for (const struct list *link = node->members.next;
+         link != &node->members && !unsettled; link = link->next) {
+        unsettled = node_unsettled(persona_member(link));
+    }
+    return unsettled;
 }
 
 bool persona_unsettled(const struct customer_shard *shard, struct hash128 actor)
 {
     const struct persona_node *node = persona_find(shard, actor);
-    return node != NULL && !list_empty(&node->unsettled);
+    return node != NULL && node_unsettled(node);
 }
 
-static void row_set_consent(struct customer_row *row, uint8_t withdrawn)
-{
-    row->personalization_withdrawn = (withdrawn & PERSONA_NO_PERSONALIZATION) != 0;
-    row->evidence_withdrawn = (withdrawn & PERSONA_NO_EVIDENCE) != 0;
-}
-
-void persona_inherit(const struct customer_shard *shard, struct customer_row *row)
+void persona_refresh_row(struct customer_shard *shard, struct customer_row *row)
 {
     const struct persona_node *node = persona_find(shard, row->id);
-    if (node != NULL && node->owned) {
-        row_set_consent(row, node->withdrawn);
+    uint8_t withdrawn =
+        (uint8_t)(row->profile_withdrawn | (node != NULL ? node->withdrawn : 0));
+    bool was_evidence = customer_is_evidence(row),
+         is_copy = node != NULL && node->is_copy;
+    row->personalization_withdrawn = (withdrawn & PERSONA_NO_PERSONALIZATION) != 0;
+    row->evidence_withdrawn = (withdrawn & PERSONA_NO_EVIDENCE) != 0;
+    row->counts_elsewhere = is_copy || (node != NULL && node->copy_complete);
+    shard->copy_rows += (uint64_t)is_copy - row->is_copy;
+    row->is_copy = is_copy;
+    if (was_evidence != customer_is_evidence(row) && !customer_row_empty(row)) {
+        customer_touch(shard, row);
     }
 }
 
@@ -80,18 +93,61 @@ static void node_schedule(struct personas *personas, struct persona_node *node,
                           const struct persona *persona)
 {
     bool unsettled = persona->leaving;
+    uint64_t version = persona->version;
     for (uint32_t i = 0; i < persona->link_count; i++) {
         unsettled |= persona->links[i].state != PERSONA_LINK_ACTIVE;
+        version =
+            persona->links[i].version > version ? persona->links[i].version : version;
     }
     if (!unsettled) {
         list_remove(&node->unsettled);
-    } else if (list_empty(&node->unsettled) || node->version != persona->version) {
+    } else if (list_empty(&node->unsettled) || version > node->version) {
         list_remove(&node->unsettled);
         list_append(personas->unsettled.next, &node->unsettled); /* in front */
         node->due_us = 0;
         node->next_link = 0;
     }
-    node->version = persona->version;
+    node->version = version;
+}
+
+static struct persona_node *node_get(struct personas *personas, struct hash128 actor)
+{
+    struct persona_node *node = node_find(personas, actor);
+    if (node == NULL) {
+        node = memory_zalloc(sizeof *node);
+        node->actor = actor;
+        list_init(&node->members);
+        list_init(&node->member);
+        list_init(&node->dirty);
+        list_init(&node->unsettled);
+        list_init(&node->copying);
+        map_insert(&personas->nodes, &node->node, actor.low);
+        personas->bytes += NODE_BYTES;
+    }
+    return node;
+}
+
+static void node_describe(struct personas *personas, struct persona_node *node,
+                          const struct persona *persona)
+{
+    if (!persona->owned || persona->owner.high != node->actor.high) {
+        list_remove(&node->member);
+    } else if (list_empty(&node->member)) {
+        /* While loading, the owner's row may come later. */
+        list_append(&node_get(personas, persona->owner)->members, &node->member);
+    }
+    node->owned = persona->owned;
+    node->leaving = persona->leaving;
+    node->owner = persona->owned ? persona->owner : (struct hash128){0};
+    node->withdrawn = (uint8_t)(persona->refused | persona->kept |
+                                (persona->owned ? persona->withdrawn : 0));
+    node->passed = persona->withdrawn;
+    node->has_links = persona->link_count > 0;
+    node->has_preferences = persona->preference_count > 0;
+    node->is_copy = persona->copy.is_copy;
+    node->copy_complete = persona->copy.complete;
+    node->variant_key =
+        persona->copy.is_copy ? customer_hash(persona->copy.of) : persona->variant_key;
 }
 
 /* Takes over `bytes`, the encoding of `persona`. */
@@ -99,34 +155,21 @@ static struct persona_node *node_set(struct customer_shard *shard, struct hash12
                                      const struct persona *persona, struct buffer *bytes)
 {
     struct personas *personas = &shard->personas;
-    struct persona_node *node = node_find(personas, actor);
+    struct persona_node *node = node_get(personas, actor);
     struct customer_row *row = customer_find(shard, actor);
-    if (node == NULL) {
-        node = memory_zalloc(sizeof *node);
-        node->actor = actor;
-        list_init(&node->dirty);
-        list_init(&node->unsettled);
-        map_insert(&personas->nodes, &node->node, actor.low);
-        personas->bytes += NODE_BYTES;
-    }
-    if (row != NULL && (node->owned || persona->owned)) {
-        bool evidence_withdrawn = row->evidence_withdrawn;
-        row_set_consent(row, persona->owned ? persona->withdrawn : 0);
-        if (shard->open && evidence_withdrawn != row->evidence_withdrawn) {
-            list_remove(&row->touched);
-            list_append(&shard->touched, &row->touched);
-        }
-    }
-    node->owned = persona->owned;
-    node->withdrawn = persona->withdrawn;
-    node->has_links = persona->link_count > 0;
-    node->has_preferences = persona->preference_count > 0;
+    const struct persona_node before = *node;
+    node_describe(personas, node, persona);
     node_schedule(personas, node, persona);
+    sender_schedule(shard, node, persona);
     personas->bytes += bytes->size - node->size;
     free(node->bytes);
     node->size = bytes->size;
     node->bytes = bytes->size > 0 ? memory_copy(bytes->data, bytes->size) : NULL;
     buffer_close(bytes);
+    if (row != NULL) {
+        persona_refresh_row(shard, row);
+        person_copy_changed(shard, row, &before, node);
+    }
     return node;
 }
 
@@ -151,6 +194,9 @@ void personas_init(struct personas *personas)
 {
     list_init(&personas->dirty);
     list_init(&personas->unsettled);
+    list_init(&personas->to_copy);
+    list_init(&personas->copying);
+    list_init(&personas->backlog);
 }
 
 void personas_close(struct personas *personas)
@@ -164,6 +210,7 @@ void personas_close(struct personas *personas)
     }
     map_close(&personas->nodes);
     free(personas->replies);
+    buffer_close(&personas->block);
 }
 
 enum status personas_load(struct customer_shard *shard, struct hash128 actor,
@@ -189,6 +236,7 @@ void personas_collect(struct personas *personas, struct store_batch *batch)
             store_batch_put(batch, buffer_slice(&key), slice_of(node->bytes, node->size));
         } else {
             store_batch_delete(batch, buffer_slice(&key));
+            ASSERT(list_empty(&node->members));
             map_remove(&personas->nodes, &node->node);
             personas->bytes -= NODE_BYTES;
             free(node);
@@ -230,18 +278,19 @@ void persona_reply(struct personas *personas, const struct persona_command *repl
     }
 }
 
+static uint64_t links_due_us(const struct personas *personas)
+{
+    return list_empty(&personas->unsettled)
+               ? UINT64_MAX
+               : LIST_ENTRY(personas->unsettled.next, struct persona_node, unsettled)
+                     ->due_us;
+}
+
 uint64_t persona_message_due_us(const struct customer_shard *shard, uint64_t now_us)
 {
-    const struct personas *personas = &shard->personas;
-    if (personas->reply_count > 0) {
-        return now_us;
-    }
-    if (list_empty(&personas->unsettled)) {
-        return UINT64_MAX;
-    }
-    uint64_t due_us =
-        LIST_ENTRY(personas->unsettled.next, struct persona_node, unsettled)->due_us;
-    return due_us > now_us ? due_us : now_us;
+    uint64_t links_us = links_due_us(&shard->personas), copies_us = sender_due_us(shard);
+    uint64_t due_us = links_us < copies_us ? links_us : copies_us;
+    return shard->personas.reply_count == 0 && due_us > now_us ? due_us : now_us;
 }
 
 /* False when the node has sent all of this round. */
@@ -252,27 +301,27 @@ static bool node_next_message(const struct customer_shard *shard,
                                           [PERSONA_LINK_CLAIMING] = PERSONA_CLAIM,
                                           [PERSONA_LINK_RELEASING] = PERSONA_RELEASE,
                                           [PERSONA_LINK_ERASING] = PERSONA_ERASE};
+    const struct hash128 owner = node->is_copy ? node->owner : node->actor;
     struct persona persona;
     persona_get(shard, node->actor, &persona);
-    if (persona.leaving) {
-        *out = (struct persona_command){.op = PERSONA_GONE,
-                                        .actor = persona.owner,
-                                        .other = node->actor,
-                                        .version = persona.version};
-        return node->next_link++ == 0;
-    }
+
     while (node->next_link < persona.link_count) {
         const struct persona_link *link = &persona.links[node->next_link++];
         if (link->state != PERSONA_LINK_ACTIVE) {
             *out = (struct persona_command){.op = ops[link->state],
                                             .actor = link->visitor,
-                                            .other = node->actor,
+                                            .other = owner,
                                             .version = link->version,
-                                            .withdrawn = persona.withdrawn};
+                                            .withdrawn = persona_withdrawn(shard, owner),
+                                            .former = link->former};
             return true;
         }
     }
-    return false;
+    *out = (struct persona_command){.op = PERSONA_GONE,
+                                    .actor = persona.owner,
+                                    .other = node->actor,
+                                    .version = persona.version};
+    return persona.leaving && node->next_link++ == persona.link_count;
 }
 
 bool persona_take_message(struct customer_shard *shard, uint64_t now_us,
@@ -283,7 +332,7 @@ bool persona_take_message(struct customer_shard *shard, uint64_t now_us,
         *out_command = personas->replies[--personas->reply_count];
         return true;
     }
-    while (persona_message_due_us(shard, now_us) <= now_us) {
+    while (links_due_us(personas) <= now_us) {
         struct persona_node *node =
             LIST_ENTRY(personas->unsettled.next, struct persona_node, unsettled);
         if (node_next_message(shard, node, out_command)) {
@@ -294,5 +343,5 @@ bool persona_take_message(struct customer_shard *shard, uint64_t now_us,
         list_remove(&node->unsettled);
         list_append(&personas->unsettled, &node->unsettled);
     }
-    return false;
+    return sender_take(shard, now_us, out_command);
 }

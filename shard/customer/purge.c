@@ -15,7 +15,7 @@ enum {
 
 /* The number of events in a block that is to go; else 0. */
 static uint64_t purge_judge(const struct customer_shard *shard, struct slice key_bytes,
-                            struct slice value)
+                            struct slice value, bool *out_copy)
 {
     struct key_state key;
     struct row_events_reader reader;
@@ -39,6 +39,7 @@ static uint64_t purge_judge(const struct customer_shard *shard, struct slice key
             return 0;
         }
         count++;
+        *out_copy = event.event.origin == CUSTOMER_ORIGIN_COPY;
     }
     return status == STATUS_NOT_FOUND ? count : 0;
 }
@@ -63,10 +64,11 @@ void customer_purge(struct customer_shard *shard, struct store_batch *batch)
     /* After a failure the next pass meets these rows again. */
     bool open = store_cursor_open(shard->options.store, &scan, &cursor) == STATUS_OK;
     for (unsigned rows = 0; open && cursor->valid && rows < PURGE_ROWS_MAX; rows++) {
-        uint64_t count = purge_judge(shard, cursor->key, cursor->value);
+        bool copy = false;
+        uint64_t count = purge_judge(shard, cursor->key, cursor->value, &copy);
         if (count > 0) {
             store_batch_delete(batch, cursor->key);
-            count = count < shard->events ? count : shard->events;
+            count = copy ? 0 : count < shard->events ? count : shard->events;
             shard->events -= count;
             shard->events_erased += count;
         }

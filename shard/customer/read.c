@@ -137,8 +137,9 @@ void customer_read_context(const struct customer_shard *shard,
     const struct customer_row *row = customer_find(shard, query->customer);
     *out_context = (struct customer_context){0};
     if (row != NULL && !customer_row_empty(row)) {
+        const struct customer_row whole = customer_row_to_read(row, arena);
         customer_rules(shard, &rules);
-        customer_row_context(row, &rules, query, arena, out_context);
+        customer_row_context(&whole, &rules, query, arena, out_context);
     }
 }
 
@@ -158,6 +159,34 @@ static uint32_t actions_wanted(const struct customer_row *row, struct arena *are
     return kept;
 }
 
+/* Cuts them to what a search takes. Old browsing goes before old purchases, but not all of it. */
+static uint32_t actions_cut(struct customer_action *actions, uint32_t count)
+{
+    enum {
+        BROWSING_KEPT = CUSTOMER_EVIDENCE_EVENTS_MAX / 4
+    };
+    uint32_t browsing = 0, kept = 0;
+    if (count <= CUSTOMER_EVIDENCE_EVENTS_MAX) {
+        return count;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        browsing += actions[i].kind != CUSTOMER_EVENT_PURCHASE;
+    }
+    uint32_t excess = count - CUSTOMER_EVIDENCE_EVENTS_MAX;
+    uint32_t spare = browsing > BROWSING_KEPT ? browsing - BROWSING_KEPT : 0;
+    uint32_t goes[2] = {spare < excess ? spare : excess,
+                        spare < excess ? excess - spare : 0};
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t *left = &goes[actions[i].kind == CUSTOMER_EVENT_PURCHASE];
+        if (*left > 0) {
+            --*left;
+        } else {
+            actions[kept++] = actions[i];
+        }
+    }
+    return kept;
+}
+
 enum status customer_actions(const struct customer_shard *shard, struct hash128 customer,
                              struct arena *arena, struct customer_actions *out_actions)
 {
@@ -167,8 +196,9 @@ enum status customer_actions(const struct customer_shard *shard, struct hash128 
     if (row == NULL || row->personalization_withdrawn) {
         return STATUS_OK;
     }
+    const struct customer_row whole = customer_row_to_read(row, arena);
     customer_rules(shard, &rules);
-    return customer_row_actions(row, &rules, arena, out_actions);
+    return customer_row_actions(&whole, &rules, arena, out_actions);
 }
 
 enum status customer_row_actions(const struct customer_row *row,
@@ -185,10 +215,10 @@ enum status customer_row_actions(const struct customer_row *row,
     session_cut_make(&cut, row->id, row->events, row->event_kept, rules);
     out_actions->action_count =
         session_cut_actions(&cut, row->events, row->event_kept, actions);
-    out_actions->action_count =
-        actions_wanted(row, arena, actions, out_actions->action_count);
+    out_actions->action_count = actions_cut(
+        actions, actions_wanted(row, arena, actions, out_actions->action_count));
     out_actions->actions = actions;
-    out_actions->more = row->event_kept == CUSTOMER_EVIDENCE_EVENTS_MAX;
+    out_actions->more = row->event_kept >= CUSTOMER_EVIDENCE_EVENTS_MAX;
     session_cut_close(&cut);
     return STATUS_OK;
 }
@@ -198,10 +228,11 @@ enum status customer_actions_add_older(const struct customer_shard *shard,
                                        struct customer_actions *actions)
 {
     const struct customer_row *row = customer_find(shard, customer);
-    if (row == NULL || row->personalization_withdrawn || row->left_out == NULL) {
+    if (row == NULL || row->personalization_withdrawn ||
+        customer_history_row(row)->left_out == NULL) {
         return STATUS_OK;
     }
-    return customer_row_actions_add_older(row, arena, actions);
+    return customer_row_actions_add_older(customer_history_row(row), arena, actions);
 }
 
 enum status customer_row_actions_add_older(const struct customer_row *row,
@@ -296,10 +327,8 @@ static enum status history_copy_block(struct history *history, uint64_t ordinal,
     return history_block(history, ordinal, copy);
 }
 
-/* The actor's stored events below this ordinal count; those from it on are in memory. */
-static uint64_t history_stored_below(const struct customer_shard *shard,
-                                     struct hash128 customer,
-                                     const struct customer_row *row)
+uint64_t history_stored_below(const struct customer_shard *shard, struct hash128 customer,
+                              const struct customer_row *row)
 {
     if (customer_has_cold(shard) ? customer_erasure_pending(shard, customer)
                                  : row == NULL || row->event_count == 0) {
@@ -326,6 +355,33 @@ enum status history_cursor_open(const struct customer_shard *shard,
     struct store_scan scan = {
         .start = buffer_slice(&start), .end = buffer_slice(&end), .descending = true};
     enum status status = store_cursor_open(shard->options.store, &scan, out_cursor);
+    buffer_close(&start);
+    buffer_close(&end);
+    return status;
+}
+
+enum status history_cursor_open_from(const struct customer_shard *shard,
+                                     struct hash128 customer, uint64_t first,
+                                     struct store_cursor **out_cursor)
+{
+    uint64_t below =
+        history_stored_below(shard, customer, customer_find(shard, customer));
+    struct buffer start = {0}, end = {0};
+    struct store_cursor *before;
+    *out_cursor = NULL;
+    if (first >= below) {
+        return STATUS_OK;
+    }
+    TRY(history_cursor_open(shard, customer, first + 1, &before));
+    enum status status =
+        before->valid ? history_cursor_ordinal(before, &first) : before->status;
+    store_cursor_close(before);
+    TRY(status);
+    row_key_events(&start, customer, first);
+    row_key_events(&end, customer, below);
+    const struct store_scan scan = {.start = buffer_slice(&start),
+                                    .end = buffer_slice(&end)};
+    status = store_cursor_open(shard->options.store, &scan, out_cursor);
     buffer_close(&start);
     buffer_close(&end);
     return status;

@@ -55,6 +55,12 @@ static enum status events_of(const struct customer_shard *shard, struct hash128 
 {
     struct customer_history history;
     struct customer_profile profile = {0};
+    const struct persona_node *node = persona_find(shard, customer);
+    if (node != NULL && node->is_copy) {
+        *place =
+            (struct customer_place){customer, 0}; /* its visitor's shard lists them */
+        return STATUS_OK;
+    }
     enum status status = customer_get(shard, customer, arena, &profile);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
         return status;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/customer/rewind.h"
 
+#include "shard/customer/erased.h"
 #include "shard/customer/orders.h"
 #include "shard/customer/persona.h"
 #include "shard/customer/row.h"
@@ -122,8 +123,9 @@ static enum status rewind_value(const struct customer_rewind *rewind, uint8_t ki
     case ROW_TRIGGERS:
         return rewind_triggers(rewind->now_ms, value, arena, out);
     case ROW_ORDER:
-    case ROW_ERASED:
         return orders_rewind(value, rewind->now_ms, out);
+    case ROW_ERASED:
+        return erased_rewind(value, rewind->now_ms, out);
     case ROW_REQUEST:
         return rewind_request(rewind->now_ms, value, out);
     case ROW_SHARD:

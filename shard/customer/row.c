@@ -25,6 +25,8 @@ enum {
     KIND_HAS_ANSWER = 128,
     EVENT_HAS_HOLD = 512, /* ROW_VERSION_ORDERS; stored as KIND_HAS_HOLD */
     KIND_HAS_HOLD = 64,
+    EVENT_IS_COPY = 1024, /* ROW_VERSION_ORDERS; stored as KIND_IS_COPY */
+    KIND_IS_COPY = 32,
 };
 
 /* --- Keys ---------------------------------------------------------------------------- */
@@ -192,8 +194,10 @@ void row_events_add(struct buffer *value, const struct row_event *row)
     uint8_t flags = event_flags(event);
     bool answered = !uuid_is_nil(event->answer_id);
     bool ordered = customer_event_has_hold(event);
-    encode_u8(value, (uint8_t)(event->kind | (answered ? KIND_HAS_ANSWER : 0) |
-                               (ordered ? KIND_HAS_HOLD : 0)));
+    bool copy = event->origin == CUSTOMER_ORIGIN_COPY;
+    encode_u8(value,
+              (uint8_t)(event->kind | (answered ? KIND_HAS_ANSWER : 0) |
+                        (ordered ? KIND_HAS_HOLD : 0) | (copy ? KIND_IS_COPY : 0)));
     encode_u8(value, flags);
     encode_zigzag(value, row->log_ms);
     encode_zigzag(value, event->occurred_ms);
@@ -238,7 +242,7 @@ void row_events_add(struct buffer *value, const struct row_event *row)
         encode_le64(value, event->hold_id.high);
         encode_le64(value, event->hold_id.low);
     }
-    if (ordered || event->kind == CUSTOMER_EVENT_CANCEL) {
+    if (ordered || copy || event->kind == CUSTOMER_EVENT_CANCEL) {
         value->data[0] = ROW_VERSION_ORDERS;
     }
 }
@@ -257,7 +261,7 @@ enum status row_events_open(struct row_events_reader *reader, struct slice value
     reader->flags = EVENT_FLAGS |
                     (version >= ROW_VERSION_PLACES ? EVENT_HAS_LOCATION : 0) |
                     (version >= ROW_VERSION_ANSWERS ? EVENT_HAS_ANSWER : 0) |
-                    (version >= ROW_VERSION_ORDERS ? EVENT_HAS_HOLD : 0);
+                    (version >= ROW_VERSION_ORDERS ? EVENT_HAS_HOLD | EVENT_IS_COPY : 0);
     reader->left = slice_of(bytes.next, reader_left(&bytes));
     return STATUS_OK;
 }
@@ -289,8 +293,10 @@ enum status row_events_next(struct row_events_reader *events, struct row_event *
     reader_init(&reader, events->left);
     uint8_t kind = read_u8(&reader);
     uint32_t flags = read_u8(&reader) | (kind & KIND_HAS_ANSWER ? EVENT_HAS_ANSWER : 0u) |
-                     (kind & KIND_HAS_HOLD ? EVENT_HAS_HOLD : 0u);
-    kind &= (uint8_t) ~(KIND_HAS_ANSWER | KIND_HAS_HOLD);
+                     (kind & KIND_HAS_HOLD ? EVENT_HAS_HOLD : 0u) |
+                     (kind & KIND_IS_COPY ? EVENT_IS_COPY : 0u);
+    kind &= (uint8_t) ~(KIND_HAS_ANSWER | KIND_HAS_HOLD | KIND_IS_COPY);
+    event->origin = flags & EVENT_IS_COPY ? CUSTOMER_ORIGIN_COPY : CUSTOMER_ORIGIN_OWN;
     row.log_ms = read_zigzag(&reader);
     event->kind = (enum customer_event_kind)kind;
     event->occurred_ms = read_zigzag(&reader);

@@ -9,7 +9,8 @@
  *                  jumps where the actor left memory and came back (trim.c)
  *     ROW_PERSONA  actor's hash, id = be64(low)                   persona.h
  *     ROW_TRIGGERS customer's hash, id = be64(low)                trigger.h
- *     ROW_ORDER, ROW_ERASED                                       orders_table.c
+ *     ROW_ORDER    actor's hash, id = be64(low) hold id           orders_table.c
+ *     ROW_ERASED   a hash within the actor's bucket, no id        erased.c
  *     ROW_REQUEST  anchor, id = be64(high) be64(low)              a remembered outcome
  *     ROW_LANE     first hash of the range, id = import id        an import's last line
  *     ROW_SHARD    first hash of the range, no id                 log time and floors
@@ -45,7 +46,8 @@ enum {
     ROW_VERSION_ERASURE = 2, /* of a remembered request that was an erasure, alone */
     ROW_VERSION_PLACES = 2,  /* of a block of events that names a location, alone */
     ROW_VERSION_ANSWERS = 3, /* of a block of events with an answer id */
-    ROW_VERSION_ORDERS = 4,  /* of a block of events with a hold id or a cancellation */
+    ROW_VERSION_ORDERS = 4,  /* of one with a hold id, a cancellation or a copied event */
+    ROW_VERSION_PERSON = 2,  /* of a persona with a field of level 3 */
     ROW_VERSION_TRIMMED = 2, /* of the row of a shard that was trimmed */
     ROW_VERSION_LIMITS = 3,  /* of that of a shard with limits of its own */
 };

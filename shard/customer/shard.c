@@ -39,6 +39,7 @@ struct customer_shard *customer_new(const struct customer_options *options,
     event_ids_init(&shard->ids);
     shard->outbox = outbox_new();
     shard->orders = orders_new();
+    shard->markers = erased_new();
     session_cut_init(&shard->cut);
     return shard;
 }
@@ -49,6 +50,7 @@ void customer_free(struct customer_shard *shard)
         customer_memory_close(shard);
         outbox_free(shard->outbox);
         orders_free(shard->orders);
+        erased_free(shard->markers);
         free(shard);
     }
 }
@@ -84,8 +86,8 @@ static enum status load_profile(struct load *load, struct hash128 customer,
         row->profile_size = value.size;
         row->stored = true;
         row->etag = profile.etag;
-        row->personalization_withdrawn = profile.personalization_withdrawn;
-        row->evidence_withdrawn = profile.evidence_withdrawn;
+        row->profile_withdrawn = customer_profile_withdrawn(&profile);
+        persona_refresh_row(load->shard, row);
         load->shard->profiles++;
         load->shard->profile_bytes += value.size;
     }
@@ -101,7 +103,7 @@ static void load_end_run(struct load *load)
     load->run = NULL;
     if (row != NULL && row->last_ms < shard->trimmed.evidence_before_ms) {
         customer_run_clear(shard, row);
-        left_out_tell(shard, row); /* frees it: nothing was told yet */
+
         if (customer_row_empty(row)) {
             customer_row_drop(shard, row);
         }
@@ -139,14 +141,12 @@ static enum status load_events(struct load *load, struct hash128 customer,
     TRY(row_events_open(&reader, value));
     row->stored = true;
     while ((status = row_events_next(&reader, &event)) == STATUS_OK) {
-        uint64_t place = customer_run_extend(shard, row, event.log_ms);
-        shard->events++;
-        if (event.event.sku_hash != 0) {
-            impressions_add(shard, row, &event.event);
-            if (session_event_counts((uint8_t)event.event.kind)) {
-                customer_keep_event(shard, row, &event.event, place);
-            }
+        (void)customer_index_event(shard, row, &event.event,
+                                   customer_run_extend(shard, row, event.log_ms));
+        if (event.event.origin == CUSTOMER_ORIGIN_COPY) {
+            continue;
         }
+        shard->events++;
         if (event.event.line != 0 && event.event.event_id.size > 0) {
             customer_imported_add(shard, row, event.event.event_id);
         } else if (event.event.line == 0 && event.log_ms >= customer_ids_from_ms(shard)) {
@@ -233,8 +233,10 @@ static enum status load_row(struct load *load, struct slice key, struct slice va
         return parts.id.size == 8 ? outbox_load(load->shard->outbox, customer, value)
                                   : STATUS_CHECKSUM;
     case ROW_ORDER:
-    case ROW_ERASED:
         return orders_load(load->shard->orders, &parts, value);
+    case ROW_ERASED:
+        return parts.id.size == 0 ? erased_load(load->shard->markers, parts.hash, value)
+                                  : STATUS_CHECKSUM;
     case ROW_REQUEST:
         return parts.id.size == 16 ? load_request(load, parts.hash, parts.id, value)
                                    : STATUS_CHECKSUM;
@@ -352,9 +354,14 @@ enum status customer_load(struct customer_shard *shard)
         outbox_loaded(shard->outbox);
         load_remember(&load);
         /* The order of this walk does not matter: the sink's content is a set. */
-        for (struct map_node *node = map_next(&shard->customers, NULL); node != NULL;
-             node = map_next(&shard->customers, node)) {
-            customer_derive(shard, CONTAINER_OF(node, struct customer_row, node));
+        for (struct map_node *node = map_next(&shard->customers, NULL); node != NULL;) {
+            struct customer_row *row = CONTAINER_OF(node, struct customer_row, node);
+            node = map_next(&shard->customers, node);
+            customer_derive(shard, row);
+            if (customer_row_empty(row)) {
+                customer_row_drop(shard,
+                                  row); /* of a customer whose copies had left memory */
+            }
         }
     }
     free(load.ids);
@@ -367,24 +374,25 @@ enum status customer_load(struct customer_shard *shard)
 struct customer_counters customer_counters(const struct customer_shard *shard)
 {
     return (struct customer_counters){
-        .customers = shard->customers.count,
+        .customers = shard->customers.count - shard->copy_rows,
         .profiles = shard->profiles,
         .events = shard->events,
         .events_erased = shard->events_erased,
         .memory_events = shard->memory_events,
         .sessions = shard->sessions,
-        .memory_bytes = shard->customers.count * sizeof(struct customer_row) +
-                        shard->memory_events * sizeof(struct session_event) +
-                        shard->places * sizeof(uint64_t) +
-                        shard->left_out * sizeof(struct customer_left_out) +
-                        shard->impression_slots * sizeof(struct customer_impression) +
-                        shard->imported_ids * 2 * sizeof(uint64_t) +
-                        shard->sessions * sizeof(struct told_session) +
-                        shard->ids.capacity *
-                            (sizeof *shard->ids.ring + 2 * sizeof *shard->ids.index) +
-                        shard->requests.count * sizeof(struct request_row) +
-                        outbox_bytes(shard->outbox) + orders_bytes(shard->orders) +
-                        shard->personas.bytes + shard->dirty_bytes,
+        .memory_bytes =
+            (shard->customers.count + shard->persons) * sizeof(struct customer_row) +
+            shard->memory_events * sizeof(struct session_event) +
+            shard->places * sizeof(uint64_t) +
+            shard->left_out * sizeof(struct customer_left_out) +
+            shard->impression_slots * sizeof(struct customer_impression) +
+            shard->imported_ids * 2 * sizeof(uint64_t) +
+            shard->sessions * sizeof(struct told_session) +
+            shard->ids.capacity *
+                (sizeof *shard->ids.ring + 2 * sizeof *shard->ids.index) +
+            shard->requests.count * sizeof(struct request_row) +
+            outbox_bytes(shard->outbox) + orders_bytes(shard->orders) +
+            erased_bytes(shard->markers) + shard->personas.bytes + shard->dirty_bytes,
     };
 }
 
@@ -469,7 +477,7 @@ uint64_t customer_digest(const struct customer_shard *shard)
     digest += personas_digest(&shard->personas);
     digest += import_lanes_digest(&shard->lanes);
     digest += outbox_digest(shard->outbox);
-    digest += orders_digest(shard->orders);
+    digest += orders_digest(shard->orders) + erased_digest(shard->markers);
     for (struct map_node *node = map_next(&shard->requests, NULL); node != NULL;
          node = map_next(&shard->requests, node)) {
         digest += digest_request(CONTAINER_OF(node, struct request_row, node));

@@ -58,8 +58,7 @@ void customer_trim_apply(struct customer_shard *shard, const struct customer_tri
         done->ordinal_base = end >= done->ordinal_base ? end + 1 : done->ordinal_base;
         row->ids_head = 0;
         customer_run_clear(shard, row);
-        list_remove(&row->touched);
-        list_append(&shard->touched, &row->touched);
+        customer_touch(shard, row);
     }
     shard->shard_dirty = true;
 }
@@ -98,15 +97,15 @@ struct customer_usage customer_usage(const struct customer_shard *shard)
         .fixed_bytes = shard->profiles * (row_bytes + TRIM_ALLOCATION_BYTES) +
                        shard->profile_bytes + shard->personas.bytes +
                        outbox_bytes(shard->outbox) + orders_bytes(shard->orders) +
-                       spare_bytes,
-        .evidence_bytes =
-            shard->actors * (row_bytes + 2 * (uint64_t)TRIM_ALLOCATION_BYTES) +
-            shard->event_slots * sizeof(struct session_event) +
-            shard->impression_slots * sizeof(struct customer_impression) +
-            shard->places * sizeof(uint64_t) +
-            shard->left_out * sizeof(struct customer_left_out) +
-            shard->imported_ids * 2 * sizeof(uint64_t) +
-            shard->sessions * sizeof(struct told_session) + id_bytes,
+                       erased_bytes(shard->markers) + spare_bytes,
+        .evidence_bytes = (shard->actors + 2 * shard->persons) *
+                              (row_bytes + 2 * (uint64_t)TRIM_ALLOCATION_BYTES) +
+                          shard->event_slots * sizeof(struct session_event) +
+                          shard->impression_slots * sizeof(struct customer_impression) +
+                          shard->places * sizeof(uint64_t) +
+                          shard->left_out * sizeof(struct customer_left_out) +
+                          shard->imported_ids * 2 * sizeof(uint64_t) +
+                          shard->sessions * sizeof(struct told_session) + id_bytes,
         .request_bytes = shard->requests.count * (sizeof(struct request_row) +
                                                   sizeof(void *) + TRIM_ALLOCATION_BYTES),
         .evidence_from_ms = shard->trimmed.evidence_before_ms,

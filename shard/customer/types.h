@@ -68,10 +68,18 @@ struct customer_money {
     int32_t nanos;
 };
 
+/* Whose event it is, among the actors of one person (person.h). */
+enum customer_event_origin {
+    CUSTOMER_ORIGIN_OWN,
+    CUSTOMER_ORIGIN_COPY,    /* of a linked visitor or a merged account */
+    CUSTOMER_ORIGIN_PROFILE, /* of a sub-profile; set by history walks only */
+};
+
 struct customer_event {
     struct slice event_id; /* may be empty only with an import line */
     struct hash128 customer;
     enum customer_event_kind kind;
+    enum customer_event_origin origin; /* does not travel */
     uint64_t sku_hash;   /* key_hash of sku_id; 0 and no sku_id: without an item */
     struct slice sku_id; /* kept so that answers can be read by people */
     int64_t quantity;    /* 0 counts as 1 */

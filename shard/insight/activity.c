@@ -48,7 +48,31 @@ struct activity_event activity_event_of(const struct customer_event *event,
                                    .price = event->price,
                                    .kind = event->kind,
                                    .order = order,
-                                   .hold = event->hold_id.low};
+                                   .hold = event->hold_id.low,
+                                   .origin = event->origin,
+                                   .actor = event->origin != CUSTOMER_ORIGIN_OWN
+                                                ? (uint32_t)event->customer.low | 1
+                                                : 0};
+}
+
+/* An order's own events and those that a shop sent for it may be under two ids of the person. Of each
+ * kind, those of the id that came first count. */
+static void activity_drop_repeats(struct activity_event *events, size_t count)
+{
+    struct sku_places places;
+    uint32_t *actors = memory_alloc(count * sizeof *actors);
+    sku_places_init(&places, count);
+    for (size_t i = 0; i < count; i++) {
+        struct activity_event *event = &events[i];
+        if (event->hold != 0) {
+            uint32_t known = places.count,
+                     place = sku_places_add(&places, hash_mix(event->hold + event->kind));
+            actors[place] = place < known ? actors[place] : event->actor;
+            event->quantity = actors[place] == event->actor ? event->quantity : 0;
+        }
+    }
+    sku_places_close(&places);
+    free(actors);
 }
 
 /* A correction that names an order undoes that order's purchases, whose price may differ from that of
@@ -118,6 +142,12 @@ void activity_settle(struct activity_event *events, size_t count)
 {
     struct sku_places places;
     activity_sort(events, count);
+    for (size_t i = 0; i < count; i++) {
+        if (events[i].hold != 0 && events[i].actor != 0) {
+            activity_drop_repeats(events, count);
+            break;
+        }
+    }
     while (count > 0 && !customer_event_undoes_purchase(events[count - 1].kind) &&
            events[count - 1].kind != CUSTOMER_EVENT_CART_REMOVE) {
         count--;

@@ -19,6 +19,8 @@ struct activity_event {
     uint32_t order; /* of recording; breaks ties in time */
     uint64_t
         hold; /* identifies the order of a purchase, return or cancellation; 0: none */
+    enum customer_event_origin origin;
+    uint32_t actor; /* tells the actors of one person apart; 0 for the customer */
 };
 
 /* It borrows the SKU id. */
@@ -43,7 +45,7 @@ struct activity {
     struct lifetime_history history;
 };
 
-/* Applies returns and cart removals, and sorts by time. No event may be later than the `now_ms`
+/* Applies returns and cart removals, counts each order once, and sorts by time. No event may be later than the `now_ms`
  * of activity_summarize. */
 void activity_settle(struct activity_event *events, size_t count);
 struct activity activity_summarize(const struct activity_event *events, size_t count,

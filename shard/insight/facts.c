@@ -13,11 +13,36 @@
 
 enum {
     WALK_EVENTS_MIN = 48,
-    WALK_GROWTH = 8,
+    WALK_GROWTH = 7,
+    WALK_EVENTS_MANY = 1024,
     DIGEST_CACHED_EVENTS_MAX = 1024, /* a longer one is too slow to send from a loop */
 };
 
 /* --- From events to facts -------------------------------------------------------------- */
+
+/* Each class has its own limit, so that page views cannot displace orders. */
+enum event_class {
+    CLASS_ORDER,
+    CLASS_INTENTION,
+    CLASS_OTHER,
+    CLASSES,
+};
+
+static enum event_class event_class_of(enum customer_event_kind kind)
+{
+    if (kind == CUSTOMER_EVENT_PURCHASE || customer_event_undoes_purchase(kind)) {
+        return CLASS_ORDER;
+    }
+    return kind == CUSTOMER_EVENT_CART_ADD || kind == CUSTOMER_EVENT_CART_REMOVE ||
+                   kind == CUSTOMER_EVENT_WISHLIST || kind == CUSTOMER_EVENT_DISMISS
+               ? CLASS_INTENTION
+               : CLASS_OTHER;
+}
+
+static bool event_browses(const struct activity_event *event)
+{
+    return activity_advance(ACTIVITY_INACTIVE, event) == ACTIVITY_BROWSING;
+}
 
 struct facts_walk {
     const struct facts_query *query;
@@ -25,40 +50,65 @@ struct facts_walk {
     struct activity_event *events;
     size_t count;
     size_t capacity;
-    uint32_t left; /* that may still be read */
+    uint32_t read;
+    uint32_t taken[CLASSES];
+    int64_t newest_ms[2]; /* of CLASS_OTHER, by event_browses */
+    bool truncated;
 };
+
+/* Of the other events only the newest can change a summary, so beyond their limit only those count. */
+static bool facts_walk_wants(struct facts_walk *walk, const struct activity_event *event)
+{
+    enum event_class class = event_class_of(event->kind);
+    uint32_t most = FACTS_EVENTS_MAX;
+    if (class == CLASS_OTHER && event->at_ms > walk->newest_ms[event_browses(event)]) {
+        walk->newest_ms[event_browses(event)] = event->at_ms;
+        most *= 2;
+    }
+    bool wanted = walk->taken[class] < most;
+    walk->taken[class] += wanted;
+    walk->truncated |= !wanted && class != CLASS_OTHER;
+    return wanted;
+}
 
 static bool facts_visit(void *context, const struct customer_event *event,
                         int64_t recorded_ms)
 {
     struct facts_walk *walk = context;
+    struct activity_event taken = activity_event_of(event, FACTS_WALK_MAX - walk->read);
     (void)recorded_ms;
+    if (walk->read++ == FACTS_WALK_MAX) {
+        walk->truncated = true;
+        return false;
+    }
+    if ((walk->query->as_of && event->occurred_ms > walk->query->now_ms) ||
+        !facts_walk_wants(walk, &taken)) {
+        return true;
+    }
     if (walk->count == walk->capacity) {
-        walk->capacity = walk->count * WALK_GROWTH + WALK_EVENTS_MIN;
-        walk->capacity =
-            walk->capacity < FACTS_EVENTS_MAX ? walk->capacity : FACTS_EVENTS_MAX;
+        walk->capacity = walk->count + (walk->count < WALK_EVENTS_MANY
+                                            ? walk->count * WALK_GROWTH + WALK_EVENTS_MIN
+                                            : FACTS_EVENTS_MAX);
         struct activity_event *grown =
             arena_alloc(walk->arena, walk->capacity * sizeof *grown);
         walk->events = walk->count > 0
                            ? memcpy(grown, walk->events, walk->count * sizeof *grown)
                            : grown;
     }
-    if (!walk->query->as_of || event->occurred_ms <= walk->query->now_ms) {
-        walk->events[walk->count] = activity_event_of(event, walk->left);
-        walk->events[walk->count++].sku_id = arena_slice(walk->arena, event->sku_id);
-    }
-    return --walk->left > 0;
+    taken.sku_id = arena_slice(walk->arena, event->sku_id);
+    walk->events[walk->count++] = taken;
+    return true;
 }
 
-/* Most recently recorded first. */
-static enum status facts_history(struct history_copy *history,
-                                 const struct facts_query *query, struct arena *arena,
-                                 struct activity_event **out_events, size_t *out_count)
+/* The events of the reading's history, not settled. */
+static enum status facts_history(struct facts_reading *reading,
+                                 struct facts_walk *out_walk)
 {
-    struct facts_walk walk = {.query = query, .arena = arena, .left = FACTS_EVENTS_MAX};
-    TRY(history_copy_walk(history, facts_visit, &walk));
-    *out_events = walk.events;
-    *out_count = walk.count;
+    *out_walk = (struct facts_walk){.query = &reading->query, .arena = &reading->scratch};
+    TRY(history_copy_walk(&reading->history, facts_visit, out_walk));
+    reading->facts.events_read = out_walk->read;
+    reading->facts.known |= out_walk->read > 0;
+    reading->facts.truncated = out_walk->truncated;
     return STATUS_OK;
 }
 
@@ -66,7 +116,10 @@ enum status facts_events(struct history_copy *history, const struct facts_query 
                          struct arena *arena, struct activity_event **out_events,
                          size_t *out_count)
 {
-    TRY(facts_history(history, query, arena, out_events, out_count));
+    struct facts_walk walk = {.query = query, .arena = arena};
+    TRY(history_copy_walk(history, facts_visit, &walk));
+    *out_events = walk.events;
+    *out_count = walk.count;
     if (*out_count > 0) {
         activity_settle(*out_events, *out_count);
     }
@@ -80,7 +133,8 @@ static void facts_summarize_skus(const struct activity_event *events, size_t cou
     struct sku_places places;
     sku_places_init(&places, count);
     for (size_t i = 0; i < count; i++) {
-        if (activity_is_purchase(&events[i])) {
+        if (activity_is_purchase(&events[i]) &&
+            events[i].origin != CUSTOMER_ORIGIN_PROFILE) {
             uint32_t known = places.count,
                      place = sku_places_add(&places, events[i].sku_hash);
             uint32_t before = place < known ? skus[place].purchases : 0;
@@ -97,7 +151,10 @@ void facts_summarize(const struct activity_event *events, size_t count,
                      struct facts *facts)
 {
     int64_t newest_ms = count > 0 ? events[count - 1].at_ms : 0;
-    *facts = (struct facts){.profile = facts->profile, .events_read = (uint32_t)count};
+    *facts = (struct facts){.profile = facts->profile,
+                            .variant_key = facts->variant_key,
+                            .truncated = facts->truncated,
+                            .events_read = (uint32_t)count};
     facts->now_ms = newest_ms > query->now_ms ? newest_ms : query->now_ms;
     facts->activity = activity_summarize(events, count, facts->now_ms);
     if (facts->activity.purchase_days == 0) {
@@ -160,7 +217,7 @@ static bool facts_entry_catch_up(const struct customer_shard *shard,
     struct arena scratch;
     uint64_t count = end - entry->mark.end;
     arena_init(&scratch, NULL, 0, 0);
-    bool ok = entry->facts.events_read + count <= FACTS_EVENTS_MAX &&
+    bool ok = count <= CUSTOMER_HISTORY_MAX &&
               customer_history(shard, entry->customer, end, (uint32_t)count, &scratch,
                                &page) == STATUS_OK &&
               page.event_count == count;
@@ -170,7 +227,7 @@ static bool facts_entry_catch_up(const struct customer_shard *shard,
     }
     arena_close(&scratch);
     entry->mark.end = end;
-    entry->facts.events_read += (uint32_t)count;
+
     return ok;
 }
 
@@ -210,24 +267,31 @@ static size_t digest_thin(struct activity_event *events, size_t count)
 {
     size_t newest[2] = {count, count}, kept = 0;
     for (size_t i = 0; i < count; i++) {
-        size_t *best =
-            &newest[activity_advance(ACTIVITY_INACTIVE, &events[i]) == ACTIVITY_BROWSING];
+        size_t *best = &newest[event_browses(&events[i])];
         if (!digest_keeps_all(events[i].kind) &&
             (*best == count || events[i].at_ms > events[*best].at_ms)) {
             *best = i;
         }
     }
+    size_t orders = 0;
     for (size_t i = 0; i < count; i++) {
-        if (digest_keeps_all(events[i].kind) || i == newest[0] || i == newest[1]) {
+        orders += event_class_of(events[i].kind) == CLASS_ORDER;
+    }
+    for (size_t i = 0; i < count && kept < FACTS_EVENTS_MAX; i++) {
+        bool order = event_class_of(events[i].kind) == CLASS_ORDER;
+        orders -= order;
+        if (order ||
+            (kept + orders < FACTS_EVENTS_MAX &&
+             (digest_keeps_all(events[i].kind) || i == newest[0] || i == newest[1]))) {
             events[kept++] = events[i];
         }
     }
     return kept;
 }
 
-/* Thins the events into the reading's digest. `read_before` were read for it earlier. */
+/* Thins the events into the reading's digest. */
 static void digest_keep(struct facts_reading *reading, struct activity_event *events,
-                        size_t count, uint32_t read_before)
+                        size_t count)
 {
     count = digest_thin(events, count);
     for (size_t i = 0; i < count; i++) {
@@ -237,13 +301,13 @@ static void digest_keep(struct facts_reading *reading, struct activity_event *ev
     reading->digest->event_count = (uint32_t)count;
     if (reading->cache != NULL && reading->facts.events_read > 0 && count > 0 &&
         count <= DIGEST_CACHED_EVENTS_MAX) {
-        reading->entry = facts_entry_new(&(const struct facts_entry){
-            .customer = reading->query.customer,
-            .mark = reading->mark,
-            .wants = FACTS_DIGEST,
-            .facts.events_read = read_before + reading->facts.events_read,
-            .events = events,
-            .event_count = (uint32_t)count});
+        reading->entry = facts_entry_new(
+            &(const struct facts_entry){.customer = reading->query.customer,
+                                        .mark = reading->mark,
+                                        .wants = FACTS_DIGEST,
+
+                                        .events = events,
+                                        .event_count = (uint32_t)count});
     }
 }
 
@@ -258,7 +322,7 @@ static bool digest_catch_up(const struct customer_shard *shard,
     }
     uint64_t end = reading->mark.end, added = end - entry->mark.end;
     struct customer_history page = {0};
-    if (added > 0 && (entry->facts.events_read + added > FACTS_EVENTS_MAX ||
+    if (added > 0 && (added > CUSTOMER_HISTORY_MAX ||
                       customer_history(shard, entry->customer, end, (uint32_t)added,
                                        &reading->scratch, &page) != STATUS_OK ||
                       page.event_count != added)) {
@@ -272,21 +336,21 @@ static bool digest_catch_up(const struct customer_shard *shard,
     }
     memcpy(events + added, entry->events, entry->event_count * sizeof *events);
     reading->facts.events_read = (uint32_t)added;
-    digest_keep(reading, events, count, entry->facts.events_read);
+    reading->facts.known = true;
+    digest_keep(reading, events, count);
     return true;
 }
 
 /* Sets all of the digest but its events. */
-static enum status digest_links(struct slice row, struct arena *arena,
-                                struct facts_digest *digest)
+static enum status digest_links(const struct customer_shard *shard, struct hash128 actor,
+                                struct arena *arena, struct facts_digest *digest)
 {
     struct persona persona;
-    TRY(persona_decode(row, &persona));
+    TRY(persona_decode(persona_row(shard, actor), &persona));
+    persona_keep_uncopied(shard, actor, &persona);
     struct hash128 *links = arena_alloc(arena, (persona.link_count + 1) * sizeof *links);
     for (uint32_t i = persona.link_count; i-- > 0;) {
-        if (persona_link_active(&persona.links[i])) {
-            links[digest->link_count++] = persona.links[i].visitor;
-        }
+        links[digest->link_count++] = persona.links[i].visitor;
     }
     digest->links = links;
     digest->owner = persona.owned ? persona.owner : (struct hash128){0};
@@ -301,8 +365,10 @@ static enum status digest_begin(const struct customer_shard *shard,
     struct facts_digest digest = {0};
     bool always = (query->wants & FACTS_DIGEST) != 0;
     if (always || ((query->wants & FACTS_LINKED) && (query->wants & FACTS_OF_EVENTS))) {
-        struct slice row = persona_row(shard, query->customer);
-        TRY(row.size > 0 ? digest_links(row, reading->arena, &digest) : STATUS_OK);
+        reading->facts.known = persona_row(shard, query->customer).size > 0;
+        TRY(reading->facts.known
+                ? digest_links(shard, query->customer, reading->arena, &digest)
+                : STATUS_OK);
     }
     if (always || digest.link_count > 0) {
         reading->digest = arena_copy(reading->arena, &digest, sizeof digest);
@@ -338,9 +404,13 @@ static enum status facts_compute(struct facts_reading *reading)
 {
     const struct facts_query *query = &reading->query;
     struct facts *facts = &reading->facts;
-    struct activity_event *events;
-    size_t count;
-    TRY(facts_events(&reading->history, query, &reading->scratch, &events, &count));
+    struct facts_walk walk;
+    TRY(facts_history(reading, &walk));
+    struct activity_event *events = walk.events;
+    size_t count = walk.count;
+    if (count > 0) {
+        activity_settle(events, count);
+    }
     facts_summarize(events, count, query, &reading->scratch, facts);
     if (reading->cache != NULL && count > 0) {
         reading->entry = facts_entry_new(&(const struct facts_entry){
@@ -383,10 +453,11 @@ enum status facts_begin(const struct customer_shard *shard, struct facts_cache *
 {
     const struct customer_peek peek = customer_peek(shard, query->customer);
     struct facts_reading *reading = out_reading;
-    *reading = (struct facts_reading){.facts.now_ms = query->now_ms,
-                                      .query = *query,
-                                      .arena = arena,
-                                      .mark = peek.mark};
+    *reading =
+        (struct facts_reading){.facts.now_ms = query->now_ms,
+                               .query = *query,
+                               .arena = arena,
+                               .mark = {peek.mark.base + peek.members, peek.mark.end}};
     arena_init_scratch(&reading->scratch, arena, NULL, 0);
     if (peek.personalization_withdrawn) {
         reading->facts = (struct facts){.withdrawn = true};
@@ -399,9 +470,10 @@ enum status facts_begin(const struct customer_shard *shard, struct facts_cache *
     TRY(digest_begin(shard, reading));
     reading->walks = (reading->digest != NULL || (query->wants & FACTS_OF_EVENTS)) &&
                      !facts_from_cache(shard, reading);
+    reading->facts.variant_key = peek.variant_key;
     if (reading->walks && peek.has_events) {
-        TRY(history_copy_open(shard, query->customer, 0, &reading->scratch,
-                              &reading->history));
+        TRY(history_copy_open_person(shard, query->customer, &reading->scratch,
+                                     &reading->history));
     }
     enum status status =
         query->wants & FACTS_PROFILE
@@ -412,15 +484,12 @@ enum status facts_begin(const struct customer_shard *shard, struct facts_cache *
 
 enum status facts_finish(struct facts_reading *reading)
 {
-    struct activity_event *events;
-    size_t count;
+    struct facts_walk walk;
     if (!reading->walks || reading->digest == NULL) {
         return reading->walks ? facts_compute(reading) : STATUS_OK;
     }
-    TRY(facts_history(&reading->history, &reading->query, &reading->scratch, &events,
-                      &count));
-    reading->facts.events_read = (uint32_t)count;
-    digest_keep(reading, events, count, 0);
+    TRY(facts_history(reading, &walk));
+    digest_keep(reading, walk.events, walk.count);
     return STATUS_OK;
 }
 
@@ -456,6 +525,7 @@ enum status facts_merge(const struct facts_query *query,
         for (uint32_t i = 0; i < parts[part]->event_count; i++, at++) {
             events[at] = parts[part]->events[i];
             events[at].order = (uint32_t)(count - at);
+            events[at].actor += (uint32_t)(2 * part);
         }
     }
     activity_settle(events, count);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What segment conditions can ask about one actor: their profile and a summary of their events.
+ * What segment conditions can ask about one person (shard/customer/person.h): their profile and a
+ * summary of their events.
  * The result depends only on the shard's state at facts_begin and the query, with or without a
  * cache.
  */
@@ -14,7 +15,8 @@
 
 /* The same as for GetInsights at its defaults, so that the two agree. */
 enum {
-    FACTS_EVENTS_MAX = 20000,
+    FACTS_EVENTS_MAX = 20000, /* of each: orders, other intentions, and the rest */
+    FACTS_WALK_MAX = 1000000,
     FACTS_CURRENCIES_MAX = 200,
     FACTS_SKUS_MAX = 250,
     FACTS_HORIZON_DAYS = 90,
@@ -27,7 +29,7 @@ enum facts_wants {
     FACTS_ACTIVITY = 2, /* also spend and churn_risk */
     FACTS_EXPECTED = 4, /* implies FACTS_ACTIVITY */
     FACTS_SKUS = 8,     /* likewise */
-    FACTS_LINKED = 16,  /* a digest in place of the summary, if the actor has links */
+    FACTS_LINKED = 16,  /* a digest in place of the summary, if a link has no copy */
     FACTS_DIGEST = 32,  /* a digest in any case */
 };
 
@@ -40,8 +42,8 @@ struct facts_query {
 
 /*
  * Summaries of two actors cannot be added up: a return under one id undoes a purchase under
- * another. So a customer with links, and each of their visitors, give the events that can change
- * a summary, and facts_merge summarizes them.
+ * another. So a customer with links that have no copy, and each of those visitors, give the events
+ * that can change a summary, and facts_merge summarizes them.
  */
 struct facts_digest {
     struct hash128 owner;        /* of a linked visitor */
@@ -55,6 +57,9 @@ struct facts_digest {
 struct facts {
     bool withdrawn;                  /* personalization consent */
     struct customer_profile profile; /* customer_id is empty without one */
+    uint64_t variant_key;            /* inherited (persona.h); 0: none */
+    bool known;     /* of a digest: the shard has events or a persona of the actor */
+    bool truncated; /* the history is beyond the limits */
     int64_t now_ms;
     struct activity activity;
     double churn_risk; /* these three need a purchase */
@@ -118,12 +123,12 @@ MUST_USE enum status facts_merge(const struct facts_query *query,
                                  const struct facts *const *linked, struct arena *arena,
                                  struct facts *facts);
 
-/* A history's newest FACTS_EVENTS_MAX events, settled (activity.h), in an arena without a
+/* A history's events within the limits, settled (activity.h), in an arena without a
  * limit. Consent is the caller's to check. */
 MUST_USE enum status facts_events(struct history_copy *history,
                                   const struct facts_query *query, struct arena *arena,
                                   struct activity_event **out_events, size_t *out_count);
-/* Sets all but `withdrawn` and `profile` from settled events. The arena has no limit. */
+/* Sets the summary from settled events. The arena has no limit. */
 void facts_summarize(const struct activity_event *events, size_t count,
                      const struct facts_query *query, struct arena *arena,
                      struct facts *facts);

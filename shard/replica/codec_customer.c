@@ -46,10 +46,11 @@ CODEC(customer_trim, CustomerTrim, struct customer_trim,
     (NUMBER, purge_before_ms) (NUMBER, sweep_to))
 
 CODEC(persona_command, PersonaCommand, struct persona_command,
-    (CHECK, in->op <= PERSONA_GONE, STATUS_VERSION)
+    (CHECK, in->op <= PERSONA_CONSENT, STATUS_VERSION)
     (ENUM, op) (HALVES, actor, actor) (HALVES, other, other) (BYTES, name) (BYTES, profile_id)
     (ENUM, effect) (BYTES, filter) (NUMBER, version) (ENUM, withdrawn) (NUMBER, owned)
-    (NUMBER, events) (NUMBER, sessions))
+    (NUMBER, events) (NUMBER, sessions) (NUMBER, account) (HALVES, former, former) (ENUM, purposes)
+    (NUMBER, refusals) (NUMBER, first) (NUMBER, end) (NUMBER, complete) (BYTES, block))
 
 CODEC(sale_report, SaleReport, struct sale_report,
     (HALVES, hold, hold_id) (NUMBER, route) (BYTES, buyer) (NUMBER, named_ms) (BYTES, lines))

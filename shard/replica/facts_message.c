@@ -81,7 +81,8 @@ CODEC(facts_sku, FactsSku, struct favourite, (BYTES, sku_id, name) (NUMBER, purc
 CODEC(facts_event, FactsEvent, struct activity_event,
     (CHECK, in->kind < CUSTOMER_EVENT_KINDS && in->quantity >= 1, STATUS_CHECKSUM)
     (ENUM, kind) (NUMBER, at_ms) (NUMBER, sku_hash) (BYTES, sku_id) (NUMBER, quantity) (NUMBER, hold)
-    (CHARS, currency, price.currency) (NUMBER, units, price.units) (NUMBER, nanos, price.nanos))
+    (CHARS, currency, price.currency) (NUMBER, units, price.units) (NUMBER, nanos, price.nanos)
+    (ENUM, origin) (NUMBER, actor))
 
 CODEC(facts_digest, FactsDigest, struct facts_digest,
     (CHECK, in->n_links / 2 <= PERSONA_LINKS_MAX && in->n_events <= FACTS_EVENTS_MAX, STATUS_CHECKSUM)
@@ -100,7 +101,7 @@ CODEC(facts, Facts, struct facts,
     (LIST, skus, skus, sku_count, FACTS_SKUS_MAX, facts_sku)
     (POINTER, digest, digest, facts_digest) (CUSTOM, profile)
     (NUMBER, withdrawn) (NUMBER, now_ms) (NUMBER, churn_risk) (NUMBER, expected_purchase_days)
-    (NUMBER, lifetime_purchase_days))
+    (NUMBER, lifetime_purchase_days) (NUMBER, variant_key) (NUMBER, known) (NUMBER, truncated))
 
 CODEC_FRAMED(message, facts_response, FactsResponse, struct facts_page,
     (LIST, facts, facts, count, UINT32_MAX, facts) (HALVES, last, last) (NUMBER, complete))
@@ -173,6 +174,9 @@ static enum status facts_job_list(const struct customer_shard *shard,
         work->page.complete = next.complete;
         if (next.count == 0) {
             break;
+        }
+        if (customer_peek(shard, query->customer).linked) {
+            continue; /* merged into another account */
         }
         TRY(facts_begin(shard, NULL, query, arena, &work->reading));
         work->pending = true;

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/replica/persona_message.h"
 
+#include <stdlib.h>
+
+#include "shard/base/memory.h"
 #include "shard/replica/codec.h"
 #include "shard/replica/message.h"
 #include "shard/replica/replica.h"
@@ -14,10 +17,11 @@ enum {
 bool persona_take_parcel(struct customer_shard *shard, uint64_t now_us,
                          struct arena *scratch, struct replica_parcel *out_parcel)
 {
-    struct customer_command command = {.kind = CUSTOMER_PERSONA};
+    struct customer_command command = {0};
     if (!persona_take_message(shard, now_us, &command.persona)) {
         return false;
     }
+    command.kind = customer_persona_kind(command.persona.op);
     out_parcel->kind = REPLICA_CUSTOMER;
     out_parcel->hash = command.identity.anchor = customer_hash(command.persona.actor);
     return command_encode_customer(&command, scratch, &out_parcel->command) == STATUS_OK;
@@ -27,7 +31,11 @@ bool persona_take_parcel(struct customer_shard *shard, uint64_t now_us,
 
 /* clang-format off */
 CODEC_FRAMED(message, persona_request, PersonaRequest, struct persona_query,
-    (HALVES, actor, actor) (ENUM, wait) (HALVES, visitor, visitor) (NUMBER, counts))
+    (HALVES, actor, actor) (ENUM, wait) (HALVES, visitor, visitor) (NUMBER, counts)
+    (NUMBER, all_links) (NUMBER, index))
+
+CODEC(persona_other_link, PersonaOtherLink, struct persona_other_link,
+    (HALVES, visitor, visitor) (BYTES, id) (NUMBER, link_ms) (NUMBER, account) (HALVES, holder, holder))
 /* clang-format on */
 
 enum status persona_request_pack(const struct persona_query *query, struct arena *arena,
@@ -50,17 +58,17 @@ static enum status request_unpack(struct slice request, struct persona_query *ou
 static bool query_unsettled(const struct customer_shard *shard,
                             const struct persona_query *query)
 {
-    struct persona persona;
-    if (query->wait == PERSONA_WAIT_NONE || !persona_unsettled(shard, query->actor)) {
+    switch (query->wait) {
+    case PERSONA_WAIT_NONE:
         return false;
+    case PERSONA_WAIT_VISITOR:
+        return persona_link_unsettled(shard, query->actor, query->visitor);
+    case PERSONA_WAIT_COPIES:
+        return persona_copies_awaited(shard, query->index);
+    case PERSONA_WAIT_ALL:
+        break;
     }
-    if (query->wait != PERSONA_WAIT_VISITOR ||
-        persona_decode(persona_row(shard, query->actor), &persona) != STATUS_OK) {
-        return true;
-    }
-    uint32_t index = persona_link_find(&persona, query->visitor);
-    return index < persona.link_count &&
-           persona.links[index].state != PERSONA_LINK_ACTIVE;
+    return persona_unsettled(shard, query->actor);
 }
 
 bool persona_query_waits(const struct customer_shard *shard,
@@ -71,6 +79,31 @@ bool persona_query_waits(const struct customer_shard *shard,
            query->message.method == REPLICA_METHOD_PERSONA &&
            request_unpack(query->message.request, &asked) == STATUS_OK &&
            query_unsettled(shard, &asked);
+}
+
+struct link_list {
+    PB(PersonaResponse) * response;
+    size_t capacity;
+    struct arena *arena;
+    enum status status;
+};
+
+static void link_list_add(void *context, struct hash128 holder,
+                          const struct persona_link *link)
+{
+    struct link_list *list = context;
+    PB(PersonaResponse) *response = list->response;
+    const struct persona_other_link other = {link->visitor, link->visitor_id,
+                                             link->link_ms, link->account, holder};
+    if (list->status != STATUS_OK || !persona_link_active(link)) {
+        return;
+    }
+    PB(PersonaOtherLink) *out = arena_alloc(list->arena, sizeof *out);
+    list->status = out != NULL ? persona_other_link_encode(&other, out, list->arena)
+                               : STATUS_TOO_LARGE;
+    memory_reserve((void **)&response->other_links, &list->capacity,
+                   response->n_other_links + 1, sizeof(void *));
+    response->other_links[response->n_other_links++] = out;
 }
 
 enum status persona_serve(const struct customer_shard *shard, struct slice request,
@@ -96,7 +129,37 @@ enum status persona_serve(const struct customer_shard *shard, struct slice reque
     response.event_counts = counts;
     response.withdrawn = persona_withdrawn(shard, query.actor);
     response.unsettled = query_unsettled(shard, &query);
-    return message_pack(&response.base, arena, out_response);
+    struct link_list list = {.response = &response, .arena = arena};
+    if (query.all_links) {
+        persona_other_links(shard, query.actor, link_list_add, &list);
+    }
+    enum status status = list.status == STATUS_OK
+                             ? message_pack(&response.base, arena, out_response)
+                             : list.status;
+    free((void *)response.other_links);
+    return status;
+}
+
+static int link_by_time(const void *left, const void *right)
+{
+    const struct persona_other_link *a = left, *b = right;
+    return a->link_ms != b->link_ms
+               ? (a->link_ms > b->link_ms) - (a->link_ms < b->link_ms)
+               : slice_compare(a->id, b->id);
+}
+
+static enum status other_links_unpack(const PB(PersonaResponse) * in, struct arena *arena,
+                                      struct persona_view *out)
+{
+    out->other_link_count = (uint32_t)in->n_other_links;
+    out->other_links =
+        arena_zalloc(arena, (in->n_other_links + 1) * sizeof *out->other_links);
+    TRY(out->other_links != NULL ? STATUS_OK : STATUS_TOO_LARGE);
+    for (size_t i = 0; i < in->n_other_links; i++) {
+        TRY(persona_other_link_decode(in->other_links[i], &out->other_links[i], arena));
+    }
+    qsort(out->other_links, in->n_other_links, sizeof *out->other_links, link_by_time);
+    return STATUS_OK;
 }
 
 enum status persona_response_unpack(struct slice response, struct arena *arena,
@@ -117,5 +180,5 @@ enum status persona_response_unpack(struct slice response, struct arena *arena,
     }
     out_view->withdrawn = (uint8_t)in->withdrawn;
     out_view->unsettled = in->unsettled != 0;
-    return STATUS_OK;
+    return other_links_unpack(in, arena, out_view);
 }

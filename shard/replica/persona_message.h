@@ -11,14 +11,26 @@ struct replica_parcel;
 enum persona_wait {
     PERSONA_WAIT_NONE = 0,
     PERSONA_WAIT_ALL = 1,     /* every change of the actor's links is confirmed */
-    PERSONA_WAIT_VISITOR = 2, /* that of one link */
+    PERSONA_WAIT_VISITOR = 2, /* that of one link, and its first copy */
+    PERSONA_WAIT_COPIES = 3,  /* level 3: persona_copies_awaited, for the whole shard */
 };
 
 struct persona_query {
     struct hash128 actor;
     enum persona_wait wait;
     struct hash128 visitor;
-    bool counts; /* of stored events; may read the store */
+    bool counts;    /* of stored events; may read the store */
+    bool all_links; /* also those that the actor's row does not hold */
+    uint64_t index; /* PERSONA_WAIT_COPIES */
+};
+
+/* An older link, or one of a sub-profile. */
+struct persona_other_link {
+    struct hash128 visitor;
+    struct slice id;
+    int64_t link_ms;
+    bool account;
+    struct hash128 holder; /* the actor or the sub-profile */
 };
 
 /* Index 0 is the actor, and 1 + i its sub-profile i. */
@@ -26,6 +38,8 @@ struct persona_view {
     struct persona persona; /* the actor's */
     struct slice rows[1 + PERSONA_PROFILES_MAX];
     uint64_t event_counts[1 + PERSONA_PROFILES_MAX];
+    struct persona_other_link *other_links; /* oldest first */
+    uint32_t other_link_count;
     uint8_t withdrawn;
     bool unsettled; /* the wait ran out */
 };

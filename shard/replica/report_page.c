@@ -6,6 +6,7 @@
 #include "proto/souk/internal/v1/report.pb-c.h"
 #include "shard/base/memory.h"
 #include "shard/base/uuid.h"
+#include "shard/customer/person.h"
 #include "shard/customer/persona.h"
 #include "shard/replica/codec.h"
 #include "shard/replica/facts_message.h"
@@ -111,7 +112,8 @@ static void scan_event(struct scan *scan, const struct customer_event *event)
                                 .quantity = event->quantity > 0 ? event->quantity : 1,
                                 .price = event->price,
                                 .kind = event->kind,
-                                .hold = event->hold_id.low};
+                                .hold = event->hold_id.low,
+                                .actor = (uint32_t)event->customer.low};
 }
 
 /* Events that were recorded earlier cannot have occurred in the period. */
@@ -170,19 +172,6 @@ static void scan_items(struct scan *scan, PB(ReportCustomer) * out)
     }
 }
 
-/* A sub-profile is in the segments of its customer. */
-static enum status scan_owner(const struct customer_shard *shard, struct hash128 *actor)
-{
-    struct slice row = persona_row(shard, *actor);
-    struct persona persona;
-    if (row.size > 0) {
-        TRY(persona_decode(row, &persona));
-        *actor =
-            persona.owned && persona.owner.high == actor->high ? persona.owner : *actor;
-    }
-    return STATUS_OK;
-}
-
 static enum status scan_facts(struct scan *scan, PB(ReportCustomer) * out)
 {
     struct slice facts;
@@ -237,7 +226,7 @@ static void scan_release(struct scan *scan)
     arena_reset(&scan->histories);
 }
 
-/* The actors with one hash are a customer and their sub-profiles. */
+/* The actors with one hash are the parts of one person. */
 static enum status scan_copy(const struct customer_shard *shard, struct scan *scan,
                              const struct hash128 *actors, size_t count)
 {
@@ -248,7 +237,9 @@ static enum status scan_copy(const struct customer_shard *shard, struct scan *sc
     scan->hash = customer_hash(actors[0]);
     scan->copies = arena_zalloc(&scan->histories, count * sizeof *scan->copies);
     for (size_t i = 0; i < count; i++) {
-        if (persona_withdrawn(shard, actors[i]) == 0) {
+        const struct person_part part = person_part_of(shard, actors[i]);
+        query.customer = part.person;
+        if (part.counts && part.withdrawn == 0) {
             struct history_copy *copy = &scan->copies[scan->copy_count++];
             TRY(history_copy_open(shard, actors[i], scan_from_ms(scan), &scan->histories,
                                   copy));
@@ -257,7 +248,7 @@ static enum status scan_copy(const struct customer_shard *shard, struct scan *sc
         }
     }
     if (query.wants != 0 && scan->copy_count > 0) {
-        TRY(scan_owner(shard, &query.customer));
+
         TRY(facts_begin(shard, NULL, &query, &scan->histories, &scan->facts));
         scan->cost += scan->facts.history.cost;
         scan->is_long = scan->is_long || history_copy_is_long(&scan->facts.history);

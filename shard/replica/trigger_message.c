@@ -106,19 +106,20 @@ static enum status scan_copy(const struct customer_shard *shard, struct scan *sc
     struct customer_profile profile;
     struct persona persona;
     TRY(row_profile_decode(profile_row, &scan->one, &profile));
-    if (!trigger_consented(&profile)) {
+    if (!trigger_consented(&profile) || peek.linked) {
         return STATUS_OK;
     }
     TRY(persona_decode(persona_row(shard, customer), &persona));
+    persona_keep_uncopied(shard, customer, &persona);
     scan->known = (struct trigger_subject){.customer = customer,
                                            .etag = profile.etag,
-                                           .history_end = peek.mark.end,
+                                           .history_end = peek.version,
                                            .cart_shared = persona.link_count > 0};
     scan->state = arena_slice(&scan->one, outbox_row(shard, customer));
     scan->history = (struct history_copy){0};
     scan->pending = true;
     return peek.has_events
-               ? history_copy_open(shard, customer, 0, &scan->one, &scan->history)
+               ? history_copy_open_person(shard, customer, &scan->one, &scan->history)
                : STATUS_OK;
 }
 

@@ -126,7 +126,7 @@ static enum status export_send_first(struct customer_export *export)
     }
     const struct persona *persona = &export->persona.view.persona;
     if (export->persona.member_count + persona->preference_count > 0) {
-        message.persona = persona_reply_message(&reply, &export->persona.view);
+        message.persona = persona_reply_message(&reply, &export->persona);
     }
     message.triggers = reply_triggers(&reply, &export->triggers);
     message.n_triggers = export->triggers.count;
@@ -148,11 +148,12 @@ static Souk__V1__ExportedEvent *export_event(struct customer_export *export,
     if (message != NULL) {
         souk__v1__exported_event__init(message);
         message->event =
-            member != NULL && member->visitor
-                ? reply_event(reply, event, reply_text(reply, member->id), true)
+            member != NULL && member->id.size > 0
+                ? reply_event(reply, event, reply_text(reply, member->id),
+                              member->visitor)
                 : reply_event(reply, event, export->actor_id, export->visitor);
-        if (message->event != NULL && member != NULL && !member->visitor) {
-            message->event->profile_id = reply_text(reply, member->id);
+        if (message->event != NULL && member != NULL) {
+            message->event->profile_id = reply_text(reply, member->profile_id);
         }
         message->record_time = reply_time(reply, history->recorded_ms[place]);
         message->import_line = event->line;
@@ -484,10 +485,12 @@ void customer_export_open(struct rpc_stream *stream,
         export_leave(export);
         return;
     }
-    export->persona = (struct persona_read){
-        .edge = &export->edge,
-        .query = {.actor = export->query.customer.customer, .counts = true},
-        .done = export_persona_read};
+    export->persona =
+        (struct persona_read){.edge = &export->edge,
+                              .query = {.actor = export->query.customer.customer,
+                                        .counts = true,
+                                        .all_links = true},
+                              .done = export_persona_read};
     persona_read_start(&export->persona);
 }
 

@@ -6,6 +6,11 @@
 #include "server/service/convert/check.h"
 #include "server/service/convert/intake.h"
 #include "shard/replica/command.h"
+#include "shard/replica/persona_message.h"
+
+enum {
+    COPIES_WAIT_US = PERSONA_RESEND_US + 100 * 1000,
+};
 
 static enum status event_part_fill(struct shard_request *part, void *user)
 {
@@ -56,6 +61,60 @@ enum status event_batch_make(struct event_batch *batch, Souk__V1__Event **events
                ? STATUS_OK
                : problem_set(problem, status, "events",
                              "the events need more memory than one message may take");
+}
+
+static void event_batch_copied(struct scatter *scatter)
+{
+    struct event_batch *batch = CONTAINER_OF(scatter, struct event_batch, copies);
+    batch->done(batch);
+}
+
+static bool event_part_unsettled(const struct shard_request *part)
+{
+    for (size_t i = 0; i < part->command_count; i++) {
+        if (shard_request_command_status(part, i) == STATUS_OK &&
+            part->outcomes[i].customer.unsettled) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The events are stored whatever becomes of this wait, so its result is not looked at. */
+static void event_batch_stored(struct scatter *scatter)
+{
+    struct event_batch *batch = CONTAINER_OF(scatter, struct event_batch, scatter);
+    bool waits = false;
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        const struct shard_request *part = scatter->parts[p];
+        if (!event_part_unsettled(part)) {
+            continue;
+        }
+        if (!waits) {
+            scatter_init(&batch->copies, &batch->edge);
+            waits = true;
+        }
+        const struct persona_query query = {.wait = PERSONA_WAIT_COPIES,
+                                            .index = part->call.stamp.log_index};
+        struct shard_request *wait = scatter_add(
+            &batch->copies, to_customer(batch->events[part->items[0]].customer));
+        uint64_t until_us = service_now().monotonic_us + COPIES_WAIT_US;
+        wait->deadline_us = wait->deadline_us != 0 && wait->deadline_us < until_us
+                                ? wait->deadline_us
+                                : until_us;
+        wait->status = persona_request_pack(&query, wait->arena, &wait->query);
+    }
+    if (waits) {
+        scatter_run(&batch->copies, event_batch_copied);
+    } else {
+        batch->done(batch);
+    }
+}
+
+void event_batch_run(struct event_batch *batch, void (*done)(struct event_batch *batch))
+{
+    batch->done = done;
+    scatter_run(&batch->scatter, event_batch_stored);
 }
 
 enum status event_batch_status(const struct event_batch *batch)

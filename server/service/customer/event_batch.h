@@ -22,6 +22,9 @@ struct event_batch {
     const struct problem **refused; /* per event, or NULL */
     uint32_t *places;               /* of the accepted events, in the request */
     struct customer_event *events;  /* those */
+    struct scatter
+        copies; /* waits for those of linked visitors to reach their customers */
+    void (*done)(struct event_batch *batch);
 };
 
 /* What a batch did, as its responses tell it. */
@@ -32,10 +35,13 @@ struct event_totals {
     size_t failure_count;
 };
 
-/* Fills a batch that has its edge, and is then ready for scatter_run. INVALID: not 1 to
+/* Fills a batch that has its edge, and is then ready to run. INVALID: not 1 to
  * event_batch_max events. TOO_LARGE. */
 MUST_USE enum status event_batch_make(struct event_batch *batch, Souk__V1__Event **events,
                                       size_t count, struct problem *problem);
+/* `done` runs once, on any thread. */
+void event_batch_run(struct event_batch *batch, void (*done)(struct event_batch *batch));
+
 /* OK when at least one shard was reached, or none had to be; else how they refused. */
 enum status event_batch_status(const struct event_batch *batch);
 void event_batch_totals(const struct event_batch *batch, struct reply *reply,

@@ -11,9 +11,9 @@
 
 /* --- One message, one answer ------------------------------------------------------- */
 
-static void event_recorded(struct scatter *scatter)
+static void event_recorded(struct event_batch *batch)
 {
-    struct event_batch *batch = CONTAINER_OF(scatter, struct event_batch, scatter);
+    const struct scatter *scatter = &batch->scatter;
     struct reply reply = {.arena = batch->edge.arena};
     struct replica_stamp stamps[SESSION_TOKEN_SHARDS_MAX];
     struct event_totals totals;
@@ -55,7 +55,7 @@ static void event_record(struct rpc_call *rpc,
         edge_fail(&batch->edge, &problem);
         return;
     }
-    scatter_run(&batch->scatter, event_recorded);
+    event_batch_run(batch, event_recorded);
 }
 
 /* --- The stream -------------------------------------------------------------------- */
@@ -107,10 +107,9 @@ static void event_stream_free(struct ordered_stream *ordered)
     free(CONTAINER_OF(ordered, struct event_stream, ordered));
 }
 
-static void event_stream_recorded(struct scatter *scatter)
+static void event_stream_recorded(struct event_batch *batch)
 {
-    struct event_message *message =
-        CONTAINER_OF(scatter, struct event_message, batch.scatter);
+    struct event_message *message = CONTAINER_OF(batch, struct event_message, batch);
     ordered_stream_complete(&message->stream->ordered, message->sequence);
 }
 
@@ -150,7 +149,7 @@ static void event_stream_message(struct rpc_stream *rpc,
         event_message_free(message);
         return;
     }
-    scatter_run(&message->batch.scatter, event_stream_recorded);
+    event_batch_run(&message->batch, event_stream_recorded);
 }
 
 void event_service_register(struct service *service, struct rpc_server *server)

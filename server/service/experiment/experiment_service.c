@@ -5,9 +5,14 @@
 #include "server/service/convert/intake.h"
 #include "server/service/experiment/report_call.h"
 #include "server/service/merchandising/holder.h"
+#include "shard/customer/persona_context.h"
 
 static void assignments_reply(struct edge_one *one)
 {
+    struct persona persona;
+    if (edge_failed(&one->edge, persona_context_read(&one->answer.context, &persona))) {
+        return;
+    }
     const struct merchandising *document =
         merchandising_pin(one->edge.service->merchandising);
     Souk__V1__GetAssignmentsResponse response = SOUK__V1__GET_ASSIGNMENTS_RESPONSE__INIT;
@@ -18,8 +23,8 @@ static void assignments_reply(struct edge_one *one)
     response.assignments = all;
     for (uint32_t i = 0; document != NULL && i < document->experiments->count; i++) {
         const struct experiment *experiment = &document->experiments->entries[i];
-        const struct experiment_arm *arm =
-            experiment_arm(experiment, customer_hash(one->query.customer.customer));
+        const struct experiment_arm *arm = experiment_arm(
+            experiment, persona_variant_key(&persona, one->query.customer.customer));
         if (experiment_runs(experiment, now_ms) && !response.personalization_withdrawn) {
             souk__v1__experiment_assignment__init(&each[i]);
             each[i].experiment = reply_text(&reply, slice_from_string(experiment->name));

@@ -88,9 +88,12 @@ static void orders_listed(struct edge_many *many)
     if (!edge_many_read_ok(many)) {
         return;
     }
-    list->places =
-        arena_alloc(scatter->arena,
-                    (size_t)scatter->part_count * list->page_size * sizeof *list->places);
+    size_t room = 1;
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        room += ((const Souk__Internal__V1__OrderPlaces *)scatter->parts[p]->response)
+                    ->n_places;
+    }
+    list->places = arena_alloc(scatter->arena, room * sizeof *list->places);
     for (unsigned p = 0; p < scatter->part_count; p++) {
         const Souk__Internal__V1__OrderPlaces *found = scatter->parts[p]->response;
         for (size_t i = 0; i < found->n_places && i < list->page_size; i++) {
@@ -186,7 +189,7 @@ void buyer_list_orders(struct rpc_call *rpc, const Souk__V1__ListOrdersRequest *
         return;
     }
     list->persona.edge = &many->edge;
-    list->persona.query.counts = true;
+    list->persona.query.all_links = true;
     list->persona.done = orders_persona_read;
     persona_read_start(&list->persona);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* souk.v1.InsightService: reads the persona and the consent, then the events of the actor and
- * of each member a page at a time, then the SKUs that were purchased most. */
+/* souk.v1.InsightService: reads the digest of the person's history, then the SKUs that were purchased
+ * most. While a link has no copy, and before level 3, it reads the persona and the consent instead, and
+ * then the events of the actor and of each member a page at a time. */
 #include <string.h>
 
 #include "proto/souk/v1/insight.grpc-c.h"
@@ -9,8 +10,10 @@
 #include "server/service/convert/reply.h"
 #include "server/service/persona/persona_read.h"
 #include "shard/base/buffer.h"
+#include "shard/base/feature_level.h"
 #include "shard/insight/activity.h"
 #include "shard/insight/favourite.h"
+#include "shard/replica/facts_message.h"
 
 enum {
     HORIZON_DAYS_DEFAULT = 90,
@@ -21,6 +24,7 @@ enum {
     SKUS_MAX = 250,
     FAVOURITES_MAX = 5,
     EVENTS_ON_LOOP_MAX = 1000, /* more are summarized by a job */
+    DIGEST_ON_LOOP_BYTES_MAX = 64 * 1024,
 };
 
 struct insight_call {
@@ -206,7 +210,8 @@ static void insight_read_skus(struct insight_call *run)
         return;
     }
     for (size_t i = 0; i < run->event_count; i++) {
-        if (activity_is_purchase(&run->events[i])) {
+        if (activity_is_purchase(&run->events[i]) &&
+            run->events[i].origin != CUSTOMER_ORIGIN_PROFILE) {
             run->skus[run->sku_count++] = (struct favourite){run->events[i].sku_id, 1};
         }
     }
@@ -236,6 +241,11 @@ static enum status insight_take_event(struct insight_call *run,
 {
     struct activity_event *taken = &run->events[run->event_count++];
     *taken = activity_event_of(event, (uint32_t)run->events_left);
+    taken->actor = run->member_next;
+    if (run->member_next > 0 &&
+        run->persona.members[run->member_next - 1].profile_id.size > 0) {
+        taken->origin = CUSTOMER_ORIGIN_PROFILE;
+    }
     taken->sku_id = slice_of(NULL, 0);
     if (event->kind != CUSTOMER_EVENT_PURCHASE) {
         return STATUS_OK;
@@ -323,21 +333,15 @@ static void insight_settle(void *user)
     insight_read_skus(run);
 }
 
-static void insight_answered(struct shard_request *request)
+static void insight_finish(struct insight_call *run, enum status status)
 {
-    struct insight_call *run = CONTAINER_OF(request, struct insight_call, request);
     struct problem problem;
-    bool more = false;
-    enum status status = insight_take(run, &more);
-    arena_reset(run->page);
     if (status == STATUS_NOT_FOUND) {
         problem_set(&problem, status, run->actor_field,
                     "nothing is stored under this id");
         edge_fail(run->edge, &problem);
     } else if (status != STATUS_OK) {
         edge_fail_status(run->edge, status);
-    } else if (more) {
-        insight_read(run);
     } else if (edge_check_seen(run->edge, &run->stamp, &problem) != STATUS_OK) {
         edge_fail(run->edge, &problem);
     } else if (run->withdrawn) {
@@ -345,6 +349,19 @@ static void insight_answered(struct shard_request *request)
     } else {
         edge_continue(run->edge, run->event_count > EVENTS_ON_LOOP_MAX, insight_settle,
                       run);
+    }
+}
+
+static void insight_answered(struct shard_request *request)
+{
+    struct insight_call *run = CONTAINER_OF(request, struct insight_call, request);
+    bool more = false;
+    enum status status = insight_take(run, &more);
+    arena_reset(run->page);
+    if (status == STATUS_OK && more) {
+        insight_read(run);
+    } else {
+        insight_finish(run, status);
     }
 }
 
@@ -397,6 +414,61 @@ static void insight_persona_read(struct persona_read *read)
     }
 }
 
+static void insight_read_members(struct insight_call *run)
+{
+    run->persona = (struct persona_read){.edge = run->edge,
+                                         .query = {.actor = run->query.customer.customer,
+                                                   .counts = true,
+                                                   .all_links = true},
+                                         .done = insight_persona_read};
+    persona_read_start(&run->persona);
+}
+
+static void insight_take_digest(void *user)
+{
+    struct insight_call *run = user;
+    struct facts facts = {0};
+    enum status status = run->request.status;
+    if (status == STATUS_OK) {
+        status = facts_response_unpack(run->request.answer.response, run->page, &facts);
+    }
+    const struct facts_digest *digest = facts.digest;
+    if (digest != NULL && digest->link_count > 0) {
+        insight_read_members(run);
+        return;
+    }
+    run->stamp = run->request.call.stamp;
+    run->withdrawn = facts.withdrawn;
+    run->truncated = facts.truncated;
+    run->event_count = digest != NULL ? digest->event_count : 0;
+    run->events = arena_alloc(run->page, (run->event_count + 1) * sizeof *run->events);
+    for (size_t i = 0; i < run->event_count; i++) {
+        run->events[i] = digest->events[i];
+        run->events[i].order = (uint32_t)(run->event_count - i);
+    }
+    bool known = facts.known || facts.withdrawn || facts.profile.customer_id.size > 0;
+    insight_finish(run, status == STATUS_OK && !known ? STATUS_NOT_FOUND : status);
+}
+
+static void insight_got_digest(struct shard_request *request)
+{
+    struct insight_call *run = CONTAINER_OF(request, struct insight_call, request);
+    edge_continue(run->edge, request->answer.response.size > DIGEST_ON_LOOP_BYTES_MAX,
+                  insight_take_digest, run);
+}
+
+static void insight_read_digest(struct insight_call *run)
+{
+    const struct facts_query query = {.customer = run->query.customer.customer,
+                                      .now_ms = run->as_of_ms,
+                                      .wants = FACTS_DIGEST | FACTS_PROFILE,
+                                      .as_of = run->as_of_ms != 0};
+    shard_request_init(&run->request, run->edge, to_customer(query.customer));
+    run->request.arena = run->page;
+    run->request.status = facts_request_pack(&query, run->page, &run->request.query);
+    shard_request_send(&run->request, insight_got_digest);
+}
+
 static void insight_get(struct rpc_call *rpc, const Souk__V1__GetInsightsRequest *request,
                         void *context)
 {
@@ -416,13 +488,11 @@ static void insight_get(struct rpc_call *rpc, const Souk__V1__GetInsightsRequest
     run->page = arena_child(run->edge->arena, 0);
     if (insight_check(run, request, &problem) != STATUS_OK) {
         edge_fail(run->edge, &problem);
-        return;
+    } else if (service_cluster_level(context) >= FEATURE_LEVEL_3) {
+        insight_read_digest(run);
+    } else {
+        insight_read_members(run);
     }
-    run->persona = (struct persona_read){
-        .edge = run->edge,
-        .query = {.actor = run->query.customer.customer, .counts = true},
-        .done = insight_persona_read};
-    persona_read_start(&run->persona);
 }
 
 void insight_service_register(struct service *service, struct rpc_server *server)

@@ -15,34 +15,55 @@ static void read_finish(struct persona_read *read, enum status status)
     read->done(read);
 }
 
+static void read_add_link(struct persona_read *read,
+                          const struct persona_other_link *link)
+{
+    const struct persona *persona = &read->view.persona;
+    struct persona_member *member = &read->members[read->member_count++];
+    *member = (struct persona_member){.actor = link->visitor,
+                                      .owner = link->holder,
+                                      .id = link->id,
+                                      .visitor = !link->account};
+    for (uint32_t i = 0; i < persona->profile_count; i++) {
+        if (persona_same(read->members[i].actor, link->holder)) {
+            member->profile_id = persona->profiles[i];
+        }
+    }
+}
+
 static enum status read_list_members(struct persona_read *read)
 {
     const struct persona *persona = &read->view.persona;
-    read->members = arena_alloc(read->edge->arena,
-                                (persona->profile_count + persona->link_count + 1) *
-                                    sizeof *read->members);
-    read->visitor_view = persona->link_count > 0
-                             ? arena_alloc(read->edge->arena, sizeof *read->visitor_view)
-                             : NULL;
-    if (read->members == NULL ||
-        (persona->link_count > 0 && read->visitor_view == NULL)) {
+    uint32_t links = persona->link_count + read->view.other_link_count;
+    bool counts = links > 0 && read->query.counts;
+    read->members = arena_alloc(read->edge->arena, (persona->profile_count + links + 1) *
+                                                       sizeof *read->members);
+    read->visitor_view =
+        counts ? arena_alloc(read->edge->arena, sizeof *read->visitor_view) : NULL;
+    if (read->members == NULL || (counts && read->visitor_view == NULL)) {
         return STATUS_TOO_LARGE;
     }
     for (uint32_t i = 0; i < persona->profile_count; i++) {
         read->members[read->member_count++] = (struct persona_member){
             .actor = persona_profile_actor(read->query.actor, persona->profiles[i]),
-            .id = persona->profiles[i],
+            .owner = read->query.actor,
+            .profile_id = persona->profiles[i],
             .event_count = read->view.event_counts[1 + i]};
         read->member_events += read->view.event_counts[1 + i];
     }
-    read->member_next = read->member_count;
     for (uint32_t i = persona->link_count; i-- > 0;) {
         const struct persona_link *link = &persona->links[i];
         if (persona_link_active(link)) {
-            read->members[read->member_count++] = (struct persona_member){
-                .actor = link->visitor, .id = link->visitor_id, .visitor = true};
+            read_add_link(read, &(const struct persona_other_link){
+                                    link->visitor, link->visitor_id, link->link_ms,
+                                    link->account, read->query.actor});
         }
     }
+    for (uint32_t i = read->view.other_link_count; i-- > 0;) {
+        read_add_link(read, &read->view.other_links[i]);
+    }
+    read->member_next = counts ? persona->profile_count : read->member_count;
+    read->visitor_arena = counts ? arena_child(read->edge->arena, 0) : NULL;
     return STATUS_OK;
 }
 
@@ -51,10 +72,11 @@ static enum status read_take(struct persona_read *read)
     TRY(read->request.status);
     if (read->visitor_view != NULL) {
         const struct persona_view *visitor = read->visitor_view;
-        TRY(persona_response_unpack(read->request.answer.response, read->edge->arena,
+        TRY(persona_response_unpack(read->request.answer.response, read->visitor_arena,
                                     read->visitor_view));
         /* It may have been unlinked meanwhile. */
-        if (persona_same(visitor->persona.owner, read->query.actor)) {
+        if (persona_same(visitor->persona.owner,
+                         read->members[read->member_next].owner)) {
             read->members[read->member_next].event_count = visitor->event_counts[0];
             read->member_events += visitor->event_counts[0];
         }
@@ -67,7 +89,7 @@ static enum status read_take(struct persona_read *read)
     if (read->view.unsettled) {
         return STATUS_OUTCOME_UNKNOWN;
     }
-    return read->query.counts ? read_list_members(read) : STATUS_OK;
+    return read->query.all_links ? read_list_members(read) : STATUS_OK;
 }
 
 static void read_answered(struct shard_request *request)
@@ -90,6 +112,10 @@ static void read_ask(struct persona_read *read)
                                        .counts = true};
     }
     shard_request_init(request, read->edge, to_customer(query.actor));
+    if (read->visitor_view != NULL) {
+        arena_reset(read->visitor_arena);
+        request->arena = read->visitor_arena;
+    }
     request->fresh = (struct call_freshness){0};
     request->status = persona_request_pack(&query, request->arena, &request->query);
     shard_request_send(request, read_answered);
@@ -125,9 +151,53 @@ reply_preferences(struct reply *reply, const struct persona *persona, size_t *ou
     return all;
 }
 
-Souk__V1__Persona *persona_reply_message(struct reply *reply,
-                                         const struct persona_view *view)
+static void reply_link(struct reply *reply, const struct persona_other_link *link,
+                       Souk__V1__Persona *message)
 {
+    if (reply->failed) {
+        return;
+    }
+    if (link->account) {
+        message->merged_customer_ids[message->n_merged_customer_ids++] =
+            reply_text(reply, link->id);
+        return;
+    }
+    Souk__V1__IdentityLink *out = message->links[message->n_links++];
+    souk__v1__identity_link__init(out);
+    out->visitor_id = reply_text(reply, link->id);
+    out->link_time = reply_time(reply, link->link_ms);
+}
+
+static void reply_links(struct reply *reply, struct hash128 actor,
+                        const struct persona_view *view, Souk__V1__Persona *message)
+{
+    const struct persona *persona = &view->persona;
+    size_t most = persona->link_count + view->other_link_count;
+    message->links =
+        (Souk__V1__IdentityLink **)reply_array(reply, most, sizeof **message->links);
+    message->merged_customer_ids =
+        (char **)reply_alloc(reply, (most + 1) * sizeof(char *));
+    for (uint32_t i = 0; i < view->other_link_count; i++) {
+        if (persona_same(view->other_links[i].holder, actor)) {
+            reply_link(reply, &view->other_links[i], message);
+        }
+    }
+    for (uint32_t i = 0; i < persona->link_count; i++) {
+        const struct persona_link *link = &persona->links[i];
+        if (persona_link_active(link)) {
+            reply_link(reply,
+                       &(const struct persona_other_link){.id = link->visitor_id,
+                                                          .link_ms = link->link_ms,
+                                                          .account = link->account},
+                       message);
+        }
+    }
+}
+
+Souk__V1__Persona *persona_reply_message(struct reply *reply,
+                                         const struct persona_read *read)
+{
+    const struct persona_view *view = &read->view;
     const struct persona *persona = &view->persona;
     struct persona profile;
     Souk__V1__Persona *message = reply_alloc(reply, sizeof *message);
@@ -136,16 +206,7 @@ Souk__V1__Persona *persona_reply_message(struct reply *reply,
     }
     souk__v1__persona__init(message);
     message->preferences = reply_preferences(reply, persona, &message->n_preferences);
-    message->links = (Souk__V1__IdentityLink **)reply_array(reply, persona->link_count,
-                                                            sizeof **message->links);
-    for (uint32_t i = 0; i < persona->link_count && !reply->failed; i++) {
-        if (persona_link_active(&persona->links[i])) {
-            Souk__V1__IdentityLink *link = message->links[message->n_links++];
-            souk__v1__identity_link__init(link);
-            link->visitor_id = reply_text(reply, persona->links[i].visitor_id);
-            link->link_time = reply_time(reply, persona->links[i].link_ms);
-        }
-    }
+    reply_links(reply, read->query.actor, view, message);
     message->profiles = (Souk__V1__SubProfile **)reply_array(
         reply, persona->profile_count, sizeof **message->profiles);
     for (uint32_t i = 0; i < persona->profile_count && !reply->failed; i++) {

@@ -8,10 +8,12 @@
 #include "server/service/convert/reply.h"
 #include "shard/replica/persona_message.h"
 
-/* A sub-profile or a linked visitor. */
+/* A sub-profile, a linked visitor, a merged account, or a sub-profile of that. */
 struct persona_member {
     struct hash128 actor;
-    struct slice id;
+    struct hash128 owner;
+    struct slice id; /* of the visitor or the merged account */
+    struct slice profile_id;
     bool visitor;
     uint64_t event_count;
 };
@@ -25,12 +27,14 @@ struct persona_read {
     enum status status;
     struct replica_stamp stamp;
     struct persona_view view;
-    struct persona_member *members; /* with query.counts */
+    struct persona_member
+        *members; /* with query.all_links; the linked ones last, newest first */
     uint32_t member_count;
     uint64_t member_events;
 
     struct shard_request request;
     struct persona_view *visitor_view; /* NULL until the actor was read */
+    struct arena *visitor_arena;
     uint32_t member_next;
 };
 
@@ -39,6 +43,6 @@ void persona_read_start(struct persona_read *read);
 
 /* NULL if the reply has failed. */
 Souk__V1__Persona *persona_reply_message(struct reply *reply,
-                                         const struct persona_view *view);
+                                         const struct persona_read *read);
 
 #endif

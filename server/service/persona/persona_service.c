@@ -44,8 +44,11 @@ PERSONA_SEND(delete_sub_profile, DeleteSubProfileResponse)
 static enum status persona_check_read(struct persona_call *call)
 {
     const struct persona *persona = &call->read.view.persona;
-    if (call->command.op == PERSONA_LINK &&
-        persona_link_find(persona, call->command.other) == persona->link_count) {
+    bool linked = persona_link_find(persona, call->command.other) < persona->link_count;
+    for (uint32_t i = 0; i < call->read.member_count; i++) {
+        linked = linked || persona_same(call->read.members[i].actor, call->command.other);
+    }
+    if (call->command.op == PERSONA_LINK && !linked) {
         return problem_set(
             &call->problem, STATUS_ALREADY_EXISTS, "visitor_id",
             "visitor_id: belongs to another customer%s; give the device a new "
@@ -70,7 +73,7 @@ static void persona_respond(struct persona_read *read)
         edge_fail(edge, &call->problem);
         return;
     }
-    Souk__V1__Persona *persona = persona_reply_message(&reply, &read->view);
+    Souk__V1__Persona *persona = persona_reply_message(&reply, read);
     Souk__V1__ReadStamp *stamp = reply_stamp(&reply, &read->stamp);
     if (reply.failed) {
         edge_fail_memory(edge);
@@ -89,15 +92,16 @@ static void persona_read_back(struct edge_one *one)
         .actor = call->command.actor,
         .wait = op == PERSONA_LINK || op == PERSONA_UNLINK ? PERSONA_WAIT_VISITOR
                                                            : PERSONA_WAIT_NONE,
-        .visitor = call->command.other};
+        .visitor = call->command.other,
+        .all_links = true};
     call->read.done = persona_respond;
     persona_read_start(&call->read);
 }
 
 static void persona_refused(struct edge_one *one)
 {
-    _Static_assert(PERSONA_LINKS_MAX == 100 && PERSONA_PREFERENCES_MAX == 32 &&
-                       PERSONA_PROFILES_MAX == 16,
+    _Static_assert(PERSONA_LINKS_MAX == 100 && PERSONA_OLDER_LINKS_MAX == 9900 &&
+                       PERSONA_PREFERENCES_MAX == 32 && PERSONA_PROFILES_MAX == 16,
                    "the messages and persona.proto state the limits");
     static const struct {
         enum persona_op op;
@@ -106,7 +110,11 @@ static void persona_refused(struct edge_one *one)
         const char *message;
     } known[] = {
         {PERSONA_LINK, STATUS_QUANTITY_LIMIT, "visitor_id",
-         "a customer can have 100 links; erase or unlink an old visitor first"},
+         "a customer can have 10,000 links, and 100 before feature level 3; erase or "
+         "unlink "
+         "an old visitor first"},
+        {PERSONA_LINK, STATUS_ALREADY_EXISTS, "customer_id",
+         "this account was merged into another; use that one's id"},
         {PERSONA_LINK, STATUS_ETAG_MISMATCH, "visitor_id",
          "the visitor is being erased; link it in a new request after that"},
         {PERSONA_UNLINK, STATUS_NOT_FOUND, "visitor_id",

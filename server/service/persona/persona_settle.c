@@ -209,13 +209,17 @@ static void erase_links_read(struct persona_read *read)
         return;
     }
     settle->others =
-        arena_alloc(edge->arena, (persona->link_count + 1) * sizeof *settle->others);
+        arena_alloc(edge->arena, (read->member_count + persona->link_count + 1) *
+                                     sizeof *settle->others);
     if (settle->others == NULL) {
         edge_fail_memory(edge);
         return;
     }
     for (uint32_t i = 0; i < persona->link_count; i++) {
         erase_add_other(settle, persona->links[i].visitor);
+    }
+    for (uint32_t i = persona->profile_count; i < read->member_count; i++) {
+        erase_add_other(settle, read->members[i].actor);
     }
     if (persona->owned) {
         erase_add_other(settle, persona->owner);
@@ -227,6 +231,7 @@ void persona_submit_erase(struct edge_one *one, struct hash128 actor, edge_finis
 {
     struct settle *settle = settle_new(one, actor, finish);
     if (settle != NULL) {
-        settle_ask(settle, (struct persona_query){.actor = actor}, erase_links_read);
+        settle_ask(settle, (struct persona_query){.actor = actor, .all_links = true},
+                   erase_links_read);
     }
 }

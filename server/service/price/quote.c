@@ -236,8 +236,11 @@ static void quote_visit(void *user)
         quote_fail_status(quote, status);
         return;
     }
-    quote->run.allowed = experiments_promotions(
-        quote->document, customer_hash(quote->run.actor), quote->visit.now_ms);
+    quote->run.allowed = experiments_promotions(quote->document,
+                                                quote->shopper.variant_key != 0
+                                                    ? quote->shopper.variant_key
+                                                    : customer_hash(quote->run.actor),
+                                                quote->visit.now_ms);
     quote->run.shopper_work = segments_work(quote->document, &quote->shopper);
     if (price_run_is_costly(&quote->run, quote->document)) {
         price_run_offload(&quote->run, quote->document, quote->edge.rpc, quote_chosen);

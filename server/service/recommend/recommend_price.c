@@ -64,8 +64,8 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
     state->run = run;
     state->prices.promotions = document->promotions;
     state->prices.visit = &flow->targeting.visit;
-    state->prices.allowed = experiments_promotions(
-        document, customer_hash(run->plan.actor), flow->env.wall_ms);
+    state->prices.allowed =
+        experiments_promotions(document, flow->context.variant_key, flow->env.wall_ms);
     state->prices.shopper_work = segments_work(document, flow->history.facts);
     state->prices.is_customer = run->plan.is_customer;
     state->prices.actor = run->plan.actor;

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What an erasure leaves for a week, so that an old batch or a report that was under way does not bring
+ * the person back (feature level 3). A marker has 64 bits of a hash of the pseudonym, the time, and
+ * hashes of the event ids that were still remembered. Private to this directory.
+ */
+#ifndef SOUK_SHARD_CUSTOMER_ERASED_H
+#define SOUK_SHARD_CUSTOMER_ERASED_H
+
+#include "shard/base/buffer.h"
+#include "shard/customer/types.h"
+
+struct customer_shard;
+struct erased;
+struct store_batch;
+
+#define ERASED_KEEP_MS (INT64_C(7) * 24 * 60 * 60 * 1000)
+
+struct erased *erased_new(void);
+void erased_free(struct erased *erased);
+
+/* Before the actor's event ids are forgotten. Orders that were named before `orders_ms` are dropped. */
+void erased_mark(struct customer_shard *shard, struct hash128 actor, int64_t orders_ms);
+bool erased_has_order(const struct erased *erased, struct hash128 actor,
+                      int64_t named_ms);
+/* Whether it occurred or got its id before an erasure of its actor. */
+bool erased_has_event(const struct erased *erased, const struct customer_event *event);
+void erased_expire(struct erased *erased, int64_t log_ms);
+
+void erased_collect(struct erased *erased, struct store_batch *batch);
+/* CHECKSUM, VERSION. */
+MUST_USE enum status erased_load(struct erased *erased, uint64_t hash,
+                                 struct slice value);
+MUST_USE enum status erased_rewind(struct slice value, int64_t now_ms,
+                                   struct buffer *out);
+uint64_t erased_bytes(const struct erased *erased);
+uint64_t erased_dirty_bytes(const struct erased *erased);
+uint64_t erased_digest(const struct erased *erased);
+
+#endif
