@@ -300,7 +300,7 @@ struct inventory_hold_create {
     /* Level 2. The quote to freeze (prices.h), verified by the handler; empty: none. */
     struct slice prices;
     int64_t quote_expire_ms; /* or INVENTORY_QUOTE_UNVERIFIED */
-    struct slice buyer; /* level 3; shard/base/sale.h; empty: none */
+    struct slice buyer;      /* level 3; shard/base/sale.h; empty: none */
 };
 
 enum {
@@ -447,6 +447,9 @@ struct inventory_hold_message {
     struct slice prices;
     /* Level 3. ACK, ORDER_REPLY: of the SKU, for the purchase of a buyer. */
     struct inventory_money list_price;
+    /* Level 3. ORDER_REPLY to the PREPARE of a merge: the donor's, as in struct sale_report. */
+    struct slice buyer;
+    int64_t named_ms;
 };
 
 /* What waiting reads touch, and what the shard's memory needs. Due holds on the SKUs and

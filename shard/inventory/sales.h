@@ -55,6 +55,11 @@ struct sales {
 
 /* Gives the hold this buyer, unless its purchase has been reported. Empty bytes change nothing. */
 void sale_name(struct inventory *inventory, struct hold_row *hold, struct slice buyer);
+/* In a merge the donor's shard adds its buyer to the vote, and a hold without one takes that. */
+void sale_tell_buyer(const struct inventory *inventory, struct inventory_hold_id donor,
+                     struct inventory_hold_message *message);
+void sale_inherit(struct inventory *inventory, struct hold_row *hold,
+                  const struct inventory_hold_message *message);
 /* For an order that comes back into memory, and whose lines have all been reported. */
 void sale_revive(struct inventory *inventory, struct hold_row *hold, uint8_t bucket);
 /* Takes the list price that the shard of a line has sent. */

@@ -181,6 +181,7 @@ CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
     (NUMBERS, replaces, replaces, replace_count, INVENTORY_REPLACES_MAX)
     (OPTIONAL, list_price, list_price, command_money, in->list_price.currency[0] != '\0')
+    (BYTES, buyer) (NUMBER, named_ms)
     (NUMBER, sku_hash) (NUMBER, version) (ENUM, state) (NUMBER, expire_ms) (NUMBER, fulfil)
     (NUMBER, code) (NUMBER, field) (NUMBER, line) (ENUM, report) (BYTES, sku_id) (BYTES, reference)
     (NUMBER, allow_backorder) (BYTES, channel) (NUMBER, request_ms) (NUMBER, attempt)

@@ -442,6 +442,7 @@ void hold_change(struct inventory *inventory, enum inventory_command_kind kind,
     if (hold == NULL) {
         return;
     }
+    bool has_bought = hold->state == HOLD_STATE_COMMITTED && hold->sale != NULL;
     out->status = hold_verdict(kind, state_hold_told(hold));
     if (hold->state == HOLD_STATE_COMMITTED && command->line_count > 0) {
         out->status = STATUS_HOLD_ALREADY_COMMITTED; /* perhaps of other units */
@@ -458,7 +459,7 @@ void hold_change(struct inventory *inventory, enum inventory_command_kind kind,
     } else if (kind == INVENTORY_HOLD_EXTEND || hold->state != hold_target(kind)) {
         hold_carry_out(inventory, kind, hold, command, arena, out);
     }
-    if (kind == INVENTORY_HOLD_COMMIT && out->status == STATUS_OK) {
+    if (kind == INVENTORY_HOLD_COMMIT && out->status == STATUS_OK && !has_bought) {
         sale_name(inventory, hold, command->buyer);
     }
     view_hold(hold, arena, &out->hold);

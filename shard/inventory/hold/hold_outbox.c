@@ -173,6 +173,7 @@ static void parcel_reply(const struct inventory *inventory,
     if (step != NULL && message->phase == ORDER_PHASE_PREPARE) {
         message->items = step->items;
         message->item_count = step->item_count;
+        sale_tell_buyer(inventory, step->donor, message);
     }
 }
 

@@ -364,6 +364,8 @@ static void step_vote(struct inventory *inventory, struct order_step *step,
         step_take_locations(step, message);
     } else if (outcome.status == STATUS_OK && !step_take_donor(step, message)) {
         outcome_refuse(&outcome, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LINES);
+    } else if (outcome.status == STATUS_OK) {
+        sale_inherit(inventory, step->hold, message);
     }
     if (last || outcome.status != STATUS_OK) {
         step_decide(inventory, step, &outcome);

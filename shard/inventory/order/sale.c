@@ -38,6 +38,26 @@ void sale_name(struct inventory *inventory, struct hold_row *hold, struct slice 
     }
 }
 
+void sale_tell_buyer(const struct inventory *inventory, struct inventory_hold_id donor,
+                     struct inventory_hold_message *message)
+{
+    const struct sale_row *sale = sale_find(inventory, donor);
+    if (sale != NULL) {
+        message->buyer = buffer_slice(&sale->buyer);
+        message->named_ms = sale->named_ms;
+    }
+}
+
+void sale_inherit(struct inventory *inventory, struct hold_row *hold,
+                  const struct inventory_hold_message *message)
+{
+    struct sale_buyer buyer;
+    if (hold->sale == NULL && sale_buyer_decode(message->buyer, &buyer)) {
+        sale_name(inventory, hold, message->buyer);
+        hold->sale->named_ms = message->named_ms; /* an erasure since then still counts */
+    }
+}
+
 /* --- Prices -------------------------------------------------------------------------------- */
 
 static struct sale_price sale_price_of(const struct inventory_money *money)

@@ -114,6 +114,15 @@ void shards_later(struct shards *shards, int64_t ms)
     }
 }
 
+void shards_post(struct shards *shards, const struct inventory_command *command)
+{
+    struct shards_parcel *parcel = &shards->parcels[shards->parcel_count++];
+    EXPECT(shards->parcel_count < SHARDS_PARCELS_MAX);
+    parcel->kind = command->kind;
+    parcel->to_hash = command->identity.anchor;
+    EXPECT_OK(command_encode_sku(command, &shards->arena, &parcel->bytes));
+}
+
 void shards_pull(struct shards *shards)
 {
     const struct inventory_moment now = {.monotonic_us = (uint64_t)shards->now_ms * 1000,
@@ -122,11 +131,13 @@ void shards_pull(struct shards *shards)
         struct inventory_command command;
         while (inventory_take_parcel(shards->worlds[i].inventory, &now, &shards->arena,
                                      &command)) {
-            struct shards_parcel *parcel = &shards->parcels[shards->parcel_count++];
-            EXPECT(shards->parcel_count < SHARDS_PARCELS_MAX);
-            parcel->kind = command.kind;
-            parcel->to_hash = command.identity.anchor;
-            EXPECT_OK(command_encode_sku(&command, &shards->arena, &parcel->bytes));
+            shards_post(shards, &command);
+        }
+        struct sale_report report;
+        while (
+            shards->on_sale != NULL &&
+            inventory_take_sale(shards->worlds[i].inventory, now.monotonic_us, &report)) {
+            shards->on_sale(shards, &report);
         }
     }
 }

@@ -35,6 +35,8 @@ struct shards {
     uint64_t nonce;
     unsigned splits;
     uint64_t requests; /* ids are unique over the shards */
+    /* Stands for the shards of buyers; may be NULL. */
+    void (*on_sale)(struct shards *shards, const struct sale_report *report);
 };
 
 void shards_open(struct shards *shards, unsigned count);
@@ -53,6 +55,8 @@ unsigned shards_of(const struct shards *shards, const char *sku_id);
 const char *shards_sku(const struct shards *shards, unsigned shard);
 void shards_later(struct shards *shards, int64_t ms);
 
+/* Puts a message on the table. */
+void shards_post(struct shards *shards, const struct inventory_command *command);
 /* Parcels that are due come onto the table. */
 void shards_pull(struct shards *shards);
 /* Applies the parcel where it goes; it stays on the table. */
