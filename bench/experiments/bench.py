@@ -3,7 +3,8 @@
 
 Reads a quarter of real orders from each of two shops below SOUK_DATA; an order is one event with
 its total. Everybody who ever bought there visits on the first day, so that those who stayed away
-count against conversion. A node assigns the variants and computes every figure.
+count against conversion. A node assigns the variants and computes every figure. Some A/A
+experiments are also read at the end of each of their first 14 days.
 """
 import collections
 import concurrent.futures
@@ -24,10 +25,12 @@ from lib.context import Context
 TITLE = "experiments: false positives of A/A tests, and a planted lift, on real purchases"
 ROUNDS = 1
 SAME_TRIALS, PLANTED_TRIALS = 1000, 20
+PEEKED_TRIALS, PEEKED_DAYS = 200, 14
 EXPERIMENTS_PER_DOCUMENT = 50
 IDS_PER_COMMAND = 200
 LIFT = 0.2
 METRICS = ("conversion", "order_value", "revenue_per_customer")
+PEEKED_METRICS = (*METRICS, "capped_revenue_per_customer")
 LIMIT_S = 600
 
 Line = tuple[str, str, float]  # customer, time, amount
@@ -96,8 +99,8 @@ class Trials:
         self.souk("import", "events", file)
         file.unlink()
 
-    def report(self, name: str) -> Any:
-        report = self.souk("report", name)
+    def report(self, name: str, *options: str) -> Any:
+        report = self.souk("report", name, *options)
         counted = sum(row["customers"] for row in report["rows"])
         if counted != len(self.customers):
             raise Unavailable(f"the report of {name} counts {counted} of {len(self.customers)} "
@@ -110,6 +113,15 @@ class Trials:
             self.define(names, 2000)
             yield from map(self.report, names)
             self.context.say(f"{self.name}: {first + len(names)} of {SAME_TRIALS} A/A experiments")
+
+    def peeked(self) -> Iterator[list[Any]]:
+        for first in range(0, PEEKED_TRIALS, EXPERIMENTS_PER_DOCUMENT):
+            names = [f"peeked-{first + each}" for each in range(EXPERIMENTS_PER_DOCUMENT)]
+            self.define(names, 2000)
+            for name in names:
+                yield [self.report(name, "--until", f"2000-07-{2 + day:02}T00:00:00Z")
+                       for day in range(PEEKED_DAYS)]
+            self.context.say(f"{self.name}: {first + len(names)} of {PEEKED_TRIALS} read daily")
 
     def planted(self) -> Iterator[Any]:
         """Some of the control's customers do not buy, which leaves the other variant LIFT ahead."""
@@ -133,11 +145,21 @@ def measure(trials: Trials) -> Iterator[Case]:
     def against_control(reports: list[Any], metric: str) -> list[Any]:
         return [report["rows"][1][metric]["versus_control"] for report in reports]
 
+    def significant(report: Any, metric: str, sequential: bool) -> bool:
+        """The first days may have too few orders for a comparison."""
+        versus = (report["rows"][1].get(metric) or {}).get("versus_control") or {}
+        return bool(((versus.get("sequential") or {}) if sequential else versus).get("significant"))
+
     trials.load(2000, set())
     before_s = trials.context.cpu_s([trials.node.pid])
     same = list(trials.same())
     cpu_s = (trials.context.cpu_s([trials.node.pid]) - before_s) / SAME_TRIALS
+    peeked = list(trials.peeked())
     planted = list(trials.planted())
+    for metric in PEEKED_METRICS:
+        for test, bar in (("fixed", ""), ("sequential", "ours <= 5")):
+            yield case(f"A/A {metric} significant on one of {PEEKED_DAYS} days, {test}", "%", 100 * statistics.fmean(
+                any(significant(day, metric, test == "sequential") for day in days) for days in peeked), bar)
     for metric in METRICS:
         rate = 100 * statistics.fmean(each["significant"] for each in against_control(same, metric))
         yield case(f"A/A {metric} significant", "%", rate, "ours >= 3")
@@ -149,6 +171,8 @@ def measure(trials: Trials) -> Iterator[Case]:
         yield case(f"planted {metric} found", "%",
                    100 * statistics.fmean(each["significant"] and each["lift"] > 0 for each in found),
                    "ours >= 80" if metric == "conversion" else "")
+        yield case(f"planted {metric} found, sequential", "%",
+                   100 * statistics.fmean(each["sequential"]["significant"] and each["lift"] > 0 for each in found))
         yield case(f"planted {metric} within the interval", "%", 100 * statistics.fmean(
             each["lift_interval"]["lower"] < LIFT < each["lift_interval"]["upper"] for each in found))
     events = len(trials.orders) + len(trials.customers)

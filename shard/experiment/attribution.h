@@ -26,6 +26,8 @@ struct attribution {
     /* By placement. A placement is `touched` if an event of the customer names it. */
     struct attribution_sums placements[ATTRIBUTION_PLACEMENTS_MAX];
     bool touched[ATTRIBUTION_PLACEMENTS_MAX];
+    /* Bit i: an order began in period i. It is 0 for a customer who ordered before `from_ms`. */
+    uint64_t order_periods;
 };
 
 struct attribution_input {
@@ -35,6 +37,9 @@ struct attribution_input {
     uint16_t *placements;
     size_t count;
     int64_t window_ms; /* from a click to the purchase that it is credited with */
+    int64_t from_ms;   /* earlier events are settled, but not counted */
+    const int64_t *period_starts; /* ascending; at most 64 */
+    uint32_t period_count;
 };
 
 /* Settles the events (activity.h), and gives each purchase the placement that is credited with it.

@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/experiment/report.h"
 
+#include <math.h>
 #include <stdlib.h>
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 
-void report_init(struct report *report, struct report_key size)
+void report_init(struct report *report, struct report_key size, double chosen_cap)
 {
-    *report = (struct report){
-        .size = size, .slot_count = (size_t)size.placement * size.segment * size.arm};
+    *report =
+        (struct report){.size = size,
+                        .chosen_cap = chosen_cap,
+                        .slot_count = (size_t)size.placement * size.segment * size.arm};
     report->slots = memory_zalloc(report->slot_count * sizeof(struct report_row *));
 }
 
@@ -31,6 +34,32 @@ static size_t report_slot(const struct report *report, struct report_key key)
            key.arm;
 }
 
+static double report_revenue(const struct attribution_sums *sums)
+{
+    return (double)sums->revenue / 1e9;
+}
+
+void report_add_customer(struct report *report, const struct attribution_sums *total)
+{
+    if (total->revenue > 0) {
+        revenue_bins_add(&report->revenues, report_revenue(total));
+        report->above_chosen_cap += report_revenue(total) > report->chosen_cap;
+    }
+}
+
+double report_cap(const struct report *report)
+{
+    return report->chosen_cap > 0 ? report->chosen_cap
+                                  : revenue_bins_cap(&report->revenues);
+}
+
+uint64_t report_capped_customers(const struct report *report)
+{
+    return report->chosen_cap > 0
+               ? report->above_chosen_cap
+               : revenue_bins_above(&report->revenues, report_cap(report));
+}
+
 bool report_add(struct report *report, struct report_key key,
                 const struct attribution_sums *sums)
 {
@@ -44,7 +73,7 @@ bool report_add(struct report *report, struct report_key key,
         (*slot)->key = key;
     }
     struct report_row *row = *slot;
-    double revenue = (double)sums->revenue / 1e9;
+    double revenue = report_revenue(sums);
     row->customers++;
     row->buyers += sums->orders > 0;
     row->sums.impressions += sums->impressions;
@@ -56,6 +85,9 @@ bool report_add(struct report *report, struct report_key key,
     ratio_add(&row->metrics[REPORT_CONVERSION], sums->orders > 0, 1);
     ratio_add(&row->metrics[REPORT_ORDER_VALUE], revenue, (double)sums->orders);
     ratio_add(&row->metrics[REPORT_REVENUE_PER_CUSTOMER], revenue, 1);
+    revenue_bins_add(&row->revenues, report->chosen_cap > 0
+                                         ? fmin(revenue, report->chosen_cap)
+                                         : revenue);
     return true;
 }
 
@@ -66,8 +98,14 @@ const struct report_row *report_control(const struct report *report,
                             : NULL;
 }
 
-struct estimate report_estimate(const struct report_row *row, enum report_metric metric)
+struct estimate report_estimate(const struct report *report, const struct report_row *row,
+                                enum report_metric metric)
 {
+    if (metric == REPORT_CAPPED_REVENUE_PER_CUSTOMER) {
+        const struct ratio_sums capped =
+            revenue_bins_capped(&row->revenues, report_cap(report));
+        return statistics_ratio(&capped);
+    }
     return metric == REPORT_CONVERSION ? statistics_proportion(&row->metrics[metric])
                                        : statistics_ratio(&row->metrics[metric]);
 }

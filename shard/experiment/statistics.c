@@ -6,16 +6,20 @@
 #define Z_95         1.959963984540054
 #define EXPECTED_MIN 5     /* customers in each arm, for the chi-squared approximation */
 #define ROUNDING     1e-12 /* relative error of the sums of squares */
+/* The mixture's variance over the estimate's at which a 95% sequence is narrowest. */
+#define MIXTURE_RATIO_BEST 8.2
 
-static struct interval interval_around(double value, double variance)
+/* `width` is in standard errors to each side. */
+static struct interval interval_around(double value, double variance, double width)
 {
-    double half = Z_95 * sqrt(variance);
+    double half = width * sqrt(variance);
     return (struct interval){variance > 0, value - half, value + half};
 }
 
 struct estimate statistics_ratio(const struct ratio_sums *sums)
 {
     struct estimate out = {.known = sums->count > 0,
+                           .count = sums->count,
                            .enough = sums->count >= STATISTICS_CUSTOMERS_MIN};
     out.value = out.known ? sums->y / sums->x : 0;
     if (!out.enough) {
@@ -27,7 +31,7 @@ struct estimate statistics_ratio(const struct ratio_sums *sums)
     if (residuals > ROUNDING * sums->yy) {
         out.variance = residuals * count / (count - 1) / (sums->x * sums->x);
     }
-    out.interval = interval_around(out.value, out.variance);
+    out.interval = interval_around(out.value, out.variance, Z_95);
     if (out.value >= 0) {
         out.interval.lower = fmax(out.interval.lower, 0);
     }
@@ -48,8 +52,10 @@ struct estimate statistics_proportion(const struct ratio_sums *sums)
     return out;
 }
 
-struct comparison statistics_compare(const struct estimate *variant,
-                                     const struct estimate *control)
+/* `out_score` is the difference in standard errors, if the interval is known. */
+static struct comparison comparison_of(const struct estimate *variant,
+                                       const struct estimate *control, double width,
+                                       double *out_score)
 {
     struct comparison out = {.difference = variant->value - control->value,
                              .has_lift = control->value > 0};
@@ -58,14 +64,40 @@ struct comparison statistics_compare(const struct estimate *variant,
     if (!variant->enough || !control->enough || variance <= 0) {
         return out;
     }
-    out.interval = interval_around(out.difference, variance);
-    out.p_value = erfc(fabs(out.difference) / sqrt(2 * variance));
+    out.interval = interval_around(out.difference, variance, width);
+    *out_score = fabs(out.difference) / sqrt(variance);
     if (out.has_lift) {
         double ratio = 1 + out.lift;
-        out.lift_interval = interval_around(
-            out.lift, (variant->variance + ratio * ratio * control->variance) /
-                          (control->value * control->value));
+        out.lift_interval =
+            interval_around(out.lift,
+                            (variant->variance + ratio * ratio * control->variance) /
+                                (control->value * control->value),
+                            width);
     }
+    return out;
+}
+
+struct comparison statistics_compare(const struct estimate *variant,
+                                     const struct estimate *control)
+{
+    double score = 0;
+    struct comparison out = comparison_of(variant, control, Z_95, &score);
+    out.p_value = erfc(score / sqrt(2));
+    return out;
+}
+
+/* The estimate's variance falls with the number of customers while the mixture's stays, so their
+ * ratio r grows with it. The likelihood ratio is exp(score^2 r / 2(1 + r)) / sqrt(1 + r). */
+struct comparison statistics_compare_sequential(const struct estimate *variant,
+                                                const struct estimate *control)
+{
+    double score = 0, ratio = MIXTURE_RATIO_BEST *
+                              (double)(variant->count + control->count) /
+                              STATISTICS_SEQUENCE_CUSTOMERS;
+    double width = sqrt((1 + 1 / ratio) * (log1p(ratio) - 2 * log(STATISTICS_ALPHA)));
+    struct comparison out = comparison_of(variant, control, width, &score);
+    out.p_value =
+        fmin(1, sqrt(1 + ratio) * exp(-score * score * ratio / (2 + 2 * ratio)));
     return out;
 }
 

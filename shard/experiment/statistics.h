@@ -13,6 +13,8 @@
 enum {
     /* Customers in a denominator below which the normal approximation is not used. */
     STATISTICS_CUSTOMERS_MIN = 30,
+    /* Customers in both arms at which a confidence sequence is closest to the fixed interval. */
+    STATISTICS_SEQUENCE_CUSTOMERS = 5000,
 };
 #define STATISTICS_ALPHA       0.05
 #define STATISTICS_SPLIT_ALPHA 0.001
@@ -40,8 +42,9 @@ struct interval {
 };
 
 struct estimate {
-    bool known;  /* the denominator is not 0 */
-    bool enough; /* customers for `variance` to be used */
+    bool known;     /* the denominator is not 0 */
+    bool enough;    /* customers for `variance` to be used */
+    uint64_t count; /* of those customers */
     double value;
     double variance;
     struct interval interval;
@@ -62,6 +65,11 @@ struct comparison {
 /* Of two known estimates from separate customers. */
 struct comparison statistics_compare(const struct estimate *variant,
                                      const struct estimate *control);
+
+/* The same as a confidence sequence, which holds at every look: the sequential probability ratio
+ * test with a normal mixture (Johari, Koomen, Pekelis and Walsh, "Peeking at A/B Tests", KDD 2017). */
+struct comparison statistics_compare_sequential(const struct estimate *variant,
+                                                const struct estimate *control);
 
 /* Pearson's chi-squared test that the counts follow the shares, which are positive. It is 1 while
  * an arm expects fewer than 5. */

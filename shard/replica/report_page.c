@@ -27,7 +27,9 @@ CODEC_FRAMED(message, report_page_request, ReportPageRequest, struct report_quer
     (CHECK, in->n_tags < ATTRIBUTION_PLACEMENTS_MAX, STATUS_INVALID)
     (NUMBERS, tags, tags, tag_count, ATTRIBUTION_PLACEMENTS_MAX)
     (NUMBER, first) (NUMBER, start_ms) (NUMBER, end_ms) (NUMBER, window_ms) (BYTES, currency)
-    (NUMBER, by_placement) (NUMBER, items) (NUMBER, facts_wants) (NUMBER, facts_ms))
+    (NUMBER, by_placement) (NUMBER, items) (NUMBER, facts_wants) (NUMBER, facts_ms)
+    (NUMBER, salt) (NUMBER, holdout_percent) (NUMBERS, weights, weights, variant_count, ASSIGNMENT_VARIANTS_MAX)
+    (NUMBER, exposure_tag) (NUMBERS, cohort_starts, cohort_starts, cohort_count, COHORT_PERIODS_MAX))
 /* clang-format on */
 
 enum status report_page_request(const struct report_query *query, struct arena *arena,
@@ -39,9 +41,17 @@ enum status report_page_request(const struct report_query *query, struct arena *
 
 /* --- The shard's end ------------------------------------------------------------------- */
 
+/* When and under which variants a person had an event or, if only those count, an exposure. */
+struct sightings {
+    uint32_t arms; /* a bit for each; 0: never */
+    int64_t first_ms;
+    const struct person_part *first_part;
+};
+
 struct scan {
     struct read_job job; /* its arena has the response */
     struct report_query request;
+    struct assignment assignment;
     PB(ReportPageResponse) response;
     ProtobufCBinaryData currencies[PAGE_CURRENCIES];
     size_t cost;
@@ -49,17 +59,19 @@ struct scan {
 
     /* Of the current customer. */
     struct arena histories;
-    uint64_t hash;
     bool is_long;                /* they are the last, and the job sums them */
     struct history_copy *copies; /* of their actors */
+    struct person_part *parts;   /* one for each copy */
     size_t copy_count;
+    const struct person_part *part; /* that is being walked */
+    struct sightings seen;
     struct facts_reading facts;
     struct activity_event *events; /* newest recorded first */
     size_t event_capacity;
     uint16_t *placements;
     size_t placement_capacity;
     size_t count;
-    size_t read;
+    size_t kept[2]; /* of `count`: other events, and those of orders */
     bool truncated;
 };
 
@@ -92,46 +104,86 @@ static bool scan_currency(struct scan *scan, struct slice currency)
     return true;
 }
 
-static void scan_event(struct scan *scan, const struct customer_event *event)
+static bool scan_is_sighting(const struct scan *scan, const struct customer_event *event)
 {
-    if (event->occurred_ms < scan->request.start_ms ||
-        event->occurred_ms >= scan->request.end_ms ||
-        (event->kind == CUSTOMER_EVENT_PURCHASE &&
-         !scan_currency(scan, slice_from_string(event->price.currency)))) {
+    return scan->request.exposure_tag == 0 ||
+           ((event->kind == CUSTOMER_EVENT_IMPRESSION ||
+             event->kind == CUSTOMER_EVENT_STORE_VISIT) &&
+            assignment_tag_of(event->answer_id) == scan->request.exposure_tag);
+}
+
+/* At equal times a visitor comes before the account that it logs in to. */
+static void scan_sight(struct scan *scan, int64_t at_ms)
+{
+    struct sightings *seen = &scan->seen;
+    if (seen->arms == 0 || at_ms < seen->first_ms ||
+        (at_ms == seen->first_ms && scan->part->origin == CUSTOMER_ORIGIN_COPY)) {
+        seen->first_ms = at_ms;
+        seen->first_part = scan->part;
+    }
+    seen->arms |= scan->assignment.variant_count > 0
+                      ? 1U << assignment_arm(&scan->assignment, scan->part->variant_key)
+                      : 1;
+}
+
+static void scan_keep(struct scan *scan, const struct customer_event *event,
+                      bool of_order)
+{
+    if (scan->kept[of_order] == REPORT_EVENTS_MAX) {
+        scan->truncated = true;
         return;
     }
+    struct customer_event kept = *event;
+    kept.origin = scan->part->origin;
+    kept.sku_id = arena_slice(&scan->histories, event->sku_id);
     memory_reserve((void **)&scan->events, &scan->event_capacity, scan->count + 1,
                    sizeof *scan->events);
     memory_reserve((void **)&scan->placements, &scan->placement_capacity, scan->count + 1,
                    sizeof *scan->placements);
     scan->placements[scan->count] = scan_placement(scan, event->answer_id);
-    scan->events[scan->count++] =
-        (struct activity_event){.at_ms = event->occurred_ms,
-                                .sku_hash = event->sku_hash,
-                                .sku_id = arena_slice(&scan->histories, event->sku_id),
-                                .quantity = event->quantity > 0 ? event->quantity : 1,
-                                .price = event->price,
-                                .kind = event->kind,
-                                .hold = event->hold_id.low,
-                                .actor = (uint32_t)event->customer.low};
+    scan->events[scan->count++] = activity_event_of(&kept, 0);
+    scan->kept[of_order]++;
+}
+
+/* Of the period, events that no sum uses only show that the person was there. Earlier orders show
+ * that they belong to no cohort. */
+static void scan_event(struct scan *scan, const struct customer_event *event)
+{
+    bool purchase = event->kind == CUSTOMER_EVENT_PURCHASE;
+    bool of_order = purchase || customer_event_undoes_purchase(event->kind);
+    if (event->occurred_ms < scan->request.start_ms) {
+        if (of_order && scan->request.cohort_count > 0) {
+            scan_keep(scan, event, true);
+        }
+        return;
+    }
+    if (event->occurred_ms >= scan->request.end_ms ||
+        (purchase && !scan_currency(scan, slice_from_string(event->price.currency)))) {
+        return;
+    }
+    if (scan_is_sighting(scan, event)) {
+        scan_sight(scan, event->occurred_ms);
+    }
+    if (of_order || !uuid_is_nil(event->answer_id)) {
+        scan_keep(scan, event, of_order);
+    }
 }
 
 /* Events that were recorded earlier cannot have occurred in the period. */
 static int64_t scan_from_ms(const struct scan *scan)
 {
-    return scan->request.start_ms - CUSTOMER_CLOCK_AHEAD_MS;
+    return scan->request.cohort_count > 0
+               ? 0
+               : scan->request.start_ms - CUSTOMER_CLOCK_AHEAD_MS;
 }
 
 static bool scan_visit(void *context, const struct customer_event *event,
                        int64_t recorded_ms)
 {
     struct scan *scan = context;
-    bool early = recorded_ms < scan_from_ms(scan);
-    if (scan->read == REPORT_EVENTS_MAX || early) {
-        scan->truncated = scan->truncated || !early;
+    if (recorded_ms < scan_from_ms(scan)) {
         return false;
     }
-    scan->read++;
     scan_event(scan, event);
     return true;
 }
@@ -164,7 +216,7 @@ static void scan_items(struct scan *scan, PB(ReportCustomer) * out)
             : answered && event->kind == CUSTOMER_EVENT_IMPRESSION ? EXPOSURE_IMPRESSIONS
             : answered && event->kind == CUSTOMER_EVENT_CLICK      ? EXPOSURE_CLICKS
                                                                    : EXPOSURE_COUNTS;
-        if (what != EXPOSURE_COUNTS) {
+        if (what != EXPOSURE_COUNTS && event->at_ms >= scan->seen.first_ms) {
             out->item_ids[out->n_item_ids++] =
                 mapping_bytes(arena_slice(&scan->job.arena, event->sku_id));
             out->item_kinds[out->n_item_kinds++] = what;
@@ -184,8 +236,13 @@ static enum status scan_facts(struct scan *scan, PB(ReportCustomer) * out)
 
 static enum status scan_emit(struct scan *scan)
 {
-    const struct attribution_input input = {scan->events, scan->placements, scan->count,
-                                            scan->request.window_ms};
+    const struct attribution_input input = {.events = scan->events,
+                                            .placements = scan->placements,
+                                            .count = scan->count,
+                                            .window_ms = scan->request.window_ms,
+                                            .from_ms = scan->seen.first_ms,
+                                            .period_starts = scan->request.cohort_starts,
+                                            .period_count = scan->request.cohort_count};
     PB(ReportCustomer) *out = arena_alloc(&scan->job.arena, sizeof *out);
     struct attribution sums;
     for (size_t i = 0, j = scan->count - 1; i < scan->count; i++, j--) {
@@ -198,7 +255,9 @@ static enum status scan_emit(struct scan *scan)
     }
     attribution_sum(&input, &sums);
     souk__internal__v1__report_customer__init(out);
-    out->hash = scan->hash;
+    out->hash = scan->seen.first_part->variant_key;
+    out->mixed = __builtin_popcount(scan->seen.arms) > 1;
+    out->order_periods = sums.order_periods;
     out->total = scan_sums(scan, 0, &sums.total);
     out->placements =
         mapping_array(&scan->job.arena, scan->request.tag_count + 1, sizeof(void *));
@@ -234,12 +293,13 @@ static enum status scan_copy(const struct customer_shard *shard, struct scan *sc
                                 .now_ms = scan->request.facts_ms,
                                 .wants = scan->request.facts_wants,
                                 .as_of = true};
-    scan->hash = customer_hash(actors[0]);
+    scan->parts = arena_alloc(&scan->histories, count * sizeof *scan->parts);
     scan->copies = arena_zalloc(&scan->histories, count * sizeof *scan->copies);
     for (size_t i = 0; i < count; i++) {
         const struct person_part part = person_part_of(shard, actors[i]);
         query.customer = part.person;
         if (part.counts && part.withdrawn == 0) {
+            scan->parts[scan->copy_count] = part;
             struct history_copy *copy = &scan->copies[scan->copy_count++];
             TRY(history_copy_open(shard, actors[i], scan_from_ms(scan), &scan->histories,
                                   copy));
@@ -248,7 +308,6 @@ static enum status scan_copy(const struct customer_shard *shard, struct scan *sc
         }
     }
     if (query.wants != 0 && scan->copy_count > 0) {
-
         TRY(facts_begin(shard, NULL, &query, &scan->histories, &scan->facts));
         scan->cost += scan->facts.history.cost;
         scan->is_long = scan->is_long || history_copy_is_long(&scan->facts.history);
@@ -259,12 +318,14 @@ static enum status scan_copy(const struct customer_shard *shard, struct scan *sc
 
 static enum status scan_sum(struct scan *scan)
 {
-    scan->count = scan->read = 0;
+    scan->count = scan->kept[false] = scan->kept[true] = 0;
+    scan->seen = (struct sightings){0};
     scan->truncated = false;
     for (size_t i = 0; i < scan->copy_count; i++) {
+        scan->part = &scan->parts[i];
         TRY(history_copy_walk(&scan->copies[i], scan_visit, scan));
     }
-    return scan->count > 0 ? scan_emit(scan) : STATUS_OK;
+    return scan->seen.arms != 0 ? scan_emit(scan) : STATUS_OK;
 }
 
 static enum status scan_page(const struct customer_shard *shard, struct scan *scan)
@@ -311,14 +372,31 @@ static void scan_close(struct read_job *job)
     free(scan->placements);
 }
 
+static enum status assignment_of(const struct report_query *query, struct assignment *out)
+{
+    *out = (struct assignment){.salt = query->salt,
+                               .holdout_percent = query->holdout_percent,
+                               .variant_count = query->variant_count};
+    for (uint32_t i = 0; i < query->variant_count; i++) {
+        if (query->weights[i] == 0 || query->weights[i] > ASSIGNMENT_WEIGHT_MAX) {
+            return STATUS_INVALID;
+        }
+        out->weights[i] = query->weights[i];
+    }
+    return STATUS_OK;
+}
+
 enum status report_page_serve(const struct customer_shard *shard, struct slice request,
                               struct read_result *result)
 {
     static const struct read_job callbacks = {.run = scan_run, .close = scan_close};
     struct report_query query;
+    struct assignment assignment;
     TRY(report_page_request_from_bytes(request, result->arena, &query));
+    TRY(assignment_of(&query, &assignment));
     struct scan *scan = read_job_new(sizeof *scan, &callbacks, result);
     scan->request = query;
+    scan->assignment = assignment;
     souk__internal__v1__report_page_response__init(&scan->response);
     arena_init_scratch(&scan->histories, &scan->job.arena, NULL, 0);
     enum status status = scan_page(shard, scan);
@@ -341,7 +419,9 @@ static enum status page_customer(const PB(ReportCustomer) * in, uint32_t tag_cou
         return STATUS_CHECKSUM;
     }
     *out = (struct report_customer){
-        .hash = in->hash,
+        .variant_key = in->hash,
+        .mixed = in->mixed,
+        .order_periods = in->order_periods,
         .total = page_sums(in->total),
         .placements = mapping_array(arena, in->n_placements, sizeof *out->placements),
         .placement_count = in->n_placements,

@@ -3,7 +3,9 @@
 #ifndef SOUK_SHARD_REPLICA_REPORT_PAGE_H
 #define SOUK_SHARD_REPLICA_REPORT_PAGE_H
 
+#include "shard/experiment/assignment.h"
 #include "shard/experiment/attribution.h"
+#include "shard/experiment/cohort.h"
 #include "shard/experiment/exposure.h"
 #include "shard/insight/facts.h"
 #include "shard/replica/read_job.h"
@@ -11,7 +13,9 @@
 struct replica_query;
 
 enum {
-    REPORT_EVENTS_MAX = 20000, /* read of one customer, most recently recorded first */
+    /* Of one person: so many purchases and their corrections, and as many other events with an
+     * answer id. Those of each actor are read most recently recorded first. */
+    REPORT_EVENTS_MAX = 20000,
 };
 
 struct report_query {
@@ -26,6 +30,16 @@ struct report_query {
     bool items;
     uint32_t facts_wants; /* as of facts_ms; 0: none */
     int64_t facts_ms;
+    /* The experiment's struct assignment; no variants: there is none. */
+    uint64_t salt;
+    uint32_t holdout_percent;
+    uint32_t *weights;
+    uint32_t variant_count;
+    /* Level 3. */
+    uint32_t
+        exposure_tag; /* not 0: a person counts from their first exposure to this placement */
+    int64_t *cohort_starts; /* of the periods, ascending */
+    uint32_t cohort_count;  /* at most COHORT_PERIODS_MAX */
 };
 
 struct report_placement {
@@ -39,7 +53,9 @@ struct report_item {
 };
 
 struct report_customer {
-    uint64_t hash;
+    uint64_t variant_key;   /* of the id under which they were seen first */
+    bool mixed;             /* they were also seen in another arm */
+    uint64_t order_periods; /* as in struct attribution */
     struct attribution_sums total;
     struct report_placement *placements;
     size_t placement_count;
@@ -48,7 +64,7 @@ struct report_customer {
     struct slice facts; /* for facts_response_unpack */
 };
 
-/* The customers in [query.first, last] who have an event in the period and have withdrawn no
+/* The people in [query.first, last] who were seen in the period and have withdrawn no
  * consent. The work per page is bounded, so there may be none. */
 struct report_page {
     struct report_customer *customers;

@@ -99,10 +99,13 @@ def keeps_customers_out_of_the_address(page):
 
 def shows_experiment_results(page):
     page.wait_for("#experiments .good", "significant")
-    assert len(page.texts("#experiments svg.lift.good")) == 2  # conversion and revenue
+    assert len(page.texts("#experiments svg.lift.good")) == 3  # conversion, and revenue raw and capped
     assert any(cell.startswith("100.00%") for cell in page.texts("#experiments td"))
     page.submit("experiments", exposure="brand")
     page.wait_for("#experiments td", IMAGE)
+    page.submit("experiments", experiment="", retention="week")
+    page.wait_for("#experiments th", "First order")
+    page.submit("experiments", experiment="home", retention="")
     assert "experiment=home" in page.evaluate("location.href")
 
 

@@ -10,7 +10,8 @@
 
 enum {
     REPORT_DEADLINE_MS = 60000,
-    REPORT_COLUMNS_MAX = 10,
+    REPORT_COHORT_PERIODS_MAX = 12, /* in the table */
+    REPORT_COLUMNS_MAX = 3 + REPORT_COHORT_PERIODS_MAX,
 };
 
 static const struct metric {
@@ -23,7 +24,11 @@ static const struct metric {
     {"conversion", "conversion", 100, "%"},
     {"order_value", "order value", 1, ""},
     {"revenue_per_customer", "revenue per customer", 1, ""},
+    {"capped_revenue_per_customer", "capped revenue", 1, ""},
 };
+
+static const char *const cohort_columns[REPORT_COHORT_PERIODS_MAX] = {
+    "+1", "+2", "+3", "+4", "+5", "+6", "+7", "+8", "+9", "+10", "+11", "+12"};
 
 static double number_at(const json_t *object, const char *key)
 {
@@ -79,9 +84,10 @@ static void print_counts(struct cli *cli, const json_t *rows)
 }
 
 static void add_comparison(json_t *line, const json_t *versus,
-                           const struct metric *metric)
+                           const struct metric *metric, bool sequential)
 {
-    const json_t *lift_interval = json_object_get(versus, "lift_interval");
+    const json_t *test = sequential ? json_object_get(versus, "sequential") : versus;
+    const json_t *lift_interval = json_object_get(test, "lift_interval");
     if (json_is_number(json_object_get(versus, "lift"))) {
         json_object_set_new(line, "lift",
                             json_sprintf("%+.1f%%", 100 * number_at(versus, "lift")));
@@ -96,18 +102,19 @@ static void add_comparison(json_t *line, const json_t *versus,
                                          100 * number_at(lift_interval, "lower"),
                                          100 * number_at(lift_interval, "upper")));
     }
-    if (json_is_number(json_object_get(versus, "p_value"))) {
-        double p_value = number_at(versus, "p_value");
+    if (json_is_number(json_object_get(test, "p_value"))) {
+        double p_value = number_at(test, "p_value");
         json_object_set_new(
             line, "p",
             json_sprintf(
                 "%s%.3f%s", p_value < 0.001 ? "<" : "", p_value < 0.001 ? 0.001 : p_value,
-                json_is_true(json_object_get(versus, "significant")) ? " significant"
-                                                                     : ""));
+                json_is_true(json_object_get(test, "significant")) ? " significant"
+                                                                   : ""));
     }
 }
 
-static json_t *estimate_line(const json_t *row, const struct metric *metric)
+static json_t *estimate_line(const json_t *row, const struct metric *metric,
+                             bool sequential)
 {
     const json_t *estimate = json_object_get(row, metric->key);
     const json_t *interval = json_object_get(estimate, "interval");
@@ -124,19 +131,36 @@ static json_t *estimate_line(const json_t *row, const struct metric *metric)
                            metric->scale * number_at(interval, "lower"), metric->unit,
                            metric->scale * number_at(interval, "upper"), metric->unit)
             : json_string("too little data"));
-    add_comparison(line, json_object_get(estimate, "versus_control"), metric);
+    add_comparison(line, json_object_get(estimate, "versus_control"), metric, sequential);
     return line;
+}
+
+/* A server of release 0.2 sends none. */
+static bool report_has_sequential(const json_t *rows)
+{
+    for (size_t m = 0; m < sizeof metrics / sizeof metrics[0]; m++) {
+        for (size_t i = 0; i < json_array_size(rows); i++) {
+            const json_t *estimate =
+                json_object_get(json_array_get(rows, i), metrics[m].key);
+            if (json_is_object(json_object_get(
+                    json_object_get(estimate, "versus_control"), "sequential"))) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 static void print_estimates(struct cli *cli, const json_t *rows)
 {
-    static const struct output_column columns[] = {
+    bool sequential = !cli_switch(cli, "fixed-horizon") && report_has_sequential(rows);
+    const struct output_column columns[] = {
         {"METRIC", "metric", false},
         KEY_COLUMNS,
         {"VALUE", "value", true},
         {"95% INTERVAL", "interval", false},
         {"VS CONTROL", "lift", true},
-        {"95% INTERVAL", "lift_interval", false},
+        {sequential ? "95% SEQUENTIAL" : "95% INTERVAL", "lift_interval", false},
         {"P", "p", false},
         {NULL, NULL, false}};
     json_t *lines = json_array();
@@ -144,7 +168,7 @@ static void print_estimates(struct cli *cli, const json_t *rows)
         for (size_t i = 0; i < json_array_size(rows); i++) {
             const json_t *row = json_array_get(rows, i);
             if (json_is_object(json_object_get(row, metrics[m].key))) {
-                json_array_append_new(lines, estimate_line(row, &metrics[m]));
+                json_array_append_new(lines, estimate_line(row, &metrics[m], sequential));
             }
         }
     }
@@ -177,6 +201,42 @@ static void print_exposure(struct cli *cli, const json_t *rows, bool brands)
     print_table(cli, columns, lines);
 }
 
+static json_t *cohort_line(const json_t *cohort)
+{
+    const json_t *periods = json_object_get(cohort, "periods");
+    json_t *line = json_deep_copy(cohort);
+    json_object_set_new(line, "start_time",
+                        json_sprintf("%.10s", field_text(cohort, "start_time")));
+    for (size_t i = 0; i < json_array_size(periods) && i < REPORT_COHORT_PERIODS_MAX;
+         i++) {
+        const json_t *period = json_array_get(periods, i);
+        json_object_set_new(line, cohort_columns[i],
+                            json_sprintf(json_is_true(json_object_get(period, "partial"))
+                                             ? "(%.1f%%)"
+                                             : "%.1f%%",
+                                         100 * number_at(period, "retention")));
+    }
+    return line;
+}
+
+static void print_cohorts(struct cli *cli, const json_t *cohorts)
+{
+    struct output_column columns[REPORT_COLUMNS_MAX + 1] = {
+        {"FIRST ORDER", "start_time", false},
+        {"VARIANT", "variant", false},
+        {"CUSTOMERS", "customers", true}};
+    struct output_column *periods =
+        &columns[REPORT_COLUMNS_MAX - REPORT_COHORT_PERIODS_MAX];
+    json_t *lines = json_array();
+    for (size_t i = 0; i < REPORT_COHORT_PERIODS_MAX; i++) {
+        periods[i] = (struct output_column){cohort_columns[i], cohort_columns[i], true};
+    }
+    for (size_t i = 0; i < json_array_size(cohorts); i++) {
+        json_array_append_new(lines, cohort_line(json_array_get(cohorts, i)));
+    }
+    print_table(cli, columns, lines);
+}
+
 static void print_report(struct cli *cli, const json_t *report, bool brands)
 {
     const json_t *rows = json_object_get(report, "rows");
@@ -196,10 +256,23 @@ static void print_report(struct cli *cli, const json_t *report, bool brands)
                                              : "as configured",
                                          number_at(ratio, "p_value")));
     }
+    if (number_at(report, "mixed_customers") > 0) {
+        json_object_set_new(
+            head, "mixed",
+            json_sprintf("%.0f seen in several variants; each counts in the first",
+                         number_at(report, "mixed_customers")));
+    }
+    if (number_at(report, "capped_customers") > 0) {
+        json_object_set_new(head, "revenue_cap",
+                            json_sprintf("%.2f per customer; %.0f above it",
+                                         number_at(report, "revenue_cap"),
+                                         number_at(report, "capped_customers")));
+    }
     output_object(&cli->output, head);
     print_counts(cli, rows);
     print_estimates(cli, rows);
     print_exposure(cli, json_object_get(report, "exposure"), brands);
+    print_cohorts(cli, json_object_get(report, "cohorts"));
     if (json_array_size(rows) == 0) {
         (void)fflush(cli->output.data);
         (void)fputs("souk: no events to report; --since chooses the period, and --by "
@@ -219,6 +292,12 @@ static void report_warn(const json_t *report)
                     "check that every variant records page views\n",
                     stderr);
     }
+    if (json_is_true(json_object_get(report, "holdout_unexposed"))) {
+        (void)fputs("souk: warning: the holdout has no exposures and is left out; record "
+                    "a store_visit "
+                    "with the answer_id wherever the placement would have been shown\n",
+                    stderr);
+    }
     if (number_at(report, "coverage") < 1) {
         (void)fprintf(stderr,
                       "souk: warning: this is a random sample of %.3g%% of the "
@@ -227,10 +306,10 @@ static void report_warn(const json_t *report)
                       100 * number_at(report, "coverage"));
     }
     if (number_at(report, "truncated_customers") > 0) {
-        (void)fprintf(
-            stderr,
-            "souk: warning: of %.0f customers, only the newest 20,000 events count\n",
-            number_at(report, "truncated_customers"));
+        (void)fprintf(stderr,
+                      "souk: warning: of %.0f customers, only 20,000 purchases or 20,000 "
+                      "impressions and clicks count\n",
+                      number_at(report, "truncated_customers"));
     }
 }
 
@@ -270,16 +349,52 @@ static bool report_option_by(struct cli *cli, json_t *request)
     return valid;
 }
 
+static bool report_option_retention(struct cli *cli, json_t *request)
+{
+    static const char *const units[][2] = {{"day", "RETENTION_PERIOD_DAY"},
+                                           {"week", "RETENTION_PERIOD_WEEK"},
+                                           {"month", "RETENTION_PERIOD_MONTH"}};
+    const char *text = cli_option(cli, "retention");
+    for (size_t i = 0; text != NULL && i < sizeof units / sizeof units[0]; i++) {
+        if (strcmp(text, units[i][0]) == 0) {
+            output_text(request, "retention", units[i][1]);
+            return true;
+        }
+    }
+    if (text != NULL) {
+        cli_usage(cli, "--retention is day, week or month, not '%s'", text);
+    }
+    return text == NULL;
+}
+
+/* The option that a node of release 0.2 has ignored; NULL: none. */
+static const char *report_ignored_option(const struct cli *cli, const json_t *report)
+{
+    if (cli_switch(cli, "exposed") &&
+        !json_is_true(json_object_get(report, "exposed_only"))) {
+        return "exposed";
+    }
+    if (cli_option(cli, "revenue-cap") != NULL && number_at(report, "revenue_cap") <= 0) {
+        return "revenue-cap";
+    }
+    return cli_option(cli, "retention") != NULL &&
+                   strcmp(field_text(report, "retention"),
+                          "RETENTION_PERIOD_UNSPECIFIED") == 0
+               ? "retention"
+               : NULL;
+}
+
 enum command_exit cli_report(struct cli *cli)
 {
     const char *exposure = cli_option(cli, "exposure");
     bool brands = exposure != NULL && strcmp(exposure, "brand") == 0;
-    int64_t days = 0;
+    int64_t days = 0, cap = 0;
     json_t *report;
     if (exposure != NULL && !brands && strcmp(exposure, "category") != 0) {
         return cli_usage(cli, "--exposure is brand or category, not '%s'", exposure);
     }
-    if (!cli_option_number(cli, "attribution-days", 1, 90, &days)) {
+    if (!cli_option_number(cli, "attribution-days", 1, 90, &days) ||
+        !cli_option_number(cli, "revenue-cap", 1, INT64_MAX, &cap)) {
         return COMMAND_USAGE;
     }
     json_t *request =
@@ -291,7 +406,10 @@ enum command_exit cli_report(struct cli *cli)
     if (request == NULL) {
         return cli_usage(cli, "EXPERIMENT and CODE must be valid UTF-8");
     }
-    if (!report_option_by(cli, request) ||
+    json_object_set_new(request, "exposed_only",
+                        json_boolean(cli_switch(cli, "exposed")));
+    json_object_set_new(request, "revenue_cap", json_real((double)cap));
+    if (!report_option_by(cli, request) || !report_option_retention(cli, request) ||
         !report_option_time(cli, "since", request, "start_time") ||
         !report_option_time(cli, "until", request, "end_time")) {
         json_decref(request);
@@ -304,6 +422,12 @@ enum command_exit cli_report(struct cli *cli)
         cli_rpc(cli, "ExperimentService/GetReport", request, &report);
     if (result != COMMAND_OK) {
         return result;
+    }
+    const char *ignored = report_ignored_option(cli, report);
+    if (ignored != NULL) {
+        json_decref(report);
+        return cli_problem(cli, "this node's release does not know --%s; upgrade it",
+                           ignored);
     }
     if (cli->output.format == OUTPUT_TABLE) {
         print_report(cli, report, brands);

@@ -25,6 +25,9 @@ struct report_call {
     struct report_query query;
     uint32_t tags[ATTRIBUTION_PLACEMENTS_MAX];
     const char *placements[ATTRIBUTION_PLACEMENTS_MAX];
+    struct assignment assignment;
+    int64_t cohort_starts[COHORT_PERIODS_MAX];
+    bool cohort_partial; /* the last period is not over */
 
     struct shard_request asked;
     struct arena arena; /* of one page */
@@ -34,7 +37,9 @@ struct report_call {
 
     struct report report;
     struct exposure exposure;
+    struct cohorts *cohorts; /* by arm; NULL: not wanted */
     uint64_t arm_customers[ASSIGNMENT_ARMS_MAX];
+    uint64_t mixed;
     char currency[4];
     uint64_t truncated;
     double coverage;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a GetReportRequest asks of the customer shards. */
+#include <math.h>
 #include <string.h>
 
 #include "server/service/experiment/report_call.h"
@@ -11,12 +12,36 @@
 
 enum {
     PERIOD_DAYS = 30,
+    RETENTION_PERIODS = 12,
     ATTRIBUTION_DAYS = 7,
     ATTRIBUTION_DAYS_MAX = 90,
 };
 
 _Static_assert(PLACEMENTS + NAMED_PLACEMENTS_MAX < ATTRIBUTION_PLACEMENTS_MAX,
                "every placement has a tag");
+
+/* `last_ms` is the end of the report's period, or now. */
+static enum status intake_cohorts(struct report_call *call, int64_t last_ms,
+                                  struct problem *problem)
+{
+    const enum cohort_unit unit = (enum cohort_unit)call->request->retention;
+    struct report_query *query = &call->query;
+    int64_t start_ms = query->start_ms;
+    query->cohort_starts = call->cohort_starts;
+    do {
+        if (query->cohort_count == COHORT_PERIODS_MAX) {
+            return problem_set(
+                problem, STATUS_INVALID, "retention",
+                "retention: the report spans more than %d such periods; choose "
+                "longer ones, or a later start_time",
+                COHORT_PERIODS_MAX);
+        }
+        call->cohort_starts[query->cohort_count++] = start_ms;
+        start_ms = cohort_period_start(unit, start_ms, 1);
+    } while (start_ms < last_ms);
+    call->cohort_partial = start_ms > last_ms;
+    return STATUS_OK;
+}
 
 static enum status intake_period(struct report_call *call, struct problem *problem)
 {
@@ -29,8 +54,13 @@ static enum status intake_period(struct report_call *call, struct problem *probl
         TRY(check_time("end_time", request->end_time, &query->end_ms, problem));
     }
     int64_t last_ms = query->end_ms < now_ms ? query->end_ms : now_ms;
-    query->start_ms =
-        experiment != NULL ? experiment->start_ms : last_ms - PERIOD_DAYS * DAY_MS;
+    bool cohorts =
+        request->retention != SOUK__V1__RETENTION_PERIOD__RETENTION_PERIOD_UNSPECIFIED;
+    query->start_ms = experiment != NULL ? experiment->start_ms
+                      : cohorts
+                          ? cohort_period_start((enum cohort_unit)request->retention,
+                                                last_ms - 1, 1 - RETENTION_PERIODS)
+                          : last_ms - PERIOD_DAYS * DAY_MS;
     if (request->start_time != NULL) {
         TRY(check_time("start_time", request->start_time, &query->start_ms, problem));
     }
@@ -48,7 +78,56 @@ static enum status intake_period(struct report_call *call, struct problem *probl
     }
     /* A segment that a variant can move customers into would bias the comparison. */
     query->facts_ms = experiment != NULL ? experiment->start_ms - 1 : last_ms;
-    return STATUS_OK;
+    return cohorts ? intake_cohorts(call, query->end_ms < now_ms ? query->end_ms : now_ms,
+                                    problem)
+                   : STATUS_OK;
+}
+
+static enum status intake_experiment(struct report_call *call, struct problem *problem)
+{
+    const Souk__V1__GetReportRequest *request = call->request;
+    struct report_query *query = &call->query;
+    call->experiment = experiments_find(call->document, request->experiment);
+    if (request->experiment[0] != '\0' && call->experiment == NULL) {
+        return problem_set(problem, STATUS_NOT_FOUND, "experiment",
+                           "the merchandising document has no experiment '%.64s'",
+                           request->experiment);
+    }
+    if (call->experiment != NULL) {
+        call->assignment = call->experiment->assignment;
+        query->salt = call->assignment.salt;
+        query->holdout_percent = call->assignment.holdout_percent;
+        query->weights = call->assignment.weights;
+        query->variant_count = call->assignment.variant_count;
+    }
+    if (!request->exposed_only) {
+        return STATUS_OK;
+    }
+    if (call->experiment == NULL || call->experiment->placement == NULL) {
+        return problem_set(problem, STATUS_INVALID, "exposed_only",
+                           "exposed_only: needs an experiment that has a placement");
+    }
+    query->exposure_tag = assignment_tag(call->experiment->placement->placement.name);
+    return service_require_level(call->edge.service, FEATURE_LEVEL_3, "exposed_only",
+                                 problem);
+}
+
+static enum status intake_metrics(const struct report_call *call, struct problem *problem)
+{
+    const Souk__V1__GetReportRequest *request = call->request;
+    if (!isfinite(request->revenue_cap) || request->revenue_cap < 0) {
+        return problem_set(
+            problem, STATUS_INVALID, "revenue_cap",
+            "revenue_cap: must be a positive amount, or 0 for the default");
+    }
+    if ((unsigned)request->retention > COHORT_MONTH) {
+        return problem_set(problem, STATUS_INVALID, "retention",
+                           "retention: must be DAY, WEEK or MONTH");
+    }
+    return request->retention != SOUK__V1__RETENTION_PERIOD__RETENTION_PERIOD_UNSPECIFIED
+               ? service_require_level(call->edge.service, FEATURE_LEVEL_3, "retention",
+                                       problem)
+               : STATUS_OK;
 }
 
 static void intake_placements(struct report_call *call)
@@ -72,12 +151,8 @@ enum status report_intake(struct report_call *call, struct problem *problem)
     const Souk__V1__GetReportRequest *request = call->request;
     struct report_query *query = &call->query;
     TRY(service_require_level(call->edge.service, FEATURE_LEVEL_2, "GetReport", problem));
-    call->experiment = experiments_find(call->document, request->experiment);
-    if (request->experiment[0] != '\0' && call->experiment == NULL) {
-        return problem_set(problem, STATUS_NOT_FOUND, "experiment",
-                           "the merchandising document has no experiment '%.64s'",
-                           request->experiment);
-    }
+    TRY(intake_experiment(call, problem));
+    TRY(intake_metrics(call, problem));
     if (request->attribution_days < 0 ||
         request->attribution_days > ATTRIBUTION_DAYS_MAX) {
         return problem_set(problem, STATUS_INVALID, "attribution_days",

@@ -34,8 +34,23 @@ static Souk__V1__ConfidenceInterval *report_interval(struct reply *reply,
     return out;
 }
 
-static Souk__V1__Comparison *report_comparison(struct reply *reply, struct comparison in)
+static Souk__V1__SequentialComparison *report_sequential(struct reply *reply,
+                                                         struct comparison in)
 {
+    Souk__V1__SequentialComparison *out = reply_alloc(reply, sizeof *out);
+    souk__v1__sequential_comparison__init(out);
+    out->interval = report_interval(reply, in.interval);
+    out->lift_interval = report_interval(reply, in.lift_interval);
+    out->p_value = in.p_value;
+    out->significant = in.p_value < STATISTICS_ALPHA;
+    return out;
+}
+
+static Souk__V1__Comparison *report_comparison(struct reply *reply,
+                                               const struct estimate *variant,
+                                               const struct estimate *control)
+{
+    const struct comparison in = statistics_compare(variant, control);
     Souk__V1__Comparison *out = reply_alloc(reply, sizeof *out);
     souk__v1__comparison__init(out);
     out->difference = in.difference;
@@ -49,6 +64,8 @@ static Souk__V1__Comparison *report_comparison(struct reply *reply, struct compa
         out->_p_value_case = SOUK__V1__COMPARISON___P_VALUE_P_VALUE;
         out->p_value = in.p_value;
         out->significant = in.p_value < STATISTICS_ALPHA;
+        out->sequential =
+            report_sequential(reply, statistics_compare_sequential(variant, control));
     }
     return out;
 }
@@ -59,9 +76,10 @@ static Souk__V1__Estimate *report_metric(const struct report_call *call,
                                          enum report_metric metric)
 {
     const struct report_row *control_row = report_control(&call->report, row);
-    struct estimate estimate = report_estimate(row, metric);
-    struct estimate control =
-        control_row != NULL ? report_estimate(control_row, metric) : (struct estimate){0};
+    struct estimate estimate = report_estimate(&call->report, row, metric);
+    struct estimate control = control_row != NULL
+                                  ? report_estimate(&call->report, control_row, metric)
+                                  : (struct estimate){0};
     if (!estimate.known) {
         return NULL;
     }
@@ -70,8 +88,7 @@ static Souk__V1__Estimate *report_metric(const struct report_call *call,
     out->value = estimate.value;
     out->interval = report_interval(reply, estimate.interval);
     if (control.known) {
-        out->versus_control =
-            report_comparison(reply, statistics_compare(&estimate, &control));
+        out->versus_control = report_comparison(reply, &estimate, &control);
     }
     return out;
 }
@@ -105,14 +122,25 @@ static void report_fill_row(const struct report_call *call, struct reply *reply,
         out->order_value = report_metric(call, reply, row, REPORT_ORDER_VALUE);
         out->revenue_per_customer =
             report_metric(call, reply, row, REPORT_REVENUE_PER_CUSTOMER);
+        out->capped_revenue_per_customer =
+            report_metric(call, reply, row, REPORT_CAPPED_REVENUE_PER_CUSTOMER);
     }
+}
+
+static bool report_holdout_unexposed(const struct report_call *call)
+{
+    return call->request->exposed_only && call->assignment.holdout_percent > 0 &&
+           call->arm_customers[call->assignment.variant_count] == 0;
 }
 
 static Souk__V1__SampleRatio *report_sample_ratio(const struct report_call *call,
                                                   struct reply *reply)
 {
     Souk__V1__SampleRatio *out = reply_alloc(reply, sizeof *out);
-    uint32_t count = call->report.size.arm;
+    struct assignment assignment = call->assignment;
+    assignment.holdout_percent =
+        report_holdout_unexposed(call) ? 0 : assignment.holdout_percent;
+    uint32_t count = assignment_arm_count(&assignment);
     double shares[ASSIGNMENT_ARMS_MAX] = {0};
     souk__v1__sample_ratio__init(out);
     out->variants = (void *)reply_array(reply, count, sizeof **out->variants);
@@ -122,8 +150,7 @@ static Souk__V1__SampleRatio *report_sample_ratio(const struct report_call *call
         souk__v1__variant_share__init(share);
         share->variant = report_arm_name(call, reply, arm);
         share->customers = call->arm_customers[arm];
-        share->expected_share = shares[arm] =
-            assignment_share(&call->experiment->assignment, arm);
+        share->expected_share = shares[arm] = assignment_share(&assignment, arm);
     }
     out->p_value = statistics_split_p_value(call->arm_customers, shares, count);
     out->mismatch = out->p_value < STATISTICS_SPLIT_ALPHA;
@@ -162,6 +189,41 @@ static void report_fill_exposure(const struct report_call *call, struct reply *r
     }
 }
 
+static void report_fill_cohort(const struct report_call *call, struct reply *reply,
+                               uint32_t arm, uint32_t first, Souk__V1__Cohort *out)
+{
+    const uint64_t *buyers = call->cohorts[arm].buyers[first];
+    uint32_t count = call->query.cohort_count;
+    souk__v1__cohort__init(out);
+    out->start_time = reply_time(reply, call->cohort_starts[first]);
+    out->variant = report_arm_name(call, reply, arm);
+    out->customers = buyers[first];
+    out->periods = (void *)reply_array(reply, count - first - 1, sizeof **out->periods);
+    for (uint32_t i = first + 1; i < count; i++) {
+        Souk__V1__CohortPeriod *period = out->periods[out->n_periods++];
+        souk__v1__cohort_period__init(period);
+        period->buyers = buyers[i];
+        period->retention = (double)buyers[i] / (double)buyers[first];
+        period->partial = call->cohort_partial && i + 1 == count;
+    }
+}
+
+static void report_fill_cohorts(const struct report_call *call, struct reply *reply,
+                                Souk__V1__GetReportResponse *response)
+{
+    response->cohorts = (void *)reply_array(
+        reply, (size_t)call->report.size.arm * call->query.cohort_count,
+        sizeof **response->cohorts);
+    for (uint32_t first = 0; first < call->query.cohort_count; first++) {
+        for (uint32_t arm = 0; arm < call->report.size.arm; arm++) {
+            if (call->cohorts[arm].buyers[first][first] > 0) {
+                report_fill_cohort(call, reply, arm, first,
+                                   response->cohorts[response->n_cohorts++]);
+            }
+        }
+    }
+}
+
 void report_reply(struct report_call *call)
 {
     Souk__V1__GetReportResponse response = SOUK__V1__GET_REPORT_RESPONSE__INIT;
@@ -178,11 +240,18 @@ void report_reply(struct report_call *call)
         response.sample_ratio = report_sample_ratio(call, &reply);
     }
     report_fill_exposure(call, &reply, &response);
+    report_fill_cohorts(call, &reply, &response);
     response.start_time = reply_time(&reply, call->query.start_ms);
     response.end_time =
         reply_time(&reply, call->query.end_ms < INT64_MAX ? call->query.end_ms : 0);
     response.currency = call->currency;
     response.coverage = call->coverage;
     response.truncated_customers = call->truncated;
+    response.exposed_only = call->request->exposed_only;
+    response.retention = call->request->retention;
+    response.mixed_customers = call->mixed;
+    response.revenue_cap = report_cap(&call->report);
+    response.capped_customers = report_capped_customers(&call->report);
+    response.holdout_unexposed = report_holdout_unexposed(call);
     souk__v1__experiment_service__get_report__reply(call->edge.rpc, &response);
 }

@@ -26,6 +26,7 @@ static void report_free(struct report_call *call)
     sku_cache_close(&call->skus);
     report_close(&call->report);
     exposure_close(&call->exposure);
+    free(call->cohorts);
     free(call);
     atomic_fetch_sub(&reports_running, 1);
 }
@@ -90,10 +91,16 @@ static enum status report_add_page(struct report_call *call, struct problem *pro
     for (size_t i = 0; i < call->page.count; i++) {
         const struct report_customer *customer = &call->page.customers[i];
         const struct report_key key = {
-            .arm = call->experiment != NULL
-                       ? assignment_arm(&call->experiment->assignment, customer->hash)
-                       : 0};
+            .arm =
+                call->experiment != NULL
+                    ? assignment_arm(&call->experiment->assignment, customer->variant_key)
+                    : 0};
         call->arm_customers[key.arm]++;
+        call->mixed += customer->mixed;
+        report_add_customer(&call->report, &customer->total);
+        if (call->cohorts != NULL) {
+            cohorts_add(&call->cohorts[key.arm], customer->order_periods);
+        }
         if (!(call->request->by_segment
                   ? report_add_segments(call, customer, &call->segments[i], key)
                   : report_add_rows(call, customer, key))) {
@@ -248,7 +255,11 @@ void report_get(struct rpc_call *rpc, const Souk__V1__GetReportRequest *request,
                 .segment = request->by_segment ? call->document->segment_count + 1 : 1,
                 .arm = call->experiment != NULL
                            ? assignment_arm_count(&call->experiment->assignment)
-                           : 1});
+                           : 1},
+            request->revenue_cap);
+        if (call->query.cohort_count > 0) {
+            call->cohorts = memory_zalloc(call->report.size.arm * sizeof *call->cohorts);
+        }
         report_ask(call);
     }
 }

@@ -17,12 +17,20 @@ struct step {
     uint16_t placement;
 };
 
-static struct attribution sum(const struct step *steps, size_t size)
+/* `holds` has one for each step, or is NULL. A period lasts 100 minutes. */
+static struct attribution sum_from(const struct step *steps, size_t size,
+                                   const uint64_t *holds, int64_t from_minute)
 {
     struct activity_event events[STEPS_MAX];
     uint16_t placements[STEPS_MAX];
-    struct attribution_input input = {events, placements, size / sizeof *steps,
-                                      INT64_C(60000) * WINDOW_MINUTES};
+    static const int64_t starts[] = {0, 6000000, 12000000, 18000000};
+    struct attribution_input input = {events,
+                                      placements,
+                                      size / sizeof *steps,
+                                      INT64_C(60000) * WINDOW_MINUTES,
+                                      from_minute * 60000,
+                                      starts,
+                                      4};
     struct attribution out;
     for (uint32_t i = 0; i < input.count; i++) {
         events[i] = (struct activity_event){.at_ms = steps[i].minute * 60000,
@@ -30,11 +38,17 @@ static struct attribution sum(const struct step *steps, size_t size)
                                             .quantity = 1,
                                             .price = {"EUR", steps[i].sku, 0},
                                             .kind = steps[i].kind,
+                                            .hold = holds != NULL ? holds[i] : 0,
                                             .order = i};
         placements[i] = steps[i].placement;
     }
     attribution_sum(&input, &out);
     return out;
+}
+
+static struct attribution sum(const struct step *steps, size_t size)
+{
+    return sum_from(steps, size, NULL, 0);
 }
 
 static int64_t units(struct attribution_sums sums)
@@ -78,6 +92,35 @@ TEST(attribution, a_pause_starts_an_order_and_a_return_takes_one_back)
     EXPECT_EQ(found.total.orders, 2);
     EXPECT_EQ(units(found.total), 7);
     EXPECT_EQ(found.placements[0].orders, 0);
+}
+
+TEST(attribution, a_hold_is_one_order_whenever_its_lines_were_bought)
+{
+    const struct step steps[] = {
+        {0, 1, CUSTOMER_EVENT_PURCHASE, 0},       {1, 2, CUSTOMER_EVENT_PURCHASE, 0},
+        {2, 4, CUSTOMER_EVENT_PURCHASE, NONE},    {150, 8, CUSTOMER_EVENT_PURCHASE, 0},
+        {250, 16, CUSTOMER_EVENT_PURCHASE, NONE}, {260, 16, CUSTOMER_EVENT_CANCEL, NONE},
+        {350, 32, CUSTOMER_EVENT_PURCHASE, NONE}};
+    const uint64_t holds[] = {7, 8, 0, 7, 9, 9, 10};
+    struct attribution found = sum_from(steps, sizeof steps, holds, 0);
+    EXPECT_EQ(found.total.orders, 4);
+    EXPECT_EQ(found.placements[0].orders, 2);
+    EXPECT_EQ(units(found.total), 47);
+    EXPECT_EQ(found.order_periods, 1U << 0 | 1U << 3);
+}
+
+TEST(attribution,
+     an_earlier_order_keeps_a_customer_out_of_the_cohorts_unless_it_was_undone)
+{
+    const struct step steps[] = {{0, 1, CUSTOMER_EVENT_PURCHASE, NONE},
+                                 {5, 2, CUSTOMER_EVENT_CLICK, 0},
+                                 {150, 2, CUSTOMER_EVENT_PURCHASE, NONE},
+                                 {160, 1, CUSTOMER_EVENT_RETURN, NONE}};
+    struct attribution found = sum_from(steps, sizeof steps - sizeof *steps, NULL, 100);
+    EXPECT(found.total.orders == 1 && units(found.total) == 2 &&
+           found.order_periods == 0);
+    EXPECT(found.total.clicks == 0 && !found.touched[0]);
+    EXPECT_EQ(sum_from(steps, sizeof steps, NULL, 100).order_periods, 1U << 1);
 }
 
 TEST(exposure, a_group_that_sells_but_is_never_shown_stays_in_the_list)

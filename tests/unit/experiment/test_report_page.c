@@ -6,7 +6,7 @@
 #include "tests/unit/customer/world.h"
 
 struct totals {
-    uint64_t pages, customers, clicks, largest_page, truncated;
+    uint64_t pages, customers, clicks, largest_page, truncated, orders;
 };
 
 static struct totals walk(struct world *world, int64_t start_ms)
@@ -29,11 +29,15 @@ static struct totals walk(struct world *world, int64_t start_ms)
         EXPECT_OK(report_page_read(&query, response, &world->arena, &page));
         for (size_t i = 0; i < page.count; i++) {
             clicks += page.customers[i].total.clicks;
+            totals.orders += page.customers[i].total.orders;
         }
-        totals = (struct totals){
-            totals.pages + 1, totals.customers + page.count, totals.clicks + clicks,
-            clicks > totals.largest_page ? clicks : totals.largest_page,
-            totals.truncated + page.truncated};
+        totals =
+            (struct totals){totals.pages + 1,
+                            totals.customers + page.count,
+                            totals.clicks + clicks,
+                            clicks > totals.largest_page ? clicks : totals.largest_page,
+                            totals.truncated + page.truncated,
+                            totals.orders};
     }
     return totals;
 }
@@ -83,16 +87,23 @@ TEST(report_page, bounded_pages_meet_every_customer_once_stored_or_not)
     world_close(&world);
 }
 
-TEST(report_page, a_history_beyond_the_limit_is_cut_and_reported)
+TEST(report_page, a_history_beyond_the_limit_is_cut_and_reported_and_keeps_its_purchases)
 {
     struct world world;
     world_open(&world);
     customer_set_feature_level(world.shard, FEATURE_LEVEL_2);
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    const struct customer_event purchase =
+        event_make(&arena, 1, CUSTOMER_EVENT_PURCHASE, 1, world.log_ms);
+    EXPECT_OK(world_event(&world, &purchase).status);
+    arena_close(&arena);
     for (unsigned batch = 0; batch <= REPORT_EVENTS_MAX / 100; batch++) {
         EXPECT_OK(click(&world, 1, 100));
         world_flush(&world);
     }
     struct totals all = walk(&world, 0);
     EXPECT(all.clicks == REPORT_EVENTS_MAX && all.truncated == 1);
+    EXPECT_EQ(all.orders, 1);
     world_close(&world);
 }

@@ -7,14 +7,20 @@
 static const struct command rows[] = {
     {"report", "[EXPERIMENT]", 0, 1, "show click-through, conversion, order value and revenue",
      "Reads the events of the last 30 days, or of an experiment, whose variants it compares with\n"
-     "the control. Intervals are 95%, by customer. Record impressions and clicks with the answer_id\n"
-     "of their recommendation. If the deadline (here 60s) is too short, a random sample is reported.\n",
-     "  souk report --by placement\n  souk report home-page --by segment --exposure brand\n",
+     "the control. Intervals are 95%, by person, and those against the control hold however often\n"
+     "you look. Record impressions and clicks with the answer_id of their recommendation.\n"
+     "If the deadline (here 60s) is too short, a random sample is reported.\n",
+     "  souk report --by placement\n  souk report home-page --by segment --exposure brand\n"
+     "  souk report home-page --exposed\n  souk report --retention month\n",
      {{"by", "WHAT,...", "divide the rows by placement, segment or both"},
       {"exposure", "GROUP", "also show impressions and purchases by brand or category"},
       {"since", "TIME", "start of the period, in UTC"}, {"until", "TIME", "end of the period (open)"},
       {"currency", "CODE", "leave out purchases in other currencies"},
-      {"attribution-days", "N", "days from a click to a purchase that it is credited with (7)"}}, cli_report},
+      {"attribution-days", "N", "days from a click to a purchase that it is credited with (7)"},
+      {"exposed", NULL, "count only those who saw the experiment's placement, from then on"},
+      {"fixed-horizon", NULL, "show the narrower intervals that hold for one look at a planned end"},
+      {"revenue-cap", "AMOUNT", "most that a customer adds to capped revenue (about the 99th percentile)"},
+      {"retention", "PERIOD", "also show repeat orders by day, week or month of the first order"}}, cli_report},
     {"experiment", "", 0, 0, "look at A/B experiments; souk apply defines them", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"experiment variant", "ID...", 1, 200, "show which variant of each running experiment a customer is in",
      "A customer who has withdrawn consent to personalization is in none.\n",
