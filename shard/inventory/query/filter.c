@@ -551,13 +551,26 @@ static bool filter_foreign(enum filter_compare compare)
     return compare == FILTER_NOT_EQUAL || compare == FILTER_PRESENT;
 }
 
+/* A number that was stored as text, as imports do. Decimals beyond the ninth are dropped. */
+static bool filter_number_in_text(struct slice text, struct filter_number *out)
+{
+    const uint8_t *point = text.size > 0 ? memchr(text.data, '.', text.size) : NULL;
+    while (point != NULL && text.data + text.size - point > FILTER_DECIMALS_MAX + 1 &&
+           text.data[text.size - 1] >= '0' && text.data[text.size - 1] <= '9') {
+        text.size--;
+    }
+    return filter_number_read(text, out);
+}
+
 static bool filter_text(const struct filter *test, struct slice text)
 {
+    struct filter_number number;
     if (test->compare == FILTER_HAS) {
         return filter_holds(text, test->value.text);
     }
     if ((test->value.is_number || test->value.is_flag) && test->compare >= FILTER_LESS) {
-        return filter_foreign(test->compare);
+        return test->value.is_number && filter_number_in_text(text, &number) &&
+               filter_ordered(test->compare, filter_number_order(number, test->value.number));
     }
     return filter_ordered(test->compare, slice_compare(text, test->value.text));
 }

@@ -24,7 +24,8 @@
  *     flags: as =. `field:*`: the SKU has it.
  *   - A bare number or true also stands for its own text, so that size = 42 finds the
  *     text "42"; a quoted one is text alone. Values of different kinds are never equal
- *     (so != is true) and have no order.
+ *     (so != is true) and have no order, except that < <= > >= compare a bare number with an
+ *     attribute or option whose text is a number by value.
  *   - price compares amounts, whatever the currency. category is the path from the root:
  *     = and : are true when one of its names is the value, != when none is.
  *

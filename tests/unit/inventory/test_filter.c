@@ -71,6 +71,26 @@ static void expect_rows(const struct row *rows, size_t count)
         expect_rows(rows_, sizeof rows_ / sizeof rows_[0]);                              \
     } while (0)
 
+TEST(filter, orders_numbers_that_are_stored_as_text)
+{
+    static const struct {
+        const char *points;
+        bool at_least, below;
+    } cases[] = {{"1200", true, false},  {"90", false, true},
+                 {"500", true, false},   {"499.99999999999994", false, true},
+                 {"500.0", true, false}, {"-600", false, true},
+                 {"many", false, false}, {"", false, false}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct inventory_attribute points = {.name = TEXT("points"),
+                                                   .kind = INVENTORY_ATTRIBUTE_TEXT,
+                                                   .text = slice_from_string(cases[i].points)};
+        const struct inventory_sku sku = {
+            .attributes = &points, .attribute_count = 1, .options = &points, .option_count = 1};
+        EXPECT_EQ(says("attributes.points >= 500", &sku), cases[i].at_least);
+        EXPECT_EQ(says("options.points < 500", &sku), cases[i].below);
+    }
+}
+
 TEST(filter, compares_text_byte_by_byte)
 {
     EXPECT_ROWS({"sku_id = \"MUG-RED\"", true}, {"sku_id = MUG-RED", true},
@@ -119,7 +139,7 @@ TEST(filter, takes_values_of_different_kinds_for_unequal_and_without_order)
 {
     EXPECT_ROWS(
         {"attributes.size = 42", true}, {"attributes.size = \"42\"", true},
-        {"attributes.size < 43", false}, {"attributes.size < \"43\"", true},
+        {"attributes.size < 43", true}, {"attributes.size < \"43\"", true},
         {"attributes.weight = \"350\"", false}, {"attributes.weight != red", true},
         {"attributes.weight > red", false}, {"attributes.organic = 1", false},
         {"attributes.organic = \"true\"", false},
