@@ -47,6 +47,7 @@ struct activity_event activity_event_of(const struct customer_event *event,
                                    .quantity = event->quantity > 0 ? event->quantity : 1,
                                    .price = event->price,
                                    .kind = event->kind,
+.counted = event->kind == CUSTOMER_EVENT_CART_REMOVE && event->quantity > 0,
                                    .order = order,
                                    .hold = event->hold_id.low,
                                    .origin = event->origin,
@@ -75,6 +76,21 @@ static void activity_drop_repeats(struct activity_event *events, size_t count)
     free(actors);
 }
 
+/* Takes units from a stack of events, and returns those that it did not find. `*top` and the elements
+ * of `earlier` are 1 + an event's index, or 0 at the bottom. */
+static int64_t activity_take(struct activity_event *events, const size_t *earlier,
+                             size_t *top, int64_t units)
+{
+    while (units > 0 && *top != 0) {
+        int64_t *standing = &events[*top - 1].quantity;
+        int64_t taken = units < *standing ? units : *standing;
+        *standing -= taken;
+        units -= taken;
+        *top = *standing > 0 ? *top : earlier[*top - 1];
+    }
+    return units;
+}
+
 /* A correction that names an order undoes that order's purchases, whose price may differ from that of
  * later ones. It keeps the units that it finds no purchase for. */
 static void activity_undo_orders(struct activity_event *events, size_t count)
@@ -95,13 +111,35 @@ static void activity_undo_orders(struct activity_event *events, size_t count)
             earlier[i] = *top;
             *top = i + 1;
         }
-        while (customer_event_undoes_purchase(event->kind) && event->quantity > 0 &&
-               *top != 0) {
-            int64_t *bought = &events[*top - 1].quantity;
-            int64_t undone = event->quantity < *bought ? event->quantity : *bought;
-            *bought -= undone;
-            event->quantity -= undone;
-            *top = *bought > 0 ? *top : earlier[*top - 1];
+        if (customer_event_undoes_purchase(event->kind)) {
+            event->quantity = activity_take(events, earlier, top, event->quantity);
+        }
+    }
+    sku_places_close(&places);
+    free(newest);
+    free(earlier);
+}
+
+/* A removal takes its units from the newest additions. Without a quantity it takes what is left of
+ * the newest one. */
+static void activity_undo_carts(struct activity_event *events, size_t count)
+{
+    struct sku_places places;
+    size_t *newest = memory_zalloc(count * sizeof *newest); /* by SKU: 1 + an addition */
+    size_t *earlier = memory_zalloc(count * sizeof *earlier); /* by addition: the one before it */
+    sku_places_init(&places, count);
+    for (size_t i = 0; i < count; i++) {
+        const struct activity_event *event = &events[i];
+        if (event->kind != CUSTOMER_EVENT_CART_ADD && event->kind != CUSTOMER_EVENT_CART_REMOVE) {
+            continue;
+        }
+        size_t *top = &newest[sku_places_add(&places, event->sku_hash)];
+        if (event->kind == CUSTOMER_EVENT_CART_ADD) {
+            earlier[i] = *top;
+            *top = event->quantity > 0 ? i + 1 : *top;
+        } else if (*top != 0) {
+            activity_take(events, earlier, top,
+                          event->counted ? event->quantity : events[*top - 1].quantity);
         }
     }
     sku_places_close(&places);
@@ -113,8 +151,7 @@ static void activity_undo_orders(struct activity_event *events, size_t count)
 struct undoing {
     int64_t returned
         [2]; /* without and with an order; the latter only of purchases without one */
-    size_t removed;
-};
+    };
 
 static void activity_undo(struct activity_event *event, struct undoing *left)
 {
@@ -130,11 +167,6 @@ static void activity_undo(struct activity_event *event, struct undoing *left)
             event->quantity -= undone;
             left->returned[i] -= undone;
         }
-    } else if (event->kind == CUSTOMER_EVENT_CART_REMOVE) {
-        left->removed++;
-    } else if (event->kind == CUSTOMER_EVENT_CART_ADD && left->removed > 0) {
-        event->quantity = 0;
-        left->removed--;
     }
 }
 
@@ -148,8 +180,13 @@ void activity_settle(struct activity_event *events, size_t count)
             break;
         }
     }
-    while (count > 0 && !customer_event_undoes_purchase(events[count - 1].kind) &&
-           events[count - 1].kind != CUSTOMER_EVENT_CART_REMOVE) {
+    for (size_t end = count; end > 0; end--) {
+        if (events[end - 1].kind == CUSTOMER_EVENT_CART_REMOVE) {
+            activity_undo_carts(events, end);
+            break;
+        }
+    }
+    while (count > 0 && !customer_event_undoes_purchase(events[count - 1].kind)) {
         count--;
     }
     if (count == 0) {

@@ -16,6 +16,7 @@ struct activity_event {
     int64_t quantity; /* at least 1; after settling, what has not been undone */
     struct customer_money price;
     enum customer_event_kind kind;
+    bool counted; /* a cart removal that gives its quantity; one without undoes an addition */
     uint32_t order; /* of recording; breaks ties in time */
     uint64_t
         hold; /* identifies the order of a purchase, return or cancellation; 0: none */

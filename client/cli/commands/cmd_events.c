@@ -42,6 +42,10 @@ bool events_check(struct cli *cli, json_t *request)
     if (cli_client(cli) == NULL) {
         return false;
     }
+    if (!cli_switch(cli, "quantity") &&
+        json_integer_value(json_object_get(common, "kind")) == SOUK_EVENT_CART_REMOVE) {
+        json_object_del(common, "quantity"); /* it undoes the latest addition */
+    }
     json_t *events = json_array();
     for (size_t i = 0; i == 0 || i < json_array_size(skus); i++) {
         char id[UUID_TEXT_BYTES + 1];

@@ -29,7 +29,7 @@ static uint64_t identity_number(uint64_t hash, int64_t number)
 static uint64_t identity_content(const struct souk_event *event)
 {
     uint64_t hash = identity_number(identity_text(0, event->sku_id), event->kind);
-    hash = identity_number(hash, event->quantity);
+    hash = identity_number(hash, event->quantity > 0 ? event->quantity : 1);
     hash = identity_number(identity_number(hash, event->price.units), event->price.nanos);
     if (event->event_id != NULL) {
         return identity_text(hash, event->event_id);

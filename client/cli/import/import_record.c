@@ -503,6 +503,9 @@ static bool import_event_row(struct import_rules *rules, struct row *row,
     out->kind = answer_id != NULL ? SOUK_IMPORT_ATTRIBUTED_EVENT : SOUK_IMPORT_EVENT;
     out->record.attributed_event.answer_id = answer_id;
     event->kind = (enum souk_event_kind)(SOUK_EVENT_VIEW + kind);
+    if (event->kind == SOUK_EVENT_CART_REMOVE && row_value(row, "quantity") == NULL) {
+        event->quantity = 0; /* it undoes the latest addition */
+    }
     import_label(row, "event_id", REQUEST_ID_BYTES_MAX, &event->event_id);
     import_label(row, "session_id", IDENTIFIER_BYTES_MAX, &event->session_id);
     if (event->customer_id != NULL && row_value(row, "visitor_id") != NULL) {

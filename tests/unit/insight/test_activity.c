@@ -79,3 +79,30 @@ TEST(activity, follows_the_funnel)
     }
     EXPECT_EQ(summarize(events, 7, 38).stage, ACTIVITY_INACTIVE);
 }
+
+TEST(activity, a_cart_counts_units)
+{
+    static const struct {
+        int64_t steps[4]; /* above 0: added; below: removed; 0: a removal without a quantity */
+        size_t count;
+        int64_t left;
+    } cases[] = {{{1, 1, -2}, 3, 0},    {{3, -1}, 2, 2}, {{2, 3, 0}, 3, 2},
+                 {{2, 3, -1, 0}, 4, 2}, {{1, -5, 1}, 3, 1}, {{2, 3, -3, 0}, 4, 0}};
+    for (size_t c = 0; c < sizeof cases / sizeof cases[0]; c++) {
+        struct activity_event events[4];
+        int64_t left = 0;
+        for (uint32_t i = 0; i < cases[c].count; i++) {
+            int64_t step = cases[c].steps[i];
+            const struct customer_event event = {
+                .kind = step > 0 ? CUSTOMER_EVENT_CART_ADD : CUSTOMER_EVENT_CART_REMOVE,
+                .quantity = step > 0 ? step : -step};
+            events[i] = activity_event_of(&event, i);
+        }
+        EXPECT_EQ(summarize(events, cases[c].count, 1).stage,
+                  cases[c].left > 0 ? ACTIVITY_CART : ACTIVITY_BROWSING);
+        for (size_t i = 0; i < cases[c].count; i++) {
+            left += events[i].kind == CUSTOMER_EVENT_CART_ADD ? events[i].quantity : 0;
+        }
+        EXPECT_EQ(left, cases[c].left);
+    }
+}
