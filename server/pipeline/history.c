@@ -6,6 +6,7 @@
 #include "shard/customer/persona_context.h"
 #include "shard/insight/facts.h"
 #include "shard/inventory/query/filter.h"
+#include "shard/merchandising/document.h"
 
 enum {
     WORK_PER_MERGED_EVENT = 20, /* in the units of filter_work */
@@ -159,9 +160,11 @@ static enum status merge_facts(struct stage_history *self, const struct stage_en
 {
     const struct facts *const *linked = self->context->linked_facts;
     const struct facts_digest *digest = self->facts->digest;
-    const struct facts_query query = {.customer = env->plan->actor,
-                                      .now_ms = env->wall_ms,
-                                      .wants = context_facts_wanted(env->plan)};
+    const struct facts_query query = {
+        .customer = env->plan->actor,
+        .now_ms = env->wall_ms,
+        .wants = context_facts_wanted(env->plan),
+        .calendar = merchandising_calendar(env->plan->merchandising)};
     uint64_t missing = 0;
     for (uint32_t i = 0; i < digest->link_count; i++) {
         missing |= (uint64_t)(linked[i] == NULL)

@@ -3,6 +3,7 @@
 
 #include "server/pipeline/context.h"
 #include "shard/base/assert.h"
+#include "shard/merchandising/document.h"
 #include "shard/recommend/histories.h"
 #include "shard/replica/eligibility_message.h"
 #include "shard/replica/facts_message.h"
@@ -105,10 +106,13 @@ enum status recommend_call_query(const struct recommend_plan *plan,
     }
     if (ask->facts_wants != 0) {
         struct hash128 actor = ask->member != NULL ? *ask->member : plan->actor;
-        return facts_request_pack(&(const struct facts_query){.customer = actor,
-                                                              .now_ms = ask->facts_now_ms,
-                                                              .wants = ask->facts_wants},
-                                  arena, out_query);
+        return facts_request_pack(
+            &(const struct facts_query){.customer = actor,
+                                        .now_ms = ask->facts_now_ms,
+                                        .wants = ask->facts_wants,
+                                        .calendar =
+                                            merchandising_calendar(plan->merchandising)},
+            arena, out_query);
     }
     if (ask->impressions_after_ms != 0) {
         return impressions_request_pack(

@@ -41,19 +41,19 @@ static void activity_sort(struct activity_event *events, size_t count)
 struct activity_event activity_event_of(const struct customer_event *event,
                                         uint32_t order)
 {
-    return (struct activity_event){.at_ms = event->occurred_ms,
-                                   .sku_hash = event->sku_hash,
-                                   .sku_id = event->sku_id,
-                                   .quantity = event->quantity > 0 ? event->quantity : 1,
-                                   .price = event->price,
-                                   .kind = event->kind,
-.counted = event->kind == CUSTOMER_EVENT_CART_REMOVE && event->quantity > 0,
-                                   .order = order,
-                                   .hold = event->hold_id.low,
-                                   .origin = event->origin,
-                                   .actor = event->origin != CUSTOMER_ORIGIN_OWN
-                                                ? (uint32_t)event->customer.low | 1
-                                                : 0};
+    return (struct activity_event){
+        .at_ms = event->occurred_ms,
+        .sku_hash = event->sku_hash,
+        .sku_id = event->sku_id,
+        .quantity = event->quantity > 0 ? event->quantity : 1,
+        .price = event->price,
+        .kind = event->kind,
+        .counted = event->kind == CUSTOMER_EVENT_CART_REMOVE && event->quantity > 0,
+        .order = order,
+        .hold = event->hold_id.low,
+        .origin = event->origin,
+        .actor =
+            event->origin != CUSTOMER_ORIGIN_OWN ? (uint32_t)event->customer.low | 1 : 0};
 }
 
 /* An order's own events and those that a shop sent for it may be under two ids of the person. Of each
@@ -126,11 +126,13 @@ static void activity_undo_carts(struct activity_event *events, size_t count)
 {
     struct sku_places places;
     size_t *newest = memory_zalloc(count * sizeof *newest); /* by SKU: 1 + an addition */
-    size_t *earlier = memory_zalloc(count * sizeof *earlier); /* by addition: the one before it */
+    size_t *earlier =
+        memory_zalloc(count * sizeof *earlier); /* by addition: the one before it */
     sku_places_init(&places, count);
     for (size_t i = 0; i < count; i++) {
         const struct activity_event *event = &events[i];
-        if (event->kind != CUSTOMER_EVENT_CART_ADD && event->kind != CUSTOMER_EVENT_CART_REMOVE) {
+        if (event->kind != CUSTOMER_EVENT_CART_ADD &&
+            event->kind != CUSTOMER_EVENT_CART_REMOVE) {
             continue;
         }
         size_t *top = &newest[sku_places_add(&places, event->sku_hash)];
@@ -151,7 +153,7 @@ static void activity_undo_carts(struct activity_event *events, size_t count)
 struct undoing {
     int64_t returned
         [2]; /* without and with an order; the latter only of purchases without one */
-    };
+};
 
 static void activity_undo(struct activity_event *event, struct undoing *left)
 {
@@ -230,9 +232,10 @@ enum activity_stage activity_advance(enum activity_stage stage,
 }
 
 struct activity activity_summarize(const struct activity_event *events, size_t count,
-                                   int64_t now_ms)
+                                   int64_t now_ms, struct slice calendar)
 {
     struct activity out = {.stage = ACTIVITY_INACTIVE};
+    int64_t last_day = 0;
     for (size_t i = 0; i < count; i++) {
         const struct activity_event *event = &events[i];
         if (event->at_ms >= now_ms - ACTIVITY_FUNNEL_WINDOW_MS) {
@@ -241,21 +244,22 @@ struct activity activity_summarize(const struct activity_event *events, size_t c
         if (!activity_is_purchase(event)) {
             continue;
         }
+        int64_t day = calendar_day(calendar, event->at_ms);
         if (out.purchase_days == 0) {
             out.first_ms = event->at_ms;
             out.purchase_days = 1;
-        } else if (event->at_ms / ACTIVITY_DAY_MS != out.last_ms / ACTIVITY_DAY_MS) {
+        } else if (day != last_day) {
             out.purchase_days++;
         }
         out.last_ms = event->at_ms;
+        last_day = day;
     }
     if (out.purchase_days == 0) {
         return out;
     }
     int64_t repeats = out.purchase_days - 1;
-    int64_t span_days = out.last_ms / ACTIVITY_DAY_MS - out.first_ms / ACTIVITY_DAY_MS;
-    out.recency_days =
-        (int32_t)(now_ms / ACTIVITY_DAY_MS - out.last_ms / ACTIVITY_DAY_MS);
+    int64_t span_days = last_day - calendar_day(calendar, out.first_ms);
+    out.recency_days = (int32_t)(calendar_day(calendar, now_ms) - last_day);
     out.next_ms = repeats > 0 ? out.last_ms + span_days * ACTIVITY_DAY_MS / repeats : 0;
     out.history =
         (struct lifetime_history){.repeats = (double)repeats,

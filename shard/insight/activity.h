@@ -4,9 +4,10 @@
 #define SOUK_SHARD_INSIGHT_ACTIVITY_H
 
 #include "shard/customer/types.h"
+#include "shard/insight/calendar.h"
 #include "shard/insight/lifetime.h"
 
-#define ACTIVITY_DAY_MS           INT64_C(86400000)
+#define ACTIVITY_DAY_MS           CALENDAR_DAY_MS
 #define ACTIVITY_FUNNEL_WINDOW_MS (30 * ACTIVITY_DAY_MS)
 
 struct activity_event {
@@ -16,7 +17,8 @@ struct activity_event {
     int64_t quantity; /* at least 1; after settling, what has not been undone */
     struct customer_money price;
     enum customer_event_kind kind;
-    bool counted; /* a cart removal that gives its quantity; one without undoes an addition */
+    bool
+        counted; /* a cart removal that gives its quantity; one without undoes an addition */
     uint32_t order; /* of recording; breaks ties in time */
     uint64_t
         hold; /* identifies the order of a purchase, return or cancellation; 0: none */
@@ -50,7 +52,7 @@ struct activity {
  * of activity_summarize. */
 void activity_settle(struct activity_event *events, size_t count);
 struct activity activity_summarize(const struct activity_event *events, size_t count,
-                                   int64_t now_ms);
+                                   int64_t now_ms, struct slice calendar);
 /* The stage after one more settled event within the funnel's window. */
 enum activity_stage activity_advance(enum activity_stage stage,
                                      const struct activity_event *event);

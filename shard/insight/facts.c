@@ -9,7 +9,9 @@
 #include "shard/insight/facts_cache.h"
 #include "shard/insight/sku_places.h"
 
-#define FACTS_OF_EVENTS (FACTS_ACTIVITY | FACTS_EXPECTED | FACTS_SKUS)
+#define FACTS_OF_EVENTS                                                                  \
+    (FACTS_ACTIVITY | FACTS_EXPECTED | FACTS_SKUS | FACTS_VIEWED | FACTS_WISHLIST |      \
+     FACTS_CART)
 
 enum {
     WALK_EVENTS_MIN = 48,
@@ -146,6 +148,29 @@ static void facts_summarize_skus(const struct activity_event *events, size_t cou
     sku_places_close(&places);
 }
 
+static bool facts_wants_list(uint32_t wants, enum interest list)
+{
+    return (wants >> list & FACTS_VIEWED) != 0;
+}
+
+static void facts_summarize_lists(const struct activity_event *events, size_t count,
+                                  uint32_t wants, struct arena *arena,
+                                  struct facts *facts)
+{
+    for (enum interest list = 0; list <= INTEREST_CART; list++) {
+        const struct activity_event *found[FACTS_SKUS_MAX];
+        size_t size =
+            facts_wants_list(wants, list)
+                ? interest_find(list, events, count, facts->now_ms, found, FACTS_SKUS_MAX)
+                : 0;
+        struct slice *ids = size > 0 ? arena_alloc(arena, size * sizeof *ids) : NULL;
+        for (size_t i = 0; i < size; i++) {
+            ids[i] = found[i]->sku_id;
+        }
+        facts->lists[list] = (struct facts_list){ids, (uint32_t)size};
+    }
+}
+
 void facts_summarize(const struct activity_event *events, size_t count,
                      const struct facts_query *query, struct arena *arena,
                      struct facts *facts)
@@ -156,7 +181,8 @@ void facts_summarize(const struct activity_event *events, size_t count,
                             .truncated = facts->truncated,
                             .events_read = (uint32_t)count};
     facts->now_ms = newest_ms > query->now_ms ? newest_ms : query->now_ms;
-    facts->activity = activity_summarize(events, count, facts->now_ms);
+    facts->activity = activity_summarize(events, count, facts->now_ms, query->calendar);
+    facts_summarize_lists(events, count, query->wants, arena, facts);
     if (facts->activity.purchase_days == 0) {
         return;
     }
@@ -183,9 +209,9 @@ void facts_summarize(const struct activity_event *events, size_t count,
 
 /* A summary changes at midnight, and when an event leaves the funnel's window. */
 static int64_t facts_until_ms(const struct activity_event *events, size_t count,
-                              int64_t now_ms)
+                              int64_t now_ms, struct slice calendar)
 {
-    int64_t midnight_ms = (now_ms / ACTIVITY_DAY_MS + 1) * ACTIVITY_DAY_MS;
+    int64_t midnight_ms = calendar_day_holds_ms(calendar, now_ms);
     for (size_t i = 0; i < count; i++) {
         int64_t leaves_ms = events[i].at_ms + ACTIVITY_FUNNEL_WINDOW_MS + 1;
         if (leaves_ms > now_ms) {
@@ -203,6 +229,12 @@ static bool facts_entry_add(struct facts_entry *entry, const struct activity_eve
         event->kind == CUSTOMER_EVENT_CART_REMOVE || event->at_ms < entry->newest_ms ||
         event->at_ms + ACTIVITY_FUNNEL_WINDOW_MS < entry->until_ms) {
         return false;
+    }
+    for (enum interest list = 0; list <= INTEREST_CART; list++) {
+        if (facts_wants_list(entry->wants, list) &&
+            interest_depends_on(list, event->kind)) {
+            return false;
+        }
     }
     entry->newest_ms = event->at_ms;
     entry->facts.activity.stage = activity_advance(entry->facts.activity.stage, event);
@@ -238,7 +270,7 @@ static bool facts_cache_get(const struct customer_shard *shard, struct facts_cac
 {
     struct facts_entry *entry =
         facts_cache_find(cache, query->customer, query->wants & FACTS_OF_EVENTS, mark);
-    if (entry == NULL) {
+    if (entry == NULL || entry->calendar != hash64(query->calendar, 0)) {
         return false;
     }
     uint64_t added = mark.end - entry->mark.end;
@@ -379,11 +411,30 @@ static enum status digest_begin(const struct customer_shard *shard,
 
 /* --- Reading --------------------------------------------------------------------------- */
 
+static enum status facts_keep_list(struct facts_list *list, struct arena *arena)
+{
+    struct slice *ids = arena_alloc(arena, list->count * sizeof *ids);
+    TRY(ids != NULL ? STATUS_OK : STATUS_TOO_LARGE);
+    for (uint32_t i = 0; i < list->count; i++) {
+        ids[i] = arena_slice(arena, list->sku_ids[i]);
+        TRY(ids[i].size > 0 ? STATUS_OK : STATUS_TOO_LARGE);
+    }
+    list->sku_ids = ids;
+    return STATUS_OK;
+}
+
 /* Moves what is wanted into the arena. */
 static enum status facts_keep(struct facts *facts, uint32_t wants, struct arena *arena)
 {
     if ((wants & FACTS_EXPECTED) == 0) {
         facts->expected_purchase_days = facts->lifetime_purchase_days = 0;
+    }
+    for (enum interest list = 0; list <= INTEREST_CART; list++) {
+        if (facts_wants_list(wants, list) && facts->lists[list].count > 0) {
+            TRY(facts_keep_list(&facts->lists[list], arena));
+        } else {
+            facts->lists[list] = (struct facts_list){0};
+        }
     }
     facts->sku_count = wants & FACTS_SKUS ? facts->sku_count : 0;
     facts->spend =
@@ -417,9 +468,10 @@ static enum status facts_compute(struct facts_reading *reading)
             .customer = query->customer,
             .mark = reading->mark,
             .wants = query->wants | FACTS_ACTIVITY,
+            .calendar = hash64(query->calendar, 0),
             .newest_ms = events[count - 1].at_ms,
             .from_ms = facts->now_ms,
-            .until_ms = facts_until_ms(events, count, facts->now_ms),
+            .until_ms = facts_until_ms(events, count, facts->now_ms, query->calendar),
             .facts = *facts});
     }
     struct favourite *skus =

@@ -12,6 +12,7 @@
 #include "shard/customer/peek.h"
 #include "shard/insight/activity.h"
 #include "shard/insight/favourite.h"
+#include "shard/insight/interest.h"
 
 /* The same as for GetInsights at its defaults, so that the two agree. */
 enum {
@@ -19,6 +20,7 @@ enum {
     FACTS_WALK_MAX = 1000000,
     FACTS_CURRENCIES_MAX = 200,
     FACTS_SKUS_MAX = 250,
+    FACTS_LISTS = INTEREST_CART + 1,
     FACTS_HORIZON_DAYS = 90,
     FACTS_LIFETIME_DAYS = 365,
 };
@@ -31,6 +33,10 @@ enum facts_wants {
     FACTS_SKUS = 8,     /* likewise */
     FACTS_LINKED = 16,  /* a digest in place of the summary, if a link has no copy */
     FACTS_DIGEST = 32,  /* a digest in any case */
+    /* Level 3. These imply FACTS_ACTIVITY, and are in the order of enum interest. */
+    FACTS_VIEWED = 64,
+    FACTS_WISHLIST = 128,
+    FACTS_CART = 256,
 };
 
 struct facts_query {
@@ -38,6 +44,7 @@ struct facts_query {
     int64_t now_ms;
     uint32_t wants; /* of enum facts_wants */
     bool as_of;     /* ignores events after now_ms; otherwise they move it forward */
+    struct slice calendar; /* calendar.h */
 };
 
 /*
@@ -51,6 +58,11 @@ struct facts_digest {
     uint32_t link_count;
     const struct activity_event *events; /* not settled; most recently recorded first */
     uint32_t event_count;
+};
+
+struct facts_list {
+    const struct slice *sku_ids; /* newest first */
+    uint32_t count;
 };
 
 /* What was not wanted is zero. So is everything else if `withdrawn`. */
@@ -69,8 +81,9 @@ struct facts {
     uint32_t spend_count;
     const struct favourite *skus; /* most purchased first */
     uint32_t sku_count;
-    uint32_t events_read;              /* what this read cost; does not travel */
-    const struct facts_digest *digest; /* not NULL: the summary awaits facts_merge */
+    struct facts_list lists[FACTS_LISTS]; /* by enum interest */
+    uint32_t events_read;                 /* what this read cost; does not travel */
+    const struct facts_digest *digest;    /* not NULL: the summary awaits facts_merge */
 };
 
 /* Summaries of recent actors. It belongs to one shard and its thread, and is freed once the last

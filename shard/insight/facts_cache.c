@@ -38,6 +38,12 @@ struct facts_entry *facts_entry_new(const struct facts_entry *draft)
     for (uint32_t i = 0; i < draft->event_count; i++) {
         bytes += draft->events[i].sku_id.size;
     }
+    for (const struct facts_list *list = facts->lists; list < facts->lists + FACTS_LISTS;
+         list++) {
+        for (uint32_t i = 0; i < list->count; i++) {
+            bytes += sizeof *list->sku_ids + list->sku_ids[i].size;
+        }
+    }
     struct facts_entry *entry = memory_alloc(bytes);
     uint8_t *tail = (uint8_t *)(entry + 1);
     *entry = *draft;
@@ -46,6 +52,17 @@ struct facts_entry *facts_entry_new(const struct facts_entry *draft)
     entry->facts.spend = entry_append(&tail, facts->spend, spend_bytes);
     struct favourite *skus = entry_append(&tail, facts->skus, sku_bytes);
     struct activity_event *events = entry_append(&tail, draft->events, event_bytes);
+    struct slice *lists[FACTS_LISTS];
+    for (unsigned n = 0; n < FACTS_LISTS; n++) {
+        lists[n] = entry_append(&tail, facts->lists[n].sku_ids,
+                                facts->lists[n].count * sizeof(struct slice));
+        entry->facts.lists[n].sku_ids = lists[n];
+    }
+    for (unsigned n = 0; n < FACTS_LISTS; n++) {
+        for (uint32_t i = 0; lists[n] != NULL && i < facts->lists[n].count; i++) {
+            lists[n][i].data = entry_append(&tail, lists[n][i].data, lists[n][i].size);
+        }
+    }
     for (uint32_t i = 0; skus != NULL && i < facts->sku_count; i++) {
         skus[i].name.data = entry_append(&tail, skus[i].name.data, skus[i].name.size);
     }

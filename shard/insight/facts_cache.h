@@ -9,6 +9,7 @@ struct facts_entry {
     struct hash128 customer;
     struct customer_history_mark mark;
     uint32_t wants;
+    uint64_t calendar; /* a hash of it */
     size_t bytes;
     int64_t newest_ms; /* of the events */
     int64_t from_ms;   /* the summary holds in [from_ms, until_ms) */

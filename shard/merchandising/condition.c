@@ -38,6 +38,12 @@ uint64_t condition_facts_of(unsigned scopes)
     return facts;
 }
 
+const char *condition_level_3_field(uint64_t facts)
+{
+    facts &= UINT64_MAX << FACT_CUSTOMER_VIEWED;
+    return facts != 0 ? fact_names[__builtin_ctzll(facts)].field : NULL;
+}
+
 enum status condition_parse(struct slice text, unsigned scopes, struct arena *arena,
                             const struct filter **out_condition, struct problem *problem)
 {

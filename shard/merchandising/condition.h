@@ -39,7 +39,14 @@ enum condition_scope {
     X(CONTEXT_CHANNEL,  "context.channel",  CONTEXT, TEXT)                               \
     X(CONTEXT_LOCATION, "context.location", CONTEXT, TEXT)                               \
     X(CONTEXT_HOUR,     "context.hour",     CONTEXT, NUMBER)                             \
-    X(CONTEXT_DAY,      "context.day",      CONTEXT, TEXT)
+    X(CONTEXT_DAY,      "context.day",      CONTEXT, TEXT)                               \
+    /* From here on, feature level 3. */                                                 \
+    X(CUSTOMER_VIEWED,         "customer.viewed",                 SHOPPER, LIST)         \
+    X(CUSTOMER_WISHLIST,       "customer.wishlist",               SHOPPER, LIST)         \
+    X(CUSTOMER_CART,           "customer.cart",                   SHOPPER, LIST)         \
+    X(CUSTOMER_DAYS_UNTIL,     "customer.days_until.",            SHOPPER, ATTRIBUTES)   \
+    X(CUSTOMER_DAYS_SINCE,     "customer.days_since.",            SHOPPER, ATTRIBUTES)   \
+    X(CUSTOMER_YEARS_SINCE,    "customer.years_since.",           SHOPPER, ATTRIBUTES)
 /* clang-format on */
 
 enum fact {
@@ -122,6 +129,8 @@ MUST_USE enum status condition_parse(struct slice text, unsigned scopes,
                                      struct problem *problem);
 /* The facts of these scopes: bit i stands for enum fact i. */
 uint64_t condition_facts_of(unsigned scopes);
+/* The field of one of these facts that needs feature level 3, or NULL. */
+const char *condition_level_3_field(uint64_t facts);
 
 /* A NULL condition holds. `sku` may be NULL unless it was parsed with CONDITION_ITEM. */
 static inline bool condition_match(const struct filter *condition,

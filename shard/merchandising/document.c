@@ -58,8 +58,14 @@ static enum status document_compile(struct merchandising *document,
             &compiler, "time_zone",
             "expected a name of the server's tz database, such as Europe/Berlin");
     }
+    if (document->zone != NULL) {
+        document->calendar = zone_calendar(document->zone, &document->arena);
+    }
     for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {
         TRY(sections[i](&compiler));
+    }
+    if (document->level_3_field == NULL) {
+        document->level_3_field = condition_level_3_field(document->facts_used);
     }
     return STATUS_OK;
 }

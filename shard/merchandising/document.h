@@ -25,12 +25,16 @@ struct merchandising {
     const struct experiments *experiments;
     const struct promotions *promotions; /* NULL: none */
     const struct zone *zone;             /* NULL: UTC */
+    struct slice calendar;               /* of the zone; shard/insight/calendar.h */
 
     const struct trigger_rules *triggers; /* NULL: none are made */
 
     const char *const *segment_names;
     const struct filter *const *segment_conditions;
     uint32_t segment_count;
+
+    const char
+        *level_3_field; /* one of those that need feature level 3; NULL: none does */
 
     /* What the document reads, so that a request gathers no more. */
     uint64_t facts_used;              /* bit i: enum fact i, in any condition */
@@ -61,6 +65,12 @@ MUST_USE enum status merchandising_compile(const struct merchandising_source *so
 /* Another reference. Both accept NULL; the last unpin frees the document. */
 const struct merchandising *merchandising_ref(const struct merchandising *document);
 void merchandising_unpin(const struct merchandising *document);
+
+/* Borrowed from the document, which may be NULL. */
+static inline struct slice merchandising_calendar(const struct merchandising *document)
+{
+    return document != NULL ? document->calendar : (struct slice){0};
+}
 
 /* Local time minus UTC in the document's time zone. `document` may be NULL. */
 int32_t merchandising_offset_minutes(const struct merchandising *document,

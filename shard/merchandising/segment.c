@@ -8,6 +8,7 @@
 #include "shard/merchandising/labels.h"
 
 #define FACT_BIT(name) (UINT64_C(1) << FACT_CUSTOMER_##name)
+#define DATE_FACTS     (FACT_BIT(DAYS_UNTIL) | FACT_BIT(DAYS_SINCE) | FACT_BIT(YEARS_SINCE))
 
 enum {
     NANOS_PER_UNIT = 1000000000,
@@ -62,7 +63,8 @@ bool segments_need_labels(uint64_t facts_used)
 
 uint32_t segments_wants_of(uint64_t facts_used)
 {
-    const uint64_t profile = FACT_BIT(ID) | FACT_BIT(ATTRIBUTES) | FACT_BIT(MARKETING);
+    const uint64_t profile =
+        FACT_BIT(ID) | FACT_BIT(ATTRIBUTES) | FACT_BIT(MARKETING) | DATE_FACTS;
     const uint64_t expected =
         FACT_BIT(EXPECTED_DAYS) | FACT_BIT(EXPECTED_SPEND) | FACT_BIT(LIFETIME_VALUE);
     const uint64_t skus = FACT_BIT(PURCHASED) | FACT_BIT(BRAND) | FACT_BIT(CATEGORY);
@@ -70,7 +72,10 @@ uint32_t segments_wants_of(uint64_t facts_used)
     return (facts_used & profile ? FACTS_PROFILE : 0U) |
            (facts_used & ~profile ? FACTS_ACTIVITY : 0U) |
            (facts_used & expected ? FACTS_EXPECTED : 0U) |
-           (facts_used & skus ? FACTS_SKUS : 0U);
+           (facts_used & skus ? FACTS_SKUS : 0U) |
+           (facts_used & FACT_BIT(VIEWED) ? FACTS_VIEWED : 0U) |
+           (facts_used & FACT_BIT(WISHLIST) ? FACTS_WISHLIST : 0U) |
+           (facts_used & FACT_BIT(CART) ? FACTS_CART : 0U);
 }
 
 uint32_t segments_wants(const struct merchandising *document)
@@ -109,24 +114,69 @@ static enum status visit_profile(const struct customer_profile *profile,
     return STATUS_OK;
 }
 
-static void visit_activity(const struct facts *facts, struct filter_fact *out)
+/* Three numbers for each attribute that is a date. */
+static enum status visit_dates(const struct customer_profile *profile, int64_t today,
+                               struct arena *arena, struct filter_fact *out)
+{
+    size_t room = profile->attribute_count + 1;
+    struct inventory_attribute *until = arena_alloc(arena, 3 * room * sizeof *until);
+    if (until == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    struct inventory_attribute *since = until + room, *years = since + room;
+    uint32_t dates = 0, with_year = 0;
+    for (uint32_t i = 0; i < profile->attribute_count; i++) {
+        const struct customer_attribute *one = &profile->attributes[i];
+        const struct inventory_attribute number = {.name = one->name,
+                                                   .kind = INVENTORY_ATTRIBUTE_NUMBER};
+        struct calendar_date date;
+        if (!calendar_date_read(one->text, &date)) {
+            continue;
+        }
+        struct calendar_date next = date;
+        next.year = calendar_anniversary_year(date, today - 1) + 1;
+        until[dates] = number;
+        until[dates++].number = calendar_date_day(next) - today;
+        if (date.year != 0) {
+            since[with_year] = years[with_year] = number;
+            since[with_year].number = today - calendar_date_day(date);
+            years[with_year++].number =
+                calendar_anniversary_year(date, today) - date.year;
+        }
+    }
+    out[FACT_CUSTOMER_DAYS_UNTIL] =
+        (struct filter_fact){.present = true, .count = dates, .attributes = until};
+    out[FACT_CUSTOMER_DAYS_SINCE] =
+        (struct filter_fact){.present = true, .count = with_year, .attributes = since};
+    out[FACT_CUSTOMER_YEARS_SINCE] =
+        (struct filter_fact){.present = true, .count = with_year, .attributes = years};
+    return STATUS_OK;
+}
+
+static void visit_activity(const struct facts *facts, struct slice calendar,
+                           struct filter_fact *out)
 {
     static const char *const stages[] = {"", "INACTIVE", "BROWSING", "CART", "PURCHASED"};
     const struct activity *activity = &facts->activity;
-    int64_t today = facts->now_ms / ACTIVITY_DAY_MS;
+    int64_t today = calendar_day(calendar, facts->now_ms);
+    for (unsigned i = 0; i < FACTS_LISTS; i++) {
+        const struct facts_list *list = &facts->lists[i];
+        out[FACT_CUSTOMER_VIEWED + i] = (struct filter_fact){
+            .present = list->count > 0, .count = list->count, .texts = list->sku_ids};
+    }
     out[FACT_CUSTOMER_FUNNEL_STAGE] =
         filter_fact_text(slice_from_string(stages[activity->stage]));
     out[FACT_CUSTOMER_PURCHASE_DAYS] = filter_fact_number(activity->purchase_days, 0);
     if (activity->purchase_days > 0) {
         out[FACT_CUSTOMER_RECENCY_DAYS] = filter_fact_number(activity->recency_days, 0);
         out[FACT_CUSTOMER_TENURE_DAYS] =
-            filter_fact_number(today - activity->first_ms / ACTIVITY_DAY_MS, 0);
+            filter_fact_number(today - calendar_day(calendar, activity->first_ms), 0);
         out[FACT_CUSTOMER_CHURN_RISK] = fact_of_double(facts->churn_risk);
         out[FACT_CUSTOMER_EXPECTED_DAYS] = fact_of_double(facts->expected_purchase_days);
     }
     if (activity->next_ms != 0) {
         out[FACT_CUSTOMER_OVERDUE_DAYS] =
-            filter_fact_number(today - activity->next_ms / ACTIVITY_DAY_MS, 0);
+            filter_fact_number(today - calendar_day(calendar, activity->next_ms), 0);
     }
 }
 
@@ -195,7 +245,11 @@ enum status segments_visit(const struct merchandising *document,
         return STATUS_OK;
     }
     TRY(visit_profile(&facts->profile, arena, out));
-    visit_activity(facts, out);
+    visit_activity(facts, merchandising_calendar(document), out);
+    if (document != NULL && (document->facts_used & DATE_FACTS) != 0) {
+        TRY(visit_dates(&facts->profile, calendar_day(document->calendar, facts->now_ms),
+                        arena, out));
+    }
     TRY(visit_money(facts, NULL, arena, &out[FACT_CUSTOMER_SPEND]));
     TRY(visit_money(facts, &facts->expected_purchase_days, arena,
                     &out[FACT_CUSTOMER_EXPECTED_SPEND]));
@@ -227,5 +281,8 @@ uint64_t segments_work(const struct merchandising *document, const struct facts 
         entries++;
     }
     entries += facts != NULL ? facts->sku_count : 0;
+    for (unsigned i = 0; facts != NULL && i < FACTS_LISTS; i++) {
+        entries += facts->lists[i].count;
+    }
     return filter_work(document->shopper_cost, entries, longest);
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/merchandising/zone.h"
 
+#include "shard/insight/calendar.h"
+
 #include <ctype.h>
 #include <string.h>
 
@@ -203,4 +205,30 @@ int32_t zone_offset_s(const struct zone *zone, int64_t time_s)
         *(zone->transitions[middle].time_s <= time_s ? &low : &high) = middle;
     }
     return zone->transitions[low].offset_s;
+}
+
+struct slice zone_calendar(const struct zone *zone, struct arena *arena)
+{
+    enum {
+        STEP_MINUTES = 6 * 24 * 60, /* no offset has been in force for less */
+        END_MINUTE = 130 * 366 * 24 * 60,
+    };
+    struct buffer calendar = {0};
+    int32_t offset_s = zone_offset_s(zone, 0);
+    calendar_append(&calendar, 0, offset_s / 60);
+    for (int64_t low = 0, high; low < END_MINUTE; low = high) {
+        high = low + STEP_MINUTES;
+        if (zone_offset_s(zone, high * 60) == offset_s) {
+            continue;
+        }
+        while (high - low > 1) {
+            int64_t middle = low + (high - low) / 2;
+            *(zone_offset_s(zone, middle * 60) == offset_s ? &low : &high) = middle;
+        }
+        offset_s = zone_offset_s(zone, high * 60);
+        calendar_append(&calendar, (uint32_t)high, offset_s / 60);
+    }
+    struct slice bytes = arena_slice(arena, buffer_slice(&calendar));
+    buffer_close(&calendar);
+    return bytes;
 }

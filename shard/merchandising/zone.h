@@ -14,4 +14,7 @@ bool zone_read(struct slice file, struct arena *arena, const struct zone **out_z
 /* Local time minus UTC at a Unix time from 1970 on. */
 int32_t zone_offset_s(const struct zone *zone, int64_t time_s);
 
+/* The offsets until 2100, for shard/insight/calendar.h. The arena must have no limit. */
+struct slice zone_calendar(const struct zone *zone, struct arena *arena);
+
 #endif

@@ -71,7 +71,7 @@ static enum status profile_decode(const PB(Facts) * in, struct facts *out,
 /* clang-format off */
 CODEC_FRAMED(message, facts_request, FactsRequest, struct facts_request,
     (HALVES, customer, query.customer) (NUMBER, now_ms, query.now_ms) (NUMBER, wants, query.wants)
-    (NUMBER, as_of, query.as_of) (NUMBER, page_size))
+    (NUMBER, as_of, query.as_of) (BYTES, calendar, query.calendar) (NUMBER, page_size))
 
 CODEC(facts_spend, FactsSpend, struct customer_money,
     (CHECK, in->currency.len > 0, STATUS_CHECKSUM) MONEY_ROWS)
@@ -99,6 +99,9 @@ CODEC(facts, Facts, struct facts,
     (NUMBER, recency_days, activity.recency_days)
     (LIST, spend, spend, spend_count, UINT32_MAX, facts_spend)
     (LIST, skus, skus, sku_count, FACTS_SKUS_MAX, facts_sku)
+    (SLICES, viewed, lists[INTEREST_VIEWED].sku_ids, lists[INTEREST_VIEWED].count, FACTS_SKUS_MAX)
+    (SLICES, wishlist, lists[INTEREST_WISHLIST].sku_ids, lists[INTEREST_WISHLIST].count, FACTS_SKUS_MAX)
+    (SLICES, cart, lists[INTEREST_CART].sku_ids, lists[INTEREST_CART].count, FACTS_SKUS_MAX)
     (POINTER, digest, digest, facts_digest) (CUSTOM, profile)
     (NUMBER, withdrawn) (NUMBER, now_ms) (NUMBER, churn_risk) (NUMBER, expected_purchase_days)
     (NUMBER, lifetime_purchase_days) (NUMBER, variant_key) (NUMBER, known) (NUMBER, truncated))
@@ -200,6 +203,7 @@ enum status facts_serve(const struct customer_shard *shard, struct facts_cache *
     uint32_t count =
         asked.page_size < PAGE_CUSTOMERS_MAX ? asked.page_size : PAGE_CUSTOMERS_MAX;
     struct facts_job *work = read_job_new(sizeof *work, &callbacks, result);
+    asked.query.calendar = arena_slice(&work->job.arena, asked.query.calendar);
     work->lists = count > 0;
     work->pending = !work->lists;
     work->page.facts = arena_alloc(&work->job.arena, (count + 1) * sizeof(struct facts));

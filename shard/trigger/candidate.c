@@ -139,7 +139,7 @@ static bool item_replenishment(const struct search *search, struct item item,
 {
     const struct trigger_rules *rules = search->rules;
     const struct activity bought =
-        activity_summarize(item.events, item.count, search->now_ms);
+        activity_summarize(item.events, item.count, search->now_ms, (struct slice){0});
     int64_t interval_ms = bought.next_ms - bought.last_ms;
     /* A long lead must not call for an item that was only just bought. */
     int64_t lead_ms = rules->replenishment_lead_ms < interval_ms / 2

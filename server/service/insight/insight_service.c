@@ -8,6 +8,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
+#include "server/service/merchandising/holder.h"
 #include "server/service/persona/persona_read.h"
 #include "shard/base/buffer.h"
 #include "shard/base/feature_level.h"
@@ -32,6 +33,7 @@ struct insight_call {
     struct edge *edge;
     const char *actor_field;
     int32_t horizon_days;
+    struct slice calendar;
     int64_t as_of_ms;           /* 0: now */
     struct replica_query query; /* the next one */
     struct shard_request request;
@@ -167,8 +169,8 @@ static void insight_reply(void *user)
     struct reply reply = {.arena = run->edge->arena};
     Souk__V1__GetInsightsResponse response = SOUK__V1__GET_INSIGHTS_RESPONSE__INIT;
     Souk__V1__Insights insights = SOUK__V1__INSIGHTS__INIT;
-    struct activity activity =
-        activity_summarize(run->events, run->event_count, insight_now_ms(run));
+    struct activity activity = activity_summarize(run->events, run->event_count,
+                                                  insight_now_ms(run), run->calendar);
     insights.funnel_stage = (Souk__V1__FunnelStage)activity.stage;
     insights.purchase_days = (int32_t)activity.purchase_days;
     insights.truncated = run->truncated;
@@ -478,7 +480,9 @@ static void insight_get(struct rpc_call *rpc, const Souk__V1__GetInsightsRequest
         return;
     }
     struct insight_call *run = arena_zalloc(many->edge.arena, sizeof *run);
-    if (run == NULL) {
+    if (run == NULL ||
+        merchandising_copy_calendar(many->edge.service->merchandising, many->edge.arena,
+                                    &run->calendar) != STATUS_OK) {
         edge_fail_memory(&many->edge);
         return;
     }

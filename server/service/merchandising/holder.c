@@ -143,6 +143,16 @@ const struct merchandising *merchandising_pin(struct merchandising_holder *holde
     return document;
 }
 
+enum status merchandising_copy_calendar(struct merchandising_holder *holder,
+                                        struct arena *arena, struct slice *out_calendar)
+{
+    const struct merchandising *document = merchandising_pin(holder);
+    size_t size = merchandising_calendar(document).size;
+    *out_calendar = arena_slice(arena, merchandising_calendar(document));
+    merchandising_unpin(document);
+    return out_calendar->size == size ? STATUS_OK : STATUS_TOO_LARGE;
+}
+
 struct rule_cache *merchandising_rule_cache(struct merchandising_holder *holder,
                                             unsigned loop)
 {

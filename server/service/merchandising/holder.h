@@ -19,6 +19,10 @@ void merchandising_holder_free(struct merchandising_holder *holder);
 
 /* Any thread. NULL if there is no document; release it with merchandising_unpin. */
 const struct merchandising *merchandising_pin(struct merchandising_holder *holder);
+/* Any thread. A copy of the current document's calendar (shard/insight/calendar.h). TOO_LARGE. */
+MUST_USE enum status merchandising_copy_calendar(struct merchandising_holder *holder,
+                                                 struct arena *arena,
+                                                 struct slice *out_calendar);
 /* For that loop's thread alone. */
 struct rule_cache *merchandising_rule_cache(struct merchandising_holder *holder,
                                             unsigned loop);

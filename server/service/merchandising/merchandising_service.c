@@ -74,8 +74,12 @@ static enum status apply_check(const struct document_call *call, struct problem 
         .previous = call->current_spec,
         .built_in = call->edge.service->options.placements};
     TRY(merchandising_compile(&source, &document, problem));
+    enum status status = document->level_3_field != NULL
+                             ? service_require_level(call->edge.service, FEATURE_LEVEL_3,
+                                                     document->level_3_field, problem)
+                             : STATUS_OK;
     merchandising_unpin(document);
-    return STATUS_OK;
+    return status;
 }
 
 static void apply_compare(struct document_call *call)

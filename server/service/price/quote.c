@@ -342,7 +342,8 @@ static enum status quote_ask_shopper(struct quote *quote)
     }
     quote->query = (struct facts_query){.customer = run->actor,
                                         .now_ms = quote->visit.now_ms,
-                                        .wants = wants | FACTS_LINKED};
+                                        .wants = wants | FACTS_LINKED,
+                                        .calendar = quote->document->calendar};
     quote->facts = scatter_add(&run->scatter, to_customer(run->actor));
     return facts_request_pack(&quote->query, run->scatter.arena, &quote->facts->query);
 }

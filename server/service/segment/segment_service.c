@@ -129,9 +129,11 @@ static void segments_get(struct rpc_call *rpc,
         edge_fail(&one->edge, &problem);
         return;
     }
+    enum status status = merchandising_copy_calendar(one->edge.service->merchandising,
+                                                     one->edge.arena, &query.calendar);
     const struct segments call = {.one = one, .query = query};
     one->user = arena_copy(one->edge.arena, &call, sizeof call);
-    if (one->user == NULL ||
+    if (status != STATUS_OK || one->user == NULL ||
         facts_request_pack(&query, one->edge.arena, &one->query) != STATUS_OK) {
         edge_fail_memory(&one->edge);
     } else {
@@ -152,7 +154,8 @@ static enum status members_ask(struct edge_list *list, const struct list_ask *as
     const struct members *members = list->listing.user;
     struct facts_query query = {
         .now_ms = service_now().wall_ms,
-        .wants = FACTS_PROFILE | segments_wants_of(members->no_segments.facts_used)};
+        .wants = FACTS_PROFILE | segments_wants_of(members->no_segments.facts_used),
+        .calendar = members->no_segments.calendar};
     if (ask->page_token.size == sizeof query.customer) {
         query.customer.high = load_be64(ask->page_token.data);
         query.customer.low = load_be64(ask->page_token.data + sizeof query.customer.high);
@@ -227,6 +230,15 @@ static enum status members_begin(struct edge *edge,
                            "segment or when is required");
     }
     members->no_segments.facts_used = filter_measure(members->condition).facts;
+    const char *field = condition_level_3_field(members->no_segments.facts_used);
+    TRY(field != NULL
+            ? service_require_level(edge->service, FEATURE_LEVEL_3, field, problem)
+            : STATUS_OK);
+    if (merchandising_copy_calendar(edge->service->merchandising, edge->arena,
+                                    &members->no_segments.calendar) != STATUS_OK) {
+        return problem_set(problem, STATUS_TOO_LARGE, "", "%s",
+                           status_text(STATUS_TOO_LARGE));
+    }
     members->no_segments.labels = label_loader_source(edge->service->labels);
     listing->fingerprint = hash64(text, 0);
     listing->user = members;

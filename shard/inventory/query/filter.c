@@ -570,7 +570,8 @@ static bool filter_text(const struct filter *test, struct slice text)
     }
     if ((test->value.is_number || test->value.is_flag) && test->compare >= FILTER_LESS) {
         return test->value.is_number && filter_number_in_text(text, &number) &&
-               filter_ordered(test->compare, filter_number_order(number, test->value.number));
+               filter_ordered(test->compare,
+                              filter_number_order(number, test->value.number));
     }
     return filter_ordered(test->compare, slice_compare(text, test->value.text));
 }

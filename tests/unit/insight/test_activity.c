@@ -11,7 +11,7 @@
 static struct activity summarize(struct activity_event *events, size_t count, int day)
 {
     activity_settle(events, count);
-    return activity_summarize(events, count, day * DAY_MS);
+    return activity_summarize(events, count, day * DAY_MS, (struct slice){0});
 }
 
 TEST(activity, counts_purchase_days_in_any_order_of_arrival)
@@ -83,10 +83,11 @@ TEST(activity, follows_the_funnel)
 TEST(activity, a_cart_counts_units)
 {
     static const struct {
-        int64_t steps[4]; /* above 0: added; below: removed; 0: a removal without a quantity */
+        int64_t steps
+            [4]; /* above 0: added; below: removed; 0: a removal without a quantity */
         size_t count;
         int64_t left;
-    } cases[] = {{{1, 1, -2}, 3, 0},    {{3, -1}, 2, 2}, {{2, 3, 0}, 3, 2},
+    } cases[] = {{{1, 1, -2}, 3, 0},    {{3, -1}, 2, 2},    {{2, 3, 0}, 3, 2},
                  {{2, 3, -1, 0}, 4, 2}, {{1, -5, 1}, 3, 1}, {{2, 3, -3, 0}, 4, 0}};
     for (size_t c = 0; c < sizeof cases / sizeof cases[0]; c++) {
         struct activity_event events[4];

@@ -7,6 +7,7 @@
 #include "tests/lib/test.h"
 #include "tests/unit/customer/world.h"
 
+#define LISTS      (FACTS_VIEWED | FACTS_WISHLIST | FACTS_CART)
 #define EVERYTHING (FACTS_PROFILE | FACTS_ACTIVITY | FACTS_EXPECTED | FACTS_SKUS)
 
 static struct hash128 actor(uint64_t number)
@@ -70,7 +71,7 @@ TEST(facts, summarize_the_profile_and_the_events)
 {
     struct world world;
     world_open(&world);
-    struct facts_query query = {actor(1), world.log_ms, EVERYTHING, false};
+    struct facts_query query = {actor(1), world.log_ms, EVERYTHING, false, {0}};
     EXPECT_EQ(ask(&world, NULL, &query).activity.stage, ACTIVITY_INACTIVE);
     put_profile(&world, 1, false);
     record(&world, 1, CUSTOMER_EVENT_PURCHASE, 7, world.log_ms - 9 * ACTIVITY_DAY_MS);
@@ -135,9 +136,13 @@ TEST(facts, are_the_same_with_and_without_the_cache)
                 .kind = CUSTOMER_TRIM, .trim.evidence_before_ms = world.log_ms};
             EXPECT_OK(world_apply(&world, &evict).status);
         }
-        const struct facts_query query = {actor(number), world.log_ms,
-                                          step % 50 == 0 ? EVERYTHING : FACTS_ACTIVITY,
-                                          false};
+        const struct facts_query query = {actor(number),
+                                          world.log_ms,
+                                          step % 50 == 0     ? EVERYTHING
+                                          : step % 300 < 100 ? LISTS
+                                                             : FACTS_ACTIVITY,
+                                          false,
+                                          {0}};
         EXPECT(slice_equal(served(&world, cache, &query), served(&world, NULL, &query)));
     }
     facts_cache_free(cache);
@@ -150,7 +155,7 @@ TEST(facts, after_a_view_only_that_event_is_read)
     struct world world;
     struct facts facts;
     world_open(&world);
-    const struct facts_query query = {actor(1), world.log_ms, FACTS_ACTIVITY, false};
+    const struct facts_query query = {actor(1), world.log_ms, FACTS_ACTIVITY, false, {0}};
     for (unsigned i = 0; i < 50; i++) {
         record(&world, 1, CUSTOMER_EVENT_PURCHASE, i, world.log_ms - 1000);
     }
@@ -179,7 +184,8 @@ TEST(facts, pages_list_each_consenting_profile_once)
         }
     }
     for (; !page.complete; pages++) {
-        const struct facts_query query = {page.last, world.log_ms, FACTS_PROFILE, false};
+        const struct facts_query query = {
+            page.last, world.log_ms, FACTS_PROFILE, false, {0}};
         struct replica_query request;
         struct slice response;
         EXPECT_OK(facts_page_request_pack(&query, 4, &world.arena, &request));
@@ -251,8 +257,8 @@ TEST(facts, of_linked_actors_are_those_of_one_actor_with_all_their_events)
             world.log_ms + step - (int64_t)rng_below(&rng, 3) * ACTIVITY_DAY_MS;
         record(&world, 1 + rng_below(&rng, 3), kind, item, at_ms);
         record(&world, 4, kind, item, at_ms);
-        struct facts_query query = {actor(4), world.log_ms, EVERYTHING | FACTS_LINKED,
-                                    false};
+        struct facts_query query = {
+            actor(4), world.log_ms, EVERYTHING | FACTS_LINKED, false, {0}};
         const struct facts one = ask(&world, NULL, &query);
         query.customer = actor(1);
         struct facts all = ask(&world, cache, &query);
@@ -277,8 +283,8 @@ TEST(facts, a_digest_is_short_and_cached_and_counts_only_while_linked)
     world_open(&world);
     change_link(&world, PERSONA_LINK, 2);
     change_link(&world, PERSONA_LINK, 3);
-    const struct facts_query query = {actor(1), world.log_ms,
-                                      FACTS_ACTIVITY | FACTS_LINKED, false};
+    const struct facts_query query = {
+        actor(1), world.log_ms, FACTS_ACTIVITY | FACTS_LINKED, false, {0}};
     record(&world, 2, CUSTOMER_EVENT_CART_ADD, 1, world.log_ms);
     for (unsigned i = 0; i < 20; i++) {
         record(&world, 1, CUSTOMER_EVENT_VIEW, i, world.log_ms);
@@ -330,7 +336,7 @@ TEST(facts, a_long_history_is_left_to_a_job_and_then_cached)
     struct world world;
     world_open(&world);
     record_long_history(&world, 1);
-    const struct facts_query query = {actor(1), world.log_ms, EVERYTHING, false};
+    const struct facts_query query = {actor(1), world.log_ms, EVERYTHING, false, {0}};
     EXPECT_OK(facts_request_pack(&query, &world.arena, &request));
     const struct slice wanted = serve(&world, NULL, &request);
     EXPECT_SLICE(finish(&world, defer(&world, cache, &request)), wanted);
@@ -347,7 +353,7 @@ TEST(facts, a_job_reads_the_history_as_it_was_and_caches_nothing_after_an_erasur
     struct world world;
     world_open(&world);
     record_long_history(&world, 1);
-    const struct facts_query query = {actor(1), world.log_ms, EVERYTHING, false};
+    const struct facts_query query = {actor(1), world.log_ms, EVERYTHING, false, {0}};
     EXPECT_OK(facts_request_pack(&query, &world.arena, &request));
     const struct slice wanted = serve(&world, NULL, &request);
     struct read_job *first = defer(&world, cache, &request);
@@ -373,7 +379,8 @@ TEST(facts, a_page_ends_with_a_long_history)
         put_profile(&world, number, false);
     }
     while (!page.complete) {
-        const struct facts_query query = {page.last, world.log_ms, EVERYTHING, false};
+        const struct facts_query query = {
+            page.last, world.log_ms, EVERYTHING, false, {0}};
         struct replica_query request;
         EXPECT_OK(facts_page_request_pack(&query, 100, &world.arena, &request));
         const struct slice response = serve(&world, NULL, &request);
@@ -387,5 +394,31 @@ TEST(facts, a_page_ends_with_a_long_history)
         listed += page.count;
     }
     EXPECT(listed == 9 && jobs == 1);
+    world_close(&world);
+}
+
+TEST(facts, count_local_days_also_from_the_cache)
+{
+    const int64_t hour_ms = ACTIVITY_DAY_MS / 24;
+    struct facts_cache *cache = facts_cache_new();
+    struct buffer west = {0};
+    struct world world;
+    calendar_append(&west, 0, -8 * 60);
+    world_open(&world);
+    int64_t midnight_ms =
+        world.log_ms / ACTIVITY_DAY_MS * ACTIVITY_DAY_MS - ACTIVITY_DAY_MS;
+    record(&world, 1, CUSTOMER_EVENT_PURCHASE, 7, midnight_ms - hour_ms);
+    record(&world, 1, CUSTOMER_EVENT_PURCHASE, 7, midnight_ms + hour_ms);
+    struct facts_query query = {.customer = actor(1),
+                                .now_ms = midnight_ms + 8 * hour_ms - 1,
+                                .wants = FACTS_ACTIVITY};
+    EXPECT_EQ(ask(&world, cache, &query).activity.purchase_days, 2);
+    query.calendar = buffer_slice(&west);
+    EXPECT_EQ(ask(&world, cache, &query).activity.purchase_days, 1);
+    EXPECT_EQ(ask(&world, cache, &query).activity.recency_days, 0);
+    query.now_ms++;
+    EXPECT_EQ(ask(&world, cache, &query).activity.recency_days, 1);
+    buffer_close(&west);
+    facts_cache_free(cache);
     world_close(&world);
 }

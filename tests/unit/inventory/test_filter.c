@@ -81,11 +81,14 @@ TEST(filter, orders_numbers_that_are_stored_as_text)
                  {"500.0", true, false}, {"-600", false, true},
                  {"many", false, false}, {"", false, false}};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        const struct inventory_attribute points = {.name = TEXT("points"),
-                                                   .kind = INVENTORY_ATTRIBUTE_TEXT,
-                                                   .text = slice_from_string(cases[i].points)};
-        const struct inventory_sku sku = {
-            .attributes = &points, .attribute_count = 1, .options = &points, .option_count = 1};
+        const struct inventory_attribute points = {
+            .name = TEXT("points"),
+            .kind = INVENTORY_ATTRIBUTE_TEXT,
+            .text = slice_from_string(cases[i].points)};
+        const struct inventory_sku sku = {.attributes = &points,
+                                          .attribute_count = 1,
+                                          .options = &points,
+                                          .option_count = 1};
         EXPECT_EQ(says("attributes.points >= 500", &sku), cases[i].at_least);
         EXPECT_EQ(says("options.points < 500", &sku), cases[i].below);
     }

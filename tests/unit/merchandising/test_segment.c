@@ -65,6 +65,9 @@ TEST(segment, conditions_read_attributes_and_insights)
         {"customer.expected_purchase_days > 1", true, false,
          FACTS_ACTIVITY | FACTS_EXPECTED},
         {"customer.purchased = TEA", true, false, FACTS_ACTIVITY | FACTS_SKUS},
+        {"customer.cart = TEA", true, false, FACTS_ACTIVITY | FACTS_CART},
+        {"customer.viewed:*", false, false, FACTS_ACTIVITY | FACTS_VIEWED},
+        {"NOT customer.wishlist = TEA", true, true, FACTS_ACTIVITY | FACTS_WISHLIST},
     };
     struct arena arena;
     arena_init(&arena, NULL, 0, 0);
@@ -87,6 +90,43 @@ TEST(segment, conditions_read_attributes_and_insights)
         EXPECT_OK(segments_visit(document, &withdrawn, &arena, &visit));
         EXPECT(!visit.shopper_known && !segment_set_has(&visit.segments, 0));
         EXPECT(!visit.facts[FACT_CUSTOMER_FUNNEL_STAGE].present);
+        merchandising_unpin(document);
+    }
+    arena_close(&arena);
+}
+
+/* Today is 2024-10-04. */
+TEST(segment, conditions_read_dates)
+{
+    static const char *const cases[][2] = {
+        {"1990-10-04", "customer.days_until.born = 0 AND customer.years_since.born = 34"},
+        {"1990-10-05", "customer.days_until.born = 1 AND customer.years_since.born = 33"},
+        {"2024-10-03T08:00:00Z",
+         "customer.days_until.born = 364 AND customer.days_since.born = 1"},
+        {"2000-02-29", "customer.days_until.born = 148"},
+        {"--01-01", "customer.days_until.born = 89 AND NOT customer.years_since.born:*"},
+        {"10-11", "customer.days_until.born = 7"},
+        {"2023-02-29", "NOT customer.days_until.born:*"},
+        {"1990-13-01", "NOT customer.days_until.born:*"},
+        {"soon", "NOT customer.days_since.born:*"},
+    };
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct customer_attribute born = {slice_from_string("born"),
+                                                CUSTOMER_ATTRIBUTE_TEXT,
+                                                slice_from_string(cases[i][0]), 0};
+        const struct facts facts = {
+            .now_ms = NOW_MS, .profile = {.attributes = &born, .attribute_count = 1}};
+        struct problem problem;
+        struct visit visit = {0};
+        const struct merchandising *document = one_segment(cases[i][1], &problem);
+        EXPECT(document != NULL && document->level_3_field != NULL);
+        EXPECT_EQ(segments_wants(document), FACTS_PROFILE);
+        EXPECT_OK(segments_visit(document, &facts, &arena, &visit));
+        if (!segment_set_has(&visit.segments, 0)) {
+            test_fail(__FILE__, __LINE__, "%s: %s", cases[i][0], cases[i][1]);
+        }
         merchandising_unpin(document);
     }
     arena_close(&arena);

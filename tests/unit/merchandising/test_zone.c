@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "shard/insight/calendar.h"
 #include "shard/merchandising/zone.h"
 #include "tests/lib/test.h"
 
@@ -31,12 +32,16 @@ TEST(zone, agrees_with_the_c_library)
         const struct zone *zone;
         unsigned wrong = 0;
         EXPECT(zone_read(zone_file(names[i], bytes, sizeof bytes), &arena, &zone));
+        const struct slice calendar = zone_calendar(zone, &arena);
         setenv("TZ", names[i], 1);
         tzset();
         for (time_t hour = 0; hour < (time_t)2 * 366 * 24; hour++) {
             time_t at = year_starts[hour % 2] + hour / 2 * 3600;
             struct tm local;
             wrong += zone_offset_s(zone, at) != localtime_r(&at, &local)->tm_gmtoff;
+            wrong += calendar_day(calendar, at * 1000) !=
+                     calendar_date_day((struct calendar_date){
+                         local.tm_year + 1900, local.tm_mon + 1, local.tm_mday});
         }
         EXPECT_EQ(wrong, 0);
     }

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/insight/interest.h"
+
+#include "shard/insight/sku_places.h"
+
+#define KIND(name) (1U << CUSTOMER_EVENT_##name)
+
+/* Sets of event kinds. A SKU's newest event that adds or removes it decides. */
+static const struct {
+    uint32_t adds;
+    uint32_t removes;
+    uint32_t empties;
+    bool expires;
+} interests[] = {
+    [INTEREST_VIEWED] = {.adds = KIND(VIEW) | KIND(CLICK), .expires = true},
+    [INTEREST_WISHLIST] = {.adds = KIND(WISHLIST),
+                           .removes = KIND(PURCHASE) | KIND(DISMISS)},
+    [INTEREST_CART] = {.adds = KIND(CART_ADD),
+                       .empties = KIND(PURCHASE),
+                       .expires = true},
+    [INTEREST_DISMISSED] = {.adds = KIND(DISMISS),
+                            .removes = KIND(VIEW) | KIND(CLICK) | KIND(WISHLIST) |
+                                       KIND(CART_ADD) | KIND(PURCHASE)},
+};
+
+bool interest_depends_on(enum interest interest, enum customer_event_kind kind)
+{
+    return ((interests[interest].adds | interests[interest].removes |
+             interests[interest].empties) >>
+                kind &
+            1) != 0;
+}
+
+size_t interest_find(enum interest interest, const struct activity_event *events,
+                     size_t count, int64_t now_ms,
+                     const struct activity_event **out_events, size_t limit)
+{
+    struct sku_places decided;
+    size_t found = 0, oldest = 0;
+    while (oldest < count && (interests[interest].adds >> events[oldest].kind & 1) == 0) {
+        oldest++;
+    }
+    if (oldest == count) {
+        return 0;
+    }
+    sku_places_init(&decided, count - oldest);
+    for (size_t i = count; i-- > oldest && found < limit;) {
+        const struct activity_event *event = &events[i];
+        uint32_t kind = 1U << event->kind, known = decided.count;
+        if (event->origin == CUSTOMER_ORIGIN_PROFILE) {
+            kind &= KIND(PURCHASE) | KIND(CART_ADD);
+        }
+        if ((interests[interest].empties & kind) != 0 ||
+            (interests[interest].expires &&
+             now_ms - event->at_ms > ACTIVITY_FUNNEL_WINDOW_MS)) {
+            break;
+        }
+        bool adds = (interests[interest].adds & kind) != 0 && event->quantity > 0;
+        if (event->sku_id.size > 0 &&
+            (adds || (interests[interest].removes & kind) != 0) &&
+            sku_places_add(&decided, event->sku_hash) == known && adds) {
+            out_events[found++] = event;
+        }
+    }
+    sku_places_close(&decided);
+    return found;
+}
