@@ -83,6 +83,8 @@ static const struct role_rule role_table[] = {
     {"OutcomeService/GetOutcome",            RULE_STOREFRONT | RULE_WAREHOUSE},
     {"PersonaService/LinkIdentity",           RULE_STOREFRONT},
     {"PersonaService/UnlinkIdentity",         RULE_STOREFRONT},
+    {"PersonaService/MergeCustomers",         OPERATOR},
+    {"PersonaService/SetVisitorConsent",      RULE_STOREFRONT},
     {"PersonaService/GetPersona",             RULE_STOREFRONT},
     {"PersonaService/SetPreference",          RULE_STOREFRONT},
     {"PersonaService/DeletePreference",       RULE_STOREFRONT},

@@ -175,6 +175,7 @@ static struct customer_limits share_sessions(const struct memory_share *share)
     if (limits[CLUSTER_LIMIT_BUCKET_SESSIONS] != 0) {
         sessions.sessions_max = (uint32_t)limits[CLUSTER_LIMIT_BUCKET_SESSIONS];
     }
+    sessions.opt_in = (uint32_t)limits[CLUSTER_LIMIT_CONSENT_OPT_IN];
     return sessions;
 }
 

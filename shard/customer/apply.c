@@ -392,6 +392,9 @@ static void profile_write(struct customer_shard *shard,
     struct customer_profile profile = upsert->profile, before = {0};
     if (exists) {
         profile_copy_out(row, arena, &before);
+    } else {
+        before.personalization_withdrawn = before.evidence_withdrawn =
+            customer_default_withdrawn(shard, upsert->customer) != 0;
     }
     if ((upsert->merges && shard->feature_level >= FEATURE_LEVEL_3 &&
          profile_mask_misspelled(upsert, &before)) ||
@@ -425,7 +428,7 @@ static void profile_write(struct customer_shard *shard,
     shard->profile_bytes += row->profile_size;
     row->profile_dirty = true;
     row->etag = profile.etag;
-    if (row->profile_withdrawn != customer_profile_withdrawn(&profile)) {
+    if (!exists || row->profile_withdrawn != customer_profile_withdrawn(&profile)) {
         row->profile_withdrawn = customer_profile_withdrawn(&profile);
         persona_refresh_row(shard, row);
         persona_consent_pass(shard, row->id);

@@ -93,6 +93,8 @@ struct customer_limits {
     uint32_t gap_ms;
     uint32_t items_max;
     uint32_t sessions_max; /* per virtual bucket */
+    uint32_t
+        opt_in; /* level 3, 0 or 1: consent that was never stated counts as withdrawn */
 };
 
 /* Log times; what is older leaves, and 0 changes nothing. customer_trim_plan chooses them. */

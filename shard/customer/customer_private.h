@@ -296,6 +296,9 @@ struct session_rules customer_rules_of(const struct customer_shard *shard,
                                        const struct customer_row *row);
 MUST_USE enum status customer_limits_apply(struct customer_shard *shard,
                                            const struct customer_trim *trim);
+/* The consent of an actor who has stated none: enum persona_withdrawn. */
+uint8_t customer_default_withdrawn(const struct customer_shard *shard,
+                                   struct hash128 actor);
 void customer_limits_tell(const struct customer_shard *shard);
 uint64_t customer_limits_digest(const struct customer_shard *shard);
 

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Changing the limits of sessions through the log. A new gap or item limit means deriving every
- * actor's sessions again, which is too much for one entry. So a sweep passes over the actors by
+ * Changing the limits of sessions through the log. A new gap, item limit or default of consent means
+ * deriving every actor's sessions again, which is too much for one entry. So a sweep passes over the actors by
  * their rank in the map, a bounded step per CUSTOMER_TRIM. The stored position says which rules
  * hold for whom, so a replica that loads in the middle of a sweep equals the others.
  */
+#include <stdlib.h>
+
 #include "shard/base/feature_level.h"
 #include "shard/customer/customer_private.h"
 
@@ -27,7 +29,8 @@ static struct row_limits limits_of(const struct customer_shard *shard)
 static bool limits_sweeping(const struct row_limits *limits)
 {
     return limits->former_gap_ms != limits->now.gap_ms ||
-           limits->former_items_max != limits->now.items_max;
+           limits->former_items_max != limits->now.items_max ||
+           limits->former_opt_in != limits->now.opt_in;
 }
 
 void customer_rules(const struct customer_shard *shard, struct session_rules *out_rules)
@@ -46,6 +49,16 @@ struct session_rules customer_rules_of(const struct customer_shard *shard,
         .items_max = swept ? limits.now.items_max : limits.former_items_max};
 }
 
+uint8_t customer_default_withdrawn(const struct customer_shard *shard,
+                                   struct hash128 actor)
+{
+    const struct row_limits *limits = &shard->limits;
+    return (map_rank(actor.low) < limits->swept ? limits->now.opt_in
+                                                : limits->former_opt_in)
+               ? PERSONA_NO_CONSENT
+               : 0;
+}
+
 void customer_limits_tell(const struct customer_shard *shard)
 {
     if (shard->limits.now.sessions_max != 0 && shard->sink.sessions_limit != NULL) {
@@ -59,7 +72,10 @@ uint64_t customer_limits_digest(const struct customer_shard *shard)
     const uint64_t fields[] = {limits->now.gap_ms,       limits->now.items_max,
                                limits->now.sessions_max, limits->former_gap_ms,
                                limits->former_items_max, limits->swept};
-    return limits->now.gap_ms != 0 ? hash64(slice_of(fields, sizeof fields), 0) : 0;
+    return limits->now.gap_ms != 0
+               ? hash64(slice_of(fields, sizeof fields),
+                        limits->now.opt_in << 1 | limits->former_opt_in)
+               : 0;
 }
 
 /* The entry's end derives the actors with ranks in [from, to); a `to` of 0 is the end. */
@@ -79,6 +95,38 @@ static void limits_touch(struct customer_shard *shard, uint64_t from, uint64_t t
     } while (rank != 0 && rank <= to - 1);
 }
 
+/* Gives the same actors the new default of consent, and then passes it on to their members. */
+static void limits_restate(struct customer_shard *shard, uint64_t from, uint64_t to)
+{
+    const struct map *maps[] = {&shard->customers, &shard->personas.nodes};
+    struct hash128 *owners = NULL;
+    size_t count = 0, capacity = 0;
+    for (unsigned m = 0; m < 2; m++) {
+        uint64_t rank = from;
+        do {
+            for (struct map_node *node = map_chain(maps[m], rank, &rank); node != NULL;
+                 node = node->next) {
+                if (map_rank(node->hash) < from || map_rank(node->hash) > to - 1) {
+                    continue;
+                }
+                if (m == 0) {
+                    persona_refresh_row(shard,
+                                        CONTAINER_OF(node, struct customer_row, node));
+                } else if (!CONTAINER_OF(node, struct persona_node, node)->owned) {
+                    memory_reserve((void **)&owners, &capacity, count + 1,
+                                   sizeof *owners);
+                    owners[count++] =
+                        CONTAINER_OF(node, struct persona_node, node)->actor;
+                }
+            }
+        } while (rank != 0 && rank <= to - 1);
+    }
+    for (size_t i = 0; i < count; i++) {
+        persona_consent_pass(shard, owners[i]);
+    }
+    free(owners);
+}
+
 enum status customer_limits_apply(struct customer_shard *shard,
                                   const struct customer_trim *trim)
 {
@@ -87,22 +135,32 @@ enum status customer_limits_apply(struct customer_shard *shard,
     if (asked->gap_ms == 0) {
         return STATUS_OK;
     }
-    bool other_rules =
-        asked->gap_ms != limits.now.gap_ms || asked->items_max != limits.now.items_max;
+    bool other_rules = asked->gap_ms != limits.now.gap_ms ||
+                       asked->items_max != limits.now.items_max ||
+                       asked->opt_in != limits.now.opt_in;
+    uint64_t swept = limits.swept;
+    bool restates = false;
     if (asked->items_max == 0 || asked->items_max > CUSTOMER_SESSION_ITEMS_MOST ||
-        asked->sessions_max == 0 || (other_rules && limits_sweeping(&limits))) {
+        asked->sessions_max == 0 ||
+        asked->opt_in > (shard->feature_level >= FEATURE_LEVEL_3) ||
+        (other_rules && limits_sweeping(&limits))) {
         return STATUS_INVALID;
     }
     limits.now = *asked;
     if (limits_sweeping(&limits) && trim->sweep_to - 1 >= limits.swept) {
         limits_touch(shard, limits.swept, trim->sweep_to);
+        restates = limits.former_opt_in != asked->opt_in;
         limits.swept = trim->sweep_to;
         if (limits.swept == 0) {
             limits.former_gap_ms = asked->gap_ms;
             limits.former_items_max = asked->items_max;
+            limits.former_opt_in = asked->opt_in;
         }
     }
     shard->limits = limits;
+    if (restates) {
+        limits_restate(shard, swept, trim->sweep_to);
+    }
     shard->shard_dirty = true;
     customer_limits_tell(shard);
     return STATUS_OK;
@@ -116,13 +174,16 @@ bool customer_limits_plan(const struct customer_shard *shard,
     bool resizes = limits.now.sessions_max != target->sessions_max;
     if (!limits_sweeping(&limits)) { /* one under way ends first */
         limits.now = *target;
+        limits.now.opt_in &= shard->feature_level >= FEATURE_LEVEL_3;
     }
     if (shard->feature_level < FEATURE_LEVEL_2 || target->gap_ms == 0 ||
         !(resizes || limits_sweeping(&limits))) {
         return false;
     }
     /* Ranks are uniform, so an equal share of them has about an equal share of the events. */
-    uint64_t width = UINT64_MAX / (shard->memory_events / SWEEP_EVENTS_MAX + 1);
+    uint64_t width =
+        UINT64_MAX /
+        ((shard->memory_events + shard->personas.nodes.count) / SWEEP_EVENTS_MAX + 1);
     trim->limits = limits.now;
     trim->limits.sessions_max = target->sessions_max;
     trim->sweep_to = width < UINT64_MAX - limits.swept ? limits.swept + width : 0;

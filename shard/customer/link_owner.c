@@ -201,7 +201,9 @@ static enum status link_move_oldest(struct customer_shard *shard, struct hash128
 
 enum status link_add(struct customer_shard *shard, const struct persona_command *command)
 {
-    struct persona_link link = {.visitor = command->other, .account = command->account};
+    struct persona_link link = {.visitor = command->other,
+                                .account = command->account,
+                                .account_ms = command->account_ms};
     struct held_link held;
     struct persona *persona = &held.persona;
     if (!identifier_valid(command->name)) {

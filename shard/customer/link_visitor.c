@@ -151,6 +151,8 @@ void visitor_set_consent(struct customer_shard *shard,
     persona_get(shard, command->actor, &persona);
     persona.refused =
         (uint8_t)((persona.refused & ~purposes) | (command->withdrawn & purposes));
+    persona.granted =
+        (uint8_t)((persona.granted & ~purposes) | (~command->withdrawn & purposes));
     persona.kept &= (uint8_t)~purposes;
     persona_put(shard, command->actor, &persona);
     (void)visitor_changed(shard, command->actor, true);

@@ -41,6 +41,7 @@ struct customer_shard;
 enum {
     PERSONA_LINKS_MAX = 100,
     PERSONA_OLDER_LINKS_MAX = 9900,
+    PERSONA_ACCOUNTS_MAX = 16, /* merged into one */
     PERSONA_PROFILES_MAX = 16,
     PERSONA_PREFERENCES_MAX = 32,
     PERSONA_FILTER_BYTES_MAX = 1024,
@@ -78,6 +79,7 @@ struct persona_link {
     struct hash128 erasure; /* ERASING: the request whose proof counts the visitor */
     bool
         account; /* level 3: the other end is a merged account, or one of its sub-profiles */
+    int64_t account_ms; /* when that account's profile was created; 0: it has none */
     struct hash128
         former; /* level 3, CLAIMING: the owner whose place it takes; zero: none */
 };
@@ -113,6 +115,7 @@ struct persona {
     uint64_t version;  /* the newest that was sent or, if owned, received */
     /* Level 3. */
     uint8_t refused;      /* by the visitor itself: enum persona_withdrawn */
+    uint8_t granted;      /* likewise */
     uint8_t kept;         /* what its customer had withdrawn when it was unlinked */
     uint32_t refusals;    /* changes of its own consent, to order their messages */
     uint32_t older_links; /* in the rows of their copies */
@@ -206,7 +209,8 @@ struct persona_command {
     uint64_t events;   /* REPORT: what an ERASE removed */
     uint64_t sessions;
     /* Level 3. */
-    bool account;          /* LINK */
+    bool account; /* LINK */
+    int64_t account_ms;
     struct hash128 former; /* LINK, CLAIM */
     uint8_t purposes;      /* CONSENT: those that it sets */
     uint32_t refusals;     /* COPY, COPIED */

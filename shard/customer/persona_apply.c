@@ -270,7 +270,7 @@ static void erase_one(struct customer_shard *shard, struct hash128 actor,
     persona_get(shard, actor, &persona);
     persona.owned = persona.leaving = persona.owned && !persona_same(persona.owner, by);
     persona.profile_count = persona.preference_count = persona.refusals = 0;
-    persona.withdrawn = persona.refused = persona.kept = 0;
+    persona.withdrawn = persona.refused = persona.granted = persona.kept = 0;
     persona.variant_key = 0;
     persona.copy = (struct persona_copy){0};
     persona_put(shard, actor, &persona);

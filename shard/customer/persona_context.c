@@ -43,12 +43,9 @@ enum status persona_context_attach(const struct customer_shard *shard,
 {
     const struct persona_node *node = persona_find(shard, query->customer);
     struct buffer bytes = {0};
-    if (node == NULL) {
-        return STATUS_OK;
-    }
     context->personalization_withdrawn =
         (persona_withdrawn(shard, query->customer) & PERSONA_NO_PERSONALIZATION) != 0;
-    if (context->personalization_withdrawn ||
+    if (node == NULL || context->personalization_withdrawn ||
         !(merged || node->has_links || node->has_preferences || node->variant_key != 0)) {
         return STATUS_OK;
     }

@@ -22,6 +22,7 @@ struct persona_node {
     bool is_copy;
     bool copy_complete;
     uint8_t withdrawn; /* whatever the reason, except the actor's own profile */
+    uint8_t stated;    /* the purposes that the default does not decide */
     uint8_t passed;    /* persona.withdrawn */
     struct hash128 owner;
     uint64_t variant_key;

@@ -20,7 +20,8 @@ enum {
     PERSON_COMPLETE = 16,
     PERSON_CURRENT = 32,
     PERSON_COPY = 64,
-    PERSON_ALL = 127,
+    PERSON_GRANTED_SHIFT = 7,
+    PERSON_ALL = 511,
 };
 
 static void encode_actor(struct buffer *value, struct hash128 actor)
@@ -41,17 +42,18 @@ static uint8_t link_flags(const struct persona_link *link)
                      ((link->former.high | link->former.low) != 0 ? LINK_FORMER : 0));
 }
 
-static uint8_t person_flags(const struct persona *persona)
+static uint32_t person_flags(const struct persona *persona)
 {
-    return (uint8_t)(persona->refused | persona->kept << PERSON_KEPT_SHIFT |
-                     (persona->copy.complete ? PERSON_COMPLETE : 0) |
-                     (persona->copy.current ? PERSON_CURRENT : 0) |
-                     (persona->copy.is_copy ? PERSON_COPY : 0));
+    return (uint32_t)(persona->refused | persona->kept << PERSON_KEPT_SHIFT |
+                      persona->granted << PERSON_GRANTED_SHIFT |
+                      (persona->copy.complete ? PERSON_COMPLETE : 0) |
+                      (persona->copy.current ? PERSON_CURRENT : 0) |
+                      (persona->copy.is_copy ? PERSON_COPY : 0));
 }
 
 static bool needs_level_3(const struct persona *persona)
 {
-    uint8_t flags = person_flags(persona);
+    uint32_t flags = person_flags(persona);
     for (uint32_t i = 0; i < persona->link_count; i++) {
         flags |= link_flags(&persona->links[i]);
     }
@@ -61,7 +63,7 @@ static bool needs_level_3(const struct persona *persona)
 
 static void encode_person(struct buffer *value, const struct persona *persona)
 {
-    encode_u8(value, person_flags(persona));
+    encode_varint(value, person_flags(persona));
     encode_varint(value, persona->refusals);
     encode_varint(value, persona->older_links);
     encode_varint(value, persona->variant_key);
@@ -81,6 +83,9 @@ static void encode_link(struct buffer *value, const struct persona_link *link)
     encode_varint(value, link->version - link->first_version);
     if (link->state == PERSONA_LINK_ERASING) {
         encode_actor(value, link->erasure);
+    }
+    if (link->account) {
+        encode_zigzag(value, link->account_ms);
     }
     if (link_flags(link) & LINK_FORMER) {
         encode_actor(value, link->former);
@@ -148,6 +153,7 @@ static void read_link(struct reader *reader, bool person, struct persona_link *l
     if (link->state == PERSONA_LINK_ERASING) {
         link->erasure = read_actor(reader);
     }
+    link->account_ms = link->account ? read_zigzag(reader) : 0;
     if (flags & LINK_FORMER) {
         link->former = read_actor(reader);
     }
@@ -158,6 +164,7 @@ static void read_person(struct reader *reader, struct persona *persona)
     uint32_t flags = read_within(reader, 0, PERSON_ALL);
     persona->refused = (uint8_t)(flags & PERSONA_NO_CONSENT);
     persona->kept = (uint8_t)(flags >> PERSON_KEPT_SHIFT & PERSONA_NO_CONSENT);
+    persona->granted = (uint8_t)(flags >> PERSON_GRANTED_SHIFT);
     persona->copy.complete = (flags & PERSON_COMPLETE) != 0;
     persona->copy.current = (flags & PERSON_CURRENT) != 0;
     persona->copy.is_copy = (flags & PERSON_COPY) != 0;

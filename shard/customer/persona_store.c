@@ -43,6 +43,18 @@ void persona_get(const struct customer_shard *shard, struct hash128 actor,
     ASSERT(status == STATUS_OK); /* it was checked when it was loaded */
 }
 
+/* `row` may be NULL. A profile states both purposes. */
+static uint8_t consent_of(const struct customer_shard *shard, struct hash128 actor,
+                          const struct customer_row *row, const struct persona_node *node)
+{
+    uint8_t withdrawn = node != NULL ? node->withdrawn : 0;
+    if (row != NULL && row->profile != NULL) {
+        return withdrawn | row->profile_withdrawn;
+    }
+    return (uint8_t)(withdrawn | (customer_default_withdrawn(shard, actor) &
+                                  ~(node != NULL ? node->stated : 0)));
+}
+
 uint8_t persona_withdrawn(const struct customer_shard *shard, struct hash128 actor)
 {
     const struct customer_row *row = customer_find(shard, actor);
@@ -51,8 +63,7 @@ uint8_t persona_withdrawn(const struct customer_shard *shard, struct hash128 act
             uint8_t)((row->personalization_withdrawn ? PERSONA_NO_PERSONALIZATION : 0) |
                      (row->evidence_withdrawn ? PERSONA_NO_EVIDENCE : 0));
     }
-    const struct persona_node *node = persona_find(shard, actor);
-    return node != NULL ? node->withdrawn : 0;
+    return consent_of(shard, actor, NULL, persona_find(shard, actor));
 }
 
 static bool node_unsettled(const struct persona_node *node)
@@ -74,8 +85,7 @@ bool persona_unsettled(const struct customer_shard *shard, struct hash128 actor)
 void persona_refresh_row(struct customer_shard *shard, struct customer_row *row)
 {
     const struct persona_node *node = persona_find(shard, row->id);
-    uint8_t withdrawn =
-        (uint8_t)(row->profile_withdrawn | (node != NULL ? node->withdrawn : 0));
+    uint8_t withdrawn = consent_of(shard, row->id, row, node);
     bool was_evidence = customer_is_evidence(row),
          is_copy = node != NULL && node->is_copy;
     row->personalization_withdrawn = (withdrawn & PERSONA_NO_PERSONALIZATION) != 0;
@@ -141,6 +151,7 @@ static void node_describe(struct personas *personas, struct persona_node *node,
     node->owner = persona->owned ? persona->owner : (struct hash128){0};
     node->withdrawn = (uint8_t)(persona->refused | persona->kept |
                                 (persona->owned ? persona->withdrawn : 0));
+    node->stated = persona->owned ? PERSONA_NO_CONSENT : persona->granted;
     node->passed = persona->withdrawn;
     node->has_links = persona->link_count > 0;
     node->has_preferences = persona->preference_count > 0;

@@ -348,6 +348,7 @@ void row_shard_encode(struct buffer *value, const struct row_shard *row)
     const struct row_limits *limits = &row->limits;
     uint8_t version = trimmed->ids_before_ms != 0 ? ROW_VERSION_TRIMMED : ROW_VERSION;
     version = limits->now.gap_ms != 0 ? ROW_VERSION_LIMITS : version;
+    version = limits->now.opt_in | limits->former_opt_in ? ROW_VERSION_OPT_IN : version;
     encode_u8(value, version);
     encode_zigzag(value, row->log_ms);
     encode_zigzag(value, row->event_floor_ms);
@@ -366,6 +367,10 @@ void row_shard_encode(struct buffer *value, const struct row_shard *row)
         encode_varint(value, limits->former_items_max);
         encode_le64(value, limits->swept);
     }
+    if (version >= ROW_VERSION_OPT_IN) {
+        encode_u8(value, (uint8_t)limits->now.opt_in);
+        encode_u8(value, (uint8_t)limits->former_opt_in);
+    }
 }
 
 static uint32_t read_limit(struct reader *reader, uint32_t most)
@@ -383,7 +388,7 @@ enum status row_shard_decode(struct slice value, struct row_shard *out_row)
     struct row_shard row = {0};
     enum status status = value_open(&reader, value);
     uint8_t version = status == STATUS_VERSION ? value.data[0] : ROW_VERSION;
-    TRY(version == ROW_VERSION_TRIMMED || version == ROW_VERSION_LIMITS ? STATUS_OK
+    TRY(version >= ROW_VERSION_TRIMMED && version <= ROW_VERSION_OPT_IN ? STATUS_OK
                                                                         : status);
     row.log_ms = read_zigzag(&reader);
     row.event_floor_ms = read_zigzag(&reader);
@@ -404,6 +409,10 @@ enum status row_shard_decode(struct slice value, struct row_shard *out_row)
         row.limits.former_gap_ms = read_limit(&reader, UINT32_MAX);
         row.limits.former_items_max = read_limit(&reader, CUSTOMER_SESSION_ITEMS_MOST);
         row.limits.swept = read_le64(&reader);
+    }
+    if (version >= ROW_VERSION_OPT_IN) {
+        row.limits.now.opt_in = read_u8(&reader) != 0;
+        row.limits.former_opt_in = read_u8(&reader) != 0;
     }
     TRY(reader_finish(&reader));
     *out_row = row;

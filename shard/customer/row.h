@@ -50,6 +50,7 @@ enum {
     ROW_VERSION_PERSON = 2,  /* of a persona with a field of level 3 */
     ROW_VERSION_TRIMMED = 2, /* of the row of a shard that was trimmed */
     ROW_VERSION_LIMITS = 3,  /* of that of a shard with limits of its own */
+    ROW_VERSION_OPT_IN = 4,  /* and with opt-in consent */
 };
 
 /* What CUSTOMER_TRIM has done so far; all zero before the first. */
@@ -66,6 +67,7 @@ struct row_limits {
     struct customer_limits now;
     uint32_t former_gap_ms; /* of the actors from rank `swept` on */
     uint32_t former_items_max;
+    uint32_t former_opt_in;
     uint64_t swept;
 };
 

@@ -22,6 +22,38 @@ struct hash128 buyer_key(struct hash128 pseudonym, int64_t profile_create_ms)
                             .low = (pseudonym.low & KEPT.low) | (mixed.low & ~KEPT.low)};
 }
 
+static void keys_add(void *context, struct hash128 holder,
+                     const struct persona_link *link)
+{
+    struct buyer_keys *keys = context;
+    (void)holder;
+    if (link->account_ms != 0 && persona_link_active(link) &&
+        keys->merged_count < PERSONA_ACCOUNTS_MAX) {
+        keys->merged[keys->merged_count++] = buyer_key(link->visitor, link->account_ms);
+    }
+}
+
+enum status buyer_keys_of(const struct customer_shard *shard, struct hash128 customer,
+                          struct arena *arena, struct buyer_keys *out_keys)
+{
+    struct customer_profile profile;
+    struct persona persona;
+    enum status status = customer_get(shard, customer, arena, &profile);
+    *out_keys = (struct buyer_keys){0};
+    if (status == STATUS_OK) {
+        out_keys->own = buyer_key(customer, profile.create_ms);
+    }
+    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+    TRY(persona_decode(persona_row(shard, customer), &persona));
+    for (uint32_t i = 0; i < persona.link_count; i++) {
+        keys_add(out_keys, customer, &persona.links[i]);
+    }
+    if (persona.older_links > 0) {
+        persona_other_links(shard, customer, keys_add, out_keys);
+    }
+    return STATUS_OK;
+}
+
 enum status buyer_resolve(const struct customer_shard *shard, struct hash128 buyer,
                           struct arena *arena, struct slice *out_customer_id)
 {

@@ -14,6 +14,17 @@
 
 struct hash128 buyer_key(struct hash128 pseudonym, int64_t profile_create_ms);
 
+/* A customer's key, and those of the accounts that were merged into theirs. */
+struct buyer_keys {
+    struct hash128 own; /* zero without a profile */
+    uint32_t merged_count;
+    struct hash128 merged[PERSONA_ACCOUNTS_MAX];
+};
+/* On the customer's shard. TOO_LARGE, CHECKSUM. */
+MUST_USE enum status buyer_keys_of(const struct customer_shard *shard,
+                                   struct hash128 customer, struct arena *arena,
+                                   struct buyer_keys *out_keys);
+
 /* On the shard of customer_hash(buyer). The id is in the arena, and empty if no profile has this
  * key. TOO_LARGE. */
 MUST_USE enum status buyer_resolve(const struct customer_shard *shard,

@@ -20,6 +20,7 @@ enum status allowance_pack(uint64_t node_id, const struct shard_allowance *allow
     message.session_gap_ms = allowance->sessions.gap_ms;
     message.session_items_max = allowance->sessions.items_max;
     message.bucket_sessions_max = allowance->sessions.sessions_max;
+    message.consent_opt_in = allowance->sessions.opt_in != 0;
     message.full = allowance->full;
     return message_pack(&message.base, arena, out_request);
 }
@@ -60,7 +61,8 @@ enum status allowances_take(struct allowances *all, struct slice request,
                       .ledger_retention_ms = message->ledger_retention_ms,
                       .full = message->full,
                       .sessions = {message->session_gap_ms, message->session_items_max,
-                                   message->bucket_sessions_max}}};
+                                   message->bucket_sessions_max,
+                                   message->consent_opt_in != 0}}};
     return STATUS_OK;
 }
 

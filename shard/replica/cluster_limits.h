@@ -22,7 +22,8 @@
     X(LEDGER_RETENTION,  "ledger_retention_s", 1, 3153600000, "Delete stock movements and hold history older than this; 0: keep") \
     X(SESSION_GAP,       "session_gap_s",      1, 86400, "Inactivity that ends a session; 0: the node setting of this name") \
     X(SESSION_ITEMS,     "session_items_max",  1, 10000, "Longer sessions are not evidence; 0: the node setting of this name") \
-    X(BUCKET_SESSIONS,   "bucket_sessions_max", 1, 100000000, "Newest sessions per bucket that are evidence; 0: the node setting of this name")
+    X(BUCKET_SESSIONS,   "bucket_sessions_max", 1, 100000000, "Newest sessions per bucket that are evidence; 0: the node setting of this name") \
+    X(CONSENT_OPT_IN,    "consent_opt_in",     1, 1, "1: personalization and evidence need consent to be granted; 0: until it is withdrawn")
 /* clang-format on */
 
 enum cluster_limit {

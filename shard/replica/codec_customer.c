@@ -42,6 +42,7 @@ CODEC(customer_trim, CustomerTrim, struct customer_trim,
     (NUMBER, session_gap_ms, limits.gap_ms)
     (NUMBER, session_items_max, limits.items_max)
     (NUMBER, bucket_sessions_max, limits.sessions_max)
+    (NUMBER, consent_opt_in, limits.opt_in)
     (NUMBER, evidence_before_ms) (NUMBER, ids_before_ms) (NUMBER, requests_before_ms)
     (NUMBER, purge_before_ms) (NUMBER, sweep_to))
 
@@ -50,7 +51,8 @@ CODEC(persona_command, PersonaCommand, struct persona_command,
     (ENUM, op) (HALVES, actor, actor) (HALVES, other, other) (BYTES, name) (BYTES, profile_id)
     (ENUM, effect) (BYTES, filter) (NUMBER, version) (ENUM, withdrawn) (NUMBER, owned)
     (NUMBER, events) (NUMBER, sessions) (NUMBER, account) (HALVES, former, former) (ENUM, purposes)
-    (NUMBER, refusals) (NUMBER, first) (NUMBER, end) (NUMBER, complete) (BYTES, block))
+    (NUMBER, refusals) (NUMBER, first) (NUMBER, end) (NUMBER, complete) (BYTES, block)
+    (NUMBER, account_ms))
 
 CODEC(sale_report, SaleReport, struct sale_report,
     (HALVES, hold, hold_id) (NUMBER, route) (BYTES, buyer) (NUMBER, named_ms) (BYTES, lines))

@@ -479,6 +479,8 @@ static enum status customer_machine_message(const struct machine_customer *custo
     switch (query->method) {
     case REPLICA_METHOD_IMPRESSIONS:
         return impressions_serve(customer->shard, query->request, arena, out);
+    case REPLICA_METHOD_BUYER_KEYS:
+        return buyer_keys_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_BUYERS:
         return buyers_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_ORDERS:

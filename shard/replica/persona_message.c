@@ -35,7 +35,8 @@ CODEC_FRAMED(message, persona_request, PersonaRequest, struct persona_query,
     (NUMBER, all_links) (NUMBER, index))
 
 CODEC(persona_other_link, PersonaOtherLink, struct persona_other_link,
-    (HALVES, visitor, visitor) (BYTES, id) (NUMBER, link_ms) (NUMBER, account) (HALVES, holder, holder))
+    (HALVES, visitor, visitor) (BYTES, id) (NUMBER, link_ms) (NUMBER, account) (HALVES, holder, holder)
+    (NUMBER, account_ms))
 /* clang-format on */
 
 enum status persona_request_pack(const struct persona_query *query, struct arena *arena,
@@ -94,7 +95,8 @@ static void link_list_add(void *context, struct hash128 holder,
     struct link_list *list = context;
     PB(PersonaResponse) *response = list->response;
     const struct persona_other_link other = {link->visitor, link->visitor_id,
-                                             link->link_ms, link->account, holder};
+                                             link->link_ms, link->account,
+                                             holder,        link->account_ms};
     if (list->status != STATUS_OK || !persona_link_active(link)) {
         return;
     }

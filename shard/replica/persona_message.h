@@ -31,6 +31,7 @@ struct persona_other_link {
     int64_t link_ms;
     bool account;
     struct hash128 holder; /* the actor or the sub-profile */
+    int64_t account_ms;
 };
 
 /* Index 0 is the actor, and 1 + i its sub-profile i. */

@@ -7,6 +7,16 @@
 #include "shard/replica/message.h"
 #include "shard/replica/work.h"
 
+/* Returns the number of halves. */
+static size_t halves_write(const struct hash128 *keys, uint32_t count, uint64_t *out)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        *out++ = keys[i].high;
+        *out++ = keys[i].low;
+    }
+    return 2 * (size_t)count;
+}
+
 /* --- Uses ---------------------------------------------------------------------------------- */
 
 enum status uses_request_pack(const struct uses_query *query, struct arena *arena,
@@ -21,8 +31,12 @@ enum status uses_request_pack(const struct uses_query *query, struct arena *aren
     request.replaced = replaced;
     request.keys = (uint64_t *)(uintptr_t)query->keys;
     request.n_keys = query->key_count;
-    request.buyer_high = query->buyer.high;
-    request.buyer_low = query->buyer.low;
+    request.buyer_high = query->buyer->own.high;
+    request.buyer_low = query->buyer->own.low;
+    uint64_t merged[2 * PERSONA_ACCOUNTS_MAX];
+    request.merged = merged;
+    request.n_merged =
+        halves_write(query->buyer->merged, query->buyer->merged_count, merged);
     return message_pack(&request.base, arena,
                         codec_query(REPLICA_METHOD_PROMOTION_USES, out_query));
 }
@@ -50,6 +64,11 @@ enum status uses_serve(const struct inventory *inventory, struct slice request,
     for (size_t i = 0; i < in->n_keys; i++) {
         struct promotion_uses uses =
             redemption_uses(inventory, in->keys[i], buyer, replaced, count);
+        for (size_t m = 0; m + 1 < in->n_merged; m += 2) {
+            const struct hash128 merged = {in->merged[m], in->merged[m + 1]};
+            uses.by_buyer +=
+                redemption_uses(inventory, in->keys[i], merged, replaced, count).by_buyer;
+        }
         response.uses[response.n_uses++] = uses.total;
         response.uses[response.n_uses++] = uses.by_buyer;
     }
@@ -210,6 +229,53 @@ enum status buyers_response_unpack(struct slice response, struct arena *arena,
     }
     for (uint32_t i = 0; i < count; i++) {
         out_customer_ids[i] = mapping_slice(in->customer_ids[i]);
+    }
+    return STATUS_OK;
+}
+
+/* --- The keys of a customer ---------------------------------------------------------------- */
+
+static enum status keys_pack(const struct buyer_keys *keys, struct arena *arena,
+                             struct slice *out)
+{
+    PB(BuyerKeys) message = SOUK__INTERNAL__V1__BUYER_KEYS__INIT;
+    uint64_t halves[2 * (1 + PERSONA_ACCOUNTS_MAX)];
+    message.halves = halves;
+    message.n_halves = halves_write(&keys->own, 1, halves) +
+                       halves_write(keys->merged, keys->merged_count, halves + 2);
+    return message_pack(&message.base, arena, out);
+}
+
+enum status buyer_keys_request_pack(struct hash128 customer, struct arena *arena,
+                                    struct replica_query *out_query)
+{
+    return keys_pack(&(const struct buyer_keys){.own = customer}, arena,
+                     codec_query(REPLICA_METHOD_BUYER_KEYS, out_query));
+}
+
+enum status buyer_keys_serve(const struct customer_shard *shard, struct slice request,
+                             struct arena *arena, struct slice *out_response)
+{
+    struct buyer_keys keys;
+    TRY(buyer_keys_response_unpack(request, arena, &keys));
+    TRY(buyer_keys_of(shard, keys.own, arena, &keys));
+    return keys_pack(&keys, arena, out_response);
+}
+
+enum status buyer_keys_response_unpack(struct slice response, struct arena *arena,
+                                       struct buyer_keys *out_keys)
+{
+    ProtobufCMessage *message;
+    TRY(message_unpack(&souk__internal__v1__buyer_keys__descriptor, response, arena,
+                       &message));
+    const PB(BuyerKeys) *in = (const void *)message;
+    if (in->n_halves < 2 || in->n_halves / 2 > 1 + PERSONA_ACCOUNTS_MAX) {
+        return STATUS_CHECKSUM;
+    }
+    *out_keys = (struct buyer_keys){.own = {in->halves[0], in->halves[1]}};
+    for (size_t i = 2; i + 1 < in->n_halves; i += 2) {
+        out_keys->merged[out_keys->merged_count++] =
+            (struct hash128){in->halves[i], in->halves[i + 1]};
     }
     return STATUS_OK;
 }

@@ -7,6 +7,7 @@
 #define SOUK_SHARD_REPLICA_REDEMPTION_MESSAGE_H
 
 #include "shard/inventory/prices.h"
+#include "shard/price/buyer.h"
 
 struct customer_shard;
 struct replica_query;
@@ -20,7 +21,7 @@ enum {
 struct uses_query {
     const uint64_t *keys;
     uint32_t key_count;
-    struct hash128 buyer;
+    const struct buyer_keys *buyer;
     const struct inventory_hold_id *replaced;
     uint32_t replaced_count;
 };
@@ -64,5 +65,15 @@ MUST_USE enum status buyers_serve(const struct customer_shard *shard,
 MUST_USE enum status buyers_response_unpack(struct slice response, struct arena *arena,
                                             uint32_t count,
                                             struct slice *out_customer_ids);
+
+/* REPLICA_METHOD_BUYER_KEYS, at level 3. */
+MUST_USE enum status buyer_keys_request_pack(struct hash128 customer, struct arena *arena,
+                                             struct replica_query *out_query);
+MUST_USE enum status buyer_keys_serve(const struct customer_shard *shard,
+                                      struct slice request, struct arena *arena,
+                                      struct slice *out_response);
+MUST_USE enum status buyer_keys_response_unpack(struct slice response,
+                                                struct arena *arena,
+                                                struct buyer_keys *out_keys);
 
 #endif

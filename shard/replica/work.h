@@ -106,6 +106,7 @@ enum replica_method {
         100,                          /* SKU shards; souk/internal/v1/redemption.proto */
     REPLICA_METHOD_REDEMPTIONS = 101, /* likewise */
     REPLICA_METHOD_BUYERS = 102,      /* customer shards; likewise */
+    REPLICA_METHOD_BUYER_KEYS = 103,  /* likewise; level 3 */
     REPLICA_METHOD_SOURCES = 140,     /* SKU shards; source_page.h */
     REPLICA_METHOD_CLAIMS_SCAN = 141, /* SKU shards, as the next two; claim_message.h */
     REPLICA_METHOD_CLAIMS_JUDGE = 142,

@@ -165,6 +165,28 @@ enum command_exit sku_show_generated(struct cli *cli, json_t *rows,
     return refused == 0 ? COMMAND_OK : COMMAND_FAILED;
 }
 
+static enum command_exit visitor_consent(struct cli *cli, const char *field,
+                                         bool withdrawn)
+{
+    json_t *response;
+    enum command_exit result = cli_rpc(
+        cli, "PersonaService/SetVisitorConsent",
+        json_pack("{s:s,s:b}", "visitor_id", cli_argument(cli, 0), field, withdrawn),
+        &response);
+    if (result == COMMAND_OK) {
+        output_object(
+            &cli->output,
+            json_pack(
+                "{s:s,s:b,s:b}", "visitor_id", cli_argument(cli, 0),
+                "personalization_withdrawn",
+                json_is_true(json_object_get(response, "personalization_withdrawn")),
+                "evidence_withdrawn",
+                json_is_true(json_object_get(response, "evidence_withdrawn"))));
+        json_decref(response);
+    }
+    return result;
+}
+
 enum command_exit cli_customer_consent(struct cli *cli)
 {
     static const struct {
@@ -186,6 +208,11 @@ enum command_exit cli_customer_consent(struct cli *cli)
     if (i == count || (!granted && strcmp(answer, "withdrawn") != 0)) {
         return cli_usage(
             cli, "say personalization, evidence or marketing, then granted or withdrawn");
+    }
+    if (cli_switch(cli, "visitor")) {
+        return purposes[i].opt_in ? cli_usage(cli, "triggers name only customers, so a "
+                                                   "visitor has no marketing consent")
+                                  : visitor_consent(cli, purposes[i].field, !granted);
     }
     enum command_exit result =
         cli_rpc(cli, "CustomerService/UpsertCustomer",

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* souk customer link, unlink, persona, prefer, unprefer and delete-profile. */
+/* souk customer link, unlink, merge, persona, prefer, unprefer and delete-profile. */
 #include "client/cli/commands/persona.h"
 
 #include <string.h>
@@ -30,6 +30,7 @@ void persona_print(struct cli *cli, const json_t *persona)
                                                    {NULL, NULL, false}};
     const json_t *links = json_object_get(persona, "links");
     const json_t *profiles = json_object_get(persona, "profiles");
+    const json_t *merged = json_object_get(persona, "merged_customer_ids");
     json_t *rows = json_array();
     for (size_t i = 0; i < json_array_size(links); i++) {
         json_t *link = json_array_get(links, i);
@@ -37,6 +38,10 @@ void persona_print(struct cli *cli, const json_t *persona)
                               json_pack("{s:s,s:O*,s:O*}", "kind", "LINK", "name",
                                         json_object_get(link, "visitor_id"), "detail",
                                         json_object_get(link, "link_time")));
+    }
+    for (size_t i = 0; i < json_array_size(merged); i++) {
+        json_array_append_new(rows, json_pack("{s:s,s:O}", "kind", "MERGED", "name",
+                                              json_array_get(merged, i)));
     }
     persona_add_preferences(rows, persona);
     for (size_t i = 0; i < json_array_size(profiles); i++) {
@@ -92,6 +97,16 @@ enum command_exit cli_persona_unlink(struct cli *cli)
 {
     return persona_call(cli, "PersonaService/UnlinkIdentity",
                         json_pack("{s:s}", "visitor_id", cli_argument(cli, 1)));
+}
+
+enum command_exit cli_persona_merge(struct cli *cli)
+{
+    if (!cli_switch(cli, "yes")) {
+        return cli_usage(
+            cli, "nothing was merged: a merge cannot be undone; add --yes to confirm");
+    }
+    return persona_call(cli, "PersonaService/MergeCustomers",
+                        json_pack("{s:s}", "merged_customer_id", cli_argument(cli, 1)));
 }
 
 enum command_exit cli_persona_prefer(struct cli *cli)

@@ -8,6 +8,7 @@
 enum command_exit cli_persona_delete_profile(struct cli *cli);
 enum command_exit cli_persona_get(struct cli *cli);
 enum command_exit cli_persona_link(struct cli *cli);
+enum command_exit cli_persona_merge(struct cli *cli);
 enum command_exit cli_persona_prefer(struct cli *cli);
 enum command_exit cli_persona_unlink(struct cli *cli);
 enum command_exit cli_persona_unprefer(struct cli *cli);

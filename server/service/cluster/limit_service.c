@@ -102,7 +102,10 @@ static void limit_set(struct rpc_call *rpc, const Souk__V1__SetLimitRequest *req
             STATUS_OK ||
         cluster_limits_command(slice_from_string(request->name), request->value,
                                limit->edge.arena, &problem, &limit->limit,
-                               shard_request_commands(&limit->request, 1)) != STATUS_OK) {
+                               shard_request_commands(&limit->request, 1)) != STATUS_OK ||
+        (limit->limit == CLUSTER_LIMIT_CONSENT_OPT_IN &&
+         service_require_level(context, FEATURE_LEVEL_3, request->name, &problem) !=
+             STATUS_OK)) {
         edge_fail(&limit->edge, &problem);
         return;
     }

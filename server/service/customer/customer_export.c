@@ -275,6 +275,7 @@ static void export_take_profile(struct customer_export *export)
             (struct redemption_query){.buyer = buyer_key(export->query.customer.customer,
                                                          export->profile.create_ms),
                                       .count = EXPORT_PAGE_REDEMPTIONS};
+        persona_merged_keys(&export->persona, &export->redemptions.keys);
     }
 }
 

@@ -23,7 +23,8 @@ static void read_add_link(struct persona_read *read,
     *member = (struct persona_member){.actor = link->visitor,
                                       .owner = link->holder,
                                       .id = link->id,
-                                      .visitor = !link->account};
+                                      .visitor = !link->account,
+                                      .account_ms = link->account_ms};
     for (uint32_t i = 0; i < persona->profile_count; i++) {
         if (persona_same(read->members[i].actor, link->holder)) {
             member->profile_id = persona->profiles[i];
@@ -56,7 +57,7 @@ static enum status read_list_members(struct persona_read *read)
         if (persona_link_active(link)) {
             read_add_link(read, &(const struct persona_other_link){
                                     link->visitor, link->visitor_id, link->link_ms,
-                                    link->account, read->query.actor});
+                                    link->account, read->query.actor, link->account_ms});
         }
     }
     for (uint32_t i = read->view.other_link_count; i-- > 0;) {
@@ -131,6 +132,17 @@ void persona_read_start(struct persona_read *read)
     } else {
         read->view = (struct persona_view){0};
         read_finish(read, STATUS_OK);
+    }
+}
+
+void persona_merged_keys(const struct persona_read *read, struct buyer_keys *keys)
+{
+    for (uint32_t i = 0; i < read->member_count; i++) {
+        const struct persona_member *member = &read->members[i];
+        if (member->account_ms != 0 && keys->merged_count < PERSONA_ACCOUNTS_MAX) {
+            keys->merged[keys->merged_count++] =
+                buyer_key(member->actor, member->account_ms);
+        }
     }
 }
 

@@ -6,6 +6,7 @@
 #include "proto/souk/v1/persona.pb-c.h"
 #include "server/service/call/shard_request.h"
 #include "server/service/convert/reply.h"
+#include "shard/price/buyer.h"
 #include "shard/replica/persona_message.h"
 
 /* A sub-profile, a linked visitor, a merged account, or a sub-profile of that. */
@@ -15,6 +16,7 @@ struct persona_member {
     struct slice id; /* of the visitor or the merged account */
     struct slice profile_id;
     bool visitor;
+    int64_t account_ms; /* as in struct persona_link */
     uint64_t event_count;
 };
 
@@ -40,6 +42,9 @@ struct persona_read {
 
 /* `done` runs once, perhaps before this returns. At feature level 1 every persona is empty. */
 void persona_read_start(struct persona_read *read);
+
+/* Adds the buyer keys of the merged accounts among the members. */
+void persona_merged_keys(const struct persona_read *read, struct buyer_keys *keys);
 
 /* NULL if the reply has failed. */
 Souk__V1__Persona *persona_reply_message(struct reply *reply,

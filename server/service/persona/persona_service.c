@@ -4,6 +4,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
+#include "server/service/persona/customer_merge.h"
 #include "server/service/persona/persona_read.h"
 #include "server/service/persona/persona_settle.h"
 #include "shard/base/feature_level.h"
@@ -40,6 +41,17 @@ PERSONA_SEND(get_persona, GetPersonaResponse)
 PERSONA_SEND(set_preference, SetPreferenceResponse)
 PERSONA_SEND(delete_preference, DeletePreferenceResponse)
 PERSONA_SEND(delete_sub_profile, DeleteSubProfileResponse)
+
+static void send_visitor_consent(struct rpc_call *rpc, uint8_t withdrawn,
+                                 Souk__V1__ReadStamp *stamp)
+{
+    Souk__V1__SetVisitorConsentResponse response =
+        SOUK__V1__SET_VISITOR_CONSENT_RESPONSE__INIT;
+    response.personalization_withdrawn = (withdrawn & PERSONA_NO_PERSONALIZATION) != 0;
+    response.evidence_withdrawn = (withdrawn & PERSONA_NO_EVIDENCE) != 0;
+    response.stamp = stamp;
+    souk__v1__persona_service__set_visitor_consent__reply(rpc, &response);
+}
 
 static enum status persona_check_read(struct persona_call *call)
 {
@@ -80,7 +92,11 @@ static void persona_respond(struct persona_read *read)
         return;
     }
     edge_trailers(edge, &read->stamp, 1, wrote && call->one->outcome->customer.replayed);
-    call->send(edge->rpc, persona, stamp);
+    if (call->command.op == PERSONA_CONSENT) {
+        send_visitor_consent(edge->rpc, read->view.withdrawn, stamp);
+    } else {
+        call->send(edge->rpc, persona, stamp);
+    }
 }
 
 static void persona_read_back(struct edge_one *one)
@@ -91,7 +107,9 @@ static void persona_read_back(struct edge_one *one)
     call->read.query = (struct persona_query){
         .actor = call->command.actor,
         .wait = op == PERSONA_LINK || op == PERSONA_UNLINK ? PERSONA_WAIT_VISITOR
+                : op == PERSONA_CONSENT                    ? PERSONA_WAIT_COPIES
                                                            : PERSONA_WAIT_NONE,
+        .index = one->call.stamp.log_index,
         .visitor = call->command.other,
         .all_links = true};
     call->read.done = persona_respond;
@@ -141,7 +159,7 @@ static void persona_refused(struct edge_one *one)
 
 /* --- Requests ---------------------------------------------------------------------------- */
 
-/* NULL when the call has been answered. */
+/* NULL when the call has been answered. `customer_id` is NULL for a call about a visitor. */
 static struct persona_call *persona_begin(struct service *service, struct rpc_call *rpc,
                                           const char *customer_id, persona_send *send)
 {
@@ -160,8 +178,9 @@ static struct persona_call *persona_begin(struct service *service, struct rpc_ca
     call->send = send;
     if (service_require_level(service, FEATURE_LEVEL_2, "PersonaService",
                               &call->problem) != STATUS_OK ||
-        intake_person(service, customer_id, NULL, &call->command.actor, &call->problem) !=
-            STATUS_OK) {
+        (customer_id != NULL &&
+         intake_person(service, customer_id, NULL, &call->command.actor,
+                       &call->problem) != STATUS_OK)) {
         edge_fail(&one->edge, &call->problem);
         return NULL;
     }
@@ -270,6 +289,36 @@ static void persona_unlink(struct rpc_call *rpc,
     }
 }
 
+static enum status take_consent(struct persona_call *call,
+                                const Souk__V1__SetVisitorConsentRequest *request)
+{
+    const struct service *service = call->one->edge.service;
+    struct persona_command *command = &call->command;
+    command->purposes =
+        (uint8_t)((request->_personalization_withdrawn_case != 0
+                       ? PERSONA_NO_PERSONALIZATION
+                       : 0) |
+                  (request->_evidence_withdrawn_case != 0 ? PERSONA_NO_EVIDENCE : 0));
+    command->withdrawn =
+        (uint8_t)((request->personalization_withdrawn ? PERSONA_NO_PERSONALIZATION : 0) |
+                  (request->evidence_withdrawn ? PERSONA_NO_EVIDENCE : 0));
+    TRY(service_require_level(service, FEATURE_LEVEL_3, "SetVisitorConsent",
+                              &call->problem));
+    return intake_person(service, NULL, request->visitor_id, &command->actor,
+                         &call->problem);
+}
+
+static void persona_set_visitor_consent(struct rpc_call *rpc,
+                                        const Souk__V1__SetVisitorConsentRequest *request,
+                                        void *context)
+{
+    struct persona_call *call = persona_begin(context, rpc, NULL, NULL);
+    if (call != NULL) {
+        persona_write(call, PERSONA_CONSENT, take_consent(call, request),
+                      request->request_id, request->request_time);
+    }
+}
+
 static void persona_get_call(struct rpc_call *rpc,
                              const Souk__V1__GetPersonaRequest *request, void *context)
 {
@@ -329,6 +378,8 @@ void persona_service_register(struct service *service, struct rpc_server *server
     static const struct souk__v1__persona_service__handlers handlers = {
         .link_identity = persona_link,
         .unlink_identity = persona_unlink,
+        .merge_customers = customer_merge,
+        .set_visitor_consent = persona_set_visitor_consent,
         .get_persona = persona_get_call,
         .set_preference = persona_set_preference,
         .delete_preference = persona_delete_preference,

@@ -3,6 +3,7 @@
 
 #include "server/service/convert/reply_price.h"
 #include "server/service/service_state.h"
+#include "shard/base/feature_level.h"
 #include "shard/price/buyer.h"
 #include "shard/replica/redemption_message.h"
 
@@ -107,16 +108,25 @@ struct shard_request *price_buyer_ask(struct scatter *scatter, struct hash128 cu
     struct shard_request *call = scatter_add(scatter, to_customer(customer));
     call->query = (struct replica_query){.kind = REPLICA_QUERY_PROFILE,
                                          .customer = {.customer = customer}};
+    if (service_cluster_level(scatter->edge->service) >= FEATURE_LEVEL_3) {
+        call->status = buyer_keys_request_pack(customer, call->arena, &call->query);
+    }
     return call;
 }
 
-enum status price_buyer_take(const struct shard_request *call, struct hash128 *out_buyer)
+enum status price_buyer_take(const struct shard_request *call,
+                             struct buyer_keys *out_buyer)
 {
-    enum status status = call->status;
-    *out_buyer = status == STATUS_OK ? buyer_key(call->query.customer.customer,
-                                                 call->answer.profile.create_ms)
-                                     : (struct hash128){0};
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    *out_buyer = (struct buyer_keys){0};
+    if (call->status != STATUS_OK) {
+        return call->status == STATUS_NOT_FOUND ? STATUS_OK : call->status;
+    }
+    if (call->query.kind == REPLICA_QUERY_MESSAGE) {
+        return buyer_keys_response_unpack(call->answer.response, call->arena, out_buyer);
+    }
+    out_buyer->own =
+        buyer_key(call->query.customer.customer, call->answer.profile.create_ms);
+    return STATUS_OK;
 }
 
 /* --- Limits -------------------------------------------------------------------------------- */
@@ -179,7 +189,7 @@ static enum status run_fill_uses(struct shard_request *part, void *user)
 {
     const struct price_run *run = user;
     uint64_t keys[PROMOTIONS_MAX];
-    const struct uses_query query = {keys, part->item_count, run->buyer, run->replaced,
+    const struct uses_query query = {keys, part->item_count, &run->buyer, run->replaced,
                                      run->replaced_count};
     for (uint32_t i = 0; i < part->item_count; i++) {
         keys[i] = run->keys[part->items[i]];

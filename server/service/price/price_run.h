@@ -14,6 +14,7 @@
 #include "shard/inventory/prices.h"
 #include "shard/merchandising/document.h"
 #include "shard/merchandising/promotions.h"
+#include "shard/price/buyer.h"
 
 struct price_line {
     const struct inventory_sku *sku; /* NULL: it is not priced */
@@ -35,9 +36,9 @@ struct price_run {
     struct price_line *lines;
     uint32_t line_count;
     void (*finish)(struct price_run *run);
-    /* In, if it is known; else out, if it was needed. {0, 0} without a profile. */
+    /* In, if it is known; else out, if it was needed. */
     bool buyer_read;
-    struct hash128 buyer;
+    struct buyer_keys buyer;
     /* Out: of the first read that failed. */
     enum status status;
 
@@ -64,10 +65,10 @@ void price_run_offload(struct price_run *run, const struct merchandising *docume
 /* Checks the limits and corrects the offers. `finish` runs once, on any thread. */
 void price_run_check(struct price_run *run);
 
-/* Adds a read of the customer's profile to the round, and takes the key from its answer. */
+/* Adds a read of the customer's keys to the round, and takes them from its answer. */
 struct shard_request *price_buyer_ask(struct scatter *scatter, struct hash128 customer);
 MUST_USE enum status price_buyer_take(const struct shard_request *call,
-                                      struct hash128 *out_buyer);
+                                      struct buyer_keys *out_buyer);
 
 /* The line as a hold stores it. It borrows from the SKU and the document. */
 struct price_item price_line_item(const struct price_line *line, int64_t quantity);

@@ -74,7 +74,8 @@ static bool quote_promoted(const struct quote *quote)
 static char *quote_sign(const struct quote *quote, int64_t expire_ms)
 {
     struct buffer prices = {0};
-    prices_begin(&prices, quote_promoted(quote) ? quote->run.buyer : (struct hash128){0});
+    prices_begin(&prices,
+                 quote_promoted(quote) ? quote->run.buyer.own : (struct hash128){0});
     for (uint32_t i = 0; i < quote->run.line_count; i++) {
         const struct price_item item =
             price_line_item(&quote->run.lines[i], quote->quantities[i]);
@@ -121,7 +122,7 @@ static void quote_got_profile(struct scatter *scatter)
         quote_fail_status(quote, status);
         return;
     }
-    quote->run.buyer = buyer_key(
+    quote->run.buyer.own = buyer_key(
         quote->run.actor, scatter->parts[0]->outcomes[0].customer.profile.create_ms);
     quote_reply(quote);
 }
@@ -154,8 +155,8 @@ static void quote_priced(struct price_run *run)
     struct quote *quote = quote_of(&run->scatter);
     if (run->status != STATUS_OK) {
         quote_fail_status(quote, run->status);
-    } else if (quote->request->for_hold && run->is_customer && !buyer_known(run->buyer) &&
-               quote_promoted(quote)) {
+    } else if (quote->request->for_hold && run->is_customer &&
+               !buyer_known(run->buyer.own) && quote_promoted(quote)) {
         quote_make_profile(quote);
     } else {
         quote_reply(quote);

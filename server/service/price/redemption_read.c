@@ -36,7 +36,7 @@ static enum status read_merge(struct redemption_read *read)
             end = part.found[part.count - 1].id;
         }
         page->more = page->more || part.more;
-        page->total_uses += part.total_uses;
+        page->total_uses += call->user == read->asking ? part.total_uses : 0;
     }
     qsort(page->found, count, sizeof *page->found, read_compare);
     for (size_t bytes = 0; page->count < count && page->count < read->query.count &&
@@ -58,9 +58,12 @@ static void read_got_pages(struct scatter *scatter)
 
 static enum status read_fill(struct shard_request *part, void *user)
 {
-    const struct redemption_read *read = user;
+    const struct redemption_asking *asking = user;
+    struct redemption_query query = asking->read->query;
+    query.buyer = asking->buyer;
+    part->user = user;
     part->fresh = (struct call_freshness){0};
-    return redemptions_request_pack(&read->query, part->arena, &part->query);
+    return redemptions_request_pack(&query, part->arena, &part->query);
 }
 
 void redemption_read_start(struct redemption_read *read,
@@ -69,9 +72,15 @@ void redemption_read_start(struct redemption_read *read,
     struct scatter *scatter = &read->scatter;
     read->done = done;
     read->page = (struct redemption_page){0};
-    (void)(read->query.key != 0 ? scatter_group(scatter, SHARD_MAP_SKU, &read->query.key,
-                                                1, read_fill, read)
-                                : scatter_all(scatter, SHARD_MAP_SKU, read_fill, read));
+    for (uint32_t i = 0; i <= read->keys.merged_count; i++) {
+        struct redemption_asking *asking = &read->asking[i];
+        *asking = (struct redemption_asking){read, i == 0 ? read->query.buyer
+                                                          : read->keys.merged[i - 1]};
+        (void)(read->query.key != 0
+                   ? scatter_group(scatter, SHARD_MAP_SKU, &read->query.key, 1, read_fill,
+                                   asking)
+                   : scatter_all(scatter, SHARD_MAP_SKU, read_fill, asking));
+    }
     scatter_run(scatter, read_got_pages);
 }
 

@@ -12,11 +12,16 @@ struct redemption_read {
     /* In. The caller initializes the scatter, which holds the page. */
     struct scatter scatter;
     struct redemption_query query;
+    struct buyer_keys keys; /* of them, the merged ones are read beside query.buyer */
     /* Out. */
     enum status status;
     struct redemption_page page;
 
     void (*done)(struct redemption_read *read);
+    struct redemption_asking {
+        const struct redemption_read *read;
+        struct hash128 buyer;
+    } asking[1 + PERSONA_ACCOUNTS_MAX];
 };
 
 /* `done` runs once, on any thread, perhaps before this returns. */

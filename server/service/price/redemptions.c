@@ -133,7 +133,8 @@ static void listing_got_page(struct redemption_read *read)
 static void listing_got_buyer(struct scatter *scatter)
 {
     struct listing *listing = listing_of(scatter);
-    enum status status = price_buyer_take(scatter->parts[0], &listing->read.query.buyer);
+    enum status status = price_buyer_take(scatter->parts[0], &listing->read.keys);
+    listing->read.query.buyer = listing->read.keys.own;
     if (status != STATUS_OK) {
         edge_fail_status(&listing->edge, status);
         return;

@@ -52,24 +52,25 @@ TEST(limits, change_in_steps_that_a_restart_does_not_disturb)
     struct world world;
     open_with_views(&world);
     uint64_t at_first = evidence_digest(world.evidence);
-    EXPECT_EQ(reach(&world, (struct customer_limits){30 * MINUTE_MS, 200, all}), 0);
+    EXPECT_EQ(reach(&world, (struct customer_limits){30 * MINUTE_MS, 200, all, 0}), 0);
     EXPECT_EQ(reach(&world, (struct customer_limits){0}), 0);
     EXPECT_EQ(evidence_counters(world.evidence).sessions, ACTORS);
 
-    EXPECT(reach(&world, (struct customer_limits){5 * MINUTE_MS, 200, all}) >= 3);
+    EXPECT(reach(&world, (struct customer_limits){5 * MINUTE_MS, 200, all, 0}) >= 3);
     EXPECT_EQ(evidence_counters(world.evidence).sessions, ACTORS * VIEWS);
-    EXPECT_EQ(reach(&world, (struct customer_limits){5 * MINUTE_MS, 200, 2}), 1);
+    EXPECT_EQ(reach(&world, (struct customer_limits){5 * MINUTE_MS, 200, 2, 0}), 1);
     EXPECT_EQ(evidence_counters(world.evidence).sessions, 2 * EVIDENCE_BUCKETS_DEFAULT);
-    reach(&world, (struct customer_limits){30 * MINUTE_MS, VIEWS - 1, all});
+    reach(&world, (struct customer_limits){30 * MINUTE_MS, VIEWS - 1, all, 0});
     EXPECT_EQ(evidence_counters(world.evidence).sessions, 0);
-    reach(&world, (struct customer_limits){30 * MINUTE_MS, 200, all});
+    reach(&world, (struct customer_limits){30 * MINUTE_MS, 200, all, 0});
     EXPECT_EQ(evidence_digest(world.evidence), at_first);
     world_close(&world);
 }
 
 TEST(limits, a_sweep_ends_before_the_next_begins_and_none_runs_at_level_1)
 {
-    const struct customer_limits first = {MINUTE_MS, 200, 9}, second = {MINUTE_MS, 2, 9};
+    const struct customer_limits first = {MINUTE_MS, 200, 9, 0},
+                                 second = {MINUTE_MS, 2, 9, 0};
     struct customer_command command = {.kind = CUSTOMER_TRIM,
                                        .trim = {.limits = first, .sweep_to = 1000}};
     struct world world;
@@ -88,7 +89,7 @@ TEST(limits, the_row_is_the_golden_one)
 {
     static const uint8_t golden[] = {3, 20, 2, 4, 0, 0, 0, 0, 0xac, 2, 5,
                                      6, 7,  8, 9, 0, 0, 0, 0, 0,    0, 0};
-    const struct row_shard row = {10, 1, 2, .limits = {{300, 5, 6}, 7, 8, 9}};
+    const struct row_shard row = {10, 1, 2, .limits = {{300, 5, 6, 0}, 7, 8, 0, 9}};
     struct row_shard back;
     struct buffer bytes = {0}, again = {0};
     row_shard_encode(&bytes, &row);

@@ -4,184 +4,19 @@
 #include "shard/base/rng.h"
 #include "shard/customer/persona_context.h"
 #include "tests/unit/customer/golden.h"
-#include "tests/unit/customer/world.h"
+#include "tests/unit/customer/net.h"
 
 enum {
     CUSTOMERS = 3,
     VISITORS = 4,
-    FLYING_MAX = 4096,
 };
 
-struct net {
-    struct world worlds[2];
-    struct persona_command flying[FLYING_MAX];
-    unsigned flying_count;
-    uint64_t now_us;
-    uint64_t requests;
-};
-
-static struct net net;
-
-/* Even and odd numbers are on different shards. */
-static struct hash128 actor_of(unsigned number)
-{
-    return (struct hash128){hash_mix(number + 1) << 1 | (number & 1), number + 1};
-}
-
-static struct hash128 visitor_of(unsigned number)
-{
-    return actor_of(1000 + number);
-}
-
-static struct world *world_of(struct hash128 actor)
-{
-    return &net.worlds[actor.high & 1];
-}
-
-static void net_lead(struct world *world)
-{
-    customer_set_feature_level(world->shard, FEATURE_LEVEL_2);
-    persona_set_leads(world->shard, true);
-}
-
-static void net_open(void)
-{
-    net.flying_count = 0;
-    for (unsigned i = 0; i < 2; i++) {
-        world_open(&net.worlds[i]);
-        net_lead(&net.worlds[i]);
-    }
-}
-
-static void net_close(void)
-{
-    for (unsigned i = 0; i < 2; i++) {
-        world_reload(&net.worlds[i]); /* compares the digests */
-        world_close(&net.worlds[i]);
-    }
-}
-
-static void net_collect(void)
-{
-    struct persona_command message;
-    for (unsigned i = 0; i < 2; i++) {
-        while (persona_take_message(net.worlds[i].shard, net.now_us, &message)) {
-            EXPECT(net.flying_count < FLYING_MAX);
-            net.flying[net.flying_count++] = message;
-        }
-    }
-}
-
-static void net_deliver(const struct persona_command *message)
-{
-    const struct customer_command command = {.kind = CUSTOMER_PERSONA,
-                                             .persona = *message};
-    EXPECT_OK(world_apply(world_of(message->actor), &command).status);
-}
-
-static void net_settle(void)
-{
-    for (unsigned round = 0; round < 8; round++) {
-        net.now_us += PERSONA_RESEND_US;
-        net_collect();
-        while (net.flying_count > 0) {
-            net_deliver(&net.flying[--net.flying_count]);
-        }
-    }
-    for (unsigned i = 0; i < 2; i++) {
-        EXPECT(persona_message_due_us(net.worlds[i].shard, net.now_us) == UINT64_MAX);
-    }
-}
-
-/* `id` 0 is a new request. */
-static struct customer_outcome request(struct hash128 actor,
-                                       struct customer_command command, uint64_t id)
-{
-    command.identity =
-        (struct customer_identity){.kind = CUSTOMER_IDENTITY_REQUEST,
-                                   .request_id = {1, id ? id : ++net.requests},
-                                   .request_ms = WORLD_START_MS};
-    return world_apply(world_of(actor), &command);
-}
-
-static enum status change(struct persona_command persona)
-{
-    return request(persona.actor,
-                   (struct customer_command){.kind = customer_persona_kind(persona.op),
-                                             .persona = persona},
-                   0)
-        .status;
-}
-
-static enum status link_op(enum persona_op op, struct hash128 customer,
-                           struct hash128 visitor)
-{
-    return change((struct persona_command){.op = op,
-                                           .actor = customer,
-                                           .other = visitor,
-                                           .name = slice_from_string("cookie")});
-}
-
-static struct customer_outcome erase(struct hash128 actor, uint64_t id)
-{
-    return request(
-        actor, (struct customer_command){.kind = CUSTOMER_ERASE, .erase = {actor}}, id);
-}
-
-static void consent(struct hash128 customer, uint8_t withdrawn)
-{
-    struct customer_command command = {.kind = CUSTOMER_UPSERT};
-    command.upsert.customer = customer;
-    command.upsert.profile = (struct customer_profile){
-        .customer_id = slice_from_string("ann"),
-        .personalization_withdrawn = (withdrawn & PERSONA_NO_PERSONALIZATION) != 0,
-        .evidence_withdrawn = (withdrawn & PERSONA_NO_EVIDENCE) != 0};
-    EXPECT_OK(request(customer, command, 0).status);
-}
-
-static enum status record(struct hash128 actor, const char *profile_id,
-                          enum customer_event_kind kind, unsigned item, int64_t ago_ms)
-{
-    struct world *world = world_of(actor);
-    struct customer_event event =
-        event_make(&world->arena, 0, kind, item, WORLD_START_MS - ago_ms);
-    event.customer = actor;
-    event.profile_id = slice_from_string(profile_id);
-    return world_event(world, &event).status;
-}
-
-static const struct persona *persona_of(struct hash128 actor)
-{
-    static struct persona persona;
-    EXPECT_OK(persona_decode(persona_row(world_of(actor)->shard, actor), &persona));
-    return &persona;
-}
-
-static bool linked(struct hash128 customer, struct hash128 visitor)
-{
-    const struct persona *persona = persona_of(customer);
-    uint32_t index = persona_link_find(persona, visitor);
-    return index < persona->link_count && persona_link_active(&persona->links[index]);
-}
-
-static bool owned_by(struct hash128 visitor, struct hash128 customer)
-{
-    return persona_of(visitor)->owned &&
-           persona_same(persona_of(visitor)->owner, customer);
-}
-
-static struct customer_counters totals(void)
-{
-    struct customer_counters a = customer_counters(net.worlds[0].shard);
-    struct customer_counters b = customer_counters(net.worlds[1].shard);
-    return (struct customer_counters){.events = a.events + b.events,
-                                      .sessions = a.sessions + b.sessions};
-}
+struct net net;
 
 TEST(persona, consent_and_erasure_reach_visitors_and_sub_profiles)
 {
     struct hash128 ann = actor_of(0), phone = visitor_of(1), laptop = visitor_of(2);
-    net_open();
+    net_open(FEATURE_LEVEL_2);
     EXPECT_OK(record(phone, "", CUSTOMER_EVENT_VIEW, 1, 0));
     EXPECT_OK(record(ann, "mia", CUSTOMER_EVENT_VIEW, 2, 0));
     EXPECT_OK(link_op(PERSONA_LINK, ann, phone));
@@ -223,7 +58,7 @@ TEST(persona, consent_and_erasure_reach_visitors_and_sub_profiles)
 TEST(persona, a_visitor_belongs_to_one_customer_until_unlinked_or_erased)
 {
     struct hash128 ann = actor_of(0), ben = actor_of(1), tablet = visitor_of(1);
-    net_open();
+    net_open(FEATURE_LEVEL_2);
     EXPECT_OK(record(tablet, "", CUSTOMER_EVENT_VIEW, 1, 0));
     EXPECT_OK(link_op(PERSONA_LINK, ann, tablet));
     net_settle();
@@ -306,7 +141,7 @@ TEST(persona, both_ends_of_a_link_agree_whatever_the_network_does)
     for (uint64_t seed = 1; seed <= 60; seed++) {
         struct rng rng;
         rng_init(&rng, seed);
-        net_open();
+        net_open(FEATURE_LEVEL_2);
         for (unsigned step = 0; step < 400; step++) {
             random_step(&rng);
             (void)expect_links_agree(false);
@@ -322,7 +157,7 @@ TEST(persona, limits_refuse_and_level_1_knows_none_of_it)
 {
     struct hash128 ann = actor_of(0);
     char name[16];
-    net_open();
+    net_open(FEATURE_LEVEL_2);
     for (unsigned i = 0; i <= PERSONA_LINKS_MAX; i++) {
         snprintf(name, sizeof name, "n%u", i);
         const struct persona_command prefer = {.op = PERSONA_PREFERENCE_SET,
@@ -369,7 +204,7 @@ TEST(persona, merged_histories_equal_that_of_one_actor)
     struct customer_actions actions, wanted_actions;
     struct rng rng;
     rng_init(&rng, 7);
-    net_open();
+    net_open(FEATURE_LEVEL_2);
     EXPECT_OK(link_op(PERSONA_LINK, actors[0], actors[1]));
     EXPECT_OK(link_op(PERSONA_LINK, actors[0], actors[2]));
     net_settle();
@@ -405,17 +240,34 @@ TEST(persona, merged_histories_equal_that_of_one_actor)
 
 TEST(persona, the_row_is_the_golden_one_and_any_prefix_is_refused)
 {
-    static struct persona persona = {
-        .owned = true,
-        .leaving = true,
-        .owner = {1, 2},
-        .withdrawn = PERSONA_NO_EVIDENCE,
-        .version = 900,
-        .link_count = 2,
-        .profile_count = 1,
-        .preference_count = 1,
-        .links = {{{3, 4}, {0}, PERSONA_LINK_ACTIVE, WORLD_START_MS, 700, 800, {0, 0}},
-                  {{5, 6}, {0}, PERSONA_LINK_ERASING, WORLD_START_MS, 850, 900, {7, 8}}}};
+    static struct persona persona = {.owned = true,
+                                     .leaving = true,
+                                     .owner = {1, 2},
+                                     .withdrawn = PERSONA_NO_EVIDENCE,
+                                     .version = 900,
+                                     .link_count = 2,
+                                     .profile_count = 1,
+                                     .preference_count = 1,
+                                     .links = {{{3, 4},
+                                                {0},
+                                                PERSONA_LINK_ACTIVE,
+                                                WORLD_START_MS,
+                                                700,
+                                                800,
+                                                {0, 0},
+                                                false,
+                                                0,
+                                                {0, 0}},
+                                               {{5, 6},
+                                                {0},
+                                                PERSONA_LINK_ERASING,
+                                                WORLD_START_MS,
+                                                850,
+                                                900,
+                                                {7, 8},
+                                                false,
+                                                0,
+                                                {0, 0}}}};
     static struct persona back;
     struct buffer value = {0}, again = {0};
     persona.links[0].visitor_id = slice_from_string("cookie");

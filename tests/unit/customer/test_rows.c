@@ -110,7 +110,7 @@ TEST(rows, a_block_that_names_a_location_has_a_version_of_its_own)
     EXPECT_OK(row_events_open(&reader, buffer_slice(&value)));
     EXPECT_OK(row_events_next(&reader, &back));
     EXPECT_STATUS(row_events_next(&reader, &back), STATUS_CHECKSUM);
-    value.data[0] = ROW_VERSION_ANSWERS + 1;
+    value.data[0] = ROW_VERSION_ORDERS + 1;
     EXPECT_STATUS(row_events_open(&reader, buffer_slice(&value)), STATUS_VERSION);
     buffer_close(&value);
 }

@@ -23,14 +23,20 @@ static const struct command rows[] = {
     {"customer consent", "CUSTOMER personalization|evidence|marketing granted|withdrawn", 3, 3, "change one purpose of a customer's consent",
      "The attributes and the other purposes stay as they are. Marketing is opt-in: triggers name only\n"
      "customers who have granted it.\n",
-     "  souk customer consent C-00017 evidence withdrawn\n", {OPTION_REQUEST_ID},
+     "  souk customer consent C-00017 evidence withdrawn\n"
+     "  souk customer consent cookie-88 personalization withdrawn --visitor\n",
+     {{"visitor", NULL, "CUSTOMER is a visitor id"}, OPTION_REQUEST_ID},
      RPC_WITH(cli_customer_consent, "CustomerService/GetCustomer", "customer", &customer_view, .arguments = {{"customer_id"}})},
     {"customer link", "CUSTOMER VISITOR", 2, 2, "make a visitor's events count for a customer",
-     "Covers the visitor's earlier and later events, in recommendations, insights, export and erasure.\n"
-     "A visitor belongs to one customer, who can have 100. Repeating a link is harmless.\n",
+     "The visitor's earlier and later events become part of the customer's history.\n"
+     "A visitor belongs to one customer. Repeating a link is harmless.\n",
      "  souk customer link C-00017 cookie-88\n", {OPTION_REQUEST_ID}, cli_persona_link},
     {"customer unlink", "CUSTOMER VISITOR", 2, 2, "undo a link", "The visitor keeps its events and is anonymous again.\n",
      "  souk customer unlink C-00017 cookie-88\n", {OPTION_REQUEST_ID}, cli_persona_unlink},
+    {"customer merge", "CUSTOMER OTHER", 2, 2, "merge another account of the same person into a customer's",
+     "OTHER's events, orders, redemptions, links and sub-profiles then count for CUSTOMER, who also gets the\n"
+     "attributes and preferences that only OTHER has. It cannot be undone. If it is cut off, run it again.\n",
+     "  souk customer merge C-00017 C-00942 --yes\n", {{"yes", NULL, "confirm the merge"}, OPTION_REQUEST_ID}, cli_persona_merge},
     {"customer persona", "CUSTOMER", 1, 1, "show a customer's links, sub-profiles and preferences", NULL,
      "  souk customer persona C-00017\n", {{NULL, NULL, NULL}}, cli_persona_get},
     {"customer prefer", "CUSTOMER NAME FILTER", 3, 3, "set a preference for a customer's recommendations",
