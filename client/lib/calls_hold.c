@@ -45,6 +45,39 @@ WRITE_CALL(hold_fulfil, hold, FulfilHold, fulfil_hold,
 WRITE_CALL(hold_cancel, hold, CancelHold, cancel_hold,
     souk_hold_end_request, (TEXT, hold_id), souk_hold_reply, CHANGED_ROWS);
 
+API_ENCODER(buyer, Buyer, souk_buyer, ACTOR_ROWS (TEXT, profile_id) (TEXT, session_id) (TEXT, answer_id))
+
+static enum status nested_create_encode(const struct souk_hold_create_for_buyer_request *in,
+                                        Souk__V1__CreateHoldRequest *out, struct arena *arena)
+{
+    return hold_create_input_encode(&in->create, out, arena);
+}
+
+static enum status nested_commit_encode(const struct souk_hold_commit_for_buyer_request *in,
+                                        Souk__V1__CommitHoldRequest *out, struct arena *arena)
+{
+    return hold_commit_input_encode(&in->commit, out, arena);
+}
+
+KEYED_CALL(hold_create_for_buyer, hold, CreateHold, create_hold,
+    souk_hold_create_for_buyer_request,
+    (CUSTOM, nested_create) (MESSAGE, buyer, buyer, buyer) (TEXT, quote_token),
+    souk_hold_reply, HOLD_ROWS);
+
+KEYED_CALL(hold_commit_for_buyer, hold, CommitHold, commit_hold,
+    souk_hold_commit_for_buyer_request, (CUSTOM, nested_commit) (MESSAGE, buyer, buyer, buyer),
+    souk_hold_reply, CHANGED_ROWS (NUMBER, retaken));
+
+CALL(hold_list_orders, hold, ListOrders, list_orders,
+    souk_hold_list_orders_request, ACTOR_ROWS (NUMBER, page_size) (TEXT, page_token),
+    souk_hold_list_reply, (EACH, orders, holds, hold_count, hold) (TEXT, next_page_token));
+
+API_DECODER(order_buyer, OrderBuyer, souk_order_buyer, (TEXT, hold_id) ACTOR_ROWS)
+
+CALL(hold_get_buyers, hold, BatchGetBuyers, batch_get_buyers,
+    souk_hold_get_buyers_request, (TEXTS, hold_ids, hold_ids, hold_id_count),
+    souk_hold_get_buyers_reply, (EACH, buyers, buyers, buyer_count, order_buyer));
+
 /* Asking twice settles nothing more, so it is retried like a read. */
 CALL(outcome_get, outcome, GetOutcome, get_outcome,
     souk_outcome_get_request,

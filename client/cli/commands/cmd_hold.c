@@ -59,6 +59,16 @@ bool bind_ttl(const struct binding_input *input)
     return binding_set(input, binding_duration(ms));
 }
 
+bool hold_check_buyer(struct cli *cli, json_t *request)
+{
+    if (json_object_get(request, "buyer") != NULL &&
+        cli_switch(cli, "customer") == cli_switch(cli, "visitor")) {
+        cli_usage(cli, "a buyer is either --customer or --visitor");
+        return false;
+    }
+    return true;
+}
+
 bool hold_check_create(struct cli *cli, json_t *request)
 {
     if (json_array_size(json_object_get(request, "replaces")) > SOUK_HOLD_REPLACES_MAX) {
@@ -70,7 +80,7 @@ bool hold_check_create(struct cli *cli, json_t *request)
         cli_usage(cli, "--quote is the token that souk price quote --for-hold prints");
         return false;
     }
-    return true;
+    return hold_check_buyer(cli, request);
 }
 
 bool hold_check_extend(struct cli *cli, json_t *request)

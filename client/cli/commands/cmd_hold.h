@@ -9,6 +9,8 @@ binding_reader bind_hold_line; /* SKU[:QTY][@LOCATION] */
 binding_reader bind_edit_line; /* the same, after the word add or remove */
 binding_reader bind_ttl;
 rpc_command_check hold_check_create, hold_check_list, hold_check_extend, hold_check_lines;
+rpc_command_check hold_check_buyer;
+enum command_exit cli_hold_buyers(struct cli *cli);
 rpc_command_filter hold_has_state;
 void hold_explain_create(const struct cli *cli);
 

@@ -103,6 +103,7 @@ static bool sets_kind_option(struct sets *sets)
     case SOUK_EVENT_IMPRESSION:
     case SOUK_EVENT_DISMISS:
     case SOUK_EVENT_STORE_VISIT:
+    case SOUK_EVENT_CANCEL:
     default:
         break;
     }

@@ -20,7 +20,7 @@ extern const struct view level_view, level_response_view, level_move_view,
 
 /* views_hold.c */
 extern const struct view hold_view, hold_response_view, hold_watch_view, price_view,
-    quote_view, redemption_view;
+    quote_view, redemption_view, order_view;
 
 /* views_cluster.c */
 extern const struct view cluster_view, node_view, shard_view, limit_view,

@@ -22,6 +22,7 @@ static const struct view event_view = {
         {"location_id", view_value},
         {"event_id", view_value},
         {"answer_id", view_value},
+        {"hold_id", view_value},
         {"profile_id", view_value},
         {"visitor_id", view_value},
         {"customer_id", view_omit}), /* the one that is exported */

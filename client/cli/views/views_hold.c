@@ -99,6 +99,12 @@ const struct view hold_view = {
                  {"EXPIRES", "expire_time"}),
 };
 
+const struct view order_view = {
+    VIEW_FIELDS({"", view_inline, .view = &hold_view}),
+    VIEW_COLUMNS({"CREATED", "create_time"}, {"HOLD", "hold_id"}, {"REFERENCE", "reference"}, {"STATE", "state"},
+                 {"LINES", "lines"}),
+};
+
 const struct view hold_response_view = {
     VIEW_FIELDS(
         {"hold", view_inline, .view = &hold_view},

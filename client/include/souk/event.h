@@ -23,6 +23,7 @@ enum souk_event_kind {
     SOUK_EVENT_CLICK = 10,
     SOUK_EVENT_DISMISS = 11,
     SOUK_EVENT_STORE_VISIT = 12,
+    SOUK_EVENT_CANCEL = 13, /* feature level 3 */
 };
 
 struct souk_event {

@@ -144,6 +144,57 @@ struct souk_hold_end_request {
     bool retake;
 };
 
+/* Who places an order; feature level 3. Exactly one of the first two is set. */
+struct souk_buyer {
+    const char *customer_id;
+    const char *visitor_id;
+    const char *profile_id; /* these three may be NULL */
+    const char *session_id;
+    const char *answer_id;
+};
+
+/* The commit of a hold with a buyer records the purchase. */
+struct souk_hold_create_for_buyer_request {
+    struct souk_hold_create_request create;
+    struct souk_buyer buyer;
+    const char *quote_token; /* of QuotePrices; NULL: list prices */
+};
+
+struct souk_hold_commit_for_buyer_request {
+    struct souk_hold_end_request commit;
+    struct souk_buyer buyer; /* in place of the one that the hold was created with */
+};
+
+/* A buyer's orders, newest first. Exactly one of the ids is set. */
+struct souk_hold_list_orders_request {
+    const char *customer_id;
+    const char *visitor_id;
+    int32_t page_size;
+    const char *page_token;
+};
+
+struct souk_hold_get_buyers_request {
+    const char *const *hold_ids; /* 1 to 1,000 */
+    size_t hold_id_count;
+};
+
+/* An id that the order does not have is NULL. */
+struct souk_order_buyer {
+    const char *hold_id;
+    const char *customer_id;
+    const char *visitor_id;
+};
+
+struct souk_hold_get_buyers_reply {
+    struct souk_answer answer;
+    const struct souk_order_buyer *buyers; /* in the request's order */
+    size_t buyer_count;
+};
+
+SOUK_CALL(hold_create_for_buyer, souk_hold_create_for_buyer_request, souk_hold_reply);
+SOUK_CALL(hold_commit_for_buyer, souk_hold_commit_for_buyer_request, souk_hold_reply);
+SOUK_CALL(hold_list_orders, souk_hold_list_orders_request, souk_hold_list_reply);
+SOUK_CALL(hold_get_buyers, souk_hold_get_buyers_request, souk_hold_get_buyers_reply);
 SOUK_CALL(hold_create, souk_hold_create_request, souk_hold_reply);
 SOUK_CALL(hold_batch_create, souk_hold_batch_create_request,
           souk_hold_batch_create_reply);

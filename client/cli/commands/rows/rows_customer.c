@@ -58,6 +58,11 @@ static const struct command rows[] = {
      {{"visitor", NULL, "the ids are visitor ids"}, {"horizon-days", "N", "days ahead to predict (default 90)"},
       {"as-of", "TIME", "ignore later events, and predict from this RFC 3339 time (default now)"}},
      cli_customer_insights},
+    {"customer orders", "ID", 1, 1, "list the orders of a buyer, newest first",
+     "A customer's orders include those of their sub-profiles and linked visitors.\n",
+     "  souk customer orders C-00017\n  souk customer orders cookie-88 --visitor --limit 5\n",
+     {{"visitor", NULL, "ID is a visitor id"}, OPTION_LIMIT},
+     RPC_LIST("HoldService/ListOrders", "orders", &order_view, .arguments = {{"customer_id", bind_actor}})},
     {"customer export", "ID", 1, 1, "export everything stored for a customer or visitor",
      "Prints the profile, then every event, most recently recorded first, then those of sub-profiles\n"
      "and linked visitors. Triggers and redeemed promotions are included. -o jsonl streams any amount of\n"
@@ -89,9 +94,10 @@ static const struct command rows[] = {
      "Events are stored even if their SKU is not in the catalogue. A misspelt SKU id is therefore not\n"
      "an error, and is never recommended.\n", NULL, {{NULL, NULL, NULL}}, NULL},
     {"events record", "KIND [SKU...]", 1, 200, "record events, which affect the next recommendation",
-     "KIND is view, click, cart_add, wishlist or purchase (evidence for recommendations); cart_remove\n"
-     "or return (undoes an earlier event); dismiss (hides the SKU from this actor); or search, rating,\n"
-     "impression or store_visit (no evidence). Records one event per SKU. Unknown SKUs are accepted.\n",
+     "KIND is view, click, cart_add, wishlist or purchase (evidence for recommendations); cart_remove,\n"
+     "cancel or return (undoes an earlier event); dismiss (hides the SKU from this actor); or search,\n"
+     "rating, impression or store_visit (no evidence). Records one event per SKU. Unknown SKUs are\n"
+     "accepted. An order with a buyer records its own purchases, cancellations and returns.\n",
      "  souk events record purchase MUG-RED TEA-GREEN --customer C-00017\n"
      "  souk events record view MUG-RED --visitor cookie-88\n",
      {{"customer", "CUSTOMER", "customer id", BIND("events.customer_id")},
@@ -104,6 +110,7 @@ static const struct command rows[] = {
       {"price", "AMOUNT", "unit price, such as '9.90 EUR'", BIND("events.price", bind_money)},
       {"profile", "PROFILE", "the customer's sub-profile, such as somebody they shop for", BIND("events.profile_id")},
       {"answer", "ANSWER_ID", "the recommendation that showed the SKUs", BIND("events.answer_id")},
+      {"hold", "HOLD", "the order of a purchase, cancel or return, so that it counts once", BIND("events.hold_id")},
       {"event-id", "ID", "idempotency key of a single event", BIND("events.event_id")}},
      RPC("EventService/RecordEvents", NULL, &recorded_events_view, .arguments = {{"events.kind", bind_event_kind}},
          .rest = {"events.sku_id", bind_each}, .defaults = "{\"events\": {\"quantity\": 1}}", .check = events_check,

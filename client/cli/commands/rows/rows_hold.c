@@ -8,6 +8,12 @@
 #define RPC_HOLD(METHOD, ...) RPC("HoldService/" METHOD, NULL, &hold_response_view, __VA_ARGS__)
 /* HOLD [SKU[:QTY][@LOCATION]...] */
 #define HOLD_AND_LINES .arguments = {{"hold_id"}}, .rest = {"lines", bind_hold_line}, .strict_text = true
+#define OPTIONS_BUYER \
+    {"customer", "CUSTOMER", "the buyer, for whom the commit records a purchase", BIND("buyer.customer_id")}, \
+    {"visitor", "VISITOR", "the buyer, if a guest", BIND("buyer.visitor_id")}, \
+    {"profile", "PROFILE", "the customer's sub-profile that the purchase is for", BIND("buyer.profile_id")}, \
+    {"session", "SESSION", "session id of the purchase", BIND("buyer.session_id")}, \
+    {"answer", "ANSWER_ID", "the recommendation that led to the purchase", BIND("buyer.answer_id")}
 
 static const struct command rows[] = {
     {"hold", "", 0, 0, "reserve stock and take the reservation through checkout",
@@ -31,7 +37,7 @@ static const struct command rows[] = {
       {"substitutes", "N", "if stock is short, suggest N similar SKUs that are in stock", BIND("substitutes", bind_number, 0, 20)},
       {"quote", "TOKEN", "freeze the prices of souk price quote --for-hold", BIND("quote_token")},
       {"replaces", "HOLD,...", "atomically replace these holds of the same owner", BIND("replaces", bind_items)},
-      OPTION_REFERENCE(""), OPTION_REQUEST_ID},
+      OPTIONS_BUYER, OPTION_REFERENCE(""), OPTION_REQUEST_ID},
      RPC_HOLD("CreateHold", .rest = {"lines", bind_hold_line}, .defaults = "{\"mode\": \"HOLD_MODE_ALL_OR_NOTHING\"}",
          .strict_text = true, .check = hold_check_create, .explain = hold_explain_create)},
     {"hold get", "HOLD", 1, 1, "show one hold", NULL, "  souk hold get HOLD\n", {OPTION_MAX_STALENESS},
@@ -45,13 +51,14 @@ static const struct command rows[] = {
      RPC_LIST("HoldService/ListHolds", "holds", &hold_view, .check = hold_check_list, .filter = hold_has_state)},
     {"hold commit", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX,
      "mark a hold as sold, so that it no longer expires",
-     "If lines are given, only those are sold and the rest of the hold is released.\n",
-     "  souk hold commit HOLD\n  souk hold commit HOLD MUG-RED:1\n"
+     "If lines are given, only those are sold and the rest of the hold is released. A buyer replaces\n"
+     "the one that the hold was created with.\n",
+     "  souk hold commit HOLD --customer C-00017\n  souk hold commit HOLD MUG-RED:1\n"
      "  souk hold commit HOLD --retake      payment arrived after the expiry\n",
      {{"retake", NULL, "if the hold has expired, reserve its units again if they are available", BIND("late_commit", bind_switch, .words = "LATE_COMMIT_RETAKE")},
       {"require-stock", NULL, "fail if reserved units are no longer on hand", BIND("require_stock", bind_switch)},
-      OPTION_REQUEST_ID},
-     RPC_HOLD("CommitHold", HOLD_AND_LINES)},
+      OPTIONS_BUYER, OPTION_REQUEST_ID},
+     RPC_HOLD("CommitHold", HOLD_AND_LINES, .check = hold_check_buyer)},
     {"hold release", "HOLD", 1, 1, "release a hold, making its units available", NULL, "  souk hold release HOLD\n",
      {OPTION_REQUEST_ID},
      RPC_HOLD("ReleaseHold", .arguments = {{"hold_id"}})},
@@ -89,6 +96,14 @@ static const struct command rows[] = {
      "Both must be held, through the same channel. The units stay reserved, and OTHER ends as released.\n",
      "  souk hold merge HOLD OTHER\n", {OPTION_REQUEST_ID},
      RPC_HOLD("MergeHolds", .arguments = {{"hold_id"}, {"from_hold_id"}}, .strict_text = true)},
+    {"hold buyers", "[HOLD...]", 0, COMMAND_ARGUMENTS_MAX, "show who bought these orders, a lot or a serial number",
+     "For a recall, --lot and --serial find the orders that souk hold fulfil shipped with them. An order\n"
+     "names nobody if it has no buyer, or if the buyer was erased.\n",
+     "  souk hold buyers --lot L7 --sku PHONE -o csv\n  souk hold buyers --serial A17\n  souk hold buyers HOLD\n",
+     {{"lot", "LOT", "orders that shipped units of this lot", BIND("lot")},
+      {"serial", "SERIAL", "orders that shipped the unit with this serial number", BIND("serial")},
+      {"sku", "SKU", "only shipments of this SKU", BIND("sku_id")}},
+     RPC_WITH(cli_hold_buyers, "StockService/ListMovements")},
     {"hold watch", "[HOLD...]", 0, COMMAND_ARGUMENTS_MAX, "stream current holds, then every change",
      "Watches the given holds, an owner's holds, or all, until Ctrl-C. Changes are created, extended,\n"
      "committed, fulfilled, released, expired, cancelled, partly_fulfilled, edited, returned and\n"
@@ -118,7 +133,9 @@ static const struct command rows[] = {
 
     {"hold orphans", "", 0, 0, "list what is reserved for holds that a recovery lost",
      "Lists held and committed units, prepared changes and promotion uses that their hold does not\n"
-     "account for. Only soukd --recover leaves them, when it loses a shard or recent writes.\n",
+     "account for. Only soukd --recover leaves them, when it loses a shard or recent writes.\n"
+     "The kind unreserved is the reverse: an open hold whose units are no longer reserved. Ship, release\n"
+     "or cancel that hold; souk hold release-orphans skips it.\n",
      "  souk hold orphans\n", {{NULL, NULL, NULL}}, cli_hold_orphans},
     {"hold release-orphans", "[HOLD...]", 0, COMMAND_ARGUMENTS_MAX, "end what souk hold orphans lists",
      "Makes the units available again and gives the promotion uses back, with rows in the ledger.\n"
