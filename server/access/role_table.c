@@ -7,7 +7,7 @@
 
 enum {
     OPERATOR = RULE_AUDITED, /* and no other role */
-    EVERYONE = RULE_STOREFRONT | RULE_WAREHOUSE | RULE_ANALYST,
+    EVERYONE = RULE_STOREFRONT | RULE_WAREHOUSE | RULE_ANALYST | RULE_SUPPORT,
 };
 
 /* clang-format off */
@@ -38,7 +38,7 @@ static const struct role_rule role_table[] = {
     {"ClusterService/VerifyShard",           OPERATOR},
     {"ClusterService/ApplyClusterSpec",      OPERATOR},
     {"ConsoleService/OpenConsole",           OPERATOR},
-    {"CustomerService/GetCustomer",          RULE_STOREFRONT},
+    {"CustomerService/GetCustomer",          RULE_STOREFRONT | RULE_SUPPORT},
     {"CustomerService/UpsertCustomer",       RULE_STOREFRONT},
     {"CustomerService/ListCustomers",        OPERATOR},
     {"CustomerService/ExportCustomer",       OPERATOR},
@@ -46,6 +46,7 @@ static const struct role_rule role_table[] = {
     {"InsightService/GetInsights",           RULE_STOREFRONT},
     {"SegmentService/GetSegments",           RULE_STOREFRONT},
     {"SegmentService/ListSegmentMembers",    OPERATOR},
+    {"TimelineService/ListTimeline",         RULE_SUPPORT | RULE_AUDITED},
     {"TriggerService/WatchTriggers",         OPERATOR},
     {"EventService/RecordEvents",            RULE_STOREFRONT},
     {"EventService/StreamEvents",            RULE_STOREFRONT},
@@ -62,12 +63,12 @@ static const struct role_rule role_table[] = {
     {"HoldService/ReleaseHold",              RULE_STOREFRONT | RULE_URGENT},
     {"HoldService/EditHold",                 RULE_STOREFRONT | RULE_URGENT},
     {"HoldService/MergeHolds",               RULE_STOREFRONT | RULE_URGENT},
-    {"HoldService/GetHold",                  RULE_STOREFRONT | RULE_WAREHOUSE},
+    {"HoldService/GetHold",                  RULE_STOREFRONT | RULE_WAREHOUSE | RULE_SUPPORT},
     {"HoldService/WatchHolds",               RULE_STOREFRONT | RULE_WAREHOUSE},
     {"HoldService/CancelHold",               RULE_STOREFRONT | RULE_UNBOUND | RULE_URGENT},
     {"HoldService/FulfilHold",               RULE_LOCATED | RULE_URGENT},
     {"HoldService/ReturnHold",               RULE_LOCATED | RULE_URGENT},
-    {"HoldService/ListOrders",               RULE_STOREFRONT},
+    {"HoldService/ListOrders",               RULE_STOREFRONT | RULE_SUPPORT},
     {"HoldService/BatchGetBuyers",           OPERATOR},
     {"HoldService/ListOrphans",              RULE_UNBOUND | RULE_ANALYST},
     {"HoldService/ReleaseOrphans",           OPERATOR},
@@ -151,6 +152,9 @@ bool role_table_allows(const struct role_rule *rule, const struct credential *cr
         break;
     case ROLE_ANALYST:
         flags |= RULE_ANALYST;
+        break;
+    case ROLE_SUPPORT:
+        flags |= RULE_SUPPORT;
         break;
     case ROLE_WAREHOUSE:
         flags |= RULE_WAREHOUSE | RULE_LOCATED;

@@ -16,6 +16,7 @@ enum role_flag {
     RULE_HEALTH = 1 << 6,    /* needs no role and is not rate limited */
     RULE_URGENT = 1 << 7,    /* a stock write: RPC_PRIORITY_HIGH */
     RULE_SHEDDABLE = 1 << 8, /* RPC_PRIORITY_LOW */
+    RULE_SUPPORT = 1 << 9,
 };
 
 struct role_rule {

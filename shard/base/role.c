@@ -10,7 +10,8 @@ const char *role_name(enum role role)
     static const char *const names[] = {
         [ROLE_NONE] = "none",           [ROLE_STOREFRONT] = "storefront",
         [ROLE_WAREHOUSE] = "warehouse", [ROLE_ANALYST] = "analyst",
-        [ROLE_OPERATOR] = "operator",   [ROLE_INVALID] = "invalid"};
+        [ROLE_SUPPORT] = "support",     [ROLE_OPERATOR] = "operator",
+        [ROLE_INVALID] = "invalid"};
     return names[role];
 }
 

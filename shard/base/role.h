@@ -20,12 +20,13 @@ enum role {
     ROLE_STOREFRONT,
     ROLE_WAREHOUSE,
     ROLE_ANALYST,
+    ROLE_SUPPORT,
     ROLE_OPERATOR,
     ROLE_INVALID, /* unknown or contradictory; it may call nothing */
 };
 
 const char *role_name(enum role role);
-/* One of the four roles, or ROLE_INVALID. */
+/* A role that a certificate may state, or ROLE_INVALID. */
 enum role role_from_name(struct slice name);
 /* Append a location id with and without percent-encoding (RFC 3986). Decoding fails on a bad
  * escape and on NUL. */

@@ -20,6 +20,7 @@
 #include "shard/replica/profile_page.h"
 #include "shard/replica/redemption_message.h"
 #include "shard/replica/report_page.h"
+#include "shard/replica/timeline_message.h"
 #include "shard/replica/trigger_message.h"
 
 struct machine_customer {
@@ -487,6 +488,8 @@ static enum status customer_machine_message(const struct machine_customer *custo
         return order_list_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_ORDER_BUYERS:
         return order_buyers_serve(customer->shard, query->request, arena, out);
+    case REPLICA_METHOD_TIMELINE:
+        return timeline_serve(customer->shard, query->request, result);
     case REPLICA_METHOD_PROFILES:
         return profile_page_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_REPORT:

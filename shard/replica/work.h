@@ -113,6 +113,7 @@ enum replica_method {
     REPLICA_METHOD_CLAIMS_STAND = 143,
     REPLICA_METHOD_ORDERS = 150, /* customer shards; order_message.h */
     REPLICA_METHOD_ORDER_BUYERS = 151,
+    REPLICA_METHOD_TIMELINE = 152, /* customer shards; timeline_message.h */
 };
 
 struct replica_message_query {

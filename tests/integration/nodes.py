@@ -13,7 +13,7 @@ import uuid
 import grpc
 
 FILES = ("catalog cluster console customer event forecast hold import insight limit location route "
-         "merchandising outcome persona price recommend report secret segment stock trigger").split()
+         "merchandising outcome persona price recommend report secret segment stock timeline trigger").split()
 METHODS = {
     method.name: (module, method)
     for module in (importlib.import_module(f"souk.v1.{name}_pb2") for name in FILES)

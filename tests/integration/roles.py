@@ -22,7 +22,7 @@ from secured import (
 
 DENIED = "PERMISSION_DENIED"
 APPLIED, NOT_APPLIED = 1, 3
-ROLES = ["storefront", "warehouse", "analyst", "operator"]
+ROLES = ["storefront", "warehouse", "analyst", "support", "operator"]
 FOREIGN = {  # certificates as another CA would write them
     "own-ca": "URI:spiffe://shop/web,URI:souk://role/storefront",
     "two-roles": "URI:souk://role/analyst,URI:souk://role/operator",
@@ -38,12 +38,13 @@ def documented():
     rows = re.findall(r"^\| (`[A-Z][a-z].*?) \| (.*) \|$", text, re.MULTILINE)
     table = {}
     for names, cells in rows:
-        storefront, warehouse, analyst = cells.split(" | ")
+        storefront, warehouse, analyst, support = cells.split(" | ")
         allowed = {
             "operator": True,
             "storefront": storefront == "yes",
             "own-ca": storefront == "yes",
             "analyst": analyst == "yes",
+            "support": support == "yes",
             "warehouse": warehouse != "no",
             "wms": warehouse in ("yes", "at its locations"),
         }
@@ -117,6 +118,8 @@ def every_cell_is_as_documented(address):
         caller.channel.unary_unary("/grpc.health.v1.Health/Check")(b"", timeout=30)
         recorded = {each["method"].split("/")[2] for each in audit() if each["caller"] == who}
         assert recorded == {name for name in table if who not in table[name]}, who
+    client(address, "support").ListTimeline(customer_id="anna")
+    assert any(each["event"] == "started" and each["caller"] == "support" for each in audit())
 
 
 def a_warehouse_stays_at_its_locations(address):

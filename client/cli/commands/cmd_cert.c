@@ -77,7 +77,9 @@ static enum command_exit cert_role_uris(struct cli *cli, struct buffer *uris)
     const char *rest = cli_option(cli, "location");
     if (role != NULL && role_from_name(slice_from_string(role)) == ROLE_INVALID) {
         return cli_usage(
-            cli, "--role is storefront, warehouse, analyst or operator, not '%s'", role);
+            cli,
+            "--role is storefront, warehouse, analyst, support or operator, not '%s'",
+            role);
     }
     if (rest != NULL &&
         (role == NULL || role_from_name(slice_from_string(role)) != ROLE_WAREHOUSE)) {

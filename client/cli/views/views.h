@@ -31,6 +31,9 @@ extern const struct view cluster_view, node_view, shard_view, limit_view,
 extern const struct view customer_export_view, exported_event_view, erasure_view,
     recorded_events_view, outcome_view;
 
+/* views_timeline.c */
+extern const struct view timeline_view;
+
 /* views_rec.c */
 extern const struct view answer_view, ranking_view, explanation_view, derivation_view,
     answer_source_view, answer_stage_view;

@@ -156,6 +156,7 @@ void service_register(struct service *service, struct rpc_server *server)
     event_service_register(service, server);
     insight_service_register(service, server);
     segment_service_register(service, server);
+    timeline_service_register(service, server);
     trigger_service_register(service, server);
     recommend_service_register(service, server);
     merchandising_service_register(service, server);

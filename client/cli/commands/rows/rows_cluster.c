@@ -138,7 +138,7 @@ static const struct command rows[] = {
      "decides which RPCs the client may call. A certificate never outlives its CA.\n",
      "  souk cert client ./certs shop --role storefront\n"
      "  souk cert client ./certs wms --role warehouse --location berlin,hamburg\n",
-     {{"role", "ROLE", "storefront, warehouse, analyst or operator"},
+     {{"role", "ROLE", "storefront, warehouse, analyst, support or operator"},
       {"location", "ID,ID...", "the only locations at which a warehouse may change stock"},
       {"days", "N", "validity in days (365)"}, {"replace", NULL, "overwrite existing files; this does not revoke the old certificate"}},
      cli_cert_client},

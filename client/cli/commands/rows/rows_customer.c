@@ -63,6 +63,12 @@ static const struct command rows[] = {
      "  souk customer orders C-00017\n  souk customer orders cookie-88 --visitor --limit 5\n",
      {{"visitor", NULL, "ID is a visitor id"}, OPTION_LIMIT},
      RPC_LIST("HoldService/ListOrders", "orders", &order_view, .arguments = {{"customer_id", bind_actor}})},
+    {"customer timeline", "ID", 1, 1, "show a person's orders, discounts, triggers, variants and recommendations",
+     "Newest first. A customer's timeline includes their sub-profiles, linked visitors and merged\n"
+     "accounts. Recommendations are those whose impressions were recorded with an answer id.\n",
+     "  souk customer timeline C-00017 --limit 20\n  souk customer timeline cookie-88 --visitor -o json\n",
+     {{"visitor", NULL, "ID is a visitor id"}, OPTION_LIMIT},
+     RPC_LIST("TimelineService/ListTimeline", "entries", &timeline_view, .arguments = {{"customer_id", bind_actor}})},
     {"customer export", "ID", 1, 1, "export everything stored for a customer or visitor",
      "Prints the profile, then every event, most recently recorded first, then those of sub-profiles\n"
      "and linked visitors. Triggers and redeemed promotions are included. -o jsonl streams any amount of\n"
