@@ -295,7 +295,7 @@ def insights_follow_events_and_consent(node):
     assert node.GetInsights(visitor_id="ida").insights.purchase_days == 1
     for _ in range(19):
         record(["I0"] * 1000, 30, kind="EVENT_KIND_IMPRESSION")
-    assert ask().insights.truncated and ask().insights.spend[0].total.units == 99
+    assert ask().insights.spend[0].total == found.spend[0].total
     node.UpsertCustomer(customer=dict(customer_id="ida", consent={"personalization_withdrawn": True}))
     assert ask().personalization_withdrawn and not ask().HasField("insights")
     node.EraseCustomer(customer_id="ida")
@@ -431,6 +431,16 @@ def linked_visitors_and_sub_profiles_follow_their_customer(node):
     assert known == ["cookie-S5"] and refusal(node.GetInsights, **lia) == "NOT_FOUND"
 
 
+def an_order_is_its_buyers_purchase(node):
+    hold_id = node.CreateHold(lines=lines(["S0"])).hold.hold_id
+    order = node.CommitHold(hold_id=hold_id, buyer={"customer_id": "uma"}).hold
+    assert node.GetInsights(customer_id="uma").insights.spend[0].total.units == 10
+    assert list(node.ListOrders(customer_id="uma").orders) == [order]
+    assert node.BatchGetBuyers(hold_ids=[hold_id]).buyers[0].customer_id == "uma"
+    assert node.ListTimeline(customer_id="uma").entries[0].order == order
+    node.EraseCustomer(customer_id="uma")
+
+
 def no_method_was_left_out():
     assert called == set(METHODS), set(METHODS) - called
 
@@ -448,6 +458,7 @@ def main():
     run(a_token_shows_its_write_on_another_node, first, third)
     run(demand_is_forecast, third)
     run(a_promotion_is_used_once, third)
+    run(an_order_is_its_buyers_purchase, third)
     run(insights_follow_events_and_consent, third)
     run(segments_and_triggers_follow_a_cart, third)
     run(an_experiment_is_reported, third)

@@ -9,7 +9,7 @@ import traceback
 import world
 
 MODULES = ("cases_services", "cases_catalog", "cases_errors", "cases_values", "cases_idempotency",
-           "cases_shopper", "cases_sizes",
+           "cases_shopper", "cases_buyers", "cases_sizes",
            "cases_life", "cases_wire", "cases_recommend", "cases_placements", "cases_places",
            "cases_allot", "cases_import", "cases_import_cli", "cases_import_files",
            "cases_streams", "cases_catalog_stream",
