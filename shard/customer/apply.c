@@ -137,6 +137,7 @@ void customer_append_event(struct customer_shard *shard,
         customer_touch(shard, row);
     }
     person_add_event(shard, row, event, ordinal);
+    outbox_note_event(shard, event);
 }
 
 static void event_store(struct customer_shard *shard, const struct customer_event *event)

@@ -7,6 +7,7 @@
 #include "shard/base/feature_level.h"
 #include "shard/customer/customer_private.h"
 #include "shard/customer/peek.h"
+#include "shard/customer/person.h"
 #include "shard/storage/store.h"
 
 enum {
@@ -189,7 +190,7 @@ static enum status outbox_judge(const struct customer_shard *shard,
         return STATUS_ETAG_MISMATCH;
     }
     for (uint32_t i = 0; i < change->trigger_count; i++) {
-        if (change->triggers[i].sku_count == 0 ||
+        if (trigger_is_withdrawn(&change->triggers[i]) ||
             trigger_state_has(state, change->triggers[i].id)) {
             return STATUS_INVALID;
         }
@@ -210,7 +211,9 @@ enum status outbox_apply(struct customer_shard *shard,
         return STATUS_EPOCH_CHANGED;
     }
     if (shard->feature_level < FEATURE_LEVEL_2 ||
-        trigger_state_decode(command->change, arena, &change) != STATUS_OK) {
+        trigger_state_decode(command->change, arena, &change) != STATUS_OK ||
+        (shard->feature_level < FEATURE_LEVEL_3 &&
+         trigger_state_needs_level_3(&change))) {
         return STATUS_INVALID;
     }
     struct trigger_state state =
@@ -234,6 +237,32 @@ enum status outbox_apply(struct customer_shard *shard,
     return STATUS_OK;
 }
 
+void outbox_note_event(struct customer_shard *shard, const struct customer_event *event)
+{
+    struct outbox *outbox = shard->outbox;
+    if (event->kind != CUSTOMER_EVENT_PURCHASE ||
+        shard->feature_level < FEATURE_LEVEL_3 || outbox->rows.count == 0) {
+        return;
+    }
+    struct outbox_row *row =
+        outbox_find(outbox, person_part_of(shard, event->customer).person);
+    struct arena arena;
+    bool changed = false;
+    arena_init(&arena, NULL, 0, 0);
+    struct trigger_state state = outbox_state(row, &arena);
+    for (uint32_t i = 0; i < state.trigger_count; i++) {
+        struct trigger *trigger = &state.triggers[i];
+        if (trigger->kind == TRIGGER_ABANDONED_CART && !trigger_is_withdrawn(trigger) &&
+            trigger->cause_ms <= event->occurred_ms) {
+            trigger->withdrawn = changed = true;
+        }
+    }
+    if (changed) {
+        outbox_write(outbox, row, &state);
+    }
+    arena_close(&arena);
+}
+
 void outbox_withdraw(struct outbox *outbox, struct hash128 customer)
 {
     struct outbox_row *row = outbox_find(outbox, customer);
@@ -249,7 +278,9 @@ void outbox_withdraw(struct outbox *outbox, struct hash128 customer)
         state.triggers[i] = (struct trigger){.id = was.id,
                                              .kind = was.kind,
                                              .position = was.position,
-                                             .created_ms = was.created_ms};
+                                             .created_ms = was.created_ms,
+                                             .holdout = was.holdout,
+                                             .withdrawn = was.kind == TRIGGER_WELCOME};
     }
     outbox_write(outbox, row, &state);
     arena_close(&arena);

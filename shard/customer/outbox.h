@@ -33,6 +33,8 @@ void outbox_loaded(struct outbox *outbox);
  * EPOCH_CHANGED, INVALID. */
 enum status outbox_apply(struct customer_shard *shard,
                          const struct customer_triggers *command, struct arena *arena);
+/* From level 3 on, a purchase withdraws the triggers of the person's carts that are not newer. */
+void outbox_note_event(struct customer_shard *shard, const struct customer_event *event);
 /* Keeps only what the cap needs. */
 void outbox_withdraw(struct outbox *outbox, struct hash128 customer);
 void outbox_erase(struct outbox *outbox, struct hash128 customer);

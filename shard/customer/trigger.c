@@ -7,6 +7,9 @@
 
 enum {
     TRIGGER_STATE_VERSION = 1,
+    /* Level 3: flags in the byte of a trigger's kind. */
+    KIND_HOLDOUT = 0x40,
+    KIND_WITHDRAWN = 0x80,
     ENCODED_TRIGGERS_MAX =
         128, /* more than are kept: candidates travel in this form too */
 };
@@ -37,7 +40,9 @@ void trigger_state_encode(struct buffer *value, const struct trigger_state *stat
     }
     for (uint32_t i = 0; i < state->trigger_count; i++) {
         const struct trigger *trigger = &state->triggers[i];
-        encode_u8(value, (uint8_t)trigger->kind);
+        encode_u8(value,
+                  (uint8_t)(trigger->kind | (trigger->holdout ? KIND_HOLDOUT : 0U) |
+                            (trigger->withdrawn ? KIND_WITHDRAWN : 0U)));
         encode_le64(value, trigger->id.high);
         encode_le64(value, trigger->id.low);
         encode_varint(value, trigger->position);
@@ -70,10 +75,9 @@ static struct customer_money read_money(struct reader *reader)
     return money;
 }
 
-static enum trigger_kind read_kind(struct reader *reader)
+static enum trigger_kind read_kind(struct reader *reader, unsigned kind)
 {
-    uint8_t kind = read_u8(reader);
-    if (kind < TRIGGER_ABANDONED_CART || kind > TRIGGER_LAPSING) {
+    if (kind < TRIGGER_ABANDONED_CART || kind >= TRIGGER_KINDS) {
         reader_fail(reader);
         return TRIGGER_LAPSING;
     }
@@ -82,7 +86,7 @@ static enum trigger_kind read_kind(struct reader *reader)
 
 static void read_note(struct reader *reader, struct trigger_note *note)
 {
-    note->kind = read_kind(reader);
+    note->kind = read_kind(reader, read_u8(reader));
     note->item = read_le64(reader);
     note->cause_ms = read_zigzag(reader);
     note->changed_ms = read_zigzag(reader);
@@ -93,7 +97,10 @@ static void read_note(struct reader *reader, struct trigger_note *note)
 static enum status read_trigger(struct reader *reader, struct arena *arena,
                                 struct trigger *trigger)
 {
-    trigger->kind = read_kind(reader);
+    unsigned byte = read_u8(reader);
+    trigger->kind = read_kind(reader, byte % KIND_HOLDOUT);
+    trigger->holdout = (byte & KIND_HOLDOUT) != 0;
+    trigger->withdrawn = (byte & KIND_WITHDRAWN) != 0;
     trigger->id.high = read_le64(reader);
     trigger->id.low = read_le64(reader);
     trigger->position = read_varint(reader);
@@ -156,6 +163,20 @@ enum status trigger_state_decode(struct slice value, struct arena *arena,
     return STATUS_OK;
 }
 
+bool trigger_state_needs_level_3(const struct trigger_state *state)
+{
+    bool needs = false;
+    for (uint32_t i = 0; i < state->note_count; i++) {
+        needs |= state->notes[i].kind > TRIGGER_LAPSING;
+    }
+    for (uint32_t i = 0; i < state->trigger_count; i++) {
+        const struct trigger *trigger = &state->triggers[i];
+        needs |=
+            trigger->kind > TRIGGER_LAPSING || trigger->holdout || trigger->withdrawn;
+    }
+    return needs;
+}
+
 uint32_t trigger_room(const struct trigger_state *state, struct trigger_cap cap,
                       int64_t now_ms)
 {
@@ -179,4 +200,13 @@ bool trigger_state_has(const struct trigger_state *state, struct hash128 id)
         }
     }
     return false;
+}
+
+uint32_t trigger_state_sku_count(const struct trigger_state *state)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < state->trigger_count; i++) {
+        count += state->triggers[i].sku_count;
+    }
+    return count;
 }

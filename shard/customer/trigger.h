@@ -28,6 +28,12 @@ enum trigger_kind {
     TRIGGER_PRICE_DROP = 3,
     TRIGGER_REPLENISHMENT = 4,
     TRIGGER_LAPSING = 5,
+    TRIGGER_WELCOME = 6,       /* level 3 */
+    TRIGGER_POST_PURCHASE = 7, /* level 3 */
+};
+
+enum {
+    TRIGGER_KINDS = 8, /* so that a kind indexes an array */
 };
 
 struct trigger {
@@ -41,7 +47,16 @@ struct trigger {
     uint32_t sku_count;
     struct customer_money price;
     struct customer_money previous_price;
+    /* Level 3. Both still count against the cap. */
+    bool holdout;
+    bool withdrawn; /* set by apply */
 };
+
+static inline bool trigger_is_withdrawn(const struct trigger *trigger)
+{
+    return trigger->withdrawn ||
+           (trigger->sku_count == 0 && trigger->kind != TRIGGER_WELCOME);
+}
 
 /* That a cause has had its trigger or, for a wishlist item, what was last seen of it. */
 struct trigger_note {
@@ -71,10 +86,15 @@ void trigger_state_encode(struct buffer *value, const struct trigger_state *stat
 MUST_USE enum status trigger_state_decode(struct slice value, struct arena *arena,
                                           struct trigger_state *out_state);
 
+/* Whether a build of feature level 2 could not decode it. */
+bool trigger_state_needs_level_3(const struct trigger_state *state);
+
 /* How many more the customer may get at `now_ms`. */
 uint32_t trigger_room(const struct trigger_state *state, struct trigger_cap cap,
                       int64_t now_ms);
 bool trigger_state_has(const struct trigger_state *state, struct hash128 id);
+/* Of all its triggers. */
+uint32_t trigger_state_sku_count(const struct trigger_state *state);
 
 /* Triggers come from the customer's history, so they need both purposes. */
 static inline bool trigger_consented(const struct customer_profile *profile)

@@ -24,6 +24,7 @@ struct compiler {
     /* The document that this one is about to replace. NULL if there is none, and when a node
      * compiles what is stored. */
     const struct Souk__V1__MerchandisingSpec *previous;
+    const int64_t *trigger_since_ms; /* as in struct merchandising_source */
     char entry[COMPILER_PATH_BYTES];
     char element[COMPILER_PATH_BYTES];
 };
@@ -50,6 +51,11 @@ MUST_USE enum status compiler_time(struct compiler *compiler, const char *field,
 MUST_USE enum status compiler_condition(struct compiler *compiler, const char *field,
                                         const char *text, unsigned scopes,
                                         const struct filter **out_condition);
+
+/* An absent schedule always holds. */
+MUST_USE enum status compiler_schedule(struct compiler *compiler, const char *field,
+                                       const struct Souk__V1__Schedule *spec,
+                                       struct schedule *out);
 
 /* The entry's fields `segments`, `when` and `schedule`. */
 struct targeting_spec {

@@ -41,6 +41,7 @@ static enum status document_compile(struct merchandising *document,
                                 .arena = &document->arena,
                                 .problem = problem,
                                 .previous = source->previous,
+                                .trigger_since_ms = source->trigger_since_ms,
                                 .entry = "spec"};
     if (spec.size > MERCHANDISING_BYTES_MAX) {
         return compiler_fail(&compiler, "", "is %zu bytes when encoded; the limit is %d",

@@ -27,7 +27,7 @@ struct merchandising {
     const struct zone *zone;             /* NULL: UTC */
     struct slice calendar;               /* of the zone; shard/insight/calendar.h */
 
-    const struct trigger_rules *triggers; /* NULL: none are made */
+    const struct triggers *triggers; /* NULL: none are made */
 
     const char *const *segment_names;
     const struct filter *const *segment_conditions;
@@ -56,6 +56,7 @@ struct merchandising_source {
     const struct placement_table *built_in; /* must outlive the document */
     struct label_source *labels;            /* likewise; may be NULL */
     const struct Souk__V1__MerchandisingSpec *previous; /* see compiler.h */
+    const int64_t *trigger_since_ms; /* by enum trigger_kind; may be NULL */
 };
 
 /* The caller gets one reference. INVALID names the first bad field. */

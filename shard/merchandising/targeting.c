@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/merchandising/targeting.h"
 
+#include <stdio.h>
+
 #include "proto/souk/v1/targeting.pb-c.h"
 #include "shard/merchandising/compiler.h"
 
@@ -57,7 +59,7 @@ static enum status schedule_days(struct compiler *compiler,
             day++;
         }
         if (day == VISIT_DAYS) {
-            return compiler_fail(compiler, compiler_element(compiler, "schedule.days", i),
+            return compiler_fail(compiler, compiler_element(compiler, "days", i),
                                  "expected mon, tue, wed, thu, fri, sat or sun");
         }
         *days |= 1U << day;
@@ -72,14 +74,24 @@ static enum status schedule_compile(struct compiler *compiler,
     if (spec == NULL) {
         return STATUS_OK;
     }
-    TRY(compiler_time(compiler, "schedule.start_time", spec->start_time, &out->start_ms));
-    TRY(compiler_time(compiler, "schedule.end_time", spec->end_time, &out->end_ms));
+    TRY(compiler_time(compiler, "start_time", spec->start_time, &out->start_ms));
+    TRY(compiler_time(compiler, "end_time", spec->end_time, &out->end_ms));
     if (out->end_ms <= out->start_ms) {
-        return compiler_fail(compiler, "schedule.end_time", "must be after the start");
+        return compiler_fail(compiler, "end_time", "must be after the start");
     }
-    TRY(schedule_minute(compiler, "schedule.from", spec->from, &out->from_minute));
-    TRY(schedule_minute(compiler, "schedule.until", spec->until, &out->until_minute));
+    TRY(schedule_minute(compiler, "from", spec->from, &out->from_minute));
+    TRY(schedule_minute(compiler, "until", spec->until, &out->until_minute));
     return schedule_days(compiler, spec, &out->days);
+}
+
+enum status compiler_schedule(struct compiler *compiler, const char *field,
+                              const Souk__V1__Schedule *spec, struct schedule *out)
+{
+    size_t size = strlen(compiler->entry);
+    (void)snprintf(compiler->entry + size, sizeof compiler->entry - size, ".%s", field);
+    enum status status = schedule_compile(compiler, spec, out);
+    compiler->entry[size] = '\0';
+    return status;
 }
 
 enum status compiler_targeting(struct compiler *compiler,
@@ -105,5 +117,5 @@ enum status compiler_targeting(struct compiler *compiler,
     out->personal = out->by_segment || (filter_measure(out->when).facts &
                                         condition_facts_of(CONDITION_SHOPPER)) != 0;
     document->personal |= out->personal;
-    return schedule_compile(compiler, spec->schedule, &out->schedule);
+    return compiler_schedule(compiler, "schedule", spec->schedule, &out->schedule);
 }

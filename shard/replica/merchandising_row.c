@@ -25,6 +25,11 @@ enum status merchandising_row_command(const struct merchandising_stored *stored,
     row.version = stored->version;
     row.spec = mapping_bytes(stored->spec);
     row.zone_file = mapping_bytes(stored->zone_file);
+    row.trigger_since_ms = mapping_borrow(stored->trigger_since_ms);
+    for (size_t kind = 0; kind < TRIGGER_KINDS; kind++) {
+        row.n_trigger_since_ms =
+            stored->trigger_since_ms[kind] != 0 ? kind + 1 : row.n_trigger_since_ms;
+    }
     TRY(message_pack(&row.base, arena, &payload));
     command.command_case =
         SOUK__INTERNAL__V1__DIRECTORY_COMMAND__COMMAND_SET_MERCHANDISING;
@@ -39,8 +44,14 @@ enum status merchandising_row_decode(struct slice bytes, struct arena *arena,
     TRY(message_unpack(&souk__internal__v1__merchandising_row__descriptor, bytes, arena,
                        &message));
     const PB(MerchandisingRow) *row = (const void *)message;
-    *out_stored = (struct merchandising_stored){row->version, mapping_slice(row->spec),
-                                                mapping_slice(row->zone_file)};
+    *out_stored =
+        (struct merchandising_stored){.version = row->version,
+                                      .spec = mapping_slice(row->spec),
+                                      .zone_file = mapping_slice(row->zone_file)};
+    for (size_t kind = 0; kind < row->n_trigger_since_ms && kind < TRIGGER_KINDS;
+         kind++) {
+        out_stored->trigger_since_ms[kind] = row->trigger_since_ms[kind];
+    }
     return STATUS_OK;
 }
 

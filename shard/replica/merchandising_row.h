@@ -10,6 +10,7 @@
 #include "shard/base/arena.h"
 #include "shard/base/buffer.h"
 #include "shard/base/status.h"
+#include "shard/customer/trigger.h"
 
 struct replica;
 struct replica_read;
@@ -31,6 +32,7 @@ struct merchandising_stored {
     uint64_t version;
     struct slice spec;
     struct slice zone_file;
+    int64_t trigger_since_ms[TRIGGER_KINDS]; /* level 3: when each kind was switched on */
 };
 
 /* The log command that stores this version. TOO_LARGE. */

@@ -8,6 +8,7 @@
 #include "shard/customer/row.h"
 #include "shard/insight/facts.h"
 #include "shard/replica/codec.h"
+#include "shard/replica/facts_message.h"
 #include "shard/replica/message.h"
 #include "shard/replica/work.h"
 
@@ -16,7 +17,9 @@ enum {
     SCAN_PROFILES_MAX = 256,
     SCAN_SUBJECTS_MAX = 64,
     SCAN_COST_MAX = 2 * HISTORY_SHORT_COST,
-    SUBJECT_SKUS_MAX = CANDIDATES_MAX + 2 * TRIGGER_SKUS_MAX,
+    SCAN_BYTES_MAX = 512 * 1024,
+    SUBJECT_SKUS_MAX =
+        CANDIDATES_MAX + CANDIDATE_LISTS_MAX * TRIGGER_SKUS_MAX + TRIGGER_DISMISSED_MAX,
     FEED_PAGE_MAX = 128,
 };
 
@@ -34,37 +37,57 @@ static ProtobufCBinaryData trigger_state_bytes(const struct trigger_state *state
 
 /* --- The scan -------------------------------------------------------------------------- */
 
-struct scan_request {
-    struct hash128 after;
-    int64_t now_ms;
-    struct trigger_rules rules;
-};
+static enum status since_decode(const PB(TriggerScanRequest) * in,
+                                struct trigger_scan_request *out, struct arena *arena)
+{
+    (void)arena;
+    for (size_t i = 0; i < in->n_since_ms && i < TRIGGER_KINDS; i++) {
+        out->rules.since_ms[i] = in->since_ms[i];
+    }
+    return STATUS_OK;
+}
 
+static enum status since_encode(const struct trigger_scan_request *in,
+                                PB(TriggerScanRequest) * out, struct arena *arena)
+{
+    (void)arena;
+    out->since_ms = mapping_borrow(in->rules.since_ms);
+    out->n_since_ms = TRIGGER_KINDS;
+    return STATUS_OK;
+}
+
+/* Fails on the page of a 0.2 node, which has no facts and leaves preferences out. */
 static enum status states_decode(const PB(TriggerSubject) * in,
                                  struct trigger_subject *out, struct arena *arena)
 {
     TRY(trigger_state_decode(mapping_slice(in->state), arena, &out->state));
     TRY(trigger_state_decode(mapping_slice(in->candidates), arena, &out->candidates));
     for (uint32_t i = 0; i < out->candidates.trigger_count; i++) {
-        TRY(out->candidates.triggers[i].sku_count > 0 ? STATUS_OK : STATUS_CHECKSUM);
+        TRY(trigger_is_withdrawn(&out->candidates.triggers[i]) ? STATUS_CHECKSUM
+                                                               : STATUS_OK);
     }
+    TRY(facts_response_unpack(mapping_slice(in->facts), arena, &out->facts));
     return in->cart_shared && out->candidates.trigger_count == 0 ? STATUS_CHECKSUM
                                                                  : STATUS_OK;
 }
 
 /* clang-format off */
-CODEC_FRAMED(message, trigger_scan_request, TriggerScanRequest, struct scan_request,
+CODEC_FRAMED(message, trigger_scan_request, TriggerScanRequest, struct trigger_scan_request,
     (HALVES, after, after) (NUMBER, now_ms)
     (NUMBER, cart_ms, rules.cart_ms)
     (NUMBER, back_in_stock, rules.back_in_stock)
     (NUMBER, price_drop_percent, rules.price_drop_percent)
     (NUMBER, replenishment_purchases, rules.replenishment_purchases)
     (NUMBER, replenishment_lead_ms, rules.replenishment_lead_ms)
-    (NUMBER, lapsing_ms, rules.lapsing_ms))
+    (NUMBER, lapsing_ms, rules.lapsing_ms)
+    (NUMBER, welcome_ms, rules.welcome_ms)
+    (NUMBER, post_purchase_ms, rules.post_purchase_ms)
+    (BYTES, calendar, rules.calendar) (CUSTOM, since) (NUMBER, facts_wants))
 
-/* The shard sends the state as it is stored, so scan_customer adds the two states. */
+/* The shard sends the state as it is stored, so scan_judge adds the two states and the facts. */
 CODEC(trigger_subject, TriggerSubject, struct trigger_subject,
     (HALVES, customer, customer) (NUMBER, etag) (NUMBER, history_end) (NUMBER, cart_shared)
+    (BYTES, restrictions) (NUMBERS, dismissed, dismissed, dismissed_count, TRIGGER_DISMISSED_MAX)
     (DECODED, CUSTOM, states))
 
 CODEC_FRAMED(message, trigger_scan_response, TriggerScanResponse, struct trigger_scan_page,
@@ -72,13 +95,11 @@ CODEC_FRAMED(message, trigger_scan_response, TriggerScanResponse, struct trigger
     (HALVES, last, last) (NUMBER, complete))
 /* clang-format on */
 
-enum status trigger_scan_pack(struct hash128 after, const struct trigger_rules *rules,
-                              int64_t now_ms, struct arena *arena,
-                              struct replica_query *out_query)
+enum status trigger_scan_pack(const struct trigger_scan_request *request,
+                              struct arena *arena, struct replica_query *out_query)
 {
     return trigger_scan_request_to_bytes(
-        &(struct scan_request){after, now_ms, *rules}, arena,
-        codec_query(REPLICA_METHOD_TRIGGER_SCAN, out_query));
+        request, arena, codec_query(REPLICA_METHOD_TRIGGER_SCAN, out_query));
 }
 
 struct scan {
@@ -94,33 +115,80 @@ struct scan {
     struct arena one;
     bool pending; /* not judged yet */
     struct trigger_subject known;
+    struct customer_profile profile;
     struct slice state;
     struct history_copy history;
 };
+
+/* A row with only the preferences that restrict items. */
+static struct slice scan_restrictions(const struct persona *persona, struct arena *arena)
+{
+    struct persona kept = {0};
+    struct buffer row = {0};
+    for (uint32_t i = 0; i < persona->preference_count; i++) {
+        if (persona->preferences[i].effect != PERSONA_PREFER) {
+            kept.preferences[kept.preference_count++] = persona->preferences[i];
+        }
+    }
+    persona_encode(&row, &kept);
+    struct slice bytes = arena_slice(arena, buffer_slice(&row));
+    buffer_close(&row);
+    return bytes;
+}
 
 static enum status scan_copy(const struct customer_shard *shard, struct scan *scan,
                              struct slice profile_row)
 {
     struct hash128 customer = scan->query.customer;
     const struct customer_peek peek = customer_peek(shard, customer);
-    struct customer_profile profile;
     struct persona persona;
-    TRY(row_profile_decode(profile_row, &scan->one, &profile));
-    if (!trigger_consented(&profile) || peek.linked) {
+    TRY(row_profile_decode(arena_slice(&scan->one, profile_row), &scan->one,
+                           &scan->profile));
+    if (!trigger_consented(&scan->profile) || peek.linked) {
         return STATUS_OK;
     }
     TRY(persona_decode(persona_row(shard, customer), &persona));
     persona_keep_uncopied(shard, customer, &persona);
-    scan->known = (struct trigger_subject){.customer = customer,
-                                           .etag = profile.etag,
-                                           .history_end = peek.version,
-                                           .cart_shared = persona.link_count > 0};
+    scan->known =
+        (struct trigger_subject){.customer = customer,
+                                 .etag = scan->profile.etag,
+                                 .restrictions = scan_restrictions(&persona, &scan->one),
+                                 .history_end = peek.version,
+                                 .cart_shared = persona.link_count > 0};
     scan->state = arena_slice(&scan->one, outbox_row(shard, customer));
     scan->history = (struct history_copy){0};
     scan->pending = true;
     return peek.has_events
                ? history_copy_open_person(shard, customer, &scan->one, &scan->history)
                : STATUS_OK;
+}
+
+/* Adds what the scanner needs to screen the candidates. */
+static enum status scan_describe(struct scan *scan,
+                                 const struct candidate_history *history,
+                                 struct slice *out_facts)
+{
+    struct arena *page = &scan->job.arena;
+    const struct activity_event *dismissed[TRIGGER_DISMISSED_MAX];
+    size_t count = interest_find(INTEREST_DISMISSED, history->events, history->count,
+                                 scan->query.now_ms, dismissed, TRIGGER_DISMISSED_MAX);
+    uint64_t *hashes = arena_alloc(page, (count + 1) * sizeof *hashes);
+    for (size_t i = 0; i < count; i++) {
+        hashes[i] = dismissed[i]->sku_hash;
+    }
+    scan->known.dismissed = hashes;
+    scan->known.dismissed_count = (uint32_t)count;
+    scan->skus += scan->known.dismissed_count;
+    scan->known.restrictions = arena_slice(page, scan->known.restrictions);
+    struct facts facts = {.now_ms = scan->query.now_ms};
+    if (scan->query.wants & FACTS_PROFILE) {
+        facts.profile = scan->profile;
+    }
+    if (scan->query.wants & FACTS_ACTIVITY) {
+        facts_summarize(history->events, history->count, &scan->query, &scan->one,
+                        &facts);
+    }
+    return facts_response_pack(&facts, page, out_facts);
 }
 
 static enum status scan_judge(struct scan *scan)
@@ -133,17 +201,19 @@ static enum status scan_judge(struct scan *scan)
     scan->cost += scan->history.cost;
     TRY(trigger_state_decode(scan->state, &scan->one, &state));
     TRY(facts_events(&scan->history, &scan->query, &scan->one, &events, &count));
-    const struct trigger_state found = candidate_find(events, count, &state, &scan->rules,
-                                                      scan->query.now_ms, &scan->one);
+    const struct candidate_history history = {events, count, scan->profile.create_ms};
+    const struct trigger_state found =
+        candidate_find(&history, &state, &scan->rules, scan->query.now_ms, &scan->one);
     if (found.trigger_count == 0) {
         return STATUS_OK;
     }
-    for (uint32_t i = 0; i < found.trigger_count; i++) {
-        scan->skus += found.triggers[i].sku_count;
-    }
+    scan->skus += trigger_state_sku_count(&found);
     scan->known.cart_shared &= found.triggers[0].kind == TRIGGER_ABANDONED_CART;
     PB(TriggerSubject) *subject = arena_alloc(page, sizeof *subject);
+    struct slice facts;
+    TRY(scan_describe(scan, &history, &facts));
     TRY(trigger_subject_encode(&scan->known, subject, page));
+    subject->facts = mapping_bytes(facts);
     subject->state = mapping_bytes(arena_slice(page, scan->state));
     subject->candidates = trigger_state_bytes(&found, page);
     scan->response.subjects[scan->response.n_subjects++] = subject;
@@ -153,8 +223,10 @@ static enum status scan_judge(struct scan *scan)
 static enum status scan_page(const struct customer_shard *shard, struct scan *scan)
 {
     PB(TriggerScanResponse) *response = &scan->response;
+    size_t bytes_end = scan->job.arena.used_bytes + SCAN_BYTES_MAX;
     for (unsigned seen = 0; seen < SCAN_PROFILES_MAX && scan->cost < SCAN_COST_MAX &&
                             response->n_subjects < SCAN_SUBJECTS_MAX &&
+                            scan->job.arena.used_bytes < bytes_end &&
                             scan->skus + SUBJECT_SKUS_MAX <= TRIGGER_SCAN_SKUS_MAX;
          seen++) {
         struct customer_profiles next;
@@ -195,11 +267,15 @@ enum status trigger_scan_serve(const struct customer_shard *shard, struct slice 
                                struct read_result *result)
 {
     static const struct read_job callbacks = {.run = scan_run, .close = scan_close};
-    struct scan_request asked;
+    struct trigger_scan_request asked;
     TRY(trigger_scan_request_from_bytes(request, result->arena, &asked));
     struct scan *scan = read_job_new(sizeof *scan, &callbacks, result);
     scan->rules = asked.rules;
-    scan->query = (struct facts_query){.customer = asked.after, .now_ms = asked.now_ms};
+    scan->rules.calendar = arena_slice(&scan->job.arena, asked.rules.calendar);
+    scan->query = (struct facts_query){.customer = asked.after,
+                                       .now_ms = asked.now_ms,
+                                       .wants = asked.facts_wants,
+                                       .calendar = scan->rules.calendar};
     souk__internal__v1__trigger_scan_response__init(&scan->response);
     scan->response.subjects = scan->subjects;
     arena_init_scratch(&scan->one, &scan->job.arena, NULL, 0);
@@ -215,11 +291,12 @@ enum status trigger_scan_unpack(struct slice response, struct arena *arena,
 
 /* --- The feed -------------------------------------------------------------------------- */
 
-enum status trigger_feed_pack(uint64_t from, struct arena *arena,
+enum status trigger_feed_pack(uint64_t from, bool include_holdout, struct arena *arena,
                               struct replica_query *out_query)
 {
     PB(TriggerFeedRequest) request = SOUK__INTERNAL__V1__TRIGGER_FEED_REQUEST__INIT;
     request.from = from;
+    request.include_holdout = include_holdout;
     return message_pack(&request.base, arena,
                         codec_query(REPLICA_METHOD_TRIGGER_FEED, out_query));
 }
@@ -234,10 +311,10 @@ enum status trigger_feed_pack_customer(struct hash128 customer, struct arena *ar
                         codec_query(REPLICA_METHOD_TRIGGER_FEED, out_query));
 }
 
-/* Adds the customer's trigger at `position` unless it was withdrawn or, for 0, all of them. */
+/* Adds the customer's trigger at `position` if it is to be delivered or, for 0, all of them. */
 static enum status feed_add(const struct customer_shard *shard, struct hash128 customer,
-                            uint64_t position, struct arena *scratch,
-                            PB(TriggerFeedResponse) * response)
+                            uint64_t position, bool include_holdout,
+                            struct arena *scratch, PB(TriggerFeedResponse) * response)
 {
     struct customer_profile profile = {0};
     struct trigger_state state;
@@ -249,7 +326,9 @@ static enum status feed_add(const struct customer_shard *shard, struct hash128 c
         if (trigger->position == position) {
             response->next_ms = trigger->created_ms;
         }
-        if (position == 0 || (trigger->position == position && trigger->sku_count > 0)) {
+        if (position == 0 ||
+            (trigger->position == position && !trigger_is_withdrawn(trigger) &&
+             (include_holdout || !trigger->holdout))) {
             PB(TriggerFeedItem) *item = arena_alloc(scratch, sizeof *item);
             souk__internal__v1__trigger_feed_item__init(item);
             item->customer_id = mapping_bytes(profile.customer_id);
@@ -263,14 +342,15 @@ static enum status feed_add(const struct customer_shard *shard, struct hash128 c
 }
 
 static enum status feed_page(const struct customer_shard *shard, uint64_t position,
-                             struct arena *scratch, PB(TriggerFeedResponse) * response)
+                             bool include_holdout, struct arena *scratch,
+                             PB(TriggerFeedResponse) * response)
 {
     struct hash128 customer;
     for (unsigned seen = 0; seen < FEED_PAGE_MAX; seen++, position++) {
         if (!outbox_next(shard, &position, &customer)) {
             return STATUS_OK;
         }
-        TRY(feed_add(shard, customer, position, scratch, response));
+        TRY(feed_add(shard, customer, position, include_holdout, scratch, response));
     }
     response->next = position;
     return STATUS_OK;
@@ -289,9 +369,10 @@ enum status trigger_feed_serve(const struct customer_shard *shard, struct slice 
     const struct hash128 customer = {in->customer_high, in->customer_low};
     response.items = room;
     arena_init(&scratch, NULL, 0, 0);
-    enum status status = customer.high != 0 || customer.low != 0
-                             ? feed_add(shard, customer, 0, &scratch, &response)
-                             : feed_page(shard, in->from, &scratch, &response);
+    enum status status =
+        customer.high != 0 || customer.low != 0
+            ? feed_add(shard, customer, 0, true, &scratch, &response)
+            : feed_page(shard, in->from, in->include_holdout, &scratch, &response);
     if (status == STATUS_OK) {
         status = message_pack(&response.base, arena, out_response);
     }

@@ -14,7 +14,7 @@
 struct replica_query;
 
 enum {
-    TRIGGER_SCAN_SKUS_MAX = 1000, /* of all candidates of a page */
+    TRIGGER_SCAN_SKUS_MAX = 1000, /* of all candidates and dismissals of a page */
 };
 
 struct trigger_scan_page {
@@ -23,8 +23,13 @@ struct trigger_scan_page {
     struct hash128 last; /* `after` of the next page */
     bool complete;
 };
-MUST_USE enum status trigger_scan_pack(struct hash128 after,
-                                       const struct trigger_rules *rules, int64_t now_ms,
+struct trigger_scan_request {
+    struct hash128 after;
+    int64_t now_ms;
+    struct trigger_rules rules;
+    uint32_t facts_wants; /* of each subject */
+};
+MUST_USE enum status trigger_scan_pack(const struct trigger_scan_request *request,
                                        struct arena *arena,
                                        struct replica_query *out_query);
 MUST_USE enum status trigger_scan_serve(const struct customer_shard *shard,
@@ -40,7 +45,8 @@ struct trigger_feed_page {
     int64_t next_ms; /* no later trigger was created before this */
 };
 /* The triggers at or after a position, without withdrawn ones. */
-MUST_USE enum status trigger_feed_pack(uint64_t from, struct arena *arena,
+MUST_USE enum status trigger_feed_pack(uint64_t from, bool include_holdout,
+                                       struct arena *arena,
                                        struct replica_query *out_query);
 /* All that are stored for one customer, as one page. */
 MUST_USE enum status trigger_feed_pack_customer(struct hash128 customer,

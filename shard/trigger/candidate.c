@@ -4,6 +4,10 @@
 #include <stdlib.h>
 
 #include "shard/insight/favourite.h"
+#include "shard/insight/interest.h"
+
+/* A welcome or a message about a purchase is dropped once it has waited so long. */
+#define GREETING_WAIT_MAX_MS (7 * ACTIVITY_DAY_MS)
 
 enum {
     /* A replenishment is dropped once it is overdue by so many intervals. */
@@ -18,6 +22,8 @@ struct search {
     int64_t now_ms;
     struct arena *arena;
     struct trigger_state found;
+    uint64_t *dismissed; /* hashes of SKUs, ascending */
+    size_t dismissed_count;
 };
 
 struct trigger_note candidate_note(const struct trigger *candidate)
@@ -48,38 +54,80 @@ static bool search_done(const struct search *search, const struct trigger *candi
     return note != NULL && note->cause_ms >= candidate->cause_ms;
 }
 
+static int hash_ascending(const void *left, const void *right)
+{
+    const uint64_t *a = left, *b = right;
+    return (*a > *b) - (*a < *b);
+}
+
+/* Returns the number of events, which are in the arena. */
+static size_t search_interest(const struct search *search, enum interest interest,
+                              const struct activity_event ***out_events)
+{
+    *out_events = (const struct activity_event **)arena_alloc(
+        search->arena, (search->count + 1) * sizeof(void *));
+    return interest_find(interest, search->events, search->count, search->now_ms,
+                         *out_events, search->count);
+}
+
+static void search_dismissed(struct search *search)
+{
+    const struct activity_event **events;
+    size_t count = search_interest(search, INTEREST_DISMISSED, &events);
+    search->dismissed =
+        arena_alloc(search->arena, (count + 1) * sizeof *search->dismissed);
+    for (size_t i = 0; i < count; i++) {
+        search->dismissed[i] = events[i]->sku_hash;
+    }
+    qsort(search->dismissed, count, sizeof *search->dismissed, hash_ascending);
+    search->dismissed_count = count;
+}
+
+static bool search_may_name(const struct search *search,
+                            const struct activity_event *event)
+{
+    return event->sku_id.size > 0 &&
+           bsearch(&event->sku_hash, search->dismissed, search->dismissed_count,
+                   sizeof *search->dismissed, hash_ascending) == NULL;
+}
+
+/* What was due before its kind was switched on never fires. */
+static bool search_is_due(const struct search *search, const struct trigger *candidate,
+                          int64_t due_ms)
+{
+    return due_ms <= search->now_ms &&
+           due_ms >= search->rules->since_ms[candidate->kind] &&
+           !search_done(search, candidate);
+}
+
 static void search_add(struct search *search, const struct trigger *candidate)
 {
-    if (candidate->sku_count > 0 && !search_done(search, candidate)) {
+    if (!trigger_is_withdrawn(candidate)) {
         search->found.triggers[search->found.trigger_count++] = *candidate;
     }
 }
 
-/* As in the funnel, a purchase empties the cart, and so does the passing of its window. */
 static void search_cart(struct search *search)
 {
     struct slice *ids = arena_alloc(search->arena, TRIGGER_SKUS_MAX * sizeof *ids);
     struct trigger cart = {.kind = TRIGGER_ABANDONED_CART, .sku_ids = ids};
-    for (size_t i = search->count; i-- > 0 && cart.sku_count < TRIGGER_SKUS_MAX;) {
+    const struct activity_event **items;
+    int64_t changed_ms = 0;
+    for (size_t i = search->count; i-- > 0 && cart.cause_ms == 0;) {
         const struct activity_event *event = &search->events[i];
-        int64_t age_ms = search->now_ms - event->at_ms;
         bool added = event->kind == CUSTOMER_EVENT_CART_ADD;
-        if (event->kind == CUSTOMER_EVENT_PURCHASE ||
-            age_ms > ACTIVITY_FUNNEL_WINDOW_MS) {
-            break;
+        if (changed_ms == 0 && (added || event->kind == CUSTOMER_EVENT_CART_REMOVE)) {
+            changed_ms = event->at_ms;
         }
-        if ((added || event->kind == CUSTOMER_EVENT_CART_REMOVE) &&
-            age_ms < search->rules->cart_ms) {
-            return;
-        }
-        cart.cause_ms = added && cart.cause_ms == 0 ? event->at_ms : cart.cause_ms;
-        uint32_t n = 0;
-        while (added && n < cart.sku_count && !slice_equal(ids[n], event->sku_id)) {
-            n++;
-        }
-        if (added && n == cart.sku_count && event->quantity > 0 &&
-            event->sku_id.size > 0) {
-            ids[cart.sku_count++] = event->sku_id;
+        cart.cause_ms = added ? event->at_ms : 0;
+    }
+    if (!search_is_due(search, &cart, changed_ms + search->rules->cart_ms)) {
+        return;
+    }
+    size_t count = search_interest(search, INTEREST_CART, &items);
+    for (size_t i = 0; i < count && cart.sku_count < TRIGGER_SKUS_MAX; i++) {
+        if (search_may_name(search, items[i])) {
+            ids[cart.sku_count++] = items[i]->sku_id;
         }
     }
     search_add(search, &cart);
@@ -107,39 +155,48 @@ void candidate_cart_paid(struct trigger_state *candidates,
     }
 }
 
-/* One SKU's events, oldest first. */
+/* Somebody who bought before welcomes were switched on is not new, whatever their profile's age. */
+static void search_welcome(struct search *search, int64_t created_ms)
+{
+    const struct trigger welcome = {.kind = TRIGGER_WELCOME, .cause_ms = created_ms};
+    int64_t since_ms = search->rules->since_ms[TRIGGER_WELCOME];
+    int64_t due_ms = created_ms + search->rules->welcome_ms;
+    for (size_t i = 0; i < search->count && search->events[i].at_ms < since_ms; i++) {
+        if (search->events[i].kind == CUSTOMER_EVENT_PURCHASE) {
+            return;
+        }
+    }
+    if (created_ms >= since_ms && search->now_ms - due_ms <= GREETING_WAIT_MAX_MS &&
+        search_is_due(search, &welcome, due_ms)) {
+        search_add(search, &welcome);
+    }
+}
+
+static void search_wishes(struct search *search)
+{
+    const struct activity_event **wishes;
+    size_t count = search_interest(search, INTEREST_WISHLIST, &wishes);
+    for (size_t i = 0; i < count && i < CANDIDATE_WISHES_MAX; i++) {
+        search_add(search, &(const struct trigger){.kind = TRIGGER_BACK_IN_STOCK,
+                                                   .cause_ms = wishes[i]->at_ms,
+                                                   .sku_ids = &wishes[i]->sku_id,
+                                                   .sku_count = 1,
+                                                   .previous_price = wishes[i]->price});
+    }
+}
+
+/* One SKU's purchases, oldest first. */
 struct item {
     const struct activity_event *events;
     size_t count;
 };
-
-/* A purchase or a dismissal takes an item off the wishlist. */
-static bool item_wish(const struct search *search, struct item item, struct trigger *out)
-{
-    for (size_t i = item.count; i-- > 0;) {
-        const struct activity_event *event = &item.events[i];
-        if (event->kind == CUSTOMER_EVENT_WISHLIST) {
-            *out = (struct trigger){.kind = TRIGGER_BACK_IN_STOCK,
-                                    .cause_ms = event->at_ms,
-                                    .sku_ids = &event->sku_id,
-                                    .sku_count = 1,
-                                    .previous_price = event->price};
-            return search->rules->back_in_stock || search->rules->price_drop_percent > 0;
-        }
-        if (event->kind == CUSTOMER_EVENT_PURCHASE ||
-            event->kind == CUSTOMER_EVENT_DISMISS) {
-            break;
-        }
-    }
-    return false;
-}
 
 static bool item_replenishment(const struct search *search, struct item item,
                                struct trigger *out)
 {
     const struct trigger_rules *rules = search->rules;
     const struct activity bought =
-        activity_summarize(item.events, item.count, search->now_ms, (struct slice){0});
+        activity_summarize(item.events, item.count, search->now_ms, rules->calendar);
     int64_t interval_ms = bought.next_ms - bought.last_ms;
     /* A long lead must not call for an item that was only just bought. */
     int64_t lead_ms = rules->replenishment_lead_ms < interval_ms / 2
@@ -149,12 +206,9 @@ static bool item_replenishment(const struct search *search, struct item item,
                             .cause_ms = bought.last_ms,
                             .sku_ids = &item.events[0].sku_id,
                             .sku_count = 1};
-    return rules->replenishment_purchases >= 2 &&
-           bought.purchase_days >= rules->replenishment_purchases &&
-           item.events[item.count - 1].kind != CUSTOMER_EVENT_DISMISS &&
-           search->now_ms >= bought.next_ms - lead_ms &&
+    return bought.purchase_days >= rules->replenishment_purchases &&
            search->now_ms <= bought.next_ms + OVERDUE_INTERVALS_MAX * interval_ms &&
-           !search_done(search, out);
+           search_is_due(search, out, bought.next_ms - lead_ms);
 }
 
 static int event_by_item(const void *left, const void *right)
@@ -175,80 +229,133 @@ static int candidate_newest_first(const void *left, const void *right)
     return slice_compare(a->sku_ids[0], b->sku_ids[0]);
 }
 
-/* Adds the newest `limit` of the candidates that `judge` finds. `events` are sorted by item. */
-static void search_items(struct search *search, const struct activity_event *events,
-                         size_t count, size_t limit,
-                         bool (*judge)(const struct search *, struct item,
-                                       struct trigger *))
+static void search_replenishments(struct search *search)
 {
+    struct activity_event *events =
+        arena_alloc(search->arena, (search->count + 1) * sizeof *events);
+    uint32_t count = 0;
+    for (size_t i = 0; i < search->count; i++) {
+        if (activity_is_purchase(&search->events[i]) &&
+            search_may_name(search, &search->events[i])) {
+            events[count] = search->events[i];
+            events[count].order = count;
+            count++;
+        }
+    }
+    qsort(events, count, sizeof *events, event_by_item);
     struct trigger *all = arena_alloc(search->arena, (count + 1) * sizeof *all);
     size_t found = 0;
     for (size_t first = 0, end = 0; first < count; first = end) {
         while (end < count && events[end].sku_hash == events[first].sku_hash) {
             end++;
         }
-        found += judge(search, (struct item){events + first, end - first}, &all[found]);
+        found += item_replenishment(search, (struct item){events + first, end - first},
+                                    &all[found]);
     }
     qsort(all, found, sizeof *all, candidate_newest_first);
-    for (size_t i = 0; i < found && i < limit; i++) {
-        search->found.triggers[search->found.trigger_count++] = all[i];
+    for (size_t i = 0; i < found && i < CANDIDATE_REPLENISHMENTS_MAX; i++) {
+        search_add(search, &all[i]);
     }
 }
 
-static void search_each_item(struct search *search)
+/* Names the SKUs that were purchased most in the events [first, end). */
+static void search_add_purchased(struct search *search, struct trigger candidate,
+                                 size_t first, size_t end)
 {
-    struct activity_event *events =
-        arena_alloc(search->arena, (search->count + 1) * sizeof *events);
-    uint32_t count = 0;
-    for (size_t i = 0; i < search->count; i++) {
-        const struct activity_event *event = &search->events[i];
-        if (event->sku_id.size > 0 && (event->kind == CUSTOMER_EVENT_WISHLIST ||
-                                       event->kind == CUSTOMER_EVENT_DISMISS ||
-                                       event->kind == CUSTOMER_EVENT_PURCHASE)) {
-            events[count] = *event;
-            events[count].order = count;
-            count++;
+    struct favourite *skus = arena_alloc(search->arena, (end - first + 1) * sizeof *skus);
+    struct slice *ids = arena_alloc(search->arena, TRIGGER_SKUS_MAX * sizeof *ids);
+    size_t purchases = 0;
+    for (size_t i = first; i < end; i++) {
+        if (activity_is_purchase(&search->events[i]) &&
+            search_may_name(search, &search->events[i])) {
+            skus[purchases++] = (struct favourite){search->events[i].sku_id, 1};
         }
     }
-    qsort(events, count, sizeof *events, event_by_item);
-    search_items(search, events, count, CANDIDATE_WISHES_MAX, item_wish);
-    search_items(search, events, count, CANDIDATE_REPLENISHMENTS_MAX, item_replenishment);
+    candidate.sku_ids = ids;
+    candidate.sku_count = (uint32_t)favourite_rank(skus, purchases, TRIGGER_SKUS_MAX);
+    for (uint32_t i = 0; i < candidate.sku_count; i++) {
+        ids[i] = skus[i].name;
+    }
+    search_add(search, &candidate);
+}
+
+/* 1 + the index of the last purchase before `end` that stands; 0 if there is none. */
+static size_t search_last_purchase(const struct search *search, size_t end)
+{
+    while (end > 0 && !activity_is_purchase(&search->events[end - 1])) {
+        end--;
+    }
+    return end;
+}
+
+/* The newest purchase day that is due. Its cause is the day's first purchase, even if that was
+ * undone, so that a day has one trigger. */
+static void search_post_purchase(struct search *search)
+{
+    const struct trigger_rules *rules = search->rules;
+    const struct activity_event *events = search->events;
+    struct trigger day = {.kind = TRIGGER_POST_PURCHASE};
+    size_t first = search->count, end;
+    int64_t due_ms;
+    do {
+        end = search_last_purchase(search, first);
+        if (end == 0) {
+            return;
+        }
+        due_ms = events[end - 1].at_ms + rules->post_purchase_ms;
+        int64_t date = calendar_day(rules->calendar, events[end - 1].at_ms);
+        for (first = end;
+             first > 0 && calendar_day(rules->calendar, events[first - 1].at_ms) == date;
+             first--) {
+            if (events[first - 1].kind == CUSTOMER_EVENT_PURCHASE) {
+                day.cause_ms = events[first - 1].at_ms;
+            }
+        }
+    } while (due_ms > search->now_ms);
+    if (search->now_ms - due_ms <= GREETING_WAIT_MAX_MS &&
+        search_is_due(search, &day, due_ms)) {
+        search_add_purchased(search, day, first, end);
+    }
 }
 
 static void search_lapse(struct search *search)
 {
-    struct favourite *skus =
-        arena_alloc(search->arena, (search->count + 1) * sizeof *skus);
-    struct slice *ids = arena_alloc(search->arena, TRIGGER_SKUS_MAX * sizeof *ids);
-    struct trigger lapse = {.kind = TRIGGER_LAPSING, .sku_ids = ids};
-    size_t purchases = 0;
-    for (size_t i = 0; i < search->count; i++) {
-        if (activity_is_purchase(&search->events[i])) {
-            skus[purchases++] = (struct favourite){search->events[i].sku_id, 1};
-            lapse.cause_ms = search->events[i].at_ms;
-        }
+    size_t end = search_last_purchase(search, search->count);
+    const struct trigger lapse = {
+        .kind = TRIGGER_LAPSING, .cause_ms = end > 0 ? search->events[end - 1].at_ms : 0};
+    if (search_is_due(search, &lapse, lapse.cause_ms + search->rules->lapsing_ms)) {
+        search_add_purchased(search, lapse, 0, end);
     }
-    if (search->now_ms - lapse.cause_ms < search->rules->lapsing_ms) {
-        return;
-    }
-    lapse.sku_count = (uint32_t)favourite_rank(skus, purchases, TRIGGER_SKUS_MAX);
-    for (uint32_t i = 0; i < lapse.sku_count; i++) {
-        ids[i] = skus[i].name;
-    }
-    search_add(search, &lapse);
 }
 
-struct trigger_state candidate_find(const struct activity_event *events, size_t count,
+struct trigger_state candidate_find(const struct candidate_history *history,
                                     const struct trigger_state *state,
                                     const struct trigger_rules *rules, int64_t now_ms,
                                     struct arena *arena)
 {
-    struct search search = {events, count, state, rules, now_ms, arena, {0}};
+    struct search search = {.events = history->events,
+                            .count = history->count,
+                            .state = state,
+                            .rules = rules,
+                            .now_ms = now_ms,
+                            .arena = arena};
     search.found.triggers = arena_alloc(arena, CANDIDATES_MAX * sizeof(struct trigger));
+    search_dismissed(&search);
     if (rules->cart_ms > 0) {
         search_cart(&search);
     }
-    search_each_item(&search);
+    if (rules->welcome_ms > 0) {
+        search_welcome(&search, history->created_ms);
+    }
+    if (rules->back_in_stock || rules->price_drop_percent > 0) {
+        search_wishes(&search);
+    }
+    if (rules->replenishment_purchases >= 2) {
+        search_replenishments(&search);
+    }
+    if (rules->post_purchase_ms > 0) {
+        search_post_purchase(&search);
+    }
     if (rules->lapsing_ms > 0) {
         search_lapse(&search);
     }

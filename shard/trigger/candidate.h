@@ -9,7 +9,9 @@
 enum {
     CANDIDATE_WISHES_MAX = 50,
     CANDIDATE_REPLENISHMENTS_MAX = 20,
-    CANDIDATES_MAX = CANDIDATE_WISHES_MAX + CANDIDATE_REPLENISHMENTS_MAX + 2,
+    CANDIDATE_LISTS_MAX = 3, /* the kinds that name several SKUs */
+    CANDIDATES_MAX =
+        CANDIDATE_WISHES_MAX + CANDIDATE_REPLENISHMENTS_MAX + CANDIDATE_LISTS_MAX + 1,
 };
 
 /* souk.v1.TriggerSpec. A zero turns its kind off. */
@@ -22,14 +24,24 @@ struct trigger_rules {
     int64_t lapsing_ms;
     struct trigger_cap cap;
     int64_t scan_ms;
+    int64_t welcome_ms;
+    int64_t post_purchase_ms;
+    int64_t since_ms[TRIGGER_KINDS]; /* when each kind was switched on */
+    struct slice calendar;
+};
+
+struct candidate_history {
+    const struct activity_event *events; /* settled */
+    size_t count;
+    int64_t created_ms; /* of the profile */
 };
 
 /*
- * `events` are settled. Returns the candidates as the triggers of a state, most urgent kind
- * first, without those that `state` notes as done. Each has its kind, cause and SKUs; a wishlist
- * item also has the event's price as previous_price. The arena has no limit.
+ * Returns the candidates as the triggers of a state, most urgent kind first, without dismissed SKUs
+ * and what `state` notes as done. Each has its kind, cause and SKUs; a wishlist item also has the
+ * event's price as previous_price. The arena has no limit.
  */
-struct trigger_state candidate_find(const struct activity_event *events, size_t count,
+struct trigger_state candidate_find(const struct candidate_history *history,
                                     const struct trigger_state *state,
                                     const struct trigger_rules *rules, int64_t now_ms,
                                     struct arena *arena);

@@ -44,6 +44,7 @@ static bool decision_fire(struct decision *decision, struct trigger trigger,
     if (decision->change.trigger_count == decision->room) {
         return false;
     }
+    trigger.holdout = decision->subject->holdout;
     decision->change.triggers[decision->change.trigger_count++] = trigger;
     return true;
 }
@@ -58,7 +59,8 @@ static void decision_once(struct decision *decision, struct trigger trigger,
         if (!stock[i].known) {
             return;
         }
-        if (stock[i].in_stock) {
+        if (!stock[i].excluded &&
+            (stock[i].in_stock || trigger.kind == TRIGGER_POST_PURCHASE)) {
             ids[count++] = trigger.sku_ids[i];
         }
     }
@@ -67,7 +69,7 @@ static void decision_once(struct decision *decision, struct trigger trigger,
     if (trigger.kind == TRIGGER_REPLENISHMENT) {
         trigger.price = stock->price;
     }
-    if (count > 0 && decision_fire(decision, trigger, &note)) {
+    if (!trigger_is_withdrawn(&trigger) && decision_fire(decision, trigger, &note)) {
         decision->change.notes[decision->change.note_count++] = note;
         decision->changed = true;
     }
@@ -86,6 +88,33 @@ static bool decision_cheaper(const struct customer_money *now,
            drop * 100 >= decision_nanos(before) * percent;
 }
 
+static int64_t later_ms(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* What a note has from before a kind was switched on is replaced by what is seen now. Returns
+ * whether that changed it. */
+static bool decision_baseline(const struct decision *decision,
+                              const struct trigger_stock *stock,
+                              struct trigger_note *note)
+{
+    int64_t price_ms = decision->rules->since_ms[TRIGGER_PRICE_DROP];
+    int64_t stock_ms = decision->rules->since_ms[TRIGGER_BACK_IN_STOCK];
+    int64_t noted_ms = later_ms(note->cause_ms, note->changed_ms);
+    if (noted_ms < price_ms) {
+        note->price = stock->price;
+    }
+    if (noted_ms < stock_ms) {
+        note->out_of_stock = !stock->in_stock && !stock->held;
+    }
+    if (noted_ms < later_ms(price_ms, stock_ms)) {
+        note->changed_ms = later_ms(decision->now_ms, later_ms(price_ms, stock_ms));
+        return true;
+    }
+    return false;
+}
+
 /* Brings the note up to date; returns whether that changed it. */
 static bool decision_observe(struct decision *decision, struct trigger trigger,
                              const struct trigger_stock *stock, struct trigger_note *note)
@@ -96,7 +125,7 @@ static bool decision_observe(struct decision *decision, struct trigger trigger,
     note->price = repriced ? stock->price : note->price;
     bool cheaper =
         decision_cheaper(&stock->price, &note->price, rules->price_drop_percent);
-    bool turned = note->out_of_stock == stock->in_stock;
+    bool turned = note->out_of_stock == stock->in_stock && !stock->held;
     bool back = turned && stock->in_stock && rules->back_in_stock;
     trigger.kind = back ? TRIGGER_BACK_IN_STOCK : TRIGGER_PRICE_DROP;
     trigger.price = stock->price;
@@ -116,17 +145,28 @@ static bool decision_observe(struct decision *decision, struct trigger trigger,
     return true;
 }
 
+static struct trigger_note decision_wish_note(const struct trigger_subject *subject,
+                                              const struct trigger *candidate)
+{
+    const struct trigger_note note = candidate_note(candidate);
+    const struct trigger_note *old = candidate_note_find(&subject->state, &note);
+    return old != NULL && old->cause_ms == note.cause_ms ? *old : note;
+}
+
+bool decision_reads_held(const struct trigger_subject *subject,
+                         const struct trigger *candidate)
+{
+    return candidate->kind == TRIGGER_BACK_IN_STOCK &&
+           !decision_wish_note(subject, candidate).out_of_stock;
+}
+
 static void decision_wish(struct decision *decision, const struct trigger *candidate,
                           const struct trigger_stock *stock)
 {
-    struct trigger_note note = candidate_note(candidate);
-    const struct trigger_note *old =
-        candidate_note_find(&decision->subject->state, &note);
-    if (old != NULL && old->cause_ms == note.cause_ms) {
-        note = *old;
-    }
-    if (stock->known && decision_observe(decision, *candidate, stock, &note)) {
-        decision->changed = true;
+    struct trigger_note note = decision_wish_note(decision->subject, candidate);
+    if (stock->known && !stock->excluded) {
+        decision->changed |= decision_baseline(decision, stock, &note);
+        decision->changed |= decision_observe(decision, *candidate, stock, &note);
     }
     decision->change.notes[decision->change.note_count++] = note;
 }
@@ -141,7 +181,7 @@ bool decision_make(const struct trigger_subject *subject,
         .subject = subject,
         .rules = rules,
         .now_ms = now_ms,
-        .room = trigger_room(state, rules->cap, now_ms),
+        .room = subject->waits ? 0 : trigger_room(state, rules->cap, now_ms),
         .arena = arena,
         .change = {.revision = state->revision,
                    .notes = arena_alloc(arena, (count + state->note_count + 1) *

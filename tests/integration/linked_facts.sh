@@ -77,16 +77,16 @@ quietly customer consent ann personalization withdrawn
 expect 'personalization_withdrawn +yes' segment of ann
 echo "ok - unlinking and withdrawn consent end it"
 
+echo '  triggers: {abandonedCartDuration: 100ms, scanDuration: 100ms}' >> "$folder/shop.yaml"
+quietly apply -f "$folder/shop.yaml"
 for customer in dora eve; do
-  quietly customer consent $customer marketing granted
   quietly customer link $customer "phone-$customer"
   quietly customer link $customer "laptop-$customer"
   quietly events record cart_add TEA --customer $customer
   quietly events record purchase TEA --visitor "phone-$customer"
+  quietly customer consent $customer marketing granted
 done
 quietly events record cart_add MUG --customer dora
-echo '  triggers: {abandonedCartDuration: 100ms, scanDuration: 100ms}' >> "$folder/shop.yaml"
-quietly apply -f "$folder/shop.yaml"
 triggers() { # COUNT
   timeout 60 "$bin/souk" --address "$(address 2)" trigger watch --limit "$1" |
     awk '/ABANDONED_CART/ { $1 = $2 = ""; print }' | sort | xargs

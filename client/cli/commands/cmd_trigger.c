@@ -33,6 +33,12 @@ static void trigger_line(const json_t *trigger)
         const char *sku_id = json_string_value(json_array_get(skus, i));
         printf(" %s", sku_id != NULL ? sku_id : "");
     }
+    if (json_is_true(json_object_get(trigger, "holdout"))) {
+        printf(" (holdout)");
+    }
+    if (json_is_true(json_object_get(trigger, "withdrawn"))) {
+        printf(" (withdrawn)");
+    }
     if (json_object_get(trigger, "previous_price") != NULL) {
         printf(" (%s, was %s)", field_text(trigger, "price"),
                field_text(trigger, "previous_price"));
@@ -96,6 +102,9 @@ static enum souk_code trigger_follow(struct trigger_view *triggers)
         json_pack("{s:s?,s:b}", "resume_token",
                   token->size > 0 ? (const char *)token->data : cli_option(cli, "token"),
                   "changes_only", cli_switch(cli, "changes-only"));
+    if (cli_switch(cli, "include-holdout")) {
+        json_object_set_new(fields, "include_holdout", json_true());
+    }
     char *text = json_dumps(fields, JSON_COMPACT);
     const struct souk_json_request request = {.method = "TriggerService/WatchTriggers",
                                               .json = text != NULL ? text : "",

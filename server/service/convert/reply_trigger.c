@@ -29,6 +29,8 @@ static Souk__V1__Trigger *reply_trigger(struct reply *reply,
     out->trigger_id = reply_text(reply, slice_from_string(id));
     out->kind = (Souk__V1__TriggerKind)trigger->kind;
     out->customer_id = reply_text(reply, customer_id);
+    out->holdout = trigger->holdout;
+    out->withdrawn = trigger_is_withdrawn(trigger);
     out->sku_ids = sku_ids;
     for (; out->n_sku_ids < trigger->sku_count; out->n_sku_ids++) {
         sku_ids[out->n_sku_ids] = reply_text(reply, trigger->sku_ids[out->n_sku_ids]);

@@ -40,12 +40,13 @@ static enum status holder_compile(const struct merchandising_holder *holder,
     enum status status =
         merchandising_row_decode(buffer_slice(&row->bytes), &arena, &stored);
     ASSERT(status == STATUS_OK); /* as when it was applied or loaded */
-    const struct merchandising_source source = {.version = stored.version,
-                                                .spec = stored.spec,
-                                                .zone_file = stored.zone_file,
-                                                .built_in = holder->built_in,
-                                                .labels =
-                                                    label_loader_source(holder->labels)};
+    const struct merchandising_source source = {
+        .version = stored.version,
+        .spec = stored.spec,
+        .zone_file = stored.zone_file,
+        .trigger_since_ms = stored.trigger_since_ms,
+        .built_in = holder->built_in,
+        .labels = label_loader_source(holder->labels)};
     status = merchandising_compile(&source, out_document, problem);
     arena_close(&arena);
     return status;

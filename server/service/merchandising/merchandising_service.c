@@ -9,6 +9,7 @@
 #include "server/service/convert/time_zone.h"
 #include "server/service/merchandising/holder.h"
 #include "shard/base/memory.h"
+#include "shard/merchandising/triggers.h"
 #include "shard/replica/merchandising_row.h"
 #include "shard/replica/message.h"
 
@@ -90,6 +91,12 @@ static void apply_compare(struct document_call *call)
                    !slice_equal(call->wanted.zone_file, call->current.zone_file);
     struct problem problem;
     call->wanted.version = version + 1;
+    if (service_cluster_level(call->edge.service) >= FEATURE_LEVEL_3) {
+        memcpy(call->wanted.trigger_since_ms, call->current.trigger_since_ms,
+               sizeof call->wanted.trigger_since_ms);
+        triggers_switch(call->current_spec, request->spec, service_now().wall_ms,
+                        call->wanted.trigger_since_ms);
+    }
     if (apply_check(call, &problem) != STATUS_OK) {
         edge_fail(&call->edge, &problem);
     } else if (changed && request->_expected_version_case != 0 &&

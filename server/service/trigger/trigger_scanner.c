@@ -4,7 +4,7 @@
  * loop. A page is a chain of rounds, each started by the end of the one before, on any loop:
  *
  *     candidates (the customer shard) -> purchases of visitors linked to a cart (their shards)
- *         -> stock (each SKU shard) -> proposal (the customer shard)
+ *         -> stock and holds (each SKU shard) -> proposal (the customer shard)
  *
  * Whatever fails is met again by the next scan.
  */
@@ -15,10 +15,13 @@
 
 #include "server/service/call/service_private.h"
 #include "server/service/merchandising/holder.h"
+#include "server/service/merchandising/label_loader.h"
+#include "server/service/trigger/trigger_items.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/customer/persona.h"
+#include "shard/merchandising/segment.h"
 #include "shard/replica/command.h"
 #include "shard/replica/facts_message.h"
 #include "shard/replica/trigger_message.h"
@@ -30,9 +33,6 @@ enum {
     CALL_DEADLINE_US = 2 * 1000 * 1000,
     BUCKET_SHIFT = 58, /* customer shards begin at one of 64 hashes */
 };
-
-_Static_assert((int)TRIGGER_SCAN_SKUS_MAX <= INVENTORY_QUERY_IDS_MAX,
-               "one read per shard");
 
 /* Where the scan of one shard stands. */
 struct scan_place {
@@ -54,7 +54,7 @@ struct scanner {
     struct scan_place places[SHARD_MAP_VIRTUAL_BUCKETS];
     struct scan_place *place;
     const struct shard_map *map;
-    struct trigger_rules rules;
+    const struct merchandising *document; /* pinned */
     struct arena arena;
     struct scatter scatter;
     struct trigger_scan_page page;
@@ -64,9 +64,7 @@ struct scanner {
         uint32_t link;                  /* the next to read */
         int64_t paid_ms;
     } cart;
-    uint64_t *hashes; /* of each SKU of each candidate */
-    struct trigger_stock *stock;
-    uint32_t sku_count;
+    struct trigger_items items;
 };
 
 struct trigger_scanners {
@@ -91,6 +89,7 @@ static void scanner_note(struct scanner *scanner, enum status status)
 static void scanner_end(struct scanner *scanner, enum status status)
 {
     scanner_note(scanner, status);
+    scatter_reset(&scanner->items.scatter);
     scatter_reset(&scanner->scatter);
     atomic_store(&scanner->busy, false);
 }
@@ -120,7 +119,7 @@ static struct slice scanner_command(struct scanner *scanner,
         .triggers = {.customer = subject->customer,
                      .etag = subject->etag,
                      .history_end = subject->history_end,
-                     .cap = scanner->rules.cap,
+                     .cap = scanner->document->triggers->rules.cap,
                      .change = buffer_slice(&bytes)}};
     enum status status =
         command_encode_customer(&command, scanner->scatter.arena, &encoded);
@@ -129,23 +128,30 @@ static struct slice scanner_command(struct scanner *scanner,
     return encoded;
 }
 
-static void scanner_propose(struct scanner *scanner)
+/* Conditions may be costly, so this is a job. */
+static void scanner_propose(void *user)
 {
+    struct scanner *scanner = user;
     struct arena *arena = scanner->scatter.arena;
     struct slice *commands =
         arena_alloc(arena, (scanner->page.count + 1) * sizeof *commands);
-    const struct trigger_stock *stock = scanner->stock;
+    const struct trigger_item *items = scanner->items.items;
     int64_t now_ms = service_now().wall_ms;
     size_t count = 0;
     for (uint32_t i = 0; i < scanner->page.count; i++) {
-        const struct trigger_subject *subject = &scanner->page.subjects[i];
+        struct trigger_subject *subject = &scanner->page.subjects[i];
+        uint32_t skus = trigger_state_sku_count(&subject->candidates);
+        struct trigger_stock *stock = arena_alloc(arena, (skus + 1) * sizeof *stock);
         struct trigger_state change;
-        if (decision_make(subject, stock, &scanner->rules, now_ms, arena, &change)) {
+        enum status status =
+            triggers_screen(scanner->document, subject, items, now_ms, arena, stock);
+        scanner_note(scanner, status);
+        if (status == STATUS_OK &&
+            decision_make(subject, stock, &scanner->document->triggers->rules, now_ms,
+                          arena, &change)) {
             commands[count++] = scanner_command(scanner, subject, &change);
         }
-        for (uint32_t n = 0; n < subject->candidates.trigger_count; n++) {
-            stock += subject->candidates.triggers[n].sku_count;
-        }
+        items += skus + subject->dismissed_count;
     }
     if (count == 0) {
         scanner_end(scanner, STATUS_OK);
@@ -157,75 +163,21 @@ static void scanner_propose(struct scanner *scanner)
     scatter_run(&scanner->scatter, scanner_proposed);
 }
 
-static void scanner_got_stock(struct scatter *scatter)
+static void scanner_got_items(struct trigger_items *items)
 {
-    struct scanner *scanner = CONTAINER_OF(scatter, struct scanner, scatter);
-    scanner_note(scanner, scatter_status(scatter));
-    for (unsigned p = 0; p < scatter->part_count; p++) {
-        const struct shard_request *part = scatter->parts[p];
-        const struct inventory_answer *answer = &part->answer.inventory;
-        bool known =
-            part->status == STATUS_OK && answer->availability_count == part->item_count;
-        for (uint32_t i = 0; known && i < part->item_count; i++) {
-            const struct inventory_availability *one = &answer->availabilities[i];
-            struct trigger_stock *stock = &scanner->stock[part->items[i]];
-            *stock = (struct trigger_stock){.known = true, .in_stock = one->sellable};
-            if (one->sku != NULL) {
-                memcpy(stock->price.currency, one->sku->price.currency,
-                       sizeof stock->price.currency);
-                stock->price.units = one->sku->price.units;
-                stock->price.nanos = one->sku->price.nanos;
-            }
-        }
-    }
-    scanner_propose(scanner);
+    struct scanner *scanner = CONTAINER_OF(items, struct scanner, items);
+    scanner_note(scanner, items->status);
+    edge_continue(&scanner->edge, scanner->page.count > 0, scanner_propose, scanner);
 }
 
-static enum status scanner_fill_stock(struct shard_request *part, void *user)
-{
-    const struct scanner *scanner = user;
-    uint64_t *hashes = arena_alloc(part->arena, part->item_count * sizeof *hashes);
-    for (uint32_t i = 0; i < part->item_count; i++) {
-        hashes[i] = scanner->hashes[part->items[i]];
-    }
-    part->query =
-        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                               .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
-                                             .brief = true,
-                                             .sku_hashes = hashes,
-                                             .sku_hash_count = part->item_count}};
-    return STATUS_OK;
-}
-
-static void scanner_read_stock(struct scanner *scanner)
+static void scanner_read_items(struct scanner *scanner)
 {
     scanner->edge.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
-    (void)scatter_group(&scanner->scatter, SHARD_MAP_SKU, scanner->hashes,
-                        scanner->sku_count, scanner_fill_stock, scanner);
-    scatter_run(&scanner->scatter, scanner_got_stock);
-}
-
-static enum status scanner_list_skus(struct scanner *scanner)
-{
-    struct arena *arena = scanner->scatter.arena;
-    scanner->hashes = arena_alloc(arena, TRIGGER_SCAN_SKUS_MAX * sizeof *scanner->hashes);
-    scanner->sku_count = 0;
-    for (uint32_t i = 0; i < scanner->page.count; i++) {
-        const struct trigger_state *candidates = &scanner->page.subjects[i].candidates;
-        for (uint32_t c = 0; c < candidates->trigger_count; c++) {
-            const struct trigger *candidate = &candidates->triggers[c];
-            if (scanner->sku_count + candidate->sku_count > TRIGGER_SCAN_SKUS_MAX) {
-                return STATUS_TOO_LARGE;
-            }
-            for (uint32_t n = 0; n < candidate->sku_count; n++) {
-                scanner->hashes[scanner->sku_count++] =
-                    key_hash(candidate->sku_ids[n], scanner->map->hash_seed);
-            }
-        }
-    }
-    scanner->stock =
-        arena_zalloc(arena, (scanner->sku_count + 1) * sizeof *scanner->stock);
-    return STATUS_OK;
+    scanner->items.page = &scanner->page;
+    scanner->items.hash_seed = scanner->map->hash_seed;
+    scanner->items.rules_read_attributes = scanner->document->item_cost.attributes;
+    scanner->items.done = scanner_got_items;
+    trigger_items_read(&scanner->items);
 }
 
 static void scanner_check_carts(struct scanner *scanner, enum status status);
@@ -292,12 +244,7 @@ static void scanner_check_carts(struct scanner *scanner, enum status status)
         }
         scanner->cart.own = NULL;
     }
-    status = scanner_list_skus(scanner);
-    if (status != STATUS_OK) {
-        scanner_end(scanner, status);
-        return;
-    }
-    scanner_read_stock(scanner);
+    scanner_read_items(scanner);
 }
 
 static void scanner_got_candidates(struct scatter *scatter)
@@ -334,6 +281,7 @@ static bool scanner_leads(const struct scanner *scanner, uint64_t shard_id)
 /* Starts a page of the next shard that is due; false if none is. */
 static bool scanner_start_page(struct scanner *scanner, struct moment now)
 {
+    const struct trigger_rules *rules = &scanner->document->triggers->rules;
     scanner->map = shard_map_newest(scanner->edge.service->map);
     unsigned count = shard_map_count(scanner->map, SHARD_MAP_CUSTOMER);
     for (unsigned i = 0; i < count; i++) {
@@ -343,23 +291,34 @@ static bool scanner_start_page(struct scanner *scanner, struct moment now)
         if (place->shard_id != range->shard_id) {
             *place = (struct scan_place){.shard_id = range->shard_id};
         }
-        bool due =
-            place->under_way || place->start_us == 0 ||
-            now.monotonic_us - place->start_us >= (uint64_t)scanner->rules.scan_ms * 1000;
+        bool due = place->under_way || place->start_us == 0 ||
+                   now.monotonic_us - place->start_us >= (uint64_t)rules->scan_ms * 1000;
         if (!due || !scanner_leads(scanner, range->shard_id)) {
             continue;
         }
         place->start_us = place->under_way ? place->start_us : now.monotonic_us;
         scanner->place = place;
         struct shard_request *part = scanner_add(scanner, to_shard(range->shard_id));
-        part->status =
-            trigger_scan_pack(place->after, &scanner->rules, service_now().wall_ms,
-                              part->arena, &part->query);
+        const struct trigger_scan_request request = {
+            place->after, service_now().wall_ms, *rules,
+            triggers_facts_wanted(scanner->document)};
+        part->status = trigger_scan_pack(&request, part->arena, &part->query);
         atomic_store(&scanner->busy, true);
         scatter_run(&scanner->scatter, scanner_got_candidates);
         return true;
     }
     return false;
+}
+
+/* A 0.2 node accepts a document without knowing that it needs level 3. */
+static bool scanner_can_follow(struct service *service,
+                               const struct merchandising *document)
+{
+    return document != NULL && document->triggers != NULL &&
+           (document->level_3_field == NULL ||
+            service_cluster_level(service) >= FEATURE_LEVEL_3) &&
+           (!segments_need_labels(document->facts_used) ||
+            label_loader_want(service->labels));
 }
 
 /* Returns the pause until the next tick. */
@@ -368,14 +327,9 @@ static uint64_t scanner_tick(struct scanner *scanner, struct moment now)
     if (atomic_load(&scanner->busy)) {
         return TICK_SCANNING_US;
     }
-    const struct merchandising *document =
-        merchandising_pin(scanner->edge.service->merchandising);
-    bool wanted = document != NULL && document->triggers != NULL;
-    if (wanted) {
-        scanner->rules = *document->triggers;
-    }
-    merchandising_unpin(document);
-    if (!wanted) {
+    merchandising_unpin(scanner->document);
+    scanner->document = merchandising_pin(scanner->edge.service->merchandising);
+    if (!scanner_can_follow(scanner->edge.service, scanner->document)) {
         return TICK_OFF_US;
     }
     return scanner_start_page(scanner, now) ? TICK_SCANNING_US : TICK_WAITING_US;
@@ -410,6 +364,7 @@ struct trigger_scanners *trigger_scanners_start(struct service *service)
         log_limit_init(&scanner->log);
         arena_init(&scanner->arena, NULL, 0, 0);
         scatter_init(&scanner->scatter, &scanner->edge);
+        scatter_init(&scanner->items.scatter, &scanner->edge);
         runtime_post(service->runtime, i, &scanner->start);
     }
     return all;
@@ -418,6 +373,7 @@ struct trigger_scanners *trigger_scanners_start(struct service *service)
 void trigger_scanners_free(struct trigger_scanners *scanners)
 {
     for (unsigned i = 0; i < scanners->count; i++) {
+        merchandising_unpin(scanners->scanners[i].document);
         log_limit_close(&scanners->scanners[i].log);
         arena_close(&scanners->scanners[i].arena);
     }

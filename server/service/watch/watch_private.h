@@ -102,6 +102,7 @@ struct watch {
     struct watch_part **parts; /* room for one per shard */
     unsigned part_count;
     bool changes_only;
+    bool include_holdout; /* of triggers */
     struct watch_of_stock stock;
     struct slice owner;         /* of holds; empty: all */
     struct runtime_timer timer; /* of the first part's loop */

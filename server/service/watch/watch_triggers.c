@@ -47,7 +47,7 @@ static void triggers_ask(struct watch_part *part)
     request->deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
     request->status =
         trigger_feed_pack(part->phase == WATCH_TAIL ? WATCH_FROM_END : part->next.index,
-                          request->arena, &request->query);
+                          part->watch->include_holdout, request->arena, &request->query);
 }
 
 static enum status triggers_check_token(const struct watch_part *part, uint64_t end,
@@ -147,6 +147,7 @@ static enum status triggers_take_request(struct watch *watch,
     unsigned count = 0;
     TRY(service_require_level(watch->service, FEATURE_LEVEL_2, "WatchTriggers", problem));
     watch_parts_init(watch, PARTS_MAX);
+    watch->include_holdout = request->include_holdout;
     if (request->resume_token[0] == '\0') {
         triggers_add(watch, (struct ledger_position){.index = 1})->phase =
             request->changes_only ? WATCH_TAIL : WATCH_CHANGES;

@@ -99,11 +99,26 @@ TEST(schedule, a_night_belongs_to_the_day_on_which_it_begins)
     }
 }
 
+TEST(merchandising_row, has_golden_bytes_for_the_times_of_triggers)
+{
+    static const uint8_t golden[] = {1, 0xd2, 5, 7, 8, 1, 34, 3, 0, 0, 9};
+    struct merchandising_stored stored = {.version = 1,
+                                          .trigger_since_ms[TRIGGER_BACK_IN_STOCK] = 9};
+    struct arena arena;
+    struct slice bytes;
+    arena_init(&arena, NULL, 0, 0);
+    EXPECT_OK(merchandising_row_command(&stored, &arena, &bytes));
+    EXPECT(slice_equal(bytes, slice_of(golden, sizeof golden)));
+    EXPECT_OK(merchandising_row_decode(slice_of(golden + 4, 7), &arena, &stored));
+    EXPECT_EQ(stored.trigger_since_ms[TRIGGER_BACK_IN_STOCK], 9);
+    arena_close(&arena);
+}
+
 TEST(merchandising_row, takes_only_the_next_version_and_has_golden_bytes)
 {
     static const uint8_t golden[] = {1, 0xd2, 5, 9, 8, 1, 18, 2, 'a', 'b', 26, 1, 'z'};
-    struct merchandising_stored stored = {1, slice_from_string("ab"),
-                                          slice_from_string("z")};
+    struct merchandising_stored stored = {
+        1, slice_from_string("ab"), slice_from_string("z"), {0}};
     struct merchandising_row row = {0};
     struct command_peek peek;
     struct arena arena;

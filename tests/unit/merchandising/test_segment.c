@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/merchandising/labels.h"
 #include "shard/merchandising/segment.h"
-#include "shard/trigger/candidate.h"
+#include "shard/merchandising/triggers.h"
 #include "tests/lib/test.h"
 #include "tests/unit/merchandising/document_json.h"
 
@@ -197,6 +197,12 @@ TEST(segment, triggers_have_defaults_and_ranges)
         {"{'triggers': {'cap': {'count': 65}}}", "cap.count"},
         {"{'triggers': {'cap': {'window': '2592001s'}}}", "cap.window"},
         {"{'triggers': {'scanDuration': '0.05s'}}", "scan_duration"},
+        {"{'triggers': {'priceDropOffers': true}}", "price_drop_offers"},
+        {"{'triggers': {'holdoutPercent': 101}}", "holdout_percent"},
+        {"{'triggers': {'welcomeDuration': '0s'}}", "welcome_duration"},
+        {"{'triggers': {'segments': ['vip']}}", "segments[0]"},
+        {"{'triggers': {'quietHours': {}}}", "quiet_hours"},
+        {"{'triggers': {'quietHours': {'from': '9pm'}}}", "quiet_hours.from"},
     };
     struct problem problem;
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
@@ -205,7 +211,8 @@ TEST(segment, triggers_have_defaults_and_ranges)
     }
     const struct merchandising *document =
         document_from_json("{'triggers': {'abandonedCartDuration': '1.5s'}}", &problem);
-    EXPECT(document->triggers->cart_ms == 1500 && document->triggers->cap.count == 3);
+    EXPECT(document->triggers->rules.cart_ms == 1500 &&
+           document->triggers->rules.cap.count == 3 && document->level_3_field == NULL);
     EXPECT_EQ(segments_wants(document), 0);
     merchandising_unpin(document);
 }

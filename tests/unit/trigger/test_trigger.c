@@ -24,7 +24,9 @@ struct shop {
     struct trigger_rules rules;
     struct trigger_stock stock[ITEMS]; /* of s0 to s9 */
     uint64_t from;                     /* of the watcher */
-    unsigned jobs;                     /* that scans have left */
+    bool waits, holdout;               /* of every subject */
+    uint32_t level;
+    unsigned jobs; /* that scans have left */
     char seen[256];
 };
 
@@ -64,12 +66,13 @@ static void erase(struct shop *shop, uint64_t number)
 /* Customer 1 consents, and everything is in stock at 100 EUR. */
 static void shop_open(struct shop *shop, struct trigger_rules rules)
 {
-    *shop = (struct shop){.rules = rules, .from = 1};
+    *shop = (struct shop){.rules = rules, .from = 1, .level = FEATURE_LEVEL_2};
     shop->rules.cap = rules.cap.count > 0 ? rules.cap : (struct trigger_cap){64, DAY_MS};
     world_open(&shop->world);
     customer_set_feature_level(shop->world.shard, FEATURE_LEVEL_2);
     for (unsigned i = 0; i < ITEMS; i++) {
-        shop->stock[i] = (struct trigger_stock){true, true, {"EUR", 100, 0}};
+        shop->stock[i] = (struct trigger_stock){
+            .known = true, .in_stock = true, .price = {"EUR", 100, 0}};
     }
     consent(shop, 1, true, true);
 }
@@ -77,7 +80,13 @@ static void shop_open(struct shop *shop, struct trigger_rules rules)
 static void reload(struct shop *shop)
 {
     world_reload(&shop->world);
-    customer_set_feature_level(shop->world.shard, FEATURE_LEVEL_2);
+    customer_set_feature_level(shop->world.shard, shop->level);
+}
+
+static void finalize(struct shop *shop)
+{
+    shop->level = FEATURE_LEVEL_3;
+    customer_set_feature_level(shop->world.shard, shop->level);
 }
 
 static void record(struct shop *shop, uint64_t number, enum customer_event_kind kind,
@@ -97,8 +106,9 @@ static size_t decide(struct shop *shop, struct slice out[CUSTOMERS])
     struct trigger_scan_page page;
     struct read_result result = {.arena = &world->arena, .may_defer = true};
     size_t count = 0;
-    EXPECT_OK(trigger_scan_pack((struct hash128){0}, &shop->rules, world->log_ms,
-                                &world->arena, &query));
+    EXPECT_OK(trigger_scan_pack(
+        &(struct trigger_scan_request){.now_ms = world->log_ms, .rules = shop->rules},
+        &world->arena, &query));
     EXPECT_OK(trigger_scan_serve(world->shard, query.message.request, &result));
     if (result.job != NULL) {
         shop->jobs++;
@@ -107,8 +117,8 @@ static size_t decide(struct shop *shop, struct slice out[CUSTOMERS])
     }
     EXPECT_OK(trigger_scan_unpack(result.response, &world->arena, &page));
     EXPECT(page.complete || result.job != NULL);
-    for (const struct trigger_subject *one = page.subjects;
-         one < page.subjects + page.count; one++) {
+    for (struct trigger_subject *one = page.subjects; one < page.subjects + page.count;
+         one++) {
         struct trigger_stock stock[TRIGGER_SCAN_SKUS_MAX], *next = stock;
         struct trigger_state change;
         for (uint32_t c = 0; c < one->candidates.trigger_count; c++) {
@@ -117,6 +127,8 @@ static size_t decide(struct shop *shop, struct slice out[CUSTOMERS])
                     shop->stock[one->candidates.triggers[c].sku_ids[n].data[1] - '0'];
             }
         }
+        one->waits = shop->waits;
+        one->holdout = shop->holdout;
         if (decision_make(one, stock, &shop->rules, world->log_ms, &world->arena,
                           &change)) {
             struct buffer bytes = {0};
@@ -153,7 +165,7 @@ static struct trigger_feed_page feed(struct shop *shop, uint64_t from)
     struct replica_query query;
     struct trigger_feed_page page;
     struct slice response;
-    EXPECT_OK(trigger_feed_pack(from, arena, &query));
+    EXPECT_OK(trigger_feed_pack(from, false, arena, &query));
     EXPECT_OK(
         trigger_feed_serve(shop->world.shard, query.message.request, arena, &response));
     EXPECT_OK(trigger_feed_unpack(response, arena, &page));
@@ -163,7 +175,8 @@ static struct trigger_feed_page feed(struct shop *shop, uint64_t from)
 /* Lets time pass, scans, and describes the new triggers: "cart s1 s2;". */
 static const char *after(struct shop *shop, int64_t ms)
 {
-    static const char *const kinds[] = {"", "cart", "back", "drop", "again", "lapse"};
+    static const char *const kinds[] = {"",      "cart",  "back",    "drop",
+                                        "again", "lapse", "welcome", "bought"};
     shop->world.log_ms += ms;
     scan(shop);
     const struct trigger_feed_page page = feed(shop, shop->from);
@@ -248,7 +261,7 @@ TEST(trigger, a_wish_follows_stock_and_price)
     shop.stock[1].price.units = 90;
     EXPECT_AFTER(1, "");
     for (int round = 0; round < 2; round++) {
-        shop.stock[1] = (struct trigger_stock){true, false, {"EUR", 50, 0}};
+        shop.stock[1] = (struct trigger_stock){.known = true, .price = {"EUR", 50, 0}};
         EXPECT_AFTER(0, "");
         reload(&shop);
         shop.stock[1].in_stock = true;
@@ -341,15 +354,19 @@ TEST(trigger, no_id_comes_twice_and_no_window_exceeds_the_cap)
     struct shop shop;
     struct rng rng;
     rng_init(&rng, 4);
-    shop_open(&shop, (struct trigger_rules){
-                         HOUR_MS, true, 5, 2, 0, 3 * DAY_MS, {2, 2 * DAY_MS}, 0});
+    shop_open(&shop, (struct trigger_rules){.cart_ms = HOUR_MS,
+                                            .back_in_stock = true,
+                                            .price_drop_percent = 5,
+                                            .replenishment_purchases = 2,
+                                            .lapsing_ms = 3 * DAY_MS,
+                                            .cap = {2, 2 * DAY_MS}});
     for (int step = 0; step < 600; step++) {
         uint64_t number = 1 + rng_below(&rng, CUSTOMERS - 1), dice = rng_below(&rng, 40);
         shop.world.log_ms += (int64_t)rng_below(&rng, 6 * HOUR_MS);
         shop.stock[rng_below(&rng, 4)] =
-            (struct trigger_stock){dice > 2,
-                                   rng_below(&rng, 3) > 0,
-                                   {"EUR", 1 + (int64_t)rng_below(&rng, 99), 0}};
+            (struct trigger_stock){.known = dice > 2,
+                                   .in_stock = rng_below(&rng, 3) > 0,
+                                   .price = {"EUR", 1 + (int64_t)rng_below(&rng, 99), 0}};
         record(&shop, number, kinds[rng_below(&rng, 3)], (unsigned)rng_below(&rng, 4));
         if (dice == 0) {
             erase(&shop, number);
@@ -404,6 +421,163 @@ TEST(trigger, stored_bytes_stay_readable)
             trigger_state_decode(slice_of(row.data, size), &shop.world.arena, &state),
             STATUS_CHECKSUM);
     }
+    world_close(&shop.world);
+}
+
+TEST(trigger, dismissed_and_excluded_items_are_not_named)
+{
+    struct shop shop;
+    shop_open(&shop, (struct trigger_rules){.cart_ms = HOUR_MS,
+                                            .lapsing_ms = DAY_MS,
+                                            .price_drop_percent = 5});
+    for (unsigned i = 0; i < 6; i++) {
+        record(&shop, 1, i < 3 ? CUSTOMER_EVENT_PURCHASE : CUSTOMER_EVENT_CART_ADD,
+               i % 3);
+    }
+    record(&shop, 1, CUSTOMER_EVENT_WISHLIST, 1);
+    record(&shop, 1, CUSTOMER_EVENT_DISMISS, 0);
+    EXPECT_AFTER(0, "");
+    shop.stock[1].excluded = true;
+    shop.stock[1].price.units = 50;
+    EXPECT_AFTER(DAY_MS, "cart s2;lapse s2;");
+    world_close(&shop.world);
+}
+
+TEST(trigger, a_purchase_withdraws_an_unread_cart_from_level_3_on)
+{
+    struct shop shop;
+    shop_open(&shop, (struct trigger_rules){.cart_ms = 1});
+    for (int level = 2; level <= 3; level++) {
+        record(&shop, 1, CUSTOMER_EVENT_CART_ADD, 1);
+        shop.world.log_ms++;
+        scan(&shop);
+        struct customer_event old = event_make(
+            &shop.world.arena, 1, CUSTOMER_EVENT_PURCHASE, 2, shop.world.log_ms - DAY_MS);
+        EXPECT_OK(world_event(&shop.world, &old).status);
+        EXPECT_EQ(feed(&shop, shop.from).count, 1);
+        record(&shop, 1, CUSTOMER_EVENT_PURCHASE, 2);
+        reload(&shop);
+        EXPECT_AFTER(1, level == 2 ? "cart s1;" : "");
+        finalize(&shop);
+    }
+    world_close(&shop.world);
+}
+
+TEST(trigger, nothing_fires_that_was_due_before_its_kind_was_switched_on)
+{
+    struct shop shop;
+    shop_open(&shop, (struct trigger_rules){.cart_ms = HOUR_MS,
+                                            .back_in_stock = true,
+                                            .price_drop_percent = 5,
+                                            .replenishment_purchases = 2,
+                                            .lapsing_ms = 3 * DAY_MS,
+                                            .welcome_ms = 1,
+                                            .post_purchase_ms = 1});
+    finalize(&shop);
+    record(&shop, 1, CUSTOMER_EVENT_PURCHASE, 1);
+    shop.world.log_ms += DAY_MS;
+    record(&shop, 1, CUSTOMER_EVENT_PURCHASE, 1);
+    record(&shop, 1, CUSTOMER_EVENT_CART_ADD, 2);
+    struct customer_event wish =
+        event_make(&shop.world.arena, 1, CUSTOMER_EVENT_WISHLIST, 3, shop.world.log_ms);
+    wish.price = (struct customer_money){"EUR", 200, 0};
+    EXPECT_OK(world_event(&shop.world, &wish).status);
+    shop.world.log_ms += 2 * DAY_MS;
+    for (unsigned kind = 0; kind < TRIGGER_KINDS; kind++) {
+        shop.rules.since_ms[kind] = shop.world.log_ms;
+    }
+    EXPECT_AFTER(1, "");
+    shop.stock[3].price.units = 90;
+    EXPECT_AFTER(DAY_MS, "drop s3 100>90;lapse s1;");
+    shop.stock[3].in_stock = false;
+    EXPECT_AFTER(1, "");
+    shop.stock[3].in_stock = true; /* while the kind is off */
+    shop.rules.since_ms[TRIGGER_BACK_IN_STOCK] = shop.world.log_ms + DAY_MS;
+    EXPECT_AFTER(DAY_MS, "");
+    world_close(&shop.world);
+}
+
+TEST(trigger, a_released_hold_is_no_restock)
+{
+    struct shop shop;
+    shop_open(&shop, (struct trigger_rules){.back_in_stock = true});
+    record(&shop, 1, CUSTOMER_EVENT_WISHLIST, 1);
+    for (int sold = 0; sold < 2; sold++) {
+        shop.stock[1] = (struct trigger_stock){.known = true, .held = !sold};
+        EXPECT_AFTER(1, "");
+        shop.stock[1] = (struct trigger_stock){.known = true, .in_stock = true};
+        EXPECT_AFTER(1, sold ? "back s1;" : "");
+    }
+    world_close(&shop.world);
+}
+
+TEST(trigger, a_welcome_comes_once_and_needs_level_3)
+{
+    struct slice commands[CUSTOMERS];
+    struct shop shop;
+    shop_open(&shop, (struct trigger_rules){.welcome_ms = HOUR_MS});
+    EXPECT_AFTER(HOUR_MS - 1, "");
+    shop.world.log_ms++;
+    EXPECT_EQ(decide(&shop, commands), 1);
+    EXPECT_EQ(apply(&shop, commands[0]), STATUS_INVALID);
+    finalize(&shop);
+    shop.waits = true;
+    EXPECT_AFTER(1, "");
+    shop.waits = false;
+    EXPECT_AFTER(1, "welcome;");
+    consent(&shop, 1, false, true);
+    EXPECT_EQ(feed(&shop, 1).count, 0);
+    consent(&shop, 1, true, true);
+    EXPECT_AFTER(DAY_MS, "");
+    consent(&shop, 2, false, true);
+    shop.world.log_ms += 8 * DAY_MS;
+    consent(&shop, 2, true, true);
+    EXPECT_AFTER(DAY_MS, "");
+    world_close(&shop.world);
+}
+
+TEST(trigger, each_local_purchase_day_has_one_post_purchase_trigger)
+{
+    struct buffer west = {0};
+    struct shop shop;
+    calendar_append(&west, 0, -8 * 60);
+    shop_open(&shop, (struct trigger_rules){.post_purchase_ms = 2 * DAY_MS,
+                                            .calendar = buffer_slice(&west)});
+    finalize(&shop);
+    shop.world.log_ms = (shop.world.log_ms / DAY_MS + 2) * DAY_MS - HOUR_MS;
+    record(&shop, 1, CUSTOMER_EVENT_PURCHASE, 1);
+    record(&shop, 1, CUSTOMER_EVENT_PURCHASE, 2);
+    EXPECT_AFTER(2 * HOUR_MS, "");
+    record(&shop, 1, CUSTOMER_EVENT_PURCHASE, 3);
+    EXPECT_AFTER(DAY_MS, "");
+    record(&shop, 1, CUSTOMER_EVENT_CANCEL, 1);
+    record(&shop, 1, CUSTOMER_EVENT_PURCHASE, 4);
+    shop.stock[2].in_stock = false;
+    EXPECT_AFTER(DAY_MS - HOUR_MS, "");
+    EXPECT_AFTER(HOUR_MS, "bought s2 s3;");
+    EXPECT_AFTER(DAY_MS, "bought s4;");
+    EXPECT_AFTER(DAY_MS, "");
+    buffer_close(&west);
+    world_close(&shop.world);
+}
+
+TEST(trigger, holdouts_and_withdrawals_are_stored_but_not_delivered)
+{
+    struct trigger_state state;
+    struct shop shop;
+    shop_open(&shop, (struct trigger_rules){
+                         .cart_ms = 1, .welcome_ms = 1, .post_purchase_ms = 1});
+    finalize(&shop);
+    record(&shop, 1, CUSTOMER_EVENT_CART_ADD, 2);
+    EXPECT_AFTER(1, "cart s2;welcome;");
+    record(&shop, 1, CUSTOMER_EVENT_PURCHASE, 2);
+    shop.holdout = true;
+    EXPECT_AFTER(1, "");
+    struct slice row = outbox_row(shop.world.shard, actor(1));
+    golden_expect("golden/trigger/row_level_3.bin", row);
+    EXPECT_OK(trigger_state_decode(row, &shop.world.arena, &state));
+    EXPECT(state.trigger_count == 3 && state.triggers[0].withdrawn &&
+           state.triggers[2].holdout);
     world_close(&shop.world);
 }
 

@@ -24,6 +24,7 @@ static const struct command rows[] = {
      "by itself, and ends by printing how to go on from where it stopped.\n",
      "  souk trigger watch\n  souk trigger watch --changes-only -o jsonl | ./send-mail\n",
      {{"changes-only", NULL, "skip the triggers that exist already"}, {"token", "TOKEN", "go on from where an earlier watch stopped"},
+      {"include-holdout", NULL, "also print the triggers of the holdout, which are not to be sent"},
       {"limit", "N", "stop after this many triggers"}, {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_trigger_watch},
 };
 /* clang-format on */
