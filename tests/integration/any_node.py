@@ -421,12 +421,16 @@ def linked_visitors_and_sub_profiles_follow_their_customer(node):
     assert events == {("S6", "cookie-S0"), ("S7", "mia"), *((sku, f"cookie-{sku}") for sku in SKUS[:4])}
     assert parts[0].event_count == 6 and len(parts[0].persona.links) == 4
     assert node.GetInsights(**lia).insights.purchase_days > 0
+    buy("S9", customer_id="lia-at-work")
+    node.MergeCustomers(merged_customer_id="lia-at-work", **lia)
+    assert node.SetVisitorConsent(visitor_id="cookie-S1", personalization_withdrawn=True).personalization_withdrawn
+    assert again(**lia) == {"S0", "S2", "S3", "S6", "S9"}
     node.UpsertCustomer(customer={"consent": {"personalization_withdrawn": True}, **lia})
     assert not again(visitor_id="cookie-S0") and not again(profile_id="mia", **lia)
     assert node.GetInsights(visitor_id="cookie-S1").personalization_withdrawn
     request = once()
     proof = node.EraseCustomer(**request, **lia).proof
-    assert proof.events_removed == node.EraseCustomer(**request, **lia).proof.events_removed == 6
+    assert proof.events_removed == node.EraseCustomer(**request, **lia).proof.events_removed == 7
     known = [visitor for visitor in visitors if not refusal(node.GetInsights, visitor_id=visitor)]
     assert known == ["cookie-S5"] and refusal(node.GetInsights, **lia) == "NOT_FOUND"
 
