@@ -58,6 +58,8 @@
     X(floor_ignored, "a request older than what is remembered is decided, perhaps once more") \
     X(alias_shared, "an alias is granted to an SKU though it is another one's")         \
     X(lane_prev_ignored,  "a shard takes a stream's item whatever should come before it") \
+    X(sale_repeated,     "a report of an order that comes again is stored again")       \
+    X(copy_unordered,    "a copy takes events that do not follow on from its end")      \
     X(replica_id_reused,  "the directory gives the next replica the id of the last one")
 /* clang-format on */
 

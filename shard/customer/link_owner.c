@@ -4,6 +4,7 @@
 
 #include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
+#include "shard/base/mutant.h"
 #include "shard/customer/customer_private.h"
 
 enum {
@@ -136,7 +137,8 @@ void link_take_copy(struct customer_shard *shard, const struct persona_command *
     }
     struct persona *persona = &held.persona;
     copy_get(shard, copy->actor, copy->other, persona);
-    bool follows = copy->first == persona->copy.end && copy->end >= copy->first;
+    bool follows = (copy->first == persona->copy.end || MUTANT(copy_unordered)) &&
+                   copy->end >= copy->first;
     if (copy->refusals >= persona->refusals) {
         persona->refusals = copy->refusals;
         persona->refused = copy->withdrawn & PERSONA_NO_CONSENT;

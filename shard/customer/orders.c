@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "shard/base/feature_level.h"
+#include "shard/base/mutant.h"
 #include "shard/customer/customer_private.h"
 #include "shard/customer/orders_private.h"
 
@@ -41,7 +42,14 @@ void orders_forget_old(struct customer_shard *shard)
         if (row->changed_ms >= purged_ms && row->changed_ms >= kept_ms) {
             break;
         }
-        order_delete(shard->orders, row);
+        const struct customer_row *buyer = customer_find(shard, row->actor->id);
+        /* Retention keeps the purchases of an actor who is not idle, so they can still be corrected. */
+        if (row->changed_ms >= kept_ms && buyer != NULL && buyer->event_count > 0 &&
+            buyer->last_ms >= purged_ms) {
+            order_put(shard->orders, row, buyer->last_ms);
+        } else {
+            order_delete(shard->orders, row);
+        }
     }
 }
 
@@ -138,7 +146,7 @@ enum status orders_apply(struct customer_shard *shard, const struct sale_report 
     do {
         number = line.version == newest ? number + 1 : 1;
         newest = line.version;
-        if (row != NULL && line.version > row->version &&
+        if (row != NULL && (line.version > row->version || MUTANT(sale_repeated)) &&
             !(row->by_events && line.action == SALE_BOUGHT)) {
             /* Only the checkout belongs to the buyer's session, however the lines were batched. */
             bool checkout = named && line.version == first && line.action == SALE_BOUGHT;

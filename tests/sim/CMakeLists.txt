@@ -9,7 +9,7 @@ add_library(souk_sim STATIC
   client_catalog.c client_choose.c client_counts.c client_encode.c client_orders.c
   conduct.c event.c history.c judge.c judge_ledger.c lineage.c managed.c members.c
   nemesis.c network.c node.c node_reads.c node_recommend.c node_serve.c node_split.c node_travel.c
-  plot.c reconciler.c report.c schedule.c shrink.c
+  people.c people_check.c plot.c reconciler.c report.c schedule.c shrink.c
   streamer.c watch.c world.c
   ../lib/crash_files.c ../lib/memory_store.c)
 target_link_libraries(souk_sim PUBLIC souk_sim_check souk_pipeline souk_host souk_roster souk_replica souk_storage

@@ -28,11 +28,16 @@ static uint64_t budget_request_bytes(const struct sim_world *world,
     return above > least ? above : least;
 }
 
+bool budget_deletes_events(const struct sim_world *world)
+{
+    return hash_mix(world->options.seed) % 100 < BUDGET_TIGHT_PERCENT;
+}
+
 static bool budget_tight(const struct sim_world *world, const struct replica *replica)
 {
     const struct sim_variant *variant = &world->variant;
     if (replica_kind(replica) == REPLICA_CUSTOMER) {
-        return hash_mix(world->options.seed) % 100 < BUDGET_TIGHT_PERCENT;
+        return budget_deletes_events(world);
     }
     return replica_kind(replica) == REPLICA_SKU &&
            (variant->ended_bytes > 0 || variant->ledger_retention_ms > 0 ||

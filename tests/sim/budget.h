@@ -7,9 +7,15 @@
 #ifndef SOUK_TESTS_SIM_BUDGET_H
 #define SOUK_TESTS_SIM_BUDGET_H
 
+#include <stdbool.h>
+
 struct sim_node;
 
 /* Every CONDUCT_TICK of a node that is up. */
 void budget_tick(struct sim_node *node);
+
+struct sim_world;
+/* Whether the run may delete events that are past their retention. */
+bool budget_deletes_events(const struct sim_world *world);
 
 #endif

@@ -27,6 +27,7 @@ enum sim_stream {
     SIM_STREAM_TURN,  /* how much of what is durable a loop applies at once */
     SIM_STREAM_SPLITS,
     SIM_STREAM_LEAPS,
+    SIM_STREAM_PEOPLE,
     SIM_STREAM_NODE = 100,     /* + node */
     SIM_STREAM_CLIENT = 200,   /* + client */
     SIM_STREAM_STREAMER = 300, /* + streamer */

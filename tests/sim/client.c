@@ -100,6 +100,7 @@ static void client_begin(struct sim_client *client)
         client->patience_us = UINT64_MAX; /* client_counts.c */
     }
     history_invoke(&world->history, operation);
+    people_observe(world, operation, NULL);
     client_try(client);
 }
 
@@ -217,6 +218,7 @@ static void client_decided(struct sim_client *client, const struct sim_result *r
     world->counts.ok++;
     world->counts.operations[operation->kind]++;
     history_end(&world->history, operation, result);
+    people_observe(world, operation, result);
     if (sim_operation_writes(operation->kind) && !operation->reused &&
         !operation->repeated && operation->request != 0 &&
         result->status != STATUS_REQUEST_ID_EXPIRED) {

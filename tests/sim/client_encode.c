@@ -214,6 +214,7 @@ static void encode_write(struct sim_client *client)
     } else {
         encode_change(world, operation, lines, &command);
     }
+    people_extend(world, operation, &client->arena, &command);
     uint64_t anchor = inventory_command_anchor(&command, SIM_HASH_SEED);
     client->request.shard_id = shard_of_hash(client, anchor);
     if (command.kind == INVENTORY_LOCATION_COPY) {

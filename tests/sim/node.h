@@ -173,6 +173,8 @@ bool node_flush_store(struct sim_node *node);
 void node_post(struct sim_node *node);
 /* The same for what shards tell other shards. */
 void node_carry(struct sim_node *node);
+/* To whoever leads there, as far as the member here knows; else to any member. */
+void node_send_parcel(struct sim_node *node, const struct host_parcel *parcel);
 /* node_reads.c: tells the host who holds each shard; runs its follower reads. */
 void node_reads_follow(struct sim_node *node);
 void node_reads_turn(struct sim_node *node, struct moment now);

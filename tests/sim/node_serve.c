@@ -370,8 +370,7 @@ static void node_take_parcel(struct sim_node *node, const struct sim_packet *pac
     node_call_submit(call);
 }
 
-/* To whoever leads there, as far as the member here knows; else to any member. */
-static void node_send_parcel(struct sim_node *node, const struct host_parcel *parcel)
+void node_send_parcel(struct sim_node *node, const struct host_parcel *parcel)
 {
     struct sim_world *world = node->world;
     uint64_t shard_id = world_owner(

@@ -70,6 +70,9 @@ void report_add(struct sim_report *report, const struct sim_world *world)
     to->splits += from->splits;
     to->splits_begun += from->splits_begun;
     to->trimmed += from->trimmed;
+    to->orders += from->orders;
+    to->copied += from->copied;
+    to->triggers += from->triggers;
     to->quiet += from->quiet;
     to->boots += from->boots;
     to->joined += from->joined;
@@ -162,6 +165,10 @@ void report_json(const struct sim_report *report, double seconds, FILE *file)
             counts->harmless);
     fprintf(file, "},\"splits\":{\"begun\":%" PRIu64 ",\"committed\":%" PRIu64,
             counts->splits_begun, counts->splits);
+    fprintf(file,
+            "},\"people\":{\"orders\":%" PRIu64 ",\"copied_events\":%" PRIu64
+            ",\"triggers\":%" PRIu64,
+            counts->orders, counts->copied, counts->triggers);
     fprintf(file, "},\"movements_trimmed\":%" PRIu64, counts->trimmed);
     fprintf(file, ",\"quiet_sku_replica_ticks\":%" PRIu64, counts->quiet);
     fprintf(file, ",\"searches\":%" PRIu64 ",\"unknown\":%" PRIu64 ",\"violations\":[",
@@ -229,6 +236,10 @@ void report_text(const struct sim_report *report, double seconds, FILE *file)
             counts->ok + counts->fail + counts->info, counts->info,
             counts->leader_changes);
     text_faults(report, file);
+    fprintf(file,
+            "%" PRIu64 " orders with a buyer, %" PRIu64 " copied events and %" PRIu64
+            " triggers checked\n",
+            counts->orders, counts->copied, counts->triggers);
     if (counts->splits_begun > 0) {
         fprintf(file, "%" PRIu64 " splits of %" PRIu64 " begun\n", counts->splits,
                 counts->splits_begun);

@@ -276,6 +276,7 @@ static void world_open(struct sim_world *world, const struct sim_options *option
     world->settings.flush_interval_ms = 200; /* faults are to meet many state batches */
     world_vary(world);
     aim_init(world);
+    sim_stream_init(&world->people.rng, options->seed, SIM_STREAM_PEOPLE);
     archive_init(&world->archive);
     shard_map_init(&world->lineage.first, 1, SIM_HASH_SEED);
     world->map = world->lineage.maps[0] = &world->lineage.first;
@@ -343,6 +344,7 @@ void world_close(struct sim_world *world)
     schedule_close(&world->schedule);
     shard_map_close(&world->lineage.first);
     archive_close(&world->archive);
+    free(world->people.orders);
     homes_close(world);
 }
 
@@ -449,6 +451,9 @@ static bool world_agrees(struct sim_world *world)
             return false;
         }
     }
+    if (!people_agree(world)) {
+        return false;
+    }
     for (unsigned place = 0; place < world->shard_count; place++) {
         if (world->shards[place].serves) {
             shard_compare(world, place);
@@ -478,7 +483,9 @@ static void world_look(struct sim_world *world)
     }
     uint64_t most_us =
         world->phase == SIM_PHASE_SETUP ? SIM_SETUP_US_MAX : SIM_PROGRESS_US_MAX;
-    if (lasts_us > most_us) {
+    if (lasts_us > most_us && world->people.why[0] != '\0') {
+        world_violation(world, "people", "%s", world->people.why);
+    } else if (lasts_us > most_us) {
         world_violation(world, "progress", "phase %d is not over after %llu ms",
                         (int)world->phase, (unsigned long long)(lasts_us / 1000));
     }
@@ -586,6 +593,7 @@ static void world_event(struct sim_world *world, const struct sim_event *event)
         break;
     case SIM_EVENT_MEMBERS:
         members_tick(world);
+        people_tick(world);
         break;
     default:
         world_node_event(world, event);

@@ -29,6 +29,7 @@
 #include "tests/sim/managed.h"
 #include "tests/sim/network.h"
 #include "tests/sim/node.h"
+#include "tests/sim/people.h"
 #include "tests/sim/plot.h"
 #include "tests/sim/schedule.h"
 #include "tests/sim/streamer.h"
@@ -106,6 +107,7 @@ struct sim_counts {
     uint64_t trimmed; /* movements that retention deleted */
     uint64_t
         quiet; /* ticks of a conductor, under faults, at which a SKU replica was quiet */
+    uint64_t orders, copied, triggers; /* that people_check.c has found right */
     uint64_t boots;
     uint64_t tries;     /* of operations */
     uint64_t forwarded; /* calls, from the node that was asked to another */
@@ -125,6 +127,7 @@ struct sim_world {
     const struct shard_map *map; /* the newest */
     struct sim_lineage lineage;
     struct sim_archive archive;
+    struct sim_people people;
     struct sim_shard shards[SIM_SHARDS_MAX];
     struct {
         uint64_t term;
