@@ -56,6 +56,7 @@ struct recommend_ask {
     int64_t facts_now_ms;
     /* CONTEXT: a sub-profile or linked visitor; NULL: the actor. */
     const struct hash128 *member;
+    bool stale; /* CONTEXT: any replica may reply, without a leader or a majority */
     /* SEARCH of a customer shard, with the buckets of its range. */
     const struct recommend_customer_search *customer_search;
     /* SEARCH of a SKU shard. SKU ranges are not aligned to buckets, so it names all of them. */

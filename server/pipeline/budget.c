@@ -2,14 +2,15 @@
 #include "server/pipeline/budget.h"
 
 /* In percent. Up to the first tier a phase ends at its share of the whole time, if it has one.
- * Otherwise it gets its share of the time that is left. */
+ * Otherwise it gets its share of the time that is left. A round of CONTEXT gets the longer
+ * of the two, so that `fallback` has time after a timeout. */
 static const struct {
     uint8_t of_whole;
     uint8_t of_rest;
 } shares[RECOMMEND_PHASES] = {
-    [RECOMMEND_CONTEXT] = {25, 0}, [RECOMMEND_ELIGIBLE] = {30, 75},
-    [RECOMMEND_TOKENS] = {40, 25}, [RECOMMEND_SEARCH] = {70, 60},
-    [RECOMMEND_MERGE] = {0, 100},  [RECOMMEND_RANK] = {0, 75},
+    [RECOMMEND_CONTEXT] = {25, 12}, [RECOMMEND_ELIGIBLE] = {30, 75},
+    [RECOMMEND_TOKENS] = {40, 25},  [RECOMMEND_SEARCH] = {70, 60},
+    [RECOMMEND_MERGE] = {0, 100},   [RECOMMEND_RANK] = {0, 75},
     [RECOMMEND_LOOKUP] = {0, 75},
 };
 
@@ -38,9 +39,12 @@ static uint64_t round_end(const struct budget *budget, enum recommend_phase phas
     if (phase == RECOMMEND_ELIGIBLE || phase == RECOMMEND_CATALOGUE) {
         return budget->scan_end_us;
     }
-    return first_tier && shares[phase].of_whole > 0
-               ? share_of_whole(budget, shares[phase].of_whole)
-               : share_of_rest(budget, shares[phase].of_rest);
+    uint64_t whole_us = share_of_whole(budget, shares[phase].of_whole);
+    uint64_t rest_us = share_of_rest(budget, shares[phase].of_rest);
+    if (phase == RECOMMEND_CONTEXT) {
+        return whole_us > rest_us ? whole_us : rest_us;
+    }
+    return first_tier && shares[phase].of_whole > 0 ? whole_us : rest_us;
 }
 
 void budget_init(struct budget *budget, const struct recommend_plan *plan,

@@ -22,7 +22,7 @@ uint32_t preferences_favouring(const struct stage_preferences *preferences,
                                const struct inventory_sku *sku, bool allowed)
 {
     uint32_t favours = 0;
-    for (uint32_t i = 0; i < preferences->count; i++) {
+    for (uint32_t i = 0; i < preferences->count && !preferences->stale; i++) {
         const struct recommend_preference *entry = &preferences->entries[i];
         favours |= (uint32_t)(entry->effect != PERSONA_NEVER &&
                               ((entry->effect == PERSONA_ONLY && allowed) ||
@@ -67,10 +67,13 @@ static enum status preferences_start(void *stage, struct stage_env *env)
     bool filters = false;
     self->filter_text = env->plan->filter_text;
     self->filter_narrows = env->plan->filter_narrows;
-    if (self->context->with_preferences == NULL) {
+    self->stale = self->fallback->customer != NULL;
+    const struct customer_context *customer =
+        self->stale ? self->fallback->customer : self->context->with_preferences;
+    if (customer == NULL || customer->personalization_withdrawn) {
         return STATUS_OK;
     }
-    TRY(persona_context_read(self->context->with_preferences, &persona));
+    TRY(persona_context_read(customer, &persona));
     TRY(STAGE_NEW(env, self->entries, persona.preference_count));
     for (uint32_t i = 0; i < persona.preference_count; i++) {
         const struct persona_preference *stored = &persona.preferences[i];
@@ -78,7 +81,7 @@ static enum status preferences_start(void *stage, struct stage_env *env)
         struct problem problem;
         *entry = (struct recommend_preference){stored->name, stored->effect, NULL};
         filter_cost_add(&self->cost, stored->filter);
-        self->boosts |= (uint32_t)(stored->effect == PERSONA_PREFER) << i;
+        self->boosts |= (uint32_t)(stored->effect == PERSONA_PREFER && !self->stale) << i;
         filters |= stored->effect != PERSONA_PREFER;
         /* SetPreference has checked the syntax. */
         if (filter_parse(stored->filter, env->arena, &entry->items, &problem) !=

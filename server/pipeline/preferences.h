@@ -3,7 +3,7 @@
 #ifndef SOUK_SERVER_PIPELINE_PREFERENCES_H
 #define SOUK_SERVER_PIPELINE_PREFERENCES_H
 
-#include "server/pipeline/context.h"
+#include "server/pipeline/fallback.h"
 #include "shard/customer/persona.h"
 #include "shard/inventory/query/filter.h"
 
@@ -15,9 +15,11 @@ struct recommend_preference {
 
 struct stage_preferences {
     const struct stage_context *context;
+    const struct stage_fallback *fallback;
 
     struct recommend_preference *entries;
     uint32_t count;
+    bool stale;      /* they are from `fallback`, and favour nothing */
     uint32_t boosts; /* bit i: preference i is a PREFER */
     struct filter_cost cost;
     /* The request's filter with as many preferences as fit into one, for the SKU shards. */

@@ -8,7 +8,6 @@
 #include "server/pipeline/stock.h"
 
 struct stage_products {
-    const struct stage_history *history;
     const struct stage_targeting *targeting;
     const struct stage_exclusions *exclusions;
     const struct stage_stock *stock;

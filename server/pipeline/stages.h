@@ -24,12 +24,13 @@ enum stage_group {
 /* clang-format off */
 #define STAGE_TABLE(X, IN) \
     X(context,     PREPARE,   CONTEXT,   IN(plan)) \
+    X(fallback,    PREPARE,   CONTEXT,   IN(context)) \
     X(enrollment,  PREPARE,   CONTEXT,   IN(context) IN(plan)) \
     X(history,     PREPARE,   CONTEXT,   IN(context)) \
-    X(preferences, PREPARE,   CONTEXT,   IN(context)) \
+    X(preferences, PREPARE,   CONTEXT,   IN(context) IN(fallback)) \
     X(seeds,       PREPARE,   CONTEXT,   IN(history)) \
-    X(targeting,   PREPARE,   CONTEXT,   IN(history) IN(preferences)) \
-    X(exclusions,  PREPARE,   CONTEXT,   IN(history) IN(seeds)) \
+    X(targeting,   PREPARE,   CONTEXT,   IN(fallback) IN(history) IN(preferences)) \
+    X(exclusions,  PREPARE,   CONTEXT,   IN(fallback) IN(history) IN(seeds)) \
     X(references,  PREPARE,   CONTEXT,   IN(seeds) IN(targeting)) \
     X(tokens,      RETRIEVE,  TOKENS,    IN(tier) IN(seeds)) \
     X(search,      RETRIEVE,  SEARCH,    IN(tier) IN(history) IN(seeds) IN(exclusions) \
@@ -39,8 +40,7 @@ enum stage_group {
                                          IN(search) IN(merge)) \
     X(stock,       CHECK,     RANK,      IN(batch) IN(targeting) IN(references) \
                                          IN(candidates)) \
-    X(products,    CHECK,     LOOKUP,    IN(history) IN(targeting) IN(exclusions) \
-                                         IN(stock)) \
+    X(products,    CHECK,     LOOKUP,    IN(targeting) IN(exclusions) IN(stock)) \
     X(match,       CHECK,     RANK,      IN(preferences) IN(targeting) IN(stock)) \
     X(upsell,      CHECK,     RANK,      IN(seeds) IN(stock)) \
     X(verdicts,    CHECK,     RANK,      IN(batch) IN(history) IN(preferences) \

@@ -16,8 +16,30 @@ static bool rule_fits(const struct stage_history *history,
     return rule->action != RULE_CAP || (history->read && history->impressions.count > 0);
 }
 
+/* Whether it matches for some shopper. */
+static bool targeting_may_match(const struct targeting *targeting,
+                                const struct visit *visit)
+{
+    return schedule_matches(&targeting->schedule, visit) &&
+           ((filter_measure(targeting->when).facts &
+             condition_facts_of(CONDITION_SHOPPER)) != 0 ||
+            condition_match(targeting->when, visit, NULL));
+}
+
+/* `restricted` is the visit that decides exclusions; NULL: nothing could be read of the shopper. */
+static bool rule_applies(const struct rule *rule, const struct visit *visit,
+                         const struct visit *restricted)
+{
+    if (rule->action != RULE_EXCLUDE) {
+        return targeting_matches(&rule->targeting, visit);
+    }
+    return restricted != NULL ? targeting_matches(&rule->targeting, restricted)
+                              : targeting_may_match(&rule->targeting, visit);
+}
+
 static void targeting_select(struct stage_targeting *self,
-                             const struct recommend_plan *plan)
+                             const struct recommend_plan *plan,
+                             const struct visit *restricted)
 {
     const struct rules *rules = plan->merchandising->rules;
     const struct rule_set *set =
@@ -25,7 +47,7 @@ static void targeting_select(struct stage_targeting *self,
     for (uint32_t i = 0; (i = rule_set_next(rules, set, i)) < rules->count; i++) {
         const struct rule *rule = &rules->entries[i];
         if (!rule_fits(self->history, plan, rule) ||
-            !targeting_matches(&rule->targeting, &self->visit)) {
+            !rule_applies(rule, &self->visit, restricted)) {
             continue;
         }
         rule_set_add(&self->selected, i);
@@ -33,8 +55,17 @@ static void targeting_select(struct stage_targeting *self,
         self->has_pins |= rule->action == RULE_PIN;
         self->reorders |= rule->action == RULE_BOOST || rule->action == RULE_BURY ||
                           (rule->action == RULE_PIN && rule->sku_id_count == 0);
-        self->personal |= rule->targeting.personal || rule->action == RULE_CAP;
+        self->personal |= (rule->targeting.personal && self->visit.shopper_known) ||
+                          rule->action == RULE_CAP;
     }
+}
+
+/* The newest that were read; NULL if there are none, or if they lack a linked visitor. */
+static const struct facts *targeting_facts(const struct stage_targeting *self)
+{
+    const struct facts *facts =
+        self->history->facts != NULL ? self->history->facts : self->fallback->facts;
+    return facts != NULL && facts->digest == NULL ? facts : NULL;
 }
 
 static enum status targeting_evaluate(struct stage_targeting *self,
@@ -50,8 +81,20 @@ static enum status targeting_evaluate(struct stage_targeting *self,
             return STATUS_TOO_LARGE;
         }
     }
+    const struct visit *restricted = &self->visit;
+    struct visit last_known;
+    if (document->rules != NULL && context_facts_wanted(env->plan) != 0 &&
+        (self->facts_missing || self->history->personal == RECOMMEND_PERSONAL_LATE)) {
+        facts = targeting_facts(self);
+        last_known = self->visit;
+        restricted = facts != NULL ? &last_known : NULL;
+        if (facts != NULL &&
+            segments_visit(document, facts, env->arena, &last_known) != STATUS_OK) {
+            return STATUS_TOO_LARGE;
+        }
+    }
     if (document->rules != NULL) {
-        targeting_select(self, env->plan);
+        targeting_select(self, env->plan, restricted);
     }
     if (self->rules != NULL) {
         self->cost = document->item_cost;
@@ -83,7 +126,7 @@ static enum status targeting_start(void *stage, struct stage_env *env)
 static bool targeting_costly(const void *stage, const struct stage_env *env)
 {
     const struct stage_targeting *self = stage;
-    return segments_work(env->plan->merchandising, self->history->facts) >
+    return segments_work(env->plan->merchandising, targeting_facts(self)) >
            FILTER_SLICE_WORK;
 }
 

@@ -8,6 +8,7 @@
 #include "shard/merchandising/rules.h"
 
 struct stage_targeting {
+    const struct stage_fallback *fallback;
     const struct stage_history *history;
     const struct stage_preferences *preferences;
 

@@ -255,6 +255,19 @@ static struct call_freshness recommend_ask_freshness(const struct recommend_run 
     return fresh;
 }
 
+/* This node's replica replies as it is. Without one that is in touch, the last ReadIndex round that
+ * succeeded chooses another. */
+static void recommend_question_accept_stale(struct recommend_question *question)
+{
+    const struct service *service = question->run->edge.service;
+    if (runtime_standing(service->runtime, question->call.shard_id) != REPLICA_OUTSIDE) {
+        question->call.at_node = service->options.node_id;
+        question->query.at_index = 1;
+    } else {
+        question->call.fresh.staleness_us = INT64_MAX / 2;
+    }
+}
+
 static struct recommend_question *recommend_question_new(struct recommend_run *run,
                                                          const struct recommend_ask *ask)
 {
@@ -277,6 +290,9 @@ static struct recommend_question *recommend_question_new(struct recommend_run *r
                          shard_map_range(service->map, ask->table, ask->shard)->shard_id,
                          &question->query, &question->answer);
     question->call.fresh = recommend_ask_freshness(run, ask);
+    if (ask->stale) {
+        recommend_question_accept_stale(question);
+    }
     question->call.deadline_us = ask->deadline_us;
     question->call.arena = recommend_question_arena(question);
     question->call.done = recommend_question_done;
@@ -301,12 +317,18 @@ static void recommend_run_send(struct recommend_run *run, const struct recommend
                                struct moment now)
 {
     struct recommend_question *question = recommend_question_new(run, ask);
+    bool local = question != NULL && question->call.at_node != 0;
     enum status status =
         question != NULL ? recommend_question_submit(question) : STATUS_TOO_LARGE;
     if (status != STATUS_OK) {
         const struct recommend_reply refused = {.status = status};
         recommend_flow_answer(&run->flow, ask, &refused, now);
-    } else if (recommend_question_orphaned(question)) {
+        return;
+    }
+    if (local) {
+        return; /* no other replica is nearer */
+    }
+    if (recommend_question_orphaned(question)) {
         recommend_question_look_at(question, now.monotonic_us);
     } else {
         uint64_t wait_us =

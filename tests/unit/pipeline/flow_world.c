@@ -476,6 +476,7 @@ void world_answer(struct world *world, struct recommend_flow *flow,
     case RECOMMEND_CONTEXT:
         reply.context = &world->context;
         reply.actions = &world->actions;
+        reply.facts = world->facts;
         break;
     case RECOMMEND_TOKENS:
         answer_tokens(world, ask, &reply);
@@ -526,7 +527,8 @@ static void world_send(struct world *world, struct recommend_flow *flow,
         recommend_flow_answer(flow, ask, &refused, world->now);
         return;
     }
-    if (how == DEAD) {
+    if (how == DEAD ||
+        (how == LEADERLESS && ask->kind == RECOMMEND_CONTEXT && !ask->stale)) {
         return;
     }
     for (unsigned i = 0; i < (how == TWICE ? 2u : 1u); i++) {

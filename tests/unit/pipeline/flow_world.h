@@ -32,11 +32,12 @@ enum {
 
 enum behaviour {
     ANSWERS,
-    LATE,  /* behind the end of its stage */
-    DEAD,  /* never */
-    TWICE, /* the same answer again, behind the first */
-    SHEDS, /* OVERLOADED at once */
-    OLD,   /* of a version that knows the session neighbours alone */
+    LATE,       /* behind the end of its stage */
+    DEAD,       /* never */
+    TWICE,      /* the same answer again, behind the first */
+    SHEDS,      /* OVERLOADED at once */
+    LEADERLESS, /* of CONTEXT, only stale reads */
+    OLD,        /* of a version that knows the session neighbours alone */
 };
 
 struct world_person {
@@ -84,6 +85,7 @@ struct world {
     unsigned people_count;
     struct customer_context context; /* of whoever asks */
     struct customer_actions actions;
+    const struct facts *facts;
     struct moment now;
     unsigned asks[RECOMMEND_PHASES];
     struct {

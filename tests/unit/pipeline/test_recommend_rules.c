@@ -2,7 +2,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "shard/base/encode.h"
 #include "shard/base/feature_level.h"
+#include "shard/customer/persona.h"
+#include "shard/insight/facts.h"
 #include "tests/unit/merchandising/document_json.h"
 #include "tests/unit/pipeline/flow_world.h"
 
@@ -235,5 +238,110 @@ TEST(recommend_rules, costly_rules_pause_the_flow_and_give_the_same_answer)
     shop.world.work_slices = 0;
     EXPECT_STRING(shop_ask(&shop), "15 0 12 2 3 4 5 6 7 8");
     EXPECT_EQ(shop.world.work_slices, 0);
+    shop_close(&shop);
+}
+
+/* --- Restrictions without a leader ----------------------------------------------------------- */
+
+struct shopper {
+    struct customer_attribute age;
+    struct facts facts;
+};
+
+/* They never want place 1, prefer place 9 and have dismissed place 2. Minors get no place 0, and place 8
+ * is pinned for everybody whose age is known. */
+static void shop_restrict(struct shop *shop, struct shopper *shopper, int64_t age)
+{
+    struct world *world = &shop->world;
+    struct buffer row = {0}, attachment = {0};
+    char never[32], prefer[32];
+    (void)snprintf(never, sizeof never, "sku_id = %s", id_at(shop, 1));
+    (void)snprintf(prefer, sizeof prefer, "sku_id = %s", id_at(shop, 9));
+    const struct persona persona = {
+        .preference_count = 2,
+        .preferences = {
+            {slice_from_string("a"), PERSONA_NEVER, slice_from_string(never)},
+            {slice_from_string("b"), PERSONA_PREFER, slice_from_string(prefer)}}};
+    persona_encode(&row, &persona);
+    encode_bytes(&attachment, buffer_slice(&row));
+    world_actor(world, world_person_of(world, false), &shop->plan);
+    world->context = (struct customer_context){
+        .known = true,
+        .dismissed = &world->hashes[shop->order[2]],
+        .dismissed_count = 1,
+        .persona = arena_slice(&world->arena, buffer_slice(&attachment))};
+    buffer_close(&row);
+    buffer_close(&attachment);
+    *shopper = (struct shopper){
+        .age = {.name = slice_from_string("age"),
+                .kind = CUSTOMER_ATTRIBUTE_NUMBER,
+                .number = age},
+        .facts = {.profile = {.attributes = &shopper->age, .attribute_count = 1},
+                  .activity.stage = ACTIVITY_INACTIVE}};
+    world->facts = &shopper->facts;
+    shop->plan.count = 4;
+    shop_rules(shop,
+               "{'name': 'x', 'exclude': true, 'when': 'customer.attributes.age < 18', "
+               "'items': 'sku_id = %s'},"
+               "{'name': 'tv', 'exclude': true, 'when': 'context.device = tv', 'items': "
+               "'sku_id = %s'},"
+               "{'name': 'p', 'pin': 1, 'when': 'customer.attributes.age > 0', 'items': "
+               "'sku_id = %s'}",
+               id_at(shop, 0), id_at(shop, 3), id_at(shop, 8));
+}
+
+TEST(recommend_rules, without_a_leader_restrictions_hold_and_nothing_else_is_personal)
+{
+    struct shop shop;
+    struct shopper shopper;
+    shop_open(&shop, 1);
+    shop_restrict(&shop, &shopper, 16);
+    EXPECT(strncmp(shop_ask(&shop), "8 3 4 ", 6) == 0);
+    shop.world.customers[0] = LEADERLESS;
+    EXPECT_STRING(shop_ask(&shop), "3 4 5 6");
+    EXPECT_EQ(shop.flow.answer.personal, RECOMMEND_PERSONAL_LATE);
+    EXPECT(!shop.flow.targeting.visit.shopper_known); /* it decides the prices */
+    EXPECT(coverage_fraction(&shop.flow.coverage) < 1);
+    shop.plan.profile_id = slice_from_string("mia");
+    EXPECT_STRING(shop_ask(&shop), "3 4 5 6");
+    shopper.age.number = 30;
+    EXPECT_STRING(shop_ask(&shop), "0 3 4 5");
+    shop.world.context.personalization_withdrawn = shopper.facts.withdrawn = true;
+    EXPECT_STRING(shop_ask(&shop), "0 1 2 3");
+    shop_close(&shop);
+}
+
+TEST(recommend_rules, without_a_leader_restricted_given_items_are_last)
+{
+    struct shop shop;
+    struct shopper shopper;
+    shop_open(&shop, 1);
+    const uint64_t given[] = {
+        shop.world.hashes[shop.order[0]], shop.world.hashes[shop.order[1]],
+        shop.world.hashes[shop.order[5]], shop.world.hashes[shop.order[9]]};
+    shop_restrict(&shop, &shopper, 16);
+    shop.plan.given = given;
+    shop.plan.given_count = 4;
+    shop.world.customers[0] = LEADERLESS;
+    EXPECT(strncmp(shop_ask(&shop), "5 9 ", 4) == 0);
+    EXPECT_EQ(shop.flow.answer.items[1].favours, 0);
+    shop_close(&shop);
+}
+
+TEST(recommend_rules, without_any_replica_personal_exclusions_apply_to_everybody)
+{
+    struct shop shop;
+    struct shopper shopper;
+    shop_open(&shop, 3);
+    shop_restrict(&shop, &shopper, 30);
+    shop.plan.count = 20;
+    EXPECT(shop_ask(&shop)[0] == '8' &&
+           flow_shows(&shop.flow, shop.world.hashes[shop.order[0]]));
+    shop.world.customers[context_shard(&shop.plan, shop.plan.actor)] = DEAD;
+    shop.plan.count = 50;
+    (void)shop_ask(&shop);
+    EXPECT(!flow_shows(&shop.flow, shop.world.hashes[shop.order[0]]));
+    EXPECT(flow_shows(&shop.flow, shop.world.hashes[shop.order[3]]));
+    EXPECT_EQ(shop.flow.answer.personal, RECOMMEND_PERSONAL_LATE);
     shop_close(&shop);
 }

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/pipeline/fallback.h"
+
+#include "shard/insight/facts.h"
+
+static struct recommend_ask *fallback_ask(struct stage_env *env)
+{
+    struct recommend_ask *ask = stage_ask(env, RECOMMEND_CONTEXT, SHARD_MAP_CUSTOMER,
+                                          context_shard(env->plan, env->plan->actor));
+    ask->stale = true;
+    return ask;
+}
+
+static enum status fallback_start(void *stage, struct stage_env *env)
+{
+    struct stage_fallback *self = stage;
+    const struct recommend_plan *plan = env->plan;
+    const struct customer_context *customer = self->context->customer;
+    uint32_t facts = self->context->facts == NULL ? context_facts_wanted(plan) : 0;
+    if (!plan->has_actor || plan->no_personalization ||
+        (customer != NULL && (facts == 0 || customer->personalization_withdrawn))) {
+        return STATUS_OK;
+    }
+    TRY(stage_round_open(env, 2));
+    if (customer == NULL) {
+        struct recommend_ask *ask = fallback_ask(env);
+        self->profile = context_actor(plan);
+        ask->member = plan->profile_id.size > 0 ? &self->profile : NULL;
+    }
+    if (facts != 0) {
+        struct recommend_ask *ask = fallback_ask(env);
+        ask->facts_wants = facts | FACTS_LINKED;
+        ask->facts_now_ms = env->wall_ms;
+    }
+    return STATUS_OK;
+}
+
+static enum status fallback_reply(void *stage, struct stage_env *env,
+                                  const struct recommend_ask *ask,
+                                  const struct recommend_reply *reply,
+                                  struct coverage_range *effect)
+{
+    struct stage_fallback *self = stage;
+    (void)env;
+    effect->outcome = COVERAGE_NONE; /* `history` reports the gap either way */
+    if (reply->status == STATUS_OK && ask->facts_wants != 0) {
+        self->facts = reply->facts;
+    } else if (reply->status == STATUS_OK) {
+        self->customer = reply->context;
+    }
+    return STATUS_OK;
+}
+
+const struct stage_ops stage_fallback_ops = {.start = fallback_start,
+                                             .reply = fallback_reply};
