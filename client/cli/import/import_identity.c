@@ -56,7 +56,7 @@ static uint64_t identity_of_gtin(const char *gtin)
 static uint64_t identity_key(const struct souk_import_row *row)
 {
     const struct souk_event *event = &row->record.event;
-    switch (row->kind) {
+    switch ((int)row->kind) {
     case SOUK_IMPORT_LOCATION:
         return identity_text(0, row->record.location.location_id);
     case SOUK_IMPORT_PRODUCT:
@@ -79,10 +79,9 @@ static uint64_t identity_key(const struct souk_import_row *row)
         return event->event_id != NULL
                    ? identity_of_actor(identity_text(0, event->event_id), event)
                    : 0;
-    case SOUK_IMPORT_IDENTIFIER:
-        break;
+    default:
+        return 0;
     }
-    return 0;
 }
 
 /* Both kinds begin with record.event. */

@@ -49,13 +49,13 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         MUST("allotted", NULL), MAY("taken"), MAY("sold")}},
     {.kind = "customers", .attributes = true, .fields = {
         MUST("customer_id", "user_id|id|email"), MAY("personalization_consent"), MAY("evidence_consent"),
-        MAY("marketing_consent"), MAY("attributes")}},
+        MAY("marketing_consent"), MAY("attributes"), MAY("souk_persona")}},
     {.kind = "events", .fields = {
         MUST("kind", "event_type|event|event_name|action|type"), MUST("sku_id", SCHEMA_SKU "|product_id"),
         {"customer_id", SCHEMA_EITHER, "user_id|customer|email"}, {"visitor_id", SCHEMA_EITHER, "anonymous_id|visitor"},
         MAY("event_id"), ALSO("session_id", "session|user_session|order_id|order_number"), ALSO("quantity", "qty"),
         ALSO("price", "unit_price"), MAY("currency"), ALSO("time", SCHEMA_TIME), MAY("detail"),
-        ALSO("location_id", "store_id"), MAY("answer_id")}},
+        ALSO("location_id", "store_id"), MAY("answer_id"), MAY("profile_id"), MAY("hold_id")}},
 };
 /* clang-format on */
 
@@ -82,7 +82,8 @@ static bool import_writes(struct row *row, const char *field)
     static const char *const kept[] = {"name", "state", "type", "stock_tracking"};
     static const char *const never[] = {
         "currency",         "cost_currency",     "personalization_consent",
-        "evidence_consent", "marketing_consent", "deleted"};
+        "evidence_consent", "marketing_consent", "deleted",
+        "souk_persona"};
     for (size_t i = 0; i < sizeof never / sizeof never[0]; i++) {
         if (strcmp(field, never[i]) == 0) {
             return false;
@@ -479,6 +480,7 @@ static bool import_event_row(struct import_rules *rules, struct row *row,
         "click|select_item",
         "dismiss|dislike",
         "store_visit",
+        "cancel",
         NULL};
     struct souk_event *event = &out->record.event;
     const char *answer_id = NULL;
