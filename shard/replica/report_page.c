@@ -28,6 +28,7 @@ CODEC_FRAMED(message, report_page_request, ReportPageRequest, struct report_quer
     (NUMBERS, tags, tags, tag_count, ATTRIBUTION_PLACEMENTS_MAX)
     (NUMBER, first) (NUMBER, start_ms) (NUMBER, end_ms) (NUMBER, window_ms) (BYTES, currency)
     (NUMBER, by_placement) (NUMBER, items) (NUMBER, facts_wants) (NUMBER, facts_ms)
+    (BYTES, facts_calendar)
     (NUMBER, salt) (NUMBER, holdout_percent) (NUMBERS, weights, weights, variant_count, ASSIGNMENT_VARIANTS_MAX)
     (NUMBER, exposure_tag) (NUMBERS, cohort_starts, cohort_starts, cohort_count, COHORT_PERIODS_MAX))
 /* clang-format on */
@@ -292,6 +293,7 @@ static enum status scan_copy(const struct customer_shard *shard, struct scan *sc
     struct facts_query query = {.customer = actors[0],
                                 .now_ms = scan->request.facts_ms,
                                 .wants = scan->request.facts_wants,
+                                .calendar = scan->request.facts_calendar,
                                 .as_of = true};
     scan->parts = arena_alloc(&scan->histories, count * sizeof *scan->parts);
     scan->copies = arena_zalloc(&scan->histories, count * sizeof *scan->copies);
@@ -396,6 +398,7 @@ enum status report_page_serve(const struct customer_shard *shard, struct slice r
     TRY(assignment_of(&query, &assignment));
     struct scan *scan = read_job_new(sizeof *scan, &callbacks, result);
     scan->request = query;
+    scan->request.facts_calendar = arena_slice(&scan->job.arena, query.facts_calendar);
     scan->assignment = assignment;
     souk__internal__v1__report_page_response__init(&scan->response);
     arena_init_scratch(&scan->histories, &scan->job.arena, NULL, 0);

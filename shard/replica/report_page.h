@@ -30,6 +30,7 @@ struct report_query {
     bool items;
     uint32_t facts_wants; /* as of facts_ms; 0: none */
     int64_t facts_ms;
+    struct slice facts_calendar;
     /* The experiment's struct assignment; no variants: there is none. */
     uint64_t salt;
     uint32_t holdout_percent;

@@ -167,6 +167,8 @@ def days_are_local():
     configure({"time_zone": "Etc/GMT-9", "segments": [{"name": "s", "when": when}],
                "promotions": [{"name": "gift", "percent": "50", "segments": ["s"]}]})
     assert OTHER.GetSegments(customer_id="tokyo").segments == ["s"]
+    report = OTHER.GetReport(by_segment=True)
+    assert [(row.segment, row.customers) for row in report.rows if row.segment == "s"] == [("s", 1)], report
     assert "gift" in str(OTHER.QuotePrices(customer_id="tokyo", lines=[{"sku_id": "TEA", "quantity": 1}]))
 
 

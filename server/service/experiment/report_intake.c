@@ -189,5 +189,6 @@ enum status report_intake(struct report_call *call, struct problem *problem)
     }
     query->facts_wants =
         request->by_segment ? FACTS_PROFILE | segments_wants(call->document) : 0;
+    query->facts_calendar = merchandising_calendar(call->document);
     return intake_period(call, problem);
 }
