@@ -151,8 +151,8 @@ static inline struct hash128 persona_profile_actor(struct hash128 actor,
 static inline struct hash128 persona_copy_actor(struct hash128 owner,
                                                 struct hash128 linked)
 {
-    return (struct hash128){owner.high,
-                            owner.low ^ hash_mix(linked.high ^ hash_mix(linked.low))};
+    return (struct hash128){
+        owner.high, owner.low ^ (hash_mix(linked.high + hash_mix(linked.low)) | 1)};
 }
 
 static inline uint64_t persona_variant_key(const struct persona *persona,
