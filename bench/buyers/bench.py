@@ -13,6 +13,7 @@ import random
 import sys
 import time
 import uuid
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from lib import Case, Peer, Sample, Unavailable

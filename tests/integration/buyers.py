@@ -130,6 +130,22 @@ def a_timeline_has_the_whole_person_until_the_erasure(cluster):
     apply(cluster)
 
 
+def a_merged_account_brings_its_orders_and_discounts(cluster):
+    apply(cluster, promotions=[{"name": "ten", "percent": "10"}])
+    for who in "fay-old", "fay":
+        order(cluster, ["S0"], quote(cluster, ["S0"], customer_id=who).quote_token, customer_id=who)
+    order(cluster, ["S1"], visitor_id="fay-phone")
+    cluster.LinkIdentity(customer_id="fay-old", visitor_id="fay-phone")
+    order(cluster, ["S2"], customer_id="fay-old", profile_id="kid")
+    cluster.MergeCustomers(customer_id="fay", merged_customer_id="fay-old")
+    entries = timeline(cluster, 2, customer_id="fay")
+    assert kinds(entries) == [("order", "kid"), ("order", "fay-phone"), *[("order", ""), ("discount", "")] * 2], entries
+    assert [each.merged_customer_id for each in entries[2:]] == ["", "", "fay-old", "fay-old"]
+    assert [entries[3].discount.customer_id, entries[5].discount.customer_id] == ["fay", "fay-old"]
+    assert len(cluster.ListOrders(customer_id="fay").orders) == 4 and spend(cluster, customer_id="fay") == 38
+    apply(cluster)
+
+
 def a_timeline_pages_through_many_links_and_a_long_history(cluster):
     dora, answers = {"customer_id": "dora"}, []
     for number in range(LINKS):
@@ -187,18 +203,22 @@ def checkout_works_while_the_buyers_shard_is_down(first, second, third):
     lead_all(first, 1)
     for shard in first.GetCluster().shards:
         if shard.table == CUSTOMER_TABLE:
-            until(lambda shard=shard: not refusal(first.TransferLeader, shard_id=shard.shard_id, node_id=3))
             for node_id in 1, 2:
                 first.RemoveReplica(shard_id=shard.shard_id, node_id=node_id)
-    eve = {"customer_id": "eve"}
+    until(lambda: all([each.node_id for each in shard.replicas] == [3] and shard.leader_node_id == 3
+                      for shard in first.GetCluster().shards if shard.table == CUSTOMER_TABLE))
+    eve, waits = {"customer_id": "eve"}, []
     with frozen(third):
-        assert refusal(first.GetInsights, timeout=1, **eve) not in (None, "NOT_FOUND")
         for node in first, second, first:
             held = node.CreateHold(lines=lines(SKUS[:3]), buyer=eve, timeout=5).hold.hold_id
-            key = once()
-            node.CommitHold(hold_id=held, timeout=5, **key)
-            node.CommitHold(hold_id=held, timeout=5, **key)
-        first.CancelHold(hold_id=held, timeout=5)
+            key, start = once(), time.monotonic()
+            for _ in range(2):
+                assert not node.CommitHold(hold_id=held, timeout=60, **key).pending_shards
+            waits.append(time.monotonic() - start)
+        first.CancelHold(hold_id=held)
+        assert refusal(first.GetInsights, timeout=3, **eve) not in (None, "NOT_FOUND")
+    print("# commits took", *(f"{each:.2f}" for each in waits), "s")
+    assert 0.5 < waits[0] < 20, "the first commit waits for the shard, but not until its deadline"
     until(lambda: spend(Cluster([first]), **eve) == 60)
     assert len(first.ListOrders(**eve).orders) == 3
 
@@ -212,6 +232,7 @@ def main():
     run(the_next_request_sees_a_purchase_and_each_correction, cluster)
     run(a_first_order_discount_and_a_limit_hold_for_one_order, cluster)
     run(a_timeline_has_the_whole_person_until_the_erasure, cluster)
+    run(a_merged_account_brings_its_orders_and_discounts, cluster)
     run(a_timeline_pages_through_many_links_and_a_long_history, cluster)
     run(every_order_is_one_purchase_across_splits_and_a_killed_leader, cluster)
 

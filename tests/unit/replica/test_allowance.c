@@ -20,7 +20,7 @@ TEST(allowance, the_smallest_node_counts_until_it_falls_silent)
     struct allowances all = {0};
     offer(&all, 1, 0, (struct shard_allowance){10, 500, 30, 0, 2000, true, {0}});
     offer(&all, 2, 1000,
-          (struct shard_allowance){100, 200, 300, 1000, 1000, false, {5, 6, 7}});
+          (struct shard_allowance){100, 200, 300, 1000, 1000, false, {5, 6, 7, 0}});
     struct shard_allowance least = allowances_least(&all, 1000, 7);
     EXPECT(least.evidence_bytes == 10 && least.request_bytes == 200 && least.full);
     EXPECT(least.event_retention_ms == 0 && least.ledger_retention_ms == 2000);
@@ -85,6 +85,6 @@ TEST(allowance, the_trim_commands_are_the_golden_ones)
                                      65, 8,    0, 0,  0,  0, 0,  0, 0};
     expect_golden_trim((struct customer_trim){1, 2, 3, .purge_before_ms = 4},
                        slice_of(times, sizeof times));
-    expect_golden_trim((struct customer_trim){.limits = {5, 6, 7}, .sweep_to = 8},
+    expect_golden_trim((struct customer_trim){.limits = {5, 6, 7, 0}, .sweep_to = 8},
                        slice_of(limits, sizeof limits));
 }
