@@ -6,6 +6,7 @@
  */
 #include "shard/base/encode.h"
 #include "shard/base/metric.h"
+#include "shard/customer/erased.h"
 #include "shard/customer/row.h"
 #include "shard/recommend/search.h"
 #include "tests/lib/shard_world.h"
@@ -14,7 +15,6 @@
 enum {
     GONE = 1000, /* customers from here are erased */
     ITEMS = 9,
-    DAY_MS = 24 * 60 * 60 * 1000,
 };
 
 static const char *const items[ITEMS] = {"A", "B", "C", "D", "E", "F", "G", "H", "ONLY"};
@@ -189,7 +189,7 @@ static void tell_degrees(struct shard_world *world, struct buffer *out)
     }
 }
 
-/* The customer table but for remembered requests. */
+/* The customer table but for remembered requests and the markers of erasures. */
 static void tell_rows(struct shard_world *world, struct buffer *out)
 {
     struct buffer start, end;
@@ -203,7 +203,7 @@ static void tell_rows(struct shard_world *world, struct buffer *out)
     for (; cursor->valid; store_cursor_next(cursor)) {
         struct key_state key;
         EXPECT(key_parse_state(cursor->key, &key));
-        if (key.kind != ROW_REQUEST) {
+        if (key.kind != ROW_REQUEST && key.kind != ROW_ERASED) {
             encode_bytes(out, cursor->key);
             encode_bytes(out, cursor->value);
         }
@@ -276,8 +276,8 @@ static void pair_run(uint64_t seed)
     pair_expect_equal(&pair);
     pair_restart(&pair);
     pair_expect_equal(&pair);
-    world_pass_ms(&pair.with, DAY_MS + 1000);
-    world_pass_ms(&pair.without, DAY_MS + 1000);
+    world_pass_ms(&pair.with, ERASED_KEEP_MS + 1000);
+    world_pass_ms(&pair.without, ERASED_KEEP_MS + 1000);
     apply(&pair.with, &tick, NULL);
     apply(&pair.without, &tick, NULL);
     EXPECT(world_digest(&pair.with, WORLD_CUSTOMER_SHARD) ==
@@ -300,7 +300,8 @@ TEST(erase, takes_nothing_from_the_count_of_events_ever_stored)
     state(&world, false);
     int64_t before = metric_value(METRIC_EVENTS_STORED);
     for (unsigned i = 0; i < 3; i++) {
-        struct customer_event event = world_event(items[i], GONE, "A", 0);
+        world_pass_ms(&world, 1000); /* what occurred before an erasure is dropped */
+        struct customer_event event = world_event(items[i], GONE, "A", world.now.wall_ms);
         struct customer_command record = {.kind = CUSTOMER_RECORD,
                                           .record = {.events = &event, .event_count = 1}};
         struct customer_command erase = {
