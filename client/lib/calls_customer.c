@@ -11,25 +11,49 @@ bool souk_customer_marketing_granted(const struct souk_customer *customer)
            *(const uint8_t *)(customer->attributes + customer->attribute_count) != 0;
 }
 
-/* The answer ids follow the events, whose struct cannot grow. */
+/* These follow the events, whose struct cannot grow. */
+struct event_ids {
+    const char *answer_id;
+    const char *profile_id;
+    const char *hold_id;
+};
+
 static const struct souk_event *events_back(Souk__V1__Event *const *in, size_t count,
                                             struct arena *arena)
 {
     struct souk_event *events =
-        arena_zalloc(arena, count * (sizeof *events + sizeof(char *)));
-    const char **answer_ids = (void *)(events + count);
+        arena_zalloc(arena, count * (sizeof *events + sizeof(struct event_ids)));
+    struct event_ids *ids = (void *)(events + count);
     for (size_t i = 0; i < count; i++) {
         (void)event_decode(in[i], &events[i], arena);
-        answer_ids[i] = in[i]->answer_id;
+        ids[i] = (struct event_ids){in[i]->answer_id, in[i]->profile_id, in[i]->hold_id};
     }
     return events;
+}
+
+static struct event_ids event_ids_at(const struct souk_event_list_reply *reply,
+                                     size_t index)
+{
+    const struct event_ids *ids = (const void *)(reply->events + reply->event_count);
+    return index < reply->event_count ? ids[index] : (struct event_ids){"", "", ""};
 }
 
 const char *souk_event_list_answer_id(const struct souk_event_list_reply *reply,
                                       size_t index)
 {
-    const char *const *answer_ids = (const void *)(reply->events + reply->event_count);
-    return index < reply->event_count ? answer_ids[index] : "";
+    return event_ids_at(reply, index).answer_id;
+}
+
+const char *souk_event_list_profile_id(const struct souk_event_list_reply *reply,
+                                       size_t index)
+{
+    return event_ids_at(reply, index).profile_id;
+}
+
+const char *souk_event_list_hold_id(const struct souk_event_list_reply *reply,
+                                    size_t index)
+{
+    return event_ids_at(reply, index).hold_id;
 }
 
 static enum status
@@ -60,6 +84,12 @@ CALL(customer_list, customer, ListCustomers, list_customers,
     souk_customer_list_reply,
     (EACH, customers, customers, customer_count, customer) (TEXT, next_page_token) STAMP_ROW);
 
+CALL(customer_list_personas, customer, ListCustomers, list_customers,
+    souk_customer_list_request, PAGE_ROWS (VALUE, with_personas, true),
+    souk_customer_list_personas_reply,
+    (EACH, customers, customers, customer_count, customer) (TEXT, next_page_token) STAMP_ROW
+    (EACH, persona_records, records, record_count, persona_record));
+
 API_DECODER(erasure_confirmation, ErasureConfirmation, souk_erasure_confirmation,
     (NUMBER, node_id) (NUMBER, log_index))
 
@@ -84,9 +114,15 @@ KEYED_CALL(event_record_attributed, event, RecordEvents, record_events,
     (EACH, events, record.events, record.event_count, keyed_event) (CUSTOM, attribution),
     souk_event_record_reply, RECORDED_ROWS);
 
+#define EVENT_PAGE_ROWS \
+    (VALUE, events, events_back(in->events, in->n_events, arena)) (NUMBER, n_events, event_count) \
+    (TEXT, next_page_token) STAMPS_ROW
+
 CALL(event_list, event, ListEvents, list_events,
     souk_event_list_request, PAGE_ROWS,
-    souk_event_list_reply,
-    (VALUE, events, events_back(in->events, in->n_events, arena)) (NUMBER, n_events, event_count)
-    (TEXT, next_page_token) STAMPS_ROW);
+    souk_event_list_reply, EVENT_PAGE_ROWS);
+
+CALL(event_list_identified, event, ListEvents, list_events,
+    souk_event_list_request, PAGE_ROWS (VALUE, identify, true),
+    souk_event_list_reply, EVENT_PAGE_ROWS);
 /* clang-format on */

@@ -35,6 +35,18 @@ API(event, Event, souk_event,
     (TEXT, event_id) ACTOR_ROWS (ENUM, kind) (TEXT, sku_id) (TEXT, session_id) (NUMBER, quantity)
     (MONEY, price) (TIME, occurred_time) (TEXT, detail) (TEXT, location_id))
 
+API(preference, Preference, souk_persona_record, (TEXT, name, preference_name) (ENUM, effect) (TEXT, filter))
+
+API(persona_record, PersonaRecord, souk_persona_record,
+    (TEXT, customer_id) (TEXT, profile_id) (TEXT, visitor_id) (TEXT, merged_customer_id)
+    (ENCODED, IF, in->effect != SOUK_PREFERENCE_UNSPECIFIED || convert_text(in->preference_name)[0] != '\0',
+        FLAT, preference, preference)
+    (DECODED, FLAT, preference, preference)
+    (CHOICE, in->set_personalization, NUMBER, personalization_withdrawn)
+    (CHOICE, in->set_evidence, NUMBER, evidence_withdrawn)
+    (DECODED, VALUE, set_personalization, in->_personalization_withdrawn_case != 0)
+    (DECODED, VALUE, set_evidence, in->_evidence_withdrawn_case != 0))
+
 API_DECODER(event_failure, EventFailure, souk_event_failure, (NUMBER, index) STATUS_ROW)
 
 #define RECORDED_ROWS \

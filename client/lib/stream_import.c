@@ -164,7 +164,8 @@ API_ENCODER(import_allotment, ImportAllotment, souk_import_allotment,
     (TEXT, sku_id) (TEXT, location_id) (MESSAGE, allotment, allotment, stock_allotment))
 /* clang-format on */
 
-_Static_assert(sizeof(struct souk_import_attributed_event) <= sizeof(struct souk_sku),
+_Static_assert(sizeof(struct souk_import_full_event) <= sizeof(struct souk_sku) &&
+                   sizeof(struct souk_persona_record) <= sizeof(struct souk_sku),
                "souk_import_row keeps its size");
 
 static Souk__V1__Customer *import_customer(struct arena *arena,
@@ -231,6 +232,16 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
         out->record_case = SOUK__V1__IMPORT_ROW__RECORD_EVENT;
         out->event = event_message(arena, &row->record.attributed_event.event);
         out->event->answer_id = convert_text(row->record.attributed_event.answer_id);
+        break;
+    case SOUK_IMPORT_FULL_EVENT:
+        out->record_case = SOUK__V1__IMPORT_ROW__RECORD_EVENT;
+        out->event = event_message(arena, &row->record.full_event.event);
+        out->event->answer_id = convert_text(row->record.full_event.answer_id);
+        out->event->profile_id = convert_text(row->record.full_event.profile_id);
+        out->event->hold_id = convert_text(row->record.full_event.hold_id);
+        break;
+    case SOUK_IMPORT_PERSONA:
+        out->persona = persona_record_message(arena, &row->record.persona);
         break;
     case SOUK_IMPORT_EVENT:
     default:

@@ -454,9 +454,30 @@ static void upsert_decide(struct customer_shard *shard,
     }
 }
 
-static void upsert_import(struct customer_shard *shard,
-                          const struct customer_command *command, struct arena *arena,
-                          struct customer_outcome *out)
+/* A preference without a name stands for its sub-profile alone. A row above a limit is INVALID, because
+ * QUANTITY_LIMIT would end the import. */
+static void persona_import(struct customer_shard *shard,
+                           const struct persona_command *command,
+                           struct customer_outcome *out)
+{
+    if (command->op == PERSONA_PREFERENCE_SET && command->name.size == 0) {
+        out->status = persona_event_check(
+            shard,
+            &(const struct customer_event){
+                .customer = persona_profile_actor(command->actor, command->profile_id),
+                .profile_id = command->profile_id});
+        if (out->status == STATUS_OK) {
+            persona_profile_add(shard, command->actor, command->profile_id);
+        }
+    } else {
+        persona_apply(shard, command, out);
+    }
+    out->status = out->status == STATUS_QUANTITY_LIMIT ? STATUS_INVALID : out->status;
+}
+
+static void command_import(struct customer_shard *shard,
+                           const struct customer_command *command, struct arena *arena,
+                           struct customer_outcome *out)
 {
     const struct customer_identity *identity = &command->identity;
     const struct import_line line =
@@ -474,7 +495,11 @@ static void upsert_import(struct customer_shard *shard,
     case IMPORT_APPLY:
         break;
     }
-    upsert_decide(shard, &command->upsert, arena, out);
+    if (command->kind == CUSTOMER_UPSERT) {
+        upsert_decide(shard, &command->upsert, arena, out);
+    } else {
+        persona_import(shard, &command->persona, out);
+    }
     if (!import_lanes_settle(&shard->lanes, &line, out->status == STATUS_OK)) {
         out->status = STATUS_QUANTITY_LIMIT;
     }
@@ -611,7 +636,7 @@ void customer_apply(struct customer_shard *shard, const struct customer_command 
         return;
     case CUSTOMER_UPSERT:
         if (command->identity.kind == CUSTOMER_IDENTITY_IMPORT) {
-            upsert_import(shard, command, arena, out);
+            command_import(shard, command, arena, out);
             return;
         }
         break;
@@ -628,6 +653,11 @@ void customer_apply(struct customer_shard *shard, const struct customer_command 
     case CUSTOMER_PERSONA:
         if (shard->feature_level < FEATURE_LEVEL_2) {
             out->status = STATUS_INVALID;
+            return;
+        }
+        if (command->identity.kind == CUSTOMER_IDENTITY_IMPORT &&
+            shard->feature_level >= FEATURE_LEVEL_3) {
+            command_import(shard, command, arena, out);
             return;
         }
         if (persona_op_is_message(command->persona.op)) {

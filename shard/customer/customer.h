@@ -277,6 +277,7 @@ MUST_USE enum status customer_actors(const struct customer_shard *shard,
 struct customer_stored_profile {
     struct slice row; /* row_profile_decode; borrowed until the next entry */
     uint64_t event_count;
+    struct hash128 customer;
 };
 
 struct customer_profiles {

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Everybody's events and profiles, customer by customer, a page at a time. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "shard/base/encode.h"
 #include "shard/base/feature_level.h"
 #include "shard/customer/customer_private.h"
+#include "shard/customer/persona_records.h"
 #include "shard/storage/key.h"
 #include "shard/storage/store.h"
 
@@ -25,19 +27,21 @@ static bool customer_before(struct hash128 a, struct hash128 b)
     return a.low != b.low ? map_rank(a.low) < map_rank(b.low) : a.high < b.high;
 }
 
-/* The one behind `last`; NULL: there is none. */
-static const struct customer_row *customer_behind(const struct customer_shard *shard,
-                                                  struct hash128 last)
+/* The node after `last` in a map whose nodes have their actor at `offset`; NULL: there is none. */
+static const struct map_node *actor_after(const struct map *map, size_t offset,
+                                          struct hash128 last)
 {
     uint64_t rank = map_rank(last.low);
     do {
-        const struct customer_row *found = NULL;
-        for (const struct map_node *node = map_chain(&shard->customers, rank, &rank);
-             node != NULL; node = node->next) {
-            const struct customer_row *row = (const void *)node;
-            if (customer_before(last, row->id) &&
-                (found == NULL || customer_before(row->id, found->id))) {
-                found = row;
+        const struct map_node *found = NULL;
+        struct hash128 id, found_id = {0};
+        for (const struct map_node *node = map_chain(map, rank, &rank); node != NULL;
+             node = node->next) {
+            memcpy(&id, (const char *)node + offset, sizeof id);
+            if (customer_before(last, id) &&
+                (found == NULL || customer_before(id, found_id))) {
+                found = node;
+                found_id = id;
             }
         }
         if (found != NULL) {
@@ -47,25 +51,63 @@ static const struct customer_row *customer_behind(const struct customer_shard *s
     return NULL;
 }
 
-/* Older events of one customer than `place`, which moves on; its before is 0 behind the
- * last. */
-static enum status events_of(const struct customer_shard *shard, struct hash128 customer,
-                             uint32_t room, struct arena *arena,
-                             struct customer_place *place, struct customer_events *out)
+static const struct customer_row *customer_behind(const struct customer_shard *shard,
+                                                  struct hash128 last)
 {
-    struct customer_history history;
+    return (const void *)actor_after(&shard->customers, offsetof(struct customer_row, id),
+                                     last);
+}
+
+bool customer_next_persona(const struct customer_shard *shard, struct hash128 *actor)
+{
+    const struct persona_node *node = (const void *)actor_after(
+        &shard->personas.nodes, offsetof(struct persona_node, actor), *actor);
+    *actor = node != NULL ? node->actor : *actor;
+    return node != NULL;
+}
+
+/* One page of customer_events. */
+struct event_walk {
+    const struct customer_shard *shard;
+    bool identifies;
+    uint32_t room;
+    struct arena *arena;
+    struct customer_events *out;
+};
+
+static enum status walk_name(const struct event_walk *walk, struct hash128 actor,
+                             struct slice *out)
+{
+    struct actor_name name;
     struct customer_profile profile = {0};
-    const struct persona_node *node = persona_find(shard, customer);
-    if (node != NULL && node->is_copy) {
-        *place =
-            (struct customer_place){customer, 0}; /* its visitor's shard lists them */
+    if (walk->identifies) {
+        TRY(actor_name_of(walk->shard, actor, walk->arena, &name));
+        return actor_name_pack(&name, walk->arena, out);
+    }
+    enum status status = customer_get(walk->shard, actor, walk->arena, &profile);
+    *out = profile.customer_id;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* Older events of one customer than the page's `next`, which moves on; its before is 0 behind the
+ * last. */
+static enum status events_of(const struct event_walk *walk, struct hash128 customer)
+{
+    struct customer_events *out = walk->out;
+    struct customer_place *place = &out->next;
+    struct customer_history history;
+    struct slice name;
+    const struct persona_node *node = persona_find(walk->shard, customer);
+    if (walk->identifies ? !actor_is_listed(walk->shard, customer)
+                         : node != NULL && node->is_copy) {
+        *place = (struct customer_place){customer,
+                                         0}; /* the other end of its link lists them */
         return STATUS_OK;
     }
-    enum status status = customer_get(shard, customer, arena, &profile);
-    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-        return status;
-    }
-    status = customer_history(shard, customer, place->before, room, arena, &history);
+    TRY(walk_name(walk, customer, &name));
+    enum status status =
+        customer_history(walk->shard, customer, place->before,
+                         walk->room - out->event_count, walk->arena, &history);
     if (status == STATUS_NOT_FOUND) {
         history = (struct customer_history){0}; /* erased meanwhile */
     } else {
@@ -73,7 +115,7 @@ static enum status events_of(const struct customer_shard *shard, struct hash128 
     }
     for (uint32_t i = 0; i < history.event_count; i++) {
         out->events[out->event_count] = history.events[i];
-        out->customer_ids[out->event_count++] = profile.customer_id;
+        out->customer_ids[out->event_count++] = name;
     }
     *place = (struct customer_place){customer, history.next_before};
     return STATUS_OK;
@@ -184,9 +226,11 @@ enum status customer_actors(const struct customer_shard *shard, struct hash128 a
     return ids != NULL ? status : STATUS_TOO_LARGE;
 }
 
-static enum status events_by_key(const struct customer_shard *shard, uint32_t room,
-                                 struct arena *arena, struct customer_events *out)
+static enum status events_by_key(const struct event_walk *walk)
 {
+    const struct customer_shard *shard = walk->shard;
+    struct customer_events *out = walk->out;
+    const uint32_t room = walk->room;
     struct customer_place *place = &out->next;
     struct actor_span span = {.after = place->customer,
                               .through = {UINT64_MAX, UINT64_MAX},
@@ -200,7 +244,7 @@ static enum status events_by_key(const struct customer_shard *shard, uint32_t ro
     }
     place->before = place->customer.high < shard->options.range.first ? 0 : place->before;
     if (place->before > 0) {
-        TRY(events_of(shard, place->customer, room, arena, place, out));
+        TRY(events_of(walk, place->customer));
     }
     if (place->before > 0 || out->event_count == room) {
         return STATUS_OK;
@@ -208,8 +252,7 @@ static enum status events_by_key(const struct customer_shard *shard, uint32_t ro
     enum status status = actor_span_fill(shard, &span);
     for (; status == STATUS_OK && next < span.count && out->event_count < room; next++) {
         if (actor_compare(&span.ids[next], &place->customer) != 0) {
-            status = events_of(shard, span.ids[next], room - out->event_count, arena,
-                               place, out);
+            status = events_of(walk, span.ids[next]);
         }
     }
     if (next == span.count && place->before == 0) {
@@ -221,9 +264,11 @@ static enum status events_by_key(const struct customer_shard *shard, uint32_t ro
 }
 
 /* Level 1, where all actors are in memory and another version may serve the next page. */
-static enum status events_by_rank(const struct customer_shard *shard, uint32_t room,
-                                  struct arena *arena, struct customer_events *out)
+static enum status events_by_rank(const struct event_walk *walk)
 {
+    const struct customer_shard *shard = walk->shard;
+    struct customer_events *out = walk->out;
+    const uint32_t room = walk->room;
     const struct customer_row *row =
         out->next.before > 0 ? customer_find(shard, out->next.customer) : NULL;
     for (unsigned seen = 0; seen < READ_ALL_CUSTOMERS_MAX && out->event_count < room;
@@ -237,8 +282,7 @@ static enum status events_by_rank(const struct customer_shard *shard, uint32_t r
             return STATUS_OK;
         }
         if (row->event_count > 0) {
-            TRY(events_of(shard, row->id, room - out->event_count, arena, &out->next,
-                          out));
+            TRY(events_of(walk, row->id));
         } else {
             out->next = (struct customer_place){row->id, 0};
         }
@@ -251,9 +295,12 @@ enum status customer_events(const struct customer_shard *shard,
                             struct arena *arena, struct customer_events *out)
 {
     uint32_t room = count < CUSTOMER_HISTORY_MAX ? count : CUSTOMER_HISTORY_MAX;
+    const struct event_walk walk = {
+        shard, (from->before & CUSTOMER_PLACE_IDENTIFIES) != 0, room, arena, out};
+    *out = (struct customer_events){
+        .next = {from->customer, from->before & ~CUSTOMER_PLACE_IDENTIFIES}};
     bool begins =
-        from->customer.high == 0 && from->customer.low == 0 && from->before == 0;
-    *out = (struct customer_events){.next = *from};
+        from->customer.high == 0 && from->customer.low == 0 && out->next.before == 0;
     out->events = arena_alloc(arena, room * sizeof *out->events);
     out->customer_ids = arena_alloc(arena, room * sizeof *out->customer_ids);
     if (out->events == NULL || out->customer_ids == NULL) {
@@ -261,12 +308,11 @@ enum status customer_events(const struct customer_shard *shard,
     }
     if (begins ? shard->feature_level < FEATURE_LEVEL_2
                : (from->before & READ_ALL_BY_KEY) == 0) {
-        return customer_has_cold(shard) && !begins
-                   ? STATUS_BAD_TOKEN
-                   : events_by_rank(shard, room, arena, out);
+        return customer_has_cold(shard) && !begins ? STATUS_BAD_TOKEN
+                                                   : events_by_rank(&walk);
     }
     out->next.before &= ~READ_ALL_BY_KEY;
-    enum status status = events_by_key(shard, room, arena, out);
+    enum status status = events_by_key(&walk);
     out->next.before |= READ_ALL_BY_KEY;
     return status;
 }
@@ -293,7 +339,7 @@ enum status customer_profiles(const struct customer_shard *shard, struct hash128
         out->last = row->id;
         if (row->profile != NULL) {
             out->profiles[out->count++] = (struct customer_stored_profile){
-                slice_of(row->profile, row->profile_size), row->event_count};
+                slice_of(row->profile, row->profile_size), row->event_count, row->id};
             bytes += row->profile_size;
         }
     }

@@ -3,16 +3,21 @@
 #ifndef SOUK_SHARD_REPLICA_PROFILE_PAGE_H
 #define SOUK_SHARD_REPLICA_PROFILE_PAGE_H
 
+#include "proto/souk/v1/customer.pb-c.h"
 #include "shard/customer/customer.h"
 
 struct profile_page {
     struct customer_profile *profiles;
     uint32_t count;
     struct slice next; /* `after` of the next page; empty after the last page */
+    Souk__V1__PersonaRecord **records;
+    size_t record_count;
 };
 
+/* With `personas` (level 3), the profiles have their records, and pages of visitors' consent follow. */
 MUST_USE enum status profile_page_request(struct slice after, uint32_t count,
-                                          struct arena *arena, struct slice *out_request);
+                                          bool personas, struct arena *arena,
+                                          struct slice *out_request);
 /* On the loop that owns the shard. */
 MUST_USE enum status profile_page_serve(const struct customer_shard *shard,
                                         struct slice request, struct arena *arena,

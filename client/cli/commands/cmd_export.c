@@ -31,6 +31,7 @@ struct export_job {
     struct souk_movement_list_request movements; /* ledger: what is wanted */
     int64_t promised;                            /* units of levels that holds have */
     uint64_t anonymous;                          /* events whose actor has no profile */
+    bool below_level_3;
 };
 
 /* --- Pages ------------------------------------------------------------------------------ */
@@ -155,7 +156,23 @@ static bool export_allotments(struct export_job *job)
     return export_levels(job, true);
 }
 
-static bool export_customers(struct export_job *job)
+/* Whether the call failed for the feature level. The export then goes on without personas. */
+static bool export_steps_down(struct export_job *job)
+{
+    if (strcmp(job->cli->error.reason, "UPGRADE_PENDING") != 0) {
+        return false;
+    }
+    fprintf(
+        stderr,
+        "souk: warning: until souk cluster finalize ends the upgrade, an export has no "
+        "links, "
+        "sub-profiles or preferences, and in a copy their events have consent again\n");
+    souk_error_clear(&job->cli->error);
+    job->below_level_3 = true;
+    return true;
+}
+
+static bool export_profiles(struct export_job *job)
 {
     const struct souk_customer_list_request request = {.page_size = CLI_PAGE_ROWS,
                                                        .page_token = job->file.token};
@@ -171,20 +188,61 @@ static bool export_customers(struct export_job *job)
                         reply->next_page_token, reply);
 }
 
+static bool export_customers(struct export_job *job)
+{
+    const struct souk_customer_list_request request = {.page_size = CLI_PAGE_ROWS,
+                                                       .page_token = job->file.token};
+    struct souk_customer_list_personas_reply *reply = NULL;
+    size_t next = 0;
+    if (job->below_level_3 ||
+        souk_customer_list_personas(job->cli->client, &request, NULL, &reply,
+                                    &job->cli->error) != SOUK_OK) {
+        return (job->below_level_3 || export_steps_down(job)) && export_profiles(job);
+    }
+    for (size_t i = 0; i < reply->customer_count; i++) {
+        json_t *row = export_customer(&reply->customers[i]), *persona = json_array();
+        while (next < reply->record_count &&
+               strcmp(reply->records[next].customer_id,
+                      reply->customers[i].customer_id) == 0) {
+            json_array_append_new(persona, export_persona(&reply->records[next++]));
+        }
+        if (json_array_size(persona) > 0) {
+            json_object_set(row, "souk_persona", persona);
+        }
+        json_decref(persona);
+        export_put(job, row);
+    }
+    for (size_t i = next; i < reply->record_count; i++) {
+        export_put(job, json_pack("{s:s,s:[o]}", "customer_id", "", "souk_persona",
+                                  export_persona(&reply->records[i])));
+    }
+    return export_paged(job, reply->customer_count + reply->record_count - next,
+                        &reply->stamp, 1, reply->next_page_token, reply);
+}
+
 static bool export_events(struct export_job *job)
 {
     const struct souk_event_list_request request = {.page_size = CLI_PAGE_ROWS,
                                                     .page_token = job->file.token};
     struct souk_event_list_reply *reply = NULL;
-    if (souk_event_list(job->cli->client, &request, NULL, &reply, &job->cli->error) !=
-        SOUK_OK) {
+    if (!job->below_level_3 &&
+        souk_event_list_identified(job->cli->client, &request, NULL, &reply,
+                                   &job->cli->error) != SOUK_OK &&
+        !export_steps_down(job)) {
+        return false;
+    }
+    if (job->below_level_3 && souk_event_list(job->cli->client, &request, NULL, &reply,
+                                              &job->cli->error) != SOUK_OK) {
         return false;
     }
     for (size_t i = 0; i < reply->event_count; i++) {
         const char *visitor_id = reply->events[i].visitor_id;
-        job->anonymous += visitor_id != NULL && visitor_id[0] != '\0';
+        job->anonymous +=
+            visitor_id != NULL && strncmp(visitor_id, "anon:", strlen("anon:")) == 0;
         json_t *row = export_event(&reply->events[i]);
         output_text(row, "answer_id", souk_event_list_answer_id(reply, i));
+        output_text(row, "profile_id", souk_event_list_profile_id(reply, i));
+        output_text(row, "hold_id", souk_event_list_hold_id(reply, i));
         export_put(job, row);
     }
     return export_paged(job, reply->event_count, reply->stamps, reply->stamp_count,
@@ -264,12 +322,13 @@ static const struct export_kind export_kinds[] = {
      export_total_levels},
     {"customers",
      {"customer_id", "personalization_consent", "evidence_consent", "marketing_consent",
-      "attributes"},
+      "attributes", "souk_persona"},
      export_customers,
      NULL},
     {"events",
      {"time", "kind", "sku_id", "customer_id", "visitor_id", "session_id", "quantity",
-      "price", "currency", "detail", "location_id", "event_id", "answer_id"},
+      "price", "currency", "detail", "location_id", "event_id", "answer_id", "profile_id",
+      "hold_id"},
      export_events,
      export_total_events},
     {"ledger",
@@ -339,6 +398,9 @@ static json_t *export_what(const struct export_job *job)
     json_t *what = json_object();
     output_text(what, "kind", job->kind->name);
     output_text(what, "format", job->format == EXPORT_JSONL ? "jsonl" : "csv");
+    if (job->kind->page == export_customers || job->kind->page == export_events) {
+        output_number(what, "layout", 2); /* release 0.2 wrote fewer columns */
+    }
     for (size_t i = 0; i < sizeof filters / sizeof filters[0]; i++) {
         output_text(what, filters[i], cli_option(job->cli, filters[i]));
     }
@@ -404,7 +466,8 @@ static void export_say(const struct export_job *job)
             job->file.path[0] != '\0' ? " in " : "", job->file.path);
     if (job->anonymous > 0) {
         fprintf(stderr,
-                "souk: warning: %llu events belong to visitors, or to customers without "
+                "souk: warning: %llu events belong to visitors, or to customers "
+                "without "
                 "a profile. "
                 "Their ids are not stored, so the file names them anon:..., and after an "
                 "import these "

@@ -175,6 +175,36 @@ json_t *export_customer(const struct souk_customer *customer)
     return row;
 }
 
+static void export_persona_text(json_t *object, const char *key, const char *text)
+{
+    if (text != NULL && text[0] != '\0') {
+        output_text(object, key, text);
+    }
+}
+
+json_t *export_persona(const struct souk_persona_record *record)
+{
+    static const char *const effects[] = {"", "prefer", "only", "never"};
+    json_t *object = json_object();
+    export_persona_text(object, "visitor_id", record->visitor_id);
+    export_persona_text(object, "merged_customer_id", record->merged_customer_id);
+    export_persona_text(object, "profile_id", record->profile_id);
+    export_persona_text(object, "preference", record->preference_name);
+    export_persona_text(object, "effect",
+                        record->effect <= SOUK_PREFERENCE_NEVER ? effects[record->effect]
+                                                                : "?");
+    export_persona_text(object, "filter", record->filter);
+    if (record->set_personalization) {
+        json_object_set_new(object, "personalization_consent",
+                            json_boolean(!record->personalization_withdrawn));
+    }
+    if (record->set_evidence) {
+        json_object_set_new(object, "evidence_consent",
+                            json_boolean(!record->evidence_withdrawn));
+    }
+    return object;
+}
+
 json_t *export_event(const struct souk_event *event)
 {
     json_t *row = json_object();

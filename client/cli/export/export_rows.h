@@ -30,6 +30,8 @@ json_t *export_allotment(const struct souk_stock_level *level,
                          const struct souk_stock_allotment *allotment);
 json_t *export_level(const struct souk_stock_level *level);
 json_t *export_customer(const struct souk_customer *customer);
+/* An element of the column souk_persona, which leaves out the row's customer_id. */
+json_t *export_persona(const struct souk_persona_record *record);
 json_t *export_event(const struct souk_event *event);
 /* A row per level that it changed: `other` is the second one of a move between locations. */
 json_t *export_movement(const struct souk_movement *movement, bool other);

@@ -21,13 +21,14 @@ enum import_repeated {
     IMPORT_REPEATED_LAST,
 };
 
-/* Rows go to the server under one of three import ids. A shard remembers only the last line
+/* Rows go to the server under one of four import ids. A shard remembers only the last line
  * that it applied of each, so a row that release 0.1 rejected, or that a cluster rejected
  * before its upgrade was finalized, would look applied under the id of its neighbours. */
 enum import_lane {
     IMPORT_LANE_STRICT,
     IMPORT_LANE_TOLERATED,
     IMPORT_LANE_WIDE,
+    IMPORT_LANE_ORDERS, /* cancellations, and events with a hold_id */
     IMPORT_LANES,
 };
 

@@ -11,6 +11,7 @@
 
 #include "client/cli/import/import_identity.h"
 #include "client/cli/import/import_job.h"
+#include "client/cli/import/import_person.h"
 #include "client/cli/import/import_value.h"
 #include "client/cli/reader/reader_cli.h"
 #include "shard/base/feature_level.h"
@@ -30,6 +31,7 @@ enum import_phase {
     IMPORT_SURVEY,
     IMPORT_COUNT,
     IMPORT_SEND,
+    IMPORT_SEND_PERSONAS,
 };
 
 struct import {
@@ -45,6 +47,7 @@ struct import {
     bool reporting;        /* this pass counts skipped and rejected rows */
     bool vendor;           /* some row is in a shop system's format */
     uint64_t rows;
+    uint64_t personas;                    /* records in the column souk_persona */
     char refusal[ROW_MESSAGE_BYTES + 96]; /* of the whole file */
 };
 
@@ -71,6 +74,19 @@ static bool import_survey_row(struct import *import, const struct row *row,
     return true;
 }
 
+/* After settling. Returns the feature level that the event needs beyond its ids. */
+static uint32_t import_complete_event(struct souk_import_row *record,
+                                      enum import_lane *lane)
+{
+    const struct souk_import_full_event *full = &record->record.full_event;
+    record->kind = SOUK_IMPORT_FULL_EVENT;
+    if (full->hold_id != NULL || full->event.kind == SOUK_EVENT_CANCEL) {
+        *lane = IMPORT_LANE_ORDERS;
+        return FEATURE_LEVEL_3;
+    }
+    return full->profile_id != NULL ? FEATURE_LEVEL_2 : 0;
+}
+
 static bool import_send_row(struct import *import, struct row *row,
                             struct souk_import_row *record)
 {
@@ -79,6 +95,14 @@ static bool import_send_row(struct import *import, struct row *row,
                                 ? import_identity_settle(&import->identity, row, record)
                                 : IMPORT_LANE_STRICT;
     const char *reason = "INVALID";
+    if (record != NULL && import->rules.kind == IMPORT_EVENTS && !row->bad &&
+        import_complete_event(record, &lane) > import->rules.feature_level) {
+        reason = status_name(STATUS_UPGRADE_PENDING);
+        (void)row_bad(row, "row",
+                      "a hold_id, a profile_id or the kind cancel needs a finished "
+                      "upgrade; run souk cluster "
+                      "finalize, then import the rejected rows");
+    }
     if (lane == IMPORT_LANE_WIDE && !row->bad &&
         import->rules.feature_level < FEATURE_LEVEL_2) {
         reason = status_name(STATUS_UPGRADE_PENDING);
@@ -103,13 +127,52 @@ static bool import_send_row(struct import *import, struct row *row,
     return import_job_drop(job);
 }
 
+static bool import_send_personas(struct import *import, struct row *row,
+                                 const struct souk_persona_record *personas, size_t count)
+{
+    struct import_job *job = import->job;
+    if (count > 0 && import->rules.feature_level < FEATURE_LEVEL_3) {
+        (void)row_bad(row, "souk_persona",
+                      "needs a finished upgrade; run souk cluster finalize, then import "
+                      "the file again");
+        buffer_clear(&job->text);
+        table_write_row(row->source, &job->text);
+        rejects_add(&job->rejects, row->line, status_name(STATUS_UPGRADE_PENDING),
+                    row->message, (const char *)job->text.data);
+        return import_job_drop(job);
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct souk_import_row record = {
+            .line = row->line << job->line_shift | i,
+            .kind = SOUK_IMPORT_PERSONA,
+            .record.persona = import_persona_copy(&personas[i], &job->arena)};
+        if (!import_job_add(job, &record)) {
+            return false;
+        }
+    }
+    return import_job_drop(job);
+}
+
 static bool import_row(void *context, struct row *row)
 {
     struct import *import = context;
     struct souk_import_row converted, *record = NULL;
-    if (!row->bad && row->skip == NULL &&
-        import_record_convert(&import->rules, row, &converted)) {
+    const struct souk_persona_record *personas = NULL;
+    size_t count = 0;
+    bool good = !row->bad && row->skip == NULL &&
+                (import->rules.kind != IMPORT_CUSTOMERS ||
+                 import_personas(row, &personas, &count));
+    if (count > 0 && row_value(row, "customer_id") == NULL) {
+        row->skip = "a visitor's consent, counted among the personas";
+    } else if (good && import_record_convert(&import->rules, row, &converted) &&
+               (import->rules.kind != IMPORT_EVENTS ||
+                import_event_ids(row, &converted))) {
         record = &converted;
+    }
+    count = row->bad ? 0 : count;
+    import->personas += import->phase == IMPORT_SURVEY ? count : 0;
+    if (import->phase == IMPORT_SEND_PERSONAS) {
+        return import_send_personas(import, row, personas, count);
     }
     if (import->phase == IMPORT_SEND) {
         return import_send_row(import, row, record);
@@ -177,7 +240,7 @@ static enum command_exit import_survey(struct import *import)
         repeats_close(&import->identity.repeats);
         repeats_init(&import->identity.repeats,
                      stat(job->path, &file) == 0 ? (uint64_t)file.st_size : 0);
-        import->rows = import->lanes = 0;
+        import->personas = import->rows = import->lanes = 0;
         import->refusal[0] = '\0';
         result = import_pass(import, IMPORT_SURVEY);
     } while (result == COMMAND_OK && file_reader_learnt(import->reader) &&
@@ -215,6 +278,24 @@ static uint64_t import_variant(const struct import *import)
                : hash;
 }
 
+/* They follow the profiles, whose consent their links pass on. */
+static enum command_exit import_pass_personas(struct import *import)
+{
+    struct import_job *job = import->job;
+    import->lane = IMPORT_LANE_STRICT;
+    job->variant = import_variant(import);
+    job->derived = true;
+    job->line_shift = IMPORT_PERSONA_BITS;
+    if (!import_job_begin(job, "personas", import->personas)) {
+        return import_job_failed(job);
+    }
+    enum command_exit result = import_pass(import, IMPORT_SEND_PERSONAS);
+    if (result != COMMAND_OK) {
+        return result;
+    }
+    return import_job_end(job) ? import_job_report(job) : import_job_failed(job);
+}
+
 static enum command_exit import_send(struct import *import, const char *kind)
 {
     struct import_job *job = import->job;
@@ -239,7 +320,7 @@ static enum command_exit import_send(struct import *import, const char *kind)
         }
         import->reporting = false;
     }
-    return import_job_report(job);
+    return import->personas > 0 ? import_pass_personas(import) : import_job_report(job);
 }
 
 /* --- What the store says ---------------------------------------------------------------- */

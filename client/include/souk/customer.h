@@ -67,6 +67,40 @@ struct souk_customer_list_reply {
     struct souk_stamp stamp;
 };
 
+enum souk_preference_effect {
+    SOUK_PREFERENCE_UNSPECIFIED = 0,
+    SOUK_PREFERENCE_PREFER = 1,
+    SOUK_PREFERENCE_ONLY = 2,
+    SOUK_PREFERENCE_NEVER = 3,
+};
+
+/* One fact of a persona; souk.v1.PersonaRecord lists the forms. Unused texts are NULL or empty. */
+struct souk_persona_record {
+    const char *customer_id;
+    const char *profile_id;
+    const char *visitor_id;
+    const char *merged_customer_id;
+    const char *preference_name;
+    enum souk_preference_effect effect;
+    const char *filter;
+    bool set_personalization;
+    bool personalization_withdrawn;
+    bool set_evidence;
+    bool evidence_withdrawn;
+};
+
+/* A page of souk_customer_list with the personas of its customers, in their order, or with the
+ * consent of visitors; feature level 3. */
+struct souk_customer_list_personas_reply {
+    struct souk_answer answer;
+    const struct souk_customer *customers;
+    size_t customer_count;
+    const struct souk_persona_record *records;
+    size_t record_count;
+    const char *next_page_token; /* empty on the last page */
+    struct souk_stamp stamp;
+};
+
 /* Erases one customer or visitor, and what follows from their history; souk.v1 says what
  * is left and until when. OK for somebody nobody knows. */
 struct souk_customer_erase_request {
@@ -154,6 +188,8 @@ SOUK_API enum souk_code souk_customer_export(
 
 SOUK_CALL(customer_upsert, souk_customer_upsert_request, souk_customer_upsert_reply);
 SOUK_CALL(customer_get, souk_customer_get_request, souk_customer_get_reply);
+SOUK_CALL(customer_list_personas, souk_customer_list_request,
+          souk_customer_list_personas_reply);
 SOUK_CALL(customer_list, souk_customer_list_request, souk_customer_list_reply);
 SOUK_CALL(customer_erase, souk_customer_erase_request, souk_customer_erase_reply);
 

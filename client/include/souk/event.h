@@ -83,9 +83,16 @@ struct souk_event_list_reply {
 };
 
 SOUK_CALL(event_list, souk_event_list_request, souk_event_list_reply);
-/* The answer_id of reply->events[index], or "". It lives as long as the reply. */
+/* The same with the ids of linked visitors, sub-profiles and merged accounts; feature level 3. */
+SOUK_CALL(event_list_identified, souk_event_list_request, souk_event_list_reply);
+/* The answer_id, profile_id and hold_id of reply->events[index], or "". They live as long as the
+ * reply. */
 SOUK_API const char *souk_event_list_answer_id(const struct souk_event_list_reply *reply,
                                                size_t index);
+SOUK_API const char *souk_event_list_profile_id(const struct souk_event_list_reply *reply,
+                                                size_t index);
+SOUK_API const char *souk_event_list_hold_id(const struct souk_event_list_reply *reply,
+                                             size_t index);
 SOUK_CALL(event_record, souk_event_record_request, souk_event_record_reply);
 SOUK_CALL(event_record_attributed, souk_event_record_attributed_request,
           souk_event_record_reply);

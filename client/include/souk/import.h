@@ -28,9 +28,11 @@ enum souk_import_kind {
     SOUK_IMPORT_PRODUCT = 8,
     SOUK_IMPORT_ALLOTMENT = 9,
     SOUK_IMPORT_IDENTIFIER = 10,
+    SOUK_IMPORT_PERSONA = 11,      /* feature level 3 */
     SOUK_IMPORT_TRACKED_SKU = 103, /* record.sku, and its Sku.tracking; feature level 2 */
     SOUK_IMPORT_UNTRACKED_SKU = 104,
     SOUK_IMPORT_ATTRIBUTED_EVENT = 106, /* sent as ImportRow.event */
+    SOUK_IMPORT_FULL_EVENT = 206,       /* likewise */
 };
 
 /* Opening stock: writes on_hand of a level, and what else is set. */
@@ -64,6 +66,14 @@ struct souk_import_attributed_event {
     const char *answer_id;
 };
 
+/* An event with all that it can name. Each may be NULL, and a hold_id needs feature level 3. */
+struct souk_import_full_event {
+    struct souk_event event;
+    const char *answer_id;
+    const char *profile_id;
+    const char *hold_id;
+};
+
 /* The record of a SOUK_IMPORT_CUSTOMER row whose update_mask has "consent.marketing_granted". */
 struct souk_import_customer {
     struct souk_customer customer;
@@ -84,6 +94,8 @@ struct souk_import_row {
         struct souk_import_allotment allotment;
         struct souk_identifier identifier;
         struct souk_import_customer marketing;
+        struct souk_import_full_event full_event;
+        struct souk_persona_record persona;
     } record;
     const char *const
         *update_mask; /* SKU, product, location, customer; empty: all fields */

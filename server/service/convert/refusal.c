@@ -61,6 +61,7 @@ void refusal_names_of_row(const Souk__V1__ImportRow *row, struct refusal_names *
         return; /* nothing that it names has to be there */
     case SOUK__V1__IMPORT_ROW__RECORD_CUSTOMER:
     case SOUK__V1__IMPORT_ROW__RECORD_EVENT:
+    case SOUK__V1__IMPORT_ROW__RECORD_PERSONA:
     case SOUK__V1__IMPORT_ROW__RECORD__NOT_SET:
         return; /* not decided by an inventory */
     }

@@ -1,23 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/customer/event_list.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
 #include "shard/base/encode.h"
+#include "shard/customer/persona_records.h"
 
 enum {
     EVENT_LIST_PLACE_BYTES = 24, /* of a place in a shard, in the page's token */
-    EVENT_LIST_ANON_BYTES = sizeof "anon:" + 32,
 };
 
 static enum status event_list_ask(struct edge_list *list, const struct list_ask *ask,
                                   struct replica_query *out_query)
 {
     struct replica_customer_query *query = &out_query->customer;
-    (void)list;
+    bool identifies = list->listing.fingerprint != 0;
     out_query->kind = REPLICA_QUERY_EVENTS;
     query->count = ask->page_size;
     if (ask->page_token.size == EVENT_LIST_PLACE_BYTES) {
@@ -25,6 +22,7 @@ static enum status event_list_ask(struct edge_list *list, const struct list_ask 
         query->customer.low = load_be64(ask->page_token.data + 8);
         query->before = load_be64(ask->page_token.data + 16);
     }
+    query->before |= identifies ? CUSTOMER_PLACE_IDENTIFIES : 0;
     return STATUS_OK;
 }
 
@@ -48,29 +46,41 @@ static void *event_list_item(const struct edge_list *list, struct reply *reply,
 {
     const struct customer_events *events = &page->answer.events;
     const struct customer_event *event = &events->events[index];
-    char anonymous[EVENT_LIST_ANON_BYTES];
-    const char *name = anonymous;
-    bool visitor = events->customer_ids[index].size == 0;
+    struct actor_name name = actor_name_unpack(events->customer_ids[index]);
+    char anonymous[ACTOR_ANONYMOUS_BYTES];
+    bool visitor = name.customer_id.size == 0;
     (void)list;
-    if (visitor) {
-        snprintf(anonymous, sizeof anonymous, "anon:%016" PRIx64 "%016" PRIx64,
-                 event->customer.high, event->customer.low);
-    } else {
-        name = reply_text(reply, events->customer_ids[index]);
+    if (visitor && name.visitor_id.size == 0) {
+        name.visitor_id = actor_anonymous_id(event->customer, anonymous);
     }
-    return reply->failed ? NULL : reply_event(reply, event, name, visitor);
+    const char *id = reply_text(reply, visitor ? name.visitor_id : name.customer_id);
+    Souk__V1__Event *out = reply->failed ? NULL : reply_event(reply, event, id, visitor);
+    if (out != NULL) {
+        out->profile_id = reply_text(reply, name.profile_id);
+    }
+    return out;
 }
 
 void event_list_call(struct rpc_call *rpc, const Souk__V1__ListEventsRequest *request,
                      void *context)
 {
-    edge_list_serve(context, rpc,
-                    &(struct edge_listing){.list = PAGE_LIST_EVENTS,
-                                           .table = SHARD_MAP_CUSTOMER,
-                                           .page_size = request->page_size,
-                                           .page_token = request->page_token,
-                                           .read = request->read,
-                                           .ask = event_list_ask,
-                                           .take = event_list_take,
-                                           .item = event_list_item});
+    struct edge_list *list = edge_list_new(context, rpc);
+    struct problem problem;
+    if (list == NULL) {
+        return;
+    }
+    if (request->identify && service_require_level(context, FEATURE_LEVEL_3, "identify",
+                                                   &problem) != STATUS_OK) {
+        edge_fail(&list->edge, &problem);
+        return;
+    }
+    edge_list_start(list, &(struct edge_listing){.list = PAGE_LIST_EVENTS,
+                                                 .table = SHARD_MAP_CUSTOMER,
+                                                 .fingerprint = request->identify != 0,
+                                                 .page_size = request->page_size,
+                                                 .page_token = request->page_token,
+                                                 .read = request->read,
+                                                 .ask = event_list_ask,
+                                                 .take = event_list_take,
+                                                 .item = event_list_item});
 }

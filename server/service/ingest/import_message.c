@@ -277,6 +277,14 @@ static void import_count_command(struct import_message *message,
         import_refuse(message, command->rows[0], &problem);
         return;
     }
+    if (outcome->status == STATUS_INVALID &&
+        first->record_case == SOUK__V1__IMPORT_ROW__RECORD_PERSONA) {
+        problem_set(&problem, STATUS_INVALID, "persona",
+                    "persona: the customer has too many links, sub-profiles or "
+                    "preferences; delete some first");
+        import_refuse(message, command->rows[0], &problem);
+        return;
+    }
     if (outcome->status != STATUS_OK || outcome->customer.events == NULL) {
         for (uint32_t i = 0; i < command->row_count; i++) {
             import_count_row(message, command->rows[i], outcome->status,

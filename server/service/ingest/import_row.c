@@ -8,6 +8,7 @@
 #include "server/service/convert/check.h"
 #include "server/service/convert/intake.h"
 #include "server/service/ingest/import_names.h"
+#include "server/service/ingest/import_persona.h"
 #include "shard/replica/command.h"
 
 /* Buckets beside on_hand: those that are set. */
@@ -119,12 +120,24 @@ static enum status import_take_customer_mask(const struct import_message *messag
     return intake_customer_merged(mask, message->arena, out, problem);
 }
 
+static void import_address_customer(const struct import_message *message, uint64_t line,
+                                    struct hash128 actor, struct import_row *out)
+{
+    out->table = SHARD_MAP_CUSTOMER;
+    out->hash = customer_hash(actor);
+    out->customer.identity = (struct customer_identity){
+        .kind = CUSTOMER_IDENTITY_IMPORT,
+        .import_id = message->import_id,
+        .line = line,
+        .imports_max = (uint32_t)message->service->settings->imports_max,
+        .imports_refused_max = (uint32_t)message->service->settings->imports_refused_max};
+}
+
 static enum status import_take_customer(struct import_message *message,
                                         const Souk__V1__ImportRow *row,
                                         struct import_row *out, struct problem *problem)
 {
     struct customer_upsert *upsert = &out->customer.upsert;
-    out->table = SHARD_MAP_CUSTOMER;
     out->customer.kind = CUSTOMER_UPSERT;
     TRY(intake_customer(message->service, row->customer, message->arena, upsert,
                         problem));
@@ -132,13 +145,7 @@ static enum status import_take_customer(struct import_message *message,
         TRY(import_take_customer_mask(message, row->update_mask, upsert, problem));
     }
     TRY(customer_upsert_check(upsert, problem));
-    out->hash = customer_hash(upsert->customer);
-    out->customer.identity = (struct customer_identity){
-        .kind = CUSTOMER_IDENTITY_IMPORT,
-        .import_id = message->import_id,
-        .line = row->line,
-        .imports_max = (uint32_t)message->service->settings->imports_max,
-        .imports_refused_max = (uint32_t)message->service->settings->imports_refused_max};
+    import_address_customer(message, row->line, upsert->customer, out);
     return STATUS_OK;
 }
 
@@ -239,6 +246,11 @@ enum status import_row_take(struct import_message *message,
         return import_take_sku_row(message, row, out, problem);
     case SOUK__V1__IMPORT_ROW__RECORD_CUSTOMER:
         return import_take_customer(message, row, out, problem);
+    case SOUK__V1__IMPORT_ROW__RECORD_PERSONA:
+        TRY(import_persona_take(message, row->persona, &out->customer.persona, problem));
+        out->customer.kind = customer_persona_kind(out->customer.persona.op);
+        import_address_customer(message, row->line, out->customer.persona.actor, out);
+        return STATUS_OK;
     case SOUK__V1__IMPORT_ROW__RECORD_EVENT:
         out->is_event = true;
         out->table = SHARD_MAP_CUSTOMER;

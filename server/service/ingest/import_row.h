@@ -12,7 +12,7 @@ struct import_row {
     bool is_event;
     bool is_location;
     struct customer_event event;      /* an event */
-    struct customer_command customer; /* a customer */
+    struct customer_command customer; /* a customer or a persona */
     struct inventory_command sku;     /* everything else */
 };
 

@@ -80,14 +80,14 @@ static const struct command rows[] = {
       {"repeated", "RULE", "for a level that is in the file twice: reject (default), sum, last"},
       IMPORT_OPTIONS}, cli_import},
     {"import customers", "FILE", 1, 1, "import customer profiles",
-     "Columns: customer_id,personalization_consent,evidence_consent,marketing_consent,attributes\n"
+     "Columns: customer_id,personalization_consent,evidence_consent,marketing_consent,attributes,souk_persona\n"
      "Any other column sets the text attribute of its name. Consent is yes or no, and is unchanged where\n"
      "the row gives none.\n", "  souk import customers customers.csv\n", {IMPORT_OPTIONS}, cli_import},
     {"import events", "FILE", 1, 1,
      "import customer events",
      "Columns:\n"
      "  event_id,customer_id,visitor_id,kind,sku_id,session_id,quantity,price,currency,time,detail,location_id,\n"
-     "  answer_id\n"
+     "  answer_id,profile_id,hold_id\n"
      "Fill customer_id or visitor_id. Each event counts once across all files: by its event_id, or else\n"
      "by its content. Equal rows within one file are separate events. Times are RFC 3339 with any offset,\n"
      "or Unix time. Unknown SKUs and locations are accepted. Also reads Shopify orders, Amazon Personalize\n"
@@ -163,11 +163,12 @@ static const struct command rows[] = {
      "Holds are not exported. The held and committed columns are informational; import ignores them.\n",
      "  souk export stock stock.csv\n  souk export stock - | xz > stock.csv.xz\n", {EXPORT_OPTIONS}, cli_export},
     {"export customers", "FILE|-", 1, 1, "export all customer profiles with their consent",
+     "The column souk_persona has links, sub-profiles, preferences, merged accounts and visitors' consent.\n"
      "Import this file before the events, so that withdrawn consent stays withdrawn. The file contains\n"
      "personal data, and a later erasure does not remove it.\n",
      "  souk export customers customers.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export events", "FILE|-", 1, 1, "export all customer events",
-     "Visitors, and customers without a profile, appear as anon:... because their ids are not stored\n"
+     "Unlinked visitors, and customers without a profile, appear as anon:... because their ids are not stored\n"
      "in clear text. The file contains personal data, and a later erasure does not remove it.\n",
      "  souk export events events.jsonl\n", {EXPORT_OPTIONS}, cli_export},
     {"export ledger", "FILE|-", 1, 1, "export the ledger, one row per movement and level",

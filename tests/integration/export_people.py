@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The cases of export_people.sh."""
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import uuid
+
+from nodes import given, run, until
+
+ORIGINAL, *COPIES = NODES = given()
+ADDRESSES = dict(zip(NODES, sys.argv[1::2]))
+FOLDER = pathlib.Path(os.environ["SOUK_FOLDER"])
+SKUS = ["ANN", "DEVICE", "MIA", "OLD", "OLDMIA", "SHY", "LEFT", "REFUSER", "OPEN", "BOB", "TEA", "MUG"]
+PEOPLE = ("ann", "bob", "cy", "dee", "dee-old", "many")
+REFUSED = {"personalization_withdrawn": True, "evidence_withdrawn": True}
+
+
+def souk(node, *words, code=0):
+    done = subprocess.run([os.environ["SOUK"], "--address", ADDRESSES[node], "-o", "json", *map(str, words)],
+                          capture_output=True, text=True, check=False)
+    assert done.returncode == code, done.stderr
+    return json.loads(done.stdout)
+
+
+def view(sku, **actor):
+    assert ORIGINAL.RecordEvents(events=[
+        dict(event_id=uuid.uuid4().hex, kind="EVENT_KIND_VIEW", sku_id=sku, **actor)]).stored == 1
+
+
+def order(sku, **buyer):
+    hold = ORIGINAL.CreateHold(lines=[{"sku_id": sku, "location_id": "a", "quantity": 2}], buyer=buyer).hold
+    ORIGINAL.CommitHold(hold_id=hold.hold_id)
+    return hold.hold_id
+
+
+def fill():
+    ORIGINAL.UpsertLocation(location={"location_id": "a"})
+    for sku in SKUS:
+        ORIGINAL.UpsertSku(sku={"sku_id": sku, "name": sku, "price": {"currency": "EUR", "units": 10}})
+        ORIGINAL.SetStock(sku_id=sku, location_id="a", on_hand=9)
+    for name in PEOPLE:
+        ORIGINAL.UpsertCustomer(customer={"customer_id": name, "consent": REFUSED if name in ("ann", "cy") else {}})
+    for customer, visitor, sku in (("ann", 'a "device", too', "DEVICE"), ("bob", "shy", "SHY"), ("cy", "left", "LEFT"),
+                                   ("dee-old", "dee-phone", "OLD")):
+        view(sku, visitor_id=visitor)
+        ORIGINAL.LinkIdentity(customer_id=customer, visitor_id=visitor)
+    for sku, customer, profile in (("ANN", "ann", ""), ("MIA", "ann", "mia"), ("BOB", "bob", ""),
+                                   ("OLD", "dee-old", ""), ("OLDMIA", "dee-old", "mia"), ("OLD", "dee-bare", "")):
+        view(sku, customer_id=customer, profile_id=profile)
+    view("REFUSER", visitor_id="refuser")
+    view("OPEN", visitor_id="open")
+    ORIGINAL.UnlinkIdentity(customer_id="cy", visitor_id="left")
+    for visitor in ("shy", "refuser"):
+        ORIGINAL.SetVisitorConsent(visitor_id=visitor, evidence_withdrawn=True)
+    for profile in ("", "kid"):
+        ORIGINAL.SetPreference(customer_id="bob", profile_id=profile, preference={
+            "name": "no", "effect": "PREFERENCE_EFFECT_NEVER", "filter": 'name = "OPEN"'})
+    for merged in ("dee-old", "dee-bare"):
+        ORIGINAL.MergeCustomers(customer_id="dee", merged_customer_id=merged)
+    for number in range(105):  # more than one row holds
+        ORIGINAL.LinkIdentity(customer_id="many", visitor_id=f"m{number}")
+    view("OPEN", visitor_id="m0")
+    order("TEA", customer_id="bob")
+    order("TEA", customer_id="bob")
+    ORIGINAL.CancelHold(hold_id=order("MUG", customer_id="bob"))
+    until(lambda: len(events(ORIGINAL, "bob")) == 6)
+
+
+def events(node, customer):
+    return sorted(str(each.event).replace("quantity: 1\n", "")
+                  for part in node.ExportCustomer(customer_id=customer) for each in part.events)
+
+
+def state(node):
+    def persona(customer):
+        found = node.GetPersona(customer_id=customer).persona
+        return (sorted(link.visitor_id for link in found.links), sorted(map(str, found.profiles)),
+                list(found.preferences), sorted(found.merged_customer_ids))
+
+    def shown(placement, **actor):
+        return {item.sku_id for item in node.Recommend(placement=placement, count=20, **actor).items
+                if placement == "new" or any(reason.evidence_count for reason in item.reasons)}
+
+    row = node.GetReport().rows[0]
+    return {"people": {name: (persona(name), events(node, name)) for name in PEOPLE},
+            "report": (row.customers, row.buyers, row.orders, row.revenue.units),
+            "bob": shown("new", customer_id="bob"),
+            "sessions": sum(shard.evidence.sessions for shard in node.GetCluster().shards),
+            "consent": [node.SetVisitorConsent(visitor_id=visitor).evidence_withdrawn
+                        for visitor in ('a "device", too', "shy", "dee-phone")]}
+
+
+def a_copy_equals_the_original(copy, suffix):
+    for kind in ("locations", "catalog", "stock", "customers", "events"):
+        souk(ORIGINAL, "export", kind, FOLDER / f"{kind}.{suffix}")
+        souk(copy, "import", kind, FOLDER / f"{kind}.{suffix}")
+    wanted = state(ORIGINAL)
+    assert wanted["consent"] == [True, True, False] and wanted["report"][:3] == (4, 1, 2), wanted
+    assert "OPEN" not in wanted["bob"] and wanted["sessions"] > 0, wanted
+    try:
+        until(lambda: state(copy) == wanted)
+    except AssertionError:
+        print(state(copy), wanted, sep="\n")
+        raise
+
+
+def erasures_remove_the_same_and_outlast_a_repeated_import():
+    for customer, count in (("ann", 3), ("dee", 4)):
+        assert [node.EraseCustomer(customer_id=customer).proof.events_removed for node in NODES] == [count] * 3
+    again = souk(COPIES[0], "import", "customers", FOLDER / "customers.csv")
+    assert [(each["pass"], each["applied"]) for each in again["passes"]] == [("customers", 0), ("personas", 0)], again
+    assert not COPIES[0].GetPersona(customer_id="ann").persona.links
+
+
+def bad_personas_are_rejected():
+    cells = [{}, [{"visitor": "x"}], [{"preference": "p", "effect": "always", "filter": "brand = a"}],
+             [{"preference": "p", "effect": "only", "filter": "brand ="}], [{"visitor_id": "x", "profile_id": "y"}],
+             [{"merged_customer_id": "z5"}], [{"profile_id": f"p{number}"} for number in range(17)]]
+    (FOLDER / "bad.jsonl").write_text("".join(
+        json.dumps({"customer_id": f"z{number}", "souk_persona": cell}) + "\n" for number, cell in enumerate(cells)))
+    found = souk(COPIES[0], "import", "customers", FOLDER / "bad.jsonl", code=1)
+    assert (found["rejected"], found["passes"][1]["refused"], found["passes"][1]["applied"]) == (3, 4, 16), found
+
+
+fill()
+run(a_copy_equals_the_original, COPIES[0], "csv")
+run(a_copy_equals_the_original, COPIES[1], "jsonl")
+run(erasures_remove_the_same_and_outlast_a_repeated_import)
+run(bad_personas_are_rejected)
