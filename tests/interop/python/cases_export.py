@@ -215,14 +215,14 @@ def test_an_export_goes_on_behind_what_its_note_counts(world):
         many_events(server, 6000)
         path = world.work / world.name("part")
         part, note = (path.with_name(path.name + end) for end in (".part", ".part.json"))
-        page = server.event.ListEvents(event_pb2.ListEventsRequest(page_size=1000))
+        page = server.event.ListEvents(event_pb2.ListEventsRequest(page_size=1000, identify=True))
         souk(server, "export", "events", str(path))
         whole = path.read_bytes()
         # As after a crash: more is written than is noted, and a row breaks off.
         head = b"".join(whole.splitlines(keepends=True)[:1001])
         part.write_bytes(whole[:len(head) + 17])
         note.write_text(json.dumps({
-            "kind": "events", "format": "csv", "rows": 1000, "bytes": len(head), "ended": False,
+            "kind": "events", "format": "csv", "layout": 2, "rows": 1000, "bytes": len(head), "ended": False,
             "next_page_token": page.next_page_token, "begun": "2026-01-01T00:00:00Z",
             "stamps": []}))
         path.unlink()
