@@ -2,6 +2,7 @@
 """The cases of buyers.sh. SOUK_STEP names a part."""
 import collections
 import os
+import pathlib
 import random
 import signal
 import threading
@@ -205,8 +206,8 @@ def checkout_works_while_the_buyers_shard_is_down(first, second, third):
         if shard.table == CUSTOMER_TABLE:
             for node_id in 1, 2:
                 first.RemoveReplica(shard_id=shard.shard_id, node_id=node_id)
-    until(lambda: all([each.node_id for each in shard.replicas] == [3] and shard.leader_node_id == 3
-                      for shard in first.GetCluster().shards if shard.table == CUSTOMER_TABLE))
+    logs = [pathlib.Path(os.environ["SOUK_FOLDER"], f"node{node_id}.log") for node_id in (1, 2)]
+    until(lambda: all(log.read_text().count("a replica was discarded") == 2 for log in logs))
     eve, waits = {"customer_id": "eve"}, []
     with frozen(third):
         for node in first, second, first:
@@ -219,7 +220,7 @@ def checkout_works_while_the_buyers_shard_is_down(first, second, third):
         assert refusal(first.GetInsights, timeout=3, **eve) not in (None, "NOT_FOUND")
     print("# commits took", *(f"{each:.2f}" for each in waits), "s")
     assert 0.5 < waits[0] < 20, "the first commit waits for the shard, but not until its deadline"
-    until(lambda: spend(Cluster([first]), **eve) == 60)
+    until(lambda: not refusal(first.GetInsights, timeout=1, **eve) and spend(first, **eve) == 60)
     assert len(first.ListOrders(**eve).orders) == 3
 
 

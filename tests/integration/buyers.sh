@@ -21,4 +21,4 @@ await_settled 1 "1, 2, 3"
 read -ra shards < <(shard_ids 1)
 verified 1 "${shards[@]}"
 echo "ok - the node that died agrees with the others"
-SOUK_STEP=outage python_with buyers.py 1 2 3
+SOUK_FOLDER=$folder SOUK_STEP=outage python_with buyers.py 1 2 3
