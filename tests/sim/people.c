@@ -195,8 +195,9 @@ static void send_triggers(struct sim_node *node, struct hash128 actor,
     struct trigger_stock stock[TRIGGER_SCAN_SKUS_MAX];
     struct trigger_scan_page page;
     struct replica_query query;
-    enum status status =
-        trigger_scan_pack((struct hash128){0}, &rules, wall_ms(world), arena, &query);
+    enum status status = trigger_scan_pack(
+        &(const struct trigger_scan_request){.now_ms = wall_ms(world), .rules = rules},
+        arena, &query);
     ASSERT(status == STATUS_OK);
     const struct replica_answer *answer =
         people_read(world, REPLICA_CUSTOMER, customer_hash(actor), &query, arena);
