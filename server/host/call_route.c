@@ -123,3 +123,22 @@ struct call_step call_route_next(struct shard_call *call, uint64_t node_id,
     }
     return (struct call_step){.next = CALL_NEXT_PAUSE, .at_us = at_us};
 }
+
+void call_silence_note(struct call_silence *silence, uint64_t node_id, bool answered,
+                       uint64_t now_us)
+{
+    if (!answered) {
+        *silence = (struct call_silence){node_id, now_us + CALL_SILENCE_US};
+    } else if (silence->node_id == node_id) {
+        silence->node_id = 0;
+    }
+}
+
+bool call_silence_skips(struct call_silence *silence, uint64_t node_id, uint64_t now_us)
+{
+    if (node_id != silence->node_id || now_us < silence->until_us) {
+        return node_id == silence->node_id;
+    }
+    silence->until_us = now_us + CALL_SILENCE_US;
+    return false;
+}

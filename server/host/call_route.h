@@ -27,6 +27,8 @@ enum {
      * by itself, and knows that nothing was done. */
     CALL_ANSWER_US = 50 * 1000,
     CALL_ANSWER_SHARE = 8, /* and of a short one such a part */
+    /* A node that did not answer is passed over for so long, which outlasts an election. */
+    CALL_SILENCE_US = 5 * 1000 * 1000,
 };
 
 enum call_next {
@@ -59,5 +61,16 @@ void call_route_end(struct shard_call *call);
 /* The answer of an attempt at another node came, and is not to be read (`status`): a
  * PROPOSE was taken there, OUTCOME_UNKNOWN. Another attempt may follow. */
 void call_route_unread(struct shard_call *call, enum status status);
+
+/* The node that last left a call to a shard unanswered. */
+struct call_silence {
+    uint64_t node_id; /* 0: none */
+    uint64_t until_us;
+};
+void call_silence_note(struct call_silence *silence, uint64_t node_id, bool answered,
+                       uint64_t now_us);
+/* Whether to ask another holder of the shard instead. One call in each CALL_SILENCE_US still
+ * goes to the node, because it may be back and the only one that leads. */
+bool call_silence_skips(struct call_silence *silence, uint64_t node_id, uint64_t now_us);
 
 #endif

@@ -166,7 +166,7 @@ void loop_take_call(struct loop *loop, struct moment now, struct shard_call *cal
         host_take_read(loop->host, now, call)) {
         return;
     }
-    if (loop_travel_lacks(loop, call)) {
+    if (loop_travel_lacks(loop, now.monotonic_us, call)) {
         loop_end_call(loop, call);
         return;
     }

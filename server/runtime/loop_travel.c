@@ -100,17 +100,13 @@ static void travel_pause(struct loop *loop, struct shard_call *call, uint64_t at
 
 /* An attempt at `node_id` has ended; `answered` if that node itself gave the status. */
 static void travel_learn(struct loop *loop, const struct shard_call *call,
-                         uint64_t node_id, bool answered)
+                         uint64_t node_id, bool answered, uint64_t now_us)
 {
     struct runtime_place *place = runtime_find(loop->runtime, call->shard_id);
     if (call->at_node != 0 || call->travel.read_index.index != 0) {
         return;
     }
-    if (!answered) {
-        place->silent_node_id = node_id;
-    } else if (place->silent_node_id == node_id) {
-        place->silent_node_id = 0;
-    }
+    call_silence_note(&place->silence, node_id, answered, now_us);
     if (answered && call->status == STATUS_OK) {
         place->leader_node_id = node_id;
     } else if (place->leader_node_id == node_id &&
@@ -149,7 +145,7 @@ static void travel_go_on(struct loop *loop, uint64_t now_us, struct shard_call *
             metric_add(METRIC_CALLS_FORWARDED, 1);
             return;
         }
-        travel_learn(loop, call, step.node_id, false);
+        travel_learn(loop, call, step.node_id, false, now_us);
         call->travel.sent_to = 0; /* nothing left this node */
     }
 }
@@ -180,8 +176,9 @@ bool loop_travel_sends(struct loop *loop, struct shard_call *call)
 }
 
 /* Where to ask for a shard that has no leader here: the node that answered last, else each
- * holder in turn, and one that stayed silent only if there is no other. */
-static uint64_t travel_holder(struct loop *loop, uint64_t shard_id, uint64_t replica_id)
+ * holder in turn. */
+static uint64_t travel_holder(struct loop *loop, uint64_t shard_id, uint64_t replica_id,
+                              uint64_t now_us)
 {
     const struct runtime_network *network = loop->network;
     struct runtime_place *place = runtime_find(loop->runtime, shard_id);
@@ -190,14 +187,14 @@ static uint64_t travel_holder(struct loop *loop, uint64_t shard_id, uint64_t rep
     }
     uint64_t holder =
         network->holder(network->context, shard_id, replica_id, place->holders_tried++);
-    if (holder == place->silent_node_id) {
+    if (call_silence_skips(&place->silence, holder, now_us)) {
         holder = network->holder(network->context, shard_id, replica_id,
                                  place->holders_tried++);
     }
     return holder;
 }
 
-bool loop_travel_lacks(struct loop *loop, struct shard_call *call)
+bool loop_travel_lacks(struct loop *loop, uint64_t now_us, struct shard_call *call)
 {
     const struct replica *replica = host_replica(loop->host, call->shard_id);
     if (loop->network == NULL ||
@@ -208,7 +205,7 @@ bool loop_travel_lacks(struct loop *loop, struct shard_call *call)
     uint64_t holder = 0;
     if (!call->travel.from_elsewhere) {
         holder = travel_holder(loop, call->shard_id,
-                               replica != NULL ? replica_id(replica) : 0);
+                               replica != NULL ? replica_id(replica) : 0, now_us);
     }
     if (replica != NULL && holder == 0) {
         return false;
@@ -233,7 +230,8 @@ static void travel_take_back(struct loop *loop, struct moment now,
             call_route_unread(call, status);
         }
     }
-    travel_learn(loop, call, call->travel.sent_to, back->status == STATUS_OK);
+    travel_learn(loop, call, call->travel.sent_to, back->status == STATUS_OK,
+                 now.monotonic_us);
     buffer_close(&back->answer);
     free(back);
     travel_go_on(loop, now.monotonic_us, call);

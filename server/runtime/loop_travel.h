@@ -21,7 +21,7 @@ void loop_take_travellers(struct loop *loop, struct moment now);
 bool loop_travel_sends(struct loop *loop, struct shard_call *call);
 /* True: no replica of its shard is here, or one that the group has sent away and that hears
  * of no leader any more. The call says who else has one. */
-bool loop_travel_lacks(struct loop *loop, struct shard_call *call);
+bool loop_travel_lacks(struct loop *loop, uint64_t now_us, struct shard_call *call);
 /* When the next pause is over; UINT64_MAX: none is. */
 uint64_t loop_travel_due_us(const struct loop *loop);
 

@@ -3,6 +3,7 @@
 #ifndef SOUK_SERVER_RUNTIME_RUNTIME_PRIVATE_H
 #define SOUK_SERVER_RUNTIME_RUNTIME_PRIVATE_H
 
+#include "server/host/call_route.h"
 #include "server/runtime/job_pool.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/purger.h"
@@ -25,7 +26,7 @@ struct runtime_place {
     uint64_t trusted_until_us;               /* without a leader; its loop's */
     /* Its loop's. */
     uint64_t leader_node_id; /* that answered last from elsewhere; 0: not known */
-    uint64_t silent_node_id; /* that did not answer; 0: none */
+    struct call_silence silence;
     uint32_t holders_tried;
     struct subscription subscription;
     struct publisher publisher;

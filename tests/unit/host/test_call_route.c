@@ -192,3 +192,18 @@ TEST(call_route, an_answer_that_cannot_be_read_tells_nothing_of_a_proposal)
         EXPECT_STATUS(read.status, why[i]);
     }
 }
+
+TEST(call_route, a_node_that_was_silent_once_is_asked_again)
+{
+    struct call_silence silence = {0};
+    call_silence_note(&silence, 3, false, NOW_US);
+    call_silence_note(&silence, 2, true,
+                      NOW_US); /* a removed replica, which never leads */
+    EXPECT(!call_silence_skips(&silence, 2, NOW_US));
+    EXPECT(call_silence_skips(&silence, 3, NOW_US + CALL_SILENCE_US - 1));
+    uint64_t later_us = NOW_US + CALL_SILENCE_US;
+    EXPECT(!call_silence_skips(&silence, 3, later_us));
+    EXPECT(call_silence_skips(&silence, 3, later_us)); /* one call finds out */
+    call_silence_note(&silence, 3, true, later_us);
+    EXPECT(!call_silence_skips(&silence, 3, later_us));
+}
