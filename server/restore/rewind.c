@@ -10,6 +10,8 @@
 
 enum {
     REWIND_BATCH_BYTES = 4 << 20,
+    /* The operator reads a clock to the minute, then types the command. */
+    REWIND_STATED_WITHIN_MS = 10 * 60 * 1000,
 };
 
 /* One of the two is set. */
@@ -31,14 +33,14 @@ enum status restore_check_clock(const char *stated, int64_t now_ms,
             "clock, as in 2026-03-01T14:05Z");
     }
     int64_t off_ms = now_ms - stated_s * 1000;
-    if (off_ms >= -CLOCK_SKEW_HARMFUL_MS && off_ms <= CLOCK_SKEW_HARMFUL_MS) {
+    if (off_ms >= -REWIND_STATED_WITHIN_MS && off_ms <= REWIND_STATED_WITHIN_MS) {
         return STATUS_OK;
     }
     (void)calendar_format(now_ms / 1000, clock);
     return problem_set(
         problem, STATUS_INVALID, "rewind_time",
         "--rewind-time is %.32s, but this machine's clock says %sZ; nothing "
-        "was changed. Correct the clock; the store may need no repair",
+        "was changed. Check the time that you gave, then this machine's clock",
         stated, clock);
 }
 

@@ -164,7 +164,7 @@ for repair in --recover "--restore $folder/backup"; do
   { timeout 20 "$bin/soukd" --dir "$folder/node4" $repair --no-serve --rewind-time "$(date -ud '20 hours' +%FT%TZ)" 2>&1 || true; } |
     grep -q "clock says" || fail "${repair%% *} rewinds to a clock that is behind"
   # shellcheck disable=SC2086
-  node_up 4 $repair --rewind-time "$(date -u +%FT%TZ)"
+  node_up 4 $repair --rewind-time "$(date -ud '5 minutes ago' +%FT%RZ)"
   node_stop 4
   node_up 4
   facts | diff -u "$folder/before.txt" - >&2 || fail "$repair changed more than times"
