@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/base/attribute_name.h"
 
-/* The next byte that is no underscore, in lower case; -1 at the end. */
+/* The next byte that is no separator, in lower case; -1 at the end. */
 static int name_next(struct slice name, size_t *at)
 {
     while (*at < name.size) {
         int byte = name.data[(*at)++];
-        if (byte != '_') {
+        if (byte != '_' && byte != '-' && byte != ' ') {
             return byte >= 'A' && byte <= 'Z' ? byte - 'A' + 'a' : byte;
         }
     }

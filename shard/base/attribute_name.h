@@ -7,7 +7,7 @@
 #include "shard/base/arena.h"
 
 /* Whether a name of the mask is none of `names`, but resembles one that the mask lacks: it is the
- * same but for ASCII case, underscores, or a ".field" at its end. */
+ * same but for ASCII case, underscores, hyphens, spaces, or a ".field" at its end. */
 bool attribute_name_misspelled(const struct slice *masked, uint32_t masked_count,
                                const struct slice *names, uint32_t name_count);
 bool attribute_name_listed(const struct slice *names, uint32_t count, struct slice name);

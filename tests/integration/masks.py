@@ -18,6 +18,7 @@ CASES = [
     (["a"], ["`a`"], ["`a`"], {"a": "old", "`a`": "new"}),
     (["`a`"], [], ["`a`"], {}),
     (["fit_size"], [], ["fitSize"], REJECTED),
+    (["fit_size"], [], ["fit-size"], REJECTED),
     (["fit_size"], [], ["`fitSize`"], REJECTED),
     ([], ["Colour"], ["colour"], REJECTED),
     ([], ["Colour"], ["Colour.text"], REJECTED),
