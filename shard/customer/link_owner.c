@@ -414,6 +414,7 @@ void persona_keep_uncopied(const struct customer_shard *shard, struct hash128 ac
     persona->link_count = kept;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): a sub-profile has no sub-profiles */
 static void members_links(const struct customer_shard *shard,
                           const struct persona_node *node, persona_link_visit *visit,
                           void *context)

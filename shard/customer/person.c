@@ -143,6 +143,7 @@ void person_copy_changed(struct customer_shard *shard, const struct customer_row
 
 /* --- Reads ------------------------------------------------------------------------------- */
 
+/* NOLINTNEXTLINE(misc-no-recursion): a sub-profile has no sub-profiles */
 static void node_members(const struct persona_node *node,
                          enum customer_event_origin origin, person_visit *visit,
                          void *context)

@@ -66,6 +66,7 @@ uint8_t persona_withdrawn(const struct customer_shard *shard, struct hash128 act
     return consent_of(shard, actor, NULL, persona_find(shard, actor));
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): a sub-profile has no sub-profiles */
 static bool node_unsettled(const struct persona_node *node)
 {
     bool unsettled = !list_empty(&node->unsettled);

@@ -314,7 +314,7 @@ static enum status scan_copy(const struct customer_shard *shard, struct scan *sc
         scan->cost += scan->facts.history.cost;
         scan->is_long = scan->is_long || history_copy_is_long(&scan->facts.history);
     }
-    scan->is_long = scan->is_long || scan->cost >= 2 * PAGE_COST;
+    scan->is_long = scan->is_long || scan->cost >= UINT64_C(2) * PAGE_COST;
     return STATUS_OK;
 }
 

@@ -25,7 +25,7 @@ struct hash128 people_actor(unsigned person)
 
 static unsigned buyer_of(uint64_t key)
 {
-    unsigned draw = (unsigned)(hash_mix(key) % (2 * PEOPLE));
+    unsigned draw = (unsigned)(hash_mix(key) % (UINT64_C(2) * PEOPLE));
     return draw < PEOPLE ? draw : PEOPLE_NOBODY;
 }
 

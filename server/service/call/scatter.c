@@ -190,6 +190,7 @@ static bool scatter_regroup(struct scatter *scatter)
 
 static void scatter_send(struct scatter *scatter);
 
+/* NOLINTNEXTLINE(misc-no-recursion): once per split that the map has gained */
 static void scatter_leave(struct scatter *scatter)
 {
     if (atomic_fetch_sub_explicit(&scatter->open, 1, memory_order_acq_rel) != 1) {
@@ -208,6 +209,7 @@ static void scatter_part_done(struct shard_request *part)
 }
 
 /* Sends the parts that have not been sent. */
+/* NOLINTNEXTLINE(misc-no-recursion): once per split that the map has gained */
 static void scatter_send(struct scatter *scatter)
 {
     scatter->ran = true;

@@ -108,6 +108,7 @@ static enum status request_result(struct shard_request *request)
 static void request_start(struct shard_request *request);
 static void request_submit(struct shard_request *request);
 
+/* NOLINTNEXTLINE(misc-no-recursion): once per split or repeat that fails at once */
 static void request_ended(struct shard_call *call)
 {
     struct shard_request *request = CONTAINER_OF(call, struct shard_request, call);
@@ -156,6 +157,7 @@ static void request_fill_call(struct shard_request *request)
     call->done = request_ended;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): once per split or repeat that fails at once */
 static void request_submit(struct shard_request *request)
 {
     const struct service *service = request->edge->service;
@@ -186,6 +188,7 @@ static void request_wait(struct runtime_task *task, struct moment now)
                       now.monotonic_us + request->delay_us);
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): once per split or repeat that fails at once */
 static void request_start(struct shard_request *request)
 {
     if (request->delay_us == 0) {

@@ -176,7 +176,7 @@ TEST(scope, one_warehouse_leaves_room_for_the_keys_of_others)
     EXPECT_OK(room(&world, HAMBURG));
     EXPECT_OK(room(&world, 0));
     EXPECT_OK(inventory_scoped_room(world.inventory, (struct hash128){7, 7}, BERLIN));
-    world.now_ms += 2 * INVENTORY_REQUEST_KEEP_AIM_MS;
+    world.now_ms += INT64_C(2) * INVENTORY_REQUEST_KEEP_AIM_MS;
     world_tick(&world);
     EXPECT_OK(room(&world, BERLIN));
     world_close(&world);
