@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk: the command line. */
+#include <errno.h>
 #include <malloc.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -103,9 +104,14 @@ int main(int argc, char *argv[])
     mallopt(M_MXFAST, 0);
 #endif
     signal(SIGPIPE, SIG_IGN);
+    signal(SIGXFSZ, SIG_IGN); /* the write fails instead, and that is reported */
     code = main_run(&cli, argc, argv);
-    if ((fflush(stdout) != 0 || ferror(stdout)) && code == COMMAND_OK) {
-        code = COMMAND_FAILED;
+    if (!output_flush(&cli.output)) {
+        /* A reader that has seen enough, such as head, needs no message. */
+        if (cli.output.write_errno != EPIPE) {
+            cli_output_failed(&cli);
+        }
+        code = code == COMMAND_OK ? COMMAND_FAILED : code;
     }
     souk_client_close(cli.client);
     souk_error_clear(&cli.error);

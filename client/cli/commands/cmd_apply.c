@@ -90,7 +90,7 @@ static enum command_exit apply_submit(struct apply *apply, bool validate_only, b
             apply->differs || json_is_true(json_object_get(result, "differs"));
         if (show && cli->output.format == OUTPUT_TABLE) {
             kind->show(cli, result, validate_only);
-            (void)fflush(cli->output.data);
+            (void)output_flush(&cli->output);
         }
     }
     return COMMAND_OK;

@@ -116,8 +116,8 @@ static enum command_exit call_unary(struct cli *cli, struct souk_json_request *r
 static bool call_print_response(void *context, const char *json)
 {
     struct call_stream *call = context;
-    FILE *out = call->cli->output.data;
-    return fprintf(out, "%s\n", json) >= 0 && fflush(out) == 0 && --call->remaining != 0;
+    (void)fprintf(call->cli->output.data, "%s\n", json);
+    return output_flush(&call->cli->output) && --call->remaining != 0;
 }
 
 static bool call_reject_line(struct call_stream *call, uint64_t number, const char *why)

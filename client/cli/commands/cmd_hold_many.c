@@ -115,7 +115,7 @@ static void hold_stream_answers(void *context, const struct souk_hold_answer *an
         pthread_mutex_unlock(&job->many.mutex);
         hold_answered(job, row, &answers[i].result);
     }
-    fflush(stdout);
+    many_flush(&job->many);
 }
 
 static void hold_stream_lost(void *context, const struct souk_error *error)
@@ -187,8 +187,9 @@ static bool hold_row(void *context, uint64_t number, struct row *row)
 /* Whoever sends row by row sees at once which were wrong. */
 static bool hold_rest(void *context)
 {
-    fflush(stdout);
-    return hold_flush(context);
+    struct hold_job *job = context;
+    many_flush(&job->many);
+    return hold_flush(job);
 }
 
 /* --- The commands ---------------------------------------------------------------------- */

@@ -274,7 +274,7 @@ static void print_report(struct cli *cli, const json_t *report, bool brands)
     print_exposure(cli, json_object_get(report, "exposure"), brands);
     print_cohorts(cli, json_object_get(report, "cohorts"));
     if (json_array_size(rows) == 0) {
-        (void)fflush(cli->output.data);
+        (void)output_flush(&cli->output);
         (void)fputs("souk: no events to report; --since chooses the period, and --by "
                     "placement needs events with an answer_id\n",
                     stderr);
@@ -435,7 +435,7 @@ enum command_exit cli_report(struct cli *cli)
         output_rows(&cli->output, "rows", NULL,
                     json_incref(json_object_get(report, "rows")), json_incref(report));
     }
-    (void)fflush(cli->output.data);
+    (void)output_flush(&cli->output);
     report_warn(report);
     json_decref(report);
     return COMMAND_OK;

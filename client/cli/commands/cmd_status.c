@@ -171,7 +171,7 @@ enum command_exit cli_status_show(struct cli *cli, json_t *cluster,
         output_object(&cli->output, object);
     }
     if (unled > 0 && cli->output.format == OUTPUT_TABLE) {
-        fflush(cli->output.data);
+        (void)output_flush(&cli->output);
         fprintf(stderr,
                 "no leader answered for %zu of %zu shards: their figures, and the "
                 "totals, may be old or missing.\n"

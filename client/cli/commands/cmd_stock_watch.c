@@ -116,14 +116,13 @@ static void watch_line(const json_t *event)
 static bool watch_part(void *context, const struct souk_stock_watch_part *part)
 {
     struct watch_view *view = context;
-    size_t shown = 0;
     if (part->change_count == 0) {
         return watch_view_response(view, souk_stock_watch_json(part, CLI_JSON_FORMAT));
     }
-    for (; shown < part->change_count && view->left > 0; shown++, view->left--) {
-        watch_view_show(view, watch_change_event(&part->changes[shown]));
+    for (size_t i = 0; i < part->change_count; i++) {
+        watch_view_show(view, watch_change_event(&part->changes[i]));
     }
-    return watch_view_part(view, shown, part->change_count, part->resume_token);
+    return watch_view_part(view, part->change_count, part->resume_token);
 }
 
 /* --- The command ------------------------------------------------------------------------ */

@@ -201,7 +201,7 @@ static void top_draw(struct top *top, bool live)
         json_object_set_new(object, "nodes", nodes);
         json_object_set_new(object, "methods", methods);
         output_object(output, object);
-        fflush(output->data);
+        (void)output_flush(output);
         return;
     }
     struct output page = {.format = OUTPUT_TABLE, .data = open_memstream(&text, &size)};
@@ -216,7 +216,7 @@ static void top_draw(struct top *top, bool live)
         fputc('\n', output->data);
     }
     fwrite(text, 1, size, output->data);
-    fflush(output->data);
+    (void)output_flush(output);
     free(text);
 }
 
@@ -235,7 +235,7 @@ static enum command_exit top_run(struct top *top, int64_t interval_ms, bool once
     if (!top_look(top)) {
         return cli_failed(cli);
     }
-    while (!cli_interrupted()) {
+    while (!cli_interrupted() && output_check(&cli->output)) {
         top_pause(interval_ms);
         bool seen = !cli_interrupted() && top_look(top);
         if (seen) {

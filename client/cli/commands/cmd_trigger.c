@@ -82,12 +82,11 @@ static bool trigger_response(void *context, const char *json)
     struct watch_view *view = &triggers->view;
     json_t *response = json_loads(json, 0, NULL);
     const json_t *all = json_object_get(response, "triggers");
-    size_t shown = 0;
     atomic_store(&triggers->heard, true);
-    for (; shown < json_array_size(all) && view->left > 0; shown++, view->left--) {
-        watch_view_show(view, trigger_shown(json_array_get(all, shown)));
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        watch_view_show(view, trigger_shown(json_array_get(all, i)));
     }
-    bool more = watch_view_part(view, shown, json_array_size(all),
+    bool more = watch_view_part(view, json_array_size(all),
                                 field_text(response, "resume_token"));
     json_decref(response);
     return more;
@@ -151,7 +150,7 @@ static enum souk_code trigger_watch(struct trigger_view *triggers, int64_t outag
         nanosleep(&(const struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
         code = trigger_follow(triggers);
     }
-    return cli_interrupted() || triggers->view.left == 0 ? SOUK_CANCELLED : code;
+    return cli_interrupted() || triggers->view.limit_reached ? SOUK_CANCELLED : code;
 }
 
 enum command_exit cli_trigger_watch(struct cli *cli)

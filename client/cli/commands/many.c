@@ -31,6 +31,13 @@ void many_close(struct many *many)
     pthread_mutex_destroy(&many->mutex);
 }
 
+void many_flush(struct many *many)
+{
+    pthread_mutex_lock(&many->mutex);
+    (void)output_flush(&many->view.cli->output);
+    pthread_mutex_unlock(&many->mutex);
+}
+
 /* Under the mutex. Lines on a terminal are progress enough. */
 static void many_show(struct many *many, json_t *answer)
 {
@@ -110,7 +117,7 @@ enum command_exit many_end(struct many *many, enum status read,
     struct cli *cli = many->view.cli;
     uint64_t answered = many->done + many->refused;
     bool whole = read == STATUS_OK && answered == many->rows;
-    fflush(stdout);
+    (void)output_flush(&cli->output);
     if (many->progress.shown) {
         progress_end(&many->progress, answered, progress_now_us());
     }

@@ -29,6 +29,8 @@ struct many {
 /* False: said what is wrong. To be closed in any case. */
 bool many_open(struct many *many, const struct schema *schema);
 void many_close(struct many *many);
+/* Writes out the answers so far; on any thread. */
+void many_flush(struct many *many);
 
 /* A row's answer; `answer` (taken) has what there is to say of it, if it was not refused. */
 void many_answered(struct many *many, uint64_t row, const struct souk_item_status *status,

@@ -148,7 +148,7 @@ static enum command_exit rows_collect(struct cli_pager *pager,
     if (rpc->paged && !cli_option_number(cli, "limit", 1, INT64_MAX, &left)) {
         return COMMAND_USAGE;
     }
-    while (left > 0) {
+    while (left > 0 && output_check(&cli->output)) {
         if (rpc->paged) {
             output_number(pager->request, "page_size",
                           rpc->filter == NULL && left < CLI_PAGE_ROWS ? left

@@ -8,6 +8,7 @@
 bool watch_view_open(struct watch_view *view)
 {
     buffer_init(&view->token);
+    buffer_init(&view->written);
     view->left = INT64_MAX;
     if (!cli_option_number(view->cli, "limit", 1, INT64_MAX, &view->left) ||
         cli_client(view->cli) == NULL) {
@@ -22,12 +23,17 @@ void watch_view_close(struct watch_view *view)
 {
     json_decref(view->events);
     buffer_close(&view->token);
+    buffer_close(&view->written);
 }
 
 void watch_view_show(struct watch_view *view, json_t *event)
 {
     if (view->events != NULL) {
         json_array_append_new(view->events, event);
+        return;
+    }
+    if (!output_check(&view->cli->output)) {
+        json_decref(event); /* a later write could succeed, and leave a gap */
         return;
     }
     if (view->cli->output.format == OUTPUT_JSONL) {
@@ -40,20 +46,31 @@ void watch_view_show(struct watch_view *view, json_t *event)
         }
         view->line(event);
     }
+    (void)output_check(&view->cli->output);
     json_decref(event);
 }
 
-bool watch_view_part(struct watch_view *view, size_t shown, size_t count,
+static void token_set(struct buffer *token, const char *text)
+{
+    buffer_clear(token);
+    buffer_append(token, text, strlen(text) + 1);
+}
+
+bool watch_view_part(struct watch_view *view, size_t change_count,
                      const char *resume_token)
 {
-    fflush(stdout);
-    if (shown < count) {
-        view->repeated = shown;
-    } else if (resume_token[0] != '\0') {
-        buffer_clear(&view->token);
-        buffer_append(&view->token, resume_token, strlen(resume_token) + 1);
+    if (!output_flush(&view->cli->output)) {
+        return false;
     }
-    return view->left > 0 && !cli_interrupted();
+    view->left -= (int64_t)change_count;
+    if (resume_token[0] != '\0') {
+        token_set(&view->token, resume_token);
+        if (json_array_size(view->events) == 0) {
+            token_set(&view->written, resume_token);
+        }
+        view->limit_reached = view->left <= 0;
+    }
+    return !view->limit_reached && !cli_interrupted();
 }
 
 bool watch_view_response(struct watch_view *view, const char *json)
@@ -63,14 +80,13 @@ bool watch_view_response(struct watch_view *view, const char *json)
         view_render(&view->cli->output, view->cli->line.command->rpc->view, response);
     const json_t *snapshot = json_object_get(part, "snapshot");
     const json_t *changes = json_object_get(part, "changes");
-    size_t shown = 0;
     for (size_t i = 0; i < json_array_size(snapshot); i++) {
         watch_view_show(view, json_incref(json_array_get(snapshot, i)));
     }
-    for (; shown < json_array_size(changes) && view->left > 0; shown++, view->left--) {
-        watch_view_show(view, json_incref(json_array_get(changes, shown)));
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        watch_view_show(view, json_incref(json_array_get(changes, i)));
     }
-    bool more = watch_view_part(view, shown, json_array_size(changes),
+    bool more = watch_view_part(view, json_array_size(changes),
                                 field_text(part, "resume_token"));
     json_decref(part);
     json_decref(response);
@@ -92,24 +108,42 @@ static void watch_view_again(const struct watch_view *view, const char *before,
     fputc('\n', stderr);
 }
 
+/* `token`, or else the one that the watch started from, or "". */
+static const char *token_or_given(const struct buffer *token, const char *given)
+{
+    return token->size > 0 ? (const char *)token->data : given != NULL ? given : "";
+}
+
+static enum command_exit watch_view_unwritten(struct watch_view *view)
+{
+    const char *token = token_or_given(&view->written, cli_option(view->cli, "token"));
+    enum command_exit result = cli_output_failed(view->cli);
+    fputs("  the output may end with an incomplete line; remove it before appending\n",
+          stderr);
+    if (token[0] != '\0') {
+        watch_view_again(view, "go on from here with: ", token);
+    } else {
+        fputs("  there is no token yet; run the same command again\n", stderr);
+    }
+    return result;
+}
+
 enum command_exit watch_view_end(struct watch_view *view, enum souk_code code)
 {
     struct cli *cli = view->cli;
-    bool ended = code == SOUK_CANCELLED && (cli_interrupted() || view->left == 0);
-    const char *given = ended ? cli_option(cli, "token") : NULL;
-    const char *token = view->token.size > 0 ? (const char *)view->token.data
-                        : given != NULL      ? given
-                                             : "";
+    bool ended = code == SOUK_CANCELLED && (cli_interrupted() || view->limit_reached);
+    const char *token =
+        token_or_given(&view->token, ended ? cli_option(cli, "token") : NULL);
     const char *oldest = souk_error_metadata(&cli->error, "oldest_token");
     if (view->events != NULL && (ended || json_array_size(view->events) > 0)) {
         json_t *extra = json_object();
         output_text(extra, "resume_token", token);
         output_rows(&cli->output, "events", NULL, json_incref(view->events), extra);
     }
+    if (!output_flush(&cli->output)) {
+        return watch_view_unwritten(view);
+    }
     if (token[0] != '\0') {
-        if (view->repeated > 0) {
-            fprintf(stderr, "the last %zu shown will come again\n", view->repeated);
-        }
         watch_view_again(view, "go on from here with: ", token);
     }
     if (ended) {

@@ -19,10 +19,11 @@ struct watch_view {
     struct cli *cli;
     void (*title)(void); /* of the table */
     void (*line)(const json_t *event);
-    int64_t left;        /* changes to be shown */
-    json_t *events;      /* of -o json */
-    struct buffer token; /* behind the last message that was shown whole */
-    size_t repeated;     /* changes shown of one that --limit cut */
+    int64_t left;          /* changes until --limit; below 0 once it is passed */
+    json_t *events;        /* of -o json, which are written at the end */
+    struct buffer token;   /* after the last message that was shown */
+    struct buffer written; /* the token after the last message that was written completely */
+    bool limit_reached;
     bool titled;
 };
 
@@ -31,8 +32,9 @@ bool watch_view_open(struct watch_view *view);
 void watch_view_close(struct watch_view *view);
 
 void watch_view_show(struct watch_view *view, json_t *event); /* takes the reference */
-/* A message is over, of whose changes so many were shown. False: the watch is to end. */
-bool watch_view_part(struct watch_view *view, size_t shown, size_t count,
+/* Ends a message that had so many changes. A token cannot point into a message, so each is shown
+ * whole, even past --limit. False: the watch is to end. */
+bool watch_view_part(struct watch_view *view, size_t change_count,
                      const char *resume_token);
 /* Shows one response, given in CLI_JSON_FORMAT, through the view in the command's row. That
  * view has the keys snapshot, changes and resume_token. Returns as watch_view_part. */

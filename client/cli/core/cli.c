@@ -290,6 +290,16 @@ static void cli_failed_say(const char *format, ...)
     va_end(arguments);
 }
 
+enum command_exit cli_output_failed(struct cli *cli)
+{
+    if (!cli->output_failure_reported) {
+        cli_failed_say("cannot write to standard output: %s",
+                       strerror(cli->output.write_errno));
+    }
+    cli->output_failure_reported = true;
+    return COMMAND_FAILED;
+}
+
 static void cli_say_retry(const struct cli *cli)
 {
     char time[TEXT_TIME_BYTES];

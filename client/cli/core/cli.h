@@ -28,6 +28,7 @@ struct cli {
     struct souk_client *client;
     struct souk_error error; /* of the last call */
     bool replayed; /* the last cli_rpc got the remembered answer of its request id */
+    bool output_failure_reported;
 };
 
 /* The open client. NULL when the address cannot be right: the exit code is USAGE and it
@@ -78,6 +79,9 @@ enum command_exit cli_failed(struct cli *cli);
 /* A failure without a server. */
 enum command_exit cli_problem(struct cli *cli, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+
+/* Says once why standard output could not be written. Returns COMMAND_FAILED. */
+enum command_exit cli_output_failed(struct cli *cli);
 
 /* Asks on `talk` and takes y, Y or yes from `in` for a yes; anything else, and the end of
  * the input, is a no. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/core/output.h"
 
+#include <errno.h>
 #include <libsmartcols/libsmartcols.h>
 #include <locale.h>
 #include <stdlib.h>
@@ -36,6 +37,21 @@ bool output_format_parse(const char *text, struct output *output)
         }
     }
     return false;
+}
+
+bool output_check(struct output *output)
+{
+    if (output->write_errno == 0 && ferror(output->data)) {
+        output->write_errno = errno != 0 ? errno : EIO;
+    }
+    return output->write_errno == 0;
+}
+
+bool output_flush(struct output *output)
+{
+    (void)output_check(output);
+    (void)fflush(output->data);
+    return output_check(output);
 }
 
 static int output_piece(const char *piece, size_t size, void *text)
@@ -171,6 +187,7 @@ void output_rows(struct output *output, const char *name,
     } else {
         output_table(output, columns, rows);
     }
+    (void)output_check(output);
     json_decref(rows);
     json_decref(extra);
 }
@@ -202,5 +219,6 @@ void output_object(struct output *output, json_t *object)
     } else {
         output_json(output, object, output->format == OUTPUT_JSONL ? JSON_COMPACT : 0);
     }
+    (void)output_check(output);
     json_decref(object);
 }

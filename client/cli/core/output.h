@@ -30,6 +30,7 @@ struct output {
     enum output_format format;
     enum output_syntax syntax;
     FILE *data;
+    int write_errno; /* of the first write to `data` that failed; else 0 */
 };
 
 /* A column of the table view: its title, and the key of the row it shows. */
@@ -51,6 +52,12 @@ void output_rows(struct output *output, const char *name,
                  const struct output_column *columns, json_t *rows, json_t *extra);
 /* One thing; the table view has a line per member. The reference is taken. */
 void output_object(struct output *output, json_t *object);
+
+/* Whether every write to `data` has succeeded so far. Call it right after writing, on the same
+ * thread, because it takes the cause from errno. */
+bool output_check(struct output *output);
+/* Flushes `data`, and returns as output_check. */
+bool output_flush(struct output *output);
 
 /* Building blocks: members are left out when empty. */
 void output_text(json_t *object, const char *key, const char *text);

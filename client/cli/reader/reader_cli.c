@@ -318,7 +318,7 @@ enum command_exit preview_report(struct preview *preview, struct cli *cli,
     }
     if (cli->output.format == OUTPUT_TABLE) {
         preview_print(preview, shape, cli->output.data);
-        fflush(cli->output.data);
+        (void)output_flush(&cli->output);
     } else {
         json_t *report = json_pack(
             "{s:b,s:s,s:O,s:O,s:I,s:I,s:O,s:O}", "dry_run", 1, "format", preview->format,

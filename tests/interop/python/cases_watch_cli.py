@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """souk stock watch."""
+import resource
 import shlex
 
 from world import *
@@ -58,6 +59,69 @@ def test_the_command_told_at_the_end_of_a_watch_goes_on_with_all_that_was_asked_
     same(shown, [2])
     server.adjust(skus[0], -6)
     same(gone_on(world, server, err)[0], [1])
+
+
+def token_in(err):
+    return err.split("go on from here with: ")[1].split("--token ")[1].split()[0]
+
+
+def token_before_batch(world, server, sku, count):
+    """Returns a token, after which one batch raises on_hand from 0 to `count`, one by one."""
+    process = watch(world, server, sku, "-o", "jsonl", "--limit", "1")
+    lines(process, 1)
+    server.adjust(sku, -1)
+    token = token_in(process.communicate(timeout=20)[1])
+    batch = start_souk(server, "stock", "batch", "-", stdin=subprocess.PIPE)
+    _, err = batch.communicate("sku_id,location_id,delta\n" + f"{sku},main,1\n" * count, timeout=20)
+    same((batch.returncode, err), (0, err))
+    return token
+
+
+def test_a_limit_inside_a_batch_makes_progress_and_loses_nothing(world):
+    server = world.shared
+    sku = server.sku(world.name(), 1)
+    token, seen = token_before_batch(world, server, sku, 5), []
+    while len(seen) < 5:
+        out, err = watch(world, server, sku, "--token", token, "--limit", "1", "-o",
+                         "json").communicate(timeout=20)
+        token = json.loads(out)["resume_token"]
+        same(token_in(err), token)
+        seen += [event["on_hand"] for event in json.loads(out)["events"]]
+    same(seen, [1, 2, 3, 4, 5])
+
+
+def run_into(server, path, *words, size_max=resource.RLIM_INFINITY):
+    """Runs souk with its output in a file; returns what it said about failing."""
+    with open(path, "w") as out:
+        done = subprocess.run(
+            [SOUK, "--address", server.address, *words], stdout=out, stderr=subprocess.PIPE,
+            text=True, timeout=10,
+            preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (size_max, size_max)))
+    same((words, done.returncode), (words, 1))
+    return done.stderr
+
+
+def test_a_watch_that_cannot_write_stops_with_a_token_before_the_lost_rows(world):
+    server = world.shared
+    sku = server.sku(world.name(), 1)
+    token = token_before_batch(world, server, sku, 20)
+    for form in (["-o", "table"], ["-o", "jsonl"], ["-o", "json", "--limit", "20"]):
+        path = world.work / "changes"
+        err = run_into(server, path, "stock", "watch", sku, "--token", token, *form, size_max=1024)
+        assert "cannot write to standard output: File too large" in err, err
+        out, _ = watch(world, server, sku, "--token", token_in(err), "--limit", "20", "-o",
+                       "json").communicate(timeout=20)
+        same([event["on_hand"] for event in json.loads(out)["events"]], list(range(1, 21)))
+
+
+def test_every_command_says_that_it_cannot_write(world):
+    server = world.shared
+    server.create_hold(server.sku(world.name(), 5))
+    for words in ("stock list", "stock list -o jsonl", "stock list -o yaml", "stock list -o csv",
+                  "manual", "version", "merchandising get", "stock watch", "hold watch",
+                  "top --interval 50ms", "call StockService/WatchStock {}"):
+        err = run_into(server, "/dev/full", *words.split())
+        same((words, err.count("No space left on device")), (words, 1))
 
 
 def test_a_watch_outlives_its_server(world):

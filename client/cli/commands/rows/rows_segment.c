@@ -25,7 +25,7 @@ static const struct command rows[] = {
      "  souk trigger watch\n  souk trigger watch --changes-only -o jsonl | ./send-mail\n",
      {{"changes-only", NULL, "skip the triggers that exist already"}, {"token", "TOKEN", "go on from where an earlier watch stopped"},
       {"include-holdout", NULL, "also print the triggers of the holdout, which are not to be sent"},
-      {"limit", "N", "stop after this many triggers"}, {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_trigger_watch},
+      {"limit", "N", "exit after N triggers and the rest of their message"}, {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_trigger_watch},
 };
 /* clang-format on */
 

@@ -191,7 +191,7 @@ static const struct command rows[] = {
       {"alerts", "ALERT,...", "only changes with these alerts: low_stock reorder_point back_in_stock shortfall hold_expired"},
       {"low-stock", "N", "raise low_stock when available falls to N (0)"},
       {"reorder-point", "N", "raise reorder_point when available + incoming falls to N"},
-      {"limit", "N", "exit after N changes"}, {"outage", "DURATION", "how long to keep reconnecting (60s)"}},
+      {"limit", "N", "exit after N changes and the rest of their message"}, {"outage", "DURATION", "how long to keep reconnecting (60s)"}},
      RPC_WITH(cli_stock_watch, "StockService/WatchStock", NULL, &stock_watch_view)},
 
     {"source", "", 0, 0, "list and delete the senders of stock and catalogue streams", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
