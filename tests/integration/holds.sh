@@ -69,6 +69,13 @@ for ((i = 0; i < skus; i++)); do
   if wait "${asking[i]}"; then there+=("h$i"); else gone+=("h$i"); fi
 done
 [ ${#gone[@]} -gt 0 ] && [ ${#there[@]} -gt 0 ] || fail "no shard is down: ${gone[*]}"
+ranked_right() {
+  souk_at 1 rec rank "${there[@]}" "${gone[@]}" unknown{1..20} -o json 2> /dev/null | python -c 'import json, sys
+why = {item["sku_id"]: item.get("because", "") for item in json.load(sys.stdin)["items"]}
+silent = {sku for sku in why if sku[0] == "h" and why[sku] == "its shard did not respond"}
+assert silent == set(sys.argv[1:]) and any("no such SKU" in words for words in why.values()), why' "${gone[@]}"
+}
+await "a ranking to name the shard that is down" 10 ranked_right
 
 # The node responds shortly before the deadline, which a stalled machine can make it miss.
 unavailable() { # LINES

@@ -6,6 +6,7 @@
 #include "client/cli/commands/rec.h"
 #include "client/cli/commands/rec_words.h"
 #include "client/cli/core/text.h"
+#include "shard/base/hash.h"
 #include "shard/base/memory.h"
 
 enum {
@@ -242,9 +243,34 @@ static void rec_say_next(const struct cli *cli, const json_t *shown)
     }
 }
 
+/* In an incomplete ranking, marks the items whose `found` says nothing. If the node does not
+ * tell how SKUs map to shards, that is all which were not found. */
+static void rec_mark_unanswered(struct cli *cli, json_t *items, const json_t *coverage)
+{
+    json_t *routes = NULL, *item;
+    size_t index;
+    if (cli_rpc_within(cli, "RouteService/GetRoutes", REC_ASIDE_MS, json_object(),
+                       &routes) != COMMAND_OK) {
+        souk_error_clear(&cli->error);
+    }
+    uint64_t seed = field_unsigned(routes, "hash_seed");
+    json_array_foreach(items, index, item)
+    {
+        uint64_t key = hash64(slice_from_string(field_text(item, "sku_id")), seed);
+        if (!field_flag(item, "found") &&
+            (routes == NULL || !rec_shard_responded(coverage, key))) {
+            json_object_set_new(item, "unanswered", json_true());
+        }
+    }
+    json_decref(routes);
+}
+
 enum command_exit rec_show_ranking(struct cli *cli, json_t *shown, const json_t *response)
 {
-    (void)response;
+    if (rec_coverage(shown) < 1) {
+        rec_mark_unanswered(cli, json_object_get(shown, "items"),
+                            json_object_get(response, "coverage"));
+    }
     rec_print_items(cli, shown, NULL, true);
     rec_say_next(cli, shown);
     return COMMAND_OK;

@@ -141,6 +141,10 @@ void rec_word_item(json_t *item, const json_t *names, const json_t *why)
 {
     const json_t *best = rec_best_reason(item);
     char words[REC_WORDS_BYTES] = "";
+    if (field_flag(item, "unanswered")) {
+        output_text(item, "because", "its shard did not respond");
+        return;
+    }
     if (json_is_false(json_object_get(item, "found"))) {
         rec_add(words, "there is no such SKU");
     } else if (best != NULL) {
@@ -157,6 +161,21 @@ void rec_word_item(json_t *item, const json_t *names, const json_t *why)
     rec_word_rules(item);
 }
 
+bool rec_shard_responded(const json_t *coverage, uint64_t key)
+{
+    const json_t *range;
+    size_t index;
+    json_array_foreach(json_object_get(coverage, "ranges"), index, range)
+    {
+        if (field_is(range, "table", "SHARD_TABLE_SKU") &&
+            key >= field_unsigned(range, "start_key") &&
+            key <= field_unsigned(range, "end_key") - 1) {
+            return field_is(range, "outcome", "COVERAGE_OUTCOME_COMPLETE");
+        }
+    }
+    return false;
+}
+
 /* --- Explanations ------------------------------------------------------------------ */
 
 const char *rec_personal_words(const json_t *why)
@@ -167,7 +186,7 @@ const char *rec_personal_words(const json_t *why)
         {"unknown", "none: nothing is known of who asked"},
         {"withdrawn", "none: who asked has withdrawn consent"},
         {"refused", "none: the call asked for none"},
-        {"late", "none: consent could not be read in time"},
+        {"late", "none: consent could not be read"},
         {"not_needed", "not needed for this question"},
     };
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
@@ -185,7 +204,7 @@ void rec_dropped_words(const json_t *why, char out[REC_WORDS_BYTES])
         {"filtered", "filtered out"},
         {"not_diverse", "too many of a kind"},
         {"not_listed", "not active in the catalogue"},
-        {"unanswered", "whose shard did not answer in time"},
+        {"unanswered", "whose shard did not respond"},
         {"excluded", "in the cart, at hand or seen"},
     };
     out[0] = '\0';

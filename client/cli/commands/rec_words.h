@@ -4,6 +4,8 @@
 #define SOUK_CLIENT_CLI_REC_WORDS_H
 
 #include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
 
 enum {
     REC_WORDS_BYTES = 512,
@@ -14,6 +16,8 @@ const json_t *rec_best_reason(const json_t *item);
 /* Sets the item's "because", such as "12 people who bought Red mug also bought this". `names` maps
  * SKU ids to names, and `why` is the answer's explanation. Either may be NULL. */
 void rec_word_item(json_t *item, const json_t *names, const json_t *why);
+/* Whether the SKU shard that has this key responded in full, by the Coverage of a response. */
+bool rec_shard_responded(const json_t *coverage, uint64_t key);
 /* Whether personal history was used, and why not. */
 const char *rec_personal_words(const json_t *why);
 /* "3 not in stock, 2 filtered out"; "nothing" when nothing was. */

@@ -18,6 +18,13 @@ int64_t field_number(const json_t *object, const char *key)
     return json_integer_value(json_object_get(object, key));
 }
 
+uint64_t field_unsigned(const json_t *object, const char *key)
+{
+    return json_is_string(json_object_get(object, key))
+               ? strtoull(field_text(object, key), NULL, 10)
+               : (uint64_t)field_number(object, key);
+}
+
 bool field_flag(const json_t *object, const char *key)
 {
     return json_is_true(json_object_get(object, key));

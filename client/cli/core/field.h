@@ -11,6 +11,8 @@
 
 const char *field_text(const json_t *object, const char *key);
 int64_t field_number(const json_t *object, const char *key);
+/* For a uint64 or fixed64, which arrives as a string above 2^63 - 1. */
+uint64_t field_unsigned(const json_t *object, const char *key);
 bool field_flag(const json_t *object, const char *key);
 bool field_is(const json_t *object, const char *key, const char *text);
 /* Returns the element of an array that has this number under `key`, or NULL. */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The views of the cluster, its nodes, shards and limits. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/views/views.h"
@@ -9,12 +8,10 @@ enum {
     MEMBERS_BYTES = 256,
 };
 
-/* A 64-bit key in hexadecimal. One above 2^63 - 1 arrives as a string. */
+/* A 64-bit key in hexadecimal. */
 static void format_key(const struct view_cell *cell)
 {
-    unsigned long long key = json_is_string(cell->value)
-                                 ? strtoull(json_string_value(cell->value), NULL, 10)
-                                 : (unsigned long long)json_integer_value(cell->value);
+    unsigned long long key = field_unsigned(cell->message, cell->row->field);
     view_set(cell, json_sprintf("%016llx", key));
 }
 

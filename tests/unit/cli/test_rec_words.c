@@ -112,3 +112,27 @@ TEST(rec_words, name_what_was_left_out_and_what_an_answer_was_found_from)
     EXPECT(strlen(text) < REC_WORDS_BYTES);
     json_decref(why);
 }
+
+TEST(rec_words, tell_a_shard_that_did_not_respond_from_an_unknown_sku)
+{
+    char text[REC_WORDS_BYTES];
+    json_t *coverage =
+        json_pack("{s:[{s:s,s:s},{s:s,s:s,s:s},{s:s,s:s,s:s}]}", "ranges", "table",
+                  "SHARD_TABLE_CUSTOMER", "outcome", "COVERAGE_OUTCOME_SHED", "table",
+                  "SHARD_TABLE_SKU", "end_key", "9223372036854775808", "outcome",
+                  "COVERAGE_OUTCOME_UNREACHABLE", "table", "SHARD_TABLE_SKU", "start_key",
+                  "9223372036854775808", "outcome", "COVERAGE_OUTCOME_COMPLETE");
+    EXPECT(!rec_shard_responded(coverage, INT64_MAX));
+    EXPECT(rec_shard_responded(coverage, (uint64_t)INT64_MAX + 1));
+    EXPECT(rec_shard_responded(coverage, UINT64_MAX));
+    json_t *item = json_pack("{s:b,s:b,s:[{s:b}]}", "found", false, "unanswered", true,
+                             "reasons", "fallback", true);
+    rec_word_item(item, NULL, NULL);
+    EXPECT_STRING(field_text(item, "because"), "its shard did not respond");
+    json_t *why = rendered("{'dropped':{'unanswered':3}}");
+    rec_dropped_words(why, text);
+    EXPECT_STRING(text, "3 whose shard did not respond");
+    json_decref(why);
+    json_decref(item);
+    json_decref(coverage);
+}
