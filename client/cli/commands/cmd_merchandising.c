@@ -17,7 +17,7 @@ enum command_exit cli_merchandising_get(struct cli *cli)
                   "Merchandising", "metadata", "version",
                   json_integer_value(json_object_get(response, "version")), "spec",
                   json_object_get(response, "spec"));
-    if (cli->output.format == OUTPUT_TABLE || cli->output.syntax == OUTPUT_SYNTAX_YAML) {
+    if (cli->output.format == OUTPUT_TABLE) {
         manifest_write(cli->output.data, "", manifest);
     } else {
         output_object(&cli->output, json_incref(manifest));

@@ -7,6 +7,14 @@
 #include "client/cli/manifest/manifest_kind.h"
 #include "client/cli/manifest/manifest_write.h"
 
+/* "0.100s", as JSON has it. The server checks the value. */
+static bool duration_has_fraction(const char *text)
+{
+    int end = 0;
+    (void)sscanf(text, "%*[0-9].%*[0-9]s%n", &end);
+    return end > 0 && text[end] == '\0';
+}
+
 /* Rewrites each "7d" as a protobuf Duration. If one is malformed, `path` ends up naming it. */
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by MANIFEST_DEPTH_MAX */
 static bool durations_convert(json_t *parent, char path[static MANIFEST_PATH_BYTES])
@@ -25,7 +33,8 @@ static bool durations_convert(json_t *parent, char path[static MANIFEST_PATH_BYT
     json_object_foreach(parent, key, value)
     {
         (void)snprintf(path + size, MANIFEST_PATH_BYTES - size, ".%s", key);
-        if (json_is_string(value) && manifest_is_duration(key)) {
+        if (json_is_string(value) && manifest_is_duration(key) &&
+            !duration_has_fraction(json_string_value(value))) {
             char text[32];
             if (!text_duration_ms(json_string_value(value), &ms)) {
                 return false;
