@@ -35,6 +35,10 @@ static bool main_globals(struct cli *cli)
         .certificate = main_option(cli, "tls-certificate", "SOUK_TLS_CERTIFICATE"),
         .key = main_option(cli, "tls-key", "SOUK_TLS_KEY"),
     };
+    if (format != NULL && !output_format_parse(format, &cli->output)) {
+        cli_usage(cli, "--output is table, json, jsonl, yaml or csv, not '%s'", format);
+        return false;
+    }
     if (cli->tls.authority == NULL &&
         (cli->tls.certificate != NULL || cli->tls.key != NULL)) {
         cli_usage(cli, "--tls-certificate and --tls-key need --tls-authority, the CA "
@@ -42,10 +46,6 @@ static bool main_globals(struct cli *cli)
         return false;
     }
     cli->deadline_ms = CLI_DEADLINE_MS;
-    if (format != NULL && !output_format_parse(format, &cli->output)) {
-        cli_usage(cli, "--output is table, json, jsonl, yaml or csv, not '%s'", format);
-        return false;
-    }
     clock_gettime(CLOCK_REALTIME, &now);
     return cli_option_duration(cli, "deadline", &cli->deadline_ms) &&
            cli_request_options(cli, (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000);
@@ -69,12 +69,27 @@ static bool main_arguments(struct cli *cli)
     return true;
 }
 
+/* Finds -o in a line that could not be parsed, so that its error has that format. */
+static void main_guess_output(struct cli *cli, int argc, char *argv[])
+{
+    static const char joined[] = "--output=";
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
+        if (strncmp(argv[i], joined, strlen(joined)) == 0) {
+            (void)output_format_parse(argv[i] + strlen(joined), &cli->output);
+        } else if (i + 1 < argc &&
+                   (strcmp(argv[i], "-o") == 0 || strcmp(argv[i], "--output") == 0)) {
+            (void)output_format_parse(argv[i + 1], &cli->output);
+        }
+    }
+}
+
 static enum command_exit main_run(struct cli *cli, int argc, char *argv[])
 {
     const struct command_table *table = command_table();
     const struct command *command;
     char message[MAIN_MESSAGE_BYTES] = "";
     if (!command_parse(table, argc, argv, &cli->line, message, sizeof message)) {
+        main_guess_output(cli, argc, argv);
         return cli_usage(cli, "%s", message);
     }
     command = cli->line.command;
@@ -87,7 +102,10 @@ static enum command_exit main_run(struct cli *cli, int argc, char *argv[])
     }
     if (command == NULL || command->run == NULL) {
         command_help(table, command, stderr);
-        return COMMAND_USAGE;
+        main_guess_output(cli, argc, argv);
+        return cli->output.format == OUTPUT_TABLE
+                   ? COMMAND_USAGE
+                   : cli_usage(cli, "a command is missing");
     }
     return main_globals(cli) && main_arguments(cli) &&
                    cli_option_duration(cli, "max-staleness", &cli->read.max_staleness_ms)

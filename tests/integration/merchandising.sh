@@ -53,6 +53,7 @@ echo "ok - of three editors of one version one wins, and a kept answer keeps its
 
 souk_at 2 merchandising get > "$folder/got.yaml"
 souk_at 3 diff -f "$folder/got.yaml" > /dev/null || fail "the printed document differs"
+[ "$(souk_at 1 status | grep -cE '^ +[123] .* 20[0-9-]+T')" = 3 ] || fail "status lacks a node's start time"
 node_kill 3
 apply 1 A > /dev/null
 souk_at 1 events record impression A --customer ann > /dev/null

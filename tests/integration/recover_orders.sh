@@ -55,6 +55,8 @@ release_the_orphans() {
   [ $status = 3 ] || fail "the audit exits with $status"
   [ "$(value 'sorted((o["quantity"], o["hold_state"], o["kind"]) for o in c["orphans"])' < "$folder/audit.json")" = \
     "[(2, 'lost', 'committed'), (3, 'held', 'unreserved'), (3, 'lost', 'committed'), (4, 'committed', 'unreserved')]" ] || fail "the audit: $(cat "$folder/audit.json")"
+  [ "$({ souk stock audit -o csv 2> /dev/null || true; } | grep -cE ',(committed|unreserved),')" = 4 ] ||
+    fail "the audit in CSV lacks the orphans"
   souk hold release-orphans "$shipped" "$survivor" --shipped > /dev/null || fail "release-orphans --shipped"
   expect "$kept" 8/4
   souk hold release-orphans --all | grep -q cancelled || fail "release-orphans --all"

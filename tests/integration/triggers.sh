@@ -27,6 +27,15 @@ SOUK_STEP=restarted python_with triggers.py 1 2 3
 wait "$watching" || fail "souk trigger watch: $(cat "$folder/cli.err")"
 [ "$(sort -u "$folder/cli.jsonl" | wc -l)" = 1200 ] || fail "souk trigger watch repeated triggers"
 echo "ok - the command follows a restart of every node"
+token=""
+: > "$folder/paged"
+until [ "$(wc -l < "$folder/paged")" -ge 1200 ]; do
+  souk_at 1 trigger watch ${token:+--token "$token"} --limit 5 -o jsonl >> "$folder/paged" 2> "$folder/paged.err" ||
+    fail "souk trigger watch --limit: $(cat "$folder/paged.err")"
+  token=$(sed -n 's/^go on from here with: .* --token \([^ ]*\).*/\1/p' "$folder/paged.err")
+  { [ -n "$token" ] && [ -z "$(sort "$folder/paged" | uniq -d)" ]; } || fail "--limit makes no progress"
+done
+echo "ok - the command that --limit prints makes progress"
 for shard in $(shard_ids 1); do
   await "replicas of shard $shard to agree" 30 souk_at 1 shard verify "$shard"
 done

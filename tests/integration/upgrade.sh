@@ -85,6 +85,8 @@ for leader in 1 2; do
   page_continues 1 "$(first_page 2)"
   [ "$from" = 0.1 ] || holds_at 1 "$(quote 2)" > /dev/null || fail "the older node refuses a quote"
   refuses_to_finalize 3 "node 1 runs an earlier release"
+  [ "$from" = 0.1 ] || "$new/souk" --address "$(address 1)" cluster finalize --dry-run 2>&1 > /dev/null |
+    grep -q "runs an earlier release" || fail "a dry run does not say that its node is old"
 done
 echo "ok - nodes of both releases work together, and finalize names the older one"
 

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "shard/base/feature_level.h"
+
 static bool number_is_valid(struct cli *cli, const char *what, const char *text)
 {
     char *end;
@@ -52,6 +54,21 @@ enum command_exit cluster_show_init(struct cli *cli, json_t *shown,
         stderr,
         "try: soukd --dir DIR --join %s     on each further node, with an empty DIR\n",
         field_text(response, "peer_address"));
+    return COMMAND_OK;
+}
+
+/* A node checks the cluster against its own release, so an old one finds nothing to do. */
+enum command_exit cluster_show_finalized(struct cli *cli, json_t *shown,
+                                         const json_t *response)
+{
+    long long newest = field_number(response, "newest_feature_level");
+    output_object(&cli->output, json_incref(shown));
+    if (newest < FEATURE_LEVEL_NEWEST) {
+        fprintf(stderr,
+                "warning: the node that answered runs an earlier release, whose newest "
+                "feature level is %lld; upgrade it before finalizing to level %d\n",
+                newest, FEATURE_LEVEL_NEWEST);
+    }
     return COMMAND_OK;
 }
 

@@ -8,6 +8,7 @@
 /* The number of a node or shard. `words` is the name of the argument. */
 binding_reader bind_cluster_number;
 
+rpc_command_show cluster_show_finalized;
 rpc_command_show cluster_show_init;
 rpc_command_show cluster_show_removed;
 rpc_command_show node_show;

@@ -547,6 +547,7 @@ enum command_exit cli_export(struct cli *cli)
     } else {
         job.problem.status = STATUS_OK;
         result = export_run(&job);
+        cli->output_failure_reported = path == NULL && job.problem.status != STATUS_OK;
     }
     export_file_close(&job.file);
     return result;

@@ -88,7 +88,7 @@ static bool audit_orphans(struct audit_run *run)
     return true;
 }
 
-/* After the drift, which in JSON has them as a member. */
+/* After the drift, which in JSON has them as a member, and in CSV as further rows. */
 static bool audit_show_orphans(struct audit_run *run)
 {
     size_t count = json_array_size(run->orphans);
@@ -153,6 +153,9 @@ static enum command_exit audit_show(struct audit_run *run)
             drifted == 0 && totals.broken == 0
                 ? "every bucket is the sum of its movements"
                 : "levels and ledger differ");
+    if (output->syntax == OUTPUT_SYNTAX_CSV && run->orphans != NULL) {
+        json_array_extend(rows, run->orphans);
+    }
     if (drifted > 0 || output->format != OUTPUT_TABLE) {
         output_rows(output, "drift", columns, rows, extra);
     } else {

@@ -11,6 +11,10 @@
 #include "client/cli/core/help.h"
 #include "client/cli/core/manual.h"
 
+enum {
+    STATUS_NODE_DEADLINE_MS = 500,
+};
+
 /* NULL for a standalone node, and for a server that does not report it. */
 static json_t *status_placement(struct cli *cli, const json_t *nodes)
 {
@@ -107,6 +111,42 @@ static void status_print_conditions(struct cli *cli, const json_t *conditions)
     }
 }
 
+/* Only a node itself knows when it started. False: it cannot be reached from here. */
+static bool status_ask_start_time(struct cli *cli, json_t *node)
+{
+    const struct souk_client_options options = {.addresses = field_text(node, "address"),
+                                                .deadline_ms = STATUS_NODE_DEADLINE_MS,
+                                                .attempts_max = 1,
+                                                .tls = cli_tls(cli)};
+    const struct souk_node_activity_request request = {.reserved = 0};
+    struct souk_node_activity_reply *reply = NULL;
+    struct souk_client *client = NULL;
+    struct souk_error error = SOUK_ERROR_INIT;
+    bool reached =
+        souk_client_open(&options, &client, &error) == SOUK_OK &&
+        souk_node_activity(client, &request, NULL, &reply, &error) == SOUK_OK &&
+        reply->node_id == field_unsigned(node, "node_id");
+    if (reached) {
+        output_time(node, "start_time", reply->start_time_ms);
+    }
+    souk_reply_free(reply);
+    souk_client_close(client);
+    souk_error_clear(&error);
+    return reached;
+}
+
+/* Gives up at the first failure, so that a client outside the nodes' network waits only once. */
+static void status_fill_start_times(struct cli *cli, json_t *nodes)
+{
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        json_t *node = json_array_get(nodes, i);
+        if (field_flag(node, "ready") && field_is(node, "start_time", "") &&
+            !status_ask_start_time(cli, node)) {
+            return;
+        }
+    }
+}
+
 static void status_tables(struct cli *cli, json_t *nodes, json_t *shards)
 {
     static const struct output_column placed_columns[] = {
@@ -123,6 +163,7 @@ static void status_tables(struct cli *cli, json_t *nodes, json_t *shards)
         {NULL, NULL, false},
     };
     fputc('\n', cli->output.data);
+    status_fill_start_times(cli, nodes);
     bool placed = json_object_get(json_array_get(nodes, 0), "name") != NULL;
     output_rows(&cli->output, "nodes", placed ? placed_columns : node_view.columns, nodes,
                 NULL);

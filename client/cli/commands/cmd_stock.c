@@ -138,14 +138,27 @@ static enum command_exit levels_print(struct cli *cli, json_t *rows)
     return COMMAND_OK;
 }
 
-/* Tells an empty list from a misspelt id. */
-static enum command_exit require_existing(struct cli *cli, const char *method,
-                                          json_t *request)
+/* Tells an empty list from a misspelt id. Returns as cli_rpc_try. */
+static enum command_exit location_look_up(struct cli *cli, const char *location_id)
 {
     json_t *response = NULL;
-    enum command_exit result = cli_rpc(cli, method, request, &response);
+    enum command_exit result =
+        cli_rpc_try(cli, "LocationService/GetLocation",
+                    json_pack("{s:s}", "location_id", location_id), &response);
     json_decref(response);
     return result;
+}
+
+/* The ledger outlives a location, so an unknown one is no error. */
+void stock_explain_no_movements(struct cli *cli)
+{
+    const char *location_id =
+        cli_switch(cli, "location") ? cli_option(cli, "location") : cli_argument(cli, 1);
+    if (location_id != NULL && location_look_up(cli, location_id) == COMMAND_FAILED &&
+        cli->error.code == SOUK_NOT_FOUND) {
+        (void)fprintf(stderr, "there is no location '%s'; try: souk location list\n",
+                      location_id);
+    }
 }
 
 enum command_exit stock_show_list(struct cli *cli, json_t *rows, const json_t *response)
@@ -153,9 +166,10 @@ enum command_exit stock_show_list(struct cli *cli, json_t *rows, const json_t *r
     enum command_exit result = COMMAND_OK;
     (void)response;
     if (json_array_size(rows) == 0 && cli_switch(cli, "location")) {
-        result = require_existing(
-            cli, "LocationService/GetLocation",
-            json_pack("{s:s}", "location_id", cli_option(cli, "location")));
+        result = location_look_up(cli, cli_option(cli, "location"));
+    }
+    if (result == COMMAND_FAILED) {
+        return cli_failed(cli);
     }
     return result == COMMAND_OK ? levels_print(cli, rows) : result;
 }
@@ -172,16 +186,24 @@ static enum command_exit stock_show_sku(struct cli *cli, json_t *rows,
                                 json_pack("{s:o}", "max_staleness",
                                           binding_duration(cli->read.max_staleness_ms)));
         }
-        enum command_exit result =
-            require_existing(cli, "CatalogService/GetSku", request);
+        json_t *found = NULL;
+        enum command_exit result = cli_rpc(cli, "CatalogService/GetSku", request, &found);
         if (result != COMMAND_OK) {
             return result;
         }
-        (void)fprintf(
-            stderr,
-            "%s has no stock at any location; try: souk stock adjust %s LOCATION +N "
-            "--reason receipt\n",
-            sku_id, sku_id);
+        if (field_is(json_object_get(found, "sku"), "tracking",
+                     "SKU_TRACKING_UNTRACKED")) {
+            (void)fprintf(stderr,
+                          "%s is untracked: it is always available and has no levels; to "
+                          "count its stock: souk sku tracking %s tracked\n",
+                          sku_id, sku_id);
+        } else {
+            (void)fprintf(stderr,
+                          "%s has no stock at any location; try: souk stock adjust %s "
+                          "LOCATION +N --reason receipt\n",
+                          sku_id, sku_id);
+        }
+        json_decref(found);
     }
     return levels_print(cli, rows);
 }

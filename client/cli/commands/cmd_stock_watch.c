@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/cli/commands/watch_view.h"
+#include "client/cli/core/field.h"
 #include "client/cli/core/text.h"
 #include "client/include/souk/stock_watch.h"
 #include "shard/base/memory.h"
@@ -32,6 +33,13 @@ static void watch_put_alerts(json_t *event, const char *key, uint32_t alerts)
     json_object_set_new(event, key, list);
 }
 
+/* A movement has only the buckets. */
+static int64_t watch_available(const struct souk_stock_level *level)
+{
+    return level->on_hand - level->held - level->committed - level->damaged -
+           level->quality_control - level->safety_stock;
+}
+
 /* Changes come at the rate of all writes, and a view would cost six times the CPU. */
 static json_t *watch_change_event(const struct souk_stock_change *change)
 {
@@ -48,6 +56,7 @@ static json_t *watch_change_event(const struct souk_stock_change *change)
     output_number(event, "held", movement->after.held);
     output_number(event, "committed", movement->after.committed);
     output_number(event, "incoming", movement->after.incoming);
+    output_number(event, "available", watch_available(&movement->after));
     output_text(event, "reference", movement->reference);
     output_text(event, "hold_id", movement->hold_id);
     watch_put_alerts(event, "alerts", change->alerts);
@@ -58,6 +67,7 @@ static json_t *watch_change_event(const struct souk_stock_change *change)
         output_number(event, "to_on_hand", movement->to_after.on_hand);
         output_number(event, "to_held", movement->to_after.held);
         output_number(event, "to_incoming", movement->to_after.incoming);
+        output_number(event, "to_available", watch_available(&movement->to_after));
         watch_put_alerts(event, "to_alerts", change->to_alerts);
     }
     output_number(event, "shard_id", (int64_t)movement->shard_id);
@@ -68,12 +78,13 @@ static json_t *watch_change_event(const struct souk_stock_change *change)
 
 /* The members of one level in an event. */
 struct watch_keys {
-    const char *location_id, *on_hand, *change, *held, *alerts;
+    const char *location_id, *on_hand, *change, *held, *available, *alerts;
 };
-static const struct watch_keys watch_keys = {"location_id", "on_hand", "on_hand_change",
-                                             "held", "alerts"};
-static const struct watch_keys watch_to_keys = {
-    "to_location_id", "to_on_hand", "to_on_hand_change", "to_held", "to_alerts"};
+static const struct watch_keys watch_keys = {"location_id", "on_hand",   "on_hand_change",
+                                             "held",        "available", "alerts"};
+static const struct watch_keys watch_to_keys = {"to_location_id",    "to_on_hand",
+                                                "to_on_hand_change", "to_held",
+                                                "to_available",      "to_alerts"};
 
 static void watch_level_line(const json_t *event, const struct watch_keys *keys)
 {
@@ -91,18 +102,19 @@ static void watch_level_line(const json_t *event, const struct watch_keys *keys)
     if (change != NULL) {
         snprintf(sign, sizeof sign, "%+lld", (long long)json_integer_value(change));
     }
-    printf("%-24s  %-20s  %-12s  %9lld  %8s  %6lld  %-10s%s\n", time != NULL ? time : "",
-           json_string_value(json_object_get(event, "sku_id")),
+    printf("%-24s  %-20s  %-12s  %9lld  %8s  %6lld  %9lld  %-10s%s\n",
+           time != NULL ? time : "", json_string_value(json_object_get(event, "sku_id")),
            json_string_value(json_object_get(event, keys->location_id)),
            (long long)json_integer_value(json_object_get(event, keys->on_hand)), sign,
            (long long)json_integer_value(json_object_get(event, keys->held)),
-           reason != NULL ? reason : "", alerts);
+           (long long)field_number(event, keys->available), reason != NULL ? reason : "",
+           alerts);
 }
 
 static void watch_title(void)
 {
-    printf("%-24s  %-20s  %-12s  %9s  %8s  %6s  %-10s %s\n", "TIME", "SKU", "LOCATION",
-           "ON HAND", "CHANGE", "HELD", "REASON", "ALERTS");
+    printf("%-24s  %-20s  %-12s  %9s  %8s  %6s  %9s  %-10s %s\n", "TIME", "SKU",
+           "LOCATION", "ON HAND", "CHANGE", "HELD", "AVAILABLE", "REASON", "ALERTS");
 }
 
 static void watch_line(const json_t *event)

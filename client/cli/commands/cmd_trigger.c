@@ -86,8 +86,8 @@ static bool trigger_response(void *context, const char *json)
     for (size_t i = 0; i < json_array_size(all); i++) {
         watch_view_show(view, trigger_shown(json_array_get(all, i)));
     }
-    bool more = watch_view_part(view, json_array_size(all),
-                                field_text(response, "resume_token"));
+    bool more =
+        watch_view_part(view, json_array_size(all), field_text(response, "resume_token"));
     json_decref(response);
     return more;
 }

@@ -148,6 +148,7 @@ static enum command_exit rows_collect(struct cli_pager *pager,
     if (rpc->paged && !cli_option_number(cli, "limit", 1, INT64_MAX, &left)) {
         return COMMAND_USAGE;
     }
+    const int64_t limit = left;
     while (left > 0 && output_check(&cli->output)) {
         if (rpc->paged) {
             output_number(pager->request, "page_size",
@@ -162,6 +163,9 @@ static enum command_exit rows_collect(struct cli_pager *pager,
             view_print_rows(&cli->output, rpc->view, rpc->rows, json_incref(rows), NULL);
             json_array_clear(rows);
         }
+    }
+    if (pager->result == COMMAND_OK && left == limit && rpc->explain_empty != NULL) {
+        rpc->explain_empty(cli);
     }
     return pager->result;
 }

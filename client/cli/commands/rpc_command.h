@@ -43,6 +43,7 @@ struct rpc_command {
     rpc_command_show *show;
     void (*explain)(
         const struct cli *cli); /* adds a hint before cli->error is reported */
+    void (*explain_empty)(struct cli *cli); /* adds a hint if a list has no rows */
 };
 
 /* Runs the RPC in the command's row. */

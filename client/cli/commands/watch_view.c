@@ -86,8 +86,8 @@ bool watch_view_response(struct watch_view *view, const char *json)
     for (size_t i = 0; i < json_array_size(changes); i++) {
         watch_view_show(view, json_incref(json_array_get(changes, i)));
     }
-    bool more = watch_view_part(view, json_array_size(changes),
-                                field_text(part, "resume_token"));
+    bool more =
+        watch_view_part(view, json_array_size(changes), field_text(part, "resume_token"));
     json_decref(part);
     json_decref(response);
     return more;

@@ -19,10 +19,11 @@ struct watch_view {
     struct cli *cli;
     void (*title)(void); /* of the table */
     void (*line)(const json_t *event);
-    int64_t left;          /* changes until --limit; below 0 once it is passed */
-    json_t *events;        /* of -o json, which are written at the end */
-    struct buffer token;   /* after the last message that was shown */
-    struct buffer written; /* the token after the last message that was written completely */
+    int64_t left;        /* changes until --limit; below 0 once it is passed */
+    json_t *events;      /* of -o json, which are written at the end */
+    struct buffer token; /* after the last message that was shown */
+    struct buffer
+        written; /* the token after the last message that was written completely */
     bool limit_reached;
     bool titled;
 };

@@ -38,9 +38,39 @@ static bool cli_address_is_url(struct cli *cli)
     return false;
 }
 
+/* False if one address has a port that is no port. A Unix socket has none. */
+static bool cli_port_is_valid(const char *address)
+{
+    const char *host = strrchr(address, '/') != NULL ? strrchr(address, '/') : address;
+    const char *colon = strchr(strchr(host, ']') != NULL ? strchr(host, ']') : host, ':');
+    int64_t port = 0;
+    if (strncmp(address, "unix:", 5) == 0 ||
+        strncmp(address, "unix-abstract:", 14) == 0 || colon == NULL ||
+        strchr(colon + 1, ':') != NULL) {
+        return true;
+    }
+    return text_number(colon + 1, &port) && port >= 1 && port <= UINT16_MAX;
+}
+
+static bool cli_ports_are_valid(struct cli *cli)
+{
+    char *copy = memory_string(cli->address), *rest = copy;
+    bool valid = true;
+    while (valid && rest != NULL) {
+        const char *address = strsep(&rest, ", ");
+        valid = cli_port_is_valid(address);
+        if (!valid) {
+            cli_usage(cli, "%s is HOST:PORT with a port from 1 to 65535, not '%s'",
+                      cli_switch(cli, "address") ? "--address" : "SOUK_ADDRESS", address);
+        }
+    }
+    free(copy);
+    return valid;
+}
+
 struct souk_client *cli_client(struct cli *cli)
 {
-    if (cli->client == NULL && !cli_address_is_url(cli)) {
+    if (cli->client == NULL && !cli_address_is_url(cli) && cli_ports_are_valid(cli)) {
         struct souk_client_options options = {
             .addresses = cli->address,
             .deadline_ms = cli->deadline_ms,
@@ -274,7 +304,8 @@ enum command_exit cli_problem(struct cli *cli, const char *format, ...)
 
 static enum command_exit cli_exit_code(const struct souk_error *error)
 {
-    if (error->code == SOUK_UNAVAILABLE) {
+    /* The other reasons of this code mean that the node or a shard's leader is out of reach. */
+    if (error->code == SOUK_UNAVAILABLE && strcmp(error->reason, "SHARD_MOVING") != 0) {
         return COMMAND_UNREACHABLE;
     }
     return error->code == SOUK_DEADLINE_EXCEEDED ? COMMAND_DEADLINE : COMMAND_FAILED;

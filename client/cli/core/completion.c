@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#define OUTPUT_FORMATS "table json jsonl yaml csv"
+
 /* Writes one candidate. */
 typedef void completion_writer(const char *dashes, const char *name, const char *summary,
                                FILE *out);
@@ -55,8 +57,9 @@ void completion_bash(const struct command_table *table, FILE *out)
 {
     fputs("# bash completion for souk; load it with: source <(souk completion)\n"
           "_souk()\n{\n"
-          "    local words\n"
-          "    set -- \"${COMP_WORDS[@]:1:COMP_CWORD-1}\"\n",
+          "    local words files=default\n"
+          "    set -- \"${COMP_WORDS[@]:1:COMP_CWORD-1}\"\n"
+          "    if [ \"${1-}\" = help ]; then shift; files=; fi\n",
           out);
     write_search(table, out);
     fputs("    case \"$found\" in\n    '') words='", out);
@@ -68,7 +71,11 @@ void completion_bash(const struct command_table *table, FILE *out)
     }
     fputs("' ;;\n    esac\n    words+='", out);
     write_options(table->globals, bash_word, out);
-    fputs("'\n    COMPREPLY=($(compgen -o default -W \"$words\" -- "
+    fputs("'\n    case \"${COMP_WORDS[COMP_CWORD-1]}\" in\n"
+          "    -o|--output) words='" OUTPUT_FORMATS "' files= ;;\n"
+          "    esac\n"
+          "    [ -n \"$files\" ] || compopt +o default 2> /dev/null\n"
+          "    COMPREPLY=($(compgen ${files:+-o default} -W \"$words\" -- "
           "\"${COMP_WORDS[COMP_CWORD]}\"))\n"
           "}\ncomplete -o default -F _souk souk\n",
           out);
@@ -91,7 +98,9 @@ void completion_zsh(const struct command_table *table, FILE *out)
           "completion zsh)\n"
           "_souk()\n{\n"
           "    local -a children flags\n"
-          "    set -- \"${(@)words[2,CURRENT-1]}\"\n",
+          "    local files=_files\n"
+          "    set -- \"${(@)words[2,CURRENT-1]}\"\n"
+          "    if [[ $1 == help ]]; then shift; files=false; fi\n",
           out);
     write_search(table, out);
     fputs("    case \"$found\" in\n    '')\n        children=(", out);
@@ -105,10 +114,12 @@ void completion_zsh(const struct command_table *table, FILE *out)
     fputs(") ;;\n    esac\n    flags+=(", out);
     write_options(table->globals, zsh_word, out);
     fputs(")\n"
-          "    if [[ $PREFIX == -* ]]; then\n"
+          "    if [[ $words[CURRENT-1] == (-o|--output) ]]; then\n"
+          "        compadd " OUTPUT_FORMATS "\n"
+          "    elif [[ $PREFIX == -* ]]; then\n"
           "        _describe option flags\n"
           "    else\n"
-          "        _describe command children || _files\n"
+          "        _describe command children || $files\n"
           "    fi\n"
           "}\n"
           "if [[ $funcstack[1] == _souk ]]; then _souk \"$@\"; else compdef _souk souk; "

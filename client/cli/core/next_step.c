@@ -136,7 +136,10 @@ static const char *next_by_reason(const char *reason)
          "use a certificate that allows this call; see souk cert client --help"},
         {"OVERLOADED", "try again in a moment; nothing was applied"},
         {"BAD_FILTER", "souk rec --help   shows what a filter looks like"},
-        {"COVERAGE_BELOW_MINIMUM", "souk status   shows which shard is late"},
+        {"COVERAGE_BELOW_MINIMUM", "souk status   shows which shard does not respond"},
+        {"SHARD_MOVING",
+         "souk status   shows the change in progress, and any node that it "
+         "waits for; try again when it is over"},
         {"DRAINING", "the node is stopping, or was removed: --address of another"},
     };
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
@@ -187,8 +190,18 @@ bool next_is_settled(const struct souk_error *error)
            strcmp(error->reason, "CANCELLED") == 0;
 }
 
+bool next_node_answered(const struct souk_error *error)
+{
+    return error->reason[0] != '\0' && strcmp(error->reason, "UNREACHABLE") != 0;
+}
+
 static const char *next_by_code(const struct souk_error *error, const char *path)
 {
+    if (next_path_begins(path, "import") && error->code == SOUK_UNAVAILABLE &&
+        next_node_answered(error)) {
+        return "souk status   shows which nodes are down; then run it again: no row is "
+               "applied twice; --outage 10m waits longer";
+    }
     if (next_path_begins(path, "import") &&
         (error->code == SOUK_UNAVAILABLE || error->code == SOUK_DEADLINE_EXCEEDED)) {
         return "start the server, or point --address at one, and run it again: no row is "
@@ -210,7 +223,10 @@ static const char *next_by_code(const struct souk_error *error, const char *path
                "its replicas. If they are lost for good, see soukd --recover";
     }
     if (error->code == SOUK_UNAVAILABLE) {
-        return "souk demo   starts a node; or point --address (SOUK_ADDRESS) at one";
+        return next_node_answered(error) ? "souk status   shows which nodes and shards "
+                                           "are not ready; then try again"
+                                         : "souk demo   starts a node; or point "
+                                           "--address (SOUK_ADDRESS) at one";
     }
     if (error->code == SOUK_DEADLINE_EXCEEDED) {
         return "--deadline 30s   waits longer; souk status shows whether the node is "

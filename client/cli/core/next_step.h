@@ -14,6 +14,9 @@ enum {
  * that stops, or a lost connection, cancels without a reason. */
 bool next_is_settled(const struct souk_error *error);
 
+/* Whether a node refused the call, as opposed to a connection that failed. */
+bool next_node_answered(const struct souk_error *error);
+
 /* What happened: the server's message, or a truer one where the command is known. */
 const char *next_sentence(const struct command_line *line,
                           const struct souk_error *error);

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/cli/core/cli.h"
+#include "client/cli/core/next_step.h"
 
 void retry_notice(const struct souk_error *error, const char **told)
 {
@@ -16,10 +16,12 @@ void retry_notice(const struct souk_error *error, const char **told)
         "or delete data";
     static const char *const rejected = "the server rejects the rows for now";
     static const char *const lost = "the connection is lost";
-    const char *cause = strcmp(error->reason, "OVERLOADED") == 0    ? overloaded
-                        : strcmp(error->reason, "MEMORY_FULL") == 0 ? memory_full
-                        : error->code == SOUK_RESOURCE_EXHAUSTED    ? rejected
-                                                                    : lost;
+    bool refused = next_node_answered(error) && strcmp(error->reason, "DRAINING") != 0 &&
+                   strcmp(error->reason, "STREAM_IDLE") != 0;
+    const char *cause = strcmp(error->reason, "OVERLOADED") == 0            ? overloaded
+                        : strcmp(error->reason, "MEMORY_FULL") == 0         ? memory_full
+                        : refused || error->code == SOUK_RESOURCE_EXHAUSTED ? rejected
+                                                                            : lost;
     if (cause == *told) {
         return;
     }

@@ -183,7 +183,8 @@ void view_print_member(struct output *output, const struct view *view, const cha
 
 void view_print(struct output *output, const struct view *view, json_t *shown)
 {
-    if (view != NULL && view->always_table && output->format == OUTPUT_TABLE) {
+    if (view != NULL && view->always_table &&
+        (output->format == OUTPUT_TABLE || output->syntax == OUTPUT_SYNTAX_CSV)) {
         view_print_rows(output, view, "rows", json_pack("[o]", shown), NULL);
     } else {
         output_object(output, shown);

@@ -453,3 +453,50 @@ def test_common_slips_are_answered_with_the_right_form(world):
     assert f"write {sku}:987654@main" in err, err
     _, err = souk(server, "status", "--address", f"http://{server.address}/", code=2)
     assert f"HOST:PORT, not a URL: write {server.address}\n" in err, err
+
+
+def printed(server, *words, stdin=""):
+    done = subprocess.run([SOUK, "--address", server.address, *words], input=stdin,
+                          capture_output=True, text=True, timeout=3 * CALL_SECONDS)
+    same((words, done.returncode, done.stderr), (words, 0, done.stderr))
+    return done.stdout
+
+
+def test_every_form_of_a_printed_manifest_is_accepted(world):
+    with world.server() as server:
+        for spec in ({}, {"promotions": [{"name": "ten", "percent": 10}],
+                          "triggers": {"abandonedCartDuration": "100ms", "lapsingDuration": "90d",
+                                       "cap": {"count": 3, "window": "1500ms"}}}):
+            souk(server, "apply", "-f", "-", stdin=json.dumps(
+                {"apiVersion": "souk.dev/v1", "kind": "Merchandising", "spec": spec}))
+            for form in ("table", "json", "jsonl", "yaml"):
+                manifest = printed(server, "merchandising", "get", "-o", form)
+                assert "unchanged" in printed(server, "diff", "-f", "-", stdin=manifest), manifest
+        assert 'percent: "10"' in manifest and '"0.100s"' in manifest, manifest
+
+
+def test_one_level_and_many_have_the_same_csv_columns(world):
+    server = world.shared
+    sku = server.sku(world.name(), 5)
+    same(printed(server, "stock", "get", sku, "main", "-o", "csv"),
+         printed(server, "stock", "get", sku, "-o", "csv"))
+
+
+def test_a_line_that_cannot_be_used_gets_an_error_object(world):
+    for words, said in ((["stok"], "no command"), (["stock", "list", "--nope"], "unknown option"),
+                        (["stock"], "a command is missing"),
+                        (["status", "--address", "127.0.0.1:word"], "a port from 1"),
+                        (["status", "--address", "[::1]:65536"], "a port from 1")):
+        refusal, _ = souk(world.shared, *words, code=2)
+        assert said in refusal["error"]["message"], refusal
+
+
+def test_an_empty_stock_list_names_its_cause(world):
+    server = world.shared
+    sku = server.sku(world.name())
+    souk(server, "sku", "tracking", sku, "untracked")
+    _, err = souk(server, "stock", "get", sku)
+    assert "is untracked" in err and "stock adjust" not in err, err
+    _, err = souk(server, "stock", "movements", "--location", "berln")
+    assert "there is no location 'berln'" in err, err
+    same(souk(server, "stock", "movements", sku, "main"), ({"movements": []}, ""))

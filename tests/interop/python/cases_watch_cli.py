@@ -24,6 +24,7 @@ def test_a_watch_shows_levels_then_changes_and_goes_on_from_its_token(world):
     change, = lines(process, 1)
     same((change["event"], change["on_hand"], change["on_hand_change"], change["reference"]),
          ("change", 7, 2, "po-7"))
+    same(change["available"], 7)
     process.send_signal(signal.SIGINT)
     _, err = process.communicate(timeout=20)
     same(process.returncode, 0)
@@ -118,10 +119,10 @@ def test_every_command_says_that_it_cannot_write(world):
     server = world.shared
     server.create_hold(server.sku(world.name(), 5))
     for words in ("stock list", "stock list -o jsonl", "stock list -o yaml", "stock list -o csv",
-                  "manual", "version", "merchandising get", "stock watch", "hold watch",
+                  "manual", "version", "merchandising get", "stock watch", "hold watch", "export stock -",
                   "top --interval 50ms", "call StockService/WatchStock {}"):
         err = run_into(server, "/dev/full", *words.split())
-        same((words, err.count("No space left on device")), (words, 1))
+        same((words, err.count("No space left on device"), err.count("standard output")), (words, 1, 1))
 
 
 def test_a_watch_outlives_its_server(world):
@@ -161,6 +162,7 @@ def test_a_watch_of_alerts_is_a_table_that_grows(world):
     rows = out.splitlines()
     assert rows[0].split()[:3] == ["TIME", "SKU", "LOCATION"], out
     same([row.split()[-1] for row in rows[1:]], ["low_stock", "back_in_stock"])
+    same((rows[0].split()[-3], [row.split()[-3] for row in rows[1:]]), ("AVAILABLE", ["2", "1"]))
 
 
 def test_what_is_no_watch_is_said_so(world):

@@ -296,6 +296,10 @@ TEST(command, bash_completes_commands_and_options)
           "\"${COMPREPLY[*]}\"; }\n"
           "[ \"$(offers sto)\" = stock ] && [ \"$(offers -o json stock cou)\" = count ] "
           "&&\n"
+          "[ \"$(offers stock list -o js)\" = 'json jsonl' ] &&\n"
+          "[ \"$(offers help sto)\" = stock ] && [ \"$(offers help stock cou)\" = count "
+          "] &&\n"
+          "[ -z \"$(offers help /)\" ] && [ -n \"$(offers apply -f /)\" ] &&\n"
           "[ \"$(offers hold create MUG --own)\" = --owner ]\n",
           shell);
     EXPECT_EQ(pclose(shell), 0);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <string.h>
 
+#include "client/cli/core/cli.h"
 #include "client/cli/core/next_step.h"
+#include "client/cli/import/retry_notice.h"
 #include "tests/lib/test.h"
 
 static char step[NEXT_STEP_BYTES];
@@ -138,4 +140,37 @@ TEST(next_step, is_cut_where_an_id_is_too_long_to_be_one)
     snprintf(words, sizeof words, "stock get %s", long_id);
     EXPECT(strstr(after(words, SOUK_NOT_FOUND, "", "sku_id"), "souk sku put SKU") !=
            NULL);
+}
+
+TEST(next_step, after_a_refusal_is_not_to_start_a_node)
+{
+    static const char *const reasons[] = {"SHARD_MOVING", "NOT_LEADER", "EPOCH_CHANGED",
+                                          "QUORUM_LOST", "STREAM_IDLE"};
+    for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
+        EXPECT(strstr(after("shard split 3", SOUK_UNAVAILABLE, reasons[i], ""),
+                      "souk status") == step);
+        EXPECT(strstr(after("import stock f.csv", SOUK_UNAVAILABLE, reasons[i], ""),
+                      "souk status") == step);
+    }
+    EXPECT(strstr(after("shard split 3", SOUK_UNAVAILABLE, "UNREACHABLE", ""),
+                  "souk demo") == step);
+    struct cli cli = {.address = "node",
+                      .error = {.code = SOUK_UNAVAILABLE, .reason = "SHARD_MOVING"}};
+    EXPECT_EQ(cli_failed(&cli), COMMAND_FAILED);
+    strcpy(cli.error.reason, "QUORUM_LOST");
+    EXPECT_EQ(cli_failed(&cli), COMMAND_UNREACHABLE);
+}
+
+TEST(next_step, of_a_stream_calls_no_refusal_a_lost_connection)
+{
+    const char *told = NULL;
+    retry_notice(
+        &(struct souk_error){.code = SOUK_RESOURCE_EXHAUSTED, .reason = "OVERLOADED"},
+        &told);
+    EXPECT(strstr(told, "is overloaded") != NULL);
+    retry_notice(&(struct souk_error){.code = SOUK_UNAVAILABLE, .reason = "QUORUM_LOST"},
+                 &told);
+    EXPECT_STRING(told, "the server rejects the rows for now");
+    retry_notice(&(struct souk_error){.code = SOUK_UNAVAILABLE}, &told);
+    EXPECT_STRING(told, "the connection is lost");
 }

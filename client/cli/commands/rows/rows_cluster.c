@@ -91,7 +91,7 @@ static const struct command rows[] = {
      "features fail with UPGRADE_PENDING. It cannot be undone. It is safe to repeat.\n",
      "  souk cluster finalize --dry-run\n  souk cluster finalize\n",
      {{"dry-run", NULL, "check that every node is ready, and change nothing", BIND("validate_only", bind_switch)}},
-     RPC("UpgradeService/FinalizeUpgrade")},
+     RPC("UpgradeService/FinalizeUpgrade", .show = cluster_show_finalized)},
     {"cluster rotate-secret", "", 0, 0, "replace the secret that signs tokens",
      "Earlier quotes fail with QUOTE_EXPIRED. Page, resume and session tokens stay valid. Rotate when a\n"
      "backup or a data directory may have leaked.\n",

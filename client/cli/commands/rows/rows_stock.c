@@ -110,7 +110,7 @@ static const struct command rows[] = {
       {"deleted", NULL, "include deleted SKUs with this id; oldest first", BIND("with_deleted", bind_switch)},
       OPTION_LIMIT},
      RPC_LIST("StockService/ListMovements", "movements", &movement_view, .arguments = {{"sku_id"}, {"location_id"}},
-         .strict_text = true, .check = stock_check_movements)},
+         .strict_text = true, .check = stock_check_movements, .explain_empty = stock_explain_no_movements)},
     {"stock forecast", "[SKU]", 0, 1, "forecast demand and suggest what to reorder",
      "Learns daily demand from the sales and committed holds in the ledger, up to yesterday (UTC).\n"
      "COVER is the days that the available units will last. REORDER brings available plus incoming\n"
@@ -155,7 +155,8 @@ static const struct command rows[] = {
     {"stock audit", "", 0, 0, "recompute every level from the ledger",
      "Reads every level, sums its movements up to the same log position on the client, and compares\n"
      "each bucket. Writes can continue meanwhile. It also looks for units that are reserved for no hold\n"
-     "(souk hold orphans). Prints the differences and the orphans, and exits with 3 if there are any.\n",
+     "(souk hold orphans). Prints the differences and the orphans, and exits with 3 if there are any.\n"
+     "In CSV both are rows of one table: a difference has a bucket, and an orphan has a kind.\n",
      "  souk stock audit\n  souk stock audit -o json | jq .drift\n",
      {{"truncated", NULL, "old movements were deleted; implied while ledger_retention_s is set"}}, cli_stock_audit},
 
