@@ -59,6 +59,7 @@ void visitor_claim(struct customer_shard *shard, const struct persona_command *c
         persona.withdrawn = claim->withdrawn & PERSONA_NO_CONSENT;
         persona_put(shard, claim->actor, &persona);
         sender_continue(shard, claim->actor);
+        outbox_withdraw(shard->outbox, claim->actor); /* only a merged account has any */
         if (before != persona_withdrawn(shard, claim->actor)) {
             persona_consent_pass(shard, claim->actor);
         }

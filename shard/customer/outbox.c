@@ -6,6 +6,7 @@
 
 #include "shard/base/feature_level.h"
 #include "shard/customer/customer_private.h"
+#include "shard/customer/orders_private.h"
 #include "shard/customer/peek.h"
 #include "shard/customer/person.h"
 #include "shard/storage/store.h"
@@ -168,6 +169,38 @@ bool outbox_next(const struct customer_shard *shard, uint64_t *position,
     return false;
 }
 
+bool outbox_takes_revisions(const struct customer_shard *shard)
+{
+    return shard->feature_level >= FEATURE_LEVEL_3;
+}
+
+static void merges_add(void *context, struct hash128 holder,
+                       const struct persona_link *link)
+{
+    struct trigger_merges *merges = context;
+    (void)holder;
+    if (link->account && link->link_ms > merges->last_ms) {
+        merges->last_ms = link->link_ms;
+    }
+    if (link->account && link->account_ms != 0 &&
+        (merges->created_ms == 0 || link->account_ms < merges->created_ms)) {
+        merges->created_ms = link->account_ms;
+    }
+}
+
+struct trigger_merges outbox_merges(const struct customer_shard *shard,
+                                    struct hash128 customer)
+{
+    struct trigger_merges merges = {0};
+    struct persona persona;
+    persona_get(shard, customer, &persona);
+    for (uint32_t i = 0; i < persona.link_count; i++) {
+        merges_add(&merges, customer, &persona.links[i]);
+    }
+    persona_other_links(shard, customer, merges_add, &merges);
+    return merges;
+}
+
 /* --- Apply ----------------------------------------------------------------------------- */
 
 static uint64_t outbox_position(struct outbox *outbox, uint64_t index)
@@ -177,15 +210,47 @@ static uint64_t outbox_position(struct outbox *outbox, uint64_t index)
     return outbox->position;
 }
 
+/* Moves the revisions of stored triggers from `change` into `state`. False if one has no such trigger. */
+static bool outbox_revise(struct trigger_state *state, struct trigger_state *change)
+{
+    uint32_t added = 0;
+    for (uint32_t i = 0; i < change->trigger_count; i++) {
+        const struct trigger *next = &change->triggers[i];
+        uint32_t at = 0;
+        if (next->position == 0) {
+            change->triggers[added++] = *next;
+            continue;
+        }
+        while (at < state->trigger_count &&
+               state->triggers[at].position != next->position) {
+            at++;
+        }
+        if (at == state->trigger_count) {
+            return false;
+        }
+        struct trigger *stored = &state->triggers[at];
+        stored->sku_ids = next->sku_ids;
+        stored->sku_count = next->sku_count;
+        stored->withdrawn |= next->withdrawn;
+        if (stored->sku_count == 0) {
+            stored->price = stored->previous_price = (struct customer_money){0};
+        }
+    }
+    change->trigger_count = added;
+    return true;
+}
+
 static enum status outbox_judge(const struct customer_shard *shard,
                                 const struct customer_triggers *command,
                                 const struct trigger_state *state,
                                 const struct trigger_state *change, struct arena *arena)
 {
+    const struct customer_peek peek = customer_peek(shard, command->customer);
     struct customer_profile profile;
     if (customer_get(shard, command->customer, arena, &profile) != STATUS_OK ||
         !trigger_consented(&profile) || profile.etag != command->etag ||
-        customer_peek(shard, command->customer).version != command->history_end ||
+        peek.version != command->history_end ||
+        (peek.linked && shard->feature_level >= FEATURE_LEVEL_3) ||
         state->revision != change->revision) {
         return STATUS_ETAG_MISMATCH;
     }
@@ -218,6 +283,9 @@ enum status outbox_apply(struct customer_shard *shard,
     }
     struct trigger_state state =
         outbox_state(outbox_find(outbox, command->customer), arena);
+    if (outbox_takes_revisions(shard) && !outbox_revise(&state, &change)) {
+        return STATUS_ETAG_MISMATCH;
+    }
     TRY(outbox_judge(shard, command, &state, &change, arena));
     struct outbox_row *row = outbox_find_or_add(outbox, command->customer);
     uint32_t count = 0;
@@ -237,6 +305,29 @@ enum status outbox_apply(struct customer_shard *shard,
     return STATUS_OK;
 }
 
+/* An edit of an earlier order does not. A copy cannot be told from an edit here, so unless it is an item
+ * of the cart, the scan decides. */
+static bool purchase_ends_cart(const struct customer_shard *shard,
+                               const struct customer_event *event,
+                               const struct trigger *cart)
+{
+    if (event->occurred_ms < cart->cause_ms) {
+        return false;
+    }
+    if (!customer_event_has_hold(event)) {
+        return true;
+    }
+    if (event->origin != CUSTOMER_ORIGIN_COPY) {
+        const struct order_row *order = order_find(shard->orders, event->hold_id);
+        return order == NULL || order->place.placed_ms >= cart->cause_ms;
+    }
+    bool named = false;
+    for (uint32_t i = 0; i < cart->sku_count; i++) {
+        named |= slice_equal(cart->sku_ids[i], event->sku_id);
+    }
+    return named;
+}
+
 void outbox_note_event(struct customer_shard *shard, const struct customer_event *event)
 {
     struct outbox *outbox = shard->outbox;
@@ -253,7 +344,7 @@ void outbox_note_event(struct customer_shard *shard, const struct customer_event
     for (uint32_t i = 0; i < state.trigger_count; i++) {
         struct trigger *trigger = &state.triggers[i];
         if (trigger->kind == TRIGGER_ABANDONED_CART && !trigger_is_withdrawn(trigger) &&
-            trigger->cause_ms <= event->occurred_ms) {
+            purchase_ends_cart(shard, event, trigger)) {
             trigger->withdrawn = changed = true;
         }
     }

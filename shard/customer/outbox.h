@@ -8,6 +8,7 @@
 #define SOUK_SHARD_CUSTOMER_OUTBOX_H
 
 #include "shard/customer/customer.h"
+#include "shard/customer/trigger.h"
 
 /* --- Reads, between entries ------------------------------------------------------------ */
 
@@ -17,6 +18,10 @@ struct slice outbox_row(const struct customer_shard *shard, struct hash128 custo
  * False if there is none. */
 bool outbox_next(const struct customer_shard *shard, uint64_t *position,
                  struct hash128 *out_customer);
+/* Whether a command may revise stored triggers: from level 3 on. */
+bool outbox_takes_revisions(const struct customer_shard *shard);
+struct trigger_merges outbox_merges(const struct customer_shard *shard,
+                                    struct hash128 customer);
 
 /* --- For the rest of shard/customer ---------------------------------------------------- */
 
@@ -33,7 +38,7 @@ void outbox_loaded(struct outbox *outbox);
  * EPOCH_CHANGED, INVALID. */
 enum status outbox_apply(struct customer_shard *shard,
                          const struct customer_triggers *command, struct arena *arena);
-/* From level 3 on, a purchase withdraws the triggers of the person's carts that are not newer. */
+/* From level 3 on, a checkout withdraws the triggers of the person's carts that are not newer. */
 void outbox_note_event(struct customer_shard *shard, const struct customer_event *event);
 /* Keeps only what the cap needs. */
 void outbox_withdraw(struct outbox *outbox, struct hash128 customer);

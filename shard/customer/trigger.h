@@ -39,7 +39,8 @@ enum {
 struct trigger {
     struct hash128 id;
     enum trigger_kind kind;
-    uint64_t position; /* set by apply, like created_ms */
+    uint64_t
+        position; /* set by apply, like created_ms; in a change, not 0 revises a stored one */
     int64_t created_ms;
     int64_t cause_ms; /* of the event that led to it */
     /* None once consent was withdrawn: then it only counts against the cap. */
@@ -49,7 +50,7 @@ struct trigger {
     struct customer_money previous_price;
     /* Level 3. Both still count against the cap. */
     bool holdout;
-    bool withdrawn; /* set by apply */
+    bool withdrawn; /* its cause is gone */
 };
 
 static inline bool trigger_is_withdrawn(const struct trigger *trigger)
@@ -74,6 +75,12 @@ struct trigger_state {
     uint32_t note_count;
     struct trigger *triggers; /* oldest first */
     uint32_t trigger_count;
+};
+
+/* The accounts that were merged into a customer; zeroed without any. */
+struct trigger_merges {
+    int64_t last_ms;    /* of the last merge */
+    int64_t created_ms; /* of the oldest of their profiles; 0 if none had one */
 };
 
 struct trigger_cap {

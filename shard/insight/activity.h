@@ -20,6 +20,8 @@ struct activity_event {
     bool
         counted; /* a cart removal that gives its quantity; one without undoes an addition */
     uint32_t order; /* of recording; breaks ties in time */
+    uint32_t
+        recorded_s; /* Unix time; of a copy, when it was copied. Only from a history walk. */
     uint64_t
         hold; /* identifies the order of a purchase, return or cancellation; 0: none */
     enum customer_event_origin origin;

@@ -78,7 +78,7 @@ static bool facts_visit(void *context, const struct customer_event *event,
 {
     struct facts_walk *walk = context;
     struct activity_event taken = activity_event_of(event, FACTS_WALK_MAX - walk->read);
-    (void)recorded_ms;
+    taken.recorded_s = (uint32_t)(recorded_ms / 1000);
     if (walk->read++ == FACTS_WALK_MAX) {
         walk->truncated = true;
         return false;

@@ -16,6 +16,7 @@ static const struct {
     [INTEREST_WISHLIST] = {.adds = KIND(WISHLIST),
                            .removes = KIND(PURCHASE) | KIND(DISMISS)},
     [INTEREST_CART] = {.adds = KIND(CART_ADD),
+                       .removes = KIND(PURCHASE),
                        .empties = KIND(PURCHASE),
                        .expires = true},
     [INTEREST_DISMISSED] = {.adds = KIND(DISMISS),
@@ -29,6 +30,19 @@ bool interest_depends_on(enum interest interest, enum customer_event_kind kind)
              interests[interest].empties) >>
                 kind &
             1) != 0;
+}
+
+/* Whether a purchase adds to an order that was placed earlier, and so is no checkout. */
+static bool purchase_is_edit(const struct activity_event *events, size_t index)
+{
+    const struct activity_event *event = &events[index];
+    for (size_t i = index; event->hold != 0 && i-- > 0;) {
+        if (events[i].hold == event->hold && events[i].kind == CUSTOMER_EVENT_PURCHASE &&
+            events[i].at_ms < event->at_ms) {
+            return true;
+        }
+    }
+    return false;
 }
 
 size_t interest_find(enum interest interest, const struct activity_event *events,
@@ -50,7 +64,7 @@ size_t interest_find(enum interest interest, const struct activity_event *events
         if (event->origin == CUSTOMER_ORIGIN_PROFILE) {
             kind &= KIND(PURCHASE) | KIND(CART_ADD);
         }
-        if ((interests[interest].empties & kind) != 0 ||
+        if (((interests[interest].empties & kind) != 0 && !purchase_is_edit(events, i)) ||
             (interests[interest].expires &&
              now_ms - event->at_ms > ACTIVITY_FUNNEL_WINDOW_MS)) {
             break;

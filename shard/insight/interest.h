@@ -7,9 +7,9 @@
 #include "shard/insight/activity.h"
 
 enum interest {
-    INTEREST_VIEWED,    /* or clicked, within the funnel's window */
-    INTEREST_WISHLIST,  /* until a purchase or a dismissal of the SKU */
-    INTEREST_CART,      /* until any purchase, and within the funnel's window */
+    INTEREST_VIEWED,   /* or clicked, within the funnel's window */
+    INTEREST_WISHLIST, /* until a purchase or a dismissal of the SKU */
+    INTEREST_CART, /* until a checkout or a purchase of the SKU; within the funnel's window */
     INTEREST_DISMISSED, /* until the next interaction with the SKU */
 };
 

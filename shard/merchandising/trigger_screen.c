@@ -80,6 +80,23 @@ static struct trigger_stock screen_item(struct screen *screen,
     return stock;
 }
 
+/* A wish is fulfilled if another variant of its product was bought since. */
+static void screen_wish(const struct trigger_subject *subject, const struct trigger *wish,
+                        const struct inventory_sku *sku,
+                        const struct trigger_item *bought, struct trigger_stock *stock)
+{
+    if (sku == NULL || sku->product_id.size == 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < subject->bought_count; i++) {
+        if (subject->bought_ms[i] > wish->cause_ms) {
+            stock->known &= bought[i].known;
+            stock->fulfilled |= bought[i].sku != NULL &&
+                                slice_equal(bought[i].sku->product_id, sku->product_id);
+        }
+    }
+}
+
 static enum status screen_read_preferences(struct screen *screen, struct slice row,
                                            struct arena *arena)
 {
@@ -125,6 +142,14 @@ enum status triggers_screen(const struct merchandising *document,
     for (uint32_t i = 0; i < count; i++) {
         out_stock[i] = screen_item(&screen, &items[i]);
         out_stock[i].known &= dismissed_known;
+    }
+    for (uint32_t c = 0, i = 0; c < subject->candidates.trigger_count; c++) {
+        const struct trigger *candidate = &subject->candidates.triggers[c];
+        if (candidate->kind == TRIGGER_BACK_IN_STOCK) {
+            screen_wish(subject, candidate, items[i].sku,
+                        screen.dismissed + screen.dismissed_count, &out_stock[i]);
+        }
+        i += candidate->sku_count;
     }
     return STATUS_OK;
 }

@@ -39,8 +39,8 @@ struct trigger_item {
 
 /*
  * Applies segments, quiet hours and the holdout to the subject, and exclusion rules, preferences,
- * dismissed products and offers to its items. `items` are the SKUs of its candidates in order, and then
- * its dismissed ones; `out_stock` is for decision_make. The arena has no limit. CHECKSUM, VERSION.
+ * dismissed and bought products and offers to its items. `items` are those of trigger_subject_sku_count,
+ * in order; `out_stock` is for decision_make. The arena has no limit. CHECKSUM, VERSION.
  */
 MUST_USE enum status triggers_screen(const struct merchandising *document,
                                      struct trigger_subject *subject,

@@ -11,6 +11,7 @@
 #include "shard/replica/facts_message.h"
 #include "shard/replica/message.h"
 #include "shard/replica/work.h"
+#include "shard/trigger/review.h"
 
 /* A page ends with a long history, or at the first of these, to keep the shard's loop responsive. */
 enum {
@@ -18,8 +19,8 @@ enum {
     SCAN_SUBJECTS_MAX = 64,
     SCAN_COST_MAX = 2 * HISTORY_SHORT_COST,
     SCAN_BYTES_MAX = 512 * 1024,
-    SUBJECT_SKUS_MAX =
-        CANDIDATES_MAX + CANDIDATE_LISTS_MAX * TRIGGER_SKUS_MAX + TRIGGER_DISMISSED_MAX,
+    SUBJECT_SKUS_MAX = CANDIDATES_MAX + CANDIDATE_LISTS_MAX * TRIGGER_SKUS_MAX +
+                       TRIGGER_DISMISSED_MAX + TRIGGER_BOUGHT_MAX,
     FEED_PAGE_MAX = 128,
 };
 
@@ -66,6 +67,8 @@ static enum status states_decode(const PB(TriggerSubject) * in,
         TRY(trigger_is_withdrawn(&out->candidates.triggers[i]) ? STATUS_CHECKSUM
                                                                : STATUS_OK);
     }
+    TRY(trigger_state_decode(mapping_slice(in->revised), arena, &out->revised));
+    TRY(in->n_bought == in->n_bought_ms ? STATUS_OK : STATUS_CHECKSUM);
     TRY(facts_response_unpack(mapping_slice(in->facts), arena, &out->facts));
     return in->cart_shared && out->candidates.trigger_count == 0 ? STATUS_CHECKSUM
                                                                  : STATUS_OK;
@@ -84,10 +87,13 @@ CODEC_FRAMED(message, trigger_scan_request, TriggerScanRequest, struct trigger_s
     (NUMBER, post_purchase_ms, rules.post_purchase_ms)
     (BYTES, calendar, rules.calendar) (CUSTOM, since) (NUMBER, facts_wants))
 
-/* The shard sends the state as it is stored, so scan_judge adds the two states and the facts. */
+/* The shard sends the state as it is stored, so scan_judge adds the three states and the facts. */
 CODEC(trigger_subject, TriggerSubject, struct trigger_subject,
     (HALVES, customer, customer) (NUMBER, etag) (NUMBER, history_end) (NUMBER, cart_shared)
+    (NUMBER, takes_revisions)
     (BYTES, restrictions) (NUMBERS, dismissed, dismissed, dismissed_count, TRIGGER_DISMISSED_MAX)
+    (NUMBERS, bought, bought, bought_count, TRIGGER_BOUGHT_MAX)
+    (NUMBERS, bought_ms, bought_ms, bought_count, TRIGGER_BOUGHT_MAX)
     (DECODED, CUSTOM, states))
 
 CODEC_FRAMED(message, trigger_scan_response, TriggerScanResponse, struct trigger_scan_page,
@@ -116,6 +122,7 @@ struct scan {
     bool pending; /* not judged yet */
     struct trigger_subject known;
     struct customer_profile profile;
+    struct trigger_merges merges;
     struct slice state;
     struct history_copy history;
 };
@@ -154,13 +161,51 @@ static enum status scan_copy(const struct customer_shard *shard, struct scan *sc
                                  .etag = scan->profile.etag,
                                  .restrictions = scan_restrictions(&persona, &scan->one),
                                  .history_end = peek.version,
+                                 .takes_revisions = outbox_takes_revisions(shard),
                                  .cart_shared = persona.link_count > 0};
     scan->state = arena_slice(&scan->one, outbox_row(shard, customer));
+    scan->merges = outbox_merges(shard, customer);
     scan->history = (struct history_copy){0};
     scan->pending = true;
     return peek.has_events
                ? history_copy_open_person(shard, customer, &scan->one, &scan->history)
                : STATUS_OK;
+}
+
+/* Adds the purchases that may have fulfilled a wish with another variant. A sub-profile's are for
+ * somebody else. */
+static void scan_list_bought(struct scan *scan, const struct candidate_history *history,
+                             const struct trigger_state *found)
+{
+    uint64_t hashes[TRIGGER_BOUGHT_MAX];
+    int64_t times[TRIGGER_BOUGHT_MAX], from_ms = INT64_MAX;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < found->trigger_count; i++) {
+        const struct trigger *wish = &found->triggers[i];
+        if (wish->kind == TRIGGER_BACK_IN_STOCK && wish->cause_ms < from_ms) {
+            from_ms = wish->cause_ms;
+        }
+    }
+    for (size_t i = history->count;
+         i-- > 0 && history->events[i].at_ms >= from_ms && count < TRIGGER_BOUGHT_MAX;) {
+        const struct activity_event *event = &history->events[i];
+        bool wanted =
+            activity_is_purchase(event) && event->origin != CUSTOMER_ORIGIN_PROFILE;
+        for (uint32_t n = 0; wanted && n < count; n++) {
+            wanted = hashes[n] != event->sku_hash;
+        }
+        if (wanted) {
+            hashes[count] = event->sku_hash;
+            times[count++] = event->at_ms;
+        }
+    }
+    if (count > 0) {
+        scan->known.bought = arena_copy(&scan->job.arena, hashes, count * sizeof *hashes);
+        scan->known.bought_ms =
+            arena_copy(&scan->job.arena, times, count * sizeof *times);
+        scan->known.bought_count = count;
+        scan->skus += count;
+    }
 }
 
 /* Adds what the scanner needs to screen the candidates. */
@@ -201,14 +246,22 @@ static enum status scan_judge(struct scan *scan)
     scan->cost += scan->history.cost;
     TRY(trigger_state_decode(scan->state, &scan->one, &state));
     TRY(facts_events(&scan->history, &scan->query, &scan->one, &events, &count));
-    const struct candidate_history history = {events, count, scan->profile.create_ms};
+    const struct candidate_history history = {events, count, scan->profile.create_ms,
+                                              scan->merges};
     const struct trigger_state found =
         candidate_find(&history, &state, &scan->rules, scan->query.now_ms, &scan->one);
-    if (found.trigger_count == 0) {
+    const struct trigger_state revised =
+        scan->known.takes_revisions
+            ? review_triggers(&history, &state, scan->rules.calendar, scan->query.now_ms,
+                              &scan->one)
+            : (struct trigger_state){0};
+    if (found.trigger_count == 0 && revised.trigger_count == 0) {
         return STATUS_OK;
     }
     scan->skus += trigger_state_sku_count(&found);
-    scan->known.cart_shared &= found.triggers[0].kind == TRIGGER_ABANDONED_CART;
+    scan->known.cart_shared &=
+        found.trigger_count > 0 && found.triggers[0].kind == TRIGGER_ABANDONED_CART;
+    scan_list_bought(scan, &history, &found);
     PB(TriggerSubject) *subject = arena_alloc(page, sizeof *subject);
     struct slice facts;
     TRY(scan_describe(scan, &history, &facts));
@@ -216,6 +269,7 @@ static enum status scan_judge(struct scan *scan)
     subject->facts = mapping_bytes(facts);
     subject->state = mapping_bytes(arena_slice(page, scan->state));
     subject->candidates = trigger_state_bytes(&found, page);
+    subject->revised = trigger_state_bytes(&revised, page);
     scan->response.subjects[scan->response.n_subjects++] = subject;
     return STATUS_OK;
 }

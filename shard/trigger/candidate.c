@@ -8,6 +8,8 @@
 
 /* A welcome or a message about a purchase is dropped once it has waited so long. */
 #define GREETING_WAIT_MAX_MS (7 * ACTIVITY_DAY_MS)
+/* A login or an upgrade brings events into a history. What they made due longer ago is old history. */
+#define JOINED_LATE_MAX_MS ACTIVITY_DAY_MS
 
 enum {
     /* A replenishment is dropped once it is overdue by so many intervals. */
@@ -17,6 +19,7 @@ enum {
 struct search {
     const struct activity_event *events;
     size_t count;
+    struct trigger_merges merges;
     const struct trigger_state *state;
     const struct trigger_rules *rules;
     int64_t now_ms;
@@ -100,6 +103,24 @@ static bool search_is_due(const struct search *search, const struct trigger *can
            !search_done(search, candidate);
 }
 
+/*
+ * Whether an event of another id of the person joined the history too late for a trigger that was due at
+ * `due_ms`. A merged account has had its own triggers. Release 0.2 left sub-profiles out, and a kind that
+ * it switched on has no time that would tell their old events from new ones.
+ */
+static bool search_joined_late(const struct search *search, enum trigger_kind kind,
+                               const struct activity_event *event, int64_t due_ms)
+{
+    if (event->origin == CUSTOMER_ORIGIN_OWN) {
+        return false;
+    }
+    int64_t joined_ms = event->origin == CUSTOMER_ORIGIN_COPY
+                            ? (int64_t)event->recorded_s * 1000
+                        : search->rules->since_ms[kind] == 0 ? search->now_ms
+                                                             : 0;
+    return due_ms < search->merges.last_ms || due_ms < joined_ms - JOINED_LATE_MAX_MS;
+}
+
 static void search_add(struct search *search, const struct trigger *candidate)
 {
     if (!trigger_is_withdrawn(candidate)) {
@@ -111,7 +132,7 @@ static void search_cart(struct search *search)
 {
     struct slice *ids = arena_alloc(search->arena, TRIGGER_SKUS_MAX * sizeof *ids);
     struct trigger cart = {.kind = TRIGGER_ABANDONED_CART, .sku_ids = ids};
-    const struct activity_event **items;
+    const struct activity_event **items, *cause = NULL;
     int64_t changed_ms = 0;
     for (size_t i = search->count; i-- > 0 && cart.cause_ms == 0;) {
         const struct activity_event *event = &search->events[i];
@@ -120,13 +141,17 @@ static void search_cart(struct search *search)
             changed_ms = event->at_ms;
         }
         cart.cause_ms = added ? event->at_ms : 0;
+        cause = event;
     }
-    if (!search_is_due(search, &cart, changed_ms + search->rules->cart_ms)) {
+    int64_t first_due_ms = cart.cause_ms + search->rules->cart_ms;
+    if (cause == NULL || search_joined_late(search, cart.kind, cause, first_due_ms) ||
+        !search_is_due(search, &cart, changed_ms + search->rules->cart_ms)) {
         return;
     }
     size_t count = search_interest(search, INTEREST_CART, &items);
     for (size_t i = 0; i < count && cart.sku_count < TRIGGER_SKUS_MAX; i++) {
-        if (search_may_name(search, items[i])) {
+        if (search_may_name(search, items[i]) &&
+            !search_joined_late(search, cart.kind, items[i], first_due_ms)) {
             ids[cart.sku_count++] = items[i]->sku_id;
         }
     }
@@ -155,12 +180,17 @@ void candidate_cart_paid(struct trigger_state *candidates,
     }
 }
 
-/* Somebody who bought before welcomes were switched on is not new, whatever their profile's age. */
+/* Somebody who bought before welcomes were switched on is not new, whatever their profile's age.
+ * Nor is somebody whose merged account was old enough for a welcome of its own. */
 static void search_welcome(struct search *search, int64_t created_ms)
 {
     const struct trigger welcome = {.kind = TRIGGER_WELCOME, .cause_ms = created_ms};
     int64_t since_ms = search->rules->since_ms[TRIGGER_WELCOME];
     int64_t due_ms = created_ms + search->rules->welcome_ms;
+    if (search->merges.created_ms != 0 &&
+        search->merges.created_ms + search->rules->welcome_ms < search->merges.last_ms) {
+        return;
+    }
     for (size_t i = 0; i < search->count && search->events[i].at_ms < since_ms; i++) {
         if (search->events[i].kind == CUSTOMER_EVENT_PURCHASE) {
             return;
@@ -177,11 +207,14 @@ static void search_wishes(struct search *search)
     const struct activity_event **wishes;
     size_t count = search_interest(search, INTEREST_WISHLIST, &wishes);
     for (size_t i = 0; i < count && i < CANDIDATE_WISHES_MAX; i++) {
-        search_add(search, &(const struct trigger){.kind = TRIGGER_BACK_IN_STOCK,
-                                                   .cause_ms = wishes[i]->at_ms,
-                                                   .sku_ids = &wishes[i]->sku_id,
-                                                   .sku_count = 1,
-                                                   .previous_price = wishes[i]->price});
+        struct trigger wish = {.kind = TRIGGER_BACK_IN_STOCK,
+                               .cause_ms = wishes[i]->at_ms,
+                               .sku_ids = &wishes[i]->sku_id,
+                               .sku_count = 1};
+        if (!search_joined_late(search, TRIGGER_PRICE_DROP, wishes[i], wish.cause_ms)) {
+            wish.previous_price = wishes[i]->price;
+        }
+        search_add(search, &wish);
     }
 }
 
@@ -206,6 +239,12 @@ static bool item_replenishment(const struct search *search, struct item item,
                             .cause_ms = bought.last_ms,
                             .sku_ids = &item.events[0].sku_id,
                             .sku_count = 1};
+    for (size_t i = 0; i < item.count; i++) {
+        if (search_joined_late(search, out->kind, &item.events[i],
+                               bought.next_ms - lead_ms)) {
+            return false;
+        }
+    }
     return bought.purchase_days >= rules->replenishment_purchases &&
            search->now_ms <= bought.next_ms + OVERDUE_INTERVALS_MAX * interval_ms &&
            search_is_due(search, out, bought.next_ms - lead_ms);
@@ -312,6 +351,13 @@ static void search_post_purchase(struct search *search)
             }
         }
     } while (due_ms > search->now_ms);
+    for (size_t i = first; i < end; i++) {
+        if (activity_is_purchase(&events[i]) &&
+            search_joined_late(search, day.kind, &events[i],
+                               events[i].at_ms + rules->post_purchase_ms)) {
+            first = i + 1;
+        }
+    }
     if (search->now_ms - due_ms <= GREETING_WAIT_MAX_MS &&
         search_is_due(search, &day, due_ms)) {
         search_add_purchased(search, day, first, end);
@@ -323,7 +369,9 @@ static void search_lapse(struct search *search)
     size_t end = search_last_purchase(search, search->count);
     const struct trigger lapse = {
         .kind = TRIGGER_LAPSING, .cause_ms = end > 0 ? search->events[end - 1].at_ms : 0};
-    if (search_is_due(search, &lapse, lapse.cause_ms + search->rules->lapsing_ms)) {
+    int64_t due_ms = lapse.cause_ms + search->rules->lapsing_ms;
+    if (end > 0 && search_is_due(search, &lapse, due_ms) &&
+        !search_joined_late(search, lapse.kind, &search->events[end - 1], due_ms)) {
         search_add_purchased(search, lapse, 0, end);
     }
 }
@@ -335,6 +383,7 @@ struct trigger_state candidate_find(const struct candidate_history *history,
 {
     struct search search = {.events = history->events,
                             .count = history->count,
+                            .merges = history->merges,
                             .state = state,
                             .rules = rules,
                             .now_ms = now_ms,

@@ -34,6 +34,7 @@ struct candidate_history {
     const struct activity_event *events; /* settled */
     size_t count;
     int64_t created_ms; /* of the profile */
+    struct trigger_merges merges;
 };
 
 /*

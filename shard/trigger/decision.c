@@ -164,11 +164,38 @@ static void decision_wish(struct decision *decision, const struct trigger *candi
                           const struct trigger_stock *stock)
 {
     struct trigger_note note = decision_wish_note(decision->subject, candidate);
-    if (stock->known && !stock->excluded) {
+    if (stock->known && !stock->excluded && !stock->fulfilled) {
         decision->changed |= decision_baseline(decision, stock, &note);
         decision->changed |= decision_observe(decision, *candidate, stock, &note);
     }
     decision->change.notes[decision->change.note_count++] = note;
+}
+
+/* Adds the revisions of the review, and those that take the catalog to find. They follow the new
+ * triggers, because they do not count against the cap. */
+static void decision_revise(struct decision *decision, const struct trigger_stock *stock)
+{
+    const struct trigger_subject *subject = decision->subject;
+    struct trigger_state *change = &decision->change;
+    for (uint32_t i = 0; i < subject->revised.trigger_count; i++) {
+        change->triggers[change->trigger_count++] = subject->revised.triggers[i];
+        decision->changed = true;
+    }
+    for (uint32_t c = 0; c < subject->candidates.trigger_count; c++) {
+        const struct trigger *wish = &subject->candidates.triggers[c];
+        bool fulfilled = wish->kind == TRIGGER_BACK_IN_STOCK && stock->fulfilled;
+        for (uint32_t i = 0; fulfilled && i < subject->state.trigger_count; i++) {
+            struct trigger stored = subject->state.triggers[i];
+            if ((stored.kind == TRIGGER_BACK_IN_STOCK ||
+                 stored.kind == TRIGGER_PRICE_DROP) &&
+                !trigger_is_withdrawn(&stored) &&
+                slice_equal(stored.sku_ids[0], wish->sku_ids[0])) {
+                stored.withdrawn = decision->changed = true;
+                change->triggers[change->trigger_count++] = stored;
+            }
+        }
+        stock += wish->sku_count;
+    }
 }
 
 bool decision_make(const struct trigger_subject *subject,
@@ -186,22 +213,28 @@ bool decision_make(const struct trigger_subject *subject,
         .change = {.revision = state->revision,
                    .notes = arena_alloc(arena, (count + state->note_count + 1) *
                                                    sizeof(struct trigger_note)),
-                   .triggers = arena_alloc(arena, (count + 1) * sizeof(struct trigger))}};
+                   .triggers = arena_alloc(arena, (count + state->trigger_count +
+                                                   subject->revised.trigger_count + 1) *
+                                                      sizeof(struct trigger))}};
     struct trigger_state *change = &decision.change;
+    const struct trigger_stock *next = stock;
     for (uint32_t i = 0; i < count; i++) {
         const struct trigger *candidate = &subject->candidates.triggers[i];
         if (candidate->kind == TRIGGER_BACK_IN_STOCK) {
-            decision_wish(&decision, candidate, stock);
+            decision_wish(&decision, candidate, next);
         } else {
-            decision_once(&decision, *candidate, stock);
+            decision_once(&decision, *candidate, next);
         }
-        stock += candidate->sku_count;
+        next += candidate->sku_count;
     }
     for (uint32_t i = 0; i < state->note_count && change->note_count < TRIGGER_NOTES_MAX;
          i++) {
         if (candidate_note_find(change, &state->notes[i]) == NULL) {
             change->notes[change->note_count++] = state->notes[i];
         }
+    }
+    if (subject->takes_revisions) {
+        decision_revise(&decision, stock);
     }
     *out_change = *change;
     return decision.changed;

@@ -43,12 +43,14 @@ def scanned():
     for probe in waiting:
         record("CART_ADD", "PROBE", customer_id=probe)
         grant(probe, club="gold")
-    triggers = []
+    triggers, probes = [], list(waiting)
     stream = OTHER.WatchTriggers(include_holdout=True)
     while waiting:
         triggers += next(stream).triggers
         waiting -= {each.customer_id for each in triggers}
     stream.cancel()
+    for probe in probes:  # so that a shard's scan stays one page
+        NODE.EraseCustomer(customer_id=probe)
     return triggers
 
 
@@ -192,9 +194,108 @@ def withdrawal_and_erasure_end_the_new_kinds():
     expect(gone=[], fresh=[])
 
 
+def a_merge_ends_the_triggers_of_the_merged_account_and_repeats_none():
+    configure(post_purchase_duration=SOON, lapsing_duration=SOON, welcome_duration=SOON, price_drop_percent=10)
+    mailed = ["ABANDONED_CART TEA", "WELCOME", "PRICE_DROP TEA", "POST_PURCHASE MUG", "LAPSING MUG"]
+    grant("kept")
+    for account in "merged", "taken":
+        NODE.LinkIdentity(customer_id=account, visitor_id=f"{account}-phone")
+        record("PURCHASE", "MUG", customer_id=account)
+        record("WISHLIST", "TEA", customer_id=account, price={"currency": "EUR", "units": 200})
+        record("CART_ADD", "TEA", visitor_id=f"{account}-phone")
+        grant(account, False)
+        time.sleep(0.01)  # its welcome is due with the rest
+        grant(account)
+    expect(kept=["WELCOME"], merged=mailed, taken=mailed)
+    NODE.MergeCustomers(customer_id="kept", merged_customer_id="merged")
+    expect(kept=["WELCOME"], merged=[])
+    configure(post_purchase_duration=SOON, lapsing_duration=SOON, welcome_duration={"seconds": 1})
+    time.sleep(1)  # the account is then older than a welcome takes
+    NODE.MergeCustomers(customer_id="unknown", merged_customer_id="taken")
+    time.sleep(1)  # and so is the profile that the merge created
+    expect(unknown=[], taken=[])
+    record("CART_ADD", "MUG", customer_id="merged")
+    expect(kept=["WELCOME", "ABANDONED_CART MUG TEA"], merged=[])
+
+
+def a_trigger_goes_with_its_cause():
+    configure(post_purchase_duration=SOON)
+    carts = "unlinks", "erases", "refuses", "deletes", "shares"
+    for customer in carts:
+        if customer == "deletes":
+            record("CART_ADD", "TEA", customer_id=customer, profile_id="child")
+        else:
+            record("CART_ADD", "TEA", visitor_id=customer)
+            NODE.LinkIdentity(customer_id=customer, visitor_id=customer)
+    record("CART_ADD", "MUG", customer_id="shares")
+    order = hold("TEA", buyer={"customer_id": "cancels"})
+    NODE.CommitHold(hold_id=order)
+    for customer in *carts, "cancels":
+        grant(customer)
+    expect(**{customer: ["ABANDONED_CART TEA"] for customer in carts[:4]},
+           shares=["ABANDONED_CART MUG TEA"], cancels=["POST_PURCHASE TEA"])
+    for customer in "unlinks", "shares":
+        NODE.UnlinkIdentity(customer_id=customer, visitor_id=customer)
+    NODE.EraseCustomer(visitor_id="erases")
+    NODE.SetVisitorConsent(visitor_id="refuses", personalization_withdrawn=True)
+    NODE.DeleteSubProfile(customer_id="deletes", profile_id="child")
+    NODE.CancelHold(hold_id=order)
+    scanned()
+    expect(**{customer: [] for customer in carts[:4]}, shares=["ABANDONED_CART MUG"], cancels=[])
+    for customer, skus in ("erases", []), ("cancels", ["TEA"]):
+        stored = [each for part in NODE.ExportCustomer(customer_id=customer) for each in part.triggers]
+        assert [(each.withdrawn, each.sku_ids) for each in stored] == [(True, skus)], stored
+
+
+def an_order_edit_leaves_the_rest_of_the_cart():
+    configure()
+    for sku in "D", "E", "F":
+        stock(sku)
+    NODE.LinkIdentity(customer_id="edits-as-guest", visitor_id="editor")
+    buyers = {"edits-early": {"customer_id": "edits-early"}, "edits-late": {"customer_id": "edits-late"},
+              "edits-as-guest": {"visitor_id": "editor"}}
+    orders = {customer: hold("D", buyer=buyer) for customer, buyer in buyers.items()}
+    for customer, order in orders.items():
+        NODE.CommitHold(hold_id=order)
+        record("CART_ADD", "E", customer_id=customer)
+    record("CART_ADD", "F", customer_id="edits-early")
+    grant("edits-late")
+    grant("edits-as-guest")
+    scanned()
+    for order in orders.values():
+        NODE.EditHold(hold_id=order, lines=[{"sku_id": "F", "location_id": "a", "quantity": 1}])
+    grant("edits-early")
+    expect(**{customer: ["ABANDONED_CART E"] for customer in buyers})
+    NODE.CommitHold(hold_id=hold("D", buyer=buyers["edits-as-guest"]))
+    scanned()
+    expect(**{"edits-as-guest": []})
+
+
+def another_variant_fulfils_a_wish():
+    configure(back_in_stock=True)
+    NODE.UpsertProduct(product={"product_id": "jacket"})
+    stock("J-S", 0, product_id="jacket")
+    stock("J-M", product_id="jacket")
+    record("PURCHASE", "J-M", customer_id="bought-before")
+    for customer in "bought-before", "bought-since", "bought-for-child":
+        record("WISHLIST", "J-S", customer_id=customer)
+        grant(customer)
+    scanned()
+    record("PURCHASE", "J-M", customer_id="bought-since")
+    record("PURCHASE", "J-M", customer_id="bought-for-child", profile_id="child")
+    stock("J-S", 5, product_id="jacket")
+    back = ["BACK_IN_STOCK J-S"]
+    expect(**{"bought-before": back, "bought-since": [], "bought-for-child": back})
+    record("PURCHASE", "J-M", customer_id="bought-before")
+    scanned()
+    expect(**{"bought-before": []})
+
+
 for case in (switching_on_mails_nobody_about_old_history, one_cart_per_person,
              any_purchase_of_the_person_withdraws_a_cart, dismissals_preferences_and_rules_apply,
              a_released_hold_is_no_restock, a_public_promotion_is_a_price_drop,
              triggers_wait_for_a_segment_and_for_local_quiet_hours, days_are_local,
-             a_holdout_is_recorded_but_not_delivered, withdrawal_and_erasure_end_the_new_kinds):
+             a_holdout_is_recorded_but_not_delivered, withdrawal_and_erasure_end_the_new_kinds,
+             a_merge_ends_the_triggers_of_the_merged_account_and_repeats_none, a_trigger_goes_with_its_cause,
+             an_order_edit_leaves_the_rest_of_the_cart, another_variant_fulfils_a_wish):
     run(case)

@@ -147,6 +147,9 @@ static void items_list(struct trigger_items *read, const struct trigger_subject 
     for (uint32_t i = 0; i < subject->dismissed_count; i++) {
         read->hashes[read->count++] = subject->dismissed[i];
     }
+    for (uint32_t i = 0; i < subject->bought_count; i++) {
+        read->hashes[read->count++] = subject->bought[i];
+    }
     read->attributes |= subject->restrictions.size > 0;
 }
 
@@ -156,8 +159,7 @@ void trigger_items_read(struct trigger_items *read)
     struct arena *arena = read->scatter.arena;
     size_t room = 1;
     for (uint32_t i = 0; i < page->count; i++) {
-        room += trigger_state_sku_count(&page->subjects[i].candidates) +
-                page->subjects[i].dismissed_count;
+        room += trigger_subject_sku_count(&page->subjects[i]);
     }
     read->items = arena_zalloc(arena, room * sizeof *read->items);
     read->hashes = arena_alloc(arena, room * sizeof *read->hashes);

@@ -151,7 +151,7 @@ static void scanner_propose(void *user)
                           arena, &change)) {
             commands[count++] = scanner_command(scanner, subject, &change);
         }
-        items += skus + subject->dismissed_count;
+        items += trigger_subject_sku_count(subject);
     }
     if (count == 0) {
         scanner_end(scanner, STATUS_OK);
