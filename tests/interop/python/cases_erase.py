@@ -207,6 +207,8 @@ def test_events_after_an_erasure_are_those_of_somebody_new(world):
     send = lambda: server.event.RecordEvents(event_pb2.RecordEventsRequest(events=[event]))
     same((send().stored, send().duplicates), (1, 1))
     erase(server, who)
+    same((send().stored, send().duplicates), (0, 1))  # it is from before
+    event.event_id = f"{who}-2"
     same((send().stored, send().duplicates), (1, 1))
     first, events = export(server, who)
     assert not first.HasField("customer")
@@ -228,22 +230,30 @@ def test_a_profile_write_from_before_brings_nobody_back(world):
 def test_an_erasure_in_the_middle_of_an_import_keeps_only_what_comes_later(world):
     server, (a, *_) = world.shared, shop(world, "erase")
     who = world.name("imported")
-    rows = [import_pb2.ImportRow(line=i + 1, event=event_pb2.Event(
-        customer_id=who, kind=event_pb2.EVENT_KIND_PURCHASE, sku_id=a, quantity=1,
-        occurred_time=timestamp(1_300_000_000 + i))) for i in range(30)]
+
+    def purchases(lines, seconds):
+        return [import_pb2.ImportRow(line=line, event=event_pb2.Event(
+            customer_id=who, kind=event_pb2.EVENT_KIND_PURCHASE, sku_id=a, quantity=1,
+            occurred_time=timestamp(seconds + line))) for line in lines]
+
+    rows = purchases(range(1, 26), 1_300_000_000)
     stream = Import(server, f"sha256:{who}")
     stream.send(rows[:10])
     same(stream.ack().applied, 10)
     stream.send(rows[10:20])
     same(stream.ack().applied, 10)
     same(erase(server, who).events_removed, 20)
-    stream.send(rows[20:])
+    stream.send(rows[20:])  # they occurred before the erasure
+    ack = stream.ack()
+    same((ack.applied, ack.duplicates), (0, 5))
+    rows += purchases(range(26, 36), time.time())
+    stream.send(rows[25:])
     same(stream.ack().applied, 10)
     stream.close()
-    same([e.import_line for e in export(server, who)[1]], list(range(30, 20, -1)))
+    same([e.import_line for e in export(server, who)[1]], list(range(35, 25, -1)))
     stream = Import(server, f"sha256:{who}")
     stream.send(rows)
-    same(stream.ack().duplicates, 30)
+    same(stream.ack().duplicates, 35)
     stream.close()
     same(len(export(server, who)[1]), 10)
 
