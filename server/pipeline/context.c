@@ -70,8 +70,7 @@ static enum recommend_actions actions_wanted(const struct stage_env *env)
                                            : context_actions_used(env->plan);
 }
 
-/* How far back frequency caps look; 0: there are none. */
-static int64_t cap_window_ms(const struct recommend_plan *plan)
+int64_t context_cap_window_ms(const struct recommend_plan *plan)
 {
     const struct merchandising *document = plan->merchandising;
     return document != NULL && document->rules != NULL ? document->rules->cap_window_ms
@@ -114,8 +113,9 @@ static enum status context_start(void *stage, struct stage_env *env)
         ask->facts_wants = facts | FACTS_LINKED;
         ask->facts_now_ms = env->wall_ms;
     }
-    if (cap_window_ms(plan) > 0) {
-        context_ask(env, NULL)->impressions_after_ms = env->wall_ms - cap_window_ms(plan);
+    if (context_cap_window_ms(plan) > 0) {
+        context_ask(env, NULL)->impressions_after_ms =
+            env->wall_ms - context_cap_window_ms(plan);
     }
     return STATUS_OK;
 }
@@ -218,10 +218,10 @@ static enum status members_ask(struct stage_context *self, struct stage_env *env
         context_ask(env, &self->members[i].actor)->actions =
             profile ? actions_wanted(env) : RECOMMEND_ACTIONS_NONE;
     }
-    for (uint32_t i = 0; i < self->member_count && !profile && cap_window_ms(plan) > 0;
-         i++) {
+    for (uint32_t i = 0;
+         i < self->member_count && !profile && context_cap_window_ms(plan) > 0; i++) {
         context_ask(env, &self->members[i].actor)->impressions_after_ms =
-            env->wall_ms - cap_window_ms(plan);
+            env->wall_ms - context_cap_window_ms(plan);
         self->members[i].impressions_missing = true;
     }
     for (uint32_t i = 0; i < links; i++) {

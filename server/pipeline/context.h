@@ -50,6 +50,8 @@ bool context_needs(const struct recommend_plan *plan, enum recommend_needs needs
 enum recommend_actions context_actions_used(const struct recommend_plan *plan);
 /* The one that runs on the requested placement, if the request can take part. */
 const struct experiment *context_experiment(const struct stage_env *env);
+/* How far back frequency caps look; 0: there are none. */
+int64_t context_cap_window_ms(const struct recommend_plan *plan);
 /* The facts that the merchandising document asks about; 0: none. */
 uint32_t context_facts_wanted(const struct recommend_plan *plan);
 

@@ -4,16 +4,13 @@
 #ifndef SOUK_SERVER_PIPELINE_EXCLUSIONS_H
 #define SOUK_SERVER_PIPELINE_EXCLUSIONS_H
 
-#include "server/pipeline/fallback.h"
 #include "server/pipeline/seeds.h"
 
 struct stage_exclusions {
-    const struct stage_fallback *fallback;
     const struct stage_history *history;
     const struct stage_seeds *seeds;
 
     struct hash_list skus; /* sorted */
-    struct hash_list dismissed;
 };
 
 /* The SKUs that only the placement excludes, newest first. They are shown if nothing else can be. */

@@ -21,11 +21,17 @@ static enum status fallback_start(void *stage, struct stage_env *env)
         (customer != NULL && (facts == 0 || customer->personalization_withdrawn))) {
         return STATUS_OK;
     }
-    TRY(stage_round_open(env, 2));
+    TRY(stage_round_open(env, 3));
     if (customer == NULL) {
         struct recommend_ask *ask = fallback_ask(env);
         self->profile = context_actor(plan);
         ask->member = plan->profile_id.size > 0 ? &self->profile : NULL;
+        ask->actions = plan->exclude_purchased ? RECOMMEND_ACTIONS_AND_OLDER
+                                               : RECOMMEND_ACTIONS_NONE;
+    }
+    if (customer == NULL && context_cap_window_ms(plan) > 0) {
+        fallback_ask(env)->impressions_after_ms =
+            env->wall_ms - context_cap_window_ms(plan);
     }
     if (facts != 0) {
         struct recommend_ask *ask = fallback_ask(env);
@@ -45,8 +51,12 @@ static enum status fallback_reply(void *stage, struct stage_env *env,
     effect->outcome = COVERAGE_NONE; /* `history` reports the gap either way */
     if (reply->status == STATUS_OK && ask->facts_wants != 0) {
         self->facts = reply->facts;
+    } else if (reply->status == STATUS_OK && ask->impressions_after_ms != 0) {
+        self->impressions =
+            (struct impression_list){reply->impressions, reply->impression_count};
     } else if (reply->status == STATUS_OK) {
         self->customer = reply->context;
+        self->actions = ask->actions != RECOMMEND_ACTIONS_NONE ? reply->actions : NULL;
     }
     return STATUS_OK;
 }

@@ -104,6 +104,20 @@ static enum status take_customer(struct stage_history *self, const struct stage_
     return STATUS_OK;
 }
 
+/* Only what leaves items out. */
+static enum status take_stale(struct stage_history *self, struct arena *arena)
+{
+    const struct stage_fallback *stale = self->fallback;
+    if (stale->customer == NULL || stale->customer->personalization_withdrawn) {
+        return STATUS_OK;
+    }
+    self->dismissed =
+        (struct hash_list){stale->customer->dismissed, stale->customer->dismissed_count};
+    self->impressions = stale->impressions;
+    return stale->actions != NULL ? take_purchased(self, arena, stale->actions)
+                                  : STATUS_OK;
+}
+
 /* --- Linked visitors ------------------------------------------------------------------- */
 
 static enum status merge_impressions(struct impression_list *own,
@@ -189,15 +203,16 @@ static enum status history_start(void *stage, struct stage_env *env)
     const struct stage_context *context = self->context;
     const struct recommend_plan *plan = env->plan;
     self->facts = context->facts;
-    self->impressions = context->impressions;
     self->read = context->customer != NULL;
     if (self->read) {
+        self->impressions = context->impressions;
         TRY(merge_members(self, env));
     } else if (plan->no_personalization) {
         self->personal = RECOMMEND_PERSONAL_REFUSED;
     } else if (plan->has_actor) {
         self->personal = RECOMMEND_PERSONAL_LATE;
         self->missing_shards = UINT64_C(1) << context_shard(plan, plan->actor);
+        TRY(take_stale(self, env->arena));
     } else {
         self->personal = RECOMMEND_PERSONAL_ANONYMOUS;
         self->clicks = (struct hash_list){plan->session_items, plan->session_item_count};

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Merges linked visitors into one history and applies consent to it. Without consent, or if it could
- * not be read, no click, session item or past action is used. */
+ * not be read, no click, session item or past action is used to find or rank items. */
 #ifndef SOUK_SERVER_PIPELINE_HISTORY_H
 #define SOUK_SERVER_PIPELINE_HISTORY_H
 
-#include "server/pipeline/context.h"
+#include "server/pipeline/fallback.h"
 #include "server/pipeline/hashes.h"
 #include "shard/recommend/personal.h"
 
@@ -22,6 +22,7 @@ enum recommend_personal {
 
 struct stage_history {
     const struct stage_context *context;
+    const struct stage_fallback *fallback;
 
     enum recommend_personal personal;
     bool read;     /* the actor's shard replied */

@@ -66,7 +66,7 @@ static enum status products_start(void *stage, struct stage_env *env)
     for (uint32_t i = 0; i < excluded.count; i++) {
         /* A dismissal covers the product even if the request separates variants. */
         if (plan->separate_variants &&
-            !hash_list_has(self->exclusions->dismissed, excluded.hashes[i])) {
+            !hash_list_has(self->exclusions->history->dismissed, excluded.hashes[i])) {
             continue;
         }
         const struct stock_item *known = stock_reference(self->stock, excluded.hashes[i]);

@@ -26,11 +26,11 @@ enum stage_group {
     X(context,     PREPARE,   CONTEXT,   IN(plan)) \
     X(fallback,    PREPARE,   CONTEXT,   IN(context)) \
     X(enrollment,  PREPARE,   CONTEXT,   IN(context) IN(plan)) \
-    X(history,     PREPARE,   CONTEXT,   IN(context)) \
+    X(history,     PREPARE,   CONTEXT,   IN(context) IN(fallback)) \
     X(preferences, PREPARE,   CONTEXT,   IN(context) IN(fallback)) \
     X(seeds,       PREPARE,   CONTEXT,   IN(history)) \
     X(targeting,   PREPARE,   CONTEXT,   IN(fallback) IN(history) IN(preferences)) \
-    X(exclusions,  PREPARE,   CONTEXT,   IN(fallback) IN(history) IN(seeds)) \
+    X(exclusions,  PREPARE,   CONTEXT,   IN(history) IN(seeds)) \
     X(references,  PREPARE,   CONTEXT,   IN(seeds) IN(targeting)) \
     X(tokens,      RETRIEVE,  TOKENS,    IN(tier) IN(seeds)) \
     X(search,      RETRIEVE,  SEARCH,    IN(tier) IN(history) IN(seeds) IN(exclusions) \

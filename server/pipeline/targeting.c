@@ -13,7 +13,7 @@ static bool rule_fits(const struct stage_history *history,
     if (rule->action == RULE_PIN) {
         return rule->position <= plan->count;
     }
-    return rule->action != RULE_CAP || (history->read && history->impressions.count > 0);
+    return rule->action != RULE_CAP || history->impressions.count > 0;
 }
 
 /* Whether it matches for some shopper. */
@@ -26,10 +26,13 @@ static bool targeting_may_match(const struct targeting *targeting,
             condition_match(targeting->when, visit, NULL));
 }
 
-/* `restricted` is the visit that decides exclusions; NULL: nothing could be read of the shopper. */
+/* `restricted` is the visit that decides exclusions and caps; NULL: nothing could be read of the shopper. */
 static bool rule_applies(const struct rule *rule, const struct visit *visit,
                          const struct visit *restricted)
 {
+    if (rule->action == RULE_CAP && restricted != NULL) {
+        return targeting_matches(&rule->targeting, restricted);
+    }
     if (rule->action != RULE_EXCLUDE) {
         return targeting_matches(&rule->targeting, visit);
     }
@@ -56,7 +59,7 @@ static void targeting_select(struct stage_targeting *self,
         self->reorders |= rule->action == RULE_BOOST || rule->action == RULE_BURY ||
                           (rule->action == RULE_PIN && rule->sku_id_count == 0);
         self->personal |= (rule->targeting.personal && self->visit.shopper_known) ||
-                          rule->action == RULE_CAP;
+                          (rule->action == RULE_CAP && self->history->read);
     }
 }
 

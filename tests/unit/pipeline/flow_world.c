@@ -475,7 +475,10 @@ void world_answer(struct world *world, struct recommend_flow *flow,
     switch (ask->kind) {
     case RECOMMEND_CONTEXT:
         reply.context = &world->context;
-        reply.actions = &world->actions;
+        reply.actions =
+            ask->stale && ask->actions == RECOMMEND_ACTIONS_NONE ? NULL : &world->actions;
+        reply.impressions = world->impressions.items;
+        reply.impression_count = world->impressions.count;
         reply.facts = world->facts;
         break;
     case RECOMMEND_TOKENS:

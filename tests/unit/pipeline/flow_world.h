@@ -85,6 +85,7 @@ struct world {
     unsigned people_count;
     struct customer_context context; /* of whoever asks */
     struct customer_actions actions;
+    struct impression_list impressions;
     const struct facts *facts;
     struct moment now;
     unsigned asks[RECOMMEND_PHASES];

@@ -4,6 +4,7 @@
 
 #include "shard/base/encode.h"
 #include "shard/base/feature_level.h"
+#include "shard/customer/impressions.h"
 #include "shard/customer/persona.h"
 #include "shard/insight/facts.h"
 #include "tests/unit/merchandising/document_json.h"
@@ -306,6 +307,29 @@ TEST(recommend_rules, without_a_leader_restrictions_hold_and_nothing_else_is_per
     EXPECT_STRING(shop_ask(&shop), "3 4 5 6");
     shopper.age.number = 30;
     EXPECT_STRING(shop_ask(&shop), "0 3 4 5");
+    shop.world.context.personalization_withdrawn = shopper.facts.withdrawn = true;
+    EXPECT_STRING(shop_ask(&shop), "0 1 2 3");
+    shop_close(&shop);
+}
+
+TEST(recommend_rules, without_a_leader_caps_and_exclude_purchased_hold)
+{
+    struct shop shop;
+    struct shopper shopper;
+    shop_open(&shop, 1);
+    shop_restrict(&shop, &shopper, 30);
+    shop_rules(&shop, "{'name': 'c', 'cap': {'impressions': 1, 'window': '3600s'}, "
+                      "'when': 'customer.attributes.age > 18'}");
+    struct customer_action bought = {.sku_hash = shop.world.hashes[shop.order[3]],
+                                     .kind = CUSTOMER_EVENT_PURCHASE};
+    const struct customer_impression seen = {shop.world.hashes[shop.order[0]], INT64_MAX};
+    shop.world.actions = (struct customer_actions){.actions = &bought, .action_count = 1};
+    shop.world.impressions = (struct impression_list){&seen, 1};
+    shop.world.customers[0] = LEADERLESS;
+    EXPECT_STRING(shop_ask(&shop), "3 4 5 6");
+    shop.plan.exclude_purchased = true;
+    EXPECT_STRING(shop_ask(&shop), "4 5 6 7");
+    EXPECT_EQ(shop.flow.answer.personal, RECOMMEND_PERSONAL_LATE);
     shop.world.context.personalization_withdrawn = shopper.facts.withdrawn = true;
     EXPECT_STRING(shop_ask(&shop), "0 1 2 3");
     shop_close(&shop);
