@@ -468,6 +468,7 @@ static void persona_import(struct customer_shard *shard,
                 .profile_id = command->profile_id});
         if (out->status == STATUS_OK) {
             persona_profile_add(shard, command->actor, command->profile_id);
+            persona_keep_id(shard, command);
         }
     } else {
         persona_apply(shard, command, out);

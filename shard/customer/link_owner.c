@@ -85,6 +85,7 @@ static void copy_delete(struct customer_shard *shard, struct hash128 actor)
     persona.copy = (struct persona_copy){.is_copy = persona.owned, .of = persona.copy.of};
     persona.refused = 0;
     persona.refusals = 0;
+    persona.variant_key = 0;
     persona_put(shard, actor, &persona);
 }
 
@@ -145,6 +146,7 @@ void link_take_copy(struct customer_shard *shard, const struct persona_command *
     }
     persona->copy.end = follows ? copy->end : persona->copy.end;
     persona->copy.complete |= follows && copy->complete;
+    persona->variant_key = copy->variant_key;
     persona_put(shard, actor, persona);
     if (follows) {
         copy_append(shard, actor, copy->block);
@@ -238,11 +240,11 @@ enum status link_add(struct customer_shard *shard, const struct persona_command 
     return STATUS_OK;
 }
 
-/* An account keeps inherited variants once it has events of its own under them. */
+/* An account keeps inherited variants once it has events of its own under them, or is merged. */
 static void link_undo_variants(const struct customer_shard *shard, struct held_link *held)
 {
     if (held->persona.variant_key == customer_hash(held->link->visitor) &&
-        !has_events(shard, held->owner)) {
+        !held->persona.owned && !has_events(shard, held->owner)) {
         held->persona.variant_key = 0;
     }
 }
@@ -256,7 +258,13 @@ enum status link_release(struct customer_shard *shard,
         return STATUS_NOT_FOUND;
     }
     link_undo_variants(shard, &held);
+    /* A visitor that may keep withdrawn consent is sent its id, so that an export can name it. */
+    const struct slice id = held.link->visitor_id;
+    bool sends_id = shard->feature_level >= FEATURE_LEVEL_3 && !held.link->account &&
+                    (held.link->state == PERSONA_LINK_UPDATING ||
+                     persona_withdrawn(shard, command->actor) != 0);
     link_change(shard, &held.persona, held.link, PERSONA_LINK_RELEASING);
+    held.link->visitor_id = sends_id ? id : held.link->visitor_id;
     persona_put(shard, held.holder, &held.persona);
     copy_delete(shard, persona_copy_actor(command->actor, command->other));
     return STATUS_OK;
@@ -291,19 +299,21 @@ static void proof_add(struct customer_shard *shard, struct hash128 request_id,
     }
 }
 
-void link_reported(struct customer_shard *shard, const struct persona_command *report)
+bool link_reported(struct customer_shard *shard, const struct persona_command *report)
 {
     struct held_link held;
     if (!link_open(shard, report->actor, report->other, &held)) {
         if (report->owned) {
             reply_release(shard, report); /* a late CLAIM outlived its link */
         }
-        return;
+        return false;
     }
     if (held.link->version != report->version ||
         held.link->state == PERSONA_LINK_ACTIVE) {
-        return;
+        return false;
     }
+    bool sent_id =
+        held.link->state == PERSONA_LINK_RELEASING && held.link->visitor_id.size > 0;
     if (held.link->state == PERSONA_LINK_ERASING) {
         proof_add(shard, held.link->erasure, report);
     }
@@ -314,6 +324,7 @@ void link_reported(struct customer_shard *shard, const struct persona_command *r
     } else {
         link_forget(shard, &held);
     }
+    return sent_id && !report->owned;
 }
 
 bool link_gone(struct customer_shard *shard, const struct persona_command *gone)
@@ -344,6 +355,8 @@ static void holder_change(struct customer_shard *shard, struct hash128 holder,
         } else if (link_wanted(link)) {
             link_change(shard, &persona, link,
                         persona_link_active(link) ? PERSONA_LINK_UPDATING : link->state);
+        } else if (erasure != NULL) {
+            link->visitor_id = slice_of(NULL, 0);
         }
     }
     persona_put(shard, holder, &persona);
@@ -383,14 +396,6 @@ void links_erase(struct customer_shard *shard, struct hash128 owner,
 
 /* --- Reads ------------------------------------------------------------------------------- */
 
-static bool link_copied(const struct customer_shard *shard, struct hash128 owner,
-                        struct hash128 visitor)
-{
-    const struct persona_node *copy =
-        persona_find(shard, persona_copy_actor(owner, visitor));
-    return copy != NULL && copy->copy_complete;
-}
-
 bool persona_link_unsettled(const struct customer_shard *shard, struct hash128 owner,
                             struct hash128 visitor)
 {
@@ -399,19 +404,6 @@ bool persona_link_unsettled(const struct customer_shard *shard, struct hash128 o
            (held.link->state != PERSONA_LINK_ACTIVE ||
             (shard->feature_level >= FEATURE_LEVEL_3 &&
              !link_copied(shard, owner, visitor)));
-}
-
-void persona_keep_uncopied(const struct customer_shard *shard, struct hash128 actor,
-                           struct persona *persona)
-{
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < persona->link_count; i++) {
-        const struct persona_link *link = &persona->links[i];
-        if (persona_link_active(link) && !link_copied(shard, actor, link->visitor)) {
-            persona->links[kept++] = *link;
-        }
-    }
-    persona->link_count = kept;
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): a sub-profile has no sub-profiles */

@@ -147,6 +147,7 @@ static enum status message_make(struct customer_shard *shard, struct persona_nod
         .withdrawn =
             (uint8_t)(persona.refused | (row != NULL ? row->profile_withdrawn : 0)),
         .refusals = persona.refusals,
+        .variant_key = persona.variant_key,
         .first = persona.copy.end,
         .end = message.full || message.next > end ? message.next : end,
         .complete = !message.full,

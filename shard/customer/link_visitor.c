@@ -53,6 +53,11 @@ void visitor_claim(struct customer_shard *shard, const struct persona_command *c
         persona.copy.current = false;
         persona.kept =
             claim->version > persona.version ? 0 : persona.kept; /* not for a late one */
+        if (takes_over && claim->former.high == claim->actor.high) {
+            /* A sub-profile leaves the account whose variants it has been shown. */
+            const struct persona_node *account = persona_find(shard, claim->former);
+            persona.variant_key = account != NULL ? account->variant_key : 0;
+        }
         persona.owned = true;
         persona.owner = claim->other;
         persona.version = claim->version;
@@ -102,6 +107,7 @@ void visitor_release(struct customer_shard *shard, const struct persona_command 
             &customer_request_add(shard, id, customer_hash(command->actor), &row)->dirty);
     } else if (applies) {
         visitor_unlink(shard, command, &persona);
+        persona_keep_id(shard, command);
     }
     reply_report(shard, command, false,
                  earlier != NULL ? &earlier->row.erased : &out->erased);

@@ -95,6 +95,7 @@ void customer_row_drop(struct customer_shard *shard, struct customer_row *row)
 uint64_t customer_run_extend(struct customer_shard *shard, struct customer_row *row,
                              int64_t log_ms)
 {
+    persona_summary_invalidate(shard, row->id);
     shard->actors += row->event_count == 0;
     row->last_ms = log_ms;
     list_remove(&row->recent);
@@ -104,6 +105,7 @@ uint64_t customer_run_extend(struct customer_shard *shard, struct customer_row *
 
 void customer_run_clear(struct customer_shard *shard, struct customer_row *row)
 {
+    persona_summary_invalidate(shard, row->id);
     person_run_ends(shard, row);
     left_out_clear(shard, row);
     lasting_clear(shard, row);

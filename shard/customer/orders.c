@@ -253,3 +253,9 @@ bool orders_buyer(const struct customer_shard *shard, struct hash128 hold_id,
     }
     return row != NULL;
 }
+
+struct slice orders_sealed_id(const struct customer_shard *shard, struct hash128 actor)
+{
+    const struct order_actor *owner = order_actor_find(shard->orders, actor);
+    return owner != NULL ? owner->sealed_id : slice_of(NULL, 0);
+}

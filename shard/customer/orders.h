@@ -46,6 +46,8 @@ uint32_t orders_list(const struct customer_shard *shard, struct hash128 actor,
  * events have named, and is borrowed until the next entry. */
 bool orders_buyer(const struct customer_shard *shard, struct hash128 hold_id,
                   struct hash128 *out_actor, struct slice *out_sealed_id);
+/* Of the actor, or of a sub-profile's customer. Empty unless one of its orders has brought it. */
+struct slice orders_sealed_id(const struct customer_shard *shard, struct hash128 actor);
 
 /* --- Acknowledgements to SKU shards; no part of the replicated state --------------------- */
 

@@ -3,24 +3,6 @@
 
 #include "shard/base/feature_level.h"
 #include "shard/customer/customer_private.h"
-#include "shard/customer/person.h"
-
-struct peeking {
-    const struct customer_shard *shard;
-    struct customer_peek *peek;
-};
-
-static void peek_member(void *context, struct hash128 actor,
-                        enum customer_event_origin origin)
-{
-    const struct peeking *peeking = context;
-    const struct customer_row *row = customer_find(peeking->shard, actor);
-    bool runs = row != NULL && row->event_count > 0;
-    uint64_t state = runs ? row->first_ordinal << 32 ^ row->action_count
-                          : ~(uint64_t)peeking->shard->trimmed.evidence_before_ms;
-    peeking->peek->members += hash_mix(actor.low + hash_mix(state + origin));
-    peeking->peek->has_events |= runs;
-}
 
 struct customer_peek customer_peek(const struct customer_shard *shard,
                                    struct hash128 customer)
@@ -40,7 +22,9 @@ struct customer_peek customer_peek(const struct customer_shard *shard,
     }
     const struct persona_node *node = persona_find(shard, customer);
     if (node != NULL) {
-        person_members(shard, customer, peek_member, &(struct peeking){shard, &peek});
+        const struct persona_summary *summary = persona_summary_of(shard, node);
+        peek.members = summary->members;
+        peek.has_events |= summary->members_have_events;
         peek.variant_key = node->variant_key;
         peek.linked = persona_is_linked(node);
     }

@@ -71,7 +71,8 @@ enum persona_link_state {
 
 struct persona_link {
     struct hash128 visitor;
-    struct slice visitor_id; /* empty once it is being released or erased */
+    struct slice
+        visitor_id; /* while it goes, only if the visitor is to keep withdrawn consent */
     enum persona_link_state state;
     int64_t link_ms;
     uint64_t first_version;
@@ -121,7 +122,11 @@ struct persona {
     uint32_t older_links; /* in the rows of their copies */
     uint64_t variant_key; /* assigns experiments in place of the actor's hash; 0: none */
     struct persona_copy copy;
+    /* The actor's clear id, for exports. It goes with the last of the row's other contents. */
+    struct slice id;
+    bool is_visitor; /* whose id that is */
 
+    uint32_t link_bytes; /* of the encoded links; set by decoding */
     uint32_t link_count;
     uint32_t profile_count;
     uint32_t preference_count;
@@ -165,6 +170,9 @@ static inline uint64_t persona_variant_key(const struct persona *persona,
 void persona_encode(struct buffer *value, const struct persona *persona);
 /* CHECKSUM, VERSION. */
 MUST_USE enum status persona_decode(struct slice value, struct persona *out_persona);
+/* The same without the links, given the row's link_bytes. */
+MUST_USE enum status persona_decode_unlinked(struct slice value, uint32_t link_bytes,
+                                             struct persona *out_persona);
 /* The index of the link, or link_count. */
 uint32_t persona_link_find(const struct persona *persona, struct hash128 visitor);
 
@@ -218,6 +226,9 @@ struct persona_command {
     uint64_t end;          /* COPY, COPIED: the ordinal after the last event */
     bool complete;         /* COPY: it has the newest event. COPIED: the copy's */
     struct slice block;    /* COPY: as in ROW_EVENTS */
+    uint64_t variant_key;  /* COPY: the sender's */
+    struct slice
+        actor_id; /* requests and RELEASE: the clear id of `actor`; may be empty */
 };
 
 /* --- Reads ----------------------------------------------------------------------------- */
@@ -237,9 +248,12 @@ typedef void persona_link_visit(void *context, struct hash128 holder,
                                 const struct persona_link *link);
 void persona_other_links(const struct customer_shard *shard, struct hash128 actor,
                          persona_link_visit *visit, void *context);
-/* Leaves the active links whose events this shard has no complete copy of. */
-void persona_keep_uncopied(const struct customer_shard *shard, struct hash128 actor,
-                           struct persona *persona);
+/* The actor's persona, with only the active links whose events this shard has no complete copy of.
+ * Without such links, its cost does not depend on the number of the others. */
+void persona_get_uncopied(const struct customer_shard *shard, struct hash128 actor,
+                          struct persona *out_persona);
+/* False if no account was merged into the actor. */
+bool persona_may_have_accounts(const struct customer_shard *shard, struct hash128 actor);
 
 /* --- Messages to other shards; no part of the replicated state --------------------------- */
 

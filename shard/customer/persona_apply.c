@@ -184,14 +184,27 @@ static enum status link_of_actor(struct customer_shard *shard,
     return link_add(shard, &link);
 }
 
-void persona_apply(struct customer_shard *shard, const struct persona_command *command,
-                   struct customer_outcome *out)
+void persona_keep_id(struct customer_shard *shard, const struct persona_command *command)
 {
-    if (shard->feature_level < FEATURE_LEVEL_3 &&
-        (command->op >= PERSONA_COPY || command->account || command->former.high != 0)) {
-        out->status = STATUS_INVALID;
+    const struct customer_row *row = customer_find(shard, command->actor);
+    struct persona persona;
+    if (shard->feature_level < FEATURE_LEVEL_3 || !identifier_valid(command->actor_id) ||
+        (row != NULL && row->profile != NULL)) {
         return;
     }
+    persona_get(shard, command->actor, &persona);
+    if (persona.id.size == 0) {
+        persona.id = command->actor_id;
+        persona.is_visitor =
+            command->op == PERSONA_CONSENT || command->op == PERSONA_RELEASE;
+        persona_put(shard, command->actor, &persona);
+    }
+}
+
+static void persona_decide(struct customer_shard *shard,
+                           const struct persona_command *command,
+                           struct customer_outcome *out)
+{
     switch (command->op) {
     case PERSONA_LINK:
         out->status = link_of_actor(shard, command);
@@ -222,7 +235,9 @@ void persona_apply(struct customer_shard *shard, const struct persona_command *c
         visitor_release(shard, command, out);
         return;
     case PERSONA_REPORT:
-        link_reported(shard, command);
+        if (link_reported(shard, command)) {
+            persona_note_erased(shard, out);
+        }
         return;
     case PERSONA_GONE:
         if (link_gone(shard, command)) {
@@ -237,6 +252,20 @@ void persona_apply(struct customer_shard *shard, const struct persona_command *c
         return;
     }
     out->status = STATUS_INVALID;
+}
+
+void persona_apply(struct customer_shard *shard, const struct persona_command *command,
+                   struct customer_outcome *out)
+{
+    if (shard->feature_level < FEATURE_LEVEL_3 &&
+        (command->op >= PERSONA_COPY || command->account || command->former.high != 0)) {
+        out->status = STATUS_INVALID;
+        return;
+    }
+    persona_decide(shard, command, out);
+    if (out->status == STATUS_OK && !persona_op_is_message(command->op)) {
+        persona_keep_id(shard, command);
+    }
 }
 
 void persona_consent_pass(struct customer_shard *shard, struct hash128 customer)
@@ -272,6 +301,7 @@ static void erase_one(struct customer_shard *shard, struct hash128 actor,
     persona.profile_count = persona.preference_count = persona.refusals = 0;
     persona.withdrawn = persona.refused = persona.granted = persona.kept = 0;
     persona.variant_key = 0;
+    persona.id = slice_of(NULL, 0);
     persona.copy = (struct persona_copy){0};
     persona_put(shard, actor, &persona);
 }

@@ -51,8 +51,8 @@ enum status persona_context_attach(const struct customer_shard *shard,
     }
     struct persona persona;
     struct buffer row = {0};
-    persona_get(shard, query->customer, &persona);
-    persona_keep_uncopied(shard, query->customer, &persona);
+    persona_get_uncopied(shard, query->customer, &persona);
+    persona.id = slice_of(NULL, 0);
     if (!merged && persona.link_count + persona.preference_count == 0 &&
         persona.variant_key == 0) {
         return STATUS_OK;

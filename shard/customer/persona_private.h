@@ -9,6 +9,17 @@
 
 struct customer_row;
 
+/* What reads would otherwise work out from every link and member. No part of the state. */
+struct persona_summary {
+    int64_t evidence_before_ms; /* the shard's, when it was made */
+    uint64_t members;           /* customer_peek.members */
+    uint32_t link_bytes;
+    bool valid;
+    bool members_have_events;
+    bool has_uncopied;
+    bool may_have_accounts;
+};
+
 struct persona_node {
     struct map_node node;
     struct hash128 actor;
@@ -29,6 +40,7 @@ struct persona_node {
     uint64_t version;    /* the newest of the row and its links */
     struct list members; /* its sub-profiles and copies */
     struct list member;
+    struct persona_summary summary;
     struct list dirty;
     struct list unsettled;
     uint64_t due_us;    /* of the leader: when its messages are sent again */
@@ -88,12 +100,22 @@ static inline bool persona_is_linked(const struct persona_node *node)
            node->owner.high != node->actor.high;
 }
 
+/* persona_summary.c */
+/* Made on demand, and borrowed until the next entry. */
+const struct persona_summary *persona_summary_of(const struct customer_shard *shard,
+                                                 const struct persona_node *node);
+/* For every change of the actor's persona or run. */
+void persona_summary_invalidate(struct customer_shard *shard, struct hash128 actor);
+bool link_copied(const struct customer_shard *shard, struct hash128 owner,
+                 struct hash128 visitor);
+
 /* link_owner.c: the customer's end of a link */
 MUST_USE enum status link_add(struct customer_shard *shard,
                               const struct persona_command *command);
 MUST_USE enum status link_release(struct customer_shard *shard,
                                   const struct persona_command *command);
-void link_reported(struct customer_shard *shard, const struct persona_command *report);
+/* True if a clear id went. */
+bool link_reported(struct customer_shard *shard, const struct persona_command *report);
 /* True if a link went. */
 bool link_gone(struct customer_shard *shard, const struct persona_command *gone);
 void link_take_copy(struct customer_shard *shard, const struct persona_command *copy);
@@ -126,6 +148,8 @@ uint64_t sender_due_us(const struct customer_shard *shard);
 /* Decides a request or a message; `out->erased.log_index` is set if personal data left. */
 void persona_apply(struct customer_shard *shard, const struct persona_command *command,
                    struct customer_outcome *out);
+/* After a command has succeeded: keeps its actor_id, if the actor has a persona and no profile. */
+void persona_keep_id(struct customer_shard *shard, const struct persona_command *command);
 /* OK, INVALID or QUANTITY_LIMIT for an event whose `customer` is a sub-profile's pseudonym. */
 MUST_USE enum status persona_event_check(const struct customer_shard *shard,
                                          const struct customer_event *event);

@@ -5,10 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shard/base/encode.h"
 #include "shard/customer/customer_private.h"
 
 /* No id has a control character. It precedes a profile id or, in first place, a visitor id. */
 #define NAME_SEPARATOR "\x1f"
+/* In first place, before the profile id with its length, and then the sealed id. */
+#define NAME_SEALED 0x1e
 
 /* --- Names ------------------------------------------------------------------------------- */
 
@@ -57,6 +60,27 @@ static struct actor_name copy_name(const struct customer_shard *shard,
                : (struct actor_name){.visitor_id = link->visitor_id};
 }
 
+/* The name of an actor that has no profile. */
+static struct actor_name unprofiled_name(const struct customer_shard *shard,
+                                         struct hash128 actor, struct slice profile_id)
+{
+    struct persona persona;
+    persona_get(shard, actor, &persona);
+    if (persona.id.size > 0) {
+        return persona.is_visitor ? (struct actor_name){.visitor_id = persona.id}
+                                  : (struct actor_name){.customer_id = persona.id,
+                                                        .profile_id = profile_id};
+    }
+    struct slice sealed_id = orders_sealed_id(shard, actor);
+    for (uint32_t i = 0; i < persona.profile_count && sealed_id.size == 0; i++) {
+        sealed_id =
+            orders_sealed_id(shard, persona_profile_actor(actor, persona.profiles[i]));
+    }
+    return sealed_id.size > 0
+               ? (struct actor_name){.sealed_id = sealed_id, .profile_id = profile_id}
+               : (struct actor_name){0};
+}
+
 enum status actor_name_of(const struct customer_shard *shard, struct hash128 actor,
                           struct arena *arena, struct actor_name *out)
 {
@@ -70,7 +94,7 @@ enum status actor_name_of(const struct customer_shard *shard, struct hash128 act
     enum status status = customer_get(shard, actor, arena, &profile);
     *out = status == STATUS_OK ? (struct actor_name){.customer_id = profile.customer_id,
                                                      .profile_id = profile_id}
-                               : (struct actor_name){0};
+                               : unprofiled_name(shard, actor, profile_id);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
@@ -81,7 +105,11 @@ enum status actor_name_pack(const struct actor_name *name, struct arena *arena,
         name->customer_id.size > 0 ? name->profile_id : name->visitor_id;
     struct buffer packed = {0};
     buffer_append_slice(&packed, name->customer_id);
-    if (second.size > 0) {
+    if (name->sealed_id.size > 0) {
+        encode_u8(&packed, NAME_SEALED);
+        encode_bytes(&packed, name->profile_id);
+        buffer_append_slice(&packed, name->sealed_id);
+    } else if (second.size > 0) {
         buffer_append(&packed, NAME_SEPARATOR, 1);
         buffer_append_slice(&packed, second);
     }
@@ -93,6 +121,13 @@ enum status actor_name_pack(const struct actor_name *name, struct arena *arena,
 
 struct actor_name actor_name_unpack(struct slice packed)
 {
+    if (packed.size > 0 && packed.data[0] == NAME_SEALED) {
+        struct reader reader;
+        reader_init(&reader, slice_of(packed.data + 1, packed.size - 1));
+        const struct slice profile_id = read_bytes(&reader);
+        return (struct actor_name){.profile_id = profile_id,
+                                   .sealed_id = read_raw(&reader, reader_left(&reader))};
+    }
     const uint8_t *separator =
         packed.size > 0 ? memchr(packed.data, NAME_SEPARATOR[0], packed.size) : NULL;
     if (separator == NULL) {
@@ -126,8 +161,8 @@ static void list_link(void *context, struct hash128 holder,
 {
     const struct listing *listing = context;
     struct persona_record record = {.name.customer_id = listing->customer_id};
-    if (link->visitor_id.size == 0) {
-        return; /* it is being released */
+    if (link->state == PERSONA_LINK_RELEASING || link->state == PERSONA_LINK_ERASING) {
+        return;
     }
     if (link->account) {
         record.merged_id = link->visitor_id;
@@ -171,25 +206,32 @@ void persona_records_of(const struct customer_shard *shard, struct hash128 custo
     }
 }
 
-enum status persona_consent_record(const struct customer_shard *shard,
-                                   struct hash128 actor, struct arena *arena,
-                                   persona_record_visit *visit, void *context)
+enum status persona_other_records(const struct customer_shard *shard,
+                                  struct hash128 actor, struct arena *arena,
+                                  persona_record_visit *visit, void *context)
 {
     char anonymous[ACTOR_ANONYMOUS_BYTES];
     struct persona_record record = {0};
     struct persona persona;
     uint64_t events = 1;
     persona_get(shard, actor, &persona);
-    /* A link passes its customer's consent on by itself. */
+    if (persona.id.size > 0 && !persona.is_visitor) {
+        const struct customer_row *row = customer_find(shard, actor);
+        if (row == NULL || row->profile == NULL) {
+            persona_records_of(shard, actor, persona.id, visit, context);
+        }
+        return STATUS_OK;
+    }
+    /* A link passes its customer's consent on by itself, to an actor that has a name. */
+    bool follows = persona.owned && !persona.copy.is_copy && persona.id.size == 0;
     record.withdrawn =
-        (uint8_t)(persona.refused | persona.kept |
-                  (persona.owned && !persona.copy.is_copy ? persona.withdrawn : 0));
+        (uint8_t)(persona.refused | persona.kept | (follows ? persona.withdrawn : 0));
     record.purposes = record.withdrawn | persona.granted;
     if (record.purposes == 0 || !actor_is_listed(shard, actor)) {
         return STATUS_OK;
     }
     TRY(actor_name_of(shard, actor, arena, &record.name));
-    if (record.name.customer_id.size > 0) {
+    if (record.name.customer_id.size + record.name.profile_id.size > 0) {
         return STATUS_OK;
     }
     if (record.name.visitor_id.size == 0) {

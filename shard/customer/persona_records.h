@@ -18,6 +18,8 @@ struct actor_name {
     struct slice customer_id;
     struct slice profile_id;
     struct slice visitor_id;
+    /* In place of customer_id: as an order has it (sale_buyer). It may turn out to be a visitor's. */
+    struct slice sealed_id;
 };
 
 /* False if another actor lists its events. */
@@ -47,10 +49,11 @@ typedef void persona_record_visit(void *context, const struct persona_record *re
 void persona_records_of(const struct customer_shard *shard, struct hash128 customer,
                         struct slice customer_id, persona_record_visit *visit,
                         void *context);
-/* Visits the consent that this actor's events need and that no profile or link gives them, if any. */
-MUST_USE enum status persona_consent_record(const struct customer_shard *shard,
-                                            struct hash128 actor, struct arena *arena,
-                                            persona_record_visit *visit, void *context);
+/* What is listed with no profile: the records of a customer who has none, or the consent that this
+ * actor's events need and that no profile or link gives them. */
+MUST_USE enum status persona_other_records(const struct customer_shard *shard,
+                                           struct hash128 actor, struct arena *arena,
+                                           persona_record_visit *visit, void *context);
 /* read_all.c: moves on to the next actor with a persona, from {0, 0}. False after the last. */
 bool customer_next_persona(const struct customer_shard *shard, struct hash128 *actor);
 

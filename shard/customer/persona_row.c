@@ -21,7 +21,9 @@ enum {
     PERSON_CURRENT = 32,
     PERSON_COPY = 64,
     PERSON_GRANTED_SHIFT = 7,
-    PERSON_ALL = 511,
+    PERSON_ID = 512,
+    PERSON_VISITOR = 1024,
+    PERSON_ALL = 2047,
 };
 
 static void encode_actor(struct buffer *value, struct hash128 actor)
@@ -63,13 +65,17 @@ static bool needs_level_3(const struct persona *persona)
 
 static void encode_person(struct buffer *value, const struct persona *persona)
 {
-    encode_varint(value, person_flags(persona));
+    uint32_t id_flags = PERSON_ID | (persona->is_visitor ? PERSON_VISITOR : 0);
+    encode_varint(value, person_flags(persona) | (persona->id.size > 0 ? id_flags : 0));
     encode_varint(value, persona->refusals);
     encode_varint(value, persona->older_links);
     encode_varint(value, persona->variant_key);
     encode_varint(value, persona->copy.end);
     if (persona->copy.is_copy) {
         encode_actor(value, persona->copy.of);
+    }
+    if (persona->id.size > 0) {
+        encode_bytes(value, persona->id);
     }
 }
 
@@ -99,6 +105,7 @@ void persona_encode(struct buffer *value, const struct persona *persona)
         persona->link_count + persona->profile_count + persona->preference_count == 0) {
         return;
     }
+    person |= persona->id.size > 0;
     encode_u8(value, person ? ROW_VERSION_PERSON : ROW_VERSION);
     encode_u8(value, (uint8_t)(persona->withdrawn | (persona->owned ? FLAG_OWNED : 0) |
                                (persona->leaving ? FLAG_LEAVING : 0)));
@@ -164,7 +171,7 @@ static void read_person(struct reader *reader, struct persona *persona)
     uint32_t flags = read_within(reader, 0, PERSON_ALL);
     persona->refused = (uint8_t)(flags & PERSONA_NO_CONSENT);
     persona->kept = (uint8_t)(flags >> PERSON_KEPT_SHIFT & PERSONA_NO_CONSENT);
-    persona->granted = (uint8_t)(flags >> PERSON_GRANTED_SHIFT);
+    persona->granted = (uint8_t)(flags >> PERSON_GRANTED_SHIFT & PERSONA_NO_CONSENT);
     persona->copy.complete = (flags & PERSON_COMPLETE) != 0;
     persona->copy.current = (flags & PERSON_CURRENT) != 0;
     persona->copy.is_copy = (flags & PERSON_COPY) != 0;
@@ -175,9 +182,32 @@ static void read_person(struct reader *reader, struct persona *persona)
     if (persona->copy.is_copy) {
         persona->copy.of = read_actor(reader);
     }
+    if (flags & PERSON_ID) {
+        persona->id = read_bytes(reader);
+        persona->is_visitor = (flags & PERSON_VISITOR) != 0;
+    }
+}
+
+static void read_links(struct reader *reader, bool person, uint32_t skipped_bytes,
+                       struct persona *persona)
+{
+    uint32_t count = read_within(reader, 0, PERSONA_LINKS_MAX);
+    size_t left = reader_left(reader);
+    (void)read_raw(reader, skipped_bytes);
+    persona->link_count = skipped_bytes == 0 ? count : 0;
+    for (uint32_t i = 0; i < persona->link_count; i++) {
+        read_link(reader, person, &persona->links[i]);
+    }
+    persona->link_bytes = (uint32_t)(left - reader_left(reader));
 }
 
 enum status persona_decode(struct slice value, struct persona *out_persona)
+{
+    return persona_decode_unlinked(value, 0, out_persona);
+}
+
+enum status persona_decode_unlinked(struct slice value, uint32_t link_bytes,
+                                    struct persona *out_persona)
 {
     struct persona *persona = out_persona;
     struct reader reader;
@@ -199,10 +229,7 @@ enum status persona_decode(struct slice value, struct persona *out_persona)
         persona->owner = read_actor(&reader);
     }
     persona->version = read_varint(&reader);
-    persona->link_count = read_within(&reader, 0, PERSONA_LINKS_MAX);
-    for (uint32_t i = 0; i < persona->link_count; i++) {
-        read_link(&reader, person, &persona->links[i]);
-    }
+    read_links(&reader, person, link_bytes, persona);
     persona->profile_count = read_within(&reader, 0, PERSONA_PROFILES_MAX);
     for (uint32_t i = 0; i < persona->profile_count; i++) {
         persona->profiles[i] = read_bytes(&reader);

@@ -158,8 +158,9 @@ static void node_describe(struct personas *personas, struct persona_node *node,
     node->has_preferences = persona->preference_count > 0;
     node->is_copy = persona->copy.is_copy;
     node->copy_complete = persona->copy.complete;
-    node->variant_key =
-        persona->copy.is_copy ? customer_hash(persona->copy.of) : persona->variant_key;
+    node->variant_key = persona->copy.is_copy
+                            ? persona_variant_key(persona, persona->copy.of)
+                            : persona->variant_key;
 }
 
 /* Takes over `bytes`, the encoding of `persona`. */
@@ -170,6 +171,7 @@ static struct persona_node *node_set(struct customer_shard *shard, struct hash12
     struct persona_node *node = node_get(personas, actor);
     struct customer_row *row = customer_find(shard, actor);
     const struct persona_node before = *node;
+    persona_summary_invalidate(shard, actor); /* its owner may change */
     node_describe(personas, node, persona);
     node_schedule(personas, node, persona);
     sender_schedule(shard, node, persona);
@@ -178,6 +180,7 @@ static struct persona_node *node_set(struct customer_shard *shard, struct hash12
     node->size = bytes->size;
     node->bytes = bytes->size > 0 ? memory_copy(bytes->data, bytes->size) : NULL;
     buffer_close(bytes);
+    persona_summary_invalidate(shard, actor);
     if (row != NULL) {
         persona_refresh_row(shard, row);
         person_copy_changed(shard, row, &before, node);
@@ -326,6 +329,9 @@ static bool node_next_message(const struct customer_shard *shard,
                                             .version = link->version,
                                             .withdrawn = persona_withdrawn(shard, owner),
                                             .former = link->former};
+            if (out->op == PERSONA_RELEASE) {
+                out->actor_id = link->visitor_id;
+            }
             return true;
         }
     }

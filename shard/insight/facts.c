@@ -378,8 +378,7 @@ static enum status digest_links(const struct customer_shard *shard, struct hash1
                                 struct arena *arena, struct facts_digest *digest)
 {
     struct persona persona;
-    TRY(persona_decode(persona_row(shard, actor), &persona));
-    persona_keep_uncopied(shard, actor, &persona);
+    persona_get_uncopied(shard, actor, &persona);
     struct hash128 *links = arena_alloc(arena, (persona.link_count + 1) * sizeof *links);
     for (uint32_t i = persona.link_count; i-- > 0;) {
         links[digest->link_count++] = persona.links[i].visitor;

@@ -44,6 +44,9 @@ enum status buyer_keys_of(const struct customer_shard *shard, struct hash128 cus
         out_keys->own = buyer_key(customer, profile.create_ms);
     }
     TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+    if (!persona_may_have_accounts(shard, customer)) {
+        return STATUS_OK;
+    }
     TRY(persona_decode(persona_row(shard, customer), &persona));
     for (uint32_t i = 0; i < persona.link_count; i++) {
         keys_add(out_keys, customer, &persona.links[i]);

@@ -52,7 +52,7 @@ CODEC(persona_command, PersonaCommand, struct persona_command,
     (ENUM, effect) (BYTES, filter) (NUMBER, version) (ENUM, withdrawn) (NUMBER, owned)
     (NUMBER, events) (NUMBER, sessions) (NUMBER, account) (HALVES, former, former) (ENUM, purposes)
     (NUMBER, refusals) (NUMBER, first) (NUMBER, end) (NUMBER, complete) (BYTES, block)
-    (NUMBER, account_ms))
+    (NUMBER, account_ms) (BYTES, actor_id) (NUMBER, variant_key))
 
 CODEC(sale_report, SaleReport, struct sale_report,
     (HALVES, hold, hold_id) (NUMBER, route) (BYTES, buyer) (NUMBER, named_ms) (BYTES, lines))

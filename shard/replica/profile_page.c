@@ -126,13 +126,14 @@ static enum status page_profiles(const struct customer_shard *shard,
     return STATUS_OK;
 }
 
-static enum status page_consents(const struct customer_shard *shard, struct page *page)
+static enum status page_others(const struct customer_shard *shard, struct page *page)
 {
-    for (unsigned i = 0; i < PAGE_PERSONAS && !page->complete; i++) {
+    for (unsigned i = 0; i < PAGE_PERSONAS && !page->complete && !page_is_full(page);
+         i++) {
         page->complete = !customer_next_persona(shard, &page->place);
         if (!page->complete) {
-            TRY(persona_consent_record(shard, page->place, page->arena, page_add_record,
-                                       page));
+            TRY(persona_other_records(shard, page->place, page->arena, page_add_record,
+                                      page));
         }
     }
     return STATUS_OK;
@@ -154,7 +155,7 @@ enum status profile_page_serve(const struct customer_shard *shard, struct slice 
             (struct hash128){load_be64(in->after.data), load_be64(in->after.data + 8)};
     }
     enum status status =
-        page.consents ? page_consents(shard, &page) : page_profiles(shard, in, &page);
+        page.consents ? page_others(shard, &page) : page_profiles(shard, in, &page);
     store_be64(next, page.place.high);
     store_be64(next + 8, page.place.low);
     page.response.next = mapping_bytes(slice_of(

@@ -154,8 +154,7 @@ static enum status scan_copy(const struct customer_shard *shard, struct scan *sc
     if (!trigger_consented(&scan->profile) || peek.linked) {
         return STATUS_OK;
     }
-    TRY(persona_decode(persona_row(shard, customer), &persona));
-    persona_keep_uncopied(shard, customer, &persona);
+    persona_get_uncopied(shard, customer, &persona);
     scan->known =
         (struct trigger_subject){.customer = customer,
                                  .etag = scan->profile.etag,

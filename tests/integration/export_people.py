@@ -14,14 +14,19 @@ ADDRESSES = dict(zip(NODES, sys.argv[1::2]))
 FOLDER = pathlib.Path(os.environ["SOUK_FOLDER"])
 SKUS = ["ANN", "DEVICE", "MIA", "OLD", "OLDMIA", "SHY", "LEFT", "REFUSER", "OPEN", "BOB", "TEA", "MUG"]
 PEOPLE = ("ann", "bob", "cy", "dee", "dee-old", "many")
+WITHOUT_PROFILE = ("eve", "fay", "gus", "hal", "ida")
 REFUSED = {"personalization_withdrawn": True, "evidence_withdrawn": True}
 
 
-def souk(node, *words, code=0):
+def souk_text(node, *words, code=0):
     done = subprocess.run([os.environ["SOUK"], "--address", ADDRESSES[node], "-o", "json", *map(str, words)],
                           capture_output=True, text=True, check=False)
     assert done.returncode == code, done.stderr
-    return json.loads(done.stdout)
+    return done.stdout
+
+
+def souk(node, *words, code=0):
+    return json.loads(souk_text(node, *words, code=code))
 
 
 def view(sku, **actor):
@@ -33,6 +38,19 @@ def order(sku, **buyer):
     hold = ORIGINAL.CreateHold(lines=[{"sku_id": sku, "location_id": "a", "quantity": 2}], buyer=buyer).hold
     ORIGINAL.CommitHold(hold_id=hold.hold_id)
     return hold.hold_id
+
+
+def fill_without_profiles():
+    for actor in ({"customer_id": "eve"}, {"customer_id": "eve", "profile_id": "mia"}, {"visitor_id": "eve-phone"},
+                  {"customer_id": "fay"}, {"customer_id": "gus"}, {"customer_id": "gus-old"}, {"customer_id": "ida"}):
+        view("OPEN", **actor)
+    ORIGINAL.LinkIdentity(customer_id="eve", visitor_id="eve-phone")
+    ORIGINAL.SetPreference(customer_id="fay", profile_id="kid", preference={
+        "name": "no", "effect": "PREFERENCE_EFFECT_NEVER", "filter": 'name = "MUG"'})
+    ORIGINAL.MergeCustomers(customer_id="gus", merged_customer_id="gus-old")
+    order("OPEN", customer_id="hal")
+    order("OPEN", customer_id="ida", profile_id="mia")
+    ORIGINAL.SetVisitorConsent(visitor_id="no-events", evidence_withdrawn=True)
 
 
 def fill():
@@ -62,6 +80,7 @@ def fill():
     for number in range(105):  # more than one row holds
         ORIGINAL.LinkIdentity(customer_id="many", visitor_id=f"m{number}")
     view("OPEN", visitor_id="m0")
+    fill_without_profiles()
     order("TEA", customer_id="bob")
     order("TEA", customer_id="bob")
     ORIGINAL.CancelHold(hold_id=order("MUG", customer_id="bob"))
@@ -71,6 +90,13 @@ def fill():
 def events(node, customer):
     return sorted(str(each.event).replace("quantity: 1\n", "")
                   for part in node.ExportCustomer(customer_id=customer) for each in part.events)
+
+
+def profiles(node):
+    pages = [node.ListCustomers()]
+    while pages[-1].next_page_token:
+        pages.append(node.ListCustomers(page_token=pages[-1].next_page_token))
+    return sorted(each.customer_id for page in pages for each in page.customers)
 
 
 def state(node):
@@ -84,12 +110,13 @@ def state(node):
                 if placement == "new" or any(reason.evidence_count for reason in item.reasons)}
 
     row = node.GetReport().rows[0]
-    return {"people": {name: (persona(name), events(node, name)) for name in PEOPLE},
+    return {"people": {name: (persona(name), events(node, name)) for name in PEOPLE + WITHOUT_PROFILE},
+            "profiles": profiles(node),
             "report": (row.customers, row.buyers, row.orders, row.revenue.units),
             "bob": shown("new", customer_id="bob"),
             "sessions": sum(shard.evidence.sessions for shard in node.GetCluster().shards),
             "consent": [node.SetVisitorConsent(visitor_id=visitor).evidence_withdrawn
-                        for visitor in ('a "device", too', "shy", "dee-phone")]}
+                        for visitor in ('a "device", too', "shy", "dee-phone", "left", "refuser", "no-events")]}
 
 
 def a_copy_equals_the_original(copy, suffix):
@@ -97,7 +124,8 @@ def a_copy_equals_the_original(copy, suffix):
         souk(ORIGINAL, "export", kind, FOLDER / f"{kind}.{suffix}")
         souk(copy, "import", kind, FOLDER / f"{kind}.{suffix}")
     wanted = state(ORIGINAL)
-    assert wanted["consent"] == [True, True, False] and wanted["report"][:3] == (4, 1, 2), wanted
+    assert wanted["consent"] == [True, True, False, True, True, True], wanted
+    assert wanted["report"][:3] == (9, 3, 4) and wanted["profiles"] == sorted(PEOPLE), wanted
     assert "OPEN" not in wanted["bob"] and wanted["sessions"] > 0, wanted
     try:
         until(lambda: state(copy) == wanted)
@@ -107,8 +135,11 @@ def a_copy_equals_the_original(copy, suffix):
 
 
 def erasures_remove_the_same_and_outlast_a_repeated_import():
-    for customer, count in (("ann", 3), ("dee", 4)):
+    for customer, count in (("ann", 3), ("dee", 4), ("eve", 3), ("fay", 1), ("gus", 2), ("hal", 1), ("ida", 2)):
         assert [node.EraseCustomer(customer_id=customer).proof.events_removed for node in NODES] == [count] * 3
+    assert [node.EraseCustomer(visitor_id="left").proof.events_removed for node in NODES] == [1] * 3
+    left = "".join(souk_text(ORIGINAL, "export", kind, "-") for kind in ("customers", "events"))
+    assert "refuser" in left and not any(name in left for name in ("eve-phone", "fay", "gus", "hal", "left")), left
     again = souk(COPIES[0], "import", "customers", FOLDER / "customers.csv")
     assert [(each["pass"], each["applied"]) for each in again["passes"]] == [("customers", 0), ("personas", 0)], again
     assert not COPIES[0].GetPersona(customer_id="ann").persona.links
@@ -117,11 +148,12 @@ def erasures_remove_the_same_and_outlast_a_repeated_import():
 def bad_personas_are_rejected():
     cells = [{}, [{"visitor": "x"}], [{"preference": "p", "effect": "always", "filter": "brand = a"}],
              [{"preference": "p", "effect": "only", "filter": "brand ="}], [{"visitor_id": "x", "profile_id": "y"}],
-             [{"merged_customer_id": "z5"}], [{"profile_id": f"p{number}"} for number in range(17)]]
+             [{"merged_customer_id": "z5"}], [{"profile_id": f"p{number}"} for number in range(17)],
+             [{"customer_id": "other", "visitor_id": "x"}]]
     (FOLDER / "bad.jsonl").write_text("".join(
         json.dumps({"customer_id": f"z{number}", "souk_persona": cell}) + "\n" for number, cell in enumerate(cells)))
     found = souk(COPIES[0], "import", "customers", FOLDER / "bad.jsonl", code=1)
-    assert (found["rejected"], found["passes"][1]["refused"], found["passes"][1]["applied"]) == (3, 4, 16), found
+    assert (found["rejected"], found["passes"][1]["refused"], found["passes"][1]["applied"]) == (4, 4, 16), found
 
 
 fill()

@@ -213,8 +213,13 @@ static bool export_customers(struct export_job *job)
         export_put(job, row);
     }
     for (size_t i = next; i < reply->record_count; i++) {
-        export_put(job, json_pack("{s:s,s:[o]}", "customer_id", "", "souk_persona",
-                                  export_persona(&reply->records[i])));
+        /* An id in the row's own column would give the customer a profile in the copy. */
+        json_t *element = export_persona(&reply->records[i]);
+        if (reply->records[i].customer_id[0] != '\0') {
+            output_text(element, "customer_id", reply->records[i].customer_id);
+        }
+        export_put(job,
+                   json_pack("{s:s,s:[o]}", "customer_id", "", "souk_persona", element));
     }
     return export_paged(job, reply->customer_count + reply->record_count - next,
                         &reply->stamp, 1, reply->next_page_token, reply);

@@ -29,12 +29,13 @@ static bool persona_read(struct row *row, json_t *object, struct souk_persona_re
     const char *effect = "";
     int personalization = -1, evidence = -1;
     json_error_t error;
-    if (json_unpack_ex(object, &error, JSON_STRICT, "{s?s,s?s,s?s,s?s,s?s,s?s,s?b,s?b}",
-                       "visitor_id", &record.visitor_id, "merged_customer_id",
-                       &record.merged_customer_id, "profile_id", &record.profile_id,
-                       "preference", &record.preference_name, "effect", &effect, "filter",
-                       &record.filter, "personalization_consent", &personalization,
-                       "evidence_consent", &evidence) != 0) {
+    if (json_unpack_ex(
+            object, &error, JSON_STRICT, "{s?s,s?s,s?s,s?s,s?s,s?s,s?s,s?b,s?b}",
+            "customer_id", &record.customer_id, "visitor_id", &record.visitor_id,
+            "merged_customer_id", &record.merged_customer_id, "profile_id",
+            &record.profile_id, "preference", &record.preference_name, "effect", &effect,
+            "filter", &record.filter, "personalization_consent", &personalization,
+            "evidence_consent", &evidence) != 0) {
         return row_bad(row, "souk_persona", "%s", error.text);
     }
     while (strcmp(effects[record.effect], effect) != 0) {
@@ -51,7 +52,12 @@ static bool persona_read(struct row *row, json_t *object, struct souk_persona_re
     record.personalization_withdrawn = personalization == 0;
     record.set_evidence = evidence >= 0;
     record.evidence_withdrawn = evidence == 0;
-    if (!record.set_personalization && !record.set_evidence) {
+    if (record.customer_id != NULL && row_value(row, "customer_id") != NULL) {
+        return row_bad(row, "souk_persona",
+                       "an element with a customer_id needs a row without one");
+    }
+    if (record.customer_id == NULL && !record.set_personalization &&
+        !record.set_evidence) {
         record.customer_id = row_value(row, "customer_id");
         if (record.customer_id == NULL) {
             return row_bad(row, "customer_id", "is missing");

@@ -163,7 +163,7 @@ static bool import_row(void *context, struct row *row)
                 (import->rules.kind != IMPORT_CUSTOMERS ||
                  import_personas(row, &personas, &count));
     if (count > 0 && row_value(row, "customer_id") == NULL) {
-        row->skip = "a visitor's consent, counted among the personas";
+        row->skip = "no profile, counted among the personas";
     } else if (good && import_record_convert(&import->rules, row, &converted) &&
                (import->rules.kind != IMPORT_EVENTS ||
                 import_event_ids(row, &converted))) {

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/customer/event_list.h"
 
+#include <string.h>
+
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
 #include "shard/base/encode.h"
+#include "shard/base/identifier.h"
 #include "shard/customer/persona_records.h"
 
 enum {
@@ -41,6 +44,20 @@ static enum status event_list_take(struct edge_list *list, struct edge_page *pag
     return STATUS_OK;
 }
 
+/* A guest who ordered stays anonymous, like the record of the consent that it may have. */
+static void event_list_unseal(const struct service *service, struct hash128 actor,
+                              uint8_t plain[1 + IDENTIFIER_BYTES_MAX],
+                              struct actor_name *name)
+{
+    size_t size = name->sealed_id.size;
+    if (size > 1 && size <= 1 + IDENTIFIER_BYTES_MAX) {
+        memcpy(plain, name->sealed_id.data, size);
+        service_seal(service, customer_hash(actor), plain, size);
+        name->customer_id =
+            slice_of(plain + 1, plain[0] == SERVICE_ACTOR_CUSTOMER ? size - 1 : 0);
+    }
+}
+
 static void *event_list_item(const struct edge_list *list, struct reply *reply,
                              const struct edge_page *page, uint32_t index)
 {
@@ -48,8 +65,9 @@ static void *event_list_item(const struct edge_list *list, struct reply *reply,
     const struct customer_event *event = &events->events[index];
     struct actor_name name = actor_name_unpack(events->customer_ids[index]);
     char anonymous[ACTOR_ANONYMOUS_BYTES];
+    uint8_t plain[1 + IDENTIFIER_BYTES_MAX];
+    event_list_unseal(list->edge.service, event->customer, plain, &name);
     bool visitor = name.customer_id.size == 0;
-    (void)list;
     if (visitor && name.visitor_id.size == 0) {
         name.visitor_id = actor_anonymous_id(event->customer, anonymous);
     }

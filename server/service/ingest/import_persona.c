@@ -74,6 +74,8 @@ enum status import_persona_take(const struct import_message *message,
     TRY(intake_person(service, customer ? record->customer_id : NULL, record->visitor_id,
                       &out->actor, problem));
     TRY(check_id_or_empty("profile_id", record->profile_id, &out->profile_id, problem));
+    out->actor_id =
+        slice_from_string(customer ? record->customer_id : record->visitor_id);
     if (!customer) {
         out->op = PERSONA_CONSENT;
         return STATUS_OK;

@@ -109,6 +109,9 @@ static void proposal_add(struct merge *merge, struct customer_command command)
 
 static void proposal_add_persona(struct merge *merge, struct persona_command persona)
 {
+    if (persona_same(persona.actor, merge->kept.actor)) {
+        persona.actor_id = merge->kept.id;
+    }
     proposal_add(merge,
                  (struct customer_command){.kind = customer_persona_kind(persona.op),
                                            .persona = persona});

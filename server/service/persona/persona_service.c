@@ -18,6 +18,7 @@ struct persona_call {
     struct edge_one *one;
     persona_send *send;
     struct persona_command command; /* op 0: the call only reads */
+    const char *actor_id;
     struct persona_read read;
     struct problem problem;
 };
@@ -176,6 +177,7 @@ static struct persona_call *persona_begin(struct service *service, struct rpc_ca
     one->refused = persona_refused;
     call->one = one;
     call->send = send;
+    call->actor_id = customer_id;
     if (service_require_level(service, FEATURE_LEVEL_2, "PersonaService",
                               &call->problem) != STATUS_OK ||
         (customer_id != NULL &&
@@ -205,6 +207,10 @@ static enum status persona_encode_request(struct persona_call *call,
                                        .request_id = identity.request_id,
                                        .fingerprint = hash64(payload, 0),
                                        .request_ms = identity.request_ms};
+        /* No part of the fingerprint, so that a retry matches across an upgrade. */
+        if (service_cluster_level(one->edge.service) >= FEATURE_LEVEL_3) {
+            command.persona.actor_id = slice_from_string(call->actor_id);
+        }
         status = command_encode_customer(&command, one->edge.arena, &one->command);
     }
     return status == STATUS_OK
@@ -302,6 +308,7 @@ static enum status take_consent(struct persona_call *call,
     command->withdrawn =
         (uint8_t)((request->personalization_withdrawn ? PERSONA_NO_PERSONALIZATION : 0) |
                   (request->evidence_withdrawn ? PERSONA_NO_EVIDENCE : 0));
+    call->actor_id = command->purposes != 0 ? request->visitor_id : "";
     TRY(service_require_level(service, FEATURE_LEVEL_3, "SetVisitorConsent",
                               &call->problem));
     return intake_person(service, NULL, request->visitor_id, &command->actor,

@@ -69,6 +69,7 @@ static inline void net_collect(void)
         while (persona_take_message(net.worlds[i].shard, net.now_us, &message)) {
             EXPECT(net.flying_count < FLYING_MAX);
             message.block = arena_slice(&net.worlds[i].arena, message.block);
+            message.actor_id = arena_slice(&net.worlds[i].arena, message.actor_id);
             net.flying[net.flying_count++] = message;
         }
     }

@@ -8,6 +8,7 @@
 #include "shard/customer/peek.h"
 #include "shard/customer/person.h"
 #include "shard/customer/persona_context.h"
+#include "shard/customer/persona_private.h"
 #include "shard/customer/row.h"
 #include "shard/storage/key.h"
 #include "tests/unit/customer/golden.h"
@@ -244,6 +245,79 @@ TEST(person, only_a_new_account_inherits_and_only_from_its_first_visitor)
     net_close();
 }
 
+TEST(person, a_merged_account_counts_under_the_variants_that_it_inherited)
+{
+    struct hash128 ann = actor_of(0), old = actor_of(1), phone = visitor_of(1);
+    const struct slice mia = slice_from_string("mia");
+    struct persona_command merge = {.op = PERSONA_LINK,
+                                    .actor = ann,
+                                    .other = old,
+                                    .name = slice_from_string("old"),
+                                    .account = true};
+    net_open(FEATURE_LEVEL_3);
+    EXPECT_OK(link_op(PERSONA_LINK, old, phone));
+    EXPECT_OK(record(old, "mia", CUSTOMER_EVENT_VIEW, 1, 0));
+    EXPECT_OK(change(merge));
+    net_settle();
+    merge.former = old;
+    merge.other = persona_profile_actor(old, mia);
+    merge.profile_id = mia;
+    EXPECT_OK(change(merge));
+    EXPECT_OK(link_op(PERSONA_UNLINK, old, phone)); /* as when a merge has moved it */
+    EXPECT_OK(record(old, "", CUSTOMER_EVENT_VIEW, 1, 0));
+    net_settle();
+    reload_all();
+    const struct hash128 copies[] = {
+        persona_copy_actor(ann, old),
+        persona_copy_actor(persona_profile_actor(ann, mia), merge.other)};
+    for (unsigned i = 0; i < 2; i++) {
+        EXPECT_EQ(person_part_of(world_of(ann)->shard, copies[i]).variant_key,
+                  phone.high);
+    }
+    EXPECT_EQ(persona_variant_key(persona_of(old), old), phone.high);
+    EXPECT_EQ(person_part_of(world_of(ann)->shard, ann).variant_key, ann.high);
+    net_close();
+}
+
+TEST(person, a_clear_id_is_kept_from_level_3_on_and_only_while_it_is_needed)
+{
+    struct hash128 ann = actor_of(0), ben = actor_of(2), phone = visitor_of(1);
+    const struct persona_command link = {.op = PERSONA_LINK,
+                                         .actor = ben,
+                                         .other = phone,
+                                         .name = slice_from_string("cookie"),
+                                         .actor_id = slice_from_string("ben")};
+    net_open(FEATURE_LEVEL_2);
+    EXPECT_OK(change(link));
+    EXPECT_EQ(persona_of(ben)->id.size, 0);
+    net.level = FEATURE_LEVEL_3;
+    reload_all();
+    EXPECT_OK(change(link));
+    net_settle();
+    EXPECT_SLICE(persona_of(ben)->id, link.actor_id);
+    EXPECT_OK(link_op(PERSONA_UNLINK, ben, phone));
+    net_settle();
+    EXPECT_EQ(persona_of(ben)->id.size + persona_of(phone)->id.size, 0);
+
+    EXPECT_OK(link_op(PERSONA_LINK, ann, phone));
+    net_settle();
+    consent(ann, PERSONA_NO_EVIDENCE);
+    EXPECT_OK(link_op(PERSONA_UNLINK, ann, phone));
+    net_settle();
+    reload_all();
+    EXPECT_SLICE(persona_of(phone)->id, link.name);
+    EXPECT(persona_of(phone)->is_visitor);
+
+    /* Both rows outlast the erasure, until the other shard has answered. */
+    EXPECT_OK(change(link));
+    net_settle();
+    EXPECT_OK(erase(ben, 0).status);
+    EXPECT_OK(erase(phone, 0).status);
+    EXPECT(persona_of(ben)->link_count == 1 && persona_of(phone)->leaving);
+    EXPECT_EQ(persona_of(ben)->id.size + persona_of(phone)->id.size, 0);
+    net_close();
+}
+
 TEST(person, login_101_is_accepted_and_nothing_is_forgotten)
 {
     struct hash128 ann = actor_of(0);
@@ -420,6 +494,20 @@ static void random_request(struct rng *rng)
     }
 }
 
+static void expect_summary_current(struct hash128 customer)
+{
+    struct customer_shard *shard = world_of(customer)->shard;
+    static struct persona cached, fresh;
+    const struct customer_peek peek = customer_peek(shard, customer);
+    persona_get_uncopied(shard, customer, &cached);
+    persona_summary_invalidate(shard, customer);
+    persona_get_uncopied(shard, customer, &fresh);
+    EXPECT(peek.version == customer_peek(shard, customer).version);
+    EXPECT_EQ(peek.has_events, customer_peek(shard, customer).has_events);
+    EXPECT_EQ(cached.link_count, fresh.link_count);
+    EXPECT_EQ(cached.profile_count, persona_of(customer)->profile_count);
+}
+
 static void random_step(struct rng *rng)
 {
     uint64_t choice = rng_below(rng, 40);
@@ -443,6 +531,9 @@ static void random_step(struct rng *rng)
         }
     }
     net_collect();
+    for (unsigned c = 0; c < CUSTOMERS; c++) {
+        expect_summary_current(actor_of(c));
+    }
 }
 
 /* Returns the number of events that came from visitors. */
@@ -481,6 +572,21 @@ TEST(person, a_copy_has_each_event_once_whatever_the_network_does)
         net_close();
     }
     EXPECT(copied > 1000);
+}
+
+TEST(person, a_row_with_a_clear_id_is_the_golden_one)
+{
+    static struct persona persona, back;
+    struct buffer value = {0};
+    persona = (struct persona){.granted = PERSONA_NO_EVIDENCE,
+                               .id = slice_from_string("cookie"),
+                               .is_visitor = true};
+    persona_encode(&value, &persona);
+    golden_expect("golden/customer/persona_3_id.bin", buffer_slice(&value));
+    EXPECT_OK(persona_decode(buffer_slice(&value), &back));
+    EXPECT_SLICE(back.id, persona.id);
+    EXPECT(back.is_visitor && back.granted == PERSONA_NO_EVIDENCE);
+    buffer_close(&value);
 }
 
 TEST(person, the_rows_of_level_3_are_the_golden_ones)

@@ -168,7 +168,7 @@ static const struct command rows[] = {
      "personal data, and a later erasure does not remove it.\n",
      "  souk export customers customers.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export events", "FILE|-", 1, 1, "export all customer events",
-     "Unlinked visitors, and customers without a profile, appear as anon:... because their ids are not stored\n"
+     "Visitors and customers of whom there are only events appear as anon:... because their ids are not stored\n"
      "in clear text. The file contains personal data, and a later erasure does not remove it.\n",
      "  souk export events events.jsonl\n", {EXPORT_OPTIONS}, cli_export},
     {"export ledger", "FILE|-", 1, 1, "export the ledger, one row per movement and level",
