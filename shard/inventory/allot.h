@@ -19,8 +19,9 @@ struct level_allotment {
     struct slice channel;
     int64_t units;
     uint32_t share;
-    int64_t taken; /* through this channel */
-    int64_t sold;  /* through any, or none */
+    int64_t taken;   /* through this channel */
+    int64_t sold;    /* through any, or none */
+    int64_t waiting; /* of `taken`, backordered; derived from the level's queue */
 };
 /* One block of memory with the channels' names. */
 struct level_allotments {
@@ -30,6 +31,13 @@ struct level_allotments {
 
 /* What of the level's available units the channel may have; all others: empty. */
 wide allot_available(const struct level_row *level, struct slice channel);
+/* Units in stock that the channel's backorders may get. Below 0: units that its holds count on,
+ * and that are gone or are not theirs to ship. */
+wide allot_balance(const struct level_row *level, struct slice channel);
+/* Whether that is above 0 for a channel that may have backorders. */
+bool allot_any_spare(const struct level_row *level);
+/* So many more units of the channel are backordered. */
+void allot_wait(struct level_row *level, struct slice channel, wide units);
 /* A hold through the channel is about to change the buckets of a level with allotments. */
 void allot_follow(struct level_row *level, const int64_t after[STOCK_BUCKET_COUNT],
                   struct slice channel);

@@ -29,7 +29,7 @@ struct sku_row;
 
 /* How a line stands with the stock of its level (backorder.c). */
 struct line_stock {
-    struct backorder *waiting; /* NULL: none of it is backordered, or it is remote */
+    struct backorder *waiting; /* NULL: it has no place in the queue, or is remote */
     int64_t missing;           /* units that had vanished when it was committed */
 };
 
@@ -339,8 +339,8 @@ struct hold_moved {
     struct hold_row *hold;
     struct part_row *part;
     bool allow_backorder;
+    int64_t left; /* of the line, open after units of it have ended */
     /* FULFIL */
-    int64_t left;  /* of the line, open afterwards */
     bool deducted; /* from on_hand already, by another system */
     struct inventory_trace trace;
 };

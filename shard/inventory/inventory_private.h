@@ -78,6 +78,7 @@ struct location_row {
     struct inventory_location
         *view; /* one block of memory with everything it points at */
     bool copy;
+    const struct inventory *inventory;
     struct count_row *count; /* the open count of this location; NULL: none */
 };
 
@@ -340,6 +341,11 @@ static inline bool state_level_3(const struct inventory *inventory)
     return inventory->apply.position.feature_level >= FEATURE_LEVEL_3;
 }
 
+static inline bool level_rules_3(const struct level_row *level)
+{
+    return state_level_3(level->location->inventory);
+}
+
 /* --- state.c ------------------------------------------------------------------------ */
 uint64_t state_hash(const struct inventory *inventory, struct slice id);
 bool state_owns(const struct inventory *inventory, uint64_t hash);
@@ -390,6 +396,11 @@ struct level_source {
 void level_source_offer(struct level_source *source, struct level_row *level, wide room,
                         wide stock);
 wide level_available(const int64_t buckets[STOCK_BUCKET_COUNT]);
+/* Units on hand that are neither damaged nor being inspected. */
+wide level_sound(const int64_t buckets[STOCK_BUCKET_COUNT]);
+/* What a hold through the channel could take; below 0 if the level is oversold. */
+wide level_supply(const struct level_row *level, struct slice channel,
+                  bool allow_backorder);
 /* Units that may still be granted through the channel (none: empty), claims of this command
  * taken off. */
 wide level_room(const struct level_row *level, struct slice channel,

@@ -30,13 +30,15 @@ enum {
     ORDER_PREPARE_MS = 2000, /* for a command that names no deadline */
 };
 
-/* Units of one line that were promised beyond the stock of its level. */
+/* A line that was promised beyond the stock of its level. From feature level 3 on it keeps its place
+ * until it ends, because it waits again if the units that it got vanish. */
 struct backorder {
-    struct heap_node queue;
+    struct heap_node queue;  /* while it has `units` */
+    struct heap_node served; /* at least while it has other units than those */
     struct level_row *level;
     struct hold_row *hold; /* the line's row: one of the two */
     struct part_row *part;
-    int64_t units; /* above 0 */
+    int64_t units; /* that wait */
     int64_t claim; /* scratch of one command; 0 between commands */
     uint64_t
         sequence; /* of the SKU's movement that promised them: the place in the queue */
@@ -46,12 +48,19 @@ struct backorder {
 /* What orders keep at a level; derived from their rows. */
 struct level_orders {
     struct heap queue;  /* backorders, oldest first */
+    struct heap served; /* newest first */
     struct list refill; /* the level has changed since the queue was served */
     struct level_row *level;
     wide waiting;           /* units in the queue */
     wide waiting_committed; /* of those, of committed holds */
     wide shipping;          /* reserved by prepared steps */
     wide confirming;
+    /* Scratch of one command; 0 between commands. */
+    wide lent_waiting; /* of `waiting`, of holds that are being replaced */
+    wide lost;         /* sound units that left without being shipped */
+    /* What released lines leave to the line that replaces them. */
+    uint64_t vacated_sequence;
+    wide vacated_units; /* that did not wait */
 };
 
 struct order_peer {
@@ -108,11 +117,18 @@ struct level_orders *level_orders_get(struct level_row *level);
 void level_orders_free(struct level_orders *orders);
 /* Sound units on hand that no committed hold is counting on; below 0 if some have vanished. */
 wide level_uncommitted(const struct level_row *level);
+wide level_waiting(const struct level_row *level);
+/* Sellable units that no hold has; below 0 if some have vanished. */
+wide level_free(const struct level_row *level);
+/* The same with the safety stock. */
+wide level_unpromised(const struct level_row *level);
 static inline int64_t backorder_units(const struct line_stock *stock)
 {
     return stock->waiting != NULL ? stock->waiting->units : 0;
 }
-/* Puts the line into its level's queue; it is in none. */
+struct slice backorder_channel(const struct backorder *waiting);
+void backorder_set(struct backorder *waiting, int64_t units, bool committed);
+/* Gives the line a place in its level's queue; it has none. */
 void backorder_restore(const struct hold_moved *line, int64_t units, uint64_t sequence,
                        bool committed);
 /* Out of the queue, if it is in it. */
@@ -123,14 +139,22 @@ void backorder_follow(struct inventory *inventory, const struct hold_moved *move
 /* The line's row is to be stored, and reported if its hold lives on another shard. */
 void backorder_changed(struct inventory *inventory, struct hold_row *hold,
                        struct part_row *part);
-/* Hands free units of changed levels to their queues. Not while a hold is being replaced, so
- * that a cart that changes keeps its units. */
-void backorder_fill(struct inventory *inventory);
 /* What a participant reports of a part's lines, and what its home makes of it. */
 void backorder_report(const struct part_row *part, struct arena *arena,
                       struct inventory_hold_message *message);
 void backorder_hear(struct inventory *inventory, struct hold_row *hold,
                     const struct inventory_hold_message *message);
+
+/* --- backorder_queue.c -------------------------------------------------------------------- */
+/* The level has `orders`, and is about to change; `lost` is by how many sound units. */
+void backorder_level_changed(struct inventory *inventory, struct level_row *level,
+                             wide lost);
+void backorder_allotments_changed(struct inventory *inventory, struct level_row *level);
+/* Hands free units of changed levels to their queues, and takes vanished ones back. Not while a
+ * hold is being replaced, so that a cart that changes keeps its units. */
+void backorder_fill(struct inventory *inventory);
+/* Reports a change of the hold's backorders to its watchers. */
+void backorder_announce(struct inventory *inventory, const struct hold_row *hold);
 
 /* --- order.c: requests -------------------------------------------------------------------- */
 void order_change(struct inventory *inventory, const struct inventory_order *command,

@@ -342,7 +342,11 @@ enum inventory_hold_event_kind {
     HOLD_EVENT_EDITED = 9, /* units were cancelled or added */
     HOLD_EVENT_RETURNED = 10,
     HOLD_EVENT_MERGED = 11, /* it took over the lines of another hold */
-    HOLD_EVENT_LAST = HOLD_EVENT_MERGED,
+    /* Level 3. */
+    HOLD_EVENT_BACKORDER_CHANGED = 12,
+    HOLD_EVENT_MOVED = 13,
+    HOLD_EVENT_SHIPMENT_UNDONE = 14, /* it is COMMITTED, even if it had ended */
+    HOLD_EVENT_LAST = HOLD_EVENT_SHIPMENT_UNDONE,
 };
 
 /* Where a movement stands: unique, growing within a shard. {0, 0, 0} means none. */

@@ -259,7 +259,7 @@ static void result_get_lines(struct reader *reader,
     }
     if (count > reader_left(reader) ||
         (create && count != command->hold_create.line_count &&
-         !command->hold_create.allow_split)) {
+         !command->hold_create.allow_split && command->hold_create.replace_count == 0)) {
         reader_fail(reader);
         return;
     }

@@ -97,14 +97,14 @@ static void hold_plan_init(struct hold_plan *plan, uint32_t line_count,
     ASSERT(plan->groups != NULL && plan->slots != NULL && plan->line_groups != NULL);
 }
 
-static bool hold_any_lent(const struct sku_row *sku)
+/* The levels at which the holds being replaced have units of it. */
+static uint32_t hold_lent_levels(const struct sku_row *sku)
 {
+    uint32_t count = 0;
     for (uint32_t i = 0; i < sku->level_count; i++) {
-        if (sku->levels[i]->lent > 0) {
-            return true;
-        }
+        count += sku->levels[i]->lent > 0;
     }
-    return false;
+    return count;
 }
 
 /* Finds every row, expires what is due on its SKU, and sums the lines into groups. */
@@ -124,7 +124,7 @@ static bool hold_gather(struct inventory *inventory,
         if (sku == NULL) {
             return hold_refuse_line(out, STATUS_NOT_FOUND, INVENTORY_FIELD_SKU_ID, i);
         }
-        if (sku->state != SKU_STATE_ACTIVE && !hold_any_lent(sku)) {
+        if (sku->state != SKU_STATE_ACTIVE && hold_lent_levels(sku) == 0) {
             return hold_refuse_line(out, STATUS_SKU_NOT_ACTIVE, INVENTORY_FIELD_SKU_ID,
                                     i);
         }
@@ -187,10 +187,8 @@ bool hold_would_fit(const struct inventory *inventory, const struct level_row *l
     if (command->uncountable_is_short && hold_countable(level) + undecided < requested) {
         return false;
     }
-    room = allot_available(level, command->channel) - level->claim + undecided;
-    if (command->allow_backorder) {
-        room += level->buckets[STOCK_BUCKET_BACKORDER_LIMIT];
-    }
+    room = level_supply(level, command->channel, command->allow_backorder) -
+           level->claim + undecided;
     return room >= requested;
 }
 
@@ -278,7 +276,10 @@ static void hold_group_decide(const struct inventory *inventory,
         group->level = state_level_find(group->sku, group->location->node.id);
     } else {
         const struct level_source source = hold_source(inventory, group, command);
-        if (command->allow_split && source.stock < group->requested) {
+        if (source.stock < group->requested &&
+            (command->allow_split ||
+             (source.room < group->requested && state_level_3(inventory) &&
+              hold_lent_levels(group->sku) > 1))) {
             hold_group_split(inventory, command, group, arena, out);
             return;
         }
@@ -378,9 +379,10 @@ static bool hold_owner_may(const struct inventory *inventory,
 static struct hold_placed *hold_deal(const struct inventory_hold_create *command,
                                      struct hold_plan *plan, struct arena *arena)
 {
-    size_t most =
-        command->line_count +
-        (command->allow_split ? (size_t)plan->group_count * INVENTORY_SPLIT_MAX : 0);
+    size_t most = command->line_count;
+    for (uint32_t i = 0; i < plan->group_count; i++) {
+        most += plan->groups[i].pieces != &plan->groups[i].only ? INVENTORY_SPLIT_MAX : 0;
+    }
     struct hold_placed *placed = arena_zalloc(arena, (most + 1) * sizeof *placed);
     uint32_t count = command->line_count;
     ASSERT(placed != NULL);

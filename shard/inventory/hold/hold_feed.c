@@ -597,12 +597,16 @@ static bool hold_follows(enum hold_state before, enum inventory_hold_event_kind 
     if (kind == HOLD_EVENT_CREATED) {
         return before == HOLD_STATE_UNSPECIFIED;
     }
-    if (kind == HOLD_EVENT_RETURNED) {
+    if (kind == HOLD_EVENT_BACKORDER_CHANGED) {
+        return before == HOLD_STATE_HELD || before == HOLD_STATE_COMMITTED;
+    }
+    if (kind == HOLD_EVENT_RETURNED || kind == HOLD_EVENT_SHIPMENT_UNDONE) {
         return before == HOLD_STATE_COMMITTED || before == HOLD_STATE_FULFILLED ||
                before == HOLD_STATE_CANCELLED;
     }
     if (kind == HOLD_EVENT_FULFILLED || kind == HOLD_EVENT_CANCELLED ||
-        kind == HOLD_EVENT_PARTLY_FULFILLED || kind == HOLD_EVENT_EDITED) {
+        kind == HOLD_EVENT_PARTLY_FULFILLED || kind == HOLD_EVENT_EDITED ||
+        kind == HOLD_EVENT_MOVED) {
         return before == HOLD_STATE_COMMITTED;
     }
     return before == HOLD_STATE_HELD ||

@@ -197,9 +197,14 @@ void hold_home_place(struct inventory *inventory, struct hold_row *hold,
                      const struct hold_share *share,
                      const struct inventory_hold_message *message)
 {
+    /* The further pieces of a line come last. A line that replaces several may have some. */
+    bool split = hold->allow_split;
+    for (uint32_t i = 1; hold->home->replaced != NULL && i < message->line_count; i++) {
+        split = split || message->lines[i].place <= message->lines[i - 1].place;
+    }
     /* Then a line has what the vote says, and nothing if it says nothing. */
     bool told = !message->untracked && hold->home->lapsed == NULL &&
-                (hold->home->best_effort || hold->allow_split);
+                (hold->home->best_effort || split);
     for (uint32_t i = share->first_line;
          (told || message->untracked) && i < hold->line_count; i++) {
         struct hold_line_row *line = &hold->lines[i];
@@ -214,7 +219,7 @@ void hold_home_place(struct inventory *inventory, struct hold_row *hold,
             continue;
         }
         struct hold_line_row *line = &hold->lines[piece->place];
-        if (told && hold->allow_split && line->granted > 0) {
+        if (told && split && line->granted > 0) {
             line_add_piece(inventory, hold, piece);
         } else if (told) {
             line_locate(line, piece->location_id);

@@ -43,11 +43,15 @@ void hold_lend(const struct inventory *inventory, struct hold_lent **lent,
         size_t size = level->allotments->count * sizeof *note->items;
         note->items = arena_copy(arena, level->allotments->items, size);
         allot_follow(level, buckets, line->channel);
+        allot_wait(level, line->channel, -backorder_units(line->stock));
     }
     level->buckets[STOCK_BUCKET_HELD] = buckets[STOCK_BUCKET_HELD];
     if (state_level_2(inventory)) {
         level->lent = level_clip((wide)level->lent + quantity -
                                  (allow_backorder ? 0 : backorder_units(line->stock)));
+    }
+    if (level->orders != NULL) {
+        level->orders->lent_waiting += backorder_units(line->stock);
     }
     *lent = note;
 }
@@ -57,6 +61,9 @@ void hold_lend_over(const struct hold_lent *lent)
     for (; lent != NULL; lent = lent->before) {
         lent->level->buckets[STOCK_BUCKET_HELD] = lent->held;
         lent->level->lent = 0;
+        if (lent->level->orders != NULL) {
+            lent->level->orders->lent_waiting = 0;
+        }
         if (lent->items != NULL) {
             memcpy(lent->level->allotments->items, lent->items,
                    lent->level->allotments->count * sizeof *lent->items);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Backorders, first come first served. The units that a hold takes beyond a level's sound stock
- * join the level's queue, and cannot ship. Units that become free go to the head of the queue.
+ * Backorders, first come first served. The units that a hold takes beyond what it may have of
+ * a level's stock join the level's queue, and cannot ship. backorder_queue.c serves the queue.
  *
  * A hold's home learns of the backorders of its remote lines from reports. A report has
  * absolute values and the SKU's movement sequence, so the newest wins; the part repeats it
@@ -17,12 +17,19 @@ static bool backorder_less(const struct heap_node *a, const struct heap_node *b)
            CONTAINER_OF(b, const struct backorder, queue)->sequence;
 }
 
+static bool backorder_newer(const struct heap_node *a, const struct heap_node *b)
+{
+    return CONTAINER_OF(a, const struct backorder, served)->sequence >
+           CONTAINER_OF(b, const struct backorder, served)->sequence;
+}
+
 struct level_orders *level_orders_get(struct level_row *level)
 {
     if (level->orders == NULL) {
         level->orders = memory_zalloc(sizeof *level->orders);
         level->orders->level = level;
         heap_init(&level->orders->queue, backorder_less);
+        heap_init(&level->orders->served, backorder_newer);
         list_init(&level->orders->refill);
     }
     return level->orders;
@@ -32,6 +39,7 @@ void level_orders_free(struct level_orders *orders)
 {
     if (orders != NULL) {
         heap_close(&orders->queue);
+        heap_close(&orders->served);
         list_remove(&orders->refill);
         free(orders);
     }
@@ -39,18 +47,24 @@ void level_orders_free(struct level_orders *orders)
 
 wide level_uncommitted(const struct level_row *level)
 {
-    const int64_t *buckets = level->buckets;
-    return (wide)buckets[STOCK_BUCKET_ON_HAND] - buckets[STOCK_BUCKET_DAMAGED] -
-           buckets[STOCK_BUCKET_QUALITY_CONTROL] - buckets[STOCK_BUCKET_COMMITTED] +
+    return level_sound(level->buckets) - level->buckets[STOCK_BUCKET_COMMITTED] +
            (level->orders != NULL ? level->orders->waiting_committed : 0);
 }
 
-/* Sound units on hand that no hold is counting on. */
-static wide level_unpromised(const struct level_row *level)
+wide level_waiting(const struct level_row *level)
 {
-    const struct level_orders *orders = level->orders;
-    return level_uncommitted(level) - level->buckets[STOCK_BUCKET_HELD] +
-           (orders != NULL ? orders->waiting - orders->waiting_committed : 0);
+    return level->orders != NULL ? level->orders->waiting - level->orders->lent_waiting
+                                 : 0;
+}
+
+wide level_free(const struct level_row *level)
+{
+    return level_available(level->buckets) + level_waiting(level);
+}
+
+wide level_unpromised(const struct level_row *level)
+{
+    return level_free(level) + level->buckets[STOCK_BUCKET_SAFETY_STOCK];
 }
 
 /* A shortage as units of a line that has `most`. */
@@ -59,19 +73,27 @@ static int64_t backorder_lacking(wide spare, int64_t most)
     return spare >= 0 ? 0 : -spare < most ? (int64_t)-spare : most;
 }
 
-static void backorder_set(struct line_stock *stock, int64_t units, bool committed)
+struct slice backorder_channel(const struct backorder *waiting)
 {
-    struct backorder *waiting = stock->waiting;
+    return waiting->part != NULL ? waiting->part->channel : waiting->hold->channel;
+}
+
+void backorder_set(struct backorder *waiting, int64_t units, bool committed)
+{
     struct level_orders *orders = waiting->level->orders;
     orders->waiting += (wide)units - waiting->units;
     orders->waiting_committed +=
         (wide)(committed ? units : 0) - (waiting->committed ? waiting->units : 0);
+    allot_wait(waiting->level, backorder_channel(waiting), (wide)units - waiting->units);
     waiting->units = units;
     waiting->committed = committed;
     if (units == 0) {
         heap_remove(&orders->queue, &waiting->queue);
-        free(waiting);
-        stock->waiting = NULL;
+    } else if (waiting->queue.place == 0) {
+        heap_push(&orders->queue, &waiting->queue);
+    }
+    if (waiting->served.place == 0) {
+        heap_push(&orders->served, &waiting->served);
     }
 }
 
@@ -83,15 +105,19 @@ void backorder_restore(const struct hold_moved *line, int64_t units, uint64_t se
                                   .hold = line->hold,
                                   .part = line->part,
                                   .sequence = sequence};
-    heap_push(&level_orders_get(line->level)->queue, &waiting->queue);
+    (void)level_orders_get(line->level);
     line->stock->waiting = waiting;
-    backorder_set(line->stock, units, committed);
+    backorder_set(waiting, units, committed);
 }
 
 void backorder_drop(struct line_stock *stock)
 {
-    if (stock->waiting != NULL) {
-        backorder_set(stock, 0, false);
+    struct backorder *waiting = stock->waiting;
+    if (waiting != NULL) {
+        backorder_set(waiting, 0, false);
+        heap_remove(&waiting->level->orders->served, &waiting->served);
+        free(waiting);
+        stock->waiting = NULL;
     }
 }
 
@@ -107,22 +133,75 @@ void backorder_changed(struct inventory *inventory, struct hold_row *hold,
     hold_ask_plan(inventory, part);
 }
 
-/* How many of the line's units wait after the move. */
-static int64_t backorder_after(const struct hold_moved *moved, enum stock_reason reason)
+/* How many of the units that were just held have to wait. */
+static int64_t backorder_beyond(const struct hold_moved *moved)
 {
-    int64_t units = backorder_units(moved->stock);
-    if (reason == STOCK_REASON_HOLD) {
-        return moved->allow_backorder
-                   ? level_clip((wide)units +
-                                backorder_lacking(level_unpromised(moved->level),
-                                                  moved->quantity))
-                   : units;
+    struct level_row *level = moved->level;
+    int64_t absent = backorder_lacking(level_unpromised(level), moved->quantity);
+    if (!level_rules_3(level)) {
+        return absent;
     }
+    int64_t beyond =
+        backorder_lacking(allot_balance(level, moved->channel), moved->quantity);
+    /* A cart keeps the units that it had, even if they have been set aside since. */
+    int64_t had = level->orders != NULL
+                      ? backorder_lacking(-level->orders->vacated_units, moved->quantity)
+                      : 0;
+    if (had > 0) {
+        level->orders->vacated_units -= had;
+        beyond = beyond < moved->quantity - had ? beyond : moved->quantity - had;
+    }
+    return beyond > absent ? beyond : absent;
+}
+
+static void backorder_join(const struct hold_moved *moved)
+{
+    struct line_stock *stock = moved->stock;
+    int64_t units = level_clip((wide)backorder_units(stock) + backorder_beyond(moved));
+    struct level_orders *orders = moved->level->orders;
+    uint64_t sequence = stock->waiting != NULL ? stock->waiting->sequence
+                                               : moved->level->sku->movement_sequence;
+    bool committed = stock->waiting != NULL && stock->waiting->committed;
+    bool inherits = orders != NULL && orders->vacated_sequence != 0 &&
+                    orders->vacated_sequence < sequence;
+    if (inherits) {
+        sequence = orders->vacated_sequence;
+        orders->vacated_sequence = 0;
+    }
+    if (units > 0 || inherits || stock->waiting != NULL) {
+        backorder_drop(stock);
+        backorder_restore(moved, units, sequence, committed);
+    }
+}
+
+/* Only a hold that replaces this one takes units before the queue is served again. */
+static void backorder_vacate(struct inventory *inventory, const struct hold_moved *moved)
+{
+    struct level_orders *orders = level_orders_get(moved->level);
+    const struct backorder *waiting = moved->stock->waiting;
+    orders->vacated_units += moved->quantity - backorder_units(moved->stock);
+    if (waiting != NULL &&
+        (orders->vacated_sequence == 0 || waiting->sequence < orders->vacated_sequence)) {
+        orders->vacated_sequence = waiting->sequence;
+    }
+    state_changed(&inventory->refills, &orders->refill);
+}
+
+/* What waits is given up first, and shipped last. */
+static void backorder_reduce(const struct hold_moved *moved, enum stock_reason reason)
+{
+    struct backorder *waiting = moved->stock->waiting;
+    bool commits = reason == STOCK_REASON_COMMIT;
+    int64_t given_up = commits ? moved->back : moved->quantity;
+    int64_t units = waiting->units > given_up ? waiting->units - given_up : 0;
     if (reason == STOCK_REASON_FULFIL) {
-        return units < moved->left ? units : moved->left;
+        units = waiting->units < moved->left ? waiting->units : moved->left;
     }
-    int64_t given_up = reason == STOCK_REASON_COMMIT ? moved->back : moved->quantity;
-    return units > given_up ? units - given_up : 0; /* what waits is given up first */
+    if (units == 0 && (!level_rules_3(moved->level) || (!commits && moved->left == 0))) {
+        backorder_drop(moved->stock);
+    } else {
+        backorder_set(waiting, units, waiting->committed || commits);
+    }
 }
 
 void backorder_follow(struct inventory *inventory, const struct hold_moved *moved,
@@ -132,48 +211,23 @@ void backorder_follow(struct inventory *inventory, const struct hold_moved *move
     if (stock == NULL) {
         return;
     }
-    int64_t before = backorder_units(stock), after = backorder_after(moved, reason);
-    int64_t missing = stock->missing;
-    if (before > 0) {
-        backorder_set(stock, after,
-                      stock->waiting->committed || reason == STOCK_REASON_COMMIT);
-    } else if (after > 0) {
-        backorder_restore(moved, after, moved->level->sku->movement_sequence, false);
+    int64_t before = backorder_units(stock), missing = stock->missing;
+    if (reason == STOCK_REASON_RELEASE && moved->allow_backorder &&
+        state_level_3(inventory)) {
+        backorder_vacate(inventory, moved);
     }
+    if (reason == STOCK_REASON_HOLD && moved->allow_backorder) {
+        backorder_join(moved);
+    } else if (reason != STOCK_REASON_HOLD && stock->waiting != NULL) {
+        backorder_reduce(moved, reason);
+    }
+    int64_t after = backorder_units(stock);
     if (reason == STOCK_REASON_COMMIT) {
         stock->missing = backorder_lacking(level_uncommitted(moved->level),
                                            moved->quantity - moved->back - after);
     }
     if (after != before || stock->missing != missing) {
         backorder_changed(inventory, moved->hold, moved->part);
-    }
-}
-
-static struct line_stock *backorder_line(const struct backorder *waiting)
-{
-    for (uint32_t i = 0;; i++) {
-        struct line_stock *stock = waiting->part != NULL ? &waiting->part->lines[i].stock
-                                                         : &waiting->hold->lines[i].stock;
-        if (stock->waiting == waiting) {
-            return stock;
-        }
-    }
-}
-
-void backorder_fill(struct inventory *inventory)
-{
-    struct list *node;
-    while ((node = list_pop(&inventory->refills)) != NULL) {
-        struct level_orders *orders = LIST_ENTRY(node, struct level_orders, refill);
-        wide spare;
-        while (orders->queue.count > 0 && (spare = level_unpromised(orders->level)) > 0) {
-            struct backorder *first =
-                CONTAINER_OF(heap_peek(&orders->queue), struct backorder, queue);
-            backorder_changed(inventory, first->hold, first->part);
-            backorder_set(backorder_line(first),
-                          spare < first->units ? first->units - (int64_t)spare : 0,
-                          first->committed);
-        }
     }
 }
 
@@ -207,14 +261,22 @@ void backorder_hear(struct inventory *inventory, struct hold_row *hold,
     if (share == NULL || message->reported <= share->heard) {
         return;
     }
+    bool changed = false;
     share->heard = message->reported;
     for (uint32_t i = 0; i < message->line_count; i++) {
         const struct inventory_message_line *told = &message->lines[i];
         struct hold_line_row *line = hold_line_find(hold, told->place, told->location_id);
         if (line != NULL && line->remote) {
+            struct inventory_hold_line before, after;
+            hold_line_count(hold, line, &before);
             line->backordered = told->backordered > 0 ? told->backordered : 0;
+            hold_line_count(hold, line, &after);
+            changed = changed || before.backordered != after.backordered;
             line->stock.missing = told->missing > 0 ? told->missing : 0;
         }
+    }
+    if (changed) {
+        backorder_announce(inventory, hold);
     }
     hold_dirty(inventory, hold);
 }

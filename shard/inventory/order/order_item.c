@@ -183,7 +183,9 @@ static bool item_judge(const struct hold_moved *line,
 {
     struct level_row *level = line->level;
     bool ships = item->action == ORDER_SHIP;
-    wide there = ships ? level->buckets[STOCK_BUCKET_ON_HAND] : level_uncommitted(level);
+    wide there = !ships                 ? level_uncommitted(level)
+                 : level_rules_3(level) ? level_sound(level->buckets)
+                                        : level->buckets[STOCK_BUCKET_ON_HAND];
     wide reserved = level->orders == NULL ? 0
                     : ships               ? level->orders->shipping
                                           : level->orders->confirming;
@@ -409,14 +411,15 @@ static void item_adopt(struct inventory *inventory, const struct order_step *ste
         item_line_of(inventory, step->donor, item, item->origin);
     const struct hold_moved moved = item_moved(step, item, line->level);
     int64_t waiting = backorder_units(from.stock);
-    uint64_t sequence = waiting > 0 ? from.stock->waiting->sequence : 0;
+    bool queued = from.stock->waiting != NULL;
+    uint64_t sequence = queued ? from.stock->waiting->sequence : 0;
     if (from.part != NULL) {
         hold_part_refuse_borrower(inventory, from.part);
     }
     hold_move(inventory, &from, STOCK_REASON_RELEASE);
     item_reduce(inventory, &from, false);
     hold_move(inventory, &moved, STOCK_REASON_HOLD);
-    if (waiting > 0) {
+    if (queued) {
         backorder_restore(line, waiting, sequence, false);
         backorder_changed(inventory, line->hold, line->part);
     }

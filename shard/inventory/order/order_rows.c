@@ -155,6 +155,9 @@ void order_step_free(struct order_step *step)
 
 /* --- Holds and parts ----------------------------------------------------------------------- */
 
+/* Level 3, beside `missing`: nothing of the line waits, but it has a place in the queue. */
+static const uint64_t STOCK_SERVED = UINT64_C(1) << 63;
+
 static bool stock_plain(const struct line_stock *stock)
 {
     return stock->waiting == NULL && stock->missing == 0;
@@ -162,7 +165,8 @@ static bool stock_plain(const struct line_stock *stock)
 
 static void put_stock(struct buffer *out, const struct line_stock *stock)
 {
-    encode_varint(out, (uint64_t)stock->missing);
+    bool served = stock->waiting != NULL && stock->waiting->units == 0;
+    encode_varint(out, (uint64_t)stock->missing | (served ? STOCK_SERVED : 0));
     encode_varint(out, (uint64_t)backorder_units(stock));
     if (stock->waiting != NULL) {
         encode_varint(out, stock->waiting->sequence);
@@ -173,9 +177,13 @@ static void put_stock(struct buffer *out, const struct line_stock *stock)
 static void get_stock(struct reader *reader, const struct hold_moved *line,
                       bool committed)
 {
-    line->stock->missing = get_number(reader, INT64_MAX);
+    uint64_t missing = read_varint(reader);
+    bool served = missing & STOCK_SERVED;
+    line->stock->missing = (int64_t)(missing & ~STOCK_SERVED);
     int64_t units = get_number(reader, line->level != NULL ? line->quantity : 0);
-    if (units > 0) {
+    if (served && (units > 0 || line->level == NULL)) {
+        reader_fail(reader);
+    } else if (units > 0 || served) {
         backorder_restore(line, units, read_varint(reader), committed);
     }
 }

@@ -48,25 +48,30 @@ uint32_t hold_price_shares(const struct inventory *inventory, const struct hold_
     return count;
 }
 
-/* The item's units that the hold has, or has shipped. Lines beyond the quoted quantity came
- * later, by a merge or an edit, and have no frozen price. */
-static int64_t item_units(const struct hold_row *hold, const struct price_item *item)
+/* The item's units that the hold has, or has shipped. Those beyond the quoted quantity came later, by a
+ * merge or an edit, and have no frozen price. From feature level 3 on they are the first to be cancelled,
+ * whichever line the cancellation took them from. */
+static int64_t item_units(const struct inventory *inventory, const struct hold_row *hold,
+                          const struct price_item *item)
 {
-    int64_t quoted = item->quantity, units = 0;
+    bool pooled = state_level_3(inventory);
+    int64_t quoted = item->quantity;
+    wide units = 0;
     if (hold->state == HOLD_STATE_RELEASED || hold->state == HOLD_STATE_EXPIRED ||
         hold->state == HOLD_STATE_ABORTED) {
         return 0;
     }
-    for (uint32_t i = 0; i < hold->line_count && quoted > 0; i++) {
+    for (uint32_t i = 0; i < hold->line_count && (pooled || quoted > 0); i++) {
         const struct hold_line_row *line = &hold->lines[i];
-        if (slice_equal(line->sku->node.id, item->sku_id) && line->quantity <= quoted) {
-            quoted -= line->quantity;
+        if (slice_equal(line->sku->node.id, item->sku_id) &&
+            (pooled || line->quantity <= quoted)) {
+            quoted -= pooled ? 0 : line->quantity;
             units += hold->state == HOLD_STATE_CANCELLED
                          ? line->shipped
                          : line->granted - line->cancelled;
         }
     }
-    return units;
+    return units < item->quantity ? (int64_t)units : item->quantity;
 }
 
 bool hold_price_uses(const struct inventory *inventory, const struct hold_row *hold,
@@ -75,7 +80,8 @@ bool hold_price_uses(const struct inventory *inventory, const struct hold_row *h
     struct price_reader reader;
     struct price_item item;
     for (prices_open(&reader, hold->prices); prices_next(&reader, &item);) {
-        if (item_of(inventory, &item, share->sku_hash) && item_units(hold, &item) > 0) {
+        if (item_of(inventory, &item, share->sku_hash) &&
+            item_units(inventory, hold, &item) > 0) {
             return true;
         }
     }
@@ -99,7 +105,7 @@ bool hold_price_message(const struct inventory *inventory, const struct hold_row
         if (used.size == 0) {
             prices_begin(&used, reader.buyer);
         }
-        item.quantity = item_units(hold, &item);
+        item.quantity = item_units(inventory, hold, &item);
         if (item.quantity > 0) {
             prices_append(&used, &item);
         }

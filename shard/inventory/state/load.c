@@ -161,6 +161,7 @@ static enum status load_level(struct load *load, const struct key_state *key,
     }
     level = state_level_add(inventory, sku, location);
     memcpy(level->buckets, stored.buckets, sizeof level->buckets);
+    level->allotments = stored.allotments;
     sku_index_level(inventory->index, level);
     level->etag = stored.etag;
     level->update_ms = stored.update_ms;
@@ -169,7 +170,6 @@ static enum status load_level(struct load *load, const struct key_state *key,
     if (stored.stamps.count > 0) {
         level->stamps = memory_copy(&stored.stamps, sizeof stored.stamps);
     }
-    level->allotments = stored.allotments;
     if (level->movement_sequence > sku->movement_sequence) {
         sku->movement_sequence = level->movement_sequence;
         sku->movement = level->movement;

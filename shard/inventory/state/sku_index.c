@@ -195,7 +195,9 @@ void sku_index_level(struct sku_index *index, struct level_row *level)
                                                                 SKU_TERM_ORDERABLE};
     struct sku_index_entry *entry = &level->sku->indexed;
     struct index_change change = {.index = index, .number = entry->number};
-    wide available = level_available(level->buckets);
+    /* Backorders of other channels lower `available`, but not what is allotted. */
+    wide available = level->allotments != NULL ? level_sound(level->buckets)
+                                               : level_available(level->buckets);
     const bool has[SKU_STOCK_TERMS] = {
         available > 0, available + level->buckets[STOCK_BUCKET_BACKORDER_LIMIT] > 0};
     for (unsigned i = 0; i < SKU_STOCK_TERMS && entry->number != 0; i++) {

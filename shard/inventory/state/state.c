@@ -351,6 +351,7 @@ struct location_row *state_location_add(struct inventory *inventory,
     memcpy(row + 1, location_id.data, location_id.size);
     row->node.id = slice_of(row + 1, location_id.size);
     row->node.hash = state_hash(inventory, location_id);
+    row->inventory = inventory;
     list_init(&row->dirty);
     table_insert(&inventory->locations, &row->node);
     return row;

@@ -15,7 +15,8 @@
  * shares of it; what is lost is missing from the common units first. Setting an allotment
  * again starts it anew. One of a channel that the location does not serve keeps nothing.
  *
- * Allotments move no units, so they are not in the ledger. A backorder limit comes on top.
+ * Allotments move no units, so they are not in the ledger. A backorder limit comes on top. From
+ * feature level 3 on, a backorder takes nothing of another channel's allotment, and waits instead.
  */
 #include <stdlib.h>
 
@@ -26,18 +27,30 @@ static int64_t allot_add(int64_t sum, wide units)
     return sum + units > 0 ? level_clip(sum + units) : 0;
 }
 
-static wide allot_left(const struct level_row *level, const struct level_allotment *item,
+/* Below 0 if holds through the channel have taken common units too. */
+static wide allot_rest(const struct level_row *level, const struct level_allotment *item,
                        wide available)
 {
     wide allotted = item->units;
     if (!read_channel_served(level->location->view, item->channel)) {
-        return 0;
-    }
-    if (item->share > 0) {
+        allotted = 0;
+    } else if (item->share > 0) {
         wide whole = available + item->sold;
         allotted = whole > 0 ? whole * item->share / INVENTORY_SHARE_WHOLE : 0;
     }
-    return allotted > item->taken ? allotted - item->taken : 0;
+    return allotted - item->taken;
+}
+
+static wide allot_left(const struct level_row *level, const struct level_allotment *item,
+                       wide available)
+{
+    wide rest = allot_rest(level, item, available);
+    return rest > 0 ? rest : 0;
+}
+
+static wide allot_least(wide a, wide b)
+{
+    return a < b ? a : b;
 }
 
 wide allot_available(const struct level_row *level, struct slice channel)
@@ -53,8 +66,72 @@ wide allot_available(const struct level_row *level, struct slice channel)
     }
     if (available > kept) {
         own += available - kept;
+    } else if (own > 0 && level_waiting(level) > 0 && level_free(level) > 0 &&
+               level_rules_3(level)) {
+        return allot_least(own, level_free(level));
     }
     return kept > 0 && own < available ? own : available;
+}
+
+/* The units in stock that the allotment keeps: its backorders have not had theirs yet. */
+static wide allot_claim(const struct level_row *level, const struct level_allotment *item)
+{
+    return allot_rest(level, item, level_available(level->buckets)) +
+           allot_least(item->waiting, item->taken);
+}
+
+static wide allot_common(const struct level_row *level)
+{
+    wide common = level_free(level);
+    for (uint32_t i = 0; level->allotments != NULL && i < level->allotments->count; i++) {
+        wide claim = allot_claim(level, &level->allotments->items[i]);
+        common -= claim > 0 ? claim : 0;
+    }
+    return common;
+}
+
+static struct level_allotment *allot_find(const struct level_row *level,
+                                          struct slice channel)
+{
+    for (uint32_t i = 0; level->allotments != NULL && i < level->allotments->count; i++) {
+        if (slice_equal(level->allotments->items[i].channel, channel)) {
+            return &level->allotments->items[i];
+        }
+    }
+    return NULL;
+}
+
+wide allot_balance(const struct level_row *level, struct slice channel)
+{
+    const struct level_allotment *item = allot_find(level, channel);
+    wide common = allot_common(level);
+    if (item == NULL) {
+        return common;
+    }
+    wide own = allot_claim(level, item);
+    wide balance = common > 0     ? common + (own > 0 ? own : 0)
+                   : own > common ? own
+                                  : common;
+    return allot_least(balance, level_free(level));
+}
+
+bool allot_any_spare(const struct level_row *level)
+{
+    bool any = allot_common(level) > 0;
+    for (uint32_t i = 0;
+         !any && level->allotments != NULL && i < level->allotments->count; i++) {
+        const struct level_allotment *item = &level->allotments->items[i];
+        any = item->waiting > 0 && allot_balance(level, item->channel) > 0;
+    }
+    return any;
+}
+
+void allot_wait(struct level_row *level, struct slice channel, wide units)
+{
+    struct level_allotment *item = allot_find(level, channel);
+    if (item != NULL) {
+        item->waiting = allot_add(item->waiting, units);
+    }
 }
 
 void allot_follow(struct level_row *level, const int64_t after[STOCK_BUCKET_COUNT],
@@ -112,6 +189,7 @@ struct level_allotments *allot_new(const struct level_allotment *items, uint32_t
     end = (char *)&out->items[count];
     for (uint32_t i = 0; i < count; i++) {
         out->items[i] = items[i];
+        out->items[i].waiting = 0;
         out->items[i].channel = slice_of(end, items[i].channel.size);
         memcpy(end, items[i].channel.data, items[i].channel.size);
         end += items[i].channel.size;
@@ -254,6 +332,8 @@ void stock_allot(struct inventory *inventory, const struct inventory_stock_allot
     after = plan.count > 0 ? allot_new(plan.items, plan.count) : NULL;
     free(target.level->allotments); /* its channels were borrowed until here */
     target.level->allotments = after;
+    backorder_allotments_changed(inventory, target.level);
+    sku_index_level(inventory->index, target.level);
     target.level->etag = state_etag_mint(inventory);
     target.level->update_ms = inventory->log_ms;
     state_changed(&inventory->dirty_levels, &target.level->dirty);

@@ -50,11 +50,31 @@ void level_source_offer(struct level_source *source, struct level_row *level, wi
     }
 }
 
+wide level_sound(const int64_t buckets[STOCK_BUCKET_COUNT])
+{
+    return (wide)buckets[STOCK_BUCKET_ON_HAND] - buckets[STOCK_BUCKET_DAMAGED] -
+           buckets[STOCK_BUCKET_QUALITY_CONTROL];
+}
+
 wide level_available(const int64_t buckets[STOCK_BUCKET_COUNT])
 {
     return (wide)buckets[STOCK_BUCKET_ON_HAND] - buckets[STOCK_BUCKET_HELD] -
            buckets[STOCK_BUCKET_COMMITTED] - buckets[STOCK_BUCKET_DAMAGED] -
            buckets[STOCK_BUCKET_QUALITY_CONTROL] - buckets[STOCK_BUCKET_SAFETY_STOCK];
+}
+
+wide level_supply(const struct level_row *level, struct slice channel,
+                  bool allow_backorder)
+{
+    wide stock = allot_available(level, channel);
+    wide limit = allow_backorder ? level->buckets[STOCK_BUCKET_BACKORDER_LIMIT] : 0;
+    if (!allow_backorder || level->allotments == NULL || !level_rules_3(level)) {
+        return stock + limit;
+    }
+    /* Units that are kept for another channel do not make room for more backorders. */
+    wide free = level_free(level);
+    wide more = limit - level_waiting(level) + (free < 0 ? free : 0);
+    return stock > 0 ? stock + (more > 0 ? more : 0) : more;
 }
 
 /*
@@ -63,10 +83,7 @@ wide level_available(const int64_t buckets[STOCK_BUCKET_COUNT])
  */
 wide level_room(const struct level_row *level, struct slice channel, bool allow_backorder)
 {
-    wide room = allot_available(level, channel) - level->claim;
-    if (allow_backorder) {
-        room += level->buckets[STOCK_BUCKET_BACKORDER_LIMIT];
-    }
+    wide room = level_supply(level, channel, allow_backorder) - level->claim;
     return room > 0 ? room : 0;
 }
 
@@ -120,8 +137,11 @@ static void level_remember(struct inventory *inventory, struct level_row *level,
                                  buckets[i] - level->buckets[i], change->occurred_ms);
         }
     }
-    if (level->orders != NULL && level->orders->waiting > 0) {
-        state_changed(&inventory->refills, &level->orders->refill);
+    if (level->orders != NULL) {
+        backorder_level_changed(inventory, level,
+                                change->reason == STOCK_REASON_FULFIL
+                                    ? 0
+                                    : level_sound(level->buckets) - level_sound(buckets));
     }
 }
 

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Serves the backorders of the levels that a command has changed. Free units go to the oldest line
+ * that may have them. From feature level 3 on, units that vanish come from the newest.
+ */
+#include <stdlib.h>
+
+#include "shard/inventory/inventory_private.h"
+
+void backorder_level_changed(struct inventory *inventory, struct level_row *level,
+                             wide lost)
+{
+    struct level_orders *orders = level->orders;
+    if (lost > 0 && orders->served.count > 0 && state_level_3(inventory)) {
+        orders->lost += lost;
+    }
+    if (orders->waiting > 0 || orders->lost > 0) {
+        state_changed(&inventory->refills, &orders->refill);
+    }
+}
+
+void backorder_allotments_changed(struct inventory *inventory, struct level_row *level)
+{
+    const struct level_orders *orders = level->orders;
+    for (size_t i = 0; orders != NULL && i < orders->queue.count; i++) {
+        const struct backorder *waiting =
+            CONTAINER_OF(orders->queue.nodes[i], const struct backorder, queue);
+        allot_wait(level, backorder_channel(waiting), waiting->units);
+    }
+    if (orders != NULL) {
+        backorder_level_changed(inventory, level, 0);
+    }
+}
+
+void backorder_announce(struct inventory *inventory, const struct hold_row *hold)
+{
+    if (state_level_3(inventory) &&
+        (hold->state == HOLD_STATE_HELD || hold->state == HOLD_STATE_COMMITTED)) {
+        hold_tell(inventory, hold, HOLD_EVENT_BACKORDER_CHANGED);
+    }
+}
+
+/* Its line, as a move of the units that the line has taken. */
+static struct hold_moved queue_line(const struct backorder *waiting)
+{
+    struct part_row *part = waiting->part;
+    uint32_t i = 0;
+    while (
+        (part != NULL ? part->lines[i].stock : waiting->hold->lines[i].stock).waiting !=
+        waiting) {
+        i++;
+    }
+    return part != NULL
+               ? part_line_moved(part, i, part_line_taken(part, i))
+               : hold_line_moved(waiting->hold, i, hold_line_taken(waiting->hold, i));
+}
+
+static void queue_change(struct inventory *inventory, struct backorder *waiting,
+                         int64_t units)
+{
+    const struct hold_moved line = queue_line(waiting);
+    if (units == 0 && !state_level_3(inventory)) {
+        backorder_drop(line.stock);
+    } else {
+        backorder_set(waiting, units, waiting->committed);
+    }
+    backorder_changed(inventory, line.hold, line.part);
+    if (line.part == NULL) {
+        backorder_announce(inventory, line.hold);
+    }
+}
+
+/* Lines that are passed over because of their channel, until the level is done. */
+struct passed {
+    struct heap_node **nodes;
+    size_t count;
+    size_t capacity;
+};
+
+static void passed_add(struct passed *passed, struct heap *heap, struct heap_node *node)
+{
+    heap_remove(heap, node);
+    memory_reserve((void **)&passed->nodes, &passed->capacity, passed->count + 1,
+                   sizeof(void *));
+    passed->nodes[passed->count++] = node;
+}
+
+static void passed_return(struct passed *passed, struct heap *heap)
+{
+    for (size_t i = 0; i < passed->count; i++) {
+        heap_push(heap, passed->nodes[i]);
+    }
+    free(passed->nodes);
+}
+
+static void queue_take_back(struct inventory *inventory, struct level_orders *orders)
+{
+    const struct level_row *level = orders->level;
+    struct passed passed = {0};
+    while (orders->lost > 0 && orders->served.count > 0 &&
+           allot_balance(level, slice_of(NULL, 0)) < 0) {
+        struct backorder *newest =
+            CONTAINER_OF(heap_peek(&orders->served), struct backorder, served);
+        wide ready = queue_line(newest).quantity - newest->units;
+        wide taken = -allot_balance(level, backorder_channel(newest));
+        taken = taken < orders->lost ? taken : orders->lost;
+        taken = taken < ready ? taken : ready;
+        if (ready <= 0) {
+            heap_remove(&orders->served, &newest->served);
+        } else if (taken <= 0) {
+            passed_add(&passed, &orders->served, &newest->served);
+        } else {
+            orders->lost -= taken;
+            queue_change(inventory, newest, newest->units + (int64_t)taken);
+        }
+    }
+    passed_return(&passed, &orders->served);
+}
+
+static void queue_serve(struct inventory *inventory, struct level_orders *orders)
+{
+    const struct level_row *level = orders->level;
+    bool by_channel = state_level_3(inventory);
+    struct passed passed = {0};
+    while (orders->queue.count > 0 &&
+           (by_channel ? allot_any_spare(level) : level_unpromised(level) > 0)) {
+        struct backorder *first =
+            CONTAINER_OF(heap_peek(&orders->queue), struct backorder, queue);
+        wide spare = by_channel ? allot_balance(level, backorder_channel(first))
+                                : level_unpromised(level);
+        if (spare <= 0) {
+            passed_add(&passed, &orders->queue, &first->queue);
+        } else {
+            queue_change(inventory, first,
+                         spare < first->units ? first->units - (int64_t)spare : 0);
+        }
+    }
+    passed_return(&passed, &orders->queue);
+}
+
+void backorder_fill(struct inventory *inventory)
+{
+    struct list *node;
+    while ((node = list_pop(&inventory->refills)) != NULL) {
+        struct level_orders *orders = LIST_ENTRY(node, struct level_orders, refill);
+        queue_take_back(inventory, orders);
+        queue_serve(inventory, orders);
+        orders->lost = orders->vacated_units = 0;
+        orders->vacated_sequence = 0;
+    }
+}
