@@ -100,6 +100,7 @@ writes
 echo "ok - nor does a recovery follow a brief step"
 
 souk cluster init > /dev/null 2>&1
+await "the new cluster" 20 grep -q "the cluster has changed" "$folder/node1.log"
 node_start 2 --join "$(peer_address 1)"
 await "the old node to refuse" 20 grep -q "join it with an empty directory" "$folder/node2.log"
 ! wait "${node_pid[2]}" || fail "a node of the old cluster started"
