@@ -141,7 +141,7 @@ def test_erasing_somebody_unknown_or_twice_is_done_and_proves_that_nothing_was_t
             proof = erase(server, who, visitor)
             same((proof.events_removed, proof.sessions_removed, proof.profile_removed),
                  (0, 0, False))
-        record(server, who, a, visitor=visitor)
+        record(server, who, a, visitor=visitor, start=time.time() + 1)  # after the erasure
         same(erase(server, who, not visitor).events_removed, 0)
         same(erase(server, who, visitor).events_removed, 1)
 
