@@ -68,6 +68,8 @@ static const struct role_rule role_table[] = {
     {"HoldService/CancelHold",               RULE_STOREFRONT | RULE_UNBOUND | RULE_URGENT},
     {"HoldService/FulfilHold",               RULE_LOCATED | RULE_URGENT},
     {"HoldService/ReturnHold",               RULE_LOCATED | RULE_URGENT},
+    {"HoldService/UndoShipment",             RULE_LOCATED | RULE_URGENT},
+    {"HoldService/MoveHold",                 RULE_STOREFRONT | RULE_UNBOUND | RULE_URGENT},
     {"HoldService/ListOrders",               RULE_STOREFRONT | RULE_SUPPORT},
     {"HoldService/BatchGetBuyers",           OPERATOR},
     {"HoldService/ListOrphans",              RULE_UNBOUND | RULE_ANALYST},

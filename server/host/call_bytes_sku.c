@@ -7,7 +7,7 @@
 WIRE_KNOWS(inventory_attribute, 48);
 WIRE_KNOWS(inventory_money, 24);
 WIRE_KNOWS(inventory_sku, 264);
-WIRE_KNOWS(inventory_location, 128);
+WIRE_KNOWS(inventory_location, 152);
 WIRE_KNOWS(inventory_level, 160);
 WIRE_KNOWS(inventory_allotment, 64);
 WIRE_KNOWS(inventory_hold, 136);
@@ -21,7 +21,7 @@ WIRE_KNOWS(inventory_answer, 456);
 WIRE_KNOWS(inventory_hold_event, 176);
 WIRE_KNOWS(inventory_open_count, 80);
 WIRE_KNOWS(inventory_counted, 32);
-WIRE_KNOWS(inventory_outcome, 1696);
+WIRE_KNOWS(inventory_outcome, 1720);
 WIRE_KNOWS(inventory_source_outcome, 80);
 WIRE_KNOWS(inventory_source_failure, 40);
 WIRE_KNOWS(inventory_product, 104);
@@ -97,11 +97,26 @@ static void wire_sku(struct wire *wire, struct inventory_sku *sku)
     wire_i64(wire, &sku->update_ms);
 }
 
+/* The type, and the routing of feature level 3 if a higher number announces it. */
+static void wire_location_type(struct wire *wire, struct inventory_location *location)
+{
+    const uint32_t types = LOCATION_TYPE_TRANSIT + 1;
+    struct inventory_routing *routing = &location->routing;
+    uint32_t both = wire_number(
+        wire, location->type + types * inventory_routing_given(routing), 2 * types - 1);
+    location->type = (enum location_type)(both % types);
+    if (both >= types) {
+        wire_i32(wire, &routing->priority);
+        wire_bool(wire, &routing->disabled);
+        wire_slice(wire, &routing->supplied_by);
+    }
+}
+
 static void wire_location(struct wire *wire, struct inventory_location *location)
 {
     wire_slice(wire, &location->location_id);
     wire_slice(wire, &location->name);
-    WIRE_ENUM(wire, location->type, location_type, LOCATION_TYPE_TRANSIT);
+    wire_location_type(wire, location);
     wire_slice(wire, &location->address);
     wire_i32(wire, &location->latitude_e7);
     wire_i32(wire, &location->longitude_e7);

@@ -140,6 +140,11 @@ enum {
     LOCATION_FIELDS_ALL = (1u << 6) - 1,
     LOCATION_FIELDS_NONE = 1u << 6, /* alone: as SKU_FIELDS_NONE; a new one is a WAREHOUSE
                                      * unless its type is named */
+    /* Level 3. Not among ALL, so that older clients, which write whole locations, keep them. */
+    LOCATION_FIELD_PRIORITY = 1u << 7,
+    LOCATION_FIELD_DISABLED = 1u << 8,
+    LOCATION_FIELD_SUPPLIED_BY = 1u << 9,
+    LOCATION_FIELDS_ROUTING = 7u << 7,
 };
 
 /* Fields of inventory_product for update_mask. */
@@ -301,6 +306,10 @@ struct inventory_hold_create {
     struct slice prices;
     int64_t quote_expire_ms; /* or INVENTORY_QUOTE_UNVERIFIED */
     struct slice buyer;      /* level 3; shard/base/sale.h; empty: none */
+    bool fewest_parcels;     /* level 3 */
+    /* The handler's plan for that, and no part of what was asked: ids of locations, each followed
+     * by a NUL. A line without a location uses the first that has enough in stock. */
+    struct slice preferred;
 };
 
 enum {
@@ -342,7 +351,15 @@ enum order_action {
     /* Between shards only. */
     ORDER_CONFIRM = 7, /* commit, if the units are there */
     ORDER_ADOPT = 8,   /* take the line over from the donor */
-    ORDER_ACTION_LAST = ORDER_ADOPT,
+    /* Level 3. */
+    ORDER_RETURN_INSPECTED = 9,
+    ORDER_RETURN_LOST = 10, /* it counts as returned, and no stock comes back */
+    /* These two take units off their line. In a step, another item puts them on a new one. */
+    ORDER_MOVE = 11,   /* open units; with an ADD */
+    ORDER_UNSHIP = 12, /* shipped units; with a RESTORE */
+    ORDER_RESTORE =
+        13, /* between shards only: the units are on hand and committed again */
+    ORDER_ACTION_LAST = ORDER_RESTORE,
 };
 
 /* Something to do with units of an order. In a command it names a SKU and perhaps a location;
@@ -351,7 +368,7 @@ struct inventory_order_item {
     enum order_action action;
     struct slice sku_id;
     struct slice location_id;
-    struct slice to_location_id; /* returns; empty: where the units shipped from */
+    struct slice to_location_id; /* returns and MOVE; may be empty */
     int64_t quantity;
     struct inventory_trace trace;
     /* Between shards only. */
@@ -366,7 +383,11 @@ struct inventory_order {
     struct inventory_hold_id hold_id;
     const struct inventory_order_item *items; /* all or none of them happen */
     uint32_t item_count;
-    bool close_all;                 /* instead of items: CLOSE every open unit */
+    bool close_all; /* instead of items: CLOSE every open unit */
+    /* Level 3, likewise: UNSHIP all that can be, or MOVE the open units that are not at
+     * `to_location_id`; without one, those that are backordered. 0: neither. */
+    enum order_action all;
+    struct slice to_location_id;
     struct inventory_hold_id donor; /* HOLD_MERGE */
     struct geo_point near;          /* for ADD without a location */
     uint32_t lines_max;
@@ -450,6 +471,7 @@ struct inventory_hold_message {
     /* Level 3. ORDER_REPLY to the PREPARE of a merge: the donor's, as in struct sale_report. */
     struct slice buyer;
     int64_t named_ms;
+    struct slice preferred; /* level 3; PREPARE; as of inventory_hold_create */
 };
 
 /* What waiting reads touch, and what the shard's memory needs. Due holds on the SKUs and

@@ -93,12 +93,14 @@ struct hold_home {
     uint32_t sends;
     uint32_t cursor;
     uint64_t version;
-    int64_t due_ms;         /* not decided by then: ABORTED */
-    bool fulfilling;        /* a FULFIL is out, of this version */
-    bool cancelling;        /* a Cancel came meanwhile */
-    bool own_fulfilled;     /* the lines here have left */
-    bool best_effort;       /* shares vote for what they have */
-    struct geo_point near;  /* and take it from nearby, if it is known */
+    int64_t due_ms;        /* not decided by then: ABORTED */
+    bool fulfilling;       /* a FULFIL is out, of this version */
+    bool cancelling;       /* a Cancel came meanwhile */
+    bool own_fulfilled;    /* the lines here have left */
+    bool best_effort;      /* shares vote for what they have */
+    struct geo_point near; /* and take it from nearby, if it is known */
+    /* Owned. Not part of the state: after a restart the shards pick locations by themselves. */
+    struct slice preferred;
     struct hold_waiter ask; /* the request that made it */
     struct hold_waiter *waiters;
     uint32_t waiter_count;
@@ -131,7 +133,7 @@ struct part_row {
     bool fulfilled;        /* its units have left; the final version is still to come */
     bool again;            /* of a hold that had expired */
     bool allow_backorder;  /* false at feature level 1 */
-    uint64_t unreported;   /* movement sequence of news that the home has not confirmed */
+    uint64_t unreported;   /* number of a report that the home has not confirmed */
     uint8_t report;
     uint64_t version;
     int64_t create_ms;
@@ -309,6 +311,9 @@ static inline uint32_t hold_placed_count(const struct hold_placed *placed)
 /* What may be granted at the level (NULL: nothing), with backorders or from stock alone. */
 int64_t hold_room(const struct level_row *level,
                   const struct inventory_hold_create *command, bool backorders);
+/* The same for a line that names no location. */
+int64_t hold_room_unnamed(const struct level_row *level,
+                          const struct inventory_hold_create *command, bool backorders);
 /* hold_split.c: takes as much as it can of `requested` from several levels, and claims it.
  * Returns the number of pieces, each at another level. */
 struct hold_piece {

@@ -330,7 +330,7 @@ struct inventory {
     struct apply_context apply;
 };
 
-/* Do the rules of feature level 2 hold? In a read: as of the last entry applied. */
+/* Do the rules of feature level 2 hold? */
 static inline bool state_level_2(const struct inventory *inventory)
 {
     return inventory->apply.position.feature_level >= FEATURE_LEVEL_2;
@@ -383,11 +383,13 @@ uint64_t state_etag_next(const struct inventory *inventory);
 /* --- level.c -------------------------------------------------------------------------- */
 int64_t level_clip(wide value);
 
-/* Where units come from if nobody says. Of the locations that have enough in stock: the nearest,
- * or the one with most. Else of those that have enough with backorders: the one with most in
- * stock. Else the one with most room. Ties go to the first that is offered. */
+/* Where units come from if nobody says. Of the locations that have enough in stock: the first that is
+ * preferred, else by priority, then the nearest or the one with most. Else of those that have enough
+ * with backorders: by priority, then the one with most in stock. Else the one with most room. Ties go to
+ * the first that is offered. */
 struct level_source {
-    struct geo_point near; /* not known: where most is */
+    struct geo_point near;  /* not known: where most is */
+    struct slice preferred; /* as of inventory_hold_create */
     wide requested;
     struct level_row *level; /* NULL: nothing is anywhere */
     wide room;
@@ -729,6 +731,9 @@ enum status read_availability(const struct inventory *inventory,
 /* Does the query's list of locations name the level's, or none? */
 bool read_location_wanted(const struct inventory_query *query,
                           const struct level_row *level);
+/* That, and may the query's holds take its units? */
+bool read_location_sells(const struct inventory_query *query,
+                         const struct level_row *level);
 bool read_channel_served(const struct inventory_location *location, struct slice channel);
 
 /* --- read_check.c ---------------------------------------------------------------------------- */
@@ -761,6 +766,9 @@ void stock_view(const struct stock_target *target, struct arena *arena,
 void stock_show(const struct stock_target *target, struct arena *arena,
                 struct inventory_outcome *out);
 bool stock_etag_matches(const struct stock_target *target, uint64_t etag);
+/* May new holds through the channel take its units? `named`: the request names the location. */
+bool location_sells(const struct location_row *location, struct slice channel,
+                    bool named);
 void location_upsert(struct inventory *inventory,
                      const struct inventory_location_upsert *command, struct arena *arena,
                      struct inventory_outcome *out);

@@ -109,7 +109,20 @@ static inline bool order_id_equal(struct inventory_hold_id a, struct inventory_h
 
 static inline bool order_item_adds(const struct inventory_order_item *item)
 {
-    return item->action == ORDER_ADD || item->action == ORDER_ADOPT;
+    return item->action == ORDER_ADD || item->action == ORDER_ADOPT ||
+           item->action == ORDER_RESTORE;
+}
+
+static inline bool order_returns(enum order_action action)
+{
+    return action == ORDER_RETURN || action == ORDER_RETURN_DAMAGED ||
+           action == ORDER_RETURN_INSPECTED || action == ORDER_RETURN_LOST;
+}
+
+/* Its units stop being open at their line without shipping. */
+static inline bool order_withdraws(enum order_action action)
+{
+    return action == ORDER_CANCEL || action == ORDER_MOVE;
 }
 
 /* --- backorder.c -------------------------------------------------------------------------- */
@@ -173,7 +186,9 @@ void order_confirm(struct inventory *inventory, struct hold_row *hold, int64_t p
 /* Does a shard have anything to do for it? Lines of untracked SKUs have no location. */
 static inline bool order_item_stocked(const struct inventory_order_item *item)
 {
-    return item->location_id.size > 0 || item->action == ORDER_ADD;
+    return item->action == ORDER_ADD ||
+           (item->location_id.size > 0 && item->action != ORDER_UNSHIP &&
+            item->action != ORDER_RETURN_LOST);
 }
 /* False: refused in `out`. Gives ADD items their locations. */
 bool order_items_check(struct inventory *inventory, struct order_step *step,

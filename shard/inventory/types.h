@@ -41,6 +41,7 @@ enum {
     INVENTORY_SOURCE_ITEMS_MAX = 100000, /* of one command of a stream */
     INVENTORY_SPLIT_MAX = 16,            /* locations that one line is split over */
     INVENTORY_ORDER_ITEMS_MAX = 4 * INVENTORY_HOLD_LINES_MAX,
+    INVENTORY_PREFERRED_MAX = 64, /* locations that a hold prefers */
     INVENTORY_SERIALS_MAX = 1000, /* serial numbers of one movement */
     INVENTORY_HOLD_ID_TEXT_BYTES = 33,
     INVENTORY_ETAG_TEXT_BYTES = 16,
@@ -155,6 +156,18 @@ enum location_type {
     LOCATION_TYPE_TRANSIT = 4,
 };
 
+/* Level 3. */
+struct inventory_routing {
+    int32_t priority;         /* holds prefer the highest */
+    bool disabled;            /* no new hold takes its units */
+    struct slice supplied_by; /* the location that restocks it; empty: none */
+};
+
+static inline bool inventory_routing_given(const struct inventory_routing *routing)
+{
+    return routing->priority != 0 || routing->disabled || routing->supplied_by.size > 0;
+}
+
 struct inventory_location {
     struct slice location_id;
     struct slice name;
@@ -165,6 +178,7 @@ struct inventory_location {
     struct slice time_zone;
     const struct slice *channels; /* all channels when none is named */
     uint32_t channel_count;
+    struct inventory_routing routing;
     uint64_t version; /* counts the writes at its home; copies take only a higher one */
     uint64_t etag;
     int64_t create_ms;
@@ -203,7 +217,8 @@ enum stock_reason {
     STOCK_REASON_CANCEL = 15,
     STOCK_REASON_DELETE = 16, /* the SKU was deleted: what was left is set to 0 */
     STOCK_REASON_MOVE = 17,   /* a move that gave no reason of its own */
-    STOCK_REASON_LAST = STOCK_REASON_MOVE,
+    STOCK_REASON_UNSHIP = 18, /* level 3: a shipment was undone */
+    STOCK_REASON_LAST = STOCK_REASON_UNSHIP,
 };
 
 /* What of a level is kept for a sales channel; allot.c has the rules. */

@@ -64,6 +64,9 @@ CODEC(location_upsert, LocationUpsert, struct inventory_location_upsert,
     (NUMBER, latitude_e7, location.latitude_e7)
     (NUMBER, longitude_e7, location.longitude_e7)
     (BYTES, time_zone, location.time_zone)
+    (NUMBER, priority, location.routing.priority)
+    (NUMBER, disabled, location.routing.disabled)
+    (BYTES, supplied_by, location.routing.supplied_by)
     (SLICES, channels, location.channels, location.channel_count, INVENTORY_CHANNELS_MAX)
     (NUMBER, version, location.version)
     (NUMBER, location_etag, location.etag)
@@ -150,7 +153,8 @@ CODEC(hold_create, HoldCreate, struct inventory_hold_create,
     (ENUM, ttl_kind) (NUMBER, ttl_ms) (NUMBER, expire_ms) (NUMBER, life_max_ms)
     (NUMBER, owner_holds_max) (NUMBER, unowned_holds_max) (NUMBER, lines_max) (NUMBER, nonce)
     (NUMBER, prepare_ms) (NUMBER, best_effort_spans) (NUMBER, uncountable_is_short)
-    (BYTES, prices) (BYTES, buyer) (NUMBER, quote_expire_ms) (NUMBER, allow_split) NEAR_ROWS)
+    (BYTES, prices) (BYTES, buyer) (NUMBER, quote_expire_ms) (NUMBER, allow_split)
+    (NUMBER, fewest_parcels) (BYTES, preferred) NEAR_ROWS)
 
 CODEC(hold_change, HoldChange, struct inventory_hold_change,
     (MESSAGE, hold_id, hold_id, command_hold_id)
@@ -165,7 +169,8 @@ CODEC(order_item, OrderItem, struct inventory_order_item,
 CODEC(order, Order, struct inventory_order,
     (HOLD_ID, hold, hold_id) (HOLD_ID, donor, donor)
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
-    (NUMBER, close_all) (NUMBER, lines_max) (NUMBER, prepare_ms) (BYTES, copy) NEAR_ROWS)
+    (NUMBER, close_all) (NUMBER, lines_max) (NUMBER, prepare_ms) (BYTES, copy)
+    (ENUM, all) (BYTES, to_location_id) NEAR_ROWS)
 
 CODEC(hold_message_line, HoldMessageLine, struct inventory_message_line,
     (NUMBER, place) (BYTES, location_id) (NUMBER, quantity) (NUMBER, backordered) (NUMBER, missing))
@@ -181,7 +186,7 @@ CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
     (NUMBERS, replaces, replaces, replace_count, INVENTORY_REPLACES_MAX)
     (OPTIONAL, list_price, list_price, command_money, in->list_price.currency[0] != '\0')
-    (BYTES, buyer) (NUMBER, named_ms)
+    (BYTES, buyer) (NUMBER, named_ms) (BYTES, preferred)
     (NUMBER, sku_hash) (NUMBER, version) (ENUM, state) (NUMBER, expire_ms) (NUMBER, fulfil)
     (NUMBER, code) (NUMBER, field) (NUMBER, line) (ENUM, report) (BYTES, sku_id) (BYTES, reference)
     (NUMBER, allow_backorder) (BYTES, channel) (NUMBER, request_ms) (NUMBER, attempt)

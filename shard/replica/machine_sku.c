@@ -17,6 +17,7 @@
 #include "shard/replica/order_message.h"
 #include "shard/replica/redemption_message.h"
 #include "shard/replica/source_page.h"
+#include "shard/replica/sourcing_message.h"
 
 enum {
     /* A SKU's attributes and options, its path of categories, product and brand. */
@@ -206,6 +207,8 @@ static enum status sku_read_message(const struct machine_sku *sku,
         return redemptions_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_SOURCES:
         return source_page_serve(sku->inventory, request, read->arena, response);
+    case REPLICA_METHOD_SOURCING:
+        return sourcing_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_CLAIMS_SCAN:
     case REPLICA_METHOD_CLAIMS_JUDGE:
     case REPLICA_METHOD_CLAIMS_STAND:
@@ -447,6 +450,7 @@ static void sku_read(const struct machine *machine, struct replica_read *read,
     struct replica_answer *out = read->answer;
     struct inventory_query inventory;
     (void)bounded_ms;
+    inventory_raise_level(sku->inventory, read->feature_level);
     switch (query->kind) {
     case REPLICA_QUERY_INVENTORY:
         inventory = query->inventory;

@@ -65,6 +65,7 @@ bool replica_read_machine(struct replica *replica, struct moment now,
     bool sheddable = read->arena != NULL && replica_query_is_bulk(read->query);
     const struct arena mark = sheddable ? *read->arena : (struct arena){0};
     read->slicing.more = false;
+    read->feature_level = replica->feature_level;
     replica->machine->ops->read(replica->machine, read,
                                 read->clock_ms != 0 ? read->clock_ms
                                                     : replica_bounded_ms(replica, now));

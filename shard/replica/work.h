@@ -114,6 +114,7 @@ enum replica_method {
     REPLICA_METHOD_ORDERS = 150, /* customer shards; order_message.h */
     REPLICA_METHOD_ORDER_BUYERS = 151,
     REPLICA_METHOD_TIMELINE = 152, /* customer shards; timeline_message.h */
+    REPLICA_METHOD_SOURCING = 160, /* SKU shards; sourcing_message.h */
 };
 
 struct replica_message_query {
@@ -267,6 +268,7 @@ struct replica_read {
     int64_t clock_ms; /* the time that it is made at; 0: the replica's bounded clock */
     bool paced;       /* once it may be served, it waits for replica_serve_paced */
     bool may_defer;   /* it may take several slices, or come back as done with a job */
+    uint32_t feature_level; /* the replica's, set when the read is served */
     /* out */
     struct read_job *job; /* not NULL: the answer awaits replica_job_run and _end */
     enum status status;   /* equals answer->status when the query was looked at */

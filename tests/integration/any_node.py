@@ -63,6 +63,9 @@ def holds_live_and_end(node):
         node.CancelHold(hold_id=ids[1])
         node.ReleaseHold(hold_id=ids[2])
         assert [node.GetHold(hold_id=each).hold.state for each in ids] == [3, 6, 4]
+        assert node.UndoShipment(hold_id=ids[0]).hold.state == 2
+        assert node.MoveHold(hold_id=ids[0]).hold.state == 2
+        node.FulfilHold(hold_id=ids[0])
         node.ReturnHold(hold_id=ids[0], lines=[{"sku_id": skus[-1], "quantity": 1, "lot": "L7"}])
         kept, other = (node.CreateHold(lines=lines(each)).hold.hold_id for each in (skus, skus[::-1]))
         assert len(node.MergeHolds(hold_id=kept, from_hold_id=other).hold.lines) == 2 * len(skus)

@@ -49,6 +49,15 @@ bool bind_switch(const struct binding_input *input)
     return binding_set(input, value != NULL ? json_string(value) : json_true());
 }
 
+bool bind_yes_no(const struct binding_input *input)
+{
+    if (!text_is_one_of(input->text, "yes or no")) {
+        cli_usage(input->cli, "--%s is yes or no, not '%s'", input->option, input->text);
+        return false;
+    }
+    return binding_set(input, json_boolean(input->text[0] == 'y'));
+}
+
 bool bind_number(const struct binding_input *input)
 {
     int64_t number = 0;

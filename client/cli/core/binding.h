@@ -37,6 +37,7 @@ bool binding_append(const struct binding_input *input, json_t *value);
 
 /* Readers of options. */
 binding_reader bind_switch;
+binding_reader bind_yes_no;
 binding_reader bind_number;
 binding_reader bind_enum;
 binding_reader bind_duration;

@@ -140,6 +140,10 @@ const struct view product_view = {
                  {"CATEGORY", "category_path"}, {"AXES", "axes"}),
 };
 
+static const struct view routing_view = {
+    VIEW_FIELDS({"priority", view_value}, {"disabled", view_value}, {"supplied_by", view_value}),
+};
+
 const struct view location_view = {
     VIEW_FIELDS(
         {"location_id", view_value},
@@ -150,11 +154,13 @@ const struct view location_view = {
         {"latitude_e7", format_degrees, "latitude"},
         {"longitude_e7", format_degrees, "longitude"},
         {"channels", view_value},
+        {"routing", view_inline, .view = &routing_view},
         {"create_time", view_time},
         {"update_time", view_time},
         {"etag", view_value}),
     VIEW_COLUMNS({"LOCATION", "location_id"}, {"NAME", "name"}, {"TYPE", "type"}, {"ADDRESS", "address"},
-                 {"TIME ZONE", "time_zone"}, {"CHANNELS", "channels"}),
+                 {"TIME ZONE", "time_zone"}, {"CHANNELS", "channels"}, {"PRIORITY", "priority", true},
+                 {"DISABLED", "disabled"}, {"SUPPLIED BY", "supplied_by"}),
 };
 
 static const struct view consent_view = {

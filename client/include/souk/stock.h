@@ -69,7 +69,8 @@ enum souk_stock_reason {
     SOUK_REASON_FULFIL = 14,
     SOUK_REASON_CANCEL = 15,
     SOUK_REASON_DELETE = 16,
-    SOUK_REASON_MOVE = 17, /* a move without a reason of its own */
+    SOUK_REASON_MOVE = 17,   /* a move without a reason of its own */
+    SOUK_REASON_UNSHIP = 18, /* a shipment was undone */
 };
 
 struct souk_stock_get_request {

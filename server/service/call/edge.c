@@ -430,6 +430,18 @@ void edge_refuse(struct edge_one *one)
     if (one->asked != NULL) {
         refusal_names_of_command(one->asked, one->outcome->inventory.line, &names);
     }
+    const struct inventory_outcome *outcome = &one->outcome->inventory;
+    /* A request about a whole order names no lines, so the short one is the hold's. */
+    if (outcome->status == STATUS_INSUFFICIENT_STOCK && names.sku_id.size == 0 &&
+        outcome->has_hold && outcome->line < outcome->hold.line_count &&
+        one->asked != NULL &&
+        (one->asked->kind == INVENTORY_HOLD_FULFIL ||
+         one->asked->kind == INVENTORY_ORDER_CHANGE)) {
+        const struct inventory_hold_line *line = &outcome->hold.lines[outcome->line];
+        names.sku_id = line->sku_id;
+        names.location_id = one->asked->kind == INVENTORY_HOLD_FULFIL ? line->location_id
+                                                                      : names.location_id;
+    }
     names.hold_id = one->named;
     edge_fail_outcome(&one->edge, &one->outcome->inventory, &names);
 }

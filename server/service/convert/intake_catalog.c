@@ -516,6 +516,10 @@ static const struct intake_path intake_location_paths[] = {
     {"longitude_e7", LOCATION_FIELD_COORDINATES},
     {"time_zone", LOCATION_FIELD_TIME_ZONE},
     {"channels", LOCATION_FIELD_CHANNELS},
+    {"routing", LOCATION_FIELDS_ROUTING},
+    {"routing.priority", LOCATION_FIELD_PRIORITY},
+    {"routing.disabled", LOCATION_FIELD_DISABLED},
+    {"routing.supplied_by", LOCATION_FIELD_SUPPLIED_BY},
     {"location_id", 0},
     {"*", LOCATION_FIELDS_ALL},
     {NULL, 0},
@@ -560,6 +564,26 @@ static enum status intake_channels(const Souk__V1__Location *location,
     return STATUS_OK;
 }
 
+/* A write of all fields includes the routing only if it has one. */
+static enum status intake_routing(const Souk__V1__LocationRouting *routing,
+                                  struct inventory_location_upsert *out,
+                                  struct problem *problem)
+{
+    if (routing == NULL) {
+        return STATUS_OK;
+    }
+    if (out->update_mask == 0 || out->update_mask == LOCATION_FIELDS_ALL) {
+        out->update_mask = LOCATION_FIELDS_ALL | LOCATION_FIELDS_ROUTING;
+    }
+    if (!(out->update_mask & LOCATION_FIELDS_ROUTING)) {
+        return STATUS_OK;
+    }
+    out->location.routing.priority = routing->priority;
+    out->location.routing.disabled = routing->disabled;
+    return check_id_or_empty("location.routing.supplied_by", routing->supplied_by,
+                             &out->location.routing.supplied_by, problem);
+}
+
 enum status intake_location(const Souk__V1__Location *location,
                             const Google__Protobuf__FieldMask *mask, struct arena *arena,
                             struct inventory_location_upsert *out,
@@ -585,6 +609,7 @@ enum status intake_location(const Souk__V1__Location *location,
                              (out->update_mask & LOCATION_FIELD_TIME_ZONE) != 0,
                          &plain->time_zone, problem));
     TRY(intake_channels(location, arena, plain, problem));
+    TRY(intake_routing(location->routing, out, problem));
     plain->type = (enum location_type)location->type;
     plain->latitude_e7 = location->latitude_e7;
     plain->longitude_e7 = location->longitude_e7;

@@ -125,6 +125,13 @@ void refusal_names_of_command(const struct inventory_command *command, uint32_t 
             out->location_id = command->order.items[line].location_id;
             out->to_location_id = command->order.items[line].to_location_id;
         }
+        /* Only the destination of a move can be short or unknown. */
+        if (command->order.all == ORDER_MOVE) {
+            out->location_id = command->order.to_location_id;
+        } else if (line < command->order.item_count &&
+                   command->order.items[line].action == ORDER_MOVE) {
+            out->location_id = out->to_location_id;
+        }
         return;
     default: /* the service of any other kind supplies its own names */
         return;

@@ -257,6 +257,15 @@ Souk__V1__Location *reply_location(struct reply *reply,
     message->time_zone = reply_text(reply, location->time_zone);
     message->channels = reply_texts(reply, location->channels, location->channel_count,
                                     &message->n_channels);
+    if (inventory_routing_given(&location->routing)) {
+        message->routing = reply_alloc(reply, sizeof *message->routing);
+    }
+    if (message->routing != NULL) {
+        souk__v1__location_routing__init(message->routing);
+        message->routing->priority = location->routing.priority;
+        message->routing->disabled = location->routing.disabled;
+        message->routing->supplied_by = reply_text(reply, location->routing.supplied_by);
+    }
     message->etag = reply_etag(reply, location->etag);
     message->create_time = reply_time(reply, location->create_ms);
     message->update_time = reply_time(reply, location->update_ms);

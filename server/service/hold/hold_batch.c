@@ -10,8 +10,8 @@
 
 /* --- What all that make holds share -------------------------------------------------- */
 
-enum status hold_intake(struct edge *edge, const Souk__V1__CreateHoldRequest *request,
-                        struct inventory_command *out, struct problem *problem)
+enum status hold_intake_one(struct edge *edge, const Souk__V1__CreateHoldRequest *request,
+                            struct inventory_command *out, struct problem *problem)
 {
     const struct service *service = edge->service;
     *out = (struct inventory_command){.kind = INVENTORY_HOLD_CREATE};
@@ -23,6 +23,16 @@ enum status hold_intake(struct edge *edge, const Souk__V1__CreateHoldRequest *re
                      problem));
     return quote_token_read(service, request->quote_token, edge->arena, &out->hold_create,
                             problem);
+}
+
+enum status hold_intake(struct edge *edge, const Souk__V1__CreateHoldRequest *request,
+                        struct inventory_command *out, struct problem *problem)
+{
+    TRY(hold_intake_one(edge, request, out, problem));
+    return request->fewest_parcels
+               ? problem_set(problem, STATUS_INVALID, "fewest_parcels",
+                             "fewest_parcels: only CreateHold plans parcels; call that")
+               : STATUS_OK;
 }
 
 void hold_result(struct reply *reply, const Souk__V1__CreateHoldRequest *request,

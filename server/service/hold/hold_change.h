@@ -55,6 +55,10 @@ void order_service_edit(struct rpc_call *rpc, const Souk__V1__EditHoldRequest *r
                         void *context);
 void order_service_return(struct rpc_call *rpc,
                           const Souk__V1__ReturnHoldRequest *request, void *context);
+void order_service_move(struct rpc_call *rpc, const Souk__V1__MoveHoldRequest *request,
+                        void *context);
+void order_service_undo(struct rpc_call *rpc,
+                        const Souk__V1__UndoShipmentRequest *request, void *context);
 void order_service_merge(struct rpc_call *rpc, const Souk__V1__MergeHoldsRequest *request,
                          void *context);
 

@@ -9,6 +9,11 @@
 #include "server/service/convert/reply.h"
 
 /* A request as the command it is; its identity lacks the anchor. */
+MUST_USE enum status hold_intake_one(struct edge *edge,
+                                     const Souk__V1__CreateHoldRequest *request,
+                                     struct inventory_command *out,
+                                     struct problem *problem);
+/* The same for one of a batch or a stream. */
 MUST_USE enum status hold_intake(struct edge *edge,
                                  const Souk__V1__CreateHoldRequest *request,
                                  struct inventory_command *out, struct problem *problem);

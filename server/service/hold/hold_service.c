@@ -10,6 +10,7 @@
 #include "server/service/hold/buyer_service.h"
 #include "server/service/hold/hold_change.h"
 #include "server/service/hold/hold_many.h"
+#include "server/service/hold/hold_parcels.h"
 #include "server/service/hold/hold_run.h"
 #include "server/service/hold/hold_substitutes.h"
 #include "server/service/hold/orphan_service.h"
@@ -82,13 +83,17 @@ static void hold_create(struct rpc_call *rpc, const Souk__V1__CreateHoldRequest 
     if (one == NULL) {
         return;
     }
-    if (hold_intake(&one->edge, request, &command, &problem) != STATUS_OK ||
+    if (hold_intake_one(&one->edge, request, &command, &problem) != STATUS_OK ||
         hold_substitutes_check(request, &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem);
         return;
     }
     one->refused = request->substitutes > 0 ? hold_substitutes_refuse : NULL;
-    hold_propose(one, &command, hold_created);
+    if (request->fewest_parcels) {
+        hold_parcels_propose(one, &command, hold_created);
+    } else {
+        hold_propose(one, &command, hold_created);
+    }
 }
 
 /* --- Changing ---------------------------------------------------------------------- */
@@ -393,6 +398,8 @@ void hold_service_register(struct service *service, struct rpc_server *server)
         .edit_hold = order_service_edit,
         .return_hold = order_service_return,
         .merge_holds = order_service_merge,
+        .move_hold = order_service_move,
+        .undo_shipment = order_service_undo,
         .stream_holds = {.open = hold_stream_open,
                          .message = hold_stream_message,
                          .events = {.half_close = hold_stream_half_close,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* souk.v1.HoldService: shipping, cancelling, editing, returning and merging. */
+/* souk.v1.HoldService: shipping, cancelling, editing, moving, returning and merging. */
 #include <stdio.h>
 
 #include "server/access/warehouse.h"
@@ -12,12 +12,14 @@ HOLD_CHANGE_REPLY(cancel_hold, CancelHold, CANCEL_HOLD)
 HOLD_CHANGE_REPLY(edit_hold, EditHold, EDIT_HOLD)
 HOLD_CHANGE_REPLY(return_hold, ReturnHold, RETURN_HOLD)
 HOLD_CHANGE_REPLY(merge_holds, MergeHolds, MERGE_HOLDS)
+HOLD_CHANGE_REPLY(move_hold, MoveHold, MOVE_HOLD)
+HOLD_CHANGE_REPLY(undo_shipment, UndoShipment, UNDO_SHIPMENT)
 
 /* --- Lines into items ------------------------------------------------------------------ */
 
-/* A line of any of the four requests. */
+/* A line of any of the requests. */
 struct order_line {
-    enum order_action action;
+    enum order_action action; /* 0: a return that contradicts itself */
     const char *sku_id;
     const char *location_id;
     int64_t quantity;
@@ -28,10 +30,11 @@ struct order_line {
 };
 
 struct order_lines {
-    const char *feature; /* for the error below feature level 2 */
+    const char *feature; /* for the error below `level` */
     const void *request;
     size_t count;
     struct order_line (*get)(const void *request, size_t index);
+    uint32_t level;
 };
 
 static enum status order_take_location(size_t index, const char *leaf, const char *text,
@@ -62,6 +65,13 @@ static enum status order_take_line(const struct order_line *line, size_t index,
         return problem_set(problem, STATUS_INVALID, field,
                            "%s: must be at least one unit", field);
     }
+    if (line->action == 0) {
+        snprintf(field, sizeof field, "lines[%zu]", index);
+        return problem_set(problem, STATUS_INVALID, field,
+                           "%s: set at most one of damaged, inspect and lost; lost units "
+                           "have no destination",
+                           field);
+    }
     if (line->lot == NULL) {
         return STATUS_OK;
     }
@@ -80,8 +90,8 @@ static enum status order_take(struct edge *edge, const struct order_lines *lines
 {
     const struct settings *settings = edge->service->settings;
     struct inventory_order_item *items;
-    TRY(service_require_level(edge->service, FEATURE_LEVEL_2, lines->feature, problem));
-    TRY(check_count("lines", lines->count, out->close_all ? 0 : 1,
+    TRY(service_require_level(edge->service, lines->level, lines->feature, problem));
+    TRY(check_count("lines", lines->count, out->close_all || out->all != 0 ? 0 : 1,
                     (size_t)settings->hold_lines_max, problem));
     items = arena_alloc(edge->arena, (lines->count + 1) * sizeof *items);
     if (items == NULL) {
@@ -168,7 +178,8 @@ void order_service_fulfil(struct rpc_call *rpc,
 {
     struct service *service = context;
     const struct order_lines lines = {"FulfilHold with lines or already_deducted",
-                                      request, request->n_lines, order_shipment_line};
+                                      request, request->n_lines, order_shipment_line,
+                                      FEATURE_LEVEL_2};
     bool whole = request->n_lines == 0 && !request->already_deducted;
     struct inventory_command command = {.kind = whole ? INVENTORY_HOLD_FULFIL
                                                       : INVENTORY_ORDER_CHANGE};
@@ -200,7 +211,7 @@ void order_service_cancel(struct rpc_call *rpc,
                           const Souk__V1__CancelHoldRequest *request, void *context)
 {
     const struct order_lines lines = {"CancelHold with lines", request, request->n_lines,
-                                      order_cancel_line};
+                                      order_cancel_line, FEATURE_LEVEL_2};
     bool whole = request->n_lines == 0;
     struct inventory_command command = {.kind = whole ? INVENTORY_HOLD_CANCEL
                                                       : INVENTORY_ORDER_CHANGE};
@@ -230,7 +241,7 @@ void order_service_edit(struct rpc_call *rpc, const Souk__V1__EditHoldRequest *r
                         void *context)
 {
     const struct order_lines lines = {"EditHold", request, request->n_lines,
-                                      order_edit_line};
+                                      order_edit_line, FEATURE_LEVEL_2};
     struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE};
     struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
                                              request->request_time, request->hold_id);
@@ -245,14 +256,61 @@ void order_service_edit(struct rpc_call *rpc, const Souk__V1__EditHoldRequest *r
     order_propose(one, &command, &lines, edit_hold_done);
 }
 
+/* --- Moving ----------------------------------------------------------------------------- */
+
+static struct order_line order_move_line(const void *message, size_t index)
+{
+    const Souk__V1__MoveHoldRequest *request = message;
+    const Souk__V1__HoldLine *line = request->lines[index];
+    return (struct order_line){.action = ORDER_MOVE,
+                               .sku_id = line->sku_id,
+                               .location_id = line->location_id,
+                               .quantity = line->quantity,
+                               .to_location_id = request->to_location_id};
+}
+
+void order_service_move(struct rpc_call *rpc, const Souk__V1__MoveHoldRequest *request,
+                        void *context)
+{
+    const struct order_lines lines = {"MoveHold", request, request->n_lines,
+                                      order_move_line, FEATURE_LEVEL_3};
+    struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE,
+                                        .order.all =
+                                            request->n_lines == 0 ? ORDER_MOVE : 0};
+    struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
+                                             request->request_time, request->hold_id);
+    struct problem problem;
+    if (one == NULL) {
+        return;
+    }
+    if (check_id_or_empty("to_location_id", request->to_location_id,
+                          &command.order.to_location_id, &problem) != STATUS_OK ||
+        intake_near(request->near, &command.order.near, &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+        return;
+    }
+    order_propose(one, &command, &lines, move_hold_done);
+}
+
 /* --- Returning -------------------------------------------------------------------------- */
+
+static enum order_action order_return_action(const Souk__V1__ReturnLine *line)
+{
+    if (line->damaged + line->inspect + line->lost > 1 ||
+        (line->lost && line->to_location_id[0] != '\0')) {
+        return 0;
+    }
+    return line->damaged   ? ORDER_RETURN_DAMAGED
+           : line->inspect ? ORDER_RETURN_INSPECTED
+           : line->lost    ? ORDER_RETURN_LOST
+                           : ORDER_RETURN;
+}
 
 static struct order_line order_return_line(const void *message, size_t index)
 {
     const Souk__V1__ReturnHoldRequest *request = message;
     const Souk__V1__ReturnLine *line = request->lines[index];
-    return (struct order_line){.action =
-                                   line->damaged ? ORDER_RETURN_DAMAGED : ORDER_RETURN,
+    return (struct order_line){.action = order_return_action(line),
                                .sku_id = line->sku_id,
                                .location_id = line->location_id,
                                .quantity = line->quantity,
@@ -268,12 +326,41 @@ void order_service_return(struct rpc_call *rpc,
                           const Souk__V1__ReturnHoldRequest *request, void *context)
 {
     const struct order_lines lines = {"ReturnHold", request, request->n_lines,
-                                      order_return_line};
+                                      order_return_line, FEATURE_LEVEL_2};
     struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE};
     struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
                                              request->request_time, request->hold_id);
     if (one != NULL) {
         order_read_first(one, &command, &lines, INVENTORY_QUERY_ORDER, return_hold_done);
+    }
+}
+
+static struct order_line order_undo_line(const void *message, size_t index)
+{
+    const Souk__V1__UndoShipmentRequest *request = message;
+    const Souk__V1__ShipmentLine *line = request->lines[index];
+    return (struct order_line){.action = ORDER_UNSHIP,
+                               .sku_id = line->sku_id,
+                               .location_id = line->location_id,
+                               .quantity = line->quantity,
+                               .lot = line->lot,
+                               .serials = line->serials,
+                               .serial_count = line->n_serials};
+}
+
+void order_service_undo(struct rpc_call *rpc,
+                        const Souk__V1__UndoShipmentRequest *request, void *context)
+{
+    const struct order_lines lines = {"UndoShipment", request, request->n_lines,
+                                      order_undo_line, FEATURE_LEVEL_3};
+    struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE,
+                                        .order.all =
+                                            request->n_lines == 0 ? ORDER_UNSHIP : 0};
+    struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
+                                             request->request_time, request->hold_id);
+    if (one != NULL) {
+        order_read_first(one, &command, &lines, INVENTORY_QUERY_ORDER,
+                         undo_shipment_done);
     }
 }
 

@@ -30,6 +30,24 @@ static void location_merge(struct inventory_location *into,
         into->channels = from->channels;
         into->channel_count = from->channel_count;
     }
+    if (mask & LOCATION_FIELD_PRIORITY) {
+        into->routing.priority = from->routing.priority;
+    }
+    if (mask & LOCATION_FIELD_DISABLED) {
+        into->routing.disabled = from->routing.disabled;
+    }
+    if (mask & LOCATION_FIELD_SUPPLIED_BY) {
+        into->routing.supplied_by = from->routing.supplied_by;
+    }
+}
+
+bool location_sells(const struct location_row *location, struct slice channel, bool named)
+{
+    const struct inventory_location *view = location->view;
+    return !view->routing.disabled &&
+           (named || view->type != LOCATION_TYPE_TRANSIT ||
+            !state_level_3(location->inventory)) &&
+           read_channel_served(view, channel);
 }
 
 static bool location_place(const struct inventory *inventory,

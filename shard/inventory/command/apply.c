@@ -23,6 +23,13 @@ void inventory_entry_begin(struct inventory *inventory,
     requests_advance(inventory);
 }
 
+void inventory_raise_level(struct inventory *inventory, uint32_t feature_level)
+{
+    if (feature_level > inventory->apply.position.feature_level) {
+        inventory->apply.position.feature_level = feature_level;
+    }
+}
+
 void inventory_entry_end(struct inventory *inventory)
 {
     ASSERT(inventory->apply.open);

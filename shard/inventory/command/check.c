@@ -285,7 +285,7 @@ static bool check_prices(const struct inventory_hold_create *command,
                          "the quote is for other SKUs or quantities; quote these lines"));
 }
 
-static bool check_level_3(const char *path, struct check_fault *fault)
+bool check_level_3(const char *path, struct check_fault *fault)
 {
     return fault->feature_level >= FEATURE_LEVEL_3 ||
            check_refuse(fault, INVENTORY_FIELD_OTHER, path, "needs feature level 3");
@@ -310,7 +310,8 @@ static bool check_sale_ack(const struct inventory_hold_message *command,
 static bool check_create(const struct inventory_hold_create *command,
                          struct check_fault *fault)
 {
-    if (!check_buyer(command->buyer, fault)) {
+    if (!check_buyer(command->buyer, fault) ||
+        (command->fewest_parcels && !check_level_3("fewest_parcels", fault))) {
         return false;
     }
     if (command->line_count == 0 || command->line_count > command->lines_max ||

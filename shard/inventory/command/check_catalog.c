@@ -204,11 +204,19 @@ bool check_location(const struct inventory_location_upsert *command,
                             "coordinates are off the globe");
     }
     if (command->update_mask != LOCATION_FIELDS_NONE &&
-        (command->update_mask & ~(uint32_t)LOCATION_FIELDS_ALL) != 0) {
+        (command->update_mask &
+         ~(uint32_t)(LOCATION_FIELDS_ALL | LOCATION_FIELDS_ROUTING)) != 0) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
                             "names an unknown field");
     }
-    return true;
+    const struct slice supplier = location->routing.supplied_by;
+    if (supplier.size > 0 &&
+        (!identifier_valid(supplier) || slice_equal(supplier, location->location_id))) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "location.routing.supplied_by",
+                            "must be the id of another location");
+    }
+    return !(command->update_mask & LOCATION_FIELDS_ROUTING) ||
+           check_level_3("location.routing", fault);
 }
 
 static bool check_axes(const struct inventory_product *product)

@@ -68,11 +68,17 @@ enum status inventory_trace_check(const struct inventory_trace *trace, int64_t u
                              fault.message);
 }
 
-static bool check_item(const struct inventory_order_item *item, enum order_action last,
+static bool check_item(const struct inventory_order_item *item, bool between_shards,
                        struct check_fault *fault)
 {
-    if (item->action < ORDER_SHIP || item->action > last) {
+    bool internal = item->action == ORDER_CONFIRM || item->action == ORDER_ADOPT ||
+                    item->action == ORDER_RESTORE;
+    if (item->action < ORDER_SHIP || item->action > ORDER_ACTION_LAST ||
+        (internal && !between_shards)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "lines", "unknown action");
+    }
+    if (item->action > ORDER_ADOPT && !between_shards && !check_level_3("lines", fault)) {
+        return false;
     }
     if (!identifier_valid(item->sku_id)) {
         return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
@@ -90,12 +96,17 @@ static bool check_item(const struct inventory_order_item *item, enum order_actio
 }
 
 static bool check_items(const struct inventory_order_item *items, uint32_t count,
-                        enum order_action last, struct check_fault *fault)
+                        bool between_shards, struct check_fault *fault)
 {
     for (uint32_t i = 0; i < count; i++) {
         fault->line = i;
-        if (!check_item(&items[i], last, fault)) {
+        if (!check_item(&items[i], between_shards, fault)) {
             return false;
+        }
+        enum order_action action = items[i].action, first = items[0].action;
+        if (!between_shards && action != first &&
+            (action >= ORDER_MOVE || first >= ORDER_MOVE)) {
+            return check_refuse(fault, INVENTORY_FIELD_OTHER, "lines", "mixed actions");
         }
     }
     fault->line = 0;
@@ -104,7 +115,7 @@ static bool check_items(const struct inventory_order_item *items, uint32_t count
 
 bool check_order(const struct inventory_order *command, struct check_fault *fault)
 {
-    if ((command->item_count == 0) != command->close_all ||
+    if ((command->item_count > 0) + command->close_all + (command->all != 0) != 1 ||
         command->item_count > INVENTORY_HOLD_LINES_MAX) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "lines",
                             "none, or more than a hold may have");
@@ -112,8 +123,15 @@ bool check_order(const struct inventory_order *command, struct check_fault *faul
     if (!geo_on_globe(command->near)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "near", "off the globe");
     }
+    if ((command->all != 0 && command->all != ORDER_MOVE &&
+         command->all != ORDER_UNSHIP) ||
+        (command->to_location_id.size > 0 &&
+         !identifier_valid(command->to_location_id))) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "to_location_id", "not an id");
+    }
     return check_level_2(true, "lines", fault) &&
-           check_items(command->items, command->item_count, ORDER_ADD, fault);
+           (command->all == 0 || check_level_3("lines", fault)) &&
+           check_items(command->items, command->item_count, false, fault);
 }
 
 bool check_merge(const struct inventory_order *command, struct check_fault *fault)
@@ -136,5 +154,5 @@ bool check_step(const struct inventory_hold_message *message, struct check_fault
     /* Its sender is at level 2, which this shard may be about to reach. */
     fault->feature_level = FEATURE_LEVEL_2;
     return check_message(INVENTORY_ORDER_REPLY, message, fault) &&
-           check_items(message->items, message->item_count, ORDER_ACTION_LAST, fault);
+           check_items(message->items, message->item_count, true, fault);
 }

@@ -33,4 +33,6 @@ bool check_product(const struct inventory_product_upsert *command,
                    struct check_fault *fault);
 bool check_product_id(struct slice product_id, struct check_fault *fault);
 
+bool check_level_3(const char *path, struct check_fault *fault);
+
 #endif

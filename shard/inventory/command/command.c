@@ -155,6 +155,11 @@ static void command_put_location(struct buffer *out,
     if (command->update_mask != 0) { /* fingerprints from before it had none */
         encode_varint(out, command->update_mask);
     }
+    if (command->update_mask & LOCATION_FIELDS_ROUTING) {
+        encode_zigzag(out, location->routing.priority);
+        encode_u8(out, location->routing.disabled);
+        encode_bytes(out, location->routing.supplied_by);
+    }
 }
 
 static void command_put_set(struct buffer *out, const struct inventory_stock_set *command)
@@ -270,6 +275,9 @@ static void command_put_create(struct buffer *out,
     if (command->allow_split) {
         encode_bytes(out, slice_from_string("split"));
     }
+    if (command->fewest_parcels) {
+        encode_bytes(out, slice_from_string("parcels"));
+    }
     if (command->prices.size > 0) {
         encode_bytes(out, command->prices);
     }
@@ -350,6 +358,10 @@ static void command_put_order(struct buffer *out, const struct inventory_order *
         encode_bytes(out, item->to_location_id);
         encode_zigzag(out, item->quantity);
         command_put_trace(out, &item->trace);
+    }
+    if (command->all != 0) {
+        encode_u8(out, (uint8_t)command->all);
+        encode_bytes(out, command->to_location_id);
     }
 }
 

@@ -163,7 +163,7 @@ int64_t hold_room(const struct level_row *level,
         return 0;
     }
     if (level->sku->state == SKU_STATE_ACTIVE &&
-        read_channel_served(level->location->view, command->channel)) {
+        location_sells(level->location, command->channel, true)) {
         room = level_room(level, command->channel, backorders);
     }
     /* Lent units may themselves be backordered. */
@@ -176,11 +176,19 @@ int64_t hold_room(const struct level_row *level,
     return level_clip(room < fits ? room : fits > 0 ? fits : 0);
 }
 
+int64_t hold_room_unnamed(const struct level_row *level,
+                          const struct inventory_hold_create *command, bool backorders)
+{
+    return level->lent > 0 || location_sells(level->location, command->channel, false)
+               ? hold_room(level, command, backorders)
+               : 0;
+}
+
 bool hold_would_fit(const struct inventory *inventory, const struct level_row *level,
                     const struct inventory_hold_create *command, wide requested)
 {
     wide room, undecided;
-    if (level == NULL || !read_channel_served(level->location->view, command->channel)) {
+    if (level == NULL || !location_sells(level->location, command->channel, true)) {
         return false;
     }
     undecided = hold_part_undecided(inventory, level);
@@ -200,7 +208,9 @@ static bool hold_contended(const struct inventory *inventory,
         return hold_would_fit(inventory, group->level, command, group->requested);
     }
     for (uint32_t i = 0; i < group->sku->level_count; i++) {
-        if (hold_would_fit(inventory, group->sku->levels[i], command, group->requested)) {
+        const struct level_row *level = group->sku->levels[i];
+        if (location_sells(level->location, command->channel, false) &&
+            hold_would_fit(inventory, level, command, group->requested)) {
             return true;
         }
     }
@@ -211,13 +221,15 @@ static struct level_source hold_source(const struct inventory *inventory,
                                        const struct hold_group *group,
                                        const struct inventory_hold_create *command)
 {
-    struct level_source source = {.near = command->near, .requested = group->requested};
+    struct level_source source = {.near = command->near,
+                                  .preferred = command->preferred,
+                                  .requested = group->requested};
     bool apart = command->allow_backorder && state_level_2(inventory);
     for (uint32_t i = 0; i < group->sku->level_count; i++) {
         struct level_row *level = group->sku->levels[i];
-        int64_t room = hold_room(level, command, command->allow_backorder);
+        int64_t room = hold_room_unnamed(level, command, command->allow_backorder);
         level_source_offer(&source, level, room,
-                           apart ? hold_room(level, command, false) : room);
+                           apart ? hold_room_unnamed(level, command, false) : room);
     }
     return source;
 }
@@ -252,7 +264,7 @@ static void hold_group_split(const struct inventory *inventory,
     for (uint32_t i = 0; i < group->sku->level_count; i++) {
         struct level_row *level = group->sku->levels[i];
         level->claim = 0; /* this is the last group of its SKU */
-        if (read_channel_served(level->location->view, command->channel)) {
+        if (location_sells(level->location, command->channel, false)) {
             undecided += hold_part_undecided(inventory, level);
         }
     }

@@ -41,6 +41,7 @@ void hold_home_free(struct hold_home *home)
         free(home->shortages);
         free(home->replaced);
         free(home->lapsed);
+        free((void *)(uintptr_t)home->preferred.data);
         free(home);
     }
 }
@@ -131,6 +132,11 @@ void hold_home_begin(struct inventory *inventory, struct hold_row *hold,
     home->hold = hold;
     home->best_effort = command->mode == HOLD_MODE_BEST_EFFORT;
     home->near = command->near;
+    if (command->preferred.size > 0) {
+        home->preferred =
+            slice_of(memory_copy(command->preferred.data, command->preferred.size),
+                     command->preferred.size);
+    }
     home->version = 1;
     home->ask = hold_home_asker(inventory, INVENTORY_HOLD_CREATE);
     home->due_ms = due_ms < hold->expire_ms ? (int64_t)due_ms : hold->expire_ms;
@@ -260,6 +266,8 @@ static void home_tell(struct inventory *inventory, struct hold_row *hold,
 
 static void home_undecided_no_more(struct hold_row *hold)
 {
+    free((void *)(uintptr_t)hold->home->preferred.data);
+    hold->home->preferred = slice_of(NULL, 0);
     for (uint32_t i = 0; i < hold->line_count; i++) {
         if (!hold->lines[i].remote && hold->lines[i].level != NULL) {
             hold->lines[i].level->tentative -= hold_line_taken(hold, i);

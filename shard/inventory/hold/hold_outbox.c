@@ -252,6 +252,7 @@ static void parcel_prepare(const struct hold_row *hold, const struct hold_share 
     message->allow_split = hold->allow_split && hold->home->lapsed == NULL;
     message->best_effort = hold_home_partial(hold->home);
     message->near = hold->home->near;
+    message->preferred = hold->home->preferred;
     message->request_id = hold->home->ask.request_id;
     message->request_ms = hold->home->ask.request_ms;
     message->attempt = hold->home->ask.attempt;

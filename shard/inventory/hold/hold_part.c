@@ -266,6 +266,7 @@ part_as_create(const struct inventory_hold_message *message, struct arena *arena
         .mode = message->best_effort ? HOLD_MODE_BEST_EFFORT : HOLD_MODE_ALL_OR_NOTHING,
         .channel = message->channel,
         .near = message->near,
+        .preferred = message->preferred,
         .allow_backorder = message->allow_backorder,
         .allow_split = message->allow_split};
 }

@@ -23,12 +23,14 @@ uint32_t hold_split(const struct sku_row *sku,
     uint32_t count = 0;
     bool backorders = false;
     while (requested > 0) {
-        struct level_source source = {.near = command->near, .requested = requested};
+        struct level_source source = {.near = command->near,
+                                      .preferred = command->preferred,
+                                      .requested = requested};
         for (uint32_t i = 0; i < sku->level_count; i++) {
             struct level_row *level = sku->levels[i];
             if (count < INVENTORY_SPLIT_MAX ||
                 split_piece(pieces, count, level) != NULL) {
-                int64_t room = hold_room(level, command, backorders);
+                int64_t room = hold_room_unnamed(level, command, backorders);
                 level_source_offer(&source, level, room, room);
             }
         }

@@ -4,12 +4,17 @@
  * a level's stock join the level's queue, and cannot ship. backorder_queue.c serves the queue.
  *
  * A hold's home learns of the backorders of its remote lines from reports. A report has
- * absolute values and the SKU's movement sequence, so the newest wins; the part repeats it
- * until the home has confirmed that sequence.
+ * absolute values and a rising number, so the newest wins; the part repeats it until the home
+ * has confirmed that number. It is the SKU's movement sequence or, from feature level 3 on, derived
+ * from the log index, because a change of allotments serves the queue without a movement.
  */
 #include <stdlib.h>
 
 #include "shard/inventory/inventory_private.h"
+
+enum {
+    REPORT_INDEX_SHIFT = 20, /* keeps the number above every movement sequence */
+};
 
 static bool backorder_less(const struct heap_node *a, const struct heap_node *b)
 {
@@ -128,7 +133,9 @@ void backorder_changed(struct inventory *inventory, struct hold_row *hold,
         hold_dirty(inventory, hold);
         return;
     }
-    part->unreported = part->sku->movement_sequence;
+    part->unreported = state_level_3(inventory)
+                           ? inventory->apply.position.index << REPORT_INDEX_SHIFT
+                           : part->sku->movement_sequence;
     state_changed(&inventory->dirty_parts, &part->dirty);
     hold_ask_plan(inventory, part);
 }
@@ -252,6 +259,9 @@ void backorder_report(const struct part_row *part, struct arena *arena,
     message->lines = lines;
     message->line_count = part->line_count;
     message->reported = news ? part->sku->movement_sequence : 0;
+    if (part->unreported > message->reported) {
+        message->reported = part->unreported;
+    }
 }
 
 void backorder_hear(struct inventory *inventory, struct hold_row *hold,

@@ -79,11 +79,6 @@ struct order_room {
     bool meant;    /* by the present item */
 };
 
-static bool order_returns(enum order_action action)
-{
-    return action == ORDER_RETURN || action == ORDER_RETURN_DAMAGED;
-}
-
 static struct order_room *order_rooms(const struct hold_row *hold, struct arena *arena)
 {
     struct order_room *rooms =
@@ -99,14 +94,14 @@ static struct order_room *order_rooms(const struct hold_row *hold, struct arena 
     return rooms;
 }
 
-/* A shipment takes what is in stock first, a cancellation what is not. NULL: no such pass. */
+/* A shipment takes what is in stock first, a cancellation or a move what is not. NULL: no such pass. */
 static int64_t *order_source(struct order_room *room, enum order_action action,
                              bool first_pass)
 {
-    if (order_returns(action)) {
+    if (order_returns(action) || action == ORDER_UNSHIP) {
         return first_pass ? &room->returnable : NULL;
     }
-    return (action == ORDER_CANCEL) == first_pass ? &room->waiting : &room->ready;
+    return order_withdraws(action) == first_pass ? &room->waiting : &room->ready;
 }
 
 /* The serial numbers of the next `count` units. */
@@ -119,6 +114,62 @@ static struct slice order_serials_take(struct slice *serials, int64_t count)
     return slice_of(all.data, all.size - serials->size);
 }
 
+static bool order_means(const struct inventory_order_item *asked,
+                        const struct hold_line_row *line)
+{
+    const struct slice location = hold_line_location(line);
+    if (asked->action == ORDER_MOVE &&
+        (location.size == 0 || slice_equal(location, asked->to_location_id))) {
+        return false;
+    }
+    return slice_equal(line->sku->node.id, asked->sku_id) &&
+           (asked->location_id.size == 0 || location.size == 0 ||
+            slice_equal(asked->location_id, location));
+}
+
+/* Appends an item that makes a new line of the hold. */
+static bool order_add_line(struct order_step *step, struct inventory_order_item item,
+                           struct inventory_outcome *out)
+{
+    item.line = step->hold->line_count;
+    for (uint32_t i = step->item_count; i-- > 0;) {
+        if (order_item_adds(&step->items[i])) {
+            item.line = step->items[i].line + 1;
+            break;
+        }
+    }
+    if (item.line >= step->lines_max || item.line >= INVENTORY_HOLD_LINES_MAX) {
+        outcome_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LINES);
+        return false;
+    }
+    item.origin = 0;
+    step->items[step->item_count++] = item;
+    return true;
+}
+
+/* Appends the item for units of one line. Those that leave the line get a new one. */
+static bool order_put(struct order_step *step, const struct inventory_order_item *asked,
+                      uint32_t line, struct inventory_outcome *out)
+{
+    struct inventory_order_item *item =
+        order_item_put(step, asked->action, line, asked->quantity);
+    item->asked = asked->asked;
+    item->to_location_id =
+        order_returns(asked->action) ? asked->to_location_id : slice_of(NULL, 0);
+    item->trace = asked->trace;
+    struct inventory_order_item added = *item;
+    if (asked->action == ORDER_MOVE) {
+        added.action = ORDER_ADD;
+        added.location_id = asked->to_location_id;
+        step->allow_backorder = false;
+    } else if (asked->action == ORDER_UNSHIP) {
+        added.action = ORDER_RESTORE;
+    } else {
+        return true;
+    }
+    return order_add_line(step, added, out);
+}
+
 static bool order_deal(struct order_step *step, struct order_room *rooms,
                        const struct inventory_order_item *asked, uint32_t place,
                        struct inventory_outcome *out)
@@ -127,11 +178,8 @@ static bool order_deal(struct order_step *step, struct order_room *rooms,
     struct slice serials = asked->trace.serials;
     int64_t left = asked->quantity;
     for (uint32_t i = 0; i < hold->line_count; i++) {
-        const struct slice location = hold_line_location(&hold->lines[i]);
         rooms[i].dealt = 0;
-        rooms[i].meant = slice_equal(hold->lines[i].sku->node.id, asked->sku_id) &&
-                         (asked->location_id.size == 0 || location.size == 0 ||
-                          slice_equal(asked->location_id, location));
+        rooms[i].meant = order_means(asked, &hold->lines[i]);
     }
     for (uint32_t turn = 0; turn < 2 * hold->line_count; turn++) {
         struct order_room *room = &rooms[turn % hold->line_count];
@@ -153,43 +201,58 @@ static bool order_deal(struct order_step *step, struct order_room *rooms,
         return false;
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {
-        if (rooms[i].dealt > 0) {
-            struct inventory_order_item *item =
-                order_item_put(step, asked->action, i, rooms[i].dealt);
-            item->asked = place;
-            item->to_location_id =
-                order_returns(asked->action) ? asked->to_location_id : slice_of(NULL, 0);
-            item->trace.lot = asked->trace.lot;
-            item->trace.serials = order_serials_take(&serials, rooms[i].dealt);
+        struct inventory_order_item dealt = *asked;
+        dealt.asked = place;
+        dealt.quantity = rooms[i].dealt;
+        dealt.trace.serials = order_serials_take(&serials, rooms[i].dealt);
+        if (dealt.quantity > 0 && !order_put(step, &dealt, i, out)) {
+            return false;
         }
     }
     return true;
+}
+
+/* The items of a command that has `all` instead. */
+static bool order_deal_whole(struct order_step *step,
+                             const struct inventory_order *command, struct arena *arena,
+                             struct inventory_outcome *out)
+{
+    const struct order_room *rooms = order_rooms(step->hold, arena);
+    for (uint32_t i = 0; i < step->hold->line_count; i++) {
+        const struct hold_line_row *line = &step->hold->lines[i];
+        const struct inventory_order_item asked = {
+            .action = command->all,
+            .sku_id = line->sku->node.id,
+            .to_location_id = command->to_location_id,
+            .asked = i,
+            .quantity =
+                command->all == ORDER_UNSHIP
+                    ? rooms[i].returnable
+                    : rooms[i].waiting +
+                          (command->to_location_id.size > 0 ? rooms[i].ready : 0)};
+        if (asked.quantity > 0 && order_means(&asked, line) &&
+            !order_put(step, &asked, i, out)) {
+            return false;
+        }
+    }
+    return step->item_count > 0;
 }
 
 static bool order_deal_all(struct order_step *step, const struct inventory_order *command,
                            struct arena *arena, struct inventory_outcome *out)
 {
     struct order_room *rooms = order_rooms(step->hold, arena);
-    uint32_t line_count = step->hold->line_count;
     for (uint32_t i = 0; i < command->item_count; i++) {
         const struct inventory_order_item *asked = &command->items[i];
-        if (asked->action != ORDER_ADD) {
-            if (!order_deal(step, rooms, asked, i, out)) {
-                return false;
-            }
-            continue;
-        }
-        if (line_count >= command->lines_max || line_count >= INVENTORY_HOLD_LINES_MAX) {
-            outcome_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LINES);
+        const struct inventory_order_item added = {.action = ORDER_ADD,
+                                                   .sku_id = asked->sku_id,
+                                                   .location_id = asked->location_id,
+                                                   .quantity = asked->quantity,
+                                                   .asked = i};
+        if (asked->action == ORDER_ADD ? !order_add_line(step, added, out)
+                                       : !order_deal(step, rooms, asked, i, out)) {
             return false;
         }
-        step->items[step->item_count++] =
-            (struct inventory_order_item){.action = ORDER_ADD,
-                                          .sku_id = asked->sku_id,
-                                          .location_id = asked->location_id,
-                                          .quantity = asked->quantity,
-                                          .line = line_count++,
-                                          .asked = i};
     }
     return true;
 }
@@ -206,16 +269,23 @@ static bool order_only_returns(const struct inventory_order *command)
     return command->item_count > 0;
 }
 
+static bool order_unships(const struct inventory_order *command)
+{
+    return command->all == ORDER_UNSHIP ||
+           (command->item_count > 0 && command->items[0].action == ORDER_UNSHIP);
+}
+
 static enum status order_verdict(const struct hold_row *hold,
                                  const struct inventory_order *command)
 {
     enum hold_state state = state_hold_told(hold);
     bool ended = state == HOLD_STATE_FULFILLED || state == HOLD_STATE_CANCELLED;
     bool returns = order_only_returns(command);
-    if (state == HOLD_STATE_FULFILLED && !returns) {
+    bool after_sale = returns || order_unships(command);
+    if (state == HOLD_STATE_FULFILLED && !after_sale) {
         return command->close_all ? STATUS_OK : STATUS_HOLD_ALREADY_FULFILLED;
     }
-    if (state != HOLD_STATE_COMMITTED && !(ended && returns)) {
+    if (state != HOLD_STATE_COMMITTED && !(ended && after_sale)) {
         return hold_verdict(INVENTORY_HOLD_FULFIL, state);
     }
     if (hold->step != NULL || (hold->home != NULL && hold->home->fulfilling)) {
@@ -239,17 +309,22 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
     if (hold == NULL) {
         return;
     }
-    /* An item either finishes a requested one or uses up one of a line's three rooms. */
+    /* An item either finishes a requested one or uses up one of a line's three rooms, and may
+     * have another for its new line. */
     struct order_step step =
         order_step_of(inventory, hold, command->prepare_ms,
-                      command->item_count + (size_t)3 * hold->line_count, arena);
+                      2 * (command->item_count + (size_t)3 * hold->line_count), arena);
     step.near = command->near;
+    step.lines_max = command->lines_max;
     out->status = order_verdict(hold, command);
     if (out->status != STATUS_OK) {
         out->field = INVENTORY_FIELD_HOLD_ID;
     } else if (command->close_all && hold->state == HOLD_STATE_COMMITTED) {
         order_all(inventory, step, ORDER_CLOSE, arena, out);
-    } else if (!command->close_all && order_deal_all(&step, command, arena, out)) {
+    } else if (command->all != 0
+                   ? order_deal_whole(&step, command, arena, out)
+                   : !command->close_all && order_deal_all(&step, command, arena, out)) {
+        step.lines_max = 0; /* only a merge stores it */
         order_step_begin(inventory, &step, arena, out);
     }
     view_hold(hold, arena, &out->hold);

@@ -10,9 +10,10 @@ struct item_rows {
         *level; /* for a return, where the units arrive; NULL if never written */
 };
 
+/* Do units come onto the shelf? */
 static bool item_returns(const struct inventory_order_item *item)
 {
-    return item->action == ORDER_RETURN || item->action == ORDER_RETURN_DAMAGED;
+    return order_returns(item->action) || item->action == ORDER_RESTORE;
 }
 
 static struct slice item_location(const struct inventory_order_item *item)
@@ -128,7 +129,8 @@ static bool item_check_return(const struct inventory *inventory,
                               struct inventory_outcome *out)
 {
     const struct item_rows rows = item_rows(inventory, item);
-    if (rows.sku == NULL) {
+    if (rows.sku == NULL ||
+        (item->action == ORDER_RESTORE && (rows.level == NULL || rows.sku->untracked))) {
         return item_refuse(item, STATUS_NOT_FOUND, INVENTORY_FIELD_SKU_ID, out);
     }
     if (state_location_find(inventory, item_location(item)) == NULL) {
@@ -307,7 +309,9 @@ static void item_return(struct inventory *inventory, const struct order_step *st
     const struct item_rows rows = item_rows(inventory, item);
     struct stock_target target = {
         rows.sku, state_location_find(inventory, item_location(item)), rows.level};
-    const struct level_change change = {.reason = STOCK_REASON_RETURN,
+    const struct level_change change = {.reason = item->action == ORDER_RESTORE
+                                                      ? STOCK_REASON_UNSHIP
+                                                      : STOCK_REASON_RETURN,
                                         .reference = step->reference,
                                         .hold_id = step->hold_id,
                                         .trace = item->trace,
@@ -320,9 +324,12 @@ static void item_return(struct inventory *inventory, const struct order_step *st
     memcpy(buckets, target.level->buckets, sizeof buckets);
     buckets[STOCK_BUCKET_ON_HAND] =
         level_clip((wide)buckets[STOCK_BUCKET_ON_HAND] + item->quantity);
-    if (item->action == ORDER_RETURN_DAMAGED) {
-        buckets[STOCK_BUCKET_DAMAGED] =
-            level_clip((wide)buckets[STOCK_BUCKET_DAMAGED] + item->quantity);
+    if (item->action != ORDER_RETURN) {
+        int64_t *also = &buckets[item->action == ORDER_RESTORE ? STOCK_BUCKET_COMMITTED
+                                 : item->action == ORDER_RETURN_DAMAGED
+                                     ? STOCK_BUCKET_DAMAGED
+                                     : STOCK_BUCKET_QUALITY_CONTROL];
+        *also = level_clip((wide)*also + item->quantity);
     }
     level_write(inventory, target.level, buckets, &change);
 }
@@ -350,8 +357,8 @@ static void item_end(struct inventory *inventory, const struct inventory_order_i
     line.trace = item->trace;
     line.deducted = item->action == ORDER_CLOSE;
     hold_move(inventory, &line,
-              item->action == ORDER_CANCEL ? STOCK_REASON_CANCEL : STOCK_REASON_FULFIL);
-    item_reduce(inventory, &line, item->action != ORDER_CANCEL);
+              order_withdraws(item->action) ? STOCK_REASON_CANCEL : STOCK_REASON_FULFIL);
+    item_reduce(inventory, &line, !order_withdraws(item->action));
 }
 
 /* A recovery has lost the line, so nothing is committed for it; but its units do leave the
@@ -385,7 +392,9 @@ static void item_add(struct inventory *inventory, const struct order_step *step,
 {
     const struct hold_moved moved = item_moved(step, item, line->level);
     hold_move(inventory, &moved, STOCK_REASON_COMMIT);
-    backorder_follow(inventory, line, STOCK_REASON_HOLD);
+    if (step->allow_backorder || !state_level_3(inventory)) {
+        backorder_follow(inventory, line, STOCK_REASON_HOLD);
+    }
     backorder_follow(inventory, line, STOCK_REASON_COMMIT);
 }
 

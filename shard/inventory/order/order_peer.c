@@ -145,8 +145,8 @@ static void peer_append_lines(struct inventory *inventory, const struct order_st
             const struct part_line line = {
                 .level = level, .place = item->line, .quantity = item->quantity};
             hold_part_append(inventory, message,
-                             item->action == ORDER_ADD ? HOLD_STATE_COMMITTED
-                                                       : HOLD_STATE_HELD,
+                             item->action == ORDER_ADOPT ? HOLD_STATE_HELD
+                                                         : HOLD_STATE_COMMITTED,
                              &line);
         }
     }
@@ -179,8 +179,9 @@ static void peer_catch_up(struct inventory *inventory, const struct order_step *
     }
     for (uint32_t i = 0; i < step->item_count; i++) {
         enum order_action action = step->items[i].action;
-        if (action == ORDER_SHIP || action == ORDER_CLOSE || action == ORDER_CANCEL ||
-            (action == ORDER_ADD && part->state == HOLD_STATE_HELD)) {
+        if (action == ORDER_SHIP || action == ORDER_CLOSE || order_withdraws(action) ||
+            ((action == ORDER_ADD || action == ORDER_RESTORE) &&
+             part->state == HOLD_STATE_HELD)) {
             hold_part_commit(inventory, part, &(struct inventory_hold_message){0});
             return;
         }

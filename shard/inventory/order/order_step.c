@@ -143,22 +143,54 @@ static void step_append_lines(struct inventory *inventory, const struct order_st
     order_schedule(inventory, hold);
 }
 
-/* What order_items_apply does not count: returns, and lines without a level here. */
+/* What order_items_apply does not count: returns, lines without a level here, and units that
+ * change lines. */
 static void step_count(struct hold_line_row *line,
                        const struct inventory_order_item *item)
 {
-    if (item->action == ORDER_RETURN || item->action == ORDER_RETURN_DAMAGED) {
+    if (order_returns(item->action)) {
         line->returned += item->quantity;
     } else if (item->action == ORDER_CONFIRM) {
         line->back = line->granted - item->quantity;
-    } else if (!order_item_adds(item) && (line->remote || line->level == NULL)) {
-        *(item->action == ORDER_CANCEL ? &line->cancelled : &line->shipped) +=
+    } else if (!order_item_adds(item) && item->action != ORDER_UNSHIP &&
+               (line->remote || line->level == NULL)) {
+        *(order_withdraws(item->action) ? &line->cancelled : &line->shipped) +=
             item->quantity;
-        if (item->action == ORDER_CANCEL) { /* until its shard reports */
+        if (order_withdraws(item->action)) { /* until its shard reports */
             line->backordered -=
                 item->quantity < line->backordered ? item->quantity : line->backordered;
         }
     }
+    if (item->action == ORDER_MOVE || item->action == ORDER_UNSHIP) {
+        *(item->action == ORDER_MOVE ? &line->cancelled : &line->shipped) -=
+            item->quantity;
+        line->quantity -= item->quantity;
+        line->granted -= item->quantity;
+        line->level = line->granted > 0 ? line->level : NULL; /* as it is loaded */
+        line->location.size = line->granted > 0 ? line->location.size : 0;
+        line->stock.missing =
+            line->stock.missing < line->granted ? line->stock.missing : line->granted;
+    }
+}
+
+/* An order that has ended is COMMITTED again. Its lines now count what its state implied. */
+static void step_reopen(struct inventory *inventory, struct hold_row *hold)
+{
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        struct inventory_hold_line line;
+        hold_line_count(hold, &hold->lines[i], &line);
+        hold->lines[i].shipped = inventory_line_shipped(&line);
+        hold->lines[i].cancelled = inventory_line_cancelled(&line, hold->state);
+    }
+    if (hold->end_sequence != 0) {
+        list_remove(&hold->ended);
+        inventory->ended_count--;
+    }
+    hold->end_sequence = 0;
+    hold->end_ms = hold->kept_ms = 0;
+    hold->state = HOLD_STATE_COMMITTED;
+    hold->owner->open_count++;
+    inventory->holds_open++;
 }
 
 static void step_announce(struct inventory *inventory, struct hold_row *hold,
@@ -172,6 +204,11 @@ static void step_announce(struct inventory *inventory, struct hold_row *hold,
         [ORDER_RETURN] = HOLD_EVENT_RETURNED,
         [ORDER_RETURN_DAMAGED] = HOLD_EVENT_RETURNED,
         [ORDER_ADOPT] = HOLD_EVENT_MERGED,
+        [ORDER_RETURN_INSPECTED] = HOLD_EVENT_RETURNED,
+        [ORDER_RETURN_LOST] = HOLD_EVENT_RETURNED,
+        [ORDER_MOVE] = HOLD_EVENT_MOVED,
+        [ORDER_UNSHIP] = HOLD_EVENT_SHIPMENT_UNDONE,
+        [ORDER_RESTORE] = HOLD_EVENT_SHIPMENT_UNDONE,
     };
     bool open = false, shipped = false;
     for (uint32_t i = 0; i < hold->line_count; i++) {
@@ -192,6 +229,10 @@ static void step_announce(struct inventory *inventory, struct hold_row *hold,
 static void step_apply(struct inventory *inventory, const struct order_step *step)
 {
     struct hold_row *hold = step->hold;
+    if (hold->end_ms != 0 && step->item_count > 0 &&
+        step->items[0].action == ORDER_UNSHIP) {
+        step_reopen(inventory, hold);
+    }
     step_append_lines(inventory, step);
     order_items_apply(inventory, step);
     for (uint32_t i = 0; i < step->item_count; i++) {

@@ -46,7 +46,8 @@ static bool check_counts(const struct inventory_query *query,
         return false;
     }
     return read_location_wanted(query, level) &&
-           read_channel_served(level->location->view, query->demand.channel);
+           location_sells(level->location, query->demand.channel,
+                          group->location != NULL || query->location_count > 0);
 }
 
 static wide check_room(const struct check_plan *plan, const struct check_group *group,

@@ -65,6 +65,14 @@ bool read_location_wanted(const struct inventory_query *query,
            location_set_has(query, level->location->node.id);
 }
 
+bool read_location_sells(const struct inventory_query *query,
+                         const struct level_row *level)
+{
+    return read_location_wanted(query, level) &&
+           location_sells(level->location, query->demand.channel,
+                          query->location_count > 0);
+}
+
 static void read_prefetch(const struct sku_row *row)
 {
     for (uint32_t i = 0; row != NULL && i < row->level_count && i < READ_LEVELS_AHEAD;
@@ -235,8 +243,7 @@ static enum status read_availability_of(const struct sku_row *sku,
     for (uint32_t i = 0; i < sku->level_count; i++) {
         const struct level_row *level = sku->levels[i];
         int64_t room;
-        if (!read_location_wanted(query, level) ||
-            !read_channel_served(level->location->view, demand->channel)) {
+        if (!read_location_sells(query, level)) {
             continue;
         }
         room = level_clip(level_room(level, demand->channel, demand->allow_backorder));

@@ -41,8 +41,7 @@ bool row_scan_sellable(struct row_scan *scan, const struct inventory_query *quer
     for (uint32_t i = 0; i < row->level_count && row->state == SKU_STATE_ACTIVE; i++) {
         const struct level_row *level = row->levels[i];
         scan->work += WORK_LEVEL;
-        if (read_location_wanted(query, level) &&
-            read_channel_served(level->location->view, demand->channel) &&
+        if (read_location_sells(query, level) &&
             level_room(level, demand->channel, demand->allow_backorder) >=
                 (demand->quantity > 0 ? demand->quantity : 1)) {
             return true;

@@ -34,6 +34,7 @@ void view_location(const struct location_row *row, struct arena *arena,
     out->name = arena_slice(arena, view->name);
     out->address = arena_slice(arena, view->address);
     out->time_zone = arena_slice(arena, view->time_zone);
+    out->routing.supplied_by = arena_slice(arena, view->routing.supplied_by);
     for (uint32_t i = 0; channels != NULL && i < view->channel_count; i++) {
         channels[i] = arena_slice(arena, view->channels[i]);
     }

@@ -309,6 +309,11 @@ void rows_location_encode(struct buffer *out, const struct inventory_location *l
     encode_le32(out, (uint32_t)location->longitude_e7);
     encode_bytes(out, location->time_zone);
     rows_put_slices(out, location->channels, location->channel_count);
+    if (inventory_routing_given(&location->routing)) {
+        encode_le32(out, (uint32_t)location->routing.priority);
+        encode_u8(out, location->routing.disabled);
+        encode_bytes(out, location->routing.supplied_by);
+    }
 }
 
 enum status rows_location_decode(struct slice value, struct arena *arena,
@@ -328,6 +333,15 @@ enum status rows_location_decode(struct slice value, struct arena *arena,
     location.longitude_e7 = (int32_t)read_le32(&reader);
     location.time_zone = read_bytes(&reader);
     location.channels = rows_get_slices(&reader, arena, &location.channel_count);
+    if (reader_left(&reader) > 0) {
+        location.routing.priority = (int32_t)read_le32(&reader);
+        uint8_t disabled = read_u8(&reader);
+        location.routing.disabled = disabled != 0;
+        location.routing.supplied_by = read_bytes(&reader);
+        if (disabled > 1 || !inventory_routing_given(&location.routing)) {
+            reader_fail(&reader);
+        }
+    }
     if (location.type > LOCATION_TYPE_TRANSIT) {
         return STATUS_CHECKSUM;
     }

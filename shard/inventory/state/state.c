@@ -371,7 +371,8 @@ static struct slice state_pack(uint8_t **end, struct slice bytes)
 void state_location_set(struct location_row *row, const struct inventory_location *value)
 {
     size_t size = sizeof *value + value->channel_count * sizeof(struct slice) +
-                  value->name.size + value->address.size + value->time_zone.size;
+                  value->name.size + value->address.size + value->time_zone.size +
+                  value->routing.supplied_by.size;
     struct inventory_location *view;
     struct slice *channels;
     uint8_t *end;
@@ -386,6 +387,7 @@ void state_location_set(struct location_row *row, const struct inventory_locatio
     view->name = state_pack(&end, value->name);
     view->address = state_pack(&end, value->address);
     view->time_zone = state_pack(&end, value->time_zone);
+    view->routing.supplied_by = state_pack(&end, value->routing.supplied_by);
     for (uint32_t i = 0; i < value->channel_count; i++) {
         channels[i] = state_pack(&end, value->channels[i]);
     }

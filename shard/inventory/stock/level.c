@@ -22,6 +22,17 @@ static bool level_nearer(struct geo_point near, const struct level_row *level,
     return geo_distance_m(near, here) < geo_distance_m(near, there);
 }
 
+/* The earlier the level's location is in the list, the higher; 0 if it is not. */
+static size_t level_preference(struct slice preferred, const struct level_row *level)
+{
+    while (preferred.size > 0) {
+        if (slice_equal(inventory_serial_next(&preferred), level->location->node.id)) {
+            return preferred.size + 1;
+        }
+    }
+    return 0;
+}
+
 static bool level_better(const struct level_source *source, const struct level_row *level,
                          wide room, wide stock)
 {
@@ -32,6 +43,17 @@ static bool level_better(const struct level_source *source, const struct level_r
     }
     if (rank != had) {
         return rank > had;
+    }
+    size_t liked = rank == 2 ? level_preference(source->preferred, level) : 0;
+    size_t liked_before =
+        rank == 2 ? level_preference(source->preferred, source->level) : 0;
+    if (liked != liked_before) {
+        return liked > liked_before;
+    }
+    int32_t priority = level->location->view->routing.priority;
+    int32_t priority_before = source->level->location->view->routing.priority;
+    if (priority != priority_before) {
+        return priority > priority_before;
     }
     if (geo_known(source->near) && (rank == 2 || stock == source->stock)) {
         return level_nearer(source->near, level, source->level);

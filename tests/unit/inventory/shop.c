@@ -104,10 +104,19 @@ struct inventory_command shop_hold_command(struct shop *shop, const char *lines)
 
 static enum order_action shop_action(const char *word)
 {
-    static const char *const names[] = {"",        "ship ",    "close ", "cancel ",
-                                        "return ", "damaged ", "add "};
-    unsigned action = ORDER_ADD;
-    while (strncmp(word, names[action], strlen(names[action])) != 0) {
+    static const char *const names[] = {[ORDER_SHIP] = "ship ",
+                                        [ORDER_CLOSE] = "close ",
+                                        [ORDER_CANCEL] = "cancel ",
+                                        [ORDER_RETURN] = "return ",
+                                        [ORDER_RETURN_DAMAGED] = "damaged ",
+                                        [ORDER_ADD] = "add ",
+                                        [ORDER_RETURN_INSPECTED] = "inspect ",
+                                        [ORDER_RETURN_LOST] = "lost ",
+                                        [ORDER_MOVE] = "move ",
+                                        [ORDER_UNSHIP] = "unship "};
+    unsigned action = ORDER_UNSHIP;
+    while (names[action] == NULL ||
+           strncmp(word, names[action], strlen(names[action])) != 0) {
         action--;
     }
     return (enum order_action)action;
@@ -210,6 +219,49 @@ void shop_allow_backorder(struct shop *shop, const char *level, int64_t limit)
     command.stock_set.mask = 1U << STOCK_BUCKET_BACKORDER_LIMIT;
     command.stock_set.buckets[STOCK_BUCKET_BACKORDER_LIMIT] = limit;
     EXPECT_OK(shop_ask(shop, command));
+}
+
+void shop_adjust(struct shop *shop, const char *level, enum stock_bucket bucket,
+                 int64_t delta)
+{
+    struct inventory_command command = shop_adjust_command(shop, level, delta);
+    command.stock_adjust.bucket = bucket;
+    EXPECT_OK(shop_ask(shop, command));
+}
+
+void shop_allot(struct shop *shop, const char *level, const char *channel, int64_t units)
+{
+    const struct inventory_allotment allotment = {.channel = S(channel), .units = units};
+    EXPECT_OK(shop_ask(shop, (struct inventory_command){
+                                 .kind = INVENTORY_STOCK_ALLOT,
+                                 .stock_allot = {.sku_id = shop_sku(shop, level[0]),
+                                                 .location_id = S(level + 2),
+                                                 .allotments = &allotment,
+                                                 .allotment_count = 1}}));
+}
+
+void shop_locate(struct shop *shop, const char *location_id, enum location_type type,
+                 struct inventory_routing routing)
+{
+    bool reloads = shop->reloads;
+    shop->reloads = false; /* the outcome is still needed */
+    EXPECT_OK(
+        shop_ask(shop, (struct inventory_command){
+                           .kind = INVENTORY_LOCATION_UPSERT,
+                           .location_upsert = {.location = {.location_id = S(location_id),
+                                                            .type = type,
+                                                            .routing = routing},
+                                               .update_mask = LOCATION_FIELD_TYPE |
+                                                              LOCATION_FIELDS_ROUTING}}));
+    shop->reloads = reloads;
+    struct inventory_command copy = {.kind = INVENTORY_LOCATION_COPY,
+                                     .location_upsert.location = shop->outcome.location};
+    struct slice bytes;
+    EXPECT_OK(command_encode_sku(&copy, &shop->shards.arena, &bytes));
+    for (unsigned i = 0; i < shop->shards.count; i++) {
+        EXPECT_OK(command_decode_sku(bytes, &shop->shards.arena, &copy));
+        EXPECT_OK(world_apply(&shop->shards.worlds[i], copy)->status);
+    }
 }
 
 struct inventory_hold_id shop_hold(struct shop *shop, const char *lines)

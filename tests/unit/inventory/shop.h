@@ -34,7 +34,8 @@ struct inventory_command shop_adjust_command(struct shop *shop, const char *leve
 struct inventory_command shop_set_command(struct shop *shop, const char *level,
                                           int64_t on_hand);
 struct inventory_command shop_hold_command(struct shop *shop, const char *lines);
-/* Lines after their action: "ship A:1 B:1 cancel C:2"; also close, return, damaged and add. */
+/* Lines after their action: "ship A:1 B:1 cancel C:2"; also close, return, damaged, add,
+ * inspect, lost, move and unship. */
 struct inventory_command
 shop_order_command(struct shop *shop, struct inventory_hold_id id, const char *items);
 struct inventory_command shop_merge_command(struct inventory_hold_id id,
@@ -49,6 +50,12 @@ enum status shop_change(struct shop *shop, enum inventory_command_kind kind,
 void shop_set(struct shop *shop, const char *level, int64_t on_hand);
 void shop_allow_backorder(struct shop *shop, const char *level, int64_t limit);
 struct inventory_hold_id shop_hold(struct shop *shop, const char *lines);
+void shop_adjust(struct shop *shop, const char *level, enum stock_bucket bucket,
+                 int64_t delta);
+void shop_allot(struct shop *shop, const char *level, const char *channel, int64_t units);
+/* Writes the location to every shard. */
+void shop_locate(struct shop *shop, const char *location_id, enum location_type type,
+                 struct inventory_routing routing);
 /* Held, with backorders allowed, and committed. */
 struct inventory_hold_id shop_sell(struct shop *shop, const char *lines);
 
@@ -59,5 +66,21 @@ const struct inventory_answer *shop_get(struct shop *shop, enum inventory_query_
                                         struct inventory_hold_id id);
 /* "committed A:4@L1 shipped=1 B:2@L1 backordered=2": the state and what each line was granted. */
 struct slice shop_describe(struct shop *shop, struct inventory_hold_id id);
+
+/* A case that runs with all SKUs on one shard, and with each on its own. */
+#define SHOP_CASE(suite, level, name)                                                    \
+    static void case_##name(struct shop *shop);                                          \
+    TEST(suite, name)                                                                    \
+    {                                                                                    \
+        for (unsigned count = 1; count <= SHOP_SKUS; count += SHOP_SKUS - 1) {           \
+            struct shop *shop = shop_open_at(count, level);                              \
+            case_##name(shop);                                                           \
+            shop_close(shop);                                                            \
+        }                                                                                \
+    }                                                                                    \
+    static void case_##name(struct shop *shop)
+
+#define EXPECT_LEVEL(level, text) EXPECT_SLICE(shop_buckets(shop, level), S(text))
+#define EXPECT_HOLD(id, text)     EXPECT_SLICE(shop_describe(shop, id), S(text))
 
 #endif

@@ -3,21 +3,8 @@
 #include "tests/lib/test.h"
 #include "tests/unit/inventory/shop.h"
 
-#define SHOP_TEST(name) SHOP_TEST_AT(FEATURE_LEVEL_2, name)
-#define SHOP_TEST_AT(level, name)                                                        \
-    static void case_##name(struct shop *shop);                                          \
-    TEST(order, name)                                                                    \
-    {                                                                                    \
-        for (unsigned count = 1; count <= SHOP_SKUS; count += SHOP_SKUS - 1) {           \
-            struct shop *shop = shop_open_at(count, level);                              \
-            case_##name(shop);                                                           \
-            shop_close(shop);                                                            \
-        }                                                                                \
-    }                                                                                    \
-    static void case_##name(struct shop *shop)
-
-#define EXPECT_LEVEL(level, text) EXPECT_SLICE(shop_buckets(shop, level), S(text))
-#define EXPECT_HOLD(id, text)     EXPECT_SLICE(shop_describe(shop, id), S(text))
+#define SHOP_TEST(name)           SHOP_CASE(order, FEATURE_LEVEL_2, name)
+#define SHOP_TEST_AT(level, name) SHOP_CASE(order, level, name)
 
 static struct inventory_hold_id sold_five_each(struct shop *shop)
 {

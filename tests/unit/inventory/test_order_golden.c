@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The commands, messages and rows of feature level 2 keep their bytes. */
+/* The commands, messages and rows of feature levels 2 and 3 keep their bytes. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -75,6 +75,28 @@ static void life(FILE *out, struct shop *shop)
     ask_halfway(out, shop, shop_order_command(shop, id, "damaged A:1 ship B:1"));
 }
 
+static void life_3(FILE *out, struct shop *shop)
+{
+    shop_locate(shop, "L2", LOCATION_TYPE_STORE,
+                (struct inventory_routing){-2, false, S("L1")});
+    put_command(out, shop, &shop->last);
+    shop_set(shop, "A@L1", 9);
+    shop_set(shop, "B@L2", 1);
+    shop_allow_backorder(shop, "B@L1", 5);
+    const struct inventory_hold_id id = shop_sell(shop, "A:3 B:4@L1");
+    ask(out, shop, shop_adjust_command(shop, "B@L1", 3));
+    ask(out, shop, shop_order_command(shop, id, "move B:1"));
+    ask(out, shop, shop_order_command(shop, id, "ship A:3 B:2"));
+    ask(out, shop, shop_order_command(shop, id, "inspect A:1 lost B:1"));
+    struct inventory_command command = shop_hold_command(shop, "A:1");
+    command.hold_create.fewest_parcels = true;
+    command.hold_create.preferred = slice_of("L1", sizeof "L1");
+    ask(out, shop, command);
+    command = shop_order_command(shop, id, "");
+    command.order.all = ORDER_UNSHIP;
+    ask_halfway(out, shop, command);
+}
+
 static void put_rows(FILE *out, struct world *world)
 {
     const struct store_scan scan = {.descending = false};
@@ -88,13 +110,14 @@ static void put_rows(FILE *out, struct world *world)
     store_cursor_close(cursor);
 }
 
-TEST(order_golden, level_2_is_logged_sent_and_stored_as_it_always_was)
+static void expect_golden(const char *name, uint32_t level,
+                          void (*lived)(FILE *out, struct shop *shop))
 {
     static char now[1 << 16], golden[1 << 16];
-    const char *path = test_source("golden/inventory/orders.txt");
-    struct shop *shop = shop_open(2);
+    const char *path = test_source(name);
+    struct shop *shop = shop_open_at(2, level);
     FILE *file = fmemopen(now, sizeof now, "w");
-    life(file, shop);
+    lived(file, shop);
     put_rows(file, &shop->shards.worlds[0]);
     put_rows(file, &shop->shards.worlds[1]);
     fclose(file);
@@ -108,4 +131,14 @@ TEST(order_golden, level_2_is_logged_sent_and_stored_as_it_always_was)
     size_t size = fread(golden, 1, sizeof golden, file);
     fclose(file);
     EXPECT_SLICE(S(now), slice_of(golden, size));
+}
+
+TEST(order_golden, level_2_is_logged_sent_and_stored_as_it_always_was)
+{
+    expect_golden("golden/inventory/orders.txt", FEATURE_LEVEL_2, life);
+}
+
+TEST(order_golden, level_3_is_logged_sent_and_stored_as_it_always_was)
+{
+    expect_golden("golden/inventory/orders_3.txt", FEATURE_LEVEL_3, life_3);
 }

@@ -141,6 +141,26 @@ TEST(redemption, a_hold_keeps_its_prices_and_a_retry_returns_them)
     shop_close(shop);
 }
 
+SHOP_CASE(redemption, FEATURE_LEVEL_3, a_use_lasts_through_edits_and_moves)
+{
+    shop_set(shop, "A@L1", UNITS);
+    shop_set(shop, "A@L2", 1);
+    const struct inventory_hold_id id =
+        take(shop, "A:1", (struct deal){.buyer = 1, .per_customer = 1});
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
+    EXPECT_OK(shop_order(shop, id, "add A:1"));
+    EXPECT_OK(shop_order(shop, id, "cancel A:1"));
+    struct inventory_command move = shop_order_command(shop, id, "");
+    move.order.all = ORDER_MOVE;
+    move.order.to_location_id = S("L2");
+    EXPECT_OK(shop_ask(shop, move));
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
+    EXPECT_EQ(uses(shop, "first", 1).total, 1);
+    EXPECT_OK(shop_order(shop, id, "unship A:1"));
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_CANCEL, id));
+    EXPECT_EQ(uses(shop, "first", 1).total, 0);
+}
+
 TEST(redemption, prices_must_be_those_of_the_lines_and_need_level_2)
 {
     struct shop *shop = store_open(1);

@@ -107,6 +107,7 @@ void world_reload(struct world *world)
 const struct inventory_answer *world_read(struct world *world,
                                           struct inventory_query query)
 {
+    inventory_raise_level(world->inventory, world->feature_level);
     (void)inventory_read(world->inventory, &query, &world->arena, &world->answer);
     return &world->answer;
 }

@@ -20,8 +20,8 @@ static const struct command rows[] = {
      "held -> committed -> fulfilled; held -> released | expired; committed -> cancelled\n", NULL,
      {{NULL, NULL, NULL}}, NULL},
     {"hold create", "SKU[:QTY][@LOCATION]...", 1, 200, "reserve units until a TTL expires",
-     "Reserves all lines or none, unless --best-effort is given. A line without a location uses the\n"
-     "one with the most units available or, with --near, the nearest that has enough. If a SKU id ends\n"
+     "Reserves all lines or none, unless --best-effort is given. A line without a location uses one\n"
+     "that has enough: by priority, then the nearest with --near, else the fullest. If a SKU id ends\n"
      "in ':digits', add an explicit quantity such as ':1'.\n",
      "  souk hold create MUG-RED:2 --owner cart-19 --ttl 15m\n"
      "  souk hold create MUG-RED:3 --owner cart-19 --replaces HOLD      the cart has changed\n"
@@ -34,6 +34,7 @@ static const struct command rows[] = {
       {"channel", "CHANNEL", "sales channel whose allotment may be used", BIND("channel")},
       {"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location", BIND("near", bind_place)},
       {"split", NULL, "let a line draw on several locations if no single one has enough", BIND("allow_split", bind_switch)},
+      {"fewest-parcels", NULL, "take the lines from as few locations as possible", BIND("fewest_parcels", bind_switch)},
       {"substitutes", "N", "if stock is short, suggest N similar SKUs that are in stock", BIND("substitutes", bind_number, 0, 20)},
       {"quote", "TOKEN", "freeze the prices of souk price quote --for-hold", BIND("quote_token")},
       {"replaces", "HOLD,...", "atomically replace these holds of the same owner", BIND("replaces", bind_items)},
@@ -85,10 +86,26 @@ static const struct command rows[] = {
      {{"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location", BIND("near", bind_place)},
       OPTION_REQUEST_ID},
      RPC_HOLD("EditHold", .arguments = {{"hold_id"}}, .rest = {"lines", bind_edit_line}, .strict_text = true)},
+    {"hold move", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX, "move open units of an order to another location",
+     "The other location must have them in stock. They keep their price and promotion. LOCATION is\n"
+     "where they are now. Without lines, all open units move to --to; without --to as well, the\n"
+     "backordered ones move to wherever they are in stock.\n",
+     "  souk hold move HOLD --to store-7\n  souk hold move HOLD MUG-RED:1 --to hamburg\n  souk hold move HOLD\n",
+     {{"to", "LOCATION", "the new location (one that has enough)", BIND("to_location_id")},
+      {"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location", BIND("near", bind_place)},
+      OPTION_REQUEST_ID},
+     RPC_HOLD("MoveHold", HOLD_AND_LINES)},
+    {"hold unship", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX, "undo a shipment that was recorded by mistake",
+     "The given units, or all that shipped and were not returned, are on hand and committed again.\n",
+     "  souk hold unship HOLD\n  souk hold unship HOLD PHONE:1 --serials A17\n",
+     {OPTIONS_TRACE("line."), OPTION_REQUEST_ID},
+     RPC_HOLD("UndoShipment", HOLD_AND_LINES, .check = hold_check_lines)},
     {"hold return", "HOLD SKU[:QTY][@LOCATION]...", 2, 1 + SOUK_HOLD_LINES_MAX, "take shipped units back into stock",
      "An order cannot take back more than it shipped. LOCATION is the one that shipped the units.\n",
      "  souk hold return HOLD MUG-RED:1\n  souk hold return HOLD MUG-RED:1 --damaged --to hamburg\n",
      {{"damaged", NULL, "the units are not sellable", BIND("line.damaged", bind_switch)},
+      {"inspect", NULL, "the units go to quality_control", BIND("line.inspect", bind_switch)},
+      {"lost", NULL, "the units count as returned, but do not come back", BIND("line.lost", bind_switch)},
       {"to", "LOCATION", "where they arrive (where they shipped from)", BIND("line.to_location_id")},
       OPTIONS_TRACE("line."), OPTION_REQUEST_ID},
      RPC_HOLD("ReturnHold", HOLD_AND_LINES, .check = hold_check_lines)},
@@ -106,8 +123,9 @@ static const struct command rows[] = {
      RPC_WITH(cli_hold_buyers, "StockService/ListMovements")},
     {"hold watch", "[HOLD...]", 0, COMMAND_ARGUMENTS_MAX, "stream current holds, then every change",
      "Watches the given holds, an owner's holds, or all, until Ctrl-C. Changes are created, extended,\n"
-     "committed, fulfilled, released, expired, cancelled, partly_fulfilled, edited, returned and\n"
-     "merged. The watch resumes automatically after a lost connection. On exit it prints a token;\n"
+     "committed, fulfilled, released, expired, cancelled, partly_fulfilled, edited, returned, merged,\n"
+     "backorder_changed, moved and shipment_undone.\n"
+     "The watch resumes automatically after a lost connection. On exit it prints a token;\n"
      "pass it to --token to resume later without gaps.\n",
      "  souk hold watch\n  souk hold watch --owner cart-19\n  souk hold watch HOLD --limit 1     wait for its next change\n"
      "  souk hold watch --token TOKEN -o jsonl >> holds.jsonl\n",

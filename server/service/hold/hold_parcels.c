@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The plan is only a preference, so a hold whose stock has changed since is still made. */
+#include "server/service/hold/hold_parcels.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/souk/internal/v1/sourcing.pb-c.h"
+#include "server/coordinator/parcel_plan.h"
+#include "server/service/call/service_private.h"
+#include "server/service/hold/hold_change.h"
+#include "shard/inventory/sourcing.h"
+#include "shard/replica/command.h"
+
+struct parcels {
+    struct edge_one *one;
+    struct inventory_command command;
+    edge_finish *finish;
+    struct inventory_hold_line *lines; /* those without a location, summed by SKU */
+    uint32_t line_count;
+};
+
+struct offer {
+    struct sourcing_option option;
+    uint32_t line;
+};
+
+static enum status parcels_fill(struct shard_request *part, void *user)
+{
+    const struct parcels *parcels = user;
+    const struct inventory_hold_create *hold = &parcels->command.hold_create;
+    struct inventory_hold_line *lines =
+        arena_alloc(part->arena, part->item_count * sizeof *lines);
+    if (lines == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (uint32_t i = 0; i < part->item_count; i++) {
+        lines[i] = parcels->lines[part->items[i]];
+    }
+    const struct inventory_command asked = {
+        .kind = INVENTORY_HOLD_CREATE,
+        .hold_create = {.lines = lines,
+                        .line_count = part->item_count,
+                        .channel = hold->channel,
+                        .near = hold->near,
+                        .replaces = hold->replaces,
+                        .replace_count = hold->replace_count}};
+    shard_request_message(part, REPLICA_METHOD_SOURCING, NULL,
+                          &souk__internal__v1__sourcing_options__descriptor);
+    return command_encode_sku(&asked, part->arena, &part->query.message.request);
+}
+
+static bool parcels_named(const struct inventory_hold_create *hold,
+                          struct slice location_id)
+{
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        if (slice_equal(hold->lines[i].location_id, location_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct offer *parcels_offers(const struct scatter *scatter, size_t *out_count)
+{
+    struct buffer offers = {0};
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        const struct shard_request *part = scatter->parts[p];
+        const Souk__Internal__V1__SourcingOptions *found = part->response;
+        for (size_t i = 0; part->status == STATUS_OK && i < found->n_options; i++) {
+            const Souk__Internal__V1__SourcingOption *option = found->options[i];
+            if (option->line < part->item_count) {
+                const struct offer offer = {
+                    {slice_of(option->location_id.data, option->location_id.len),
+                     option->priority, option->distance_m},
+                    part->items[option->line]};
+                buffer_append(&offers, &offer, sizeof offer);
+            }
+        }
+    }
+    struct offer *sorted = arena_alloc(scatter->arena, offers.size + 1);
+    *out_count = offers.size / sizeof *sorted;
+    if (*out_count > 0) {
+        memcpy(sorted, offers.data, offers.size);
+        qsort(sorted, *out_count, sizeof *sorted, sourcing_compare);
+    }
+    buffer_close(&offers);
+    return sorted;
+}
+
+static void parcels_prefer(struct buffer *preferred, struct slice location_id)
+{
+    buffer_append_slice(preferred, location_id);
+    buffer_append(preferred, "", 1);
+}
+
+/* A location that a line names sends a parcel anyway, so it takes all the lines that it can. */
+static void parcels_plan(const struct parcels *parcels, const struct scatter *scatter,
+                         struct buffer *preferred)
+{
+    size_t count;
+    const struct offer *offers = parcels_offers(scatter, &count);
+    struct slice *ids = arena_alloc(scatter->arena, (count + 1) * sizeof *ids);
+    uint32_t *numbers = arena_alloc(scatter->arena, (count + 1) * sizeof *numbers);
+    struct parcel_option *options =
+        arena_alloc(scatter->arena, (count + 1) * sizeof *options);
+    bool *placed = arena_zalloc(scatter->arena, parcels->line_count + 1), named = false;
+    struct parcel_problem problem = {.options = options,
+                                     .line_count = parcels->line_count};
+    uint32_t chosen[INVENTORY_PREFERRED_MAX];
+    for (size_t i = 0; i < count; i++) {
+        const struct slice id = offers[i].option.location_id;
+        if (i == 0 || !slice_equal(id, offers[i - 1].option.location_id)) {
+            ids[problem.location_count++] = id;
+            named = parcels_named(&parcels->command.hold_create, id);
+            if (named) {
+                parcels_prefer(preferred, id);
+            }
+        }
+        numbers[i] = problem.location_count - 1;
+        placed[offers[i].line] |= named;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (!placed[offers[i].line]) {
+            options[problem.option_count++] =
+                (struct parcel_option){numbers[i], offers[i].line};
+        }
+    }
+    count = parcel_plan(&problem, scatter->arena, INVENTORY_PREFERRED_MAX, chosen);
+    for (size_t i = 0; i < count; i++) {
+        parcels_prefer(preferred, ids[chosen[i]]);
+    }
+}
+
+static void parcels_answered(struct edge_many *many)
+{
+    struct parcels *parcels = many->user;
+    struct buffer preferred = {0};
+    parcels_plan(parcels, &many->scatter, &preferred);
+    parcels->command.hold_create.preferred =
+        arena_slice(many->scatter.arena, buffer_slice(&preferred));
+    buffer_close(&preferred);
+    hold_propose(parcels->one, &parcels->command, parcels->finish);
+}
+
+static int line_compare(const void *left, const void *right)
+{
+    const struct inventory_hold_line *a = left, *b = right;
+    return slice_compare(a->sku_id, b->sku_id);
+}
+
+static void parcels_sum_lines(struct parcels *parcels, struct arena *arena)
+{
+    const struct inventory_hold_create *hold = &parcels->command.hold_create;
+    struct inventory_hold_line *lines =
+        arena_copy(arena, hold->lines, hold->line_count * sizeof *lines);
+    uint32_t count = 0;
+    qsort(lines, hold->line_count, sizeof *lines, line_compare);
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        if (lines[i].location_id.size > 0) {
+            continue;
+        }
+        if (count == 0 || !slice_equal(lines[count - 1].sku_id, lines[i].sku_id)) {
+            lines[count++] = lines[i];
+        } else if (lines[i].quantity <= INT64_MAX - lines[count - 1].quantity) {
+            lines[count - 1].quantity += lines[i].quantity;
+        }
+    }
+    parcels->lines = lines;
+    parcels->line_count = count;
+}
+
+void hold_parcels_propose(struct edge_one *one, const struct inventory_command *command,
+                          edge_finish *finish)
+{
+    struct problem problem;
+    if (service_check_command(one->edge.service, command, &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+        return;
+    }
+    struct edge_many *many = edge_many_from(&one->edge, one->request);
+    if (many == NULL) {
+        return;
+    }
+    struct arena *arena = many->scatter.arena;
+    struct parcels *parcels = many->user = arena_alloc(arena, sizeof *parcels);
+    *parcels = (struct parcels){.one = one, .command = *command, .finish = finish};
+    parcels_sum_lines(parcels, arena);
+    if (parcels->line_count == 0) {
+        hold_propose(one, &parcels->command, finish);
+        return;
+    }
+    uint64_t *keys = arena_alloc(arena, parcels->line_count * sizeof *keys);
+    for (uint32_t i = 0; i < parcels->line_count; i++) {
+        keys[i] = hash64(parcels->lines[i].sku_id, one->edge.service->map->hash_seed);
+    }
+    (void)scatter_group(&many->scatter, SHARD_MAP_SKU, keys, parcels->line_count,
+                        parcels_fill, parcels);
+    edge_many_submit(many, parcels_answered);
+}

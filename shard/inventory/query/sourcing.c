@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/inventory/sourcing.h"
+
+#include <stdlib.h>
+
+#include "shard/inventory/inventory_private.h"
+
+int sourcing_compare(const void *left, const void *right)
+{
+    const struct sourcing_option *a = left, *b = right;
+    if (a->priority != b->priority) {
+        return a->priority > b->priority ? -1 : 1;
+    }
+    if (a->distance_m != b->distance_m) {
+        return a->distance_m < b->distance_m ? -1 : 1;
+    }
+    return slice_compare(a->location_id, b->location_id);
+}
+
+/* Adds the units in stock that a held hold has of the SKU to those of its levels. */
+static void sourcing_lend(const struct inventory *inventory, struct inventory_hold_id id,
+                          const struct sku_row *sku, wide *units)
+{
+    const struct part_row *part = state_part_find(inventory, id, sku->node.hash);
+    const struct hold_row *hold = state_hold_find(inventory, id);
+    uint32_t count = part != NULL                                     ? part->line_count
+                     : hold != NULL && hold->state == HOLD_STATE_HELD ? hold->line_count
+                                                                      : 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct level_row *level =
+            part != NULL ? part->lines[i].level : hold->lines[i].level;
+        for (uint32_t k = 0; level != NULL && level->sku == sku && k < sku->level_count;
+             k++) {
+            if (sku->levels[k] == level) {
+                units[k] +=
+                    part != NULL
+                        ? part->lines[i].quantity - backorder_units(&part->lines[i].stock)
+                        : hold->lines[i].granted - backorder_units(&hold->lines[i].stock);
+            }
+        }
+    }
+}
+
+uint32_t inventory_sourcing(const struct inventory *inventory,
+                            const struct inventory_hold_create *hold,
+                            const struct inventory_hold_line *line,
+                            struct sourcing_option out[SOURCING_OPTIONS_MAX])
+{
+    const struct sku_row *sku = state_sku_find(inventory, line->sku_id);
+    if (sku == NULL || sku->untracked) {
+        return 0;
+    }
+    wide *lent = memory_zalloc((sku->level_count + 1) * sizeof *lent);
+    struct sourcing_option *all = memory_alloc((sku->level_count + 1) * sizeof *all);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < hold->replace_count; i++) {
+        sourcing_lend(inventory, hold->replaces[i], sku, lent);
+    }
+    for (uint32_t i = 0; i < sku->level_count; i++) {
+        const struct location_row *location = sku->levels[i]->location;
+        const struct geo_point point = location_point(location);
+        if (lent[i] + hold_room_unnamed(sku->levels[i], hold, false) >= line->quantity) {
+            all[count++] = (struct sourcing_option){
+                .location_id = location->node.id,
+                .priority = location->view->routing.priority,
+                .distance_m = geo_known(hold->near) && geo_known(point)
+                                  ? geo_distance_m(hold->near, point)
+                                  : INT64_MAX};
+        }
+    }
+    qsort(all, count, sizeof *all, sourcing_compare);
+    count = count < SOURCING_OPTIONS_MAX ? count : SOURCING_OPTIONS_MAX;
+    memcpy(out, all, count * sizeof *all);
+    free(all);
+    free(lent);
+    return count;
+}
