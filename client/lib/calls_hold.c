@@ -72,7 +72,7 @@ CALL(hold_list_orders, hold, ListOrders, list_orders,
     souk_hold_list_orders_request, ACTOR_ROWS (NUMBER, page_size) (TEXT, page_token),
     souk_hold_list_reply, (EACH, orders, holds, hold_count, hold) (TEXT, next_page_token));
 
-API_DECODER(order_buyer, OrderBuyer, souk_order_buyer, (TEXT, hold_id) ACTOR_ROWS)
+API_DECODER(order_buyer, OrderBuyer, souk_order_buyer, (TEXT, hold_id) (TEXT, current_customer_id) ACTOR_ROWS)
 
 CALL(hold_get_buyers, hold, BatchGetBuyers, batch_get_buyers,
     souk_hold_get_buyers_request, (TEXTS, hold_ids, hold_ids, hold_id_count),

@@ -28,6 +28,17 @@ static struct souk_import *import_of(struct window *window)
     return CONTAINER_OF(window, struct souk_import, window);
 }
 
+/* The layout of the ack is frozen. */
+struct import_ack {
+    struct souk_import_ack ack;
+    struct souk_import_people people;
+};
+
+const struct souk_import_people *souk_import_ack_people(const struct souk_import_ack *ack)
+{
+    return &CONTAINER_OF(ack, const struct import_ack, ack)->people;
+}
+
 static void import_acked(struct souk_import *import, const Souk__V1__ImportAck *ack)
 {
     struct arena arena;
@@ -39,14 +50,14 @@ static void import_acked(struct souk_import *import, const Souk__V1__ImportAck *
         (void)item_status_decode(ack->failures[i]->status, &failures[i].status, NULL);
     }
     if (import->options.on_ack != NULL) {
-        import->options.on_ack(import->options.context,
-                               &(struct souk_import_ack){
-                                   .through_line = ack->through_line,
-                                   .applied = ack->applied,
-                                   .duplicates = ack->duplicates,
-                                   .failures = failures,
-                                   .failure_count = ack->n_failures,
-                               });
+        const struct import_ack told = {
+            .ack = {.through_line = ack->through_line,
+                    .applied = ack->applied,
+                    .duplicates = ack->duplicates,
+                    .failures = failures,
+                    .failure_count = ack->n_failures},
+            .people = {.erased = ack->erased, .consent_granted = ack->consent_granted}};
+        import->options.on_ack(import->options.context, &told.ack);
     }
     arena_close(&arena);
 }

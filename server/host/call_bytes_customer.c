@@ -14,7 +14,7 @@ WIRE_KNOWS(customer_actions, 16);
 WIRE_KNOWS(customer_history, 40);
 WIRE_KNOWS(customer_events, 56);
 WIRE_KNOWS(customer_event_outcome, 16);
-WIRE_KNOWS(customer_outcome, 144);
+WIRE_KNOWS(customer_outcome, 152);
 WIRE_KNOWS(customer_counters, 56);
 WIRE_KNOWS(evidence_counters, 40);
 WIRE_KNOWS(replica_customer_query, 64);
@@ -181,8 +181,9 @@ static void wire_event_outcomes(struct wire *wire, struct customer_outcome *outc
 void wire_customer_outcome(struct wire *wire, struct customer_outcome *outcome)
 {
     wire_status(wire, &outcome->status);
-    wire_bool(wire, &outcome->replayed);
-    wire_bool(wire, &outcome->duplicate);
+    outcome->granted = wire_bool_extended(wire, &outcome->replayed, outcome->granted);
+    outcome->of_erased =
+        wire_bool_extended(wire, &outcome->duplicate, outcome->of_erased);
     outcome->unsettled = wire_bool_extended(wire, &outcome->created, outcome->unsettled);
     wire_u64(wire, &outcome->expected_line);
     wire_customer_profile(wire, &outcome->profile);
@@ -190,7 +191,9 @@ void wire_customer_outcome(struct wire *wire, struct customer_outcome *outcome)
     wire_i64(wire, &outcome->erased.log_ms);
     wire_u64(wire, &outcome->erased.events);
     wire_u64(wire, &outcome->erased.sessions);
-    wire_bool(wire, &outcome->erased.profile);
+    uint8_t flags = customer_erasure_flags(&outcome->erased);
+    wire_u8(wire, &flags);
+    customer_erasure_set_flags(&outcome->erased, flags);
     wire_event_outcomes(wire, outcome);
     wire_u32(wire, &outcome->stored);
     wire_u32(wire, &outcome->duplicates);

@@ -24,6 +24,12 @@ unsigned context_shard(const struct recommend_plan *plan, struct hash128 actor)
     return shard_map_find(plan->map, SHARD_MAP_CUSTOMER, customer_hash(actor));
 }
 
+bool context_names_owner(const struct recommend_plan *plan, const struct persona *persona)
+{
+    return plan->is_customer && persona->owned && !persona->leaving &&
+           persona->owner.high != plan->actor.high;
+}
+
 bool context_needs(const struct recommend_plan *plan, enum recommend_needs needs)
 {
     for (uint32_t i = 0; i < plan->placement->source_count; i++) {
@@ -90,6 +96,22 @@ static struct recommend_ask *context_ask(struct stage_env *env,
 }
 
 /* Every placement reads the actor's context, because it lists what was dismissed. */
+static void context_ask_actor(struct stage_env *env)
+{
+    const struct recommend_plan *plan = env->plan;
+    uint32_t facts = context_facts_wanted(plan);
+    context_ask(env, NULL)->actions = actions_wanted(env);
+    if (facts != 0) {
+        struct recommend_ask *ask = context_ask(env, NULL);
+        ask->facts_wants = facts | FACTS_LINKED;
+        ask->facts_now_ms = env->wall_ms;
+    }
+    if (context_cap_window_ms(plan) > 0) {
+        context_ask(env, NULL)->impressions_after_ms =
+            env->wall_ms - context_cap_window_ms(plan);
+    }
+}
+
 static enum status context_start(void *stage, struct stage_env *env)
 {
     struct stage_context *self = stage;
@@ -103,20 +125,21 @@ static enum status context_start(void *stage, struct stage_env *env)
     } else if (personal) {
         TRY(stage_round_open(env, ACTOR_ASKS_MAX));
     }
-    if (!personal) {
-        return STATUS_OK;
+    if (personal) {
+        context_ask_actor(env);
     }
-    uint32_t facts = context_facts_wanted(plan);
-    context_ask(env, NULL)->actions = actions_wanted(env);
-    if (facts != 0) {
-        struct recommend_ask *ask = context_ask(env, NULL);
-        ask->facts_wants = facts | FACTS_LINKED;
-        ask->facts_now_ms = env->wall_ms;
-    }
-    if (context_cap_window_ms(plan) > 0) {
-        context_ask(env, NULL)->impressions_after_ms =
-            env->wall_ms - context_cap_window_ms(plan);
-    }
+    return STATUS_OK;
+}
+
+/* The merged id keeps its variants, because reports count its events under them. */
+static enum status owner_ask(struct stage_context *self, struct stage_env *env)
+{
+    self->plan->actor = self->owner;
+    self->owner_asked = true;
+    self->facts = NULL;
+    self->impressions = (struct impression_list){0};
+    TRY(stage_round_open(env, ACTOR_ASKS_MAX));
+    context_ask_actor(env);
     return STATUS_OK;
 }
 
@@ -155,8 +178,12 @@ static enum status context_take(struct stage_context *self, struct stage_env *en
     if (persona_context_read(context, &persona) != STATUS_OK) {
         return STATUS_OK; /* as if the shard had not replied */
     }
-    if (!member) {
+    if (!member && !self->owner_asked) {
         self->variant_key = persona_variant_key(&persona, env->plan->actor);
+        if (context_names_owner(env->plan, &persona)) {
+            self->owner = persona.owner;
+            return STATUS_OK;
+        }
     }
     if (member == profile) {
         self->customer = context;
@@ -234,6 +261,9 @@ static enum status members_ask(struct stage_context *self, struct stage_env *env
 static enum status context_resume(void *stage, struct stage_env *env)
 {
     struct stage_context *self = stage;
+    if (!persona_same(self->owner, (struct hash128){0}) && !self->owner_asked) {
+        return owner_ask(self, env);
+    }
     if (self->member_count > 0 && !self->members_asked) {
         return members_ask(self, env);
     }

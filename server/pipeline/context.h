@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the actor's consent, session, history, facts and impressions, as far as they are needed.
  * In the same round the SKU shards resolve aliases and GTINs. A second round reads the request's
- * sub-profile or the linked visitors that the customer's shard has no copy of. */
+ * sub-profile or the linked visitors that the customer's shard has no copy of. Under the id of a merged
+ * account, the first round is repeated for the account that remains. */
 #ifndef SOUK_SERVER_PIPELINE_CONTEXT_H
 #define SOUK_SERVER_PIPELINE_CONTEXT_H
 
@@ -25,7 +26,8 @@ struct context_member {
 };
 
 struct stage_context {
-    struct recommend_plan *plan; /* gets the SKUs behind its aliases */
+    struct recommend_plan
+        *plan; /* gets the SKUs behind its aliases, and the remaining account */
 
     const struct customer_context *customer; /* or the sub-profile; NULL: not read */
     const struct customer_actions *actions;  /* may be NULL */
@@ -40,11 +42,16 @@ struct stage_context {
 
     struct sku_lookup aliases;
     bool members_asked;
+    struct hash128 owner; /* of a merged account; else zero */
+    bool owner_asked;
 };
 
 /* The actor or sub-profile whose history the recommendation is for. */
 struct hash128 context_actor(const struct recommend_plan *plan);
 unsigned context_shard(const struct recommend_plan *plan, struct hash128 actor);
+/* Whether this context of the plan's actor or sub-profile says that the account was merged. */
+bool context_names_owner(const struct recommend_plan *plan,
+                         const struct persona *persona);
 bool context_needs(const struct recommend_plan *plan, enum recommend_needs needs);
 /* The history that sources and seeds use. */
 enum recommend_actions context_actions_used(const struct recommend_plan *plan);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/pipeline/fallback.h"
 
+#include "shard/customer/persona_context.h"
 #include "shard/insight/facts.h"
 
 static struct recommend_ask *fallback_ask(struct stage_env *env)
@@ -61,5 +62,24 @@ static enum status fallback_reply(void *stage, struct stage_env *env,
     return STATUS_OK;
 }
 
-const struct stage_ops stage_fallback_ops = {.start = fallback_start,
-                                             .reply = fallback_reply};
+/* Under the id of a merged account, the restrictions are those of the account that remains. */
+static enum status fallback_resume(void *stage, struct stage_env *env)
+{
+    struct stage_fallback *self = stage;
+    struct recommend_plan *plan = self->context->plan;
+    struct persona persona;
+    if (self->customer == NULL || self->owner_asked || self->context->owner_asked ||
+        persona_context_read(self->customer, &persona) != STATUS_OK ||
+        !context_names_owner(plan, &persona)) {
+        return STATUS_OK;
+    }
+    plan->actor = plan->profile_id.size > 0
+                      ? persona_profile_actor(persona.owner, plan->profile_id)
+                      : persona.owner;
+    self->owner_asked = true;
+    self->facts = NULL;
+    return fallback_start(self, env);
+}
+
+const struct stage_ops stage_fallback_ops = {
+    .start = fallback_start, .resume = fallback_resume, .reply = fallback_reply};

@@ -19,6 +19,7 @@ struct stage_fallback {
     struct impression_list impressions;
 
     struct hash128 profile;
+    bool owner_asked;
 };
 
 #endif

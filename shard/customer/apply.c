@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "shard/base/attribute_name.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
 #include "shard/base/uuid.h"
@@ -140,7 +139,8 @@ void customer_append_event(struct customer_shard *shard,
     outbox_note_event(shard, event);
 }
 
-static void event_store(struct customer_shard *shard, const struct customer_event *event)
+static void event_store(struct customer_shard *shard, const struct customer_event *event,
+                        bool of_shop)
 {
     struct customer_event stored = *event;
     if (event->profile_id.size > 0) {
@@ -155,7 +155,9 @@ static void event_store(struct customer_shard *shard, const struct customer_even
                               event->event_id);
     }
     customer_append_event(shard, &stored);
-    orders_note_event(shard, &stored);
+    if (of_shop) {
+        orders_note_event(shard, &stored);
+    }
     shard->events++;
     (void)visitor_changed(shard, event->customer, false);
 }
@@ -168,7 +170,7 @@ void customer_store_event(struct customer_shard *shard,
         customer_remember_event(shard, customer_find_or_add(shard, event->customer), id,
                                 shard->log_ms);
     }
-    event_store(shard, event);
+    event_store(shard, event, false);
 }
 
 static enum status event_room(const struct customer_shard *shard,
@@ -233,7 +235,7 @@ static void event_apply_import(struct customer_shard *shard,
         if (out->status != STATUS_OK) {
             return;
         }
-        event_store(shard, event);
+        event_store(shard, event, true);
     }
     if (!import_lanes_settle(&shard->lanes, &line, out->status == STATUS_OK)) {
         out->status = STATUS_QUANTITY_LIMIT;
@@ -273,7 +275,7 @@ static void event_apply(struct customer_shard *shard,
     if (out->status == STATUS_OK) {
         struct customer_row *row = customer_find_or_add(shard, event->customer);
         customer_remember_event(shard, row, id, shard->log_ms);
-        event_store(shard, event);
+        event_store(shard, event, true);
     }
 }
 
@@ -298,149 +300,7 @@ static void record_apply(struct customer_shard *shard,
     }
 }
 
-/* --- Profiles ------------------------------------------------------------------------------ */
-
-static uint64_t etag_mint(struct customer_shard *shard)
-{
-    uint64_t etag = hash_mix(shard->index << 20 ^ shard->etag_count++);
-    return etag ? etag : 1;
-}
-
-static enum status profile_read(const struct customer_row *row, struct arena *arena,
-                                struct customer_profile *out_profile)
-{
-    struct slice bytes = arena_slice(arena, slice_of(row->profile, row->profile_size));
-    if (bytes.data == NULL) {
-        return STATUS_TOO_LARGE;
-    }
-    TRY(row_profile_decode(bytes, arena, out_profile));
-    out_profile->event_count = row->event_count;
-    return STATUS_OK;
-}
-
-static void profile_copy_out(const struct customer_row *row, struct arena *arena,
-                             struct customer_profile *out_profile)
-{
-    enum status status = profile_read(row, arena, out_profile);
-    ASSERT(status == STATUS_OK); /* the arena of apply has no limit */
-}
-
-static bool profile_merges(const struct customer_upsert *upsert, struct slice name)
-{
-    for (uint32_t i = 0; i < upsert->merged_count; i++) {
-        if (slice_equal(upsert->merged_names[i], name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Gives `out` the stored attributes that the command does not name, then the written ones
- * that it does. False if they are too many. */
-static bool profile_merge(const struct customer_upsert *upsert,
-                          const struct customer_profile *stored, struct arena *arena,
-                          struct customer_profile *out)
-{
-    const struct customer_profile *written = &upsert->profile;
-    struct customer_attribute *all = arena_alloc(
-        arena, (stored->attribute_count + written->attribute_count + 1) * sizeof *all);
-    uint32_t count = 0;
-    ASSERT(all != NULL); /* the arena of apply has no limit */
-    for (uint32_t i = 0; i < stored->attribute_count; i++) {
-        if (!profile_merges(upsert, stored->attributes[i].name)) {
-            all[count++] = stored->attributes[i];
-        }
-    }
-    for (uint32_t i = 0; i < written->attribute_count; i++) {
-        if (profile_merges(upsert, written->attributes[i].name)) {
-            all[count++] = written->attributes[i];
-        }
-    }
-    out->attributes = all;
-    out->attribute_count = count;
-    return count <= upsert->attributes_max && count <= CUSTOMER_ATTRIBUTES_MAX;
-}
-
-static bool profile_mask_misspelled(const struct customer_upsert *upsert,
-                                    const struct customer_profile *stored)
-{
-    const struct customer_profile *profiles[] = {stored, &upsert->profile};
-    struct slice names[2 * CUSTOMER_ATTRIBUTES_MAX];
-    uint32_t count = 0;
-    for (unsigned n = 0; n < 2; n++) {
-        for (uint32_t i = 0;
-             i < profiles[n]->attribute_count && i < CUSTOMER_ATTRIBUTES_MAX; i++) {
-            names[count++] = profiles[n]->attributes[i].name;
-        }
-    }
-    return attribute_name_misspelled(upsert->merged_names, upsert->merged_count, names,
-                                     count);
-}
-
-static void profile_write(struct customer_shard *shard,
-                          const struct customer_upsert *upsert, struct arena *arena,
-                          struct customer_outcome *out)
-{
-    struct customer_row *row = customer_find(shard, upsert->customer);
-    bool exists = row != NULL && row->profile != NULL;
-    if (upsert->etag != 0 && (!exists || row->etag != upsert->etag)) {
-        out->status = STATUS_ETAG_MISMATCH;
-        if (exists) {
-            profile_copy_out(row, arena, &out->profile);
-        }
-        return;
-    }
-    struct customer_profile profile = upsert->profile, before = {0};
-    if (exists) {
-        profile_copy_out(row, arena, &before);
-    } else {
-        before.personalization_withdrawn = before.evidence_withdrawn =
-            customer_default_withdrawn(shard, upsert->customer) != 0;
-    }
-    if ((upsert->merges && shard->feature_level >= FEATURE_LEVEL_3 &&
-         profile_mask_misspelled(upsert, &before)) ||
-        (upsert->merges && shard->feature_level >= FEATURE_LEVEL_2 &&
-         !profile_merge(upsert, &before, arena, &profile))) {
-        out->status = STATUS_INVALID;
-        return;
-    }
-    row = customer_find_or_add(shard, upsert->customer);
-    if (upsert->consent_kept || upsert->personalization_kept) {
-        profile.personalization_withdrawn = before.personalization_withdrawn;
-    }
-    if (upsert->consent_kept || upsert->evidence_kept) {
-        profile.evidence_withdrawn = before.evidence_withdrawn;
-    }
-    if (!upsert->marketing_written || shard->feature_level < FEATURE_LEVEL_2) {
-        profile.marketing_granted = before.marketing_granted;
-    }
-    if (trigger_consented(&before) && !trigger_consented(&profile)) {
-        outbox_withdraw(shard->outbox, upsert->customer);
-    }
-    profile.create_ms = exists ? before.create_ms : shard->log_ms;
-    profile.update_ms = shard->log_ms;
-    profile.etag = etag_mint(shard);
-    struct buffer bytes;
-    buffer_init(&bytes);
-    row_profile_encode(&bytes, &profile);
-    free(row->profile);
-    shard->profile_bytes -= row->profile_size;
-    row->profile = buffer_release(&bytes, &row->profile_size);
-    shard->profile_bytes += row->profile_size;
-    row->profile_dirty = true;
-    row->etag = profile.etag;
-    if (!exists || row->profile_withdrawn != customer_profile_withdrawn(&profile)) {
-        row->profile_withdrawn = customer_profile_withdrawn(&profile);
-        persona_refresh_row(shard, row);
-        persona_consent_pass(shard, row->id);
-        (void)visitor_changed(shard, row->id, true);
-    }
-    shard->profiles += !exists;
-    shard->dirty_bytes += row->profile_size;
-    customer_mark_dirty(shard, row);
-    out->created = !exists;
-    profile_copy_out(row, arena, &out->profile);
-}
+/* --- Profiles and imported personas --------------------------------------------------------- */
 
 static void upsert_decide(struct customer_shard *shard,
                           const struct customer_upsert *upsert, struct arena *arena,
@@ -454,26 +314,18 @@ static void upsert_decide(struct customer_shard *shard,
     }
 }
 
-/* A preference without a name stands for its sub-profile alone. A row above a limit is INVALID, because
- * QUANTITY_LIMIT would end the import. */
-static void persona_import(struct customer_shard *shard,
-                           const struct persona_command *command,
-                           struct customer_outcome *out)
+/* A row has no time that would tell an old export from a new customer. */
+static bool import_is_of_erased(const struct customer_shard *shard,
+                                const struct customer_command *command)
 {
-    if (command->op == PERSONA_PREFERENCE_SET && command->name.size == 0) {
-        out->status = persona_event_check(
-            shard,
-            &(const struct customer_event){
-                .customer = persona_profile_actor(command->actor, command->profile_id),
-                .profile_id = command->profile_id});
-        if (out->status == STATUS_OK) {
-            persona_profile_add(shard, command->actor, command->profile_id);
-            persona_keep_id(shard, command);
-        }
-    } else {
-        persona_apply(shard, command, out);
+    const struct persona_command *persona = &command->persona;
+    if (command->kind == CUSTOMER_UPSERT) {
+        return erased_has_actor(shard->markers, command->upsert.customer);
     }
-    out->status = out->status == STATUS_QUANTITY_LIMIT ? STATUS_INVALID : out->status;
+    return erased_has_actor(shard->markers, persona->actor) ||
+           (persona->profile_id.size > 0 &&
+            erased_has_actor(shard->markers,
+                             persona_profile_actor(persona->actor, persona->profile_id)));
 }
 
 static void command_import(struct customer_shard *shard,
@@ -496,7 +348,9 @@ static void command_import(struct customer_shard *shard,
     case IMPORT_APPLY:
         break;
     }
-    if (command->kind == CUSTOMER_UPSERT) {
+    if (import_is_of_erased(shard, command)) {
+        out->duplicate = out->of_erased = true;
+    } else if (command->kind == CUSTOMER_UPSERT) {
         upsert_decide(shard, &command->upsert, arena, out);
     } else {
         persona_import(shard, &command->persona, out);
@@ -514,8 +368,15 @@ static void erase_decide(struct customer_shard *shard,
 {
     out->erased =
         (struct customer_erasure){.log_index = shard->index, .log_ms = shard->log_ms};
-    persona_erase(shard, command->erase.customer, command->erase.customer,
-                  command->identity.request_id, &out->erased);
+    const struct hash128 actor = command->erase.customer;
+    uint64_t row_hash = hash64(persona_row(shard, actor), 0);
+    bool linked = persona_is_linked(persona_find(shard, actor)),
+         ordered = orders_exist(shard, actor);
+    persona_erase(shard, actor, actor, command->identity.request_id, &out->erased);
+    if (shard->feature_level >= FEATURE_LEVEL_3) {
+        out->erased.persona = ordered || hash64(persona_row(shard, actor), 0) != row_hash;
+        out->erased.linked = linked;
+    }
 }
 
 /* --- Requests -------------------------------------------------------------------------------- */
@@ -591,7 +452,7 @@ static void request_apply(struct customer_shard *shard,
     } else if (command->kind == CUSTOMER_ERASE) {
         erase_decide(shard, command, out);
     } else if (command_is_persona(command)) {
-        persona_apply(shard, &command->persona, out);
+        persona_request(shard, &command->persona, out);
     } else {
         out->status = STATUS_CANCELLED;
     }
@@ -706,14 +567,4 @@ enum status customer_room(const struct customer_shard *shard, uint32_t event_cou
                    shard->imported_ids + event_count <= options->memory_events_max
                ? STATUS_OK
                : STATUS_OVERLOADED;
-}
-
-enum status customer_get(const struct customer_shard *shard, struct hash128 customer,
-                         struct arena *arena, struct customer_profile *out_profile)
-{
-    const struct customer_row *row = customer_find(shard, customer);
-    if (row == NULL || row->profile == NULL) {
-        return STATUS_NOT_FOUND;
-    }
-    return profile_read(row, arena, out_profile);
 }

@@ -194,3 +194,21 @@ uint64_t customer_upsert_fingerprint(const struct customer_upsert *upsert)
     buffer_close(&bytes);
     return fingerprint;
 }
+
+static bool id_begins(struct slice id, struct slice prefix)
+{
+    return id.size >= prefix.size && slice_equal(slice_of(id.data, prefix.size), prefix);
+}
+
+enum customer_event_author customer_event_author(const struct customer_event *event)
+{
+    if (!customer_event_has_hold(event)) {
+        return CUSTOMER_AUTHOR_SHOP;
+    }
+    if (id_begins(event->event_id, slice_from_string(CUSTOMER_ORDER_ID_PREFIX))) {
+        return CUSTOMER_AUTHOR_ORDER;
+    }
+    return id_begins(event->event_id, slice_from_string(CUSTOMER_UNDO_ID_PREFIX))
+               ? CUSTOMER_AUTHOR_UNDO
+               : CUSTOMER_AUTHOR_SHOP;
+}

@@ -105,6 +105,10 @@ struct customer_outcome {
     bool duplicate; /* an import line applied before */
     bool created;   /* UPSERT: the profile is new */
     bool unsettled; /* UPSERT, ERASE: persona_unsettled. Else persona_copies_awaited. */
+    /* Level 3. */
+    bool granted; /* UPSERT: the stored profile lacked a consent that it has now */
+    bool
+        of_erased; /* with `duplicate`: the line was skipped, because its actor was erased */
     uint64_t expected_line;
     /* UPSERT and ETAG_MISMATCH; in the arena. Empty in a replay of one who was erased. */
     struct customer_profile profile;

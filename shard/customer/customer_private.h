@@ -91,6 +91,7 @@ struct customer_row {
     uint64_t first_ordinal;
     uint32_t action_count;        /* those other than impressions; it may wrap */
     int64_t last_ms;              /* log time of the last */
+    int64_t oldest_ms;            /* when the earliest occurred */
     struct list recent;           /* among the actors with a run, by last_ms */
     struct session_event *events; /* sorted; the newest of those that count */
     uint64_t *places; /* of each of them (hash_place); NULL: none names a location */
@@ -206,6 +207,15 @@ void customer_store_event(struct customer_shard *shard,
 /* Adds it to the history of event->customer as it is. */
 void customer_append_event(struct customer_shard *shard,
                            const struct customer_event *event);
+
+/* profile.c */
+void profile_write(struct customer_shard *shard, const struct customer_upsert *upsert,
+                   struct arena *arena, struct customer_outcome *out);
+/* Withdraws these purposes (enum persona_withdrawn), and changes nothing else. */
+void profile_withdraw(struct customer_shard *shard, struct hash128 customer,
+                      uint8_t purposes);
+void profile_copy_out(const struct customer_row *row, struct arena *arena,
+                      struct customer_profile *out_profile);
 
 /* memory.c */
 struct customer_row *customer_row_new(struct hash128 id); /* in no map */

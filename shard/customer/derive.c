@@ -102,6 +102,9 @@ bool customer_index_event(struct customer_shard *shard, struct customer_row *row
                           const struct customer_event *event, uint64_t ordinal)
 {
     bool kept = event->sku_hash != 0 && session_event_counts((uint8_t)event->kind);
+    if (row->event_count == 1 || event->occurred_ms < row->oldest_ms) {
+        row->oldest_ms = event->occurred_ms;
+    }
     row->action_count += event->kind != CUSTOMER_EVENT_IMPRESSION;
     if (kept) {
         const struct session_event made = session_event_make(event, ordinal);

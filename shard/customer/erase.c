@@ -90,7 +90,7 @@ void customer_erase_actor(struct customer_shard *shard, struct hash128 actor,
                           struct customer_erasure *erased)
 {
     if (shard->feature_level >= FEATURE_LEVEL_3) {
-        erased_mark(shard, actor, orders_erase(shard, actor));
+        erased_mark(shard, actor);
     }
     customer_erase_history(shard, actor, erased);
 }

@@ -205,13 +205,14 @@ static int id_compare(const void *left, const void *right)
     return memcmp(left, right, ID_BYTES);
 }
 
-void erased_mark(struct customer_shard *shard, struct hash128 actor, int64_t orders_ms)
+void erased_mark(struct customer_shard *shard, struct hash128 actor)
 {
     const struct customer_row *row = customer_find(shard, actor);
     uint64_t hash = marker_hash(actor), next = row != NULL ? row->ids_head : 0;
     struct marker *earlier = marker_find(shard->markers, hash);
-    struct marker_value value = {.erased_ms = shard->log_ms, .orders_ms = orders_ms};
     struct buffer ids = {0};
+    int64_t orders_ms = orders_erase(shard, actor, &ids);
+    struct marker_value value = {.erased_ms = shard->log_ms, .orders_ms = orders_ms};
     struct hash128 id;
     if (earlier != NULL) {
         buffer_append_slice(&ids, earlier->value.ids);
@@ -233,25 +234,38 @@ void erased_mark(struct customer_shard *shard, struct hash128 actor, int64_t ord
     buffer_close(&ids);
 }
 
+bool erased_has_actor(const struct erased *erased, struct hash128 actor)
+{
+    return marker_find(erased, marker_hash(actor)) != NULL;
+}
+
 bool erased_has_order(const struct erased *erased, struct hash128 actor, int64_t named_ms)
 {
     const struct marker *marker = marker_find(erased, marker_hash(actor));
     return marker != NULL && named_ms < marker->value.orders_ms;
 }
 
+static bool marker_has_id(const struct marker *marker, uint64_t hash)
+{
+    uint8_t id[ID_BYTES];
+    store_be64(id, hash);
+    return bsearch(id, marker->ids, marker->value.ids.size / ID_BYTES, ID_BYTES,
+                   id_compare) != NULL;
+}
+
 static bool marker_has_event(const struct marker *marker,
                              const struct customer_event *event)
 {
-    uint8_t id[ID_BYTES];
     int64_t id_ms;
     if (marker == NULL) {
         return false;
     }
-    store_be64(id, customer_event_identity(event->customer, event->event_id).low);
     return event->occurred_ms < marker->value.erased_ms ||
            (uuid7_time_ms(event->event_id, &id_ms) && id_ms < marker->value.erased_ms) ||
-           bsearch(id, marker->ids, marker->value.ids.size / ID_BYTES, ID_BYTES,
-                   id_compare) != NULL;
+           marker_has_id(marker,
+                         customer_event_identity(event->customer, event->event_id).low) ||
+           (customer_event_has_hold(event) &&
+            marker_has_id(marker, erased_hold_hash(event->hold_id)));
 }
 
 bool erased_has_event(const struct erased *erased, const struct customer_event *event)

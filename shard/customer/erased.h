@@ -2,7 +2,8 @@
 /*
  * What an erasure leaves for a week, so that an old batch or a report that was under way does not bring
  * the person back (feature level 3). A marker has 64 bits of a hash of the pseudonym, the time, and
- * hashes of the event ids that were still remembered. Private to this directory.
+ * hashes of the hold ids of its orders and of the event ids that were still remembered.
+ * Private to this directory.
  */
 #ifndef SOUK_SHARD_CUSTOMER_ERASED_H
 #define SOUK_SHARD_CUSTOMER_ERASED_H
@@ -19,11 +20,16 @@ struct store_batch;
 struct erased *erased_new(void);
 void erased_free(struct erased *erased);
 
-/* Before the actor's event ids are forgotten. Orders that were named before `orders_ms` are dropped. */
-void erased_mark(struct customer_shard *shard, struct hash128 actor, int64_t orders_ms);
+/* Deletes the actor's orders too. Call it before the actor's event ids are forgotten. */
+void erased_mark(struct customer_shard *shard, struct hash128 actor);
+static inline uint64_t erased_hold_hash(struct hash128 hold_id)
+{
+    return hash_mix(hold_id.low ^ hash_mix(hold_id.high));
+}
+bool erased_has_actor(const struct erased *erased, struct hash128 actor);
 bool erased_has_order(const struct erased *erased, struct hash128 actor,
                       int64_t named_ms);
-/* Whether it occurred or got its id before an erasure of its actor. */
+/* Whether it occurred or got its id before an erasure of its actor, or names an order that was erased. */
 bool erased_has_event(const struct erased *erased, const struct customer_event *event);
 void erased_expire(struct erased *erased, int64_t log_ms);
 

@@ -208,6 +208,10 @@ static enum status walk_block(struct walk *walk, struct history_part *part,
     part->before = count > 0 ? ordinal : part->before;
     while (count-- > 0 && !walk->ended) {
         struct row_event *row = &walk->events[count];
+        if (part->origin == CUSTOMER_ORIGIN_ORDERS &&
+            !customer_event_has_hold(&row->event)) {
+            continue;
+        }
         row->event.customer = part->actor;
         row->event.origin =
             part->origin != CUSTOMER_ORIGIN_OWN ? part->origin : row->event.origin;

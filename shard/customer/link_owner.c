@@ -10,6 +10,7 @@
 enum {
     VERSION_INDEX_BITS = 20,
     NEW_ACCOUNT_MS = 24 * 60 * 60 * 1000,
+    NEW_EVENTS_MS = 60 * 60 * 1000,
 };
 
 /* A link, and the row that holds it: the owner's, or for an older link its copy's. */
@@ -137,7 +138,9 @@ void link_take_copy(struct customer_shard *shard, const struct persona_command *
         return;
     }
     struct persona *persona = &held.persona;
+    bool account = held.link->account;
     copy_get(shard, copy->actor, copy->other, persona);
+    bool withdraws = account && copy->purposes != 0 && copy->refusals > persona->refusals;
     bool follows = (copy->first == persona->copy.end || MUTANT(copy_unordered)) &&
                    copy->end >= copy->first;
     if (copy->refusals >= persona->refusals) {
@@ -151,6 +154,9 @@ void link_take_copy(struct customer_shard *shard, const struct persona_command *
     if (follows) {
         copy_append(shard, actor, copy->block);
     }
+    if (withdraws) {
+        profile_withdraw(shard, copy->actor, copy->purposes);
+    }
     persona_reply(&shard->personas,
                   &(const struct persona_command){.op = PERSONA_COPIED,
                                                   .actor = copy->other,
@@ -163,20 +169,26 @@ void link_take_copy(struct customer_shard *shard, const struct persona_command *
 
 /* --- Requests ---------------------------------------------------------------------------- */
 
-static bool has_events(const struct customer_shard *shard, struct hash128 actor)
+static bool has_old_events(const struct customer_shard *shard, struct hash128 actor)
 {
     const struct customer_row *row = customer_find(shard, actor);
-    return row != NULL && row->event_count > 0;
+    return row != NULL && row->event_count > 0 &&
+           row->oldest_ms <= shard->log_ms - NEW_EVENTS_MS;
 }
 
-/* Nothing can have been shown to it under a variant of its own. */
+/* Little can have been shown to it under a variant of its own. Its first events may overtake the link. */
 static bool account_is_new(const struct customer_shard *shard, struct hash128 customer,
                            const struct persona *persona)
 {
     struct customer_profile profile;
     struct arena arena;
-    if (persona->link_count + persona->older_links + persona->profile_count > 0 ||
-        persona->owned || persona->variant_key != 0 || has_events(shard, customer)) {
+    bool old = has_old_events(shard, customer);
+    for (uint32_t i = 0; i < persona->profile_count; i++) {
+        old = old || has_old_events(
+                         shard, persona_profile_actor(customer, persona->profiles[i]));
+    }
+    if (old || persona->link_count + persona->older_links > 0 || persona->owned ||
+        persona->variant_key != 0) {
         return false;
     }
     arena_init(&arena, NULL, 0, 0);
@@ -240,15 +252,6 @@ enum status link_add(struct customer_shard *shard, const struct persona_command 
     return STATUS_OK;
 }
 
-/* An account keeps inherited variants once it has events of its own under them, or is merged. */
-static void link_undo_variants(const struct customer_shard *shard, struct held_link *held)
-{
-    if (held->persona.variant_key == customer_hash(held->link->visitor) &&
-        !held->persona.owned && !has_events(shard, held->owner)) {
-        held->persona.variant_key = 0;
-    }
-}
-
 enum status link_release(struct customer_shard *shard,
                          const struct persona_command *command)
 {
@@ -257,7 +260,6 @@ enum status link_release(struct customer_shard *shard,
         !link_wanted(held.link)) {
         return STATUS_NOT_FOUND;
     }
-    link_undo_variants(shard, &held);
     /* A visitor that may keep withdrawn consent is sent its id, so that an export can name it. */
     const struct slice id = held.link->visitor_id;
     bool sends_id = shard->feature_level >= FEATURE_LEVEL_3 && !held.link->account &&
@@ -272,18 +274,20 @@ enum status link_release(struct customer_shard *shard,
 
 /* --- Messages ---------------------------------------------------------------------------- */
 
-static void link_forget(struct customer_shard *shard, struct held_link *held)
+/* Inherited variants are the visitor's hash, so they outlast only an unlink: not an erasure or a refused claim. */
+static void link_forget(struct customer_shard *shard, struct held_link *held,
+                        bool unlinked)
 {
-    const struct hash128 copy = persona_copy_actor(held->owner, held->link->visitor);
-    link_undo_variants(shard, held);
+    const struct hash128 visitor = held->link->visitor;
     link_remove(&held->persona, held->link);
     persona_put(shard, held->holder, &held->persona);
-    copy_delete(shard, copy);
-    if (!persona_same(held->holder, held->owner)) {
-        persona_get(shard, held->owner, &held->persona);
-        held->persona.older_links--;
-        persona_put(shard, held->owner, &held->persona);
+    copy_delete(shard, persona_copy_actor(held->owner, visitor));
+    persona_get(shard, held->owner, &held->persona);
+    held->persona.older_links -= !persona_same(held->holder, held->owner);
+    if (!unlinked && held->persona.variant_key == customer_hash(visitor)) {
+        held->persona.variant_key = 0;
     }
+    persona_put(shard, held->owner, &held->persona);
 }
 
 /* Adds an erased visitor to the proof that a retry of the erasure returns. */
@@ -322,7 +326,7 @@ bool link_reported(struct customer_shard *shard, const struct persona_command *r
         held.link->former = (struct hash128){0};
         persona_put(shard, held.holder, &held.persona);
     } else {
-        link_forget(shard, &held);
+        link_forget(shard, &held, held.link->state == PERSONA_LINK_RELEASING);
     }
     return sent_id && !report->owned;
 }
@@ -333,7 +337,7 @@ bool link_gone(struct customer_shard *shard, const struct persona_command *gone)
     bool goes = link_open(shard, gone->actor, gone->other, &held) &&
                 held.link->first_version <= gone->version;
     if (goes) {
-        link_forget(shard, &held);
+        link_forget(shard, &held, false);
     }
     reply_release(shard, gone);
     return goes;

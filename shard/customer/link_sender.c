@@ -146,6 +146,7 @@ static enum status message_make(struct customer_shard *shard, struct persona_nod
         .version = persona.version,
         .withdrawn =
             (uint8_t)(persona.refused | (row != NULL ? row->profile_withdrawn : 0)),
+        .purposes = persona.withdrawing,
         .refusals = persona.refusals,
         .variant_key = persona.variant_key,
         .first = persona.copy.end,

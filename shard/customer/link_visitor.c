@@ -81,7 +81,7 @@ static void visitor_unlink(struct customer_shard *shard,
         persona->version = release->version;
     }
     persona->owned = persona->leaving = false;
-    persona->withdrawn = 0;
+    persona->withdrawn = persona->withdrawing = 0;
     persona->refusals = 0;
     persona->copy = (struct persona_copy){0};
     persona_put(shard, release->actor, persona);
@@ -125,6 +125,7 @@ void visitor_copied(struct customer_shard *shard, const struct persona_command *
     bool moved = copied->end != persona.copy.end;
     persona.copy.end = copied->end;
     persona.copy.complete = copied->complete;
+    persona.withdrawing = copied->refusals >= persona.refusals ? 0 : persona.withdrawing;
     persona.copy.current =
         copied->complete && copied->refusals >= persona.refusals &&
         copied->end >= customer_history_end(shard, customer_find(shard, copied->actor));
@@ -148,6 +149,17 @@ bool visitor_changed(struct customer_shard *shard, struct hash128 actor, bool co
         persona_put(shard, actor, &persona);
     }
     return true;
+}
+
+void visitor_withdraw(struct customer_shard *shard, struct hash128 actor,
+                      uint8_t purposes)
+{
+    struct persona persona;
+    if (purposes != 0 && visitor_changed(shard, actor, true)) {
+        persona_get(shard, actor, &persona);
+        persona.withdrawing |= purposes;
+        persona_put(shard, actor, &persona);
+    }
 }
 
 void visitor_set_consent(struct customer_shard *shard,

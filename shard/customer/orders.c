@@ -7,6 +7,7 @@
 #include "shard/base/feature_level.h"
 #include "shard/base/mutant.h"
 #include "shard/customer/customer_private.h"
+#include "shard/customer/order_notes.h"
 #include "shard/customer/orders_private.h"
 
 enum {
@@ -16,7 +17,34 @@ enum {
 
 /* --- Erasure ------------------------------------------------------------------------------- */
 
-int64_t orders_erase(struct customer_shard *shard, struct hash128 actor)
+bool orders_exist(const struct customer_shard *shard, struct hash128 actor)
+{
+    return order_actor_find(shard->orders, actor) != NULL;
+}
+
+void orders_detach(struct customer_shard *shard, struct hash128 profile,
+                   struct hash128 customer)
+{
+    struct buffer sealed_id = {0};
+    for (const struct order_actor *owner;
+         (owner = order_actor_find(shard->orders, profile)) != NULL;) {
+        struct order_row *row =
+            LIST_ENTRY(owner->orders.next, struct order_row, of_actor);
+        const struct order_row was = *row;
+        buffer_clear(&sealed_id);
+        buffer_append_slice(&sealed_id, order_sealed_id(row));
+        order_delete(shard->orders, row);
+        row = order_add(shard->orders, was.place, customer);
+        row->version = was.version;
+        row->detached = true;
+        order_name(shard->orders, row, buffer_slice(&sealed_id));
+        order_put(shard->orders, row, was.changed_ms);
+    }
+    buffer_close(&sealed_id);
+}
+
+int64_t orders_erase(struct customer_shard *shard, struct hash128 actor,
+                     struct buffer *holds)
 {
     int64_t after_ms = shard->log_ms;
     for (const struct order_actor *owner;
@@ -27,6 +55,7 @@ int64_t orders_erase(struct customer_shard *shard, struct hash128 actor)
         if (row->version > 0 && row->place.placed_ms >= after_ms) {
             after_ms = row->place.placed_ms + 1;
         }
+        encode_be64(holds, erased_hold_hash(row->place.hold_id));
         order_delete(shard->orders, row);
     }
     return after_ms;
@@ -55,10 +84,50 @@ void orders_forget_old(struct customer_shard *shard)
 
 /* --- Reports ------------------------------------------------------------------------------- */
 
-/* The account takes the order of a sub-profile that it has no room for. */
+static void order_note(struct customer_shard *shard, struct order_row *row,
+                       const struct order_note *note)
+{
+    struct buffer bytes = {0};
+    order_note_encode(&bytes, note);
+    order_add_notes(shard->orders, row, buffer_slice(&bytes));
+    buffer_close(&bytes);
+}
+
+/* Cancels the purchases that the shop has sent, each at its own time, and deletes their row. Appends the notes
+ * of corrections to `kept`. */
+static void order_undo_events(struct customer_shard *shard, struct order_row *row,
+                              struct buffer *kept)
+{
+    struct order_note note;
+    struct reader reader;
+    reader_init(&reader, row->notes);
+    for (unsigned number = 1; order_note_next(&reader, &note); number++) {
+        char id[CUSTOMER_EVENT_ID_BYTES_MAX + 1];
+        if (note.kind != CUSTOMER_EVENT_PURCHASE) {
+            order_note_encode(kept, &note);
+            continue;
+        }
+        (void)snprintf(id, sizeof id, CUSTOMER_UNDO_ID_PREFIX "%016" PRIx64 ":%u",
+                       row->place.hold_id.low, number);
+        customer_store_event(
+            shard, &(const struct customer_event){.event_id = slice_from_string(id),
+                                                  .customer = row->actor->id,
+                                                  .kind = CUSTOMER_EVENT_CANCEL,
+                                                  .sku_hash = note.sku_hash,
+                                                  .sku_id = note.sku_id,
+                                                  .quantity = note.units,
+                                                  .occurred_ms = note.at_ms,
+                                                  .hold_id = row->place.hold_id});
+    }
+    order_delete(shard->orders, row);
+}
+
+/* Takes the place of `noted`, the row of the shop's events, if there is one. The account takes the order of a
+ * sub-profile that it has no room for, or that was deleted meanwhile. NULL if the buyer was erased. */
 static struct order_row *order_open(struct customer_shard *shard,
                                     const struct sale_report *report,
-                                    const struct sale_buyer *buyer, int64_t placed_ms)
+                                    const struct sale_buyer *buyer, int64_t placed_ms,
+                                    struct order_row *noted)
 {
     struct orders *orders = shard->orders;
     struct customer_event of_profile = {
@@ -66,22 +135,51 @@ static struct order_row *order_open(struct customer_shard *shard,
         .profile_id = buyer->profile_id};
     bool profile = buyer->profile_id.size > 0 &&
                    persona_event_check(shard, &of_profile) == STATUS_OK;
-    if (erased_has_order(shard->markers, buyer->actor, report->named_ms) ||
-        (profile &&
-         erased_has_order(shard->markers, of_profile.customer, report->named_ms))) {
+    if (erased_has_order(shard->markers, buyer->actor, report->named_ms)) {
         return NULL;
     }
-    if (profile) {
+    bool detached = profile && erased_has_order(shard->markers, of_profile.customer,
+                                                report->named_ms);
+    const struct hash128 actor =
+        profile && !detached ? of_profile.customer : buyer->actor;
+    bool keeps_notes = noted != NULL && persona_same(noted->actor->id, actor);
+    struct buffer notes = {0};
+    if (noted != NULL) {
+        order_undo_events(shard, noted, &notes);
+    }
+    if (profile && !detached) {
         persona_profile_add(shard, buyer->actor, buyer->profile_id);
     }
     struct order_row *row =
-        order_add(orders, (struct order_place){placed_ms, report->hold_id},
-                  profile ? of_profile.customer : buyer->actor);
+        order_add(orders, (struct order_place){placed_ms, report->hold_id}, actor);
+    row->detached = detached;
     order_name(orders, row, buyer->sealed_id);
+    if (keeps_notes) {
+        order_add_notes(orders, row, buffer_slice(&notes));
+    }
+    buffer_close(&notes);
     return row;
 }
 
-static void order_store_line(struct customer_shard *shard, const struct order_row *row,
+/* Returns the units of a correction that the shop's events have not stored yet. */
+static int64_t order_correct(struct customer_shard *shard, struct order_row *row,
+                             const struct customer_event *event)
+{
+    const struct order_balance balance =
+        order_notes_balance(row->notes, event->kind, event->sku_hash);
+    int64_t sent = balance.ahead < event->quantity ? balance.ahead : event->quantity;
+    if ((sent > 0 || !balance.reported) &&
+        row->notes.size < (size_t)2 * ORDER_NOTES_BYTES_MAX) {
+        order_note(shard, row,
+                   &(const struct order_note){.kind = event->kind,
+                                              .reported = true,
+                                              .sku_hash = event->sku_hash,
+                                              .units = sent});
+    }
+    return event->quantity - sent;
+}
+
+static void order_store_line(struct customer_shard *shard, struct order_row *row,
                              const struct sale_buyer *buyer, const struct sale_line *line,
                              unsigned number)
 {
@@ -90,7 +188,8 @@ static void order_store_line(struct customer_shard *shard, const struct order_ro
         [SALE_CANCELLED] = CUSTOMER_EVENT_CANCEL,
         [SALE_RETURNED] = CUSTOMER_EVENT_RETURN};
     char id[CUSTOMER_EVENT_ID_BYTES_MAX + 1];
-    (void)snprintf(id, sizeof id, "order:%016" PRIx64 ":%" PRIu64 ":%u",
+    (void)snprintf(id, sizeof id,
+                   CUSTOMER_ORDER_ID_PREFIX "%016" PRIx64 ":%" PRIu64 ":%u",
                    row->place.hold_id.low, line->version, number);
     struct customer_event event = {
         .event_id = slice_from_string(id),
@@ -107,7 +206,10 @@ static void order_store_line(struct customer_shard *shard, const struct order_ro
         event.session_id = buyer->session_id;
         event.answer_id = buyer->answer_id;
     }
-    if (customer_event_check(&event, NULL) == STATUS_OK) {
+    if (line->action != SALE_BOUGHT) {
+        event.quantity = order_correct(shard, row, &event);
+    }
+    if (event.quantity > 0 && customer_event_check(&event, NULL) == STATUS_OK) {
         customer_store_event(shard, &event);
     }
 }
@@ -136,9 +238,12 @@ enum status orders_apply(struct customer_shard *shard, const struct sale_report 
                    (buyer.actor.high ^ report->route) >> SALE_BUCKET_SHIFT != 0))) {
         return STATUS_INVALID;
     }
-    if (row == NULL && named) {
-        row = order_open(shard, report, &buyer, line.at_ms);
-    } else if (named && row->version == 0 && row->actor->id.high == buyer.actor.high) {
+    bool first_report = row == NULL || row->version == 0;
+    if (first_report && !named) {
+        row = NULL;
+    } else if (first_report && (row == NULL || !(row->by_events || row->detached))) {
+        row = order_open(shard, report, &buyer, line.at_ms, row);
+    } else if (first_report && row->actor->id.high == buyer.actor.high) {
         order_name(shard->orders, row, buyer.sealed_id);
     }
     uint64_t first = line.version, newest = line.version;
@@ -146,7 +251,8 @@ enum status orders_apply(struct customer_shard *shard, const struct sale_report 
     do {
         number = line.version == newest ? number + 1 : 1;
         newest = line.version;
-        if (row != NULL && (line.version > row->version || MUTANT(sale_repeated)) &&
+        if (row != NULL && !row->detached &&
+            (line.version > row->version || MUTANT(sale_repeated)) &&
             !(row->by_events && line.action == SALE_BOUGHT)) {
             /* Only the checkout belongs to the buyer's session, however the lines were batched. */
             bool checkout = named && line.version == first && line.action == SALE_BOUGHT;
@@ -198,20 +304,46 @@ bool orders_have_event(const struct customer_shard *shard,
 {
     const struct order_row *row =
         customer_event_has_hold(event) ? order_find(shard->orders, event->hold_id) : NULL;
-    return row != NULL &&
-           (event->kind == CUSTOMER_EVENT_PURCHASE ? !row->by_events : row->version > 0);
+    if (row == NULL || row->detached || row->version == 0) {
+        return row != NULL && row->detached;
+    }
+    if (event->kind == CUSTOMER_EVENT_PURCHASE) {
+        return !row->by_events;
+    }
+    return customer_event_author(event) != CUSTOMER_AUTHOR_SHOP ||
+           row->notes.size >= ORDER_NOTES_BYTES_MAX ||
+           order_notes_balance(row->notes, event->kind, event->sku_hash).reported;
 }
 
+/* Events under another id than the row's are not noted; shard/insight settles those. */
 void orders_note_event(struct customer_shard *shard, const struct customer_event *event)
 {
-    if (event->kind == CUSTOMER_EVENT_PURCHASE && customer_event_has_hold(event) &&
-        order_find(shard->orders, event->hold_id) == NULL) {
+    bool purchase = event->kind == CUSTOMER_EVENT_PURCHASE;
+    if (!customer_event_has_hold(event)) {
+        return;
+    }
+    struct order_row *row = order_find(shard->orders, event->hold_id);
+    if (row == NULL && purchase) {
         const struct order_place place = {event->occurred_ms > 0 ? event->occurred_ms : 1,
                                           event->hold_id};
-        struct order_row *row = order_add(shard->orders, place, event->customer);
-        row->by_events = true;
-        order_put(shard->orders, row, shard->log_ms);
+        row = order_add(shard->orders, place, event->customer);
     }
+    if (row == NULL || !persona_same(row->actor->id, event->customer) ||
+        (purchase && row->by_events)) {
+        return;
+    }
+    if (row->notes.size < ORDER_NOTES_BYTES_MAX) {
+        order_note(
+            shard, row,
+            &(const struct order_note){.kind = event->kind,
+                                       .sku_hash = event->sku_hash,
+                                       .units = event->quantity > 0 ? event->quantity : 1,
+                                       .at_ms = event->occurred_ms,
+                                       .sku_id = event->sku_id});
+    } else {
+        row->by_events |= purchase;
+    }
+    order_put(shard->orders, row, shard->log_ms);
 }
 
 /* --- Reads --------------------------------------------------------------------------------- */

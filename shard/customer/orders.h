@@ -7,8 +7,10 @@
  * that comes again adds nothing, however late. Only the first report names the buyer. Later ones find
  * the row by the hold id, and are dropped once an erasure has deleted it.
  *
- * A shop may send an order's purchases as events that name the hold. The side that comes first is
- * stored, and the other's purchases are duplicates.
+ * A shop may send an order's purchases as events that name the hold. After the first report they are
+ * duplicates. Before it they are stored and noted in the row, and the report cancels them and stores its own
+ * lines. A shop's cancellation or return is stored unless the order has reported one of that SKU, and the
+ * order's later ones add only the units beyond it.
  */
 #ifndef SOUK_SHARD_CUSTOMER_ORDERS_H
 #define SOUK_SHARD_CUSTOMER_ORDERS_H
@@ -69,10 +71,15 @@ MUST_USE enum status orders_apply(struct customer_shard *shard,
 /* Whether an event that names a hold repeats what the order itself has reported. */
 bool orders_have_event(const struct customer_shard *shard,
                        const struct customer_event *event);
-/* After such an event was stored. */
+/* After an event of the shop was stored. */
 void orders_note_event(struct customer_shard *shard, const struct customer_event *event);
-/* Returns a time after that of every report so far. */
-int64_t orders_erase(struct customer_shard *shard, struct hash128 actor);
+bool orders_exist(const struct customer_shard *shard, struct hash128 actor);
+/* Returns a time after that of every report so far. Appends erased_hold_hash of each order, big-endian. */
+int64_t orders_erase(struct customer_shard *shard, struct hash128 actor,
+                     struct buffer *holds);
+/* Gives a sub-profile's orders to its customer, without their events or later corrections. */
+void orders_detach(struct customer_shard *shard, struct hash128 profile,
+                   struct hash128 customer);
 void orders_forget_old(struct customer_shard *shard);
 void orders_collect(struct orders *orders, struct store_batch *batch);
 /* CHECKSUM, VERSION. */

@@ -24,8 +24,11 @@ struct order_row {
     struct order_place place;
     int64_t changed_ms;
     uint64_t version; /* of the newest line stored; 0: only events have named it */
-    bool by_events;   /* the shop's events are its purchases */
-    bool named;       /* a report brought the actor's sealed id */
+    bool
+        by_events; /* the shop's events are its purchases for good: they were too many to note */
+    bool detached;      /* its sub-profile was deleted, and it has no events */
+    bool named;         /* a report brought the actor's sealed id */
+    struct slice notes; /* owned; order_notes.h */
 };
 
 struct orders {
@@ -51,6 +54,8 @@ struct order_row *order_add(struct orders *orders, struct order_place place,
                             struct hash128 actor);
 /* Gives its actor the sealed id, if that has none. */
 void order_name(struct orders *orders, struct order_row *row, struct slice sealed_id);
+/* Appends encoded notes. */
+void order_add_notes(struct orders *orders, struct order_row *row, struct slice notes);
 void order_put(struct orders *orders, struct order_row *row, int64_t changed_ms);
 void order_delete(struct orders *orders, struct order_row *row);
 

@@ -3,9 +3,11 @@
  * The orders of a shard, in memory and in the store.
  *
  *     ROW_ORDER   actor's hash; id = be64(low) be64(anchor) be64(unique)
- *     value       version, zigzag changed_ms, placed_ms, varint version, u8 by_events, bytes sealed_id
+ *     value       version, zigzag changed_ms, placed_ms, varint version, u8 flags, bytes sealed_id,
+ *                 and with FLAG_NOTES bytes notes
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "shard/base/memory.h"
 #include "shard/customer/orders_private.h"
@@ -15,6 +17,9 @@
 
 enum {
     OVERHEAD_BYTES = 40, /* of the allocator, the map and the heap */
+    FLAG_BY_EVENTS = 1,
+    FLAG_DETACHED = 2,
+    FLAG_NOTES = 4,
 };
 
 int order_place_compare(const struct order_place *a, const struct order_place *b)
@@ -108,13 +113,25 @@ void order_name(struct orders *orders, struct order_row *row, struct slice seale
     }
 }
 
+void order_add_notes(struct orders *orders, struct order_row *row, struct slice notes)
+{
+    if (notes.size > 0) {
+        uint8_t *all = memory_realloc((void *)(uintptr_t)row->notes.data,
+                                      row->notes.size + notes.size);
+        memcpy(all + row->notes.size, notes.data, notes.size);
+        row->notes = slice_of(all, row->notes.size + notes.size);
+        orders->bytes += notes.size;
+    }
+}
+
 static void order_free(struct orders *orders, struct order_row *row)
 {
     struct order_actor *actor = row->actor;
     map_remove(&orders->rows, &row->node);
     heap_remove(&orders->aging, &row->aging);
     list_remove(&row->of_actor);
-    orders->bytes -= sizeof *row + OVERHEAD_BYTES;
+    orders->bytes -= sizeof *row + OVERHEAD_BYTES + row->notes.size;
+    free((void *)(uintptr_t)row->notes.data);
     free(row);
     if (list_empty(&actor->orders)) {
         map_remove(&orders->actors, &actor->node);
@@ -160,8 +177,13 @@ static void order_encode(struct buffer *out, const struct order_row *row,
     encode_zigzag(out, row->changed_ms);
     encode_zigzag(out, row->place.placed_ms);
     encode_varint(out, row->version);
-    encode_u8(out, row->by_events);
+    encode_u8(out, (uint8_t)((row->by_events ? FLAG_BY_EVENTS : 0) |
+                             (row->detached ? FLAG_DETACHED : 0) |
+                             (row->notes.size > 0 ? FLAG_NOTES : 0)));
     encode_bytes(out, sealed_id);
+    if (row->notes.size > 0) {
+        encode_bytes(out, row->notes);
+    }
 }
 
 static enum status order_decode(struct slice value, struct order_row *out,
@@ -175,8 +197,11 @@ static enum status order_decode(struct slice value, struct order_row *out,
     out->changed_ms = read_zigzag(&reader);
     out->place.placed_ms = read_zigzag(&reader);
     out->version = read_varint(&reader);
-    out->by_events = read_u8(&reader) != 0;
+    uint8_t flags = read_u8(&reader);
+    out->by_events = (flags & FLAG_BY_EVENTS) != 0;
+    out->detached = (flags & FLAG_DETACHED) != 0;
     *out_sealed_id = read_bytes(&reader);
+    out->notes = flags & FLAG_NOTES ? read_bytes(&reader) : slice_of(NULL, 0);
     return reader_finish(&reader);
 }
 
@@ -231,6 +256,8 @@ enum status orders_load(struct orders *orders, const struct key_state *key,
         orders, stored.place, (struct hash128){key->hash, load_be64(key->id.data)});
     row->version = stored.version;
     row->by_events = stored.by_events;
+    row->detached = stored.detached;
+    order_add_notes(orders, row, stored.notes);
     order_name(orders, row, sealed_id);
     order_age(orders, row, stored.changed_ms);
     return STATUS_OK;

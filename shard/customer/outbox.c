@@ -193,6 +193,9 @@ struct trigger_merges outbox_merges(const struct customer_shard *shard,
 {
     struct trigger_merges merges = {0};
     struct persona persona;
+    if (!persona_may_have_accounts(shard, customer)) {
+        return merges;
+    }
     persona_get(shard, customer, &persona);
     for (uint32_t i = 0; i < persona.link_count; i++) {
         merges_add(&merges, customer, &persona.links[i]);

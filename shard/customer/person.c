@@ -153,6 +153,8 @@ static void node_members(const struct persona_node *node,
         const struct persona_node *member = persona_member(link);
         if (copy_counts(member)) {
             visit(context, member->actor, origin);
+        } else if (member->is_copy && member->copy_complete) {
+            visit(context, member->actor, CUSTOMER_ORIGIN_ORDERS);
         } else if (!member->is_copy) {
             visit(context, member->actor, CUSTOMER_ORIGIN_PROFILE);
             node_members(member, CUSTOMER_ORIGIN_PROFILE, visit, context);

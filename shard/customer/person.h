@@ -25,7 +25,8 @@ struct person_part {
 struct person_part person_part_of(const struct customer_shard *shard,
                                   struct hash128 actor);
 
-/* The person's copies and sub-profiles that count and allow personalization, in no order. */
+/* The person's complete copies and sub-profiles, in no order. Of one with CUSTOMER_ORIGIN_ORDERS, only the
+ * events that name a hold count. */
 typedef void person_visit(void *context, struct hash128 actor,
                           enum customer_event_origin origin);
 void person_members(const struct customer_shard *shard, struct hash128 person,

@@ -26,7 +26,8 @@
  *                                   -- COPIED -->  the copy's end
  *
  * person.h reads a customer and their copies as one history. A merged account is linked like a
- * visitor. The customer's row holds the newest PERSONA_LINKS_MAX links, and each older one is in the
+ * visitor, and its COPY also withdraws for the customer what was withdrawn under the merged id. The
+ * customer's row holds the newest PERSONA_LINKS_MAX links, and each older one is in the
  * row of its copy.
  */
 #ifndef SOUK_SHARD_CUSTOMER_PERSONA_H
@@ -52,6 +53,7 @@ enum persona_withdrawn {
     PERSONA_NO_PERSONALIZATION = 1,
     PERSONA_NO_EVIDENCE = 2,
     PERSONA_NO_CONSENT = 3,
+    PERSONA_NO_MARKETING = 4, /* only in persona.withdrawing */
 };
 
 static inline uint8_t customer_profile_withdrawn(const struct customer_profile *profile)
@@ -115,9 +117,11 @@ struct persona {
     uint8_t withdrawn; /* the customer's consent: enum persona_withdrawn */
     uint64_t version;  /* the newest that was sent or, if owned, received */
     /* Level 3. */
-    uint8_t refused;      /* by the visitor itself: enum persona_withdrawn */
-    uint8_t granted;      /* likewise */
-    uint8_t kept;         /* what its customer had withdrawn when it was unlinked */
+    uint8_t refused; /* by the visitor itself: enum persona_withdrawn */
+    uint8_t granted; /* likewise */
+    uint8_t kept;    /* what its customer had withdrawn when it was unlinked */
+    uint8_t
+        withdrawing; /* withdrawn under a merged id, and not yet confirmed by its owner */
     uint32_t refusals;    /* changes of its own consent, to order their messages */
     uint32_t older_links; /* in the rows of their copies */
     uint64_t variant_key; /* assigns experiments in place of the actor's hash; 0: none */
@@ -220,7 +224,7 @@ struct persona_command {
     bool account; /* LINK */
     int64_t account_ms;
     struct hash128 former; /* LINK, CLAIM */
-    uint8_t purposes;      /* CONSENT: those that it sets */
+    uint8_t purposes;      /* CONSENT: those that it sets. COPY: persona.withdrawing */
     uint32_t refusals;     /* COPY, COPIED */
     uint64_t first;        /* COPY: the ordinal that `block` follows on from */
     uint64_t end;          /* COPY, COPIED: the ordinal after the last event */
@@ -252,6 +256,9 @@ void persona_other_links(const struct customer_shard *shard, struct hash128 acto
  * Without such links, its cost does not depend on the number of the others. */
 void persona_get_uncopied(const struct customer_shard *shard, struct hash128 actor,
                           struct persona *out_persona);
+/* The customer, on another routing hash, that the actor or its account is linked or merged to; else zero. */
+struct hash128 persona_linked_owner(const struct customer_shard *shard,
+                                    struct hash128 actor);
 /* False if no account was merged into the actor. */
 bool persona_may_have_accounts(const struct customer_shard *shard, struct hash128 actor);
 

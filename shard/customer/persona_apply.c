@@ -104,8 +104,10 @@ static enum status profile_delete(struct customer_shard *shard,
     array_remove(persona.profiles, sizeof persona.profiles[0], &persona.profile_count,
                  index);
     persona_put(shard, command->actor, &persona);
-    persona_erase(shard, persona_profile_actor(command->actor, command->profile_id),
-                  command->actor, (struct hash128){0}, &out->erased);
+    const struct hash128 profile =
+        persona_profile_actor(command->actor, command->profile_id);
+    orders_detach(shard, profile, command->actor);
+    persona_erase(shard, profile, command->actor, (struct hash128){0}, &out->erased);
     persona_note_erased(shard, out);
     return STATUS_OK;
 }
@@ -268,6 +270,46 @@ void persona_apply(struct customer_shard *shard, const struct persona_command *c
     }
 }
 
+void persona_request(struct customer_shard *shard, const struct persona_command *command,
+                     struct customer_outcome *out)
+{
+    if ((command->op == PERSONA_PREFERENCE_SET ||
+         command->op == PERSONA_PREFERENCE_DELETE) &&
+        persona_is_linked(persona_find(shard, command->actor))) {
+        out->status = STATUS_ALREADY_EXISTS;
+    } else {
+        persona_apply(shard, command, out);
+    }
+}
+
+/* A preference without a name stands for its sub-profile alone. A row above a limit is INVALID, because
+ * QUANTITY_LIMIT would end the import. */
+void persona_import(struct customer_shard *shard, const struct persona_command *command,
+                    struct customer_outcome *out)
+{
+    if (command->op == PERSONA_PREFERENCE_SET && command->name.size == 0) {
+        out->status = persona_event_check(
+            shard,
+            &(const struct customer_event){
+                .customer = persona_profile_actor(command->actor, command->profile_id),
+                .profile_id = command->profile_id});
+        if (out->status == STATUS_OK) {
+            persona_profile_add(shard, command->actor, command->profile_id);
+            persona_keep_id(shard, command);
+        }
+    } else if (command->op == PERSONA_CONSENT) {
+        struct persona_command consent = *command;
+        struct persona persona;
+        persona_get(shard, command->actor, &persona);
+        consent.withdrawn |=
+            persona.refused | persona.kept; /* an old file lifts no refusal */
+        persona_apply(shard, &consent, out);
+    } else {
+        persona_apply(shard, command, out);
+    }
+    out->status = out->status == STATUS_QUANTITY_LIMIT ? STATUS_INVALID : out->status;
+}
+
 void persona_consent_pass(struct customer_shard *shard, struct hash128 customer)
 {
     const struct persona_node *node = persona_find(shard, customer);
@@ -300,6 +342,7 @@ static void erase_one(struct customer_shard *shard, struct hash128 actor,
     persona.owned = persona.leaving = persona.owned && !persona_same(persona.owner, by);
     persona.profile_count = persona.preference_count = persona.refusals = 0;
     persona.withdrawn = persona.refused = persona.granted = persona.kept = 0;
+    persona.withdrawing = 0;
     persona.variant_key = 0;
     persona.id = slice_of(NULL, 0);
     persona.copy = (struct persona_copy){0};
@@ -312,8 +355,10 @@ void persona_erase(struct customer_shard *shard, struct hash128 actor, struct ha
     struct persona persona;
     persona_get(shard, actor, &persona);
     for (uint32_t i = 0; i < persona.profile_count; i++) {
-        erase_one(shard, persona_profile_actor(actor, persona.profiles[i]), actor,
-                  request_id, out_erased);
+        const struct hash128 profile = persona_profile_actor(actor, persona.profiles[i]);
+        orders_detach(shard, profile,
+                      actor); /* so that the customer's marker has their holds */
+        erase_one(shard, profile, actor, request_id, out_erased);
     }
     erase_one(shard, actor, by, request_id, out_erased);
 }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "shard/base/encode.h"
+#include "shard/base/feature_level.h"
 #include "shard/customer/customer_private.h"
 
 static bool older_purchase(const struct customer_left_out *item)
@@ -45,15 +46,21 @@ enum status persona_context_attach(const struct customer_shard *shard,
     struct buffer bytes = {0};
     context->personalization_withdrawn =
         (persona_withdrawn(shard, query->customer) & PERSONA_NO_PERSONALIZATION) != 0;
-    if (node == NULL || context->personalization_withdrawn ||
-        !(merged || node->has_links || node->has_preferences || node->variant_key != 0)) {
+    bool names_owner =
+        !merged && shard->feature_level >= FEATURE_LEVEL_3 && persona_is_linked(node);
+    if (!names_owner && (node == NULL || context->personalization_withdrawn ||
+                         !(merged || node->has_links || node->has_preferences ||
+                           node->variant_key != 0))) {
         return STATUS_OK;
     }
     struct persona persona;
     struct buffer row = {0};
     persona_get_uncopied(shard, query->customer, &persona);
     persona.id = slice_of(NULL, 0);
-    if (!merged && persona.link_count + persona.preference_count == 0 &&
+    if (context->personalization_withdrawn) {
+        persona.link_count = persona.preference_count = 0;
+    }
+    if (!merged && !names_owner && persona.link_count + persona.preference_count == 0 &&
         persona.variant_key == 0) {
         return STATUS_OK;
     }

@@ -9,8 +9,8 @@
 
 #include "shard/customer/customer.h"
 
-/* Sets context->persona if the actor has preferences, inherited variants or such links, or if `merged`: its events are
- * to be merged with a customer's. TOO_LARGE. */
+/* Sets context->persona if the actor has preferences, inherited variants, such links or, from level 3 on,
+ * an owner, or if `merged`: its events are to be merged with a customer's. TOO_LARGE. */
 MUST_USE enum status persona_context_attach(const struct customer_shard *shard,
                                             const struct customer_context_query *query,
                                             bool merged, struct arena *arena,

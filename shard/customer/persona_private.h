@@ -32,6 +32,7 @@ struct persona_node {
     bool has_preferences;
     bool is_copy;
     bool copy_complete;
+    bool withdrawing;
     uint8_t withdrawn; /* whatever the reason, except the actor's own profile */
     uint8_t stated;    /* the purposes that the default does not decide */
     uint8_t passed;    /* persona.withdrawn */
@@ -135,6 +136,10 @@ void visitor_set_consent(struct customer_shard *shard,
 /* After an event or a change of its own consent. True if the actor has a copy to update. */
 bool visitor_changed(struct customer_shard *shard, struct hash128 actor, bool consent);
 
+/* After a profile write that withdraws these purposes. A merged account passes them to its owner. */
+void visitor_withdraw(struct customer_shard *shard, struct hash128 actor,
+                      uint8_t purposes);
+
 /* link_sender.c: when and what the leader sends to copies */
 void sender_schedule(struct customer_shard *shard, struct persona_node *node,
                      const struct persona *persona);
@@ -148,6 +153,12 @@ uint64_t sender_due_us(const struct customer_shard *shard);
 /* Decides a request or a message; `out->erased.log_index` is set if personal data left. */
 void persona_apply(struct customer_shard *shard, const struct persona_command *command,
                    struct customer_outcome *out);
+/* The same for a client's request. ALREADY_EXISTS for the preferences of a merged account. */
+void persona_request(struct customer_shard *shard, const struct persona_command *command,
+                     struct customer_outcome *out);
+/* The same for a row of an import. */
+void persona_import(struct customer_shard *shard, const struct persona_command *command,
+                    struct customer_outcome *out);
 /* After a command has succeeded: keeps its actor_id, if the actor has a persona and no profile. */
 void persona_keep_id(struct customer_shard *shard, const struct persona_command *command);
 /* OK, INVALID or QUANTITY_LIMIT for an event whose `customer` is a sub-profile's pseudonym. */

@@ -23,7 +23,8 @@ enum {
     PERSON_GRANTED_SHIFT = 7,
     PERSON_ID = 512,
     PERSON_VISITOR = 1024,
-    PERSON_ALL = 2047,
+    PERSON_WITHDRAWING_SHIFT = 11,
+    PERSON_ALL = 16383,
 };
 
 static void encode_actor(struct buffer *value, struct hash128 actor)
@@ -48,6 +49,7 @@ static uint32_t person_flags(const struct persona *persona)
 {
     return (uint32_t)(persona->refused | persona->kept << PERSON_KEPT_SHIFT |
                       persona->granted << PERSON_GRANTED_SHIFT |
+                      persona->withdrawing << PERSON_WITHDRAWING_SHIFT |
                       (persona->copy.complete ? PERSON_COMPLETE : 0) |
                       (persona->copy.current ? PERSON_CURRENT : 0) |
                       (persona->copy.is_copy ? PERSON_COPY : 0));
@@ -172,6 +174,7 @@ static void read_person(struct reader *reader, struct persona *persona)
     persona->refused = (uint8_t)(flags & PERSONA_NO_CONSENT);
     persona->kept = (uint8_t)(flags >> PERSON_KEPT_SHIFT & PERSONA_NO_CONSENT);
     persona->granted = (uint8_t)(flags >> PERSON_GRANTED_SHIFT & PERSONA_NO_CONSENT);
+    persona->withdrawing = (uint8_t)(flags >> PERSON_WITHDRAWING_SHIFT);
     persona->copy.complete = (flags & PERSON_COMPLETE) != 0;
     persona->copy.current = (flags & PERSON_CURRENT) != 0;
     persona->copy.is_copy = (flags & PERSON_COPY) != 0;

@@ -69,7 +69,7 @@ uint8_t persona_withdrawn(const struct customer_shard *shard, struct hash128 act
 /* NOLINTNEXTLINE(misc-no-recursion): a sub-profile has no sub-profiles */
 static bool node_unsettled(const struct persona_node *node)
 {
-    bool unsettled = !list_empty(&node->unsettled);
+    bool unsettled = !list_empty(&node->unsettled) || node->withdrawing;
     for (const struct list *link = node->members.next;
          link != &node->members && !unsettled; link = link->next) {
         unsettled = node_unsettled(persona_member(link));
@@ -81,6 +81,16 @@ bool persona_unsettled(const struct customer_shard *shard, struct hash128 actor)
 {
     const struct persona_node *node = persona_find(shard, actor);
     return node != NULL && node_unsettled(node);
+}
+
+struct hash128 persona_linked_owner(const struct customer_shard *shard,
+                                    struct hash128 actor)
+{
+    const struct persona_node *node = persona_find(shard, actor);
+    if (node != NULL && !list_empty(&node->member)) {
+        node = persona_find(shard, node->owner);
+    }
+    return persona_is_linked(node) ? node->owner : (struct hash128){0};
 }
 
 void persona_refresh_row(struct customer_shard *shard, struct customer_row *row)
@@ -158,6 +168,7 @@ static void node_describe(struct personas *personas, struct persona_node *node,
     node->has_preferences = persona->preference_count > 0;
     node->is_copy = persona->copy.is_copy;
     node->copy_complete = persona->copy.complete;
+    node->withdrawing = persona->withdrawing != 0;
     node->variant_key = persona->copy.is_copy
                             ? persona_variant_key(persona, persona->copy.of)
                             : persona->variant_key;

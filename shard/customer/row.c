@@ -434,7 +434,7 @@ void row_request_encode(struct buffer *value, const struct row_request *row)
         encode_varint(value, row->erased.log_index);
         encode_varint(value, row->erased.events);
         encode_varint(value, row->erased.sessions);
-        encode_u8(value, row->erased.profile);
+        encode_u8(value, customer_erasure_flags(&row->erased));
     }
 }
 
@@ -464,7 +464,7 @@ enum status row_request_decode(struct slice value, struct row_request *out_row)
         row.erased.log_ms = row.log_ms;
         row.erased.events = read_varint(&reader);
         row.erased.sessions = read_varint(&reader);
-        row.erased.profile = read_u8(&reader) != 0;
+        customer_erasure_set_flags(&row.erased, read_u8(&reader));
     }
     if (status.size == 0 || status.size > STATUS_NAME_BYTES_MAX) {
         return STATUS_CHECKSUM;

@@ -454,8 +454,8 @@ static uint64_t digest_request(const struct request_row *request)
     if (request->row.erased.log_index != 0) {
         digest = hash_mix(digest ^ request->row.erased.log_index);
         digest = hash_mix(digest ^ request->row.erased.events);
-        digest = hash_mix(
-            digest ^ (request->row.erased.sessions << 1 | request->row.erased.profile));
+        digest = hash_mix(digest ^ (request->row.erased.sessions << 1 ^
+                                    customer_erasure_flags(&request->row.erased)));
     }
     return hash_mix(digest ^ request->row.etag ^ (uint64_t)request->row.status << 1 ^
                     request->row.created);

@@ -73,7 +73,14 @@ enum customer_event_origin {
     CUSTOMER_ORIGIN_OWN,
     CUSTOMER_ORIGIN_COPY,    /* of a linked visitor or a merged account */
     CUSTOMER_ORIGIN_PROFILE, /* of a sub-profile; set by history walks only */
+    CUSTOMER_ORIGIN_ORDERS, /* likewise: an order of a copy that refuses personalization */
 };
+
+/* The others count only for the account's spend and cart. */
+static inline bool customer_origin_has_taste(enum customer_event_origin origin)
+{
+    return origin == CUSTOMER_ORIGIN_OWN || origin == CUSTOMER_ORIGIN_COPY;
+}
 
 struct customer_event {
     struct slice event_id; /* may be empty only with an import line */
@@ -104,6 +111,17 @@ static inline bool customer_event_has_hold(const struct customer_event *event)
 {
     return (event->hold_id.high | event->hold_id.low) != 0;
 }
+
+/* Who made an event that names a hold. Souk's own begin with these ids, which an export keeps. */
+enum customer_event_author {
+    CUSTOMER_AUTHOR_SHOP,
+    CUSTOMER_AUTHOR_ORDER,
+    CUSTOMER_AUTHOR_UNDO, /* cancels a shop's purchase that the order's own lines have replaced */
+};
+#define CUSTOMER_ORDER_ID_PREFIX "order:"
+#define CUSTOMER_UNDO_ID_PREFIX  "order-undo:"
+
+enum customer_event_author customer_event_author(const struct customer_event *event);
 
 /* A standing action: an event with an item of a kind that makes sessions, less what a
  * CART_REMOVE or RETURN took back. */
@@ -148,7 +166,23 @@ struct customer_erasure {
     uint64_t events;   /* of all kinds */
     uint64_t sessions; /* that stood as evidence */
     bool profile;
+    /* Level 3. */
+    bool persona; /* links, sub-profiles, preferences, a visitor's consent or orders */
+    bool linked;  /* it belonged to a customer, who remains */
 };
+
+static inline uint8_t customer_erasure_flags(const struct customer_erasure *erased)
+{
+    return (uint8_t)(erased->profile | erased->persona << 1 | erased->linked << 2);
+}
+
+static inline void customer_erasure_set_flags(struct customer_erasure *erased,
+                                              uint8_t flags)
+{
+    erased->profile = (flags & 1) != 0;
+    erased->persona = (flags & 2) != 0;
+    erased->linked = (flags & 4) != 0;
+}
 
 /* Hashes [first, last], both included. */
 struct customer_range {

@@ -52,11 +52,38 @@ struct activity_event activity_event_of(const struct customer_event *event,
         .order = order,
         .hold = event->hold_id.low,
         .origin = event->origin,
+        .author = (uint8_t)customer_event_author(event),
         .actor =
             event->origin != CUSTOMER_ORIGIN_OWN ? (uint32_t)event->customer.low | 1 : 0};
 }
 
-/* An order's own events and those that a shop sent for it may be under two ids of the person. Of each
+/* An order's own purchases replace those that a shop sent for it, under whichever id of the person. */
+static void activity_drop_replaced(struct activity_event *events, size_t count)
+{
+    struct sku_places places;
+    bool *reported = memory_zalloc(count * sizeof *reported); /* by order */
+    sku_places_init(&places, count);
+    for (size_t i = 0; i < count; i++) {
+        if (events[i].author == CUSTOMER_AUTHOR_ORDER &&
+            events[i].kind == CUSTOMER_EVENT_PURCHASE) {
+            reported[sku_places_add(&places, events[i].hold)] = true;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct activity_event *event = &events[i];
+        bool replaceable = event->author == CUSTOMER_AUTHOR_UNDO ||
+                           (event->author == CUSTOMER_AUTHOR_SHOP &&
+                            event->kind == CUSTOMER_EVENT_PURCHASE);
+        if (event->hold != 0 && replaceable &&
+            reported[sku_places_add(&places, event->hold)]) {
+            event->quantity = 0;
+        }
+    }
+    sku_places_close(&places);
+    free(reported);
+}
+
+/* Other events of one order may be under two ids of the person too. Of each
  * kind, those of the id that came first count. */
 static void activity_drop_repeats(struct activity_event *events, size_t count)
 {
@@ -65,7 +92,7 @@ static void activity_drop_repeats(struct activity_event *events, size_t count)
     sku_places_init(&places, count);
     for (size_t i = 0; i < count; i++) {
         struct activity_event *event = &events[i];
-        if (event->hold != 0) {
+        if (event->hold != 0 && event->quantity > 0) {
             uint32_t known = places.count,
                      place = sku_places_add(&places, hash_mix(event->hold + event->kind));
             actors[place] = place < known ? actors[place] : event->actor;
@@ -178,6 +205,7 @@ void activity_settle(struct activity_event *events, size_t count)
     activity_sort(events, count);
     for (size_t i = 0; i < count; i++) {
         if (events[i].hold != 0 && events[i].actor != 0) {
+            activity_drop_replaced(events, count);
             activity_drop_repeats(events, count);
             break;
         }

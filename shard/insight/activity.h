@@ -25,6 +25,7 @@ struct activity_event {
     uint64_t
         hold; /* identifies the order of a purchase, return or cancellation; 0: none */
     enum customer_event_origin origin;
+    uint8_t author; /* enum customer_event_author */
     uint32_t actor; /* tells the actors of one person apart; 0 for the customer */
 };
 

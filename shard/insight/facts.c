@@ -136,7 +136,7 @@ static void facts_summarize_skus(const struct activity_event *events, size_t cou
     sku_places_init(&places, count);
     for (size_t i = 0; i < count; i++) {
         if (activity_is_purchase(&events[i]) &&
-            events[i].origin != CUSTOMER_ORIGIN_PROFILE) {
+            customer_origin_has_taste(events[i].origin)) {
             uint32_t known = places.count,
                      place = sku_places_add(&places, events[i].sku_hash);
             uint32_t before = place < known ? skus[place].purchases : 0;

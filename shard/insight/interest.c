@@ -61,7 +61,7 @@ size_t interest_find(enum interest interest, const struct activity_event *events
     for (size_t i = count; i-- > oldest && found < limit;) {
         const struct activity_event *event = &events[i];
         uint32_t kind = 1U << event->kind, known = decided.count;
-        if (event->origin == CUSTOMER_ORIGIN_PROFILE) {
+        if (!customer_origin_has_taste(event->origin)) {
             kind &= KIND(PURCHASE) | KIND(CART_ADD);
         }
         if (((interests[interest].empties & kind) != 0 && !purchase_is_edit(events, i)) ||

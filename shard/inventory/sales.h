@@ -55,6 +55,9 @@ struct sales {
 
 /* Gives the hold this buyer, unless its purchase has been reported. Empty bytes change nothing. */
 void sale_name(struct inventory *inventory, struct hold_row *hold, struct slice buyer);
+/* Gives a new hold the buyer of its command, or else that of the first replaced hold that has one. */
+void sale_name_created(struct inventory *inventory, struct hold_row *hold,
+                       const struct inventory_hold_create *command);
 /* In a merge the donor's shard adds its buyer to the vote, and a hold without one takes that. */
 void sale_tell_buyer(const struct inventory *inventory, struct inventory_hold_id donor,
                      struct inventory_hold_message *message);

@@ -2,6 +2,7 @@
 #include "shard/price/buyer.h"
 
 #include "shard/base/encode.h"
+#include "shard/customer/person.h"
 #include "shard/customer/read_like.h"
 
 enum {
@@ -38,12 +39,18 @@ enum status buyer_keys_of(const struct customer_shard *shard, struct hash128 cus
 {
     struct customer_profile profile;
     struct persona persona;
+    customer = person_part_of(shard, customer).person;
     enum status status = customer_get(shard, customer, arena, &profile);
-    *out_keys = (struct buyer_keys){0};
+    *out_keys = (struct buyer_keys){.owner = persona_linked_owner(shard, customer)};
     if (status == STATUS_OK) {
         out_keys->own = buyer_key(customer, profile.create_ms);
+        out_keys->customer_id = profile.customer_id;
+    } else if (status == STATUS_NOT_FOUND) {
+        persona_get_uncopied(shard, customer, &persona);
+        out_keys->customer_id = arena_slice(arena, persona.id);
+    } else {
+        return status;
     }
-    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
     if (!persona_may_have_accounts(shard, customer)) {
         return STATUS_OK;
     }

@@ -19,8 +19,11 @@ struct buyer_keys {
     struct hash128 own; /* zero without a profile */
     uint32_t merged_count;
     struct hash128 merged[PERSONA_ACCOUNTS_MAX];
+    struct hash128
+        owner; /* the pseudonym of the account that this one was merged into; else zero */
+    struct slice customer_id; /* empty if the shard does not have it */
 };
-/* On the customer's shard. TOO_LARGE, CHECKSUM. */
+/* On the customer's shard. A sub-profile stands for its customer. TOO_LARGE, CHECKSUM. */
 MUST_USE enum status buyer_keys_of(const struct customer_shard *shard,
                                    struct hash128 customer, struct arena *arena,
                                    struct buyer_keys *out_keys);

@@ -82,7 +82,7 @@ CODEC(facts_event, FactsEvent, struct activity_event,
     (CHECK, in->kind < CUSTOMER_EVENT_KINDS && in->quantity >= 1, STATUS_CHECKSUM)
     (ENUM, kind) (NUMBER, at_ms) (NUMBER, sku_hash) (BYTES, sku_id) (NUMBER, quantity) (NUMBER, hold)
     (CHARS, currency, price.currency) (NUMBER, units, price.units) (NUMBER, nanos, price.nanos)
-    (ENUM, origin) (NUMBER, actor) (NUMBER, counted))
+    (ENUM, origin) (NUMBER, actor) (NUMBER, counted) (ENUM, author))
 
 CODEC(facts_digest, FactsDigest, struct facts_digest,
     (CHECK, in->n_links / 2 <= PERSONA_LINKS_MAX && in->n_events <= FACTS_EVENTS_MAX, STATUS_CHECKSUM)

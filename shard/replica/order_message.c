@@ -2,6 +2,7 @@
 #include "shard/replica/order_message.h"
 
 #include "proto/souk/internal/v1/buyer.pb-c.h"
+#include "shard/customer/persona.h"
 #include "shard/inventory/inventory.h"
 #include "shard/replica/codec.h"
 #include "shard/replica/replica.h"
@@ -57,6 +58,7 @@ struct order_buyer {
     struct hash128 actor;
     struct slice sealed_id;
     struct slice customer_id;
+    struct hash128 owner;
 };
 
 struct order_buyers {
@@ -72,7 +74,8 @@ CODEC_FRAMED(message, order_list_request, OrderListRequest, struct order_list_qu
 CODEC_FRAMED(message, order_places, OrderPlaces, struct order_places,
     (LIST, places, places, count, BUYERS_MAX, order_place))
 CODEC(order_buyer, OrderBuyer, struct order_buyer,
-    (NUMBER, index) (NUMBER, actor_high, actor.high) (BYTES, sealed_id) (BYTES, customer_id))
+    (NUMBER, index) (NUMBER, actor_high, actor.high) (BYTES, sealed_id) (BYTES, customer_id)
+    (HALVES, owner, owner))
 CODEC_FRAMED(message, order_buyers, OrderBuyers, struct order_buyers,
     (LIST, buyers, buyers, count, BUYERS_MAX, order_buyer))
 /* clang-format on */
@@ -107,6 +110,7 @@ enum status order_buyers_serve(const struct customer_shard *shard, struct slice 
             customer_get(shard, buyer->actor, arena, &profile) == STATUS_OK) {
             buyer->customer_id = profile.customer_id;
         }
+        buyer->owner = persona_linked_owner(shard, buyer->actor);
         buyer->index = i;
         found.count++;
     }

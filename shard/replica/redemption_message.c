@@ -240,6 +240,9 @@ static enum status keys_pack(const struct buyer_keys *keys, struct arena *arena,
 {
     PB(BuyerKeys) message = SOUK__INTERNAL__V1__BUYER_KEYS__INIT;
     uint64_t halves[2 * (1 + PERSONA_ACCOUNTS_MAX)];
+    message.owner_high = keys->owner.high;
+    message.owner_low = keys->owner.low;
+    message.customer_id = mapping_bytes(keys->customer_id);
     message.halves = halves;
     message.n_halves = halves_write(&keys->own, 1, halves) +
                        halves_write(keys->merged, keys->merged_count, halves + 2);
@@ -272,7 +275,9 @@ enum status buyer_keys_response_unpack(struct slice response, struct arena *aren
     if (in->n_halves < 2 || in->n_halves / 2 > 1 + PERSONA_ACCOUNTS_MAX) {
         return STATUS_CHECKSUM;
     }
-    *out_keys = (struct buyer_keys){.own = {in->halves[0], in->halves[1]}};
+    *out_keys = (struct buyer_keys){.own = {in->halves[0], in->halves[1]},
+                                    .owner = {in->owner_high, in->owner_low},
+                                    .customer_id = mapping_slice(in->customer_id)};
     for (size_t i = 2; i + 1 < in->n_halves; i += 2) {
         out_keys->merged[out_keys->merged_count++] =
             (struct hash128){in->halves[i], in->halves[i + 1]};

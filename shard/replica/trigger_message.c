@@ -189,7 +189,7 @@ static void scan_list_bought(struct scan *scan, const struct candidate_history *
          i-- > 0 && history->events[i].at_ms >= from_ms && count < TRIGGER_BOUGHT_MAX;) {
         const struct activity_event *event = &history->events[i];
         bool wanted =
-            activity_is_purchase(event) && event->origin != CUSTOMER_ORIGIN_PROFILE;
+            activity_is_purchase(event) && customer_origin_has_taste(event->origin);
         for (uint32_t n = 0; wanted && n < count; n++) {
             wanted = hashes[n] != event->sku_hash;
         }

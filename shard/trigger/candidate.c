@@ -114,7 +114,7 @@ static bool search_joined_late(const struct search *search, enum trigger_kind ki
     if (event->origin == CUSTOMER_ORIGIN_OWN) {
         return false;
     }
-    int64_t joined_ms = event->origin == CUSTOMER_ORIGIN_COPY
+    int64_t joined_ms = event->origin != CUSTOMER_ORIGIN_PROFILE
                             ? (int64_t)event->recorded_s * 1000
                         : search->rules->since_ms[kind] == 0 ? search->now_ms
                                                              : 0;

@@ -7,6 +7,7 @@ on another node and with no wait.
 """
 import dataclasses
 import os
+import time
 import uuid
 
 from nodes import given, refusal, run, until
@@ -56,7 +57,7 @@ STEPS = {
     "100 logins": lambda name, other: [link(name, f"{other}-{number}") for number in range(100)],
     "unlink": lambda name, other: WRITER.UnlinkIdentity(customer_id=name, visitor_id=other),
     "merge": lambda name, other: WRITER.MergeCustomers(customer_id=name, merged_customer_id=other),
-    "open other": lambda _, other: WRITER.UpsertCustomer(customer={"customer_id": other}),
+    "open other": lambda _, other: WRITER.UpsertCustomer(customer={"customer_id": other, "consent": {"marketing_granted": True}}),
     "refuse": lambda _, other: WRITER.SetVisitorConsent(visitor_id=other, personalization_withdrawn=True),
     "erase visitor": lambda _, other: WRITER.EraseCustomer(visitor_id=other),
     "erase": lambda name, _: WRITER.EraseCustomer(customer_id=name),
@@ -71,6 +72,7 @@ ACTORS = {
 }
 # The aspects in which the shopping counts for the customer.
 ALL, ACCOUNT, NONE = {"taste", "spend", "records"}, {"spend", "records"}, set()
+ORDERS = {"orders", "records"}  # the spend, but only of an order
 IDENTITIES = {
     "customer": ([], "customer", [], ALL),
     "linked before": (["link"], "visitor", [], ALL),
@@ -81,7 +83,8 @@ IDENTITIES = {
     "merged after": ([], "other", ["merge"], ALL),
     "visitor of merged": (["link to other"], "visitor", ["merge"], ALL),
     "sub-profile of merged": ([], "other's sub-profile", ["merge"], ACCOUNT),
-    "refusing visitor": (["link"], "visitor", ["refuse"], {"records"}),
+    "refusing visitor": (["link"], "visitor", ["refuse"], ORDERS),
+    "visitor that refused first": (["link", "refuse"], "visitor", [], ORDERS),
     "unlinked": (["link"], "visitor", ["unlink"], NONE),
     "erased visitor": (["link"], "visitor", ["erase visitor"], NONE),
     "erased": (["link"], "visitor", ["erase", "open"], NONE),
@@ -108,7 +111,12 @@ class Person:
             STEPS[step](*ids)
 
     def counts(self, aspect):
-        return aspect in IDENTITIES[self.identity][3]
+        aspects = IDENTITIES[self.identity][3]
+        return aspect in aspects or (aspect == "spend" and self.by == "order" and "orders" in aspects)
+
+    @property
+    def tracked(self):
+        return "spend" in IDENTITIES[self.identity][3]
 
 
 PEOPLE = [Person(identity, by) for identity in IDENTITIES for by in ("event", "order")]
@@ -184,7 +192,7 @@ def every_feature_still_sees_every_identity():
 
 
 def each_person_gets_one_cart_trigger():
-    wanted, got = {person.name for person in PEOPLE if person.counts("spend")}, []
+    wanted, got = {person.name for person in PEOPLE if person.tracked}, []
     for response in READER.WatchTriggers():
         got += [trigger.customer_id for trigger in response.triggers]
         if wanted <= set(got):
@@ -194,7 +202,7 @@ def each_person_gets_one_cart_trigger():
 
 def the_report_counts_each_purchase_once():
     row = READER.GetReport().rows[0]
-    buyers = sum(person.counts("spend") or person.identity == "unlinked" for person in PEOPLE)
+    buyers = sum(person.tracked or person.identity == "unlinked" for person in PEOPLE)
     assert (row.buyers, row.orders, row.revenue.units) == (buyers, buyers, 20 * buyers), (row, buyers)
 
 
@@ -206,9 +214,11 @@ def a_new_account_keeps_the_prices_and_variants_of_its_visitor():
     seen = set()
     for number in range(20):
         guest, old = experience(visitor_id=f"guest{number}"), f"old{number}"
+        if number % 2:
+            record({"customer_id": f"new{number}"}, "VIEW", "POT")
         link(f"new{number}", f"guest{number}")
         assert experience(customer_id=f"new{number}") == guest
-        record({"customer_id": old}, "VIEW", "POT")
+        record({"customer_id": old}, "VIEW", "POT", occurred_time={"seconds": int(time.time()) - 7200})
         before = experience(customer_id=old)
         link(old, f"device{number}")
         assert experience(customer_id=old) == before
@@ -249,6 +259,74 @@ def a_merge_brings_attributes_preferences_consent_and_redemptions():
     assert refusal(READER.GetCustomer, customer_id="benny") == "NOT_FOUND"
 
 
+def a_merged_id_is_no_way_around_the_persons_choices():
+    def consent(name):
+        return READER.GetCustomer(customer_id=name).customer.consent
+
+    def marketing(name, granted):
+        WRITER.UpsertCustomer(customer={"customer_id": name, "consent": {"marketing_granted": granted}})
+
+    never = {"name": "no-pan", "effect": "PREFERENCE_EFFECT_NEVER", "filter": "sku_id = PAN"}
+    dee, old = {"customer_id": "dee"}, {"customer_id": "dee-old"}
+    marketing("dee", True)
+    marketing("dee-old", False)
+    WRITER.SetPreference(preference=never, **dee)
+    order(dee, "JUG", 1, quote_token=WRITER.QuotePrices(lines=[{"sku_id": "JUG"}], for_hold=True, **dee).quote_token)
+    assert "PAN" in shown("dee-old", "trending") and offered("JUG", **old) == "once"
+    WRITER.MergeCustomers(merged_customer_id="dee-old", **dee)
+    assert not consent("dee").marketing_granted
+    assert offered("JUG", **old) == offered("MUG", **old) == ""
+    assert shown("dee-old", "trending") == shown("dee", "trending") and "PAN" not in shown("dee", "trending")
+    for personal in True, False:
+        items = READER.Recommend(placement="trending", count=10, budget={"soft": {"seconds": 5}},
+                                 no_personalization=not personal, **old).items
+        assert [item.offer.promotion for item in items if item.sku_id == "JUG"] == [""]
+    assert refusal(WRITER.SetPreference, preference=never, **old) == "ALREADY_EXISTS"
+    marketing("dee", True)
+    marketing("dee-old", False)
+    assert not consent("dee").marketing_granted and not consent("dee").personalization_withdrawn
+    WRITER.UpsertCustomer(customer={"consent": {"personalization_withdrawn": True}, **old})
+    assert consent("dee").personalization_withdrawn
+    assert WRITER.EraseCustomer(**old).proof.owner_remains
+
+    record({"customer_id": "eli-old"}, "VIEW", "POT")
+    WRITER.MergeCustomers(customer_id="eli", merged_customer_id="eli-old")
+    token = WRITER.QuotePrices(lines=[{"sku_id": "JUG"}], customer_id="eli-old", for_hold=True).quote_token
+    order({"customer_id": "eli-old"}, "JUG", 1, quote_token=token)
+    assert READER.GetCustomer(customer_id="eli").customer.customer_id == "eli" and offered("JUG", customer_id="eli") == ""
+
+
+def an_order_replaces_its_events_under_any_id_of_the_person():
+    for number, (sender, buyer) in enumerate([("customer", "customer"), ("customer", "visitor"), ("visitor", "customer")] * 3):
+        ids = f"fox{number}", f"fox{number}-phone"
+        link(*ids)
+        held = WRITER.CreateHold(lines=[{"sku_id": sku, "location_id": "a", "quantity": 2} for sku in ("TEA", "POT")],
+                                 buyer=ACTORS[buyer](*ids)).hold.hold_id
+        record(ACTORS[sender](*ids), "PURCHASE", "TEA", hold_id=held, price={"currency": "EUR", "units": 7})
+        WRITER.CommitHold(hold_id=held)
+        until(lambda ids=ids: spend(ids[0]) == [40])
+        record(ACTORS[sender](*ids), "RETURN", "POT", hold_id=held)
+        assert spend(ids[0]) == [30], (sender, buyer, spend(ids[0]))
+
+
+def a_recall_names_the_customer_of_today():
+    def held_by(**buyer):
+        line = [{"sku_id": "TEA", "location_id": "a", "quantity": 1}]
+        first = WRITER.CreateHold(lines=line, buyer=buyer).hold.hold_id
+        second = WRITER.CreateHold(lines=line, replaces=[first]).hold.hold_id
+        WRITER.CommitHold(hold_id=second)
+        return second
+
+    holds = [held_by(visitor_id="gus-phone"), held_by(customer_id="gus-old"), held_by(customer_id="gus-old", profile_id="kid"),
+             held_by(customer_id="gus", profile_id="baby"), held_by(visitor_id="passer-by")]
+    link("gus", "gus-phone")
+    WRITER.MergeCustomers(customer_id="gus", merged_customer_id="gus-old")
+    WRITER.DeleteSubProfile(customer_id="gus", profile_id="baby")
+    assert [(each.customer_id or each.visitor_id, each.current_customer_id) for each in READER.BatchGetBuyers(hold_ids=holds).buyers] == [
+        ("gus-phone", "gus"), ("gus-old", "gus"), ("gus-old", "gus"), ("gus", "gus"), ("passer-by", "")]
+    assert len(READER.ListOrders(customer_id="gus").orders) == 4
+
+
 def opt_in_applies_to_those_who_said_nothing():
     def withdrawn(**actor):
         return READER.GetAssignments(**actor).personalization_withdrawn
@@ -267,6 +345,9 @@ if os.environ["SOUK_STEP"] == "begin":
     run(a_new_account_keeps_the_prices_and_variants_of_its_visitor)
     run(impressions_displace_no_spend)
     run(a_merge_brings_attributes_preferences_consent_and_redemptions)
+    run(a_merged_id_is_no_way_around_the_persons_choices)
+    run(an_order_replaces_its_events_under_any_id_of_the_person)
+    run(a_recall_names_the_customer_of_today)
 else:
     run(every_feature_still_sees_every_identity)
     run(opt_in_applies_to_those_who_said_nothing)

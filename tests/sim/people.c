@@ -126,11 +126,16 @@ void people_observe(struct sim_world *world, const struct sim_operation *operati
     struct sim_people *people = &world->people;
     bool done = result != NULL && result->status == STATUS_OK && result->has_hold;
     if (done && creates(operation) && !operation->repeated) {
+        const struct people_order *replaced = order_find(people, operation->hold);
+        bool inherits = replaced != NULL && buyer_of(operation->request) == PEOPLE_NOBODY;
+        unsigned buyer = inherits ? replaced->buyer : buyer_of(operation->request);
+        bool may_have_merged = inherits && replaced->may_have_merged;
         memory_reserve((void **)&people->orders, &people->capacity, people->count + 1,
                        sizeof *people->orders);
         people->orders[people->count++] =
             (struct people_order){.id = result->hold,
-                                  .buyer = buyer_of(operation->request),
+                                  .buyer = buyer,
+                                  .may_have_merged = may_have_merged,
                                   .priced = is_priced(world, operation),
                                   .sku = operation->lines[0].sku};
     } else if (operation->kind == SIM_MULTI_MERGE || (done && commits(operation))) {

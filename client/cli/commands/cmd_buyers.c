@@ -51,6 +51,7 @@ static enum command_exit buyers_add(struct cli *cli, json_t *rows, size_t first)
         json_t *row = json_array_get(rows, first + i);
         field_copy(row, json_array_get(buyers, i), "customer_id");
         field_copy(row, json_array_get(buyers, i), "visitor_id");
+        field_copy(row, json_array_get(buyers, i), "current_customer_id");
     }
     json_decref(response);
     return result;
@@ -83,9 +84,13 @@ static enum command_exit orders_find(struct cli *cli, json_t *rows)
 enum command_exit cli_hold_buyers(struct cli *cli)
 {
     static const struct output_column columns[] = {
-        {"HOLD", "hold_id", false},       {"REFERENCE", "reference", false},
-        {"SKU", "sku_id", false},         {"CUSTOMER", "customer_id", false},
-        {"VISITOR", "visitor_id", false}, {0}};
+        {"HOLD", "hold_id", false},
+        {"REFERENCE", "reference", false},
+        {"SKU", "sku_id", false},
+        {"CUSTOMER", "customer_id", false},
+        {"VISITOR", "visitor_id", false},
+        {"CONTACT", "current_customer_id", false},
+        {0}};
     json_t *rows = json_array();
     enum command_exit result = orders_find(cli, rows);
     for (size_t i = 0; result == COMMAND_OK && i < json_array_size(rows);

@@ -189,10 +189,16 @@ enum command_exit customer_show_erased(struct cli *cli, json_t *shown,
     bool visitor = cli_switch(cli, "visitor");
     (void)response;
     if (field_number(shown, "events_removed") == 0 &&
-        !field_flag(shown, "profile_removed")) {
+        !field_flag(shown, "profile_removed") && !field_flag(shown, "persona_removed")) {
         fprintf(stderr, "nothing was stored under this %s id%s\n",
                 visitor ? "visitor" : "customer",
                 visitor ? "" : "; a visitor's goes with --visitor");
+    }
+    if (!visitor && field_flag(shown, "owner_remains")) {
+        fprintf(stderr, "this account was merged into another, which remains with the "
+                        "former's devices, "
+                        "attributes and preferences; to erase the whole person, erase "
+                        "that account too\n");
     }
     output_object(&cli->output, json_incref(shown));
     return COMMAND_OK;

@@ -185,6 +185,8 @@ static void import_job_acked(void *context, const struct souk_import_ack *ack)
     (void)import_job_text_of(job, ack->through_line + 1);
     import_job_pass(job)->applied += ack->applied;
     import_job_pass(job)->duplicates += ack->duplicates;
+    import_job_pass(job)->erased += souk_import_ack_people(ack)->erased;
+    import_job_pass(job)->consent_granted += souk_import_ack_people(ack)->consent_granted;
     import_job_pass(job)->refused += ack->failure_count;
     pthread_mutex_unlock(&job->mutex);
 }
@@ -401,7 +403,9 @@ static json_t *import_job_passes(const struct import_job *job)
         output_text(pass, "pass", job->passes[i].name);
         output_number(pass, "rows", (int64_t)job->passes[i].rows);
         output_number(pass, "applied", (int64_t)job->passes[i].applied);
-        output_number(pass, "duplicates", (int64_t)job->passes[i].duplicates);
+        output_number(pass, "duplicates",
+                      (int64_t)(job->passes[i].duplicates - job->passes[i].erased));
+        output_number(pass, "erased", (int64_t)job->passes[i].erased);
         output_number(pass, "refused", (int64_t)job->passes[i].refused);
         json_object_set_new(pass, "derived", json_boolean(job->passes[i].derived));
         json_array_append_new(passes, pass);
@@ -429,7 +433,9 @@ static struct import_pass import_job_all(const struct import_job *job,
         if (!pass->derived) {
             all.rows += pass->rows;
             all.applied += pass->applied;
-            all.duplicates += pass->duplicates;
+            all.duplicates += pass->duplicates - pass->erased;
+            all.erased += pass->erased;
+            all.consent_granted += pass->consent_granted;
             all.refused += pass->refused;
         }
     }
@@ -437,6 +443,7 @@ static struct import_pass import_job_all(const struct import_job *job,
         *out_skipped += job->skips[i].count;
     }
     all.rows += *out_skipped;
+    *out_skipped += all.erased;
     return all;
 }
 
@@ -456,6 +463,19 @@ static void import_job_say(const struct import_job *job, const struct import_pas
             (unsigned long long)all->rows, all->rows == 1 ? "row" : "rows",
             (unsigned long long)all->applied, (unsigned long long)all->duplicates,
             (unsigned long long)all->refused, (unsigned long long)skipped);
+    if (all->erased > 0) {
+        fprintf(stderr,
+                "souk: warning: rows skipped because their customer was erased in the "
+                "last 7 days: %llu\n",
+                (unsigned long long)all->erased);
+    }
+    if (all->consent_granted > 0) {
+        fprintf(stderr,
+                "souk: warning: existing customers who got a consent that was withdrawn "
+                "or missing: %llu. "
+                "If the file is older than their choice, withdraw it again\n",
+                (unsigned long long)all->consent_granted);
+    }
     if (changed == 0 && all->duplicates > 0) {
         fprintf(stderr,
                 all->refused == 0
@@ -483,6 +503,8 @@ static json_t *import_job_summary(struct import_job *job)
     output_number(summary, "rejected", (int64_t)all.refused);
     output_number(summary, "skipped_rows", (int64_t)skipped);
     json_object_set_new(summary, "skipped", import_job_skips(job));
+    output_number(summary, "erased", (int64_t)all.erased);
+    output_number(summary, "consent_granted", (int64_t)all.consent_granted);
     json_object_set_new(summary, "seconds", json_real(seconds));
     output_number(summary, "rows_per_s",
                   seconds > 0 ? (int64_t)((double)all.rows / seconds) : 0);

@@ -36,6 +36,8 @@ struct import_pass {
     uint64_t rows;
     uint64_t applied;
     uint64_t duplicates;
+    uint64_t erased; /* these two as in ImportAck */
+    uint64_t consent_granted;
     uint64_t refused;
     bool derived; /* rows that the file implies, not its own */
 };

@@ -66,6 +66,8 @@ const struct view erasure_view = {
         {"events_removed", view_always},
         {"sessions_removed", view_always},
         {"profile_removed", view_always},
+        {"persona_removed", view_value},
+        {"owner_remains", view_value},
         {"stamp", view_inline, .view = &erasure_stamp_view},
         {"confirmations", view_list_always, .view = &confirmation_view}),
 };

@@ -183,6 +183,7 @@ struct souk_order_buyer {
     const char *hold_id;
     const char *customer_id;
     const char *visitor_id;
+    const char *current_customer_id; /* after links and merges; empty for a guest */
 };
 
 struct souk_hold_get_buyers_reply {

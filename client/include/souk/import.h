@@ -115,6 +115,17 @@ struct souk_import_ack {
     size_t failure_count;
 };
 
+/* As in souk.v1.ImportAck. */
+struct souk_import_people {
+    uint32_t
+        erased; /* of the duplicates: rows of people who were erased in the last seven days */
+    uint32_t consent_granted; /* of the applied rows: those that gave back a consent */
+};
+
+/* Only for the ack that on_ack was given, and during that call. */
+SOUK_API const struct souk_import_people *
+souk_import_ack_people(const struct souk_import_ack *ack);
+
 struct souk_import_options {
     const char *import_id; /* 1-128 characters */
     void (*on_ack)(void *context, const struct souk_import_ack *ack); /* may be NULL */

@@ -179,6 +179,8 @@ static Souk__V1__ErasureProof *customer_proof(struct reply *reply,
     proof->events_removed = erased->events;
     proof->sessions_removed = erased->sessions;
     proof->profile_removed = erased->profile;
+    proof->persona_removed = erased->persona;
+    proof->owner_remains = erased->linked;
     for (uint32_t i = 0; i < confirm->node_count; i++) {
         souk__v1__erasure_confirmation__init(&each[i]);
         each[i].node_id = confirm->node_ids[i];

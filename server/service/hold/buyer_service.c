@@ -8,6 +8,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/persona/persona_read.h"
+#include "server/service/price/price_run.h"
 #include "server/service/token.h"
 #include "shard/customer/orders.h"
 
@@ -196,7 +197,8 @@ void buyer_list_orders(struct rpc_call *rpc, const Souk__V1__ListOrdersRequest *
 
 /* --- BatchGetBuyers: a hold does not say whose it is, so every customer shard is asked ------- */
 
-static void buyers_name(const struct service *service,
+/* False if another shard has named the buyer better. */
+static bool buyers_name(const struct service *service,
                         const Souk__Internal__V1__OrderBuyer *found, struct reply *reply,
                         Souk__V1__OrderBuyer *out)
 {
@@ -209,40 +211,86 @@ static void buyers_name(const struct service *service,
         id.len--;
     }
     /* A shard that has only events of the order may not know the id, while another does. */
-    if (id.len > 0 && (found->sealed_id.len > 0 || out->actor_case == 0)) {
+    if (found->sealed_id.len == 0 && out->actor_case != 0) {
+        return false;
+    }
+    if (id.len > 0) {
         out->actor_case = visitor ? SOUK__V1__ORDER_BUYER__ACTOR_VISITOR_ID
                                   : SOUK__V1__ORDER_BUYER__ACTOR_CUSTOMER_ID;
         *(visitor ? &out->visitor_id : &out->customer_id) =
             reply_text(reply, slice_of(id.data, id.len));
     }
+    return true;
 }
 
 static void buyers_reply(struct edge_many *many)
 {
+    edge_many_trailers(many);
+    souk__v1__hold_service__batch_get_buyers__reply(many->edge.rpc, many->user);
+}
+
+static void buyers_owners_read(struct edge_many *many)
+{
+    struct reply reply = {.arena = many->scatter.arena};
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        const struct shard_request *part = many->scatter.parts[p];
+        Souk__V1__OrderBuyer *buyer = part->user;
+        struct buyer_keys owner;
+        if (edge_failed(&many->edge, price_buyer_take(part, &owner))) {
+            return;
+        }
+        buyer->current_customer_id = reply_text(&reply, owner.customer_id);
+    }
+    buyers_reply(many);
+}
+
+/* Only the shard of a linked or merged buyer's owner has that customer's id. */
+static void buyers_found(struct edge_many *many)
+{
     const Souk__V1__BatchGetBuyersRequest *request = many->request;
-    Souk__V1__BatchGetBuyersResponse response = SOUK__V1__BATCH_GET_BUYERS_RESPONSE__INIT;
     struct reply reply = {.arena = many->scatter.arena};
     if (!edge_many_read_ok(many)) {
         return;
     }
-    response.n_buyers = request->n_hold_ids;
-    response.buyers = (Souk__V1__OrderBuyer **)reply_array(&reply, response.n_buyers,
-                                                           sizeof **response.buyers);
-    for (size_t i = 0; i < response.n_buyers; i++) {
-        souk__v1__order_buyer__init(response.buyers[i]);
-        response.buyers[i]->hold_id = request->hold_ids[i];
+    Souk__V1__BatchGetBuyersResponse *response = many->user =
+        reply_alloc(&reply, sizeof *response);
+    struct hash128 *owners =
+        arena_zalloc(reply.arena, request->n_hold_ids * sizeof *owners);
+    souk__v1__batch_get_buyers_response__init(response);
+    response->n_buyers = request->n_hold_ids;
+    response->buyers = (Souk__V1__OrderBuyer **)reply_array(&reply, response->n_buyers,
+                                                            sizeof **response->buyers);
+    for (size_t i = 0; i < response->n_buyers; i++) {
+        souk__v1__order_buyer__init(response->buyers[i]);
+        response->buyers[i]->hold_id = request->hold_ids[i];
     }
     for (unsigned p = 0; p < many->scatter.part_count; p++) {
-        const Souk__Internal__V1__OrderBuyers *found = many->scatter.parts[p]->response;
-        for (size_t i = 0; i < found->n_buyers; i++) {
-            if (found->buyers[i]->index < response.n_buyers) {
-                buyers_name(many->edge.service, found->buyers[i], &reply,
-                            response.buyers[found->buyers[i]->index]);
+        const Souk__Internal__V1__OrderBuyers *all = many->scatter.parts[p]->response;
+        for (size_t i = 0; i < all->n_buyers; i++) {
+            const Souk__Internal__V1__OrderBuyer *found = all->buyers[i];
+            if (found->index < response->n_buyers &&
+                buyers_name(many->edge.service, found, &reply,
+                            response->buyers[found->index])) {
+                owners[found->index] =
+                    (struct hash128){found->owner_high, found->owner_low};
             }
         }
     }
-    edge_many_trailers(many);
-    souk__v1__hold_service__batch_get_buyers__reply(many->edge.rpc, &response);
+    bool asked = false;
+    for (size_t i = 0; i < response->n_buyers; i++) {
+        Souk__V1__OrderBuyer *buyer = response->buyers[i];
+        if (buyer_known(owners[i])) {
+            price_buyer_ask(&many->scatter, owners[i])->user = buyer;
+            asked = true;
+        } else if (buyer->actor_case == SOUK__V1__ORDER_BUYER__ACTOR_CUSTOMER_ID) {
+            buyer->current_customer_id = buyer->customer_id;
+        }
+    }
+    if (asked) {
+        edge_many_submit(many, buyers_owners_read);
+    } else {
+        buyers_reply(many);
+    }
 }
 
 static enum status buyers_fill(struct shard_request *part, void *asked)
@@ -292,6 +340,6 @@ void buyer_get_buyers(struct rpc_call *rpc,
     if (buyers_ask(many, &problem) != STATUS_OK) {
         edge_fail(&many->edge, &problem);
     } else {
-        edge_many_submit(many, buyers_reply);
+        edge_many_submit(many, buyers_found);
     }
 }

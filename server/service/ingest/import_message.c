@@ -285,6 +285,10 @@ static void import_count_command(struct import_message *message,
         import_refuse(message, command->rows[0], &problem);
         return;
     }
+    if (outcome->status == STATUS_OK) {
+        message->erased += outcome->customer.of_erased;
+        message->consent_granted += outcome->customer.granted;
+    }
     if (outcome->status != STATUS_OK || outcome->customer.events == NULL) {
         for (uint32_t i = 0; i < command->row_count; i++) {
             import_count_row(message, command->rows[i], outcome->status,
@@ -414,6 +418,8 @@ void import_message_ack(const struct import_message *message, struct reply *repl
     ack->through_line = message->through_line;
     ack->applied = message->applied;
     ack->duplicates = message->duplicates;
+    ack->erased = message->erased;
+    ack->consent_granted = message->consent_granted;
     ack->failures = reply_alloc(reply, (rows + 1) * sizeof *ack->failures);
     for (size_t i = 0; i < rows && !reply->failed; i++) {
         Souk__V1__ImportFailure *failure;

@@ -54,6 +54,8 @@ struct import_message {
     uint64_t through_line;
     uint32_t applied;
     uint32_t duplicates;
+    uint32_t erased; /* these two as in ImportAck */
+    uint32_t consent_granted;
     struct problem **refused; /* per row, or NULL */
     enum status failed;       /* the stream has to end */
 

@@ -213,7 +213,7 @@ static void insight_read_skus(struct insight_call *run)
     }
     for (size_t i = 0; i < run->event_count; i++) {
         if (activity_is_purchase(&run->events[i]) &&
-            run->events[i].origin != CUSTOMER_ORIGIN_PROFILE) {
+            customer_origin_has_taste(run->events[i].origin)) {
             run->skus[run->sku_count++] = (struct favourite){run->events[i].sku_id, 1};
         }
     }

@@ -305,7 +305,8 @@ static void add_profile(struct merge *merge)
         .attributes_max = (uint32_t)merge->many->edge.service->settings->attributes_max,
         .personalization_kept = !is_new && !theirs->personalization_withdrawn,
         .evidence_kept = !is_new && !theirs->evidence_withdrawn,
-        .marketing_written = is_new};
+        /* A profile cannot tell withdrawn marketing consent from one that was never granted. */
+        .marketing_written = is_new || !theirs->marketing_granted};
     upsert.profile.customer_id = merge->kept.id;
     for (uint32_t i = 0; i < theirs->attribute_count; i++) {
         bool has = false;

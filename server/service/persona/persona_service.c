@@ -11,6 +11,8 @@
 #include "shard/inventory/query/filter.h"
 #include "shard/replica/command.h"
 
+#define MERGED_MESSAGE "this account was merged into another; use that one's id"
+
 typedef void persona_send(struct rpc_call *rpc, Souk__V1__Persona *persona,
                           Souk__V1__ReadStamp *stamp);
 
@@ -132,8 +134,7 @@ static void persona_refused(struct edge_one *one)
          "a customer can have 10,000 links, and 100 before feature level 3; erase or "
          "unlink "
          "an old visitor first"},
-        {PERSONA_LINK, STATUS_ALREADY_EXISTS, "customer_id",
-         "this account was merged into another; use that one's id"},
+        {PERSONA_LINK, STATUS_ALREADY_EXISTS, "customer_id", MERGED_MESSAGE},
         {PERSONA_LINK, STATUS_ETAG_MISMATCH, "visitor_id",
          "the visitor is being erased; link it in a new request after that"},
         {PERSONA_UNLINK, STATUS_NOT_FOUND, "visitor_id",
@@ -141,6 +142,8 @@ static void persona_refused(struct edge_one *one)
         {PERSONA_PREFERENCE_SET, STATUS_QUANTITY_LIMIT, "preference",
          "a customer can have 16 sub-profiles, and each 32 preferences; delete one "
          "first"},
+        {PERSONA_PREFERENCE_SET, STATUS_ALREADY_EXISTS, "customer_id", MERGED_MESSAGE},
+        {PERSONA_PREFERENCE_DELETE, STATUS_ALREADY_EXISTS, "customer_id", MERGED_MESSAGE},
         {PERSONA_PREFERENCE_DELETE, STATUS_NOT_FOUND, "name",
          "no such preference; GetPersona lists them"},
         {PERSONA_PROFILE_DELETE, STATUS_NOT_FOUND, "profile_id",

@@ -129,6 +129,16 @@ enum status price_buyer_take(const struct shard_request *call,
     return STATUS_OK;
 }
 
+bool price_run_take_owner(struct price_run *run)
+{
+    if (run->owner_taken || !buyer_known(run->buyer.owner)) {
+        return false;
+    }
+    run->actor = run->buyer.owner;
+    run->owner_taken = true;
+    return true;
+}
+
 /* --- Limits -------------------------------------------------------------------------------- */
 
 static void run_fail(struct price_run *run, enum status status)
@@ -216,6 +226,11 @@ static void run_got_buyer(struct scatter *scatter)
 {
     struct price_run *run = CONTAINER_OF(scatter, struct price_run, scatter);
     enum status status = price_buyer_take(scatter->parts[0], &run->buyer);
+    if (status == STATUS_OK && price_run_take_owner(run)) {
+        (void)price_buyer_ask(scatter, run->actor);
+        scatter_run(scatter, run_got_buyer);
+        return;
+    }
     run->buyer_read = status == STATUS_OK;
     if (!run->buyer_read) {
         run_fail(run, status);

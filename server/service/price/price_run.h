@@ -30,7 +30,7 @@ struct price_run {
     uint64_t allowed;      /* the promotions that this actor may get */
     uint64_t shopper_work; /* segments_work of the visit's shopper */
     bool is_customer;
-    struct hash128 actor;
+    struct hash128 actor; /* that of a merged account gives way to its owner */
     const struct inventory_hold_id *replaced;
     uint32_t replaced_count;
     struct price_line *lines;
@@ -42,6 +42,7 @@ struct price_run {
     /* Out: of the first read that failed. */
     enum status status;
 
+    bool owner_taken;
     uint64_t open;
     uint64_t unchecked;    /* limited promotions that would lower a price */
     uint64_t *keys;        /* of those, in order */
@@ -69,6 +70,9 @@ void price_run_check(struct price_run *run);
 struct shard_request *price_buyer_ask(struct scatter *scatter, struct hash128 customer);
 MUST_USE enum status price_buyer_take(const struct shard_request *call,
                                       struct buyer_keys *out_buyer);
+
+/* Once, if `buyer` says that the account was merged: makes its owner the actor, whose keys are yet to be read. */
+bool price_run_take_owner(struct price_run *run);
 
 /* The line as a hold stores it. It borrows from the SKU and the document. */
 struct price_item price_line_item(const struct price_line *line, int64_t quantity);

@@ -40,6 +40,7 @@ struct quote {
     struct shard_request *buyer;
     struct facts_query query;
     struct facts shopper;
+    uint64_t variant_key; /* of the id in the request, also if its account was merged */
 };
 
 static struct quote *quote_of(struct scatter *scatter)
@@ -139,7 +140,10 @@ static void quote_make_profile(struct quote *quote)
                      .request_id = {service_nonce(), service_nonce()},
                      .request_ms = service_now().wall_ms},
         .upsert = {.customer = quote->run.actor,
-                   .profile.customer_id = slice_from_string(quote->request->customer_id),
+                   .profile.customer_id =
+                       quote->run.owner_taken
+                           ? quote->run.buyer.customer_id
+                           : slice_from_string(quote->request->customer_id),
                    .consent_kept = true,
                    .merges = true,
                    .attributes_max = CUSTOMER_ATTRIBUTES_MAX}};
@@ -237,11 +241,8 @@ static void quote_visit(void *user)
         quote_fail_status(quote, status);
         return;
     }
-    quote->run.allowed = experiments_promotions(quote->document,
-                                                quote->shopper.variant_key != 0
-                                                    ? quote->shopper.variant_key
-                                                    : customer_hash(quote->run.actor),
-                                                quote->visit.now_ms);
+    quote->run.allowed =
+        experiments_promotions(quote->document, quote->variant_key, quote->visit.now_ms);
     quote->run.shopper_work = segments_work(quote->document, &quote->shopper);
     if (price_run_is_costly(&quote->run, quote->document)) {
         price_run_offload(&quote->run, quote->document, quote->edge.rpc, quote_chosen);
@@ -300,6 +301,30 @@ static bool quote_ask_skus(struct quote *quote)
     return count > 0;
 }
 
+static enum status quote_ask_shopper(struct quote *quote)
+{
+    struct price_run *run = &quote->run;
+    if (run->promotions == NULL || !quote->has_actor) {
+        return STATUS_OK;
+    }
+    uint32_t wants = segments_wants(quote->document);
+    bool may_be_merged =
+        wants != 0 && service_cluster_level(quote->edge.service) >= FEATURE_LEVEL_3;
+    if (run->is_customer && (quote->request->for_hold ||
+                             run->promotions->per_customer != 0 || may_be_merged)) {
+        quote->buyer = price_buyer_ask(&run->scatter, run->actor);
+    }
+    if (wants == 0) {
+        return STATUS_OK;
+    }
+    quote->query = (struct facts_query){.customer = run->actor,
+                                        .now_ms = quote->visit.now_ms,
+                                        .wants = wants | FACTS_LINKED,
+                                        .calendar = quote->document->calendar};
+    quote->facts = scatter_add(&run->scatter, to_customer(run->actor));
+    return facts_request_pack(&quote->query, run->scatter.arena, &quote->facts->query);
+}
+
 static void quote_got_inputs(struct scatter *scatter)
 {
     struct quote *quote = quote_of(scatter);
@@ -311,7 +336,18 @@ static void quote_got_inputs(struct scatter *scatter)
             return;
         }
     }
-    if (quote_ask_skus(quote)) {
+    if (!quote->run.owner_taken) {
+        quote->variant_key = quote->shopper.variant_key != 0
+                                 ? quote->shopper.variant_key
+                                 : customer_hash(quote->run.actor);
+    }
+    bool merged = price_run_take_owner(&quote->run);
+    enum status status = merged ? quote_ask_shopper(quote) : STATUS_OK;
+    if (status != STATUS_OK) {
+        quote_fail_status(quote, status);
+        return;
+    }
+    if (quote_ask_skus(quote) || merged) {
         scatter_run(scatter, quote_got_inputs);
         return;
     }
@@ -319,34 +355,12 @@ static void quote_got_inputs(struct scatter *scatter)
         quote_choose(scatter);
         return;
     }
-    enum status status = linked_facts_ask(scatter, &quote->shopper);
+    status = linked_facts_ask(scatter, &quote->shopper);
     if (status != STATUS_OK) {
         quote_fail_status(quote, status);
         return;
     }
     scatter_run(scatter, quote_choose);
-}
-
-static enum status quote_ask_shopper(struct quote *quote)
-{
-    struct price_run *run = &quote->run;
-    if (run->promotions == NULL || !quote->has_actor) {
-        return STATUS_OK;
-    }
-    if (run->is_customer &&
-        (quote->request->for_hold || run->promotions->per_customer != 0)) {
-        quote->buyer = price_buyer_ask(&run->scatter, run->actor);
-    }
-    uint32_t wants = segments_wants(quote->document);
-    if (wants == 0) {
-        return STATUS_OK;
-    }
-    quote->query = (struct facts_query){.customer = run->actor,
-                                        .now_ms = quote->visit.now_ms,
-                                        .wants = wants | FACTS_LINKED,
-                                        .calendar = quote->document->calendar};
-    quote->facts = scatter_add(&run->scatter, to_customer(run->actor));
-    return facts_request_pack(&quote->query, run->scatter.arena, &quote->facts->query);
 }
 
 static void quote_ask(struct quote *quote)

@@ -68,7 +68,7 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
         experiments_promotions(document, flow->context.variant_key, flow->env.wall_ms);
     state->prices.shopper_work = segments_work(document, flow->history.facts);
     state->prices.is_customer = run->plan.is_customer;
-    state->prices.actor = run->plan.actor;
+    state->prices.actor = flow->plan.actor;
     state->prices.lines = state->lines;
     state->prices.line_count = flow->answer.count;
     state->prices.finish = prices_checked;

@@ -271,7 +271,7 @@ static char *recommend_remember(struct recommend_run *run,
                           assignment_tag(run->plan.placement_name));
     answer_id_format(&id, text);
     bool erasable = !run->plan.has_actor ||
-                    erasures_heard(run->edge.service->erasures, run->plan.actor);
+                    erasures_heard(run->edge.service->erasures, run->flow.plan.actor);
     if (erasable && answer_ring_keeps(ring) && !reply->failed) {
         head = run->record != NULL ? run->record
                                    : answer_record_new(&run->flow, items, count, effects,

@@ -281,7 +281,7 @@ static struct recommend_question *recommend_question_new(struct recommend_run *r
     *question = (struct recommend_question){.run = run, .ask = ask};
     arena_init(&question->arena, NULL, 0, RECOMMEND_ANSWER_BYTES_MAX);
     arena_charge(&question->arena, run->edge.arena->request);
-    if (recommend_call_query(&run->plan, ask, &question->arena, &question->query) !=
+    if (recommend_call_query(&run->flow.plan, ask, &question->arena, &question->query) !=
         STATUS_OK) {
         arena_close(&question->arena);
         return NULL;

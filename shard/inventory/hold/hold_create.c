@@ -559,7 +559,7 @@ void hold_create(struct inventory *inventory, const struct inventory_hold_create
         return;
     }
     hold = hold_build(inventory, command, placed, (int64_t)expire_ms);
-    sale_name(inventory, hold, command->buyer);
+    sale_name_created(inventory, hold, command);
     if (hold->state == HOLD_STATE_HELD) { /* else once it is decided */
         hold_tell(inventory, hold, HOLD_EVENT_CREATED);
     }

@@ -58,6 +58,17 @@ void sale_inherit(struct inventory *inventory, struct hold_row *hold,
     }
 }
 
+void sale_name_created(struct inventory *inventory, struct hold_row *hold,
+                       const struct inventory_hold_create *command)
+{
+    sale_name(inventory, hold, command->buyer);
+    for (uint32_t i = 0; i < command->replace_count; i++) {
+        struct inventory_hold_message replaced = {0};
+        sale_tell_buyer(inventory, command->replaces[i], &replaced);
+        sale_inherit(inventory, hold, &replaced);
+    }
+}
+
 /* --- Prices -------------------------------------------------------------------------------- */
 
 static struct sale_price sale_price_of(const struct inventory_money *money)

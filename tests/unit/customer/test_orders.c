@@ -168,22 +168,108 @@ TEST(orders, a_report_is_stored_once_however_late_it_is_repeated)
     world_close(&world);
 }
 
-TEST(orders, events_that_name_an_order_count_once_whichever_comes_first)
+TEST(orders, an_order_replaces_the_purchases_that_name_it_whichever_comes_first)
 {
     struct world world;
     shop_open(&world);
     (void)deliver(&world, report_of(&world, 1, "", "3b2"));
     send_event(&world, CUSTOMER_EVENT_PURCHASE, 1);
-    send_event(&world, CUSTOMER_EVENT_RETURN, 1);
     EXPECT_STRING(events_of(&world, anna()), "b2");
     send_event(&world, CUSTOMER_EVENT_PURCHASE, 2);
     send_event(&world, CUSTOMER_EVENT_PURCHASE, 2); /* its second line */
     reload(&world);
-    (void)deliver(&world, report_of(&world, 2, "", "3b8 4c1"));
-    send_event(&world, CUSTOMER_EVENT_CANCEL, 2);
-    EXPECT_STRING(events_of(&world, anna()), "b2 b4 b4 c1");
+    for (unsigned repeat = 0; repeat < 2; repeat++) {
+        (void)deliver(&world, report_of(&world, 2, "", "3b9 4c1"));
+    }
+    send_event(&world, CUSTOMER_EVENT_PURCHASE, 2);
     reload(&world);
+    send_event(&world, CUSTOMER_EVENT_CANCEL, 2);
+    EXPECT_STRING(events_of(&world, anna()), "b2 b4 b4 c4 c4 b9 c1");
     EXPECT(has_buyer(&world, 1) && has_buyer(&world, 2));
+    world_close(&world);
+}
+
+TEST(orders, the_purchases_go_to_the_buyer_and_not_to_the_actor_of_the_events)
+{
+    struct world world;
+    shop_open(&world);
+    send_event(&world, CUSTOMER_EVENT_PURCHASE, 1);
+    (void)deliver(&world, report_of(&world, 1, "mia", "3b2"));
+    reload(&world);
+    EXPECT_STRING(events_of(&world, anna()), "b4 c4");
+    EXPECT_STRING(events_of(&world, persona_profile_actor(anna(), S("mia"))), "b2");
+    world_close(&world);
+}
+
+TEST(orders, events_too_many_to_note_stay_in_the_place_of_the_orders_lines)
+{
+    struct world world;
+    uint64_t count;
+    shop_open(&world);
+    for (unsigned i = 0; i < 1000; i++) {
+        send_event(&world, CUSTOMER_EVENT_PURCHASE, 1);
+    }
+    (void)deliver(&world, report_of(&world, 1, "", "3b2"));
+    reload(&world);
+    EXPECT_OK(customer_event_count(world.shard, anna(), &count));
+    EXPECT(count == 1000 && has_buyer(&world, 1));
+    world_close(&world);
+}
+
+TEST(orders, a_return_that_only_the_shop_knows_counts_and_is_not_repeated_by_the_order)
+{
+    struct world world;
+    shop_open(&world);
+    (void)deliver(&world, report_of(&world, 1, "", "3b9"));
+    send_event(&world, CUSTOMER_EVENT_RETURN, 1);
+    reload(&world);
+    (void)deliver(&world, report_of(&world, 1, NULL, "4r3 5r3"));
+    send_event(&world, CUSTOMER_EVENT_RETURN, 1);
+    EXPECT_STRING(events_of(&world, anna()), "b9 r4 r2");
+    world_close(&world);
+}
+
+TEST(orders, a_new_event_does_not_bring_back_an_erased_order)
+{
+    struct world world;
+    shop_open(&world);
+    (void)deliver(&world, report_of(&world, 1, "", "3b2"));
+    (void)deliver(&world, report_of(&world, 2, "mia", "3b2"));
+    erase_anna(&world);
+    reload(&world);
+    world.log_ms += 1000;
+    for (uint64_t number = 1; number <= 3; number++) {
+        send_event(&world, CUSTOMER_EVENT_PURCHASE, number);
+    }
+    EXPECT_STRING(events_of(&world, anna()), "b4");
+    world_close(&world);
+}
+
+TEST(orders, of_a_deleted_sub_profile_stay_with_the_account_without_their_events)
+{
+    const struct hash128 mia = persona_profile_actor(anna(), S("mia"));
+    struct order_place page[3];
+    struct world world;
+    shop_open(&world);
+    const struct customer_command late = report_of(&world, 2, "mia", "3b1");
+    (void)deliver(&world, report_of(&world, 1, "mia", "3b2"));
+    world.log_ms += 1000;
+    const struct customer_command delete = {
+        .kind = CUSTOMER_PERSONA,
+        .identity = {.kind = CUSTOMER_IDENTITY_REQUEST,
+                     .request_id = {1, 2},
+                     .request_ms = world.log_ms},
+        .persona = {
+            .op = PERSONA_PROFILE_DELETE, .actor = anna(), .profile_id = S("mia")}};
+    EXPECT_OK(world_apply(&world, &delete).status);
+    reload(&world);
+    (void)deliver(&world, late);
+    (void)deliver(&world, report_of(&world, 1, NULL, "4r1"));
+    EXPECT_EQ(orders_list(world.shard, anna(), &(struct order_place){0}, 3, page), 2);
+    EXPECT(has_buyer(&world, 1) && has_buyer(&world, 2) &&
+           !orders_exist(world.shard, mia));
+    EXPECT_STRING(events_of(&world, anna()), "");
+    EXPECT_STRING(events_of(&world, mia), "");
     world_close(&world);
 }
 
@@ -259,12 +345,29 @@ TEST(orders, a_malformed_or_misrouted_report_is_refused)
     world_close(&world);
 }
 
+/* The rows of orders, and those of one more kind. */
+static void expect_rows(const struct world *world, unsigned kind, const char *golden)
+{
+    struct store_cursor *cursor;
+    struct buffer rows = {0};
+    EXPECT_OK(store_cursor_open(world->store, &(struct store_scan){0}, &cursor));
+    for (; cursor->valid; store_cursor_next(cursor)) {
+        struct key_state key;
+        if (key_parse_state(cursor->key, &key) &&
+            (key.kind == ROW_ORDER || key.kind == kind)) {
+            encode_bytes(&rows, cursor->key);
+            encode_bytes(&rows, cursor->value);
+        }
+    }
+    store_cursor_close(cursor);
+    golden_expect(golden, buffer_slice(&rows));
+    buffer_close(&rows);
+}
+
 TEST(orders, are_logged_and_stored_as_they_always_were)
 {
     struct world world;
     struct customer_command back;
-    struct store_cursor *cursor;
-    struct buffer rows = {0};
     struct slice bytes;
     shop_open(&world);
     const struct customer_command report = report_of(&world, 1, "", "3b2 4c1");
@@ -273,17 +376,9 @@ TEST(orders, are_logged_and_stored_as_they_always_were)
     EXPECT_OK(command_decode_customer(bytes, &world.arena, &back));
     (void)deliver(&world, back);
     world_flush(&world);
-    EXPECT_OK(store_cursor_open(world.store, &(struct store_scan){0}, &cursor));
-    for (; cursor->valid; store_cursor_next(cursor)) {
-        struct key_state key;
-        if (key_parse_state(cursor->key, &key) &&
-            (key.kind == ROW_ORDER || key.kind == ROW_EVENTS)) {
-            encode_bytes(&rows, cursor->key);
-            encode_bytes(&rows, cursor->value);
-        }
-    }
-    store_cursor_close(cursor);
-    golden_expect("golden/customer/order_rows.bin", buffer_slice(&rows));
-    buffer_close(&rows);
+    expect_rows(&world, ROW_EVENTS, "golden/customer/order_rows.bin");
+    send_event(&world, CUSTOMER_EVENT_PURCHASE, 2);
+    world_flush(&world);
+    expect_rows(&world, ROW_ORDER, "golden/customer/order_rows_by_events.bin");
     world_close(&world);
 }

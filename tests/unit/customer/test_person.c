@@ -231,17 +231,165 @@ TEST(person, only_a_new_account_inherits_and_only_from_its_first_visitor)
     struct hash128 ann = actor_of(0), ben = actor_of(1);
     net_open(FEATURE_LEVEL_3);
     consent(ann, 0);
+    EXPECT_OK(record(ann, "", CUSTOMER_EVENT_VIEW, 1, MINUTE_MS));
+    EXPECT_OK(record(ann, "mia", CUSTOMER_EVENT_PURCHASE, 1, 0));
     EXPECT_OK(record(ben, "", CUSTOMER_EVENT_VIEW, 1, 0));
+    EXPECT_OK(record(ben, "", CUSTOMER_EVENT_IMPRESSION, 1, INT64_C(61) * MINUTE_MS));
+    reload_all();
     EXPECT_OK(link_op(PERSONA_LINK, ann, visitor_of(1)));
     EXPECT_OK(link_op(PERSONA_LINK, ann, visitor_of(2)));
     EXPECT_OK(link_op(PERSONA_LINK, ben, visitor_of(3)));
     net_settle();
     EXPECT_EQ(persona_variant_key(persona_of(ann), ann), visitor_of(1).high);
     EXPECT_EQ(persona_variant_key(persona_of(ben), ben), ben.high);
-    EXPECT_OK(record(ann, "", CUSTOMER_EVENT_VIEW, 1, 0));
-    EXPECT_OK(link_op(PERSONA_UNLINK, ann, visitor_of(1)));
+    net_close();
+}
+
+TEST(person, inherited_variants_outlast_an_unlink_but_no_erasure_or_refused_link)
+{
+    struct hash128 ann = actor_of(0), ben = actor_of(1), cem = actor_of(2);
+    net_open(FEATURE_LEVEL_3);
+    EXPECT_OK(link_op(PERSONA_LINK, ann, visitor_of(1)));
+    EXPECT_OK(link_op(PERSONA_LINK, ben, visitor_of(2)));
     net_settle();
-    EXPECT_EQ(persona_variant_key(persona_of(ann), ann), visitor_of(1).high);
+    EXPECT_OK(link_op(PERSONA_LINK, cem, visitor_of(2)));
+    EXPECT_OK(record(ben, "", CUSTOMER_EVENT_VIEW, 1, 0));
+    net_settle();
+    EXPECT_OK(link_op(PERSONA_UNLINK, ann, visitor_of(1)));
+    EXPECT_OK(erase(visitor_of(2), 0).status);
+    net_settle();
+    EXPECT_EQ(persona_of(ann)->variant_key, visitor_of(1).high);
+    EXPECT_EQ(persona_of(ben)->variant_key, 0);
+    EXPECT_EQ(persona_of(cem)->variant_key, 0);
+    net_close();
+}
+
+static struct customer_command marketing(struct hash128 customer, bool granted)
+{
+    return (struct customer_command){
+        .kind = CUSTOMER_UPSERT,
+        .upsert = {.customer = customer,
+                   .consent_kept = true,
+                   .marketing_written = true,
+                   .profile = {.customer_id = slice_from_string("ann"),
+                               .marketing_granted = granted}}};
+}
+
+static bool gets_marketing(struct hash128 customer)
+{
+    struct customer_profile profile;
+    EXPECT_OK(customer_get(world_of(customer)->shard, customer,
+                           &world_of(customer)->arena, &profile));
+    return profile.marketing_granted;
+}
+
+static void merge_accounts(struct hash128 kept, struct hash128 merged)
+{
+    EXPECT_OK(change((struct persona_command){.op = PERSONA_LINK,
+                                              .actor = kept,
+                                              .other = merged,
+                                              .name = slice_from_string("old"),
+                                              .actor_id = slice_from_string("ann"),
+                                              .account = true}));
+    net_settle();
+}
+
+TEST(person, each_withdrawal_under_a_merged_id_reaches_the_account_once)
+{
+    struct hash128 ann = actor_of(0), old = actor_of(1);
+    net_open(FEATURE_LEVEL_3);
+    merge_accounts(ann, old);
+    for (unsigned round = 0; round < 2; round++) {
+        EXPECT_OK(request(ann, marketing(ann, true), 0).status);
+        net_settle();
+        EXPECT(request(old, marketing(old, false), 0).unsettled);
+        reload_all();
+        net.now_us += PERSONA_RESEND_US;
+        net_collect();
+        const struct persona_command copy = net.flying[0];
+        net_settle();
+        EXPECT(copy.op == PERSONA_COPY && !gets_marketing(ann) && withdrawn_of(ann) == 0);
+        EXPECT(!persona_unsettled(world_of(old)->shard, old));
+        EXPECT_OK(request(ann, marketing(ann, true), 0).status);
+        net_deliver(&copy);
+        EXPECT_OK(record(old, "", CUSTOMER_EVENT_VIEW, 1, 0));
+        net_settle();
+        EXPECT(gets_marketing(ann));
+    }
+    net_close();
+}
+
+TEST(person, a_merged_id_withdraws_for_an_account_without_a_profile_and_grants_nothing)
+{
+    struct hash128 ann = actor_of(0), old = actor_of(1);
+    net_open(FEATURE_LEVEL_3);
+    merge_accounts(ann, old);
+    consent(old, PERSONA_NO_EVIDENCE);
+    net_settle();
+    EXPECT_EQ(withdrawn_of(ann), PERSONA_NO_EVIDENCE);
+    consent(old, PERSONA_NO_PERSONALIZATION);
+    net_settle();
+    EXPECT_EQ(withdrawn_of(ann), PERSONA_NO_CONSENT);
+    EXPECT_STATUS(
+        change((struct persona_command){.op = PERSONA_PREFERENCE_SET,
+                                        .actor = old,
+                                        .name = slice_from_string("n"),
+                                        .effect = PERSONA_NEVER,
+                                        .filter = slice_from_string("brand = x")}),
+        STATUS_ALREADY_EXISTS);
+    net_close();
+}
+
+TEST(person, the_proof_of_an_erasure_tells_of_a_refusal_and_of_an_owner)
+{
+    struct hash128 ann = actor_of(0), old = actor_of(1), phone = visitor_of(1);
+    net_open(FEATURE_LEVEL_3);
+    merge_accounts(ann, old);
+    visitor_consent(phone, PERSONA_NO_EVIDENCE, PERSONA_NO_EVIDENCE);
+    for (unsigned pass = 0; pass < 2; pass++, reload_all()) {
+        EXPECT(erase(phone, 9001).erased.persona && !erase(phone, 9001).erased.linked);
+        EXPECT(erase(old, 9002).erased.linked);
+    }
+    EXPECT(!erase(phone, 0).erased.persona);
+    net_close();
+}
+
+static struct customer_outcome import(struct hash128 actor, uint64_t number,
+                                      struct customer_command command)
+{
+    command.identity = (struct customer_identity){.kind = CUSTOMER_IDENTITY_IMPORT,
+                                                  .import_id = {1, number},
+                                                  .line = 1,
+                                                  .imports_max = 100,
+                                                  .imports_refused_max = 100};
+    return world_apply(world_of(actor), &command);
+}
+
+TEST(person, an_import_skips_the_erased_for_a_week_and_counts_consent_that_it_grants)
+{
+    struct hash128 ann = actor_of(0), phone = visitor_of(1);
+    const struct customer_command link = {.kind = CUSTOMER_PERSONA_ADD,
+                                          .persona = {.op = PERSONA_LINK,
+                                                      .actor = ann,
+                                                      .other = phone,
+                                                      .name =
+                                                          slice_from_string("cookie")}},
+                                  grant = {.kind = CUSTOMER_PERSONA,
+                                           .persona = {.op = PERSONA_CONSENT,
+                                                       .actor = phone,
+                                                       .purposes = PERSONA_NO_CONSENT}};
+    net_open(FEATURE_LEVEL_3);
+    EXPECT_OK(erase(ann, 0).status);
+    EXPECT(import(ann, 1, marketing(ann, true)).of_erased &&
+           import(ann, 2, link).of_erased);
+    EXPECT_EQ(persona_of(ann)->link_count, 0);
+    EXPECT(request(ann, marketing(ann, false), 0).created);
+    world_of(ann)->log_ms += (int64_t)8 * 24 * 60 * MINUTE_MS;
+    EXPECT(import(ann, 3, marketing(ann, true)).granted);
+    EXPECT(!import(ann, 4, marketing(ann, true)).granted);
+    visitor_consent(phone, PERSONA_NO_EVIDENCE, PERSONA_NO_EVIDENCE);
+    EXPECT_OK(import(phone, 5, grant).status);
+    EXPECT_EQ(withdrawn_of(phone), PERSONA_NO_EVIDENCE);
     net_close();
 }
 

@@ -312,6 +312,33 @@ TEST(recommend_rules, without_a_leader_restrictions_hold_and_nothing_else_is_per
     shop_close(&shop);
 }
 
+TEST(recommend_rules, a_merged_id_reads_its_owner_once_with_or_without_a_leader)
+{
+    static const struct persona merged = {.owned = true, .owner = {7, 8}};
+    struct buffer row = {0}, attached = {0};
+    struct shop shop;
+    struct shopper shopper;
+    shop_open(&shop, 1);
+    shop_restrict(&shop, &shopper, 16);
+    persona_encode(&row, &merged);
+    encode_bytes(&attached, buffer_slice(&row));
+    shop.world.context.persona = buffer_slice(&attached);
+    for (unsigned pass = 0; pass < 4; pass++) {
+        shop.plan.is_customer = pass % 2 == 0;
+        (void)shop_ask(&shop);
+        EXPECT(persona_same(shop.flow.plan.actor,
+                            shop.plan.is_customer ? merged.owner : shop.plan.actor));
+        EXPECT_EQ(shop.flow.answer.personal == RECOMMEND_PERSONAL_LATE, pass >= 2);
+        if (pass == 1) {
+            shop.world.customers[0] = LEADERLESS;
+            shop.world.customers[context_shard(&shop.plan, merged.owner)] = LEADERLESS;
+        }
+    }
+    buffer_close(&row);
+    buffer_close(&attached);
+    shop_close(&shop);
+}
+
 TEST(recommend_rules, without_a_leader_caps_and_exclude_purchased_hold)
 {
     struct shop shop;

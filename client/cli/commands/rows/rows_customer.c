@@ -83,7 +83,8 @@ static const struct command rows[] = {
      "a proof: shard, log index and time, what was removed, and which nodes confirmed. Erasing an\n"
      "unknown id succeeds and removes nothing. Export first if you need a copy, and stop sending\n"
      "events for the id: later ones create a new customer. Asks for confirmation; scripts pass --yes.\n"
-     "A customer's sub-profiles, preferences and linked visitors are erased too.\n",
+     "A customer's sub-profiles, preferences and linked visitors are erased too. After a merge, erase the\n"
+     "account that remained: a merged id covers only its own profile and events.\n",
      "  souk customer erase C-00017\n  souk customer erase C-00017 --yes -o json > proof.json\n"
      "  souk customer erase cookie-88 --visitor --yes\n",
      {{"visitor", NULL, "ID is a visitor id"}, {"yes", NULL, "skip the confirmation"}, OPTION_REQUEST_ID},
@@ -116,7 +117,7 @@ static const struct command rows[] = {
       {"price", "AMOUNT", "unit price, such as '9.90 EUR'", BIND("events.price", bind_money)},
       {"profile", "PROFILE", "the customer's sub-profile, such as somebody they shop for", BIND("events.profile_id")},
       {"answer", "ANSWER_ID", "the recommendation that showed the SKUs", BIND("events.answer_id")},
-      {"hold", "HOLD", "the order of a purchase, cancel or return, so that it counts once", BIND("events.hold_id")},
+      {"hold", "HOLD", "the order of a purchase, cancel or return; if it has a buyer, its own lines count instead", BIND("events.hold_id")},
       {"event-id", "ID", "idempotency key of a single event", BIND("events.event_id")}},
      RPC("EventService/RecordEvents", NULL, &recorded_events_view, .arguments = {{"events.kind", bind_event_kind}},
          .rest = {"events.sku_id", bind_each}, .defaults = "{\"events\": {\"quantity\": 1}}", .check = events_check,
