@@ -6,7 +6,7 @@
 
 WIRE_KNOWS(inventory_attribute, 48);
 WIRE_KNOWS(inventory_money, 24);
-WIRE_KNOWS(inventory_sku, 264);
+WIRE_KNOWS(inventory_sku, 280);
 WIRE_KNOWS(inventory_location, 152);
 WIRE_KNOWS(inventory_level, 160);
 WIRE_KNOWS(inventory_allotment, 64);
@@ -21,7 +21,7 @@ WIRE_KNOWS(inventory_answer, 456);
 WIRE_KNOWS(inventory_hold_event, 176);
 WIRE_KNOWS(inventory_open_count, 80);
 WIRE_KNOWS(inventory_counted, 32);
-WIRE_KNOWS(inventory_outcome, 1720);
+WIRE_KNOWS(inventory_outcome, 1736);
 WIRE_KNOWS(inventory_source_outcome, 80);
 WIRE_KNOWS(inventory_source_failure, 40);
 WIRE_KNOWS(inventory_product, 104);
@@ -65,14 +65,24 @@ static void wire_money(struct wire *wire, struct inventory_money *money)
     wire_i32(wire, &money->nanos);
 }
 
-/* One number for both, which is the state alone for a tracked SKU. */
+/* One number for the state, the tracking and whether a kit follows: the state alone for most SKUs. */
 static void wire_sku_state(struct wire *wire, struct inventory_sku *sku)
 {
-    const uint32_t states = SKU_STATE_RETIRED + 1;
-    uint32_t both = wire_number(wire, sku->state + states * sku->tracking,
-                                SKU_STATE_RETIRED + states * SKU_TRACKING_UNTRACKED);
-    sku->state = (enum sku_state)(both % states);
-    sku->tracking = (enum sku_tracking)(both / states);
+    enum {
+        STATES = SKU_STATE_RETIRED + 1,
+        KIT = 64,
+    };
+    uint32_t number = wire_number(
+        wire, sku->state + STATES * sku->tracking + (sku->kit.size > 0 ? KIT : 0),
+        2 * KIT - 1);
+    sku->state = (enum sku_state)(number % STATES);
+    sku->tracking = (enum sku_tracking)(number % KIT / STATES);
+    if (sku->tracking > SKU_TRACKING_UNTRACKED) {
+        wire_fail(wire);
+    }
+    if (number >= KIT) {
+        wire_slice(wire, &sku->kit);
+    }
 }
 
 static void wire_sku(struct wire *wire, struct inventory_sku *sku)
@@ -174,6 +184,25 @@ static void wire_hold_id(struct wire *wire, struct inventory_hold_id *id)
     wire_fixed(wire, &id->unique);
 }
 
+/* True: the counters follow. */
+static bool wire_line_flags(struct wire *wire, struct inventory_hold_line *line)
+{
+    enum {
+        FULFILLED = 1,
+        COUNTED = 2,
+        ROLE_SHIFT = 2,
+    };
+    uint32_t number =
+        wire_number(wire,
+                    (line->fulfilled ? FULFILLED : 0) |
+                        (inventory_line_extended(line) ? COUNTED : 0) |
+                        (uint32_t)line->kit_role << ROLE_SHIFT,
+                    ((uint32_t)UINT16_MAX << ROLE_SHIFT) + COUNTED + FULFILLED);
+    line->fulfilled = number & FULFILLED;
+    line->kit_role = (uint16_t)(number >> ROLE_SHIFT);
+    return number & COUNTED;
+}
+
 static void wire_hold(struct wire *wire, struct inventory_hold *hold)
 {
     wire_hold_id(wire, &hold->hold_id);
@@ -188,8 +217,7 @@ static void wire_hold(struct wire *wire, struct inventory_hold *hold)
         wire_slice(wire, &lines[i].location_id);
         wire_i64(wire, &lines[i].quantity);
         wire_i64(wire, &lines[i].granted);
-        if (wire_bool_extended(wire, &lines[i].fulfilled,
-                               inventory_line_extended(&lines[i]))) {
+        if (wire_line_flags(wire, &lines[i])) {
             wire_i64(wire, &lines[i].shipped);
             wire_i64(wire, &lines[i].cancelled);
             wire_i64(wire, &lines[i].returned);

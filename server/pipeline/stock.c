@@ -2,6 +2,7 @@
 #include "server/pipeline/stock.h"
 
 #include "shard/base/mutant.h"
+#include "shard/inventory/kit.h"
 
 enum {
     STOCK_PIECE_SKUS = 8, /* so many of the largest fit into one reply */
@@ -36,6 +37,7 @@ static enum status stock_start(void *stage, struct stage_env *env)
         items[i].sku_hash = hashes[i] = items[i].candidate.item->sku_hash;
     }
     self->current = (struct stock_batch){items, references, count};
+    self->parts = NULL;
     if (self->batch_count++ == 0) {
         self->first = self->current;
     }
@@ -75,7 +77,7 @@ static enum status stock_reply(void *stage, struct stage_env *env,
 {
     struct stage_stock *self = stage;
     bool any_stock = env->plan->stock == RECOMMEND_STOCK_NONE || MUTANT(stock_unchecked);
-    effect->candidates = ask->sku_hash_count;
+    effect->candidates = self->parts == NULL ? ask->sku_hash_count : 0;
     if (reply->status == STATUS_TOO_LARGE) {
         effect->outcome = COVERAGE_NONE;
         return stock_split(env, ask);
@@ -85,6 +87,12 @@ static enum status stock_reply(void *stage, struct stage_env *env,
     }
     if (reply->availability_count != ask->sku_hash_count) {
         effect->outcome = COVERAGE_PARTIAL;
+        return STATUS_OK;
+    }
+    if (self->parts != NULL) {
+        for (uint32_t i = 0; i < ask->sku_hash_count; i++) {
+            self->parts[ask->indexes[i]] = &reply->availabilities[i];
+        }
         return STATUS_OK;
     }
     const struct recommend_reply *copy = arena_copy(env->arena, reply, sizeof *reply);
@@ -101,4 +109,69 @@ static enum status stock_reply(void *stage, struct stage_env *env,
     return stage_allocated(copy);
 }
 
-const struct stage_ops stage_stock_ops = {.start = stock_start, .reply = stock_reply};
+static struct slice stock_kit(const struct stock_item *item)
+{
+    return item->stock != NULL && kit_unlimited(item->stock) ? item->sku->kit
+                                                             : slice_of(NULL, 0);
+}
+
+/* Counts the parts of the batch's kits, and writes their hashes unless `out` is NULL. */
+static uint32_t stock_parts(const struct stage_stock *self, const struct stage_env *env,
+                            uint64_t *out)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < self->current.count; i++) {
+        struct slice kit = stock_kit(&self->current.items[i]);
+        for (struct kit_part part; kit_next(&kit, &part); count++) {
+            if (out != NULL) {
+                out[count] = hash64(part.sku_id, env->plan->map->hash_seed);
+            }
+        }
+    }
+    return count;
+}
+
+static enum status stock_limit_kits(struct stage_stock *self, struct stage_env *env)
+{
+    for (uint32_t i = 0, at = 0; i < self->current.count; i++) {
+        struct stock_item *item = &self->current.items[i];
+        struct slice kit = stock_kit(item);
+        if (kit.size == 0) {
+            continue;
+        }
+        struct inventory_availability *stock =
+            arena_copy(env->arena, item->stock, sizeof *stock);
+        TRY(stage_allocated(stock));
+        for (struct kit_part part; kit_next(&kit, &part); at++) {
+            kit_limit(stock, self->parts[at], part.quantity, env->plan->demand.quantity);
+        }
+        item->stock = stock;
+        item->sellable = item->sellable &&
+                         (stock->sellable || env->plan->stock == RECOMMEND_STOCK_NONE);
+    }
+    return STATUS_OK;
+}
+
+/* A part that is not read in time counts as sold out. */
+static enum status stock_resume(void *stage, struct stage_env *env)
+{
+    struct stage_stock *self = stage;
+    uint32_t count = self->parts == NULL ? stock_parts(self, env, NULL) : 0;
+    uint64_t *hashes = NULL;
+    if (count > 0) {
+        TRY(stage_allocated(self->parts =
+                                arena_zalloc(env->arena, count * sizeof(void *))));
+        TRY(STAGE_NEW(env, hashes, count));
+    }
+    if (count == 0 || env->late) {
+        return self->parts != NULL ? stock_limit_kits(self, env) : STATUS_OK;
+    }
+    TRY(stage_ask_owners(env, RECOMMEND_RANK, hashes, stock_parts(self, env, hashes), 0));
+    for (uint32_t i = 0; i < env->round.count; i++) {
+        env->round.asks[i].brief = true;
+    }
+    return STATUS_OK;
+}
+
+const struct stage_ops stage_stock_ops = {
+    .start = stock_start, .reply = stock_reply, .resume = stock_resume};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads a batch of candidates from their owners: the SKU and its live stock. */
+/* Reads a batch of candidates from their owners: the SKU and its live stock. Kits take a
+ * second round, for their parts. */
 #ifndef SOUK_SERVER_PIPELINE_STOCK_H
 #define SOUK_SERVER_PIPELINE_STOCK_H
 
@@ -32,6 +33,8 @@ struct stage_stock {
     struct stock_batch current;
     struct stock_batch first;
     uint32_t batch_count;
+    const struct inventory_availability *
+        *parts; /* of the batch's kits; NULL in the first round */
 };
 
 /* NULL if the SKU is no reference that has been requested. */

@@ -73,6 +73,8 @@ enum {
     SKU_FIELD_EMBEDDING = 1u << 14,
     /* Not among ALL: a tracking that is given is written, whatever the mask. */
     SKU_FIELD_TRACKING = 1u << 15,
+    SKU_FIELD_KIT =
+        1u << 20, /* level 3; not among ALL either, so older clients keep it */
     SKU_FIELDS_ALL = ((1u << 12) - 1) | SKU_FIELD_ALIASES | SKU_FIELD_EMBEDDING,
 };
 
@@ -376,6 +378,8 @@ struct inventory_order_item {
     uint32_t
         origin; /* with the location, names the line at its shard; ADOPT: the donor's */
     uint32_t asked; /* the line that a refusal names */
+    /* Level 3; of the new line. A part counts the lines of the command, or in a step of the hold. */
+    uint16_t kit_role;
 };
 
 /* ORDER_CHANGE and HOLD_MERGE. */
@@ -471,6 +475,7 @@ struct inventory_hold_message {
     /* Level 3. ORDER_REPLY to the PREPARE of a merge: the donor's, as in struct sale_report. */
     struct slice buyer;
     int64_t named_ms;
+    bool kit;               /* level 3; PREPARE: the hold has the parts of this SKU */
     struct slice preferred; /* level 3; PREPARE; as of inventory_hold_create */
 };
 

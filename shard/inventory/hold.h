@@ -39,8 +39,9 @@ struct hold_line_row {
     struct sku_row *sku;
     struct level_row *level; /* NULL when nothing was granted anywhere, or remote */
     bool remote;             /* on another shard: its SKU is a ghost here */
-    uint32_t origin;         /* its own index, or that of the line it was split from */
-    struct slice location;   /* remote: owned; empty until it is known */
+    uint16_t kit_role;
+    uint32_t origin;       /* its own index, or that of the line it was split from */
+    struct slice location; /* remote: owned; empty until it is known */
     int64_t quantity;
     int64_t granted; /* what is left of it after a partial commit */
     int64_t back;    /* scratch of a partial commit: what is not sold; else 0 */
@@ -277,6 +278,31 @@ void hold_line_count(const struct hold_row *hold, const struct hold_line_row *li
                      struct inventory_hold_line *out);
 struct hold_moved hold_line_moved(struct hold_row *hold, uint32_t line, int64_t quantity);
 struct hold_moved part_line_moved(struct part_row *part, uint32_t line, int64_t quantity);
+
+/* --- hold_kit.c ------------------------------------------------------------------------ */
+/* The lines of one part of a kit. They are several after a split, a move or an undone shipment. */
+struct kit_group {
+    uint32_t first; /* of the hold's lines */
+    int64_t per_kit;
+};
+/* Starts from a zeroed group. False after the kit's last part. */
+bool kit_group_next(const struct hold_row *hold, uint32_t kit, struct kit_group *group);
+bool kit_group_has(const struct hold_row *hold, const struct kit_group *group,
+                   uint32_t line);
+/* The counters of a kit's line, from those of its parts. */
+void kit_measure(const struct hold_row *hold, uint32_t kit,
+                 struct inventory_hold_line *out);
+/* After the parts' lines have shipped, cancelled or returned units. */
+void kit_follow(struct hold_row *hold);
+/* So many more kits are sold in a partial commit. */
+void kit_sell(struct hold_row *hold, uint32_t kit, int64_t count);
+/* What a refusal's `line` is for a part of the kit that the caller knows as line `asked`. */
+uint32_t kit_blame_line(uint32_t asked, int64_t per_kit);
+/* Turns the refusal of such parts into that of their kits. */
+void kit_blame(struct inventory_outcome *out);
+/* The same for a refusal that names these lines by their index. */
+void kit_blame_lines(const struct inventory_hold_line *lines, uint32_t count,
+                     struct inventory_outcome *out);
 
 /* --- hold_create.c, hold_change.c ----------------------------------------------------- */
 void hold_create(struct inventory *inventory, const struct inventory_hold_create *command,

@@ -181,7 +181,8 @@ struct sku_row {
     uint32_t hold_refs; /* lines of remembered holds; a deleted row waits for 0 */
     int32_t step_pins;  /* items of prepared steps */
     bool deleted;
-    bool untracked;
+    bool untracked; /* or a kit */
+    bool kit;
     struct sku_due *due; /* lines of HELD holds; NULL while there are none */
     struct heap *parts;  /* HELD ones of holds whose home is another shard, by expiry */
     uint64_t movement_sequence;

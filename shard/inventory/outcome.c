@@ -61,6 +61,18 @@ static const char *outcome_sentence(const struct inventory_outcome *outcome)
         {STATUS_BAD_TOKEN, INVENTORY_FIELD_NONE,
          "quote_token: not issued by this cluster, or altered; pass the token of "
          "QuotePrices unchanged"},
+        {STATUS_SKU_IN_USE, INVENTORY_FIELD_KIT,
+         "a SKU with stock or open holds cannot become a kit; bring its levels to 0 "
+         "first"},
+        {STATUS_SKU_UNTRACKED, INVENTORY_FIELD_KIT,
+         "a kit has no stock of its own; change that of its parts"},
+        {STATUS_NOT_FOUND, INVENTORY_FIELD_KIT,
+         "a part of the kit does not exist; CheckAvailability names it"},
+        {STATUS_SKU_NOT_ACTIVE, INVENTORY_FIELD_KIT,
+         "a part of the kit is not active; CheckAvailability names it"},
+        {STATUS_INVALID, INVENTORY_FIELD_KIT,
+         "a kit cannot contain a kit, be held with best effort, or have a lot or serial "
+         "numbers; name its parts for those"},
         {STATUS_NOT_FOUND, INVENTORY_FIELD_DONOR, "from_hold_id: no such hold"},
         {STATUS_INVALID, INVENTORY_FIELD_DONOR,
          "from_hold_id: the two holds have different channels"},

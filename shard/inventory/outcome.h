@@ -34,7 +34,8 @@ enum inventory_field {
     INVENTORY_FIELD_DONOR = 26, /* the hold that a merge empties */
     INVENTORY_FIELD_LINES = 27,
     INVENTORY_FIELD_UPDATE_MASK = 28, /* level 3 */
-    INVENTORY_FIELD_LAST = INVENTORY_FIELD_UPDATE_MASK,
+    INVENTORY_FIELD_KIT = 40,
+    INVENTORY_FIELD_LAST = INVENTORY_FIELD_KIT,
 };
 
 /* What a count became in one shard. */

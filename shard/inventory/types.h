@@ -102,7 +102,8 @@ struct inventory_sku {
     const struct slice *aliases;
     uint32_t alias_count;
     struct slice
-        embedding; /* numbers of 4 bytes (IEEE 754, little-endian): never read here */
+        embedding;    /* numbers of 4 bytes (IEEE 754, little-endian): never read here */
+    struct slice kit; /* level 3; its parts, as in kit.h; empty: it is no kit */
     uint64_t etag;
     int64_t create_ms;
     int64_t update_ms;
@@ -271,12 +272,20 @@ struct inventory_hold_id {
     uint64_t unique;
 };
 
+/* What a line has to do with kits (kit.h). */
+enum {
+    KIT_ROLE_NONE = 0,
+    KIT_ROLE_KIT = 1,
+    KIT_ROLE_PART = 2, /* plus the index of the kit's line */
+};
+
 struct inventory_hold_line {
     struct slice sku_id;
     struct slice location_id; /* empty in a command: the shard picks where most is */
     int64_t quantity;
-    int64_t granted; /* set in answers; below quantity only with BEST_EFFORT */
-    bool fulfilled;  /* set in answers: all that was not cancelled has shipped */
+    int64_t granted;   /* set in answers; below quantity only with BEST_EFFORT */
+    bool fulfilled;    /* set in answers: all that was not cancelled has shipped */
+    uint16_t kit_role; /* level 3 */
     /* Set in answers, from feature level 2 on. A hold that was fulfilled or cancelled as a whole
      * may leave the first two 0: use inventory_line_shipped and inventory_line_cancelled. */
     int64_t shipped;
@@ -289,7 +298,7 @@ struct inventory_hold_line {
 static inline bool inventory_line_extended(const struct inventory_hold_line *line)
 {
     return (line->shipped | line->cancelled | line->returned | line->backordered |
-            line->missing) != 0;
+            line->missing | line->kit_role) != 0;
 }
 
 static inline int64_t inventory_line_shipped(const struct inventory_hold_line *line)

@@ -25,6 +25,7 @@ CODEC(sku_upsert, SkuUpsert, struct inventory_sku_upsert,
     (BYTES, unit, sku.unit)
     (NUMBER, unit_exponent, sku.unit_exponent)
     (ENUM, tracking, sku.tracking)
+    (BYTES, kit, sku.kit)
     (BYTES, embedding, sku.embedding)
     (SLICES, merged_names, merged_names, merged_count, INVENTORY_ATTRIBUTES_MAX)
     (SLICES, reserved, reserved, reserved_count, INVENTORY_GTINS_MAX + INVENTORY_ALIASES_MAX)
@@ -144,7 +145,7 @@ CODEC(count_close, CountClose, struct inventory_count_close,
 CODEC(command_hold_id, CommandHoldId, struct inventory_hold_id, (NUMBER, anchor) (NUMBER, unique))
 
 CODEC(command_hold_line, CommandHoldLine, struct inventory_hold_line,
-    (BYTES, sku_id) (BYTES, location_id) (NUMBER, quantity))
+    (BYTES, sku_id) (BYTES, location_id) (NUMBER, quantity) (ENUM, kit_role))
 
 CODEC(hold_create, HoldCreate, struct inventory_hold_create,
     (LIST, lines, lines, line_count, INVENTORY_HOLD_LINES_MAX, command_hold_line)
@@ -164,7 +165,7 @@ CODEC(hold_change, HoldChange, struct inventory_hold_change,
 
 CODEC(order_item, OrderItem, struct inventory_order_item,
     (ENUM, action) (BYTES, sku_id) (BYTES, location_id) (BYTES, to_location_id) (NUMBER, quantity)
-    (NUMBER, line) (NUMBER, origin) (NUMBER, asked) TRACE_ROWS)
+    (NUMBER, line) (NUMBER, origin) (NUMBER, asked) (ENUM, kit_role) TRACE_ROWS)
 
 CODEC(order, Order, struct inventory_order,
     (HOLD_ID, hold, hold_id) (HOLD_ID, donor, donor)
@@ -186,7 +187,7 @@ CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
     (NUMBERS, replaces, replaces, replace_count, INVENTORY_REPLACES_MAX)
     (OPTIONAL, list_price, list_price, command_money, in->list_price.currency[0] != '\0')
-    (BYTES, buyer) (NUMBER, named_ms) (BYTES, preferred)
+    (BYTES, buyer) (NUMBER, named_ms) (BYTES, preferred) (NUMBER, kit)
     (NUMBER, sku_hash) (NUMBER, version) (ENUM, state) (NUMBER, expire_ms) (NUMBER, fulfil)
     (NUMBER, code) (NUMBER, field) (NUMBER, line) (ENUM, report) (BYTES, sku_id) (BYTES, reference)
     (NUMBER, allow_backorder) (BYTES, channel) (NUMBER, request_ms) (NUMBER, attempt)

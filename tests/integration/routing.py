@@ -86,9 +86,38 @@ def a_moved_order_keeps_its_price_and_is_one_purchase(cluster):
     assert not quote(cluster, CART[:1], customer_id="ann").prices[0].promotion
 
 
+def a_kit_is_sold_through_its_parts(cluster):
+    node = cluster.nodes[2]
+    parts = [{"sku_id": "RARE", "quantity": 2}, *({"sku_id": sku, "quantity": 1} for sku in CART[:3])]
+    cluster.UpsertSku(sku={"sku_id": "BOX", "price": {"currency": "EUR", "units": 30}, "kit": {"parts": parts}})
+    cluster.UpsertSku(sku={"sku_id": "BOX", "price": {"currency": "EUR", "units": 30}})  # an older client
+    box = [{"sku_id": "BOX", "quantity": 1}]
+
+    def offered():
+        items = node.Recommend(visitor_id="v", placement="new", count=50).items
+        return node.CheckAvailability(lines=box).results[0].available, "BOX" in [item.sku_id for item in items]
+
+    until(lambda: offered() == (2, True))
+    key, token = once(), quote(cluster, ["BOX"], customer_id="bob").quote_token
+    first = cluster.CreateHold(lines=box, quote_token=token, fewest_parcels=True, **key).hold
+    assert [line.kit_sku_id for line in first.lines] == ["", "BOX", "BOX", "BOX", "BOX"]
+    assert cluster.CreateHold(lines=box, quote_token=token, fewest_parcels=True, **key).hold == first
+    batch = node.BatchCreateHolds(requests=[dict(once(), lines=box) for _ in range(2)])
+    assert sorted(result.status.reason for result in batch.results) == ["", "INSUFFICIENT_STOCK"], batch
+    assert offered() == (0, False)
+    assert "'RARE'" in node.CheckAvailability(lines=box).results[0].status.message
+    cluster.CommitHold(hold_id=first.hold_id, buyer={"customer_id": "bob"})
+    cluster.SetStock(sku_id="RARE", location_id="a", on_hand=6)
+    cluster.EditHold(hold_id=first.hold_id, lines=box)
+    cluster.FulfilHold(hold_id=first.hold_id)
+    assert cluster.GetInsights(customer_id="bob").insights.spend[0].total.units == 15 + 30
+    assert node.GetStockLevel(sku_id="RARE", location_id="a").level.on_hand == 2
+
+
 if __name__ == "__main__":
     everybody = Cluster(given())
     stock_up(everybody)
     run(one_location_that_has_everything_sends_one_parcel, everybody)
     run(disabled_and_transit_units_are_not_offered, everybody)
     run(a_moved_order_keeps_its_price_and_is_one_purchase, everybody)
+    run(a_kit_is_sold_through_its_parts, everybody)

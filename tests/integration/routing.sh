@@ -4,7 +4,7 @@
 # targets: soukd souk
 # timeout: 180
 # all: only
-# Priorities, disabled and transit locations, the fewest parcels, and moving an order, on three nodes.
+# Priorities, disabled and transit locations, the fewest parcels, moving an order, and kits, on three nodes.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"
 # shellcheck source=tests/integration/python.bash

@@ -114,6 +114,28 @@ enum command_exit cli_sku_get(struct cli *cli)
                                         : rpc_command_main(cli);
 }
 
+bool bind_kit(const struct binding_input *input)
+{
+    char *copy = memory_string(input->text);
+    json_t *parts = json_array();
+    bool valid = true;
+    for (char *rest = copy[0] != '\0' ? copy : NULL; valid && rest != NULL;) {
+        struct text_line line;
+        valid = text_line_parse(text_next(&rest, ','), &line) && line.quantity > 0 &&
+                line.location_id == NULL;
+        if (valid) {
+            json_array_append_new(parts,
+                                  json_pack("{s:s,s:I}", "sku_id", line.sku_id,
+                                            "quantity", (json_int_t)line.quantity));
+        }
+    }
+    free(copy);
+    if (!valid) {
+        cli_usage(input->cli, "--kit is a list such as MUG:2,TEA, not '%s'", input->text);
+    }
+    return binding_set(input, json_pack("{s:o}", "parts", parts)) && valid;
+}
+
 enum command_exit cli_sku_tracking(struct cli *cli)
 {
     const char *sku_id = cli_argument(cli, 0), *wanted = cli_argument(cli, 1);

@@ -11,6 +11,7 @@ enum command_exit cli_customer_consent(struct cli *cli);
 
 binding_reader bind_attribute;   /* NAME=VALUE */
 binding_reader bind_axis;        /* NAME=VALUE,... */
+binding_reader bind_kit;         /* SKU[:QTY],... */
 binding_reader bind_category;    /* A/B/C */
 binding_reader bind_coordinates; /* --latitude and --longitude */
 binding_reader bind_consent;

@@ -191,8 +191,12 @@ static enum command_exit stock_show_sku(struct cli *cli, json_t *rows,
         if (result != COMMAND_OK) {
             return result;
         }
-        if (field_is(json_object_get(found, "sku"), "tracking",
-                     "SKU_TRACKING_UNTRACKED")) {
+        if (json_object_get(json_object_get(found, "sku"), "kit") != NULL) {
+            (void)fprintf(
+                stderr,
+                "this SKU is a kit; souk stock check shows how many its parts make\n");
+        } else if (field_is(json_object_get(found, "sku"), "tracking",
+                            "SKU_TRACKING_UNTRACKED")) {
             (void)fprintf(stderr,
                           "%s is untracked: it is always available and has no levels; to "
                           "count its stock: souk sku tracking %s tracked\n",

@@ -54,6 +54,22 @@ static void format_embedding(const struct view_cell *cell)
 }
 
 /* A SKU that does not say is tracked. */
+/* ["MUG:2", "TEA:1"] */
+static void format_kit(const struct view_cell *cell)
+{
+    const json_t *parts = json_object_get(cell->value, "parts");
+    json_t *shown = json_array_size(parts) > 0 ? json_array() : NULL;
+    for (size_t i = 0; i < json_array_size(parts); i++) {
+        const json_t *part = json_array_get(parts, i);
+        json_array_append_new(shown,
+                              json_sprintf("%s:%lld", field_text(part, "sku_id"),
+                                           (long long)field_number(part, "quantity")));
+    }
+    if (shown != NULL) {
+        view_set(cell, shown);
+    }
+}
+
 static void format_tracking(const struct view_cell *cell)
 {
     bool untracked =
@@ -101,6 +117,7 @@ const struct view sku_view = {
         {"unit", view_value},
         {"unit_exponent", view_value},
         {"tracking", format_tracking},
+        {"kit", format_kit},
         {"create_time", view_time},
         {"update_time", view_time},
         {"etag", view_value}),

@@ -79,7 +79,8 @@ static const struct view hold_line_view = {
         {"cancelled", view_value},
         {"returned", view_value},
         {"backordered", view_value},
-        {"missing", view_value}),
+        {"missing", view_value},
+        {"kit_sku_id", view_value}),
 };
 
 const struct view hold_view = {

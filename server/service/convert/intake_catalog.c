@@ -14,6 +14,7 @@
 #include "shard/base/encode.h"
 #include "shard/base/gtin.h"
 #include "shard/base/identifier.h"
+#include "shard/inventory/kit.h"
 
 enum {
     INTAKE_NAME_BYTES_MAX = 128, /* of an attribute */
@@ -133,6 +134,8 @@ static const struct intake_path intake_sku_paths[] = {
     {"aliases", SKU_FIELD_ALIASES},
     {"embedding", SKU_FIELD_EMBEDDING},
     {"tracking", SKU_FIELD_TRACKING},
+    {"kit", SKU_FIELD_KIT},
+    {"kit.parts", SKU_FIELD_KIT},
     {"sku_id", 0}, /* names the row; written by no update */
     {"*", SKU_FIELDS_ALL},
     {NULL, 0},
@@ -363,6 +366,28 @@ static enum status intake_embedding(const Souk__V1__Sku *sku, struct arena *aren
     return STATUS_OK;
 }
 
+/* A write of all fields includes the kit only if it has one. */
+static enum status intake_kit(const Souk__V1__Kit *kit, struct arena *arena,
+                              struct inventory_sku_upsert *out, struct problem *problem)
+{
+    struct buffer parts = {0};
+    if (kit != NULL && out->update_mask == SKU_FIELDS_ALL) {
+        out->update_mask |= SKU_FIELD_KIT;
+    }
+    if (kit == NULL || !(out->update_mask & SKU_FIELD_KIT)) {
+        return STATUS_OK;
+    }
+    TRY(check_count("sku.kit.parts", kit->n_parts, 0, KIT_PARTS_MAX, problem));
+    for (size_t i = 0; i < kit->n_parts; i++) {
+        kit_append(&parts, (struct kit_part){slice_from_string(kit->parts[i]->sku_id),
+                                             kit->parts[i]->quantity});
+    }
+    out->sku.kit = arena_slice(arena, buffer_slice(&parts));
+    bool whole = out->sku.kit.size == parts.size;
+    buffer_close(&parts);
+    return whole ? STATUS_OK : intake_memory(problem);
+}
+
 enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMask *mask,
                        const struct settings *settings, struct arena *arena,
                        struct inventory_sku_upsert *out, struct problem *problem)
@@ -392,6 +417,7 @@ enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMa
         (out->update_mask & SKU_FIELD_TRACKING) != 0) {
         plain->tracking = (enum sku_tracking)sku->tracking;
     }
+    TRY(intake_kit(sku->kit, arena, out, problem));
     TRY(intake_money("sku.price", sku->price, &plain->price, problem));
     TRY(intake_money("sku.cost", sku->cost, &plain->cost, problem));
     TRY(intake_sku_lists(sku, out->attributes_max, arena, plain, problem));

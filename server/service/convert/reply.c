@@ -8,6 +8,7 @@
 
 #include "shard/base/encode.h"
 #include "shard/base/uuid.h"
+#include "shard/inventory/kit.h"
 
 #define Souk__V1__name Souk__V1__##name
 
@@ -176,6 +177,28 @@ static float *reply_floats(struct reply *reply, struct slice bytes, size_t *out_
     return numbers;
 }
 
+static Souk__V1__Kit *reply_kit(struct reply *reply, struct slice kit)
+{
+    Souk__V1__Kit *message = reply_alloc(reply, sizeof *message);
+    struct kit_part part;
+    size_t count = 0;
+    for (struct slice rest = kit; kit_next(&rest, &part);) {
+        count++;
+    }
+    Souk__V1__KitPart **parts =
+        (Souk__V1__KitPart **)reply_array(reply, count, sizeof **parts);
+    if (message == NULL || parts == NULL) {
+        return NULL;
+    }
+    souk__v1__kit__init(message);
+    for (message->parts = parts; kit_next(&kit, &part); message->n_parts++, parts++) {
+        souk__v1__kit_part__init(*parts);
+        (*parts)->sku_id = reply_text(reply, part.sku_id);
+        (*parts)->quantity = part.quantity;
+    }
+    return message;
+}
+
 Souk__V1__Sku *reply_sku(struct reply *reply, const struct inventory_sku *sku)
 {
     Souk__V1__Sku *message = reply_alloc(reply, sizeof *message);
@@ -197,6 +220,7 @@ Souk__V1__Sku *reply_sku(struct reply *reply, const struct inventory_sku *sku)
     message->unit = reply_text(reply, sku->unit);
     message->unit_exponent = sku->unit_exponent;
     message->tracking = (Souk__V1__SkuTracking)sku->tracking;
+    message->kit = sku->kit.size > 0 ? reply_kit(reply, sku->kit) : NULL;
     message->options =
         reply_attributes(reply, sku->options, sku->option_count, &message->n_options);
     message->gtins = reply_texts(reply, sku->gtins, sku->gtin_count, &message->n_gtins);
@@ -360,6 +384,10 @@ Souk__V1__Hold *reply_hold(struct reply *reply, const struct inventory_hold *hol
         line->returned = hold->lines[i].returned;
         line->backordered = hold->lines[i].backordered;
         line->missing = hold->lines[i].missing;
+        size_t kit = (size_t)hold->lines[i].kit_role - KIT_ROLE_PART;
+        if (kit < i) {
+            line->kit_sku_id = message->lines[kit]->sku_id;
+        }
     }
     message->create_time = reply_time(reply, hold->create_ms);
     message->expire_time = reply_time(reply, hold->expire_ms);

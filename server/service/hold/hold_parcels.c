@@ -7,13 +7,16 @@
 
 #include "proto/souk/internal/v1/sourcing.pb-c.h"
 #include "server/coordinator/parcel_plan.h"
+#include "server/service/call/kit_read.h"
 #include "server/service/call/service_private.h"
 #include "server/service/hold/hold_change.h"
+#include "shard/inventory/kit.h"
 #include "shard/inventory/sourcing.h"
 #include "shard/replica/command.h"
 
 struct parcels {
     struct edge_one *one;
+    struct edge_many *many;
     struct inventory_command command;
     edge_finish *finish;
     struct inventory_hold_line *lines; /* those without a location, summed by SKU */
@@ -170,6 +173,29 @@ static void parcels_sum_lines(struct parcels *parcels, struct arena *arena)
     parcels->line_count = count;
 }
 
+/* If a read has failed, the hold finds out by itself. */
+static void parcels_ask(void *user, enum status status, const struct slice *kits)
+{
+    struct parcels *parcels = user;
+    struct scatter *scatter = &parcels->many->scatter;
+    if (status == STATUS_OK &&
+        kit_expand(&parcels->command, kits, scatter->arena) == STATUS_OK) {
+        parcels_sum_lines(parcels, scatter->arena);
+    }
+    if (parcels->line_count == 0) {
+        hold_propose(parcels->one, &parcels->command, parcels->finish);
+        return;
+    }
+    uint64_t *keys = arena_alloc(scatter->arena, parcels->line_count * sizeof *keys);
+    for (uint32_t i = 0; i < parcels->line_count; i++) {
+        keys[i] =
+            hash64(parcels->lines[i].sku_id, scatter->edge->service->map->hash_seed);
+    }
+    (void)scatter_group(scatter, SHARD_MAP_SKU, keys, parcels->line_count, parcels_fill,
+                        parcels);
+    edge_many_submit(parcels->many, parcels_answered);
+}
+
 void hold_parcels_propose(struct edge_one *one, const struct inventory_command *command,
                           edge_finish *finish)
 {
@@ -182,19 +208,11 @@ void hold_parcels_propose(struct edge_one *one, const struct inventory_command *
     if (many == NULL) {
         return;
     }
-    struct arena *arena = many->scatter.arena;
-    struct parcels *parcels = many->user = arena_alloc(arena, sizeof *parcels);
-    *parcels = (struct parcels){.one = one, .command = *command, .finish = finish};
-    parcels_sum_lines(parcels, arena);
-    if (parcels->line_count == 0) {
-        hold_propose(one, &parcels->command, finish);
-        return;
-    }
-    uint64_t *keys = arena_alloc(arena, parcels->line_count * sizeof *keys);
-    for (uint32_t i = 0; i < parcels->line_count; i++) {
-        keys[i] = hash64(parcels->lines[i].sku_id, one->edge.service->map->hash_seed);
-    }
-    (void)scatter_group(&many->scatter, SHARD_MAP_SKU, keys, parcels->line_count,
-                        parcels_fill, parcels);
-    edge_many_submit(many, parcels_answered);
+    struct parcels *parcels = many->user =
+        arena_alloc(many->scatter.arena, sizeof *parcels);
+    uint32_t count = 0;
+    *parcels =
+        (struct parcels){.one = one, .many = many, .command = *command, .finish = finish};
+    const struct slice *ids = kit_asked(command, many->scatter.arena, &count);
+    kit_read(&one->edge, ids, count, parcels_ask, parcels);
 }

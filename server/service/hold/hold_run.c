@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/hold/hold_run.h"
 
+#include "server/service/call/kit_read.h"
 #include "server/service/call/service_private.h"
 #include "shard/base/assert.h"
 #include "shard/base/hash.h"
+#include "shard/inventory/kit.h"
 #include "shard/replica/command.h"
 
 enum {
@@ -269,6 +271,35 @@ static void hold_run_pause_task(struct runtime_task *task, struct moment now)
     hold_run_step(CONTAINER_OF(task, struct hold_run, task));
 }
 
+static void hold_run_expand(void *user, enum status status, const struct slice *kits)
+{
+    struct hold_run *run = user;
+    status = status == STATUS_OK ? kit_expand(&run->command, kits, run->arena) : status;
+    if (status != STATUS_OK) {
+        run->call.appended_count = 0;
+        hold_run_end(run, status);
+        return;
+    }
+    hold_flow_paused(&run->flow);
+    hold_run_step(run);
+}
+
+/* Instead of a pause. False: the attempt was not refused for a kit. */
+static bool hold_run_reads_kits(struct hold_run *run)
+{
+    const struct edge edge = {
+        .service = run->service, .arena = run->arena, .deadline_us = run->deadline_us};
+    uint32_t count = 0;
+    if (run->outcome.inventory.field != INVENTORY_FIELD_KIT ||
+        (run->command.kind != INVENTORY_HOLD_CREATE &&
+         run->command.kind != INVENTORY_ORDER_CHANGE)) {
+        return false;
+    }
+    const struct slice *ids = kit_asked(&run->command, run->arena, &count);
+    kit_read(&edge, ids, count, hold_run_expand, run);
+    return true;
+}
+
 /* A participant that a split pauses looks like one without a quorum, but is back soon. */
 static void hold_run_finish(struct hold_run *run)
 {
@@ -302,6 +333,9 @@ static void hold_run_step(struct hold_run *run)
         hold_run_propose(run, &seal);
         break;
     case HOLD_STEP_PAUSE:
+        if (hold_run_reads_kits(run)) {
+            break;
+        }
         if (!runtime_loop_of(run->service->runtime, run->shard_id, &loop)) {
             hold_run_end(run, STATUS_EPOCH_CHANGED);
         } else if (runtime_on_loop(run->service->runtime, loop)) {

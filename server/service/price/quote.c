@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* QuotePrices: reads the SKUs and the shopper, prices the lines, and signs the result. */
+#include "server/service/call/kit_read.h"
 #include "server/service/convert/intake.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/request_context.h"
@@ -329,6 +330,9 @@ static void quote_got_inputs(struct scatter *scatter)
 {
     struct quote *quote = quote_of(scatter);
     struct problem problem;
+    if (kit_read_stock(scatter, quote_got_inputs)) {
+        return;
+    }
     for (unsigned p = 0; p < scatter->part_count; p++) {
         const struct shard_request *call = scatter->parts[p];
         if (quote_take(quote, call, &problem) != STATUS_OK) {

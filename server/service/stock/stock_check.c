@@ -3,9 +3,11 @@
 #include <stdio.h>
 
 #include "proto/souk/v1/stock.grpc-c.h"
+#include "server/service/call/kit_read.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
+#include "server/service/stock/check_kits.h"
 #include "server/service/stock/stock_read.h"
 
 enum {
@@ -149,13 +151,25 @@ static void check_fill(const struct edge_many *many, struct reply *reply,
     response->n_results = request->n_lines;
 }
 
-static void check_answered(struct edge_many *many)
+/* edge_many.user once the kits among the lines are known. */
+struct checked_kits {
+    const struct slice *kits;
+    size_t count;
+};
+
+static void check_ask(struct edge_many *many);
+
+static void check_reply(struct edge_many *many)
 {
+    const struct checked_kits *checked = many->user;
     struct reply reply = {.arena = many->edge.arena};
     Souk__V1__CheckAvailabilityResponse response =
         SOUK__V1__CHECK_AVAILABILITY_RESPONSE__INIT;
     if (edge_many_read_ok(many)) {
         check_fill(many, &reply, &response);
+        if (checked != NULL) {
+            check_kits_fold(checked->kits, checked->count, &reply, &response);
+        }
         if (edge_many_fits(many, &reply, &response.base)) {
             edge_many_trailers(many);
             souk__v1__stock_service__check_availability__reply(many->edge.rpc, &response);
@@ -163,18 +177,54 @@ static void check_answered(struct edge_many *many)
     }
 }
 
-void stock_check_availability(struct rpc_call *rpc,
-                              const Souk__V1__CheckAvailabilityRequest *request,
-                              void *context)
+static void check_got_kits(void *user, enum status status, const struct slice *kits)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    struct inventory_query asked = {.kind = INVENTORY_QUERY_CHECK};
-
-    struct problem problem;
-    char **sku_ids = NULL;
-    if (many == NULL) {
+    struct edge_many *many = user;
+    const Souk__V1__CheckAvailabilityRequest *request = many->request;
+    if (edge_failed(&many->edge, status)) {
         return;
     }
+    const void *expanded = check_kits_expand(request, kits, many->scatter.arena);
+    if (expanded == NULL) {
+        check_reply(many);
+        return;
+    }
+    const struct checked_kits checked = {kits, request->n_lines};
+    many->user = arena_copy(many->scatter.arena, &checked, sizeof checked);
+    many->request = expanded;
+    check_ask(many);
+}
+
+/* A shard reports a kit as untracked. */
+static void check_answered(struct edge_many *many)
+{
+    const Souk__V1__CheckAvailabilityRequest *request = many->request;
+    struct slice *ids = NULL;
+    for (unsigned p = 0; many->user == NULL && p < many->scatter.part_count; p++) {
+        const struct shard_request *part = many->scatter.parts[p];
+        for (uint32_t i = 0; part->status == STATUS_OK && i < part->item_count; i++) {
+            if (part->answer.inventory.checks[i].available == INT64_MAX) {
+                ids = ids != NULL ? ids
+                                  : arena_zalloc(many->scatter.arena,
+                                                 request->n_lines * sizeof *ids);
+                ids[part->items[i]] =
+                    slice_from_string(request->lines[part->items[i]]->sku_id);
+            }
+        }
+    }
+    if (ids != NULL) {
+        kit_read(&many->edge, ids, (uint32_t)request->n_lines, check_got_kits, many);
+    } else {
+        check_reply(many);
+    }
+}
+
+static void check_ask(struct edge_many *many)
+{
+    const Souk__V1__CheckAvailabilityRequest *request = many->request;
+    struct inventory_query asked = {.kind = INVENTORY_QUERY_CHECK};
+    struct problem problem;
+    char **sku_ids = NULL;
     if (check_lines_take(many, request, &asked.check_lines, &sku_ids, &problem) !=
             STATUS_OK ||
         check_question_take(&many->edge, request, &asked, &problem) != STATUS_OK ||
@@ -184,4 +234,14 @@ void stock_check_availability(struct rpc_call *rpc,
         return;
     }
     edge_many_submit(many, check_answered);
+}
+
+void stock_check_availability(struct rpc_call *rpc,
+                              const Souk__V1__CheckAvailabilityRequest *request,
+                              void *context)
+{
+    struct edge_many *many = edge_many_new(context, rpc, request);
+    if (many != NULL) {
+        check_ask(many);
+    }
 }

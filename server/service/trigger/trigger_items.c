@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/trigger/trigger_items.h"
 
+#include "server/service/call/kit_read.h"
 #include "server/service/call/service_private.h"
 
 enum {
@@ -87,6 +88,9 @@ static void items_got(struct scatter *scatter)
 {
     struct trigger_items *read = CONTAINER_OF(scatter, struct trigger_items, scatter);
     enum status status = scatter_status(scatter);
+    if (kit_read_stock(scatter, items_got)) {
+        return;
+    }
     if (status == STATUS_TOO_LARGE && read->batch > 1) {
         read->batch = (read->batch + BATCH_DIVISOR - 1) / BATCH_DIVISOR;
     } else {

@@ -42,6 +42,9 @@ static void catalog_merge(struct inventory_sku *into, const struct inventory_sku
     if (mask & SKU_FIELD_UNIT_EXPONENT) {
         into->unit_exponent = from->unit_exponent;
     }
+    if (mask & SKU_FIELD_KIT) {
+        into->kit = from->kit;
+    }
     if (from->tracking != SKU_TRACKING_UNSPECIFIED) {
         into->tracking = from->tracking;
     }
@@ -167,10 +170,13 @@ static bool catalog_meaning_kept(struct inventory *inventory, struct sku_row *ro
                 (mask & SKU_FIELD_UNIT && stored->unit.size > 0 &&
                  !slice_equal(written->unit, stored->unit));
     bool tracking = written->tracking == SKU_TRACKING_UNTRACKED && !row->untracked;
-    if ((unit || tracking) && state_level_2(inventory) &&
+    bool kit = mask & SKU_FIELD_KIT && written->kit.size > 0 && !row->untracked;
+    if ((unit || tracking || kit) && state_level_2(inventory) &&
         catalog_in_use(inventory, row)) {
         outcome_refuse(out, STATUS_SKU_IN_USE,
-                       unit ? INVENTORY_FIELD_UNIT : INVENTORY_FIELD_TRACKING);
+                       unit  ? INVENTORY_FIELD_UNIT
+                       : kit ? INVENTORY_FIELD_KIT
+                             : INVENTORY_FIELD_TRACKING);
         return false;
     }
     return true;
@@ -189,7 +195,8 @@ static void catalog_sku_store(struct inventory *inventory, struct sku_row *row,
     row->document_size = document.size;
     inventory->row_bytes += row->document_size;
     row->state = sku->state;
-    row->untracked = sku->tracking == SKU_TRACKING_UNTRACKED;
+    row->kit = sku->kit.size > 0;
+    row->untracked = sku->tracking == SKU_TRACKING_UNTRACKED || row->kit;
     row->etag = sku->etag;
     buffer_close(&document);
     state_dirty(inventory, &inventory->dirty_skus, &row->dirty, row->document_size);

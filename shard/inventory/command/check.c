@@ -242,6 +242,14 @@ static bool check_lines(const struct inventory_hold_line *lines, uint32_t line_c
             return check_refuse(fault, INVENTORY_FIELD_QUANTITY, "quantity",
                                 "not above 0");
         }
+        uint32_t kit = line->kit_role - (uint32_t)KIT_ROLE_PART;
+        if (line->kit_role != KIT_ROLE_NONE &&
+            (fault->feature_level < FEATURE_LEVEL_3 ||
+             (line->kit_role >= KIT_ROLE_PART &&
+              (kit >= i || lines[kit].kit_role != KIT_ROLE_KIT)))) {
+            return check_refuse(fault, INVENTORY_FIELD_OTHER, "lines",
+                                "no part of a kit");
+        }
     }
     fault->line = 0;
     return true;
@@ -627,6 +635,8 @@ const char *check_field_path(enum inventory_field field)
         return "replaces";
     case INVENTORY_FIELD_UNIT:
         return "sku.unit";
+    case INVENTORY_FIELD_KIT:
+        return "sku_id";
     case INVENTORY_FIELD_TRACKING:
         return "sku.tracking";
     case INVENTORY_FIELD_DONOR:

@@ -4,6 +4,7 @@
 #include "shard/base/identifier.h"
 #include "shard/inventory/command/check_private.h"
 #include "shard/inventory/geo.h"
+#include "shard/inventory/kit.h"
 
 enum {
     CHECK_NANOS_MAX = 999999999,
@@ -96,8 +97,8 @@ static bool check_sku_update(const struct inventory_sku_upsert *command,
     }
     if ((command->merged_count > 0 && !known) ||
         (command->update_mask != SKU_FIELDS_NONE &&
-         (command->update_mask & ~(uint32_t)(SKU_FIELDS_ALL | SKU_FIELD_TRACKING)) !=
-             0)) {
+         (command->update_mask &
+          ~(uint32_t)(SKU_FIELDS_ALL | SKU_FIELD_TRACKING | SKU_FIELD_KIT)) != 0)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
                             "names an unknown field");
     }
@@ -164,6 +165,14 @@ bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *f
                            (command->update_mask & SKU_FIELD_TRACKING) != 0,
                        "sku.tracking", fault)) {
         return false;
+    }
+    if (command->update_mask & SKU_FIELD_KIT && !check_level_3("sku.kit", fault)) {
+        return false;
+    }
+    if (sku->kit.size > 0 && !kit_valid(sku->kit, sku->sku_id)) {
+        return check_refuse(
+            fault, INVENTORY_FIELD_OTHER, "sku.kit.parts",
+            "up to 64 distinct other SKUs, each with a quantity of 1 to 100,000");
     }
     if ((unsigned)sku->tracking > SKU_TRACKING_UNTRACKED) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.tracking",

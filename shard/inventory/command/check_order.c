@@ -103,6 +103,14 @@ static bool check_items(const struct inventory_order_item *items, uint32_t count
         if (!check_item(&items[i], between_shards, fault)) {
             return false;
         }
+        uint32_t kit = items[i].kit_role - (uint32_t)KIT_ROLE_PART;
+        if (!between_shards && items[i].kit_role != KIT_ROLE_NONE &&
+            (items[i].action != ORDER_ADD || fault->feature_level < FEATURE_LEVEL_3 ||
+             (items[i].kit_role >= KIT_ROLE_PART &&
+              (kit >= i || items[kit].kit_role != KIT_ROLE_KIT)))) {
+            return check_refuse(fault, INVENTORY_FIELD_OTHER, "lines",
+                                "no part of a kit");
+        }
         enum order_action action = items[i].action, first = items[0].action;
         if (!between_shards && action != first &&
             (action >= ORDER_MOVE || first >= ORDER_MOVE)) {

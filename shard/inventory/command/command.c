@@ -120,6 +120,9 @@ static void command_put_sku(struct buffer *out,
     if (sku->tracking != SKU_TRACKING_UNSPECIFIED) {
         encode_u8(out, (uint8_t)sku->tracking);
     }
+    if (mask & SKU_FIELD_KIT) {
+        encode_bytes(out, sku->kit);
+    }
 }
 
 static void command_put_product(struct buffer *out,
@@ -249,8 +252,12 @@ static void command_put_ttl(struct buffer *out, enum hold_ttl_kind kind, int64_t
 static void command_put_create(struct buffer *out,
                                const struct inventory_hold_create *command)
 {
-    encode_varint(out, command->line_count);
-    for (uint32_t i = 0; i < command->line_count; i++) {
+    uint32_t count = command->line_count;
+    while (count > 0 && command->lines[count - 1].kit_role >= KIT_ROLE_PART) {
+        count--; /* the handler has added the parts of kits */
+    }
+    encode_varint(out, count);
+    for (uint32_t i = 0; i < count; i++) {
         encode_bytes(out, command->lines[i].sku_id);
         encode_bytes(out, command->lines[i].location_id);
         encode_zigzag(out, command->lines[i].quantity);
@@ -350,7 +357,8 @@ static void command_put_order(struct buffer *out, const struct inventory_order *
     encode_u8(out, command->close_all);
     encode_zigzag(out, command->near.latitude_e7);
     encode_zigzag(out, command->near.longitude_e7);
-    for (uint32_t i = 0; i < command->item_count; i++) {
+    for (uint32_t i = 0;
+         i < command->item_count && command->items[i].kit_role < KIT_ROLE_PART; i++) {
         const struct inventory_order_item *item = &command->items[i];
         encode_u8(out, (uint8_t)item->action);
         encode_bytes(out, item->sku_id);

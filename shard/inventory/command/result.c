@@ -59,6 +59,7 @@ enum {
     RESULT_LINE_LOCATION = 2, /* the location is the one asked for */
     RESULT_LINE_BACKORDERED = 4,
     RESULT_LINE_SPLIT = 8, /* lines were split: SKU and quantity are written out */
+    RESULT_LINE_KIT = 16,
 };
 
 uint8_t result_code(enum status status)
@@ -148,7 +149,11 @@ static void result_put_line(struct buffer *out, const struct inventory_hold_line
     encode_u8(out, (uint8_t)((line->granted == line->quantity ? RESULT_LINE_FULL : 0) |
                              (located ? RESULT_LINE_LOCATION : 0) |
                              (line->backordered > 0 ? RESULT_LINE_BACKORDERED : 0) |
-                             (asked == NULL ? RESULT_LINE_SPLIT : 0)));
+                             (asked == NULL ? RESULT_LINE_SPLIT : 0) |
+                             (line->kit_role != KIT_ROLE_NONE ? RESULT_LINE_KIT : 0)));
+    if (line->kit_role != KIT_ROLE_NONE) {
+        encode_varint(out, line->kit_role);
+    }
     if (asked == NULL) {
         encode_bytes(out, line->sku_id);
         encode_varint(out, (uint64_t)line->quantity);
@@ -175,8 +180,11 @@ static void result_put_hold(struct buffer *out, const struct inventory_command *
     encode_zigzag(out, hold->expire_ms);
     encode_zigzag(out, hold->end_ms);
     encode_varint(out, create ? hold->line_count : 0);
+    /* A retry has the lines of the request, without the parts of its kits. */
+    bool split = create && hold->line_count > 0 &&
+                 (hold->line_count != command->hold_create.line_count ||
+                  hold->lines[hold->line_count - 1].kit_role != KIT_ROLE_NONE);
     for (uint32_t i = 0; create && i < hold->line_count; i++) {
-        bool split = hold->line_count != command->hold_create.line_count;
         result_put_line(out, &hold->lines[i],
                         split ? NULL : &command->hold_create.lines[i]);
     }
@@ -257,15 +265,19 @@ static void result_get_lines(struct reader *reader,
     if (count == 0) {
         return;
     }
-    if (count > reader_left(reader) ||
-        (create && count != command->hold_create.line_count &&
-         !command->hold_create.allow_split && command->hold_create.replace_count == 0)) {
+    if (count > reader_left(reader)) {
         reader_fail(reader);
         return;
     }
     lines = arena_zalloc(arena, count * sizeof *lines);
     for (uint64_t i = 0; lines != NULL && i < count; i++) {
         uint8_t flags = read_u8(reader);
+        lines[i].kit_role =
+            flags & RESULT_LINE_KIT ? (uint16_t)read_varint(reader) : KIT_ROLE_NONE;
+        if (create && count != command->hold_create.line_count &&
+            !(flags & RESULT_LINE_SPLIT)) {
+            reader_fail(reader);
+        }
         if (flags & RESULT_LINE_SPLIT) {
             lines[i].sku_id = arena_slice(arena, read_bytes(reader));
             lines[i].quantity = lines[i].granted = (int64_t)read_varint(reader);

@@ -249,8 +249,8 @@ bool hold_sell(const struct inventory *inventory, struct hold_row *hold,
     for (uint32_t i = 0; i < hold->line_count; i++) {
         struct hold_line_row *line = &hold->lines[i];
         int64_t taken;
-        if (line->sku->node.hash != hash ||
-            (sold->location_id.size != 0 &&
+        if (line->sku->node.hash != hash || line->kit_role >= KIT_ROLE_PART ||
+            (sold->location_id.size != 0 && line->kit_role == KIT_ROLE_NONE &&
              !slice_equal(sold->location_id, hold_line_location(line)))) {
             continue;
         }
@@ -258,6 +258,9 @@ bool hold_sell(const struct inventory *inventory, struct hold_row *hold,
         line->back -= taken;
         left -= taken;
         known = true;
+        if (line->kit_role == KIT_ROLE_KIT) {
+            kit_sell(hold, i, taken);
+        }
     }
     if (!known) {
         outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_SKU_ID);

@@ -128,6 +128,14 @@ static bool hold_gather(struct inventory *inventory,
             return hold_refuse_line(out, STATUS_SKU_NOT_ACTIVE, INVENTORY_FIELD_SKU_ID,
                                     i);
         }
+        if (sku->kit != (line->kit_role == KIT_ROLE_KIT) ||
+            (sku->kit && command->mode == HOLD_MODE_BEST_EFFORT)) {
+            return hold_refuse_line(out,
+                                    command->mode == HOLD_MODE_BEST_EFFORT
+                                        ? STATUS_INVALID
+                                        : STATUS_STOCK_CONTENDED,
+                                    INVENTORY_FIELD_KIT, i);
+        }
         if (line->location_id.size != 0) {
             location = state_location_find(inventory, line->location_id);
             if (location == NULL) {
@@ -476,6 +484,7 @@ static void hold_fill_line(struct hold_line_row *line,
 {
     line->quantity = placed->quantity;
     line->origin = placed->origin;
+    line->kit_role = asked->kit_role;
     line->granted = placed->granted;
     line->level = placed->level;
     line->remote = placed->remote;
@@ -556,6 +565,7 @@ void hold_create(struct inventory *inventory, const struct inventory_hold_create
     }
     placed = hold_replace_place(inventory, command, arena, out);
     if (placed == NULL) {
+        kit_blame_lines(command->lines, command->line_count, out);
         return;
     }
     hold = hold_build(inventory, command, placed, (int64_t)expire_ms);

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/state/rows.h"
 
 enum {
     HOLD_EVENT_BACKORDER = 1,
@@ -24,7 +25,8 @@ enum {
     HOLD_EVENT_COUNTED = 8,
     HOLD_EVENT_PRICES = 16, /* `bytes prices` follow the channel */
     HOLD_EVENT_BUYER = 32,  /* level 3: `u8 bucket` follows those */
-    HOLD_EVENT_FLAGS = 63,
+    HOLD_EVENT_KITS = 64,   /* level 3: each line ends with `varint kit_role` */
+    HOLD_EVENT_FLAGS = 127,
     HOLD_EVENT_BLOCK_BYTES = 2048,        /* enough for the view of most holds */
     HOLD_FEED_READ_BYTES_MAX = 512 << 10, /* of events decoded for one page */
     HOLD_FEED_ROWS_MAX = 8000,            /* passed over for one page */
@@ -71,8 +73,13 @@ void hold_events_begin(struct buffer *out, int64_t log_ms)
 void hold_event_encode(struct buffer *out, const struct inventory_hold *hold,
                        enum inventory_hold_event_kind kind)
 {
+    bool kits = false;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        kits = kits || hold->lines[i].kit_role != KIT_ROLE_NONE;
+    }
     encode_u8(out, (uint8_t)kind);
-    encode_u8(out, HOLD_EVENT_COUNTED | HOLD_EVENT_SOME_LEFT | HOLD_EVENT_CHANNEL |
+    encode_u8(out, HOLD_EVENT_COUNTED | (kits ? HOLD_EVENT_KITS : 0) |
+                       HOLD_EVENT_SOME_LEFT | HOLD_EVENT_CHANNEL |
                        (hold->prices.size > 0 ? HOLD_EVENT_PRICES : 0) |
                        (hold->has_buyer ? HOLD_EVENT_BUYER : 0) |
                        (hold->allow_backorder ? HOLD_EVENT_BACKORDER : 0));
@@ -101,6 +108,9 @@ void hold_event_encode(struct buffer *out, const struct inventory_hold *hold,
         encode_bytes(out, line->location_id);
         for (size_t k = 0; k < sizeof numbers / sizeof numbers[0]; k++) {
             encode_varint(out, (uint64_t)numbers[k]);
+        }
+        if (kits) {
+            encode_varint(out, line->kit_role);
         }
     }
 }
@@ -239,6 +249,9 @@ static enum status event_get_lines(struct reader *reader, uint8_t flags,
                                  : hold->state == HOLD_STATE_FULFILLED && granted > 0;
         if (flags & HOLD_EVENT_COUNTED) {
             event_get_counts(reader, &lines[i]);
+        }
+        if (flags & HOLD_EVENT_KITS) {
+            lines[i].kit_role = rows_kit_role_decode(reader, (uint32_t)i);
         }
     }
     hold->lines = lines;

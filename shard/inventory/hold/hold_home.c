@@ -418,6 +418,16 @@ void hold_home_refusal(const struct inventory_hold_message *message,
     }
 }
 
+static void home_blame_kits(const struct hold_row *hold, struct inventory_outcome *why)
+{
+    struct inventory_hold view;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    view_hold_row(hold, &arena, &view);
+    kit_blame_lines(view.lines, view.line_count, why);
+    arena_close(&arena);
+}
+
 static void home_vote(struct inventory *inventory, struct hold_row *hold,
                       struct hold_share *share,
                       const struct inventory_hold_message *message)
@@ -433,6 +443,7 @@ static void home_vote(struct inventory *inventory, struct hold_row *hold,
     }
     hold_home_refusal(message, &why);
     if (why.status != STATUS_OK) {
+        home_blame_kits(hold, &why);
         hold_home_abort(inventory, hold, &why);
         return;
     }

@@ -41,6 +41,16 @@ void hold_line_count(const struct hold_row *hold, const struct hold_line_row *li
                        : waiting < hold_line_open(line) ? waiting
                                                         : hold_line_open(line);
     out->missing = line->stock.missing;
+    out->kit_role = line->kit_role;
+    if (line->kit_role == KIT_ROLE_KIT) {
+        struct inventory_hold_line parts;
+        kit_measure(hold, (uint32_t)(line - hold->lines), &parts);
+        out->backordered = !open ? 0
+                           : parts.backordered < hold_line_open(line)
+                               ? parts.backordered
+                               : hold_line_open(line);
+        out->missing = parts.missing;
+    }
 }
 
 struct hold_moved hold_line_moved(struct hold_row *hold, uint32_t line, int64_t quantity)
@@ -189,6 +199,7 @@ static void line_add_piece(struct inventory *inventory, struct hold_row *hold,
                     piece->location_id);
     line->sku->hold_refs++;
     line->origin = piece->place;
+    line->kit_role = hold->lines[piece->place].kit_role;
     line->quantity = line->granted = piece->quantity;
     state_hold_due_begin(inventory, hold);
 }

@@ -253,6 +253,10 @@ static void parcel_prepare(const struct hold_row *hold, const struct hold_share 
     message->best_effort = hold_home_partial(hold->home);
     message->near = hold->home->near;
     message->preferred = hold->home->preferred;
+    message->kit = hold->lines[share->first_line].kit_role == KIT_ROLE_KIT;
+    for (uint32_t i = 0; message->kit && i < message->line_count; i++) {
+        message->kit = hold->lines[message->lines[i].place].kit_role == KIT_ROLE_KIT;
+    }
     message->request_id = hold->home->ask.request_id;
     message->request_ms = hold->home->ask.request_ms;
     message->attempt = hold->home->ask.attempt;

@@ -259,6 +259,7 @@ part_as_create(const struct inventory_hold_message *message, struct arena *arena
         lines[i].sku_id = message->sku_id;
         lines[i].location_id = message->lines[i].location_id;
         lines[i].quantity = message->lines[i].quantity;
+        lines[i].kit_role = message->kit ? KIT_ROLE_KIT : KIT_ROLE_NONE;
     }
     return (struct inventory_hold_create){
         .lines = lines,

@@ -38,10 +38,12 @@ static bool retake_gather(const struct inventory *inventory, struct retake *reta
     for (uint32_t i = 0; i < hold->line_count; i++) {
         struct hold_line_row *line = &hold->lines[i];
         if (line->granted > line->back) {
-            retake->lines[retake->count] =
-                (struct inventory_hold_line){.sku_id = line->sku->node.id,
-                                             .location_id = hold_line_location(line),
-                                             .quantity = line->granted - line->back};
+            retake->lines[retake->count] = (struct inventory_hold_line){
+                .sku_id = line->sku->node.id,
+                .location_id = hold_line_location(line),
+                .quantity = line->granted - line->back,
+                .kit_role =
+                    line->kit_role == KIT_ROLE_KIT ? KIT_ROLE_KIT : KIT_ROLE_NONE};
             retake->places[retake->count++] = i;
         }
         line->back = 0;

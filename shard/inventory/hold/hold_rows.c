@@ -50,6 +50,16 @@ void rows_waiter_decode(struct reader *reader, struct hold_waiter *out)
     out->attempt = (uint32_t)attempt;
 }
 
+uint16_t rows_kit_role_decode(struct reader *reader, uint32_t line)
+{
+    uint64_t role = read_varint(reader);
+    if (role >= (uint64_t)KIT_ROLE_PART + line || role > UINT16_MAX) {
+        reader_fail(reader);
+        return KIT_ROLE_NONE;
+    }
+    return (uint16_t)role;
+}
+
 static void put_shortages(struct buffer *out, const struct hold_home *home)
 {
     encode_varint(out, home->shortage_count);

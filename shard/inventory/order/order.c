@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Requests about an order: whether its state allows them, and which lines they mean. */
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/kit.h"
 
 static struct order_step order_step_of(const struct inventory *inventory,
                                        struct hold_row *hold, int64_t prepare_ms,
@@ -118,6 +119,9 @@ static bool order_means(const struct inventory_order_item *asked,
                         const struct hold_line_row *line)
 {
     const struct slice location = hold_line_location(line);
+    if (line->kit_role == KIT_ROLE_KIT) { /* the locations are those of its parts */
+        return slice_equal(line->sku->node.id, asked->sku_id);
+    }
     if (asked->action == ORDER_MOVE &&
         (location.size == 0 || slice_equal(location, asked->to_location_id))) {
         return false;
@@ -158,6 +162,7 @@ static bool order_put(struct order_step *step, const struct inventory_order_item
         order_returns(asked->action) ? asked->to_location_id : slice_of(NULL, 0);
     item->trace = asked->trace;
     struct inventory_order_item added = *item;
+    added.kit_role = step->hold->lines[line].kit_role;
     if (asked->action == ORDER_MOVE) {
         added.action = ORDER_ADD;
         added.location_id = asked->to_location_id;
@@ -170,6 +175,81 @@ static bool order_put(struct order_step *step, const struct inventory_order_item
     return order_add_line(step, added, out);
 }
 
+static bool order_exceeds(uint32_t place, int64_t requested, int64_t available,
+                          struct inventory_outcome *out)
+{
+    outcome_refuse(out, STATUS_EXCEEDS_ORDER, INVENTORY_FIELD_QUANTITY);
+    out->line = place;
+    out->shortages[out->shortage_count++] =
+        (struct inventory_shortage){place, requested, available};
+    kit_blame(out);
+    return false;
+}
+
+/* The units of a part that go with the kits which were just taken from the kit's room. Some may have
+ * shipped, come back or moved by themselves. */
+static int64_t order_part_units(const struct hold_row *hold,
+                                const struct order_room *rooms, uint32_t kit,
+                                const struct kit_group *group,
+                                const struct inventory_order_item *part)
+{
+    bool returns = order_returns(part->action);
+    wide whole = (wide)rooms[kit].dealt * group->per_kit, have = 0;
+    if (part->action == ORDER_CANCEL || part->action == ORDER_UNSHIP) {
+        return level_clip(whole);
+    }
+    for (uint32_t i = group->first; i < hold->line_count; i++) {
+        if (kit_group_has(hold, group, i) &&
+            (part->action != ORDER_MOVE || order_means(part, &hold->lines[i]))) {
+            have +=
+                returns ? rooms[i].returnable : (wide)rooms[i].ready + rooms[i].waiting;
+        }
+    }
+    if (part->action != ORDER_MOVE) {
+        have -= (returns ? rooms[kit].returnable
+                         : (wide)rooms[kit].ready + rooms[kit].waiting) *
+                group->per_kit;
+    }
+    return have < 0 ? 0 : level_clip(have < whole ? have : whole);
+}
+
+static bool order_deal_kit(struct order_step *step, struct order_room *rooms,
+                           const struct inventory_order_item *asked, uint32_t kit,
+                           struct inventory_outcome *out)
+{
+    const struct hold_row *hold = step->hold;
+    if (inventory_trace_given(&asked->trace)) {
+        outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_KIT);
+        out->line = asked->asked;
+        return false;
+    }
+    for (struct kit_group group = {0}; kit_group_next(hold, kit, &group);) {
+        struct inventory_order_item part = *asked;
+        part.sku_id = hold->lines[group.first].sku->node.id;
+        part.asked = kit_blame_line(asked->asked, group.per_kit);
+        int64_t units = order_part_units(hold, rooms, kit, &group, &part), left = units;
+        for (uint32_t turn = 0; turn < 2 * hold->line_count && left > 0; turn++) {
+            uint32_t i = turn % hold->line_count;
+            int64_t *source =
+                order_source(&rooms[i], part.action, turn < hold->line_count);
+            if (source == NULL || *source == 0 || !kit_group_has(hold, &group, i) ||
+                !order_means(&part, &hold->lines[i])) {
+                continue;
+            }
+            part.quantity = left < *source ? left : *source;
+            *source -= part.quantity;
+            left -= part.quantity;
+            if (!order_put(step, &part, i, out)) {
+                return false;
+            }
+        }
+        if (left > 0) {
+            return order_exceeds(part.asked, units, units - left, out);
+        }
+    }
+    return true;
+}
+
 static bool order_deal(struct order_step *step, struct order_room *rooms,
                        const struct inventory_order_item *asked, uint32_t place,
                        struct inventory_outcome *out)
@@ -179,7 +259,9 @@ static bool order_deal(struct order_step *step, struct order_room *rooms,
     int64_t left = asked->quantity;
     for (uint32_t i = 0; i < hold->line_count; i++) {
         rooms[i].dealt = 0;
-        rooms[i].meant = order_means(asked, &hold->lines[i]);
+        rooms[i].meant =
+            order_means(asked, &hold->lines[i]) &&
+            (asked->action != ORDER_CANCEL || hold->lines[i].kit_role < KIT_ROLE_PART);
     }
     for (uint32_t turn = 0; turn < 2 * hold->line_count; turn++) {
         struct order_room *room = &rooms[turn % hold->line_count];
@@ -192,20 +274,16 @@ static bool order_deal(struct order_step *step, struct order_room *rooms,
         }
     }
     if (left > 0) {
-        outcome_refuse(out, STATUS_EXCEEDS_ORDER, INVENTORY_FIELD_QUANTITY);
-        out->line = place;
-        out->shortages[out->shortage_count++] =
-            (struct inventory_shortage){.line = place,
-                                        .requested = asked->quantity,
-                                        .available = asked->quantity - left};
-        return false;
+        return order_exceeds(place, asked->quantity, asked->quantity - left, out);
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {
         struct inventory_order_item dealt = *asked;
         dealt.asked = place;
         dealt.quantity = rooms[i].dealt;
         dealt.trace.serials = order_serials_take(&serials, rooms[i].dealt);
-        if (dealt.quantity > 0 && !order_put(step, &dealt, i, out)) {
+        if (dealt.quantity > 0 && !(hold->lines[i].kit_role == KIT_ROLE_KIT
+                                        ? order_deal_kit(step, rooms, &dealt, i, out)
+                                        : order_put(step, &dealt, i, out))) {
             return false;
         }
     }
@@ -230,8 +308,8 @@ static bool order_deal_whole(struct order_step *step,
                     ? rooms[i].returnable
                     : rooms[i].waiting +
                           (command->to_location_id.size > 0 ? rooms[i].ready : 0)};
-        if (asked.quantity > 0 && order_means(&asked, line) &&
-            !order_put(step, &asked, i, out)) {
+        if (asked.quantity > 0 && line->kit_role != KIT_ROLE_KIT &&
+            order_means(&asked, line) && !order_put(step, &asked, i, out)) {
             return false;
         }
     }
@@ -242,19 +320,43 @@ static bool order_deal_all(struct order_step *step, const struct inventory_order
                            struct arena *arena, struct inventory_outcome *out)
 {
     struct order_room *rooms = order_rooms(step->hold, arena);
+    uint32_t *lines = arena_alloc(arena, (command->item_count + 1) *
+                                             sizeof *lines); /* that items add */
     for (uint32_t i = 0; i < command->item_count; i++) {
         const struct inventory_order_item *asked = &command->items[i];
-        const struct inventory_order_item added = {.action = ORDER_ADD,
-                                                   .sku_id = asked->sku_id,
-                                                   .location_id = asked->location_id,
-                                                   .quantity = asked->quantity,
-                                                   .asked = i};
+        struct inventory_order_item added = {.action = ORDER_ADD,
+                                             .sku_id = asked->sku_id,
+                                             .location_id = asked->location_id,
+                                             .quantity = asked->quantity,
+                                             .asked = i,
+                                             .kit_role = asked->kit_role};
+        if (asked->kit_role >= KIT_ROLE_PART) {
+            uint32_t kit = asked->kit_role - (uint32_t)KIT_ROLE_PART;
+            added.kit_role = (uint16_t)(KIT_ROLE_PART + lines[kit]);
+            added.asked =
+                kit_blame_line(kit, asked->quantity / command->items[kit].quantity);
+        }
         if (asked->action == ORDER_ADD ? !order_add_line(step, added, out)
                                        : !order_deal(step, rooms, asked, i, out)) {
             return false;
         }
+        lines[i] =
+            asked->action == ORDER_ADD ? step->items[step->item_count - 1].line : 0;
     }
     return true;
+}
+
+/* An item either finishes a requested one, or a part of it, or uses up one of a line's three rooms. It
+ * may have another for its new line. */
+static size_t order_items_max(const struct hold_row *hold,
+                              const struct inventory_order *command)
+{
+    size_t parts = 0;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        parts += hold->lines[i].kit_role >= KIT_ROLE_PART;
+    }
+    size_t each = 1 + (parts < KIT_PARTS_MAX ? parts : KIT_PARTS_MAX);
+    return 2 * (command->item_count * each + (size_t)3 * hold->line_count + 3 * parts);
 }
 
 /* --- Commands ---------------------------------------------------------------------------- */
@@ -309,11 +411,8 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
     if (hold == NULL) {
         return;
     }
-    /* An item either finishes a requested one or uses up one of a line's three rooms, and may
-     * have another for its new line. */
-    struct order_step step =
-        order_step_of(inventory, hold, command->prepare_ms,
-                      2 * (command->item_count + (size_t)3 * hold->line_count), arena);
+    struct order_step step = order_step_of(inventory, hold, command->prepare_ms,
+                                           order_items_max(hold, command), arena);
     step.near = command->near;
     step.lines_max = command->lines_max;
     out->status = order_verdict(hold, command);

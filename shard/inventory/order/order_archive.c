@@ -138,7 +138,8 @@ static struct hold_row *archive_build(struct inventory *inventory,
         line->shipped = inventory_line_shipped(&from->lines[i]);
         line->cancelled = from->lines[i].cancelled;
         line->returned = from->lines[i].returned;
-        line->stock.missing = from->lines[i].missing;
+        line->kit_role = from->lines[i].kit_role;
+        line->stock.missing = line->kit_role == KIT_ROLE_KIT ? 0 : from->lines[i].missing;
     }
     state_hold_link(inventory, hold);
     hold_home_cover(inventory, hold, 0, 0);

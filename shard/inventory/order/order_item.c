@@ -99,10 +99,12 @@ static bool items_check_added(struct inventory *inventory, struct order_step *st
         const struct inventory_order_item *item = &step->items[i];
         if (item->action == ORDER_ADD && item_here(inventory, item)) {
             places[create.line_count] = i;
-            lines[create.line_count++] =
-                (struct inventory_hold_line){.sku_id = item->sku_id,
-                                             .location_id = item->location_id,
-                                             .quantity = item->quantity};
+            lines[create.line_count++] = (struct inventory_hold_line){
+                .sku_id = item->sku_id,
+                .location_id = item->location_id,
+                .quantity = item->quantity,
+                .kit_role =
+                    item->kit_role == KIT_ROLE_KIT ? KIT_ROLE_KIT : KIT_ROLE_NONE};
         }
     }
     if (create.line_count == 0) {

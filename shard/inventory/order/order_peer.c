@@ -86,15 +86,21 @@ static bool peer_check_donor(struct inventory *inventory, struct order_step *ste
     step->items = arena_alloc(arena, (donor->line_count + 1) * sizeof *step->items);
     step->item_count = 0;
     ASSERT(step->items != NULL);
+    uint32_t *places = arena_alloc(arena, (donor->line_count + 1) * sizeof *places);
     for (uint32_t i = 0; i < donor->line_count; i++) {
         const struct hold_line_row *line = &donor->lines[i];
+        places[i] = step->item_count;
         if (line->granted > 0) {
-            step->items[step->item_count++] =
-                (struct inventory_order_item){.action = ORDER_ADOPT,
-                                              .sku_id = line->sku->node.id,
-                                              .location_id = hold_line_location(line),
-                                              .quantity = line->granted,
-                                              .origin = line->origin};
+            step->items[step->item_count++] = (struct inventory_order_item){
+                .action = ORDER_ADOPT,
+                .sku_id = line->sku->node.id,
+                .location_id = hold_line_location(line),
+                .quantity = line->granted,
+                .origin = line->origin,
+                .kit_role = line->kit_role < KIT_ROLE_PART
+                                ? line->kit_role
+                                : (uint16_t)(KIT_ROLE_PART +
+                                             places[line->kit_role - KIT_ROLE_PART])};
         }
     }
     return hold_home_acked(donor);

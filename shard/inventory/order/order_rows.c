@@ -5,6 +5,12 @@
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
 
+enum {
+    ITEM_KIT = 0x20, /* beside the action: `varint kit_role` follows */
+    ORDER_SPLIT = 1,
+    ORDER_KITS = 2, /* each line begins with `varint kit_role` */
+};
+
 static int64_t get_number(struct reader *reader, int64_t most)
 {
     uint64_t value = read_varint(reader);
@@ -24,7 +30,11 @@ static uint32_t get_u32(struct reader *reader, size_t most)
 
 static void put_item(struct buffer *out, const struct inventory_order_item *item)
 {
-    encode_u8(out, (uint8_t)item->action);
+    encode_u8(out,
+              (uint8_t)(item->action | (item->kit_role != KIT_ROLE_NONE ? ITEM_KIT : 0)));
+    if (item->kit_role != KIT_ROLE_NONE) {
+        encode_varint(out, item->kit_role);
+    }
     encode_bytes(out, item->sku_id);
     encode_bytes(out, item->location_id);
     encode_bytes(out, item->to_location_id);
@@ -38,7 +48,10 @@ static void put_item(struct buffer *out, const struct inventory_order_item *item
 
 static void get_item(struct reader *reader, struct inventory_order_item *item)
 {
-    item->action = (enum order_action)get_u32(reader, ORDER_ACTION_LAST);
+    uint8_t action = read_u8(reader);
+    item->action = (enum order_action)(action & ~ITEM_KIT);
+    item->kit_role =
+        action & ITEM_KIT ? (uint16_t)get_u32(reader, UINT16_MAX) : KIT_ROLE_NONE;
     item->sku_id = read_bytes(reader);
     item->location_id = read_bytes(reader);
     item->to_location_id = read_bytes(reader);
@@ -48,7 +61,9 @@ static void get_item(struct reader *reader, struct inventory_order_item *item)
     item->line = get_u32(reader, UINT32_MAX);
     item->origin = get_u32(reader, UINT32_MAX);
     item->asked = get_u32(reader, UINT32_MAX);
-    if (item->action == 0 || item->sku_id.size == 0) {
+    if (item->action == 0 || item->action > ORDER_ACTION_LAST ||
+        (action & ITEM_KIT && item->kit_role == KIT_ROLE_NONE) ||
+        item->sku_id.size == 0) {
         reader_fail(reader);
     }
 }
@@ -194,7 +209,8 @@ static bool hold_plain(const struct hold_row *hold)
     for (uint32_t i = 0; plain && i < hold->line_count; i++) {
         const struct hold_line_row *line = &hold->lines[i];
         plain =
-            line->origin == i && stock_plain(&line->stock) &&
+            line->origin == i && line->kit_role == KIT_ROLE_NONE &&
+            stock_plain(&line->stock) &&
             (line->shipped | line->cancelled | line->returned | line->backordered) == 0;
     }
     for (uint32_t i = 0; plain && hold->home != NULL && i < hold->home->share_count;
@@ -209,10 +225,17 @@ void order_hold_encode(struct buffer *out, const struct hold_row *hold)
     if (hold_plain(hold)) {
         return;
     }
-    encode_u8(out, hold->allow_split);
+    bool kits = false;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        kits = kits || hold->lines[i].kit_role != KIT_ROLE_NONE;
+    }
+    encode_u8(out, (hold->allow_split ? ORDER_SPLIT : 0) | (kits ? ORDER_KITS : 0));
     encode_varint(out, (uint64_t)hold->kept_ms);
     for (uint32_t i = 0; i < hold->line_count; i++) {
         const struct hold_line_row *line = &hold->lines[i];
+        if (kits) {
+            encode_varint(out, line->kit_role);
+        }
         encode_varint(out, line->origin);
         encode_varint(out, (uint64_t)line->shipped);
         encode_varint(out, (uint64_t)line->cancelled);
@@ -272,10 +295,13 @@ enum status order_hold_load(struct inventory *inventory, struct hold_row *hold,
         return STATUS_OK;
     }
     reader_init(&reader, bytes);
-    hold->allow_split = get_u32(&reader, 1) != 0;
+    uint32_t flags = get_u32(&reader, ORDER_SPLIT | ORDER_KITS);
+    hold->allow_split = flags & ORDER_SPLIT;
     hold->kept_ms = get_number(&reader, INT64_MAX);
     for (uint32_t i = 0; i < hold->line_count; i++) {
         struct hold_line_row *line = &hold->lines[i];
+        line->kit_role =
+            flags & ORDER_KITS ? rows_kit_role_decode(&reader, i) : KIT_ROLE_NONE;
         line->origin = get_u32(&reader, i);
         line->shipped = get_number(&reader, line->granted);
         line->cancelled = get_number(&reader, line->granted - line->shipped);

@@ -137,6 +137,7 @@ static void step_append_lines(struct inventory *inventory, const struct order_st
             state_line_bind(inventory, line, item->sku_id, item->location_id);
             line->sku->hold_refs++;
             line->quantity = line->granted = item->quantity;
+            line->kit_role = item->kit_role;
         }
     }
     hold_home_cover(inventory, hold, first, step->ask.request_ms);
@@ -238,6 +239,7 @@ static void step_apply(struct inventory *inventory, const struct order_step *ste
     for (uint32_t i = 0; i < step->item_count; i++) {
         step_count(&hold->lines[step->items[i].line], &step->items[i]);
     }
+    kit_follow(hold);
     backorder_fill(inventory);
     step_announce(inventory, hold,
                   step->item_count > 0 ? step->items[0].action : ORDER_SHIP);
@@ -269,6 +271,7 @@ void order_step_begin(struct inventory *inventory, struct order_step *step,
 {
     struct hold_row *hold = step->hold;
     if (!order_items_check(inventory, step, arena, out)) {
+        kit_blame(out);
         return;
     }
     step->phase = ORDER_PHASE_PREPARE;
@@ -377,7 +380,10 @@ static bool step_take_donor(struct order_step *step,
             .location_id = arena_slice(&step->arena, from->location_id),
             .quantity = from->quantity,
             .line = step->hold->line_count + i,
-            .origin = from->origin};
+            .origin = from->origin,
+            .kit_role = (uint16_t)(from->kit_role + (from->kit_role >= KIT_ROLE_PART
+                                                         ? step->hold->line_count
+                                                         : 0))};
     }
     return true;
 }
@@ -401,6 +407,7 @@ static void step_vote(struct inventory *inventory, struct order_step *step,
 {
     struct inventory_outcome outcome;
     hold_home_refusal(message, &outcome);
+    kit_blame(&outcome);
     if (outcome.status == STATUS_OK && !step_merges(step)) {
         step_take_locations(step, message);
     } else if (outcome.status == STATUS_OK && !step_take_donor(step, message)) {

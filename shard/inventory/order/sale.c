@@ -154,7 +154,8 @@ static void sale_count(const struct hold_row *hold, uint32_t first,
     wide sums[SALE_ACTIONS] = {0};
     for (uint32_t i = first; i < hold->line_count; i++) {
         struct inventory_hold_line line;
-        if (hold->lines[i].sku->node.hash == hold->lines[first].sku->node.hash) {
+        if (hold->lines[i].sku->node.hash == hold->lines[first].sku->node.hash &&
+            hold->lines[i].kit_role < KIT_ROLE_PART) {
             hold_line_count(hold, &hold->lines[i], &line);
             sums[SALE_BOUGHT] += line.granted;
             sums[SALE_CANCELLED] += inventory_line_cancelled(&line, hold->state);

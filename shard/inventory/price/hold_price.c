@@ -64,7 +64,7 @@ static int64_t item_units(const struct inventory *inventory, const struct hold_r
     for (uint32_t i = 0; i < hold->line_count && (pooled || quoted > 0); i++) {
         const struct hold_line_row *line = &hold->lines[i];
         if (slice_equal(line->sku->node.id, item->sku_id) &&
-            (pooled || line->quantity <= quoted)) {
+            line->kit_role < KIT_ROLE_PART && (pooled || line->quantity <= quoted)) {
             quoted -= pooled ? 0 : line->quantity;
             units += hold->state == HOLD_STATE_CANCELLED
                          ? line->shipped

@@ -102,7 +102,8 @@ bool prices_cover(struct slice prices, const struct inventory_hold_line *lines,
     for (prices_open(&reader, prices); prices_next(&reader, &item);) {
         wide units = 0;
         for (uint32_t i = 0; i < line_count; i++) {
-            if (!priced[i] && slice_equal(lines[i].sku_id, item.sku_id)) {
+            if (!priced[i] && lines[i].kit_role < KIT_ROLE_PART &&
+                slice_equal(lines[i].sku_id, item.sku_id)) {
                 priced[i] = true;
                 units += lines[i].quantity;
                 covered++;
@@ -111,6 +112,9 @@ bool prices_cover(struct slice prices, const struct inventory_hold_line *lines,
         if (units != item.quantity) {
             return false;
         }
+    }
+    for (uint32_t i = 0; i < line_count; i++) {
+        covered += lines[i].kit_role >= KIT_ROLE_PART;
     }
     return covered == line_count;
 }

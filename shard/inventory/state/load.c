@@ -102,7 +102,8 @@ static enum status load_sku(struct load *load, const struct key_state *key,
     row->document_size = value.size;
     inventory->row_bytes += value.size;
     row->state = sku.state;
-    row->untracked = sku.tracking == SKU_TRACKING_UNTRACKED;
+    row->kit = sku.kit.size > 0;
+    row->untracked = sku.tracking == SKU_TRACKING_UNTRACKED || row->kit;
     row->etag = sku.etag;
     load->sku = row;
     sku_index_put(inventory->index, row, &sku);

@@ -157,6 +157,7 @@ void rows_get_money(struct reader *reader, struct inventory_money *out)
 
 enum {
     SKU_UNTRACKED = 0x10, /* beside the state */
+    SKU_KIT = 0x80,       /* likewise; `bytes kit` follow */
 };
 
 void rows_sku_encode(struct buffer *out, const struct inventory_sku *sku)
@@ -164,7 +165,11 @@ void rows_sku_encode(struct buffer *out, const struct inventory_sku *sku)
     encode_u8(out, ROW_VERSION);
     encode_u8(out,
               (uint8_t)(sku->state |
-                        (sku->tracking == SKU_TRACKING_UNTRACKED ? SKU_UNTRACKED : 0)));
+                        (sku->tracking == SKU_TRACKING_UNTRACKED ? SKU_UNTRACKED : 0) |
+                        (sku->kit.size > 0 ? SKU_KIT : 0)));
+    if (sku->kit.size > 0) {
+        encode_bytes(out, sku->kit);
+    }
     encode_le64(out, sku->etag);
     encode_zigzag(out, sku->create_ms);
     encode_zigzag(out, sku->update_ms);
@@ -195,7 +200,10 @@ enum status rows_sku_decode(struct slice value, struct arena *arena,
     struct reader reader;
     TRY(rows_open(&reader, value));
     uint8_t state = read_u8(&reader);
-    sku.state = (enum sku_state)(state & ~SKU_UNTRACKED);
+    sku.state = (enum sku_state)(state & ~(SKU_UNTRACKED | SKU_KIT));
+    if (state & SKU_KIT && (sku.kit = read_bytes(&reader)).size == 0) {
+        reader_fail(&reader);
+    }
     sku.tracking =
         state & SKU_UNTRACKED ? SKU_TRACKING_UNTRACKED : SKU_TRACKING_UNSPECIFIED;
     sku.etag = read_le64(&reader);

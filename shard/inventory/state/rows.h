@@ -53,6 +53,8 @@ MUST_USE enum status rows_hold_decode(struct slice value, struct arena *arena,
 void rows_put_money(struct buffer *out, const struct inventory_money *money);
 void rows_get_money(struct reader *reader, struct inventory_money *out);
 void rows_waiter_encode(struct buffer *out, const struct hold_waiter *waiter);
+/* Of a hold's line with this index. */
+uint16_t rows_kit_role_decode(struct reader *reader, uint32_t line);
 void rows_waiter_decode(struct reader *reader, struct hold_waiter *out);
 void rows_home_encode(struct buffer *out, const struct hold_home *home);
 /* NULL when the reader fails. */

@@ -131,7 +131,7 @@ static void index_visit(struct sku_index *index, const struct sku_row *row,
     struct index_change change = {.index = index, .number = row->indexed.number};
     if (sku->state == SKU_STATE_ACTIVE) {
         visit(&change, sku_term_present(index->seed, SKU_TERM_ACTIVE, (struct slice){0}));
-        if (sku->tracking == SKU_TRACKING_UNTRACKED) {
+        if (sku->tracking == SKU_TRACKING_UNTRACKED || sku->kit.size > 0) {
             visit(&change,
                   sku_term_present(index->seed, SKU_TERM_UNTRACKED, (struct slice){0}));
         }

@@ -16,7 +16,8 @@ bool stock_find(struct inventory *inventory, struct slice sku_id,
         return false;
     }
     if (target->sku->untracked) {
-        outcome_refuse(out, STATUS_SKU_UNTRACKED, INVENTORY_FIELD_SKU_ID);
+        outcome_refuse(out, STATUS_SKU_UNTRACKED,
+                       target->sku->kit ? INVENTORY_FIELD_KIT : INVENTORY_FIELD_SKU_ID);
         return false;
     }
     target->location = state_location_find(inventory, location_id);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "shard/base/memory.h"
+#include "shard/inventory/kit.h"
 #include "shard/replica/command.h"
 #include "tests/lib/test.h"
 
@@ -262,6 +263,40 @@ void shop_locate(struct shop *shop, const char *location_id, enum location_type 
         EXPECT_OK(command_decode_sku(bytes, &shop->shards.arena, &copy));
         EXPECT_OK(world_apply(&shop->shards.worlds[i], copy)->status);
     }
+}
+
+enum status shop_kit(struct shop *shop, char letter, const char *parts)
+{
+    struct inventory_command command = world_sku_command(shop->skus[letter - 'A']);
+    struct buffer kit = {0};
+    for (; *parts != '\0'; parts = shop_next_word(parts)) {
+        const struct inventory_hold_line line = shop_line(shop, parts);
+        kit_append(&kit, (struct kit_part){line.sku_id, line.quantity});
+    }
+    command.sku_upsert.sku.kit = arena_slice(&shop->shards.arena, buffer_slice(&kit));
+    command.sku_upsert.update_mask = SKU_FIELD_KIT;
+    buffer_close(&kit);
+    return shop_ask(shop, command);
+}
+
+struct inventory_command shop_expand(struct shop *shop, struct inventory_command command)
+{
+    struct arena *arena = &shop->shards.arena;
+    uint32_t count = 0;
+    struct slice *ids = kit_asked(&command, arena, &count);
+    struct slice *kits = arena_zalloc(arena, (count + 1) * sizeof *kits);
+    for (uint32_t i = 0; i < count; i++) {
+        if (ids[i].size > 0) {
+            const struct inventory_query query = {
+                .kind = INVENTORY_QUERY_AVAILABILITY, .sku_ids = &ids[i], .sku_count = 1};
+            kits[i] = arena_slice(
+                arena, world_read(shop_world(shop, (char)ids[i].data[0]), query)
+                           ->availabilities[0]
+                           .sku->kit);
+        }
+    }
+    EXPECT_OK(kit_expand(&command, kits, arena));
+    return command;
 }
 
 struct inventory_hold_id shop_hold(struct shop *shop, const char *lines)

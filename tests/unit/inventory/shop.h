@@ -56,6 +56,10 @@ void shop_allot(struct shop *shop, const char *level, const char *channel, int64
 /* Writes the location to every shard. */
 void shop_locate(struct shop *shop, const char *location_id, enum location_type type,
                  struct inventory_routing routing);
+/* Makes the SKU a kit of these lines. */
+enum status shop_kit(struct shop *shop, char letter, const char *parts);
+/* As the RPC handler does after a shard has refused a kit. */
+struct inventory_command shop_expand(struct shop *shop, struct inventory_command command);
 /* Held, with backorders allowed, and committed. */
 struct inventory_hold_id shop_sell(struct shop *shop, const char *lines);
 

@@ -97,6 +97,18 @@ static void life_3(FILE *out, struct shop *shop)
     ask_halfway(out, shop, command);
 }
 
+static void life_of_kit(FILE *out, struct shop *shop)
+{
+    EXPECT_OK(shop_kit(shop, 'D', "A:2 B:1"));
+    put_command(out, shop, &shop->last);
+    shop_set(shop, "A@L1", 9);
+    shop_set(shop, "B@L1", 9);
+    ask(out, shop, shop_expand(shop, shop_hold_command(shop, "A:1 D:2")));
+    const struct inventory_hold_id id = shop->outcome.hold.hold_id;
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
+    ask_halfway(out, shop, shop_expand(shop, shop_order_command(shop, id, "add D:1")));
+}
+
 static void put_rows(FILE *out, struct world *world)
 {
     const struct store_scan scan = {.descending = false};
@@ -141,4 +153,9 @@ TEST(order_golden, level_2_is_logged_sent_and_stored_as_it_always_was)
 TEST(order_golden, level_3_is_logged_sent_and_stored_as_it_always_was)
 {
     expect_golden("golden/inventory/orders_3.txt", FEATURE_LEVEL_3, life_3);
+}
+
+TEST(order_golden, kits_are_logged_sent_and_stored_as_they_always_were)
+{
+    expect_golden("golden/inventory/kits_3.txt", FEATURE_LEVEL_3, life_of_kit);
 }

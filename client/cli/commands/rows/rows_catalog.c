@@ -30,6 +30,7 @@ static const struct command rows[] = {
       {"cost", "AMOUNT", "purchase cost", BIND("sku.cost", bind_money)},
       {"unit", "UNIT", "piece, kg", BIND("sku.unit")},
       {"unit-exponent", "N", "quantities count 10^-N units (0)", BIND("sku.unit_exponent", bind_number, 0, 9)},
+      {"kit", "SKU[:QTY],...", "make it a kit of these parts; '' makes it a plain SKU", BIND("sku.kit", bind_kit)},
       {"gtins", "GTIN,...", "GTINs; replaces the list", BIND("sku.gtins", bind_ids, .most = 64)},
       {"aliases", "ID,...", "alternative ids; replaces the list", BIND("sku.aliases", bind_ids, .most = 64)},
       OPTION_ETAG("sku."), OPTION_REQUEST_ID},

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* CheckAvailability of kits: the request gets a line for each part, and the results are folded back. */
+#ifndef SOUK_SERVER_SERVICE_STOCK_CHECK_KITS_H
+#define SOUK_SERVER_SERVICE_STOCK_CHECK_KITS_H
+
+#include "proto/souk/v1/stock.pb-c.h"
+#include "server/service/convert/reply.h"
+
+/* `kits` has the parts of each line. NULL: none is a kit. The arena has no limit. */
+const Souk__V1__CheckAvailabilityRequest *
+check_kits_expand(const Souk__V1__CheckAvailabilityRequest *request,
+                  const struct slice *kits, struct arena *arena);
+/* Turns the response to the expanded request into that of its first `count` lines. */
+void check_kits_fold(const struct slice *kits, size_t count, struct reply *reply,
+                     Souk__V1__CheckAvailabilityResponse *response);
+
+#endif

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/inventory/kit.h"
+
+#include "shard/base/identifier.h"
+#include "shard/inventory/inventory_private.h"
+
+void kit_append(struct buffer *kit, struct kit_part part)
+{
+    encode_bytes(kit, part.sku_id);
+    encode_varint(kit, (uint64_t)part.quantity);
+}
+
+bool kit_next(struct slice *kit, struct kit_part *out)
+{
+    struct reader reader;
+    if (kit->size == 0) {
+        return false;
+    }
+    reader_init(&reader, *kit);
+    out->sku_id = read_bytes(&reader);
+    uint64_t quantity = read_varint(&reader);
+    if (reader.failed || quantity == 0 || quantity > KIT_QUANTITY_MAX) {
+        return false;
+    }
+    out->quantity = (int64_t)quantity;
+    *kit = slice_of(kit->data + kit->size - reader_left(&reader), reader_left(&reader));
+    return true;
+}
+
+bool kit_valid(struct slice kit, struct slice sku_id)
+{
+    struct kit_part part, other;
+    uint32_t count = 0;
+    for (; count < KIT_PARTS_MAX && kit_next(&kit, &part); count++) {
+        bool valid = identifier_valid(part.sku_id) && !slice_equal(part.sku_id, sku_id);
+        for (struct slice rest = kit; valid && kit_next(&rest, &other);) {
+            valid = !slice_equal(part.sku_id, other.sku_id);
+        }
+        if (!valid) {
+            return false;
+        }
+    }
+    return count > 0 && kit.size == 0;
+}
+
+/* --- Expanding ----------------------------------------------------------------------------- */
+
+static uint32_t kit_asked_count(const struct inventory_command *command)
+{
+    bool creates = command->kind == INVENTORY_HOLD_CREATE;
+    uint32_t count =
+        creates ? command->hold_create.line_count : command->order.item_count;
+    while (count > 0 &&
+           (creates ? command->hold_create.lines[count - 1].kit_role
+                    : command->order.items[count - 1].kit_role) >= KIT_ROLE_PART) {
+        count--;
+    }
+    return count;
+}
+
+struct slice *kit_asked(const struct inventory_command *command, struct arena *arena,
+                        uint32_t *out_count)
+{
+    *out_count = kit_asked_count(command);
+    struct slice *ids = arena_zalloc(arena, (*out_count + 1) * sizeof *ids);
+    for (uint32_t i = 0; ids != NULL && i < *out_count; i++) {
+        if (command->kind == INVENTORY_HOLD_CREATE) {
+            ids[i] = command->hold_create.lines[i].sku_id;
+        } else if (command->order.items[i].action == ORDER_ADD) {
+            ids[i] = command->order.items[i].sku_id;
+        }
+    }
+    return ids;
+}
+
+/* Lines and items have these members in common. */
+#define KIT_EXPAND(to, from, asked, kits)                                                \
+    for (uint32_t i = 0, at = (asked); i < (asked); i++) {                               \
+        struct kit_part part;                                                            \
+        (to)[i] = (from)[i];                                                             \
+        (to)[i].kit_role = (kits)[i].size > 0 ? KIT_ROLE_KIT : KIT_ROLE_NONE;            \
+        for (struct slice rest = (kits)[i]; kit_next(&rest, &part); at++) {              \
+            (to)[at] = (from)[i];                                                        \
+            (to)[at].sku_id = part.sku_id;                                               \
+            (to)[at].quantity = level_clip((wide)(from)[i].quantity * part.quantity);    \
+            (to)[at].kit_role = (uint16_t)(KIT_ROLE_PART + i);                           \
+        }                                                                                \
+    }
+
+enum status kit_expand(struct inventory_command *command, const struct slice *kits,
+                       struct arena *arena)
+{
+    uint32_t asked = kit_asked_count(command), count = asked;
+    for (uint32_t i = 0; i < asked; i++) {
+        struct kit_part part;
+        for (struct slice rest = kits[i]; kit_next(&rest, &part);) {
+            count++;
+        }
+    }
+    bool creates = command->kind == INVENTORY_HOLD_CREATE;
+    struct inventory_hold_line *lines =
+        creates ? arena_alloc(arena, count * sizeof *lines) : NULL;
+    struct inventory_order_item *items =
+        creates ? NULL : arena_alloc(arena, count * sizeof *items);
+    if (count > INVENTORY_HOLD_LINES_MAX || (lines == NULL && items == NULL)) {
+        return STATUS_TOO_LARGE;
+    }
+    if (lines != NULL) {
+        KIT_EXPAND(lines, command->hold_create.lines, asked, kits)
+        command->hold_create.lines = lines;
+        command->hold_create.line_count = count;
+    } else {
+        KIT_EXPAND(items, command->order.items, asked, kits)
+        command->order.items = items;
+        command->order.item_count = count;
+    }
+    return STATUS_OK;
+}
+
+/* --- Availability -------------------------------------------------------------------------- */
+
+/* The result is below INT64_MAX even if every part is untracked. */
+static int64_t kit_least(int64_t kits, int64_t units, int64_t per_kit)
+{
+    int64_t most = units == INT64_MAX ? INT64_MAX - 1 : units / per_kit;
+    return most < kits ? most : kits;
+}
+
+void kit_limit(struct inventory_availability *kit,
+               const struct inventory_availability *part, int64_t per_kit, int64_t wanted)
+{
+    bool usable = part != NULL && part->found && part->sku->state == SKU_STATE_ACTIVE &&
+                  part->sku->kit.size == 0;
+    kit->available = usable ? kit_least(kit->available, part->available, per_kit) : 0;
+    kit->best_available =
+        usable ? kit_least(kit->best_available, part->best_available, per_kit) : 0;
+    kit->sellable = kit->sellable && kit->best_available >= (wanted > 0 ? wanted : 1);
+}
