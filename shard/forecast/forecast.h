@@ -22,13 +22,19 @@ enum forecast_method {
 
 struct forecast {
     enum forecast_method method;
-    double demand;    /* per period */
-    double variance;  /* mean squared error of the one-step forecasts */
-    double smoothing; /* weight of the newest period; for TSB, in the probability */
+    double demand;     /* per period */
+    double variance;   /* of the one-step errors; recent ones weigh more */
+    double smoothing;  /* weight of the newest period; for TSB, in the probability */
+    double periods;    /* that it learned from; 0: the demand is known exactly */
+    double lumpiness;  /* 0 to 1: how much a few large orders make up the variance */
+    double demand_min; /* that a target allows for, since an idle item may sell again */
 };
 
 /* `units` are oldest first and not negative. */
 struct forecast forecast_fit(const double *units, size_t count);
+/* The same with a seasonal index for each period, which is 1 on average. Always SES. */
+struct forecast forecast_fit_seasonal(const double *units, const double *indexes,
+                                      size_t count);
 
 /* The least stock that meets the demand of `periods` periods with probability
  * `service_level`, which is 0.5 to 0.999. */

@@ -9,7 +9,10 @@
 /* When it occurred. A time after the movement was logged is not believed. */
 int64_t movement_time_ms(const struct inventory_movement *movement);
 
-/* False if the movement does not touch this location. */
+/* Units that an order committed or, if negative, cancelled. */
+int64_t movement_ordered(const struct inventory_movement *movement);
+
+/* All else. False if the movement does not touch this location. */
 bool movement_change(const struct inventory_movement *movement, struct slice location_id,
                      struct demand_change *out);
 

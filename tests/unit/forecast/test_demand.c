@@ -35,9 +35,10 @@ static const char *observe(const struct line *lines, size_t count,
     for (size_t i = count; i-- > 0;) {
         demand_add(&demand, &(struct demand_change){.time_ms = noon_ms(lines[i].day),
                                                     .sold = lines[i].sold,
-                                                    .stocked_before = lines[i].before > 0,
-                                                    .stocked_after = lines[i].after > 0});
+                                                    .available_before = lines[i].before,
+                                                    .available_after = lines[i].after});
     }
+    demand_settle(&demand);
     demand_observe(&demand, extent, &series);
     for (size_t i = 0; i < series.count; i++) {
         size += (size_t)snprintf(text + size, sizeof text - size, "%g ", series.units[i]);
@@ -93,4 +94,11 @@ TEST(demand, nets_voided_sales_but_not_below_zero)
 {
     const struct line lines[] = {{4, 3, 9, 6}, {4, -1, 6, 7}, {5, -2, 7, 9}};
     EXPECT_STRING(OBSERVE(lines, 0), "2 0 out 0");
+}
+
+TEST(demand, finds_sold_out_days_when_receipts_were_loaded_before_sales)
+{
+    const struct line lines[] = {
+        {0, 0, 0, 5}, {3, 0, 5, 10}, {0, 5, 10, 5}, {3, 5, 5, 0}};
+    EXPECT_STRING(OBSERVE(lines, 0), "5 5 out 4");
 }

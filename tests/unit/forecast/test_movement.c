@@ -24,8 +24,9 @@ TEST(movement, counts_an_order_once_when_it_is_committed)
         .before = {[STOCK_BUCKET_ON_HAND] = 3, [STOCK_BUCKET_COMMITTED] = 2},
         .after = {[STOCK_BUCKET_ON_HAND] = 1}};
     struct demand_change change = change_at(&commit, "a");
-    EXPECT_EQ((int)change.sold, 2);
-    EXPECT(!change.stocked_before && change.stocked_after);
+    EXPECT_EQ(movement_ordered(&commit), 2);
+    EXPECT_EQ(movement_ordered(&fulfil), 0);
+    EXPECT(change.available_before <= 0 && change.available_after > 0);
     EXPECT_EQ((int)change_at(&fulfil, "a").sold, 0);
 }
 
@@ -39,8 +40,8 @@ TEST(movement, takes_a_transfer_for_a_change_of_availability_at_both_ends)
     struct demand_change from = change_at(&move, "a");
     struct demand_change to = change_at(&move, "b");
     EXPECT_EQ((int)from.sold, 0);
-    EXPECT(from.stocked_before && !from.stocked_after);
-    EXPECT(!to.stocked_before && to.stocked_after);
+    EXPECT(from.available_before > 0 && from.available_after <= 0);
+    EXPECT(to.available_before <= 0 && to.available_after > 0);
     EXPECT(!movement_change(&move, slice_from_string("c"), &to));
 }
 

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/forecast/supply.h"
+
+#include "shard/base/hash.h"
+
+struct supply_link {
+    struct supply_link *next;
+    struct slice location_id;
+    struct slice supplier_id;
+};
+
+void supply_add(struct supply *supply, struct slice location_id, struct slice supplier_id,
+                struct arena *arena)
+{
+    struct supply_link **bucket =
+        &supply->buckets[hash64(location_id, 0) % SUPPLY_BUCKETS];
+    struct supply_link *link = arena_alloc(arena, sizeof *link);
+    *link = (struct supply_link){*bucket, arena_slice(arena, location_id),
+                                 arena_slice(arena, supplier_id)};
+    *bucket = link;
+}
+
+static const struct supply_link *supply_find(const struct supply *supply, struct slice id)
+{
+    const struct supply_link *link = supply->buckets[hash64(id, 0) % SUPPLY_BUCKETS];
+    while (link != NULL && !slice_equal(link->location_id, id)) {
+        link = link->next;
+    }
+    return link;
+}
+
+size_t supply_chain(const struct supply *supply, struct slice location_id,
+                    struct slice out[SUPPLY_CHAIN_MAX])
+{
+    size_t count = 0;
+    for (const struct supply_link *link = supply_find(supply, location_id);
+         link != NULL && count < SUPPLY_CHAIN_MAX;
+         link = supply_find(supply, link->supplier_id)) {
+        bool repeats = slice_equal(link->supplier_id, location_id);
+        for (size_t i = 0; i < count; i++) {
+            repeats |= slice_equal(link->supplier_id, out[i]);
+        }
+        if (repeats) {
+            break;
+        }
+        out[count++] = link->supplier_id;
+    }
+    return count;
+}
