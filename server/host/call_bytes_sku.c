@@ -21,14 +21,14 @@ WIRE_KNOWS(inventory_answer, 456);
 WIRE_KNOWS(inventory_hold_event, 176);
 WIRE_KNOWS(inventory_open_count, 80);
 WIRE_KNOWS(inventory_counted, 32);
-WIRE_KNOWS(inventory_outcome, 1736);
+WIRE_KNOWS(inventory_outcome, 1744);
 WIRE_KNOWS(inventory_source_outcome, 80);
 WIRE_KNOWS(inventory_source_failure, 40);
 WIRE_KNOWS(inventory_product, 104);
 WIRE_KNOWS(inventory_axis, 32);
 WIRE_KNOWS(inventory_check, 56);
 WIRE_KNOWS(inventory_check_line, 24);
-WIRE_KNOWS(inventory_count_totals, 72);
+WIRE_KNOWS(inventory_count_totals, 80);
 WIRE_KNOWS(inventory_leg, 160);
 WIRE_KNOWS(inventory_movements_wanted, 64);
 
@@ -664,6 +664,9 @@ void wire_inventory_outcome(struct wire *wire, struct inventory_outcome *outcome
     }
     if (outcome->has_count) {
         wire_count_totals(wire, &outcome->count);
+    }
+    if (outcome->has_count && outcome->superseded) {
+        wire_u64(wire, &outcome->count.superseded);
     }
     if (outcome->has_alias) {
         wire_alias(wire, &outcome->alias);

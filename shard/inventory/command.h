@@ -374,7 +374,8 @@ struct inventory_order_item {
     int64_t quantity;
     struct inventory_trace trace;
     /* Between shards only. */
-    uint32_t line; /* of the hold */
+    int64_t occurred_ms; /* the command's */
+    uint32_t line;       /* of the hold */
     uint32_t
         origin; /* with the location, names the line at its shard; ADOPT: the donor's */
     uint32_t asked; /* the line that a refusal names */
@@ -388,10 +389,11 @@ struct inventory_order {
     const struct inventory_order_item *items; /* all or none of them happen */
     uint32_t item_count;
     bool close_all; /* instead of items: CLOSE every open unit */
-    /* Level 3, likewise: UNSHIP all that can be, or MOVE the open units that are not at
+    /* Level 3, likewise: SHIP or UNSHIP all that can be, or MOVE the open units that are not at
      * `to_location_id`; without one, those that are backordered. 0: neither. */
     enum order_action all;
     struct slice to_location_id;
+    int64_t occurred_ms; /* level 3; of shipments, returns and UNSHIP; 0: undated */
     struct inventory_hold_id donor; /* HOLD_MERGE */
     struct geo_point near;          /* for ADD without a location */
     uint32_t lines_max;

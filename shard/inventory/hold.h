@@ -373,6 +373,7 @@ struct hold_moved {
     int64_t left; /* of the line, open after units of it have ended */
     /* FULFIL */
     bool deducted; /* from on_hand already, by another system */
+    int64_t occurred_ms;
     struct inventory_trace trace;
 };
 /* Nothing, if there is no quantity. */

@@ -105,6 +105,9 @@ struct count_line {
     int64_t baseline; /* on_hand that `counted` is compared with */
     int64_t counted;
     bool submitted;
+    /* Level 3, where the baseline follows late updates and may be below 0. */
+    bool superseded;     /* a later value is in the level */
+    int64_t baseline_ms; /* 0: the baseline was taken below that level */
 };
 
 /* When what a source told of a level last had happened. */
@@ -342,6 +345,13 @@ static inline bool state_level_3(const struct inventory *inventory)
     return inventory->apply.position.feature_level >= FEATURE_LEVEL_3;
 }
 
+/* A dated decrease reports what has happened, so it is not refused for lack of units. */
+static inline bool state_takes_as_fact(const struct inventory *inventory,
+                                       int64_t occurred_ms)
+{
+    return occurred_ms > 0 && state_level_3(inventory);
+}
+
 static inline bool level_rules_3(const struct level_row *level)
 {
     return state_level_3(level->location->inventory);
@@ -414,11 +424,13 @@ struct level_change {
     struct inventory_hold_id hold_id;
     struct slice channel;  /* of the hold */
     bool keeps_allotments; /* although it names a hold */
+    bool always;           /* a movement is written even if no bucket changes */
     int64_t occurred_ms;   /* 0: undated */
     uint32_t values; /* buckets (1u << bucket) that level_history_value has recorded */
     struct inventory_trace trace;
 };
-/* Sets the buckets, writes the movement, marks dirty; nothing if they are as before. */
+/* Sets the buckets, writes the movement, marks dirty; nothing if they are as before. They may be
+ * below 0 where state_takes_as_fact. */
 void level_write(struct inventory *inventory, struct level_row *level,
                  const int64_t buckets[STOCK_BUCKET_COUNT],
                  const struct level_change *change);
@@ -430,6 +442,24 @@ struct level_target {
 void level_write_pair(struct inventory *inventory, const struct level_target *from,
                       const struct level_target *to, const struct level_change *change);
 
+/* --- level_dated.c -------------------------------------------------------------------- */
+/* The bucket less its deficit. */
+wide level_balance(const struct level_row *level, enum stock_bucket bucket);
+/* Keeps what is below 0 as the deficit, and returns what the bucket is to show. */
+int64_t level_settle(struct inventory *inventory, struct level_row *level,
+                     enum stock_bucket bucket, wide balance);
+/* Takes shipped units off on_hand, which stops at 0 unless state_takes_as_fact. */
+void level_ship(const struct inventory *inventory, int64_t buckets[STOCK_BUCKET_COUNT],
+                int64_t units, int64_t occurred_ms);
+/* Records how `buckets` differ from the level's, and turns them into what the level is to show.
+ * False: there was nothing to record. */
+bool level_date_changes(struct inventory *inventory, struct level_row *level,
+                        int64_t buckets[STOCK_BUCKET_COUNT],
+                        const struct level_change *change);
+/* The same for an absolute value. False: it is superseded. */
+bool level_date_value(struct inventory *inventory, struct level_row *level,
+                      enum stock_bucket bucket, int64_t occurred_ms, int64_t *value);
+
 /* --- count.c -------------------------------------------------------------------------- */
 struct count_row *count_find(const struct inventory *inventory, struct slice count_id);
 struct count_row *count_add(struct inventory *inventory, struct slice count_id,
@@ -437,6 +467,11 @@ struct count_row *count_add(struct inventory *inventory, struct slice count_id,
 struct count_line *count_line_add(struct inventory *inventory, struct count_row *count,
                                   struct slice sku_id);
 void count_capture(struct inventory *inventory, const struct level_row *level);
+/* Before on_hand changes by `delta`. True: that occurred before the baseline, which follows. */
+bool count_correct(struct inventory *inventory, const struct level_row *level,
+                   int64_t occurred_ms, wide delta);
+/* After count_correct: on_hand gets a value that is newer than the count. */
+void count_supersede(struct inventory *inventory, const struct level_row *level);
 void count_free_all(struct inventory *inventory);
 MUST_USE enum status count_read(const struct inventory *inventory,
                                 const struct inventory_query *query, struct arena *arena,

@@ -7,6 +7,9 @@
  * So a level remembers when each bucket's value was true, and the changes since. An undated
  * update occurs at its log time. An undated value supersedes older values but never a change.
  *
+ * From feature level 3 on a dated decrease is never refused. The bucket stops at 0, and the
+ * history keeps the rest as its deficit, which later increases pay off first.
+ *
  * The history is bounded. The newest LEVEL_HISTORY_EXACT changes are kept one by one; older
  * ones are summed into spans of about a quarter of their age. A value dated inside a span gets
  * the span's decreases but not its increases, so it errs towards less stock. Changes older
@@ -43,9 +46,15 @@ bool level_history_covers(const struct inventory *inventory,
                           int64_t occurred_ms);
 void level_history_change(struct inventory *inventory, struct level_row *level,
                           enum stock_bucket bucket, int64_t delta, int64_t occurred_ms);
-/* Records a value and adds the changes since to it. False: it is superseded. */
+/* Records a value and adds the changes since to it, which may take it below 0. False: it is
+ * superseded. */
 bool level_history_value(struct inventory *inventory, struct level_row *level,
                          enum stock_bucket bucket, int64_t occurred_ms, int64_t *value);
+/* `history` may be NULL. */
+int64_t level_history_deficit(const struct level_history *history,
+                              enum stock_bucket bucket);
+void level_history_set_deficit(struct inventory *inventory, struct level_row *level,
+                               enum stock_bucket bucket, int64_t deficit);
 /* Appends the stored form with no time after `now_ms`. False: the bytes are no history. */
 bool level_history_rewind(struct slice bytes, int64_t now_ms, struct buffer *out);
 /* NULL: the bytes are no history. */

@@ -79,7 +79,8 @@ struct order_step {
     struct geo_point near;
     struct inventory_order_item *items;
     uint32_t item_count;
-    struct arena arena; /* of a stored step: all that it points at */
+    int64_t occurred_ms; /* for the items that are being made; not stored */
+    struct arena arena;  /* of a stored step: all that it points at */
     /* The coordinator's. */
     struct hold_row *hold; /* NULL at a participant */
     enum order_phase phase;

@@ -48,6 +48,8 @@ struct inventory_count_totals {
     uint64_t cut;  /* more was missing than is left: set to 0 (or at the end of int64) */
     int64_t found; /* units; both cut to what int64 holds */
     int64_t lost;
+    uint64_t
+        superseded; /* level 3; above 0 if and only if the outcome says `superseded` */
 };
 
 /* An item of a stream that was refused, now or as it came first. */

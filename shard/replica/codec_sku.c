@@ -165,13 +165,13 @@ CODEC(hold_change, HoldChange, struct inventory_hold_change,
 
 CODEC(order_item, OrderItem, struct inventory_order_item,
     (ENUM, action) (BYTES, sku_id) (BYTES, location_id) (BYTES, to_location_id) (NUMBER, quantity)
-    (NUMBER, line) (NUMBER, origin) (NUMBER, asked) (ENUM, kit_role) TRACE_ROWS)
+    (NUMBER, line) (NUMBER, origin) (NUMBER, asked) (ENUM, kit_role) (NUMBER, occurred_ms) TRACE_ROWS)
 
 CODEC(order, Order, struct inventory_order,
     (HOLD_ID, hold, hold_id) (HOLD_ID, donor, donor)
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
     (NUMBER, close_all) (NUMBER, lines_max) (NUMBER, prepare_ms) (BYTES, copy)
-    (ENUM, all) (BYTES, to_location_id) NEAR_ROWS)
+    (ENUM, all) (BYTES, to_location_id) (NUMBER, occurred_ms) NEAR_ROWS)
 
 CODEC(hold_message_line, HoldMessageLine, struct inventory_message_line,
     (NUMBER, place) (BYTES, location_id) (NUMBER, quantity) (NUMBER, backordered) (NUMBER, missing))

@@ -32,6 +32,20 @@ says '"on_hand":7' stock set MUG berlin 10 --occurred "$(ago 10)"
 says '"superseded":true' stock adjust MUG berlin -2 --occurred "$(ago 15)"
 says '"occurred_time"' stock movements MUG --limit 1
 refuses 'unit and unit_exponent' sku put MUG --unit kg --unit-exponent 3
+says ERP sku put ERP
+says '"on_hand":10' stock set ERP berlin 10 --occurred "$(ago 60)"
+says held hold create ERP:3
+late=$(held)
+says committed hold commit "$late"
+says '"on_hand":7' stock set ERP berlin 7 --occurred "$(ago 10)"
+says fulfilled hold fulfil "$late" --occurred "$(ago 30)"
+says '"returned":1' hold return "$late" ERP --occurred "$(ago 20)"
+says committed hold unship "$late" --occurred "$(ago 30)"
+says '"on_hand":7' stock get ERP berlin
+says berlin stock count start late berlin
+says '"on_hand":5' stock set ERP berlin 5
+says 1 stock count submit late ERP=6
+says '"superseded":1' stock count close late
 echo "ok - dated updates"
 
 says '"on_hand":2' stock adjust PHONE berlin +2 --lot L7 --serials A17,A18 --reference PO-1

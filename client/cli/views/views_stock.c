@@ -313,6 +313,7 @@ const struct view count_close_view = {
         {"units_lost", view_always},
         {"missing", view_always},
         {"cut", view_always},
+        {"superseded", view_value},
         {"stamps", view_omit}),
 };
 /* clang-format on */

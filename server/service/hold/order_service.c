@@ -35,6 +35,7 @@ struct order_lines {
     size_t count;
     struct order_line (*get)(const void *request, size_t index);
     uint32_t level;
+    const Google__Protobuf__Timestamp *occurred_time; /* may be NULL */
 };
 
 static enum status order_take_location(size_t index, const char *leaf, const char *text,
@@ -91,6 +92,12 @@ static enum status order_take(struct edge *edge, const struct order_lines *lines
     const struct settings *settings = edge->service->settings;
     struct inventory_order_item *items;
     TRY(service_require_level(edge->service, lines->level, lines->feature, problem));
+    if (lines->occurred_time != NULL) {
+        TRY(service_require_level(edge->service, FEATURE_LEVEL_3, "occurred_time",
+                                  problem));
+        TRY(check_time("occurred_time", lines->occurred_time, &out->occurred_ms,
+                       problem));
+    }
     TRY(check_count("lines", lines->count, out->close_all || out->all != 0 ? 0 : 1,
                     (size_t)settings->hold_lines_max, problem));
     items = arena_alloc(edge->arena, (lines->count + 1) * sizeof *items);
@@ -178,9 +185,13 @@ void order_service_fulfil(struct rpc_call *rpc,
 {
     struct service *service = context;
     const struct order_lines lines = {"FulfilHold with lines or already_deducted",
-                                      request, request->n_lines, order_shipment_line,
-                                      FEATURE_LEVEL_2};
-    bool whole = request->n_lines == 0 && !request->already_deducted;
+                                      request,
+                                      request->n_lines,
+                                      order_shipment_line,
+                                      FEATURE_LEVEL_2,
+                                      request->occurred_time};
+    bool whole = request->n_lines == 0 && !request->already_deducted &&
+                 request->occurred_time == NULL;
     struct inventory_command command = {.kind = whole ? INVENTORY_HOLD_FULFIL
                                                       : INVENTORY_ORDER_CHANGE};
     struct edge_one *one = hold_change_begin(rpc, service, &command, request->request_id,
@@ -192,7 +203,9 @@ void order_service_fulfil(struct rpc_call *rpc,
         /* It has named lines. No error may reveal the state of another warehouse's order. */
         order_read_first(one, &command, &lines, INVENTORY_QUERY_HOLD, fulfil_hold_done);
     } else if (one != NULL) {
-        command.order.close_all = request->n_lines == 0;
+        command.order.close_all = request->n_lines == 0 && request->already_deducted;
+        command.order.all =
+            request->n_lines == 0 && !request->already_deducted ? ORDER_SHIP : 0;
         order_propose(one, &command, &lines, fulfil_hold_done);
     }
 }
@@ -210,8 +223,9 @@ static struct order_line order_cancel_line(const void *message, size_t index)
 void order_service_cancel(struct rpc_call *rpc,
                           const Souk__V1__CancelHoldRequest *request, void *context)
 {
-    const struct order_lines lines = {"CancelHold with lines", request, request->n_lines,
-                                      order_cancel_line, FEATURE_LEVEL_2};
+    const struct order_lines lines = {"CancelHold with lines", request,
+                                      request->n_lines,        order_cancel_line,
+                                      FEATURE_LEVEL_2,         NULL};
     bool whole = request->n_lines == 0;
     struct inventory_command command = {.kind = whole ? INVENTORY_HOLD_CANCEL
                                                       : INVENTORY_ORDER_CHANGE};
@@ -240,8 +254,8 @@ static struct order_line order_edit_line(const void *message, size_t index)
 void order_service_edit(struct rpc_call *rpc, const Souk__V1__EditHoldRequest *request,
                         void *context)
 {
-    const struct order_lines lines = {"EditHold", request, request->n_lines,
-                                      order_edit_line, FEATURE_LEVEL_2};
+    const struct order_lines lines = {"EditHold",      request,         request->n_lines,
+                                      order_edit_line, FEATURE_LEVEL_2, NULL};
     struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE};
     struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
                                              request->request_time, request->hold_id);
@@ -272,8 +286,8 @@ static struct order_line order_move_line(const void *message, size_t index)
 void order_service_move(struct rpc_call *rpc, const Souk__V1__MoveHoldRequest *request,
                         void *context)
 {
-    const struct order_lines lines = {"MoveHold", request, request->n_lines,
-                                      order_move_line, FEATURE_LEVEL_3};
+    const struct order_lines lines = {"MoveHold",      request,         request->n_lines,
+                                      order_move_line, FEATURE_LEVEL_3, NULL};
     struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE,
                                         .order.all =
                                             request->n_lines == 0 ? ORDER_MOVE : 0};
@@ -325,8 +339,9 @@ static struct order_line order_return_line(const void *message, size_t index)
 void order_service_return(struct rpc_call *rpc,
                           const Souk__V1__ReturnHoldRequest *request, void *context)
 {
-    const struct order_lines lines = {"ReturnHold", request, request->n_lines,
-                                      order_return_line, FEATURE_LEVEL_2};
+    const struct order_lines lines = {"ReturnHold",     request,
+                                      request->n_lines, order_return_line,
+                                      FEATURE_LEVEL_2,  request->occurred_time};
     struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE};
     struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
                                              request->request_time, request->hold_id);
@@ -351,8 +366,9 @@ static struct order_line order_undo_line(const void *message, size_t index)
 void order_service_undo(struct rpc_call *rpc,
                         const Souk__V1__UndoShipmentRequest *request, void *context)
 {
-    const struct order_lines lines = {"UndoShipment", request, request->n_lines,
-                                      order_undo_line, FEATURE_LEVEL_3};
+    const struct order_lines lines = {"UndoShipment",   request,
+                                      request->n_lines, order_undo_line,
+                                      FEATURE_LEVEL_3,  request->occurred_time};
     struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE,
                                         .order.all =
                                             request->n_lines == 0 ? ORDER_UNSHIP : 0};

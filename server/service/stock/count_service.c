@@ -493,6 +493,7 @@ static void count_close_fill(const struct edge_many *many, struct reply *reply,
         response->changed += count->changed;
         response->missing += count->missing;
         response->cut += count->cut;
+        response->superseded += count->superseded;
         response->units_found = count_sum(response->units_found, count->found);
         response->units_lost = count_sum(response->units_lost, count->lost);
     }

@@ -131,13 +131,14 @@ bool check_order(const struct inventory_order *command, struct check_fault *faul
     if (!geo_on_globe(command->near)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "near", "off the globe");
     }
-    if ((command->all != 0 && command->all != ORDER_MOVE &&
+    if ((command->all != 0 && command->all != ORDER_MOVE && command->all != ORDER_SHIP &&
          command->all != ORDER_UNSHIP) ||
         (command->to_location_id.size > 0 &&
          !identifier_valid(command->to_location_id))) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "to_location_id", "not an id");
     }
     return check_level_2(true, "lines", fault) &&
+           (command->occurred_ms == 0 || check_level_3("occurred_time", fault)) &&
            (command->all == 0 || check_level_3("lines", fault)) &&
            check_items(command->items, command->item_count, false, fault);
 }

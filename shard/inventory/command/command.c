@@ -371,6 +371,10 @@ static void command_put_order(struct buffer *out, const struct inventory_order *
         encode_u8(out, (uint8_t)command->all);
         encode_bytes(out, command->to_location_id);
     }
+    if (command->occurred_ms != 0) {
+        encode_u8(out, 0); /* no action */
+        encode_zigzag(out, command->occurred_ms);
+    }
 }
 
 /* For kinds whose outcome is never remembered. */

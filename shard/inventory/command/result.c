@@ -126,6 +126,9 @@ static void result_put_count(struct buffer *out,
     encode_varint(out, count->cut);
     encode_zigzag(out, count->found);
     encode_zigzag(out, count->lost);
+    if (count->superseded > 0) {
+        encode_varint(out, count->superseded);
+    }
 }
 
 static void result_get_count(struct reader *reader, struct arena *arena,
@@ -462,6 +465,7 @@ enum status result_decode(const struct inventory *inventory, struct slice result
     }
     if (out->has_count) {
         result_get_count(&reader, arena, &out->count);
+        out->count.superseded = out->superseded ? read_varint(&reader) : 0;
     }
     if (out->has_hold) {
         result_get_hold(inventory, &reader, command, arena, &out->hold);

@@ -72,7 +72,8 @@ void hold_move(struct inventory *inventory, const struct hold_moved *moved,
         .reference = moved->reference,
         .hold_id = moved->id,
         .channel = moved->channel,
-        .keeps_allotments = moved->deducted,
+        .keeps_allotments = moved->deducted || moved->occurred_ms > 0,
+        .occurred_ms = moved->occurred_ms,
         .trace = moved->trace,
     };
     int64_t quantity = moved->quantity;
@@ -89,7 +90,8 @@ void hold_move(struct inventory *inventory, const struct hold_moved *moved,
             level_clip((wide)buckets[STOCK_BUCKET_COMMITTED] + quantity - moved->back);
     } else if (reason == STOCK_REASON_FULFIL) {
         hold_take(&buckets[STOCK_BUCKET_COMMITTED], quantity);
-        hold_take(&buckets[STOCK_BUCKET_ON_HAND], moved->deducted ? 0 : quantity);
+        level_ship(inventory, buckets, moved->deducted ? 0 : quantity,
+                   moved->occurred_ms);
     } else if (reason == STOCK_REASON_CANCEL) {
         hold_take(&buckets[STOCK_BUCKET_COMMITTED], quantity);
     } else {

@@ -31,6 +31,7 @@ static struct inventory_order_item *order_item_put(struct order_step *step,
                                           .sku_id = row->sku->node.id,
                                           .location_id = hold_line_location(row),
                                           .quantity = quantity,
+                                          .occurred_ms = step->occurred_ms,
                                           .line = line,
                                           .origin = row->origin,
                                           .asked = line};
@@ -385,7 +386,9 @@ static enum status order_verdict(const struct hold_row *hold,
     bool returns = order_only_returns(command);
     bool after_sale = returns || order_unships(command);
     if (state == HOLD_STATE_FULFILLED && !after_sale) {
-        return command->close_all ? STATUS_OK : STATUS_HOLD_ALREADY_FULFILLED;
+        return command->close_all || command->all == ORDER_SHIP
+                   ? STATUS_OK
+                   : STATUS_HOLD_ALREADY_FULFILLED;
     }
     if (state != HOLD_STATE_COMMITTED && !(ended && after_sale)) {
         return hold_verdict(INVENTORY_HOLD_FULFIL, state);
@@ -414,15 +417,18 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
     struct order_step step = order_step_of(inventory, hold, command->prepare_ms,
                                            order_items_max(hold, command), arena);
     step.near = command->near;
+    step.occurred_ms = command->occurred_ms;
     step.lines_max = command->lines_max;
     out->status = order_verdict(hold, command);
     if (out->status != STATUS_OK) {
         out->field = INVENTORY_FIELD_HOLD_ID;
-    } else if (command->close_all && hold->state == HOLD_STATE_COMMITTED) {
-        order_all(inventory, step, ORDER_CLOSE, arena, out);
-    } else if (command->all != 0
-                   ? order_deal_whole(&step, command, arena, out)
-                   : !command->close_all && order_deal_all(&step, command, arena, out)) {
+    } else if (command->close_all || command->all == ORDER_SHIP) {
+        if (hold->state == HOLD_STATE_COMMITTED) {
+            order_all(inventory, step, command->close_all ? ORDER_CLOSE : ORDER_SHIP,
+                      arena, out);
+        }
+    } else if (command->all != 0 ? order_deal_whole(&step, command, arena, out)
+                                 : order_deal_all(&step, command, arena, out)) {
         step.lines_max = 0; /* only a merge stores it */
         order_step_begin(inventory, &step, arena, out);
     }

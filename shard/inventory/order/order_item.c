@@ -149,6 +149,7 @@ static bool item_needs_stock(const struct inventory *inventory,
                              const struct inventory_order_item *item)
 {
     return (item->action == ORDER_SHIP || item->action == ORDER_CONFIRM) &&
+           !state_takes_as_fact(inventory, item->occurred_ms) &&
            item_here(inventory, item);
 }
 
@@ -314,6 +315,7 @@ static void item_return(struct inventory *inventory, const struct order_step *st
     const struct level_change change = {.reason = item->action == ORDER_RESTORE
                                                       ? STOCK_REASON_UNSHIP
                                                       : STOCK_REASON_RETURN,
+                                        .occurred_ms = item->occurred_ms,
                                         .reference = step->reference,
                                         .hold_id = step->hold_id,
                                         .trace = item->trace,
@@ -357,6 +359,7 @@ static void item_end(struct inventory *inventory, const struct inventory_order_i
     line.quantity = item->quantity < open ? item->quantity : open;
     line.left = open - line.quantity;
     line.trace = item->trace;
+    line.occurred_ms = item->occurred_ms;
     line.deducted = item->action == ORDER_CLOSE;
     hold_move(inventory, &line,
               order_withdraws(item->action) ? STOCK_REASON_CANCEL : STOCK_REASON_FULFIL);
@@ -371,6 +374,7 @@ static void item_ship_unreserved(struct inventory *inventory,
 {
     const struct item_rows rows = item_rows(inventory, item);
     const struct level_change change = {.reason = STOCK_REASON_FULFIL,
+                                        .occurred_ms = item->occurred_ms,
                                         .reference = step->reference,
                                         .hold_id = step->hold_id,
                                         .trace = item->trace,
@@ -382,8 +386,7 @@ static void item_ship_unreserved(struct inventory *inventory,
         return;
     }
     memcpy(buckets, rows.level->buckets, sizeof buckets);
-    int64_t *on_hand = &buckets[STOCK_BUCKET_ON_HAND];
-    *on_hand -= item->quantity < *on_hand ? item->quantity : *on_hand;
+    level_ship(inventory, buckets, item->quantity, item->occurred_ms);
     level_write(inventory, rows.level, buckets, &change);
 }
 

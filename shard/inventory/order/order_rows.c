@@ -6,7 +6,8 @@
 #include "shard/inventory/state/rows.h"
 
 enum {
-    ITEM_KIT = 0x20, /* beside the action: `varint kit_role` follows */
+    ITEM_KIT = 0x20,   /* beside the action: `varint kit_role` follows */
+    ITEM_DATED = 0x40, /* and then `varint occurred_ms` */
     ORDER_SPLIT = 1,
     ORDER_KITS = 2, /* each line begins with `varint kit_role` */
 };
@@ -31,9 +32,13 @@ static uint32_t get_u32(struct reader *reader, size_t most)
 static void put_item(struct buffer *out, const struct inventory_order_item *item)
 {
     encode_u8(out,
-              (uint8_t)(item->action | (item->kit_role != KIT_ROLE_NONE ? ITEM_KIT : 0)));
+              (uint8_t)(item->action | (item->kit_role != KIT_ROLE_NONE ? ITEM_KIT : 0) |
+                        (item->occurred_ms > 0 ? ITEM_DATED : 0)));
     if (item->kit_role != KIT_ROLE_NONE) {
         encode_varint(out, item->kit_role);
+    }
+    if (item->occurred_ms > 0) {
+        encode_varint(out, (uint64_t)item->occurred_ms);
     }
     encode_bytes(out, item->sku_id);
     encode_bytes(out, item->location_id);
@@ -49,9 +54,10 @@ static void put_item(struct buffer *out, const struct inventory_order_item *item
 static void get_item(struct reader *reader, struct inventory_order_item *item)
 {
     uint8_t action = read_u8(reader);
-    item->action = (enum order_action)(action & ~ITEM_KIT);
+    item->action = (enum order_action)(action & ~(ITEM_KIT | ITEM_DATED));
     item->kit_role =
         action & ITEM_KIT ? (uint16_t)get_u32(reader, UINT16_MAX) : KIT_ROLE_NONE;
+    item->occurred_ms = action & ITEM_DATED ? get_number(reader, INT64_MAX) : 0;
     item->sku_id = read_bytes(reader);
     item->location_id = read_bytes(reader);
     item->to_location_id = read_bytes(reader);
@@ -63,7 +69,7 @@ static void get_item(struct reader *reader, struct inventory_order_item *item)
     item->asked = get_u32(reader, UINT32_MAX);
     if (item->action == 0 || item->action > ORDER_ACTION_LAST ||
         (action & ITEM_KIT && item->kit_role == KIT_ROLE_NONE) ||
-        item->sku_id.size == 0) {
+        (action & ITEM_DATED && item->occurred_ms == 0) || item->sku_id.size == 0) {
         reader_fail(reader);
     }
 }

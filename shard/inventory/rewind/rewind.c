@@ -118,6 +118,15 @@ static enum status rewind_count(struct inventory_rewind *rewind, struct slice va
     return STATUS_OK;
 }
 
+static enum status rewind_count_line(struct inventory_rewind *rewind, struct slice value)
+{
+    struct stored_count_line line;
+    TRY(rows_count_line_decode(value, &line));
+    rewind_time(rewind, &line.baseline_ms);
+    rows_count_line_encode(&rewind->value, &line);
+    return STATUS_OK;
+}
+
 static enum status rewind_source(struct inventory_rewind *rewind, struct slice value)
 {
     struct source_lanes *lanes = &rewind->scratch->sources;
@@ -245,6 +254,8 @@ static enum status rewind_state_row(struct inventory_rewind *rewind, struct slic
         return rewind_level(rewind, value);
     case ROW_COUNT:
         return rewind_count(rewind, value);
+    case ROW_COUNT_LINE:
+        return rewind_count_line(rewind, value);
     case ROW_SHARD:
         return rewind_shard(rewind, value);
     case ROW_REQUESTS:
@@ -260,7 +271,6 @@ static enum status rewind_state_row(struct inventory_rewind *rewind, struct slic
     case ROW_SOURCE:
         return rewind_source(rewind, value);
     case ROW_ALIAS:
-    case ROW_COUNT_LINE:
     case ROW_HERITAGE:
     case ROW_LANE:
     case ROW_LEDGER_FLOOR:

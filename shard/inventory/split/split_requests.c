@@ -21,6 +21,7 @@ static enum status split_count_record(struct division *division,
                       &outcome));
     outcome.count = (struct inventory_count_totals){
         .location_id = outcome.count.location_id, .start_ms = outcome.count.start_ms};
+    outcome.superseded = false;
     buffer_clear(&division->value);
     result_encode(&division->value, &command, &outcome);
     arena_reset(&division->arena);

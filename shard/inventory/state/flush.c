@@ -239,7 +239,9 @@ void flush_count_line_stored(const struct count_line *line, struct stored_count_
 {
     *out = (struct stored_count_line){.baseline = line->baseline,
                                       .counted = line->submitted ? line->counted : 0,
-                                      .submitted = line->submitted};
+                                      .submitted = line->submitted,
+                                      .superseded = line->superseded,
+                                      .baseline_ms = line->baseline_ms};
 }
 
 void flush_shard_stored(const struct inventory *inventory, struct stored_shard *out)

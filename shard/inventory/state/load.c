@@ -227,6 +227,8 @@ static enum status load_count_line(struct load *load, const struct key_state *ke
     line->baseline = stored.baseline;
     line->counted = stored.counted;
     line->submitted = stored.submitted;
+    line->superseded = stored.superseded;
+    line->baseline_ms = stored.baseline_ms;
     count->submitted += stored.submitted;
     return STATUS_OK;
 }

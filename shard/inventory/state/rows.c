@@ -661,10 +661,21 @@ enum status rows_count_decode(struct slice value, struct stored_count *out_count
     return STATUS_OK;
 }
 
+enum {
+    COUNT_LINE_VERSION_DATED = 2, /* level 3 */
+};
+
 void rows_count_line_encode(struct buffer *out, const struct stored_count_line *line)
 {
-    encode_u8(out, ROW_VERSION);
-    encode_varint(out, (uint64_t)line->baseline);
+    if (line->baseline_ms != 0) {
+        encode_u8(out, COUNT_LINE_VERSION_DATED);
+        encode_zigzag(out, line->baseline_ms);
+        encode_u8(out, line->superseded);
+        encode_zigzag(out, line->baseline);
+    } else {
+        encode_u8(out, ROW_VERSION);
+        encode_varint(out, (uint64_t)line->baseline);
+    }
     encode_u8(out, line->submitted);
     if (line->submitted) {
         encode_varint(out, (uint64_t)line->counted);
@@ -673,11 +684,22 @@ void rows_count_line_encode(struct buffer *out, const struct stored_count_line *
 
 enum status rows_count_line_decode(struct slice value, struct stored_count_line *out_line)
 {
-    struct stored_count_line line;
+    struct stored_count_line line = {.baseline_ms = 0};
     struct reader reader;
     uint8_t submitted;
-    TRY(rows_open(&reader, value));
-    line.baseline = rows_get_quantity(&reader);
+    reader_init(&reader, value);
+    if (read_u8(&reader) == COUNT_LINE_VERSION_DATED) {
+        line.baseline_ms = read_zigzag(&reader);
+        uint8_t superseded = read_u8(&reader);
+        line.superseded = superseded != 0;
+        line.baseline = read_zigzag(&reader);
+        if (line.baseline_ms == 0 || superseded > 1) {
+            return STATUS_CHECKSUM;
+        }
+    } else {
+        TRY(rows_open(&reader, value));
+        line.baseline = rows_get_quantity(&reader);
+    }
     submitted = read_u8(&reader);
     line.submitted = submitted != 0;
     line.counted = line.submitted ? rows_get_quantity(&reader) : 0;

@@ -91,6 +91,8 @@ struct stored_count_line {
     int64_t baseline;
     int64_t counted; /* 0 unless submitted */
     bool submitted;
+    bool superseded;     /* only with the next */
+    int64_t baseline_ms; /* 0: in the format of feature level 1 */
 };
 void rows_count_line_encode(struct buffer *out, const struct stored_count_line *line);
 MUST_USE enum status rows_count_line_decode(struct slice value,

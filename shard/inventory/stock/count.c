@@ -5,6 +5,9 @@
  * stays. Nothing is copied at the start; a level's number is taken down when it first
  * changes, or when it is counted, so a count of a million levels begins at once.
  *
+ * From feature level 3 on a count is a value dated at its baseline. The baseline follows the updates
+ * that occurred before it and arrive late, so the result is exact however long the count is open.
+ *
  *     COUNT_START -> [COUNT_SUBMIT...] -> COUNT_CLOSE (posted, or discarded)
  *
  * Each shard keeps the part of its own SKUs; one count may be open at a location.
@@ -99,6 +102,19 @@ static void count_line_dirty(struct inventory *inventory, struct count_line *lin
                 line->node.id.size + line->count->node.id.size + 32);
 }
 
+/* `level` is NULL if it was never written. */
+static void count_line_begin(const struct inventory *inventory, struct count_line *line,
+                             const struct level_row *level)
+{
+    const struct count_row *count = line->count;
+    line->baseline =
+        level != NULL ? level_clip(level_balance(level, STOCK_BUCKET_ON_HAND)) : 0;
+    line->superseded = false;
+    if (state_level_3(inventory)) {
+        line->baseline_ms = count->at_submit ? inventory->log_ms : count->start_ms;
+    }
+}
+
 /* Before on_hand of a level at a location that is being counted changes. */
 void count_capture(struct inventory *inventory, const struct level_row *level)
 {
@@ -109,8 +125,32 @@ void count_capture(struct inventory *inventory, const struct level_row *level)
         return;
     }
     line = count_line_add(inventory, count, level->sku->node.id);
-    line->baseline = level->buckets[STOCK_BUCKET_ON_HAND];
+    count_line_begin(inventory, line, level);
     count_line_dirty(inventory, line);
+}
+
+bool count_correct(struct inventory *inventory, const struct level_row *level,
+                   int64_t occurred_ms, wide delta)
+{
+    count_capture(inventory, level);
+    struct count_line *line =
+        count_line_find(inventory, level->location->count, level->sku->node.id);
+    if (line == NULL || occurred_ms <= 0 || occurred_ms >= line->baseline_ms) {
+        return false;
+    }
+    line->baseline = level_clip(line->baseline + delta);
+    count_line_dirty(inventory, line);
+    return true;
+}
+
+void count_supersede(struct inventory *inventory, const struct level_row *level)
+{
+    struct count_line *line =
+        count_line_find(inventory, level->location->count, level->sku->node.id);
+    if (line != NULL && line->baseline_ms != 0) {
+        line->superseded = true;
+        count_line_dirty(inventory, line);
+    }
 }
 
 /* --- Start ------------------------------------------------------------------------------------ */
@@ -206,8 +246,8 @@ static void count_submit_line(struct inventory *inventory, struct count_row *cou
     }
     if (!known || count->at_submit) {
         const struct sku_row *sku = state_sku_find(inventory, counted->sku_id);
-        const struct level_row *level = state_level_find(sku, count->location->node.id);
-        line->baseline = level != NULL ? level->buckets[STOCK_BUCKET_ON_HAND] : 0;
+        count_line_begin(inventory, line,
+                         state_level_find(sku, count->location->node.id));
     }
     count->submitted += !line->submitted;
     line->submitted = true;
@@ -242,6 +282,41 @@ static int64_t count_sum(int64_t sum, wide more)
     return level_clip((wide)sum + more);
 }
 
+static void count_total(struct inventory_count_totals *totals, wide delta)
+{
+    totals->changed += delta != 0;
+    totals->found = count_sum(totals->found, delta > 0 ? delta : 0);
+    totals->lost = count_sum(totals->lost, delta < 0 ? -delta : 0);
+}
+
+/* The value is recorded even if it agrees with the book: it includes what is reported later. */
+static void count_post_dated(struct inventory *inventory, struct sku_row *sku,
+                             const struct count_line *line,
+                             struct inventory_count_totals *totals)
+{
+    const struct level_change change = {.reason = STOCK_REASON_COUNT,
+                                        .reference = line->count->node.id,
+                                        .occurred_ms = line->baseline_ms,
+                                        .always = line->counted != line->baseline,
+                                        .values = 1u << STOCK_BUCKET_ON_HAND};
+    struct location_row *location = line->count->location;
+    struct stock_target target = {sku, location,
+                                  state_level_find(sku, location->node.id)};
+    int64_t buckets[STOCK_BUCKET_COUNT], estimate = line->counted;
+    stock_level_make(inventory, &target);
+    struct level_row *level = target.level;
+    wide balance =
+        level_balance(level, STOCK_BUCKET_ON_HAND) + line->counted - line->baseline;
+    (void)level_history_value(inventory, level, STOCK_BUCKET_ON_HAND, line->baseline_ms,
+                              &estimate);
+    memcpy(buckets, level->buckets, sizeof buckets);
+    buckets[STOCK_BUCKET_ON_HAND] =
+        level_settle(inventory, level, STOCK_BUCKET_ON_HAND, balance);
+    totals->cut += balance != buckets[STOCK_BUCKET_ON_HAND];
+    count_total(totals, (wide)line->counted - line->baseline);
+    level_write(inventory, level, buckets, &change);
+}
+
 /* on_hand changes by counted - baseline, whatever it has become meanwhile; but no bucket is
  * negative, and none passes an int64. */
 static void count_post_line(struct inventory *inventory, const struct count_row *count,
@@ -258,6 +333,14 @@ static void count_post_line(struct inventory *inventory, const struct count_row 
     totals->lines++;
     if (sku == NULL || sku->untracked) {
         totals->missing++;
+        return;
+    }
+    if (line->superseded) {
+        totals->superseded++;
+        return;
+    }
+    if (line->baseline_ms != 0) {
+        count_post_dated(inventory, sku, line, totals);
         return;
     }
     if (delta == 0) {
@@ -284,13 +367,11 @@ static void count_post_line(struct inventory *inventory, const struct count_row 
     }
     if (state_level_2(
             inventory)) { /* it supersedes older values, as an undated one does */
-        (void)level_history_value(inventory, level, STOCK_BUCKET_ON_HAND, 0,
-                                  &buckets[STOCK_BUCKET_ON_HAND]);
+        (void)level_date_value(inventory, level, STOCK_BUCKET_ON_HAND, 0,
+                               &buckets[STOCK_BUCKET_ON_HAND]);
     }
     level_write(inventory, level, buckets, &change);
-    totals->changed++;
-    totals->found = count_sum(totals->found, delta > 0 ? delta : 0);
-    totals->lost = count_sum(totals->lost, delta < 0 ? -delta : 0);
+    count_total(totals, delta);
 }
 
 void count_close(struct inventory *inventory, const struct inventory_count_close *command,
@@ -312,6 +393,7 @@ void count_close(struct inventory *inventory, const struct inventory_count_close
             count_post_line(inventory, count, line, &out->count);
         }
     }
+    out->superseded = out->count.superseded > 0;
     table_remove(&inventory->counts, &count->node);
     count_free(inventory, count);
 }
@@ -323,7 +405,7 @@ static void count_read_line(const struct count_line *line, uint32_t differences_
                             struct inventory_open_count *out)
 {
     wide delta = (wide)line->counted - line->baseline;
-    if (!line->submitted || delta == 0) {
+    if (!line->submitted || line->superseded || delta == 0) {
         return;
     }
     out->changed++;

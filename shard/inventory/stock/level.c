@@ -145,21 +145,12 @@ static void level_note(struct inventory *inventory, struct sku_row *sku,
     sku->movement_sequence = movement->sequence;
 }
 
-/* What feature level 2 keeps of a change that is about to happen. */
+/* Tells the level's backorders of a change that is about to happen. */
 static void level_remember(struct inventory *inventory, struct level_row *level,
                            const int64_t buckets[STOCK_BUCKET_COUNT],
                            const struct level_change *change)
 {
-    if (!state_level_2(inventory)) {
-        return;
-    }
-    for (unsigned i = 1; i < STOCK_BUCKET_HELD; i++) {
-        if (buckets[i] != level->buckets[i] && !(change->values & 1u << i)) {
-            level_history_change(inventory, level, (enum stock_bucket)i,
-                                 buckets[i] - level->buckets[i], change->occurred_ms);
-        }
-    }
-    if (level->orders != NULL) {
+    if (level->orders != NULL && state_level_2(inventory)) {
         backorder_level_changed(inventory, level,
                                 change->reason == STOCK_REASON_FULFIL
                                     ? 0
@@ -197,18 +188,21 @@ void level_write(struct inventory *inventory, struct level_row *level,
 {
     struct inventory_movement movement;
     ASSERT(inventory->apply.open);
-    if (memcmp(level->buckets, buckets, sizeof level->buckets) == 0) {
-        return;
-    }
     movement = level_movement(inventory, level, change);
     memcpy(movement.before, level->buckets, sizeof movement.before);
     memcpy(movement.after, buckets, sizeof movement.after);
+    /* A change of only the deficit is in the ledger too, with its reference and its lot. */
+    if (!level_date_changes(inventory, level, movement.after, change) &&
+        !change->always &&
+        memcmp(level->buckets, movement.after, sizeof level->buckets) == 0) {
+        return;
+    }
     level_note(inventory, level->sku, &movement);
     if (level->allotments != NULL && level_change_by_hold(change)) {
-        allot_follow(level, buckets, change->channel);
+        allot_follow(level, movement.after, change->channel);
     }
-    level_remember(inventory, level, buckets, change);
-    level_become(inventory, level, buckets, &movement);
+    level_remember(inventory, level, movement.after, change);
+    level_become(inventory, level, movement.after, &movement);
 }
 
 void level_write_pair(struct inventory *inventory, const struct level_target *from,
@@ -222,11 +216,13 @@ void level_write_pair(struct inventory *inventory, const struct level_target *fr
     movement.to.location_id = to->level->location->node.id;
     memcpy(movement.to.before, to->level->buckets, sizeof movement.to.before);
     memcpy(movement.to.after, to->buckets, sizeof movement.to.after);
+    (void)level_date_changes(inventory, from->level, movement.after, change);
+    (void)level_date_changes(inventory, to->level, movement.to.after, change);
     level_note(inventory, from->level->sku, &movement);
-    level_remember(inventory, from->level, from->buckets, change);
-    level_remember(inventory, to->level, to->buckets, change);
-    level_become(inventory, from->level, from->buckets, &movement);
-    level_become(inventory, to->level, to->buckets, &movement);
+    level_remember(inventory, from->level, movement.after, change);
+    level_remember(inventory, to->level, movement.to.after, change);
+    level_become(inventory, from->level, movement.after, &movement);
+    level_become(inventory, to->level, movement.to.after, &movement);
 }
 
 int64_t level_occurred_ms(const struct level_row *level, uint64_t source)

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A history is a list of records, those of values first:
+ * A history is a list of records, those of deficits and then of values first:
  *
  *     u8 kind << 4 | bucket, zigzag time less that of the record before, then
  *     CHANGE: zigzag delta      SPAN: zigzag sum, varint length in ms, varint decreases
+ *     DEFICIT: zigzag units; its time is 0
  */
 #include <stdlib.h>
 
@@ -15,6 +16,7 @@ enum record_kind {
     RECORD_FLOOR = 2, /* earlier values are superseded */
     RECORD_CHANGE = 3,
     RECORD_SPAN = 4,
+    RECORD_DEFICIT = 5, /* level 3 */
 };
 
 enum {
@@ -39,6 +41,7 @@ struct record {
 struct records {
     int64_t value_ms[HISTORY_BUCKETS];
     int64_t floor_ms[HISTORY_BUCKETS];
+    int64_t deficit[HISTORY_BUCKETS];
     struct record changes[HISTORY_RECORDS_MAX];
     uint32_t count;
 };
@@ -49,6 +52,11 @@ struct record_reader {
 };
 
 /* --- The stored form --------------------------------------------------------------------- */
+
+static bool record_changes(const struct record *record)
+{
+    return record->kind == RECORD_CHANGE || record->kind == RECORD_SPAN;
+}
 
 static void record_reader_init(struct record_reader *from,
                                const struct level_history *history)
@@ -74,7 +82,8 @@ static bool record_next(struct record_reader *from, struct record *out)
         last_ms += read_varint(reader);
         out->decreases = level_clip(read_varint(reader));
     }
-    if (out->kind < RECORD_VALUE || out->kind > RECORD_SPAN || out->bucket == 0 ||
+    if (out->kind < RECORD_VALUE || out->kind > RECORD_DEFICIT || out->bucket == 0 ||
+        (out->kind == RECORD_DEFICIT && out->sum <= 0) ||
         (int)out->bucket >= HISTORY_BUCKETS || first_ms < 0 ||
         last_ms > HISTORY_TIME_MAX) {
         reader_fail(reader);
@@ -147,13 +156,13 @@ static void history_append(struct inventory *inventory, struct level_row *level,
     memcpy(history->bytes + size - bytes->size, bytes->data, bytes->size);
     history->size = (uint16_t)size;
     history->last_ms = record->first_ms;
-    history->count += record->kind >= RECORD_CHANGE;
+    history->count += record_changes(record);
 }
 
 struct level_history *level_history_load(struct slice bytes)
 {
     if (bytes.size == 0 ||
-        bytes.size > (size_t)(HISTORY_RECORDS_MAX + 2 * HISTORY_BUCKETS) *
+        bytes.size > (size_t)(HISTORY_RECORDS_MAX + 3 * HISTORY_BUCKETS) *
                          HISTORY_RECORD_BYTES_MAX) {
         return NULL;
     }
@@ -164,7 +173,7 @@ struct level_history *level_history_load(struct slice bytes)
     history->size = history->capacity;
     record_reader_init(&from, history);
     while (record_next(&from, &record)) {
-        history->count += record.kind >= RECORD_CHANGE;
+        history->count += record_changes(&record);
     }
     history->last_ms = from.before_ms;
     if (from.reader.failed || history->count > HISTORY_RECORDS_MAX) {
@@ -180,6 +189,7 @@ static void records_read(const struct level_history *history, struct records *ou
     struct record record;
     memset(out->value_ms, 0, sizeof out->value_ms);
     memset(out->floor_ms, 0, sizeof out->floor_ms);
+    memset(out->deficit, 0, sizeof out->deficit);
     out->count = 0;
     record_reader_init(&from, history);
     while (record_next(&from, &record)) {
@@ -187,6 +197,8 @@ static void records_read(const struct level_history *history, struct records *ou
             out->value_ms[record.bucket] = record.first_ms;
         } else if (record.kind == RECORD_FLOOR) {
             out->floor_ms[record.bucket] = record.first_ms;
+        } else if (record.kind == RECORD_DEFICIT) {
+            out->deficit[record.bucket] = record.sum;
         } else {
             out->changes[out->count++] = record;
         }
@@ -198,6 +210,14 @@ static void records_write(struct inventory *inventory, struct level_row *level,
 {
     if (level->history != NULL) {
         *level->history = (struct level_history){.capacity = level->history->capacity};
+    }
+    for (int i = 1; i < HISTORY_BUCKETS; i++) {
+        if (records->deficit[i] > 0) {
+            history_append(inventory, level,
+                           &(struct record){.kind = RECORD_DEFICIT,
+                                            .bucket = (enum stock_bucket)i,
+                                            .sum = records->deficit[i]});
+        }
     }
     for (int i = 1; i < HISTORY_BUCKETS; i++) {
         struct record record = {.kind = RECORD_VALUE,
@@ -319,7 +339,7 @@ static int64_t history_head(const struct level_history *history, enum stock_buck
     *out_first_ms = 0;
     record_reader_init(&from, history);
     while (*out_first_ms == 0 && record_next(&from, &record)) {
-        if (record.kind >= RECORD_CHANGE) {
+        if (record_changes(&record)) {
             *out_first_ms = record.first_ms;
         } else if (record.kind == RECORD_VALUE && record.bucket == bucket) {
             value_ms = record.first_ms;
@@ -389,6 +409,31 @@ bool level_history_value(struct inventory *inventory, struct level_row *level,
         records.value_ms[bucket] = time_ms;
     }
     records_write(inventory, level, &records);
-    *value = sum > 0 ? level_clip(sum) : 0;
+    *value = level_clip(sum);
     return true;
+}
+
+int64_t level_history_deficit(const struct level_history *history,
+                              enum stock_bucket bucket)
+{
+    struct record_reader from;
+    struct record record;
+    record_reader_init(&from, history);
+    while (record_next(&from, &record) && record.kind == RECORD_DEFICIT) {
+        if (record.bucket == bucket) {
+            return record.sum;
+        }
+    }
+    return 0;
+}
+
+void level_history_set_deficit(struct inventory *inventory, struct level_row *level,
+                               enum stock_bucket bucket, int64_t deficit)
+{
+    struct records records;
+    if (deficit != level_history_deficit(level->history, bucket)) {
+        records_read(level->history, &records);
+        records.deficit[bucket] = deficit;
+        records_write(inventory, level, &records);
+    }
 }

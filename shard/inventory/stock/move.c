@@ -124,7 +124,9 @@ static bool move_spare_counted(const struct inventory *inventory, int64_t occurr
         if (level_history_covers(inventory, level, (enum stock_bucket)i, occurred_ms)) {
             buckets[i] = level->buckets[i];
         }
-        buckets[i] = buckets[i] > 0 ? buckets[i] : 0;
+        if (buckets[i] < 0 && !state_takes_as_fact(inventory, occurred_ms)) {
+            buckets[i] = 0;
+        }
     }
     return level == NULL || memcmp(level->buckets, buckets, sizeof level->buckets) != 0;
 }
@@ -150,6 +152,7 @@ void stock_move(struct inventory *inventory, const struct inventory_stock_move *
     }
     room = move_room(command, from.buckets);
     if (command->quantity > room &&
+        !state_takes_as_fact(inventory, command->occurred_ms) &&
         !level_history_covers(inventory, source.level, command->bucket,
                               command->occurred_ms)) {
         move_refuse_short(command, room, out);
@@ -167,7 +170,8 @@ void stock_move(struct inventory *inventory, const struct inventory_stock_move *
     bool arrives = !same && move_spare_counted(inventory, command->occurred_ms,
                                                target.level, to.buckets);
     out->superseded = !leaves && !arrives;
-    from.level = source.level; /* there is one: it had the units */
+    stock_level_make(inventory, &source);
+    from.level = source.level;
     if (same) {
         level_write(inventory, from.level, from.buckets, &change);
     } else {

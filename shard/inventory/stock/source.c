@@ -274,13 +274,14 @@ static bool source_late(const struct inventory *inventory, uint64_t source,
 }
 
 /* May the SKU that an item names be made for it? Only where the item can then stand: what is
- * refused leaves nothing behind, and there is nothing to take units from. */
+ * refused leaves nothing behind, and an undated decrease has nothing to take units from. */
 static bool source_may_make(const struct inventory *inventory,
                             const struct inventory_source_update *update,
                             const struct inventory_source_item *item)
 {
     return update->on_missing == INVENTORY_MISSING_CREATE &&
-           (item->absolute || item->quantity >= 0) &&
+           (item->absolute || item->quantity >= 0 ||
+            state_takes_as_fact(inventory, item->occurred_ms)) &&
            !(update->makes_no_gtin && inventory_id_is_short_gtin(item->sku_id)) &&
            state_location_find(inventory, item->location_id) != NULL;
 }

@@ -102,7 +102,7 @@ void stock_adjust(struct inventory *inventory,
         memcpy(buckets, target.level->buckets, sizeof buckets);
     }
     after = (wide)buckets[command->bucket] + command->delta;
-    if (after < 0) {
+    if (after < 0 && !state_takes_as_fact(inventory, command->occurred_ms)) {
         outcome_refuse(out, STATUS_INSUFFICIENT_STOCK, INVENTORY_FIELD_QUANTITY);
         out->shortages[0] = (struct inventory_shortage){
             .requested = level_clip(-(wide)command->delta),
@@ -136,8 +136,8 @@ static bool stock_values(struct inventory *inventory, struct level_row *level,
         int64_t value = command->buckets[i];
         if (command->mask & 1u << i &&
             (!state_level_2(inventory) ||
-             level_history_value(inventory, level, (enum stock_bucket)i,
-                                 conditional ? 0 : command->occurred_ms, &value))) {
+             level_date_value(inventory, level, (enum stock_bucket)i,
+                              conditional ? 0 : command->occurred_ms, &value))) {
             buckets[i] = value;
             any = true;
         }

@@ -8,6 +8,9 @@
  * Only where the order within one entry, or an answer that never came, leaves several
  * numbers open does any of them do. Each count here is of one SKU, and those of one level
  * follow each other, since one alone is open at a location.
+ *
+ * From feature level 3 on a value that is set meanwhile supersedes the count, and a loss beyond
+ * on_hand stays as a deficit, which the ledger shows as 0.
  */
 #include <stdlib.h>
 
@@ -39,7 +42,14 @@ struct count_seen {
     struct count_numbers begun, closing;
 };
 
+struct count_value {
+    uint32_t sku, location;
+    uint64_t index; /* 0: not known */
+};
+
 struct check_counts {
+    struct count_value *values; /* that were set, or may have been */
+    size_t value_count, value_capacity;
     struct check_report *report;
     const struct check_requests *requests;
     struct count_seen *seen;
@@ -63,6 +73,7 @@ struct check_counts *check_counts_new(struct check_report *report,
 void check_counts_free(struct check_counts *counts)
 {
     free(counts->seen);
+    free(counts->values);
     free(counts);
 }
 
@@ -112,6 +123,13 @@ void check_counts_call(struct check_counts *counts, const struct check_call *cal
     const struct history_call *asked = &call->asked;
     const struct check_request *known;
     struct count_seen *seen;
+    if (asked->op == HISTORY_OP_SET && (call->open || call->told.status == STATUS_OK)) {
+        memory_reserve((void **)&counts->values, &counts->value_capacity,
+                       counts->value_count + 1, sizeof *counts->values);
+        counts->values[counts->value_count++] = (struct count_value){
+            asked->sku, asked->location,
+            call->open || call->told.replayed ? 0 : call->told.index};
+    }
     if (asked->op < HISTORY_OP_COUNT_START || asked->op > HISTORY_OP_COUNT_CLOSE ||
         call->failed) {
         return;
@@ -154,9 +172,25 @@ static bool counts_explains(const struct count_seen *seen, int64_t posted, int64
     bool explained = seen->begun.many;
     for (uint32_t i = 0; i < seen->begun.size; i++) {
         int64_t wanted = seen->counted - seen->begun.number[i];
-        explained = explained || posted == (wanted < -before ? -before : wanted);
+        explained = explained || posted == (wanted < -before ? -before : wanted) ||
+                    posted == wanted || (seen->begun.number[i] == 0 && posted > wanted);
     }
     return explained;
+}
+
+static bool counts_superseded(const struct check_counts *counts,
+                              const struct count_seen *seen)
+{
+    uint64_t from = seen->at_submit ? seen->submit_index : seen->start_index;
+    for (size_t i = 0; i < counts->value_count; i++) {
+        const struct count_value *value = &counts->values[i];
+        if (value->sku == seen->sku && value->location == seen->location &&
+            (value->index == 0 ||
+             (value->index >= from && value->index <= seen->close_index))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool counts_is_judged(const struct count_seen *seen)
@@ -171,8 +205,11 @@ static void counts_row(struct check_counts *counts, struct count_seen *seen,
     int64_t posted = row->after[HISTORY_ON_HAND] - row->before[HISTORY_ON_HAND];
     if (row->request == seen->close_request && row->index == seen->close_index) {
         seen->moved = true;
-        if (row->reason != REASON_COUNT || posted != seen->posted ||
-            !counts_explains(seen, posted, row->before[HISTORY_ON_HAND])) {
+        int64_t before = row->before[HISTORY_ON_HAND];
+        bool shown = posted == (seen->posted < -before ? -before : seen->posted) ||
+                     (before == 0 && posted < seen->posted);
+        if (row->reason != REASON_COUNT || !shown ||
+            !counts_explains(seen, seen->posted, before)) {
             check_fail(counts->report, CHECK_CONSERVATION,
                        "count %lu of SKU %u, location %u posts %ld at index %lu, and "
                        "told %ld: %ld were counted, and %ld there at index %lu",
@@ -268,7 +305,7 @@ void check_counts_finish(struct check_counts *counts)
         for (uint32_t k = 0; k < seen->closing.size; k++) {
             explained = explained || counts_explains(seen, 0, seen->closing.number[k]);
         }
-        if (!explained) {
+        if (!explained && !counts_superseded(counts, seen)) {
             check_fail(counts->report, CHECK_LOST,
                        "count %lu of SKU %u, location %u has posted nothing at index "
                        "%lu: %ld were counted, and %ld there",

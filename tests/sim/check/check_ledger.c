@@ -105,6 +105,15 @@ static bool ledger_reason_fits(const struct history_row *row,
     }
 }
 
+/* Units that come to an empty level may pay off what a count left it owing. The ledger does not
+ * show how much that is; sku_model.c knows. */
+static bool ledger_adds(const struct history_row *row, uint32_t bucket, int64_t quantity)
+{
+    int64_t added = row->after[bucket] - row->before[bucket];
+    return added == quantity ||
+           (bucket == HISTORY_ON_HAND && row->before[bucket] == 0 && added < quantity);
+}
+
 /* One of the two levels of a move: units leave here and come there. */
 static bool ledger_does_move(const struct check_request *request,
                              const struct history_row *row)
@@ -115,7 +124,8 @@ static bool ledger_does_move(const struct check_request *request,
     }
     return row->location == request->location
                ? moved == -request->quantity
-               : row->location == request->to_location && moved == request->quantity;
+               : row->location == request->to_location &&
+                     ledger_adds(row, HISTORY_ON_HAND, request->quantity);
 }
 
 /* Does a row do what its request asked for? An id that two payloads were asked with says
@@ -135,7 +145,7 @@ static bool ledger_does(const struct check_request *request,
     if (request->payload == 0) {
         return true;
     } else if (request->op == HISTORY_OP_ADJUST) {
-        return row->after[bucket] - row->before[bucket] == request->quantity;
+        return ledger_adds(row, bucket, request->quantity);
     } else if (request->op == HISTORY_OP_SET) {
         return row->after[bucket] == request->quantity;
     } else if (request->op == HISTORY_OP_MOVE) {

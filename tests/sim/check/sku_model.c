@@ -145,6 +145,15 @@ static bool model_shows(const struct sku_state *state, const struct history_call
            memcmp(b + 1, told->buckets + 1, (HISTORY_BUCKETS - 1) * sizeof *b) == 0;
 }
 
+static void model_settle(struct sku_state *state, unsigned location)
+{
+    int64_t *on_hand = &state->buckets[location][HISTORY_ON_HAND];
+    int64_t balance = *on_hand - state->deficit[location];
+    *on_hand = balance > 0 ? balance : 0;
+    state->deficit[location] = balance < 0 ? -balance : 0;
+}
+
+/* One that names a count is what the count has posted. */
 static bool model_adjust(struct sku_state *state, const struct history_call *asked,
                          const struct history_call *told)
 {
@@ -152,10 +161,11 @@ static bool model_adjust(struct sku_state *state, const struct history_call *ask
     int64_t after;
     bool over = __builtin_add_overflow(*bucket, asked->quantity, &after);
     if (told->status == STATUS_OK) {
-        if (over || after < 0) {
+        if (over || (after < 0 && asked->count == 0)) {
             return false;
         }
         *bucket = after;
+        model_settle(state, asked->location);
         return model_shows(state, asked, told);
     }
     if (told->status == STATUS_INSUFFICIENT_STOCK) {
@@ -184,6 +194,9 @@ static bool model_set(struct sku_state *state, const struct history_call *asked,
             return false;
         }
         b[model_bucket(asked)] = asked->quantity;
+        if (model_bucket(asked) == HISTORY_ON_HAND) {
+            state->deficit[asked->location] = 0;
+        }
         return model_shows(state, asked, told);
     }
     return told->status != STATUS_STOCK_COMPARE_FAILED ||
@@ -211,6 +224,7 @@ static bool model_transfer(struct sku_state *state, const struct history_call *a
         }
         from[HISTORY_ON_HAND] -= asked->quantity;
         *to += asked->quantity;
+        model_settle(state, asked->to_location);
         return model_shows(state, asked, told);
     }
     return told->status != STATUS_INSUFFICIENT_STOCK || asked->quantity > free;

@@ -34,6 +34,7 @@ struct sku_state {
     int64_t buckets[CHECK_LOCATIONS_MAX][HISTORY_BUCKETS];
     int64_t allotted[CHECK_LOCATIONS_MAX]; /* to the one channel there is */
     int64_t taken[CHECK_LOCATIONS_MAX];    /* through it since; 0 without an allotment */
+    int64_t deficit[CHECK_LOCATIONS_MAX];  /* that a count left; on_hand is 0 meanwhile */
     uint64_t hold_count;
     struct sku_hold holds[];
 };

@@ -109,6 +109,23 @@ static void life_of_kit(FILE *out, struct shop *shop)
     ask_halfway(out, shop, shop_expand(shop, shop_order_command(shop, id, "add D:1")));
 }
 
+static void life_dated(FILE *out, struct shop *shop)
+{
+    shop_set(shop, "A@L1", 9);
+    shop_set(shop, "B@L1", 9);
+    const struct inventory_hold_id id = shop_sell(shop, "A:3 B:4");
+    ask(out, shop,
+        (struct inventory_command){.kind = INVENTORY_COUNT_START,
+                                   .count_start = {S("count"), S("L1")}});
+    struct inventory_command command = shop_adjust_command(shop, "A@L1", -11);
+    command.stock_adjust.occurred_ms = WORLD_START_MS - 2000;
+    ask(out, shop, command);
+    command = shop_order_command(shop, id, "");
+    command.order.all = ORDER_SHIP;
+    command.order.occurred_ms = WORLD_START_MS - 1000;
+    ask_halfway(out, shop, command);
+}
+
 static void put_rows(FILE *out, struct world *world)
 {
     const struct store_scan scan = {.descending = false};
@@ -148,6 +165,11 @@ static void expect_golden(const char *name, uint32_t level,
 TEST(order_golden, level_2_is_logged_sent_and_stored_as_it_always_was)
 {
     expect_golden("golden/inventory/orders.txt", FEATURE_LEVEL_2, life);
+}
+
+TEST(order_golden, deficits_counts_and_dated_shipments_keep_their_bytes)
+{
+    expect_golden("golden/inventory/dated_3.txt", FEATURE_LEVEL_3, life_dated);
 }
 
 TEST(order_golden, level_3_is_logged_sent_and_stored_as_it_always_was)

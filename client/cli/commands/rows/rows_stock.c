@@ -80,7 +80,7 @@ static const struct command rows[] = {
      "  souk stock move MUG-RED 5 hamburg/incoming hamburg         receive\n"
      "  souk stock move MUG-RED 1 berlin berlin/damaged --reason damage\n",
      {{"reason", "REASON", "receipt sale return damage loss found count correction", BIND_REASON("reason")},
-      OPTION_REFERENCE(""), OPTION_REQUEST_ID},
+      OPTION_OCCURRED(""), OPTION_REFERENCE(""), OPTION_REQUEST_ID},
      RPC("StockService/MoveStock", NULL, &level_move_view, .show = stock_show_move,
          .arguments = {{"sku_id"}, {"quantity", bind_moved_quantity}, {"from_location_id", bind_stock_place},
                        {"to_location_id", bind_stock_place}})},
