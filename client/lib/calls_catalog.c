@@ -24,6 +24,35 @@ bool souk_sku_list_untracked(const struct souk_sku_list_reply *reply, size_t ind
            ((const bool *)(reply->skus + reply->sku_count))[index];
 }
 
+/* Likewise, the locations are followed by their routing. */
+static const struct souk_location *locations_back(Souk__V1__Location *const *locations,
+                                                  size_t count, struct arena *arena)
+{
+    struct souk_location *out =
+        arena_zalloc(arena, count * (sizeof *out + sizeof(struct souk_location_routing)));
+    struct souk_location_routing *routings = (void *)(out + count);
+    for (size_t i = 0; i < count; i++) {
+        const Souk__V1__LocationRouting *routing = locations[i]->routing;
+        (void)location_decode(locations[i], &out[i], arena);
+        routings[i] =
+            routing != NULL
+                ? (struct souk_location_routing){routing->priority, routing->disabled,
+                                                 routing->supplied_by}
+                : (struct souk_location_routing){.supplied_by = ""};
+    }
+    return out;
+}
+
+struct souk_location_routing
+souk_location_list_routing(const struct souk_location_list_reply *reply, size_t index)
+{
+    const struct souk_location_routing *routings =
+        (const void *)(reply->locations + reply->location_count);
+    return index < reply->location_count
+               ? routings[index]
+               : (struct souk_location_routing){.supplied_by = ""};
+}
+
 /* clang-format off */
 #define SKUS_ROWS (VALUE, skus, skus_back(in->skus, in->n_skus, arena)) (NUMBER, n_skus, sku_count)
 
@@ -82,5 +111,6 @@ WRITE_CALL(sku_generate, catalog, GenerateSkus, generate_skus,
 CALL(location_list, location, ListLocations, list_locations,
     souk_location_list_request, PAGE_ROWS,
     souk_location_list_reply,
-    (EACH, locations, locations, location_count, location) (TEXT, next_page_token) STAMPS_ROW);
+    (VALUE, locations, locations_back(in->locations, in->n_locations, arena))
+    (NUMBER, n_locations, location_count) (TEXT, next_page_token) STAMPS_ROW);
 /* clang-format on */

@@ -176,6 +176,8 @@ API_ENCODER(import_allotment, ImportAllotment, souk_import_allotment,
 /* clang-format on */
 
 _Static_assert(sizeof(struct souk_import_full_event) <= sizeof(struct souk_sku) &&
+                   sizeof(struct souk_import_routed_location) <=
+                       sizeof(struct souk_sku) &&
                    sizeof(struct souk_persona_record) <= sizeof(struct souk_sku),
                "souk_import_row keeps its size");
 
@@ -196,6 +198,42 @@ static Souk__V1__Customer *import_customer(struct arena *arena,
         out->consent->marketing_granted = row->record.marketing.marketing_granted;
     }
     return out;
+}
+
+static void import_routed_location(struct arena *arena, const struct souk_import_row *row,
+                                   Souk__V1__ImportRow *out)
+{
+    const struct souk_location_routing *from = &row->record.routed_location.routing;
+    Souk__V1__LocationRouting *routing = arena_alloc(arena, sizeof *routing);
+    souk__v1__location_routing__init(routing);
+    routing->priority = from->priority;
+    routing->disabled = from->disabled;
+    routing->supplied_by = convert_text(from->supplied_by);
+    out->record_case = SOUK__V1__IMPORT_ROW__RECORD_LOCATION;
+    out->location = location_message(arena, &row->record.routed_location.location);
+    out->location->routing = routing;
+    out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
+}
+
+static void import_kit(struct arena *arena, const struct souk_import_kit *from,
+                       Souk__V1__ImportRow *out)
+{
+    static const char *const mask[] = {"kit"};
+    Souk__V1__Kit *kit = arena_alloc(arena, sizeof *kit);
+    souk__v1__kit__init(kit);
+    kit->parts = arena_alloc(arena, (from->part_count + 1) * sizeof(void *));
+    for (; kit->n_parts < from->part_count; kit->n_parts++) {
+        Souk__V1__KitPart *part = kit->parts[kit->n_parts] =
+            arena_alloc(arena, sizeof *part);
+        souk__v1__kit_part__init(part);
+        part->sku_id = convert_text(from->parts[kit->n_parts].sku_id);
+        part->quantity = from->parts[kit->n_parts].quantity;
+    }
+    out->record_case = SOUK__V1__IMPORT_ROW__RECORD_SKU;
+    out->sku =
+        sku_message(arena, &(struct souk_sku){.sku_id = from->sku_id, .etag = "*"});
+    out->sku->kit = kit;
+    out->update_mask = convert_mask(arena, mask, 1);
 }
 
 static void import_row(struct arena *arena, const struct souk_import_row *row,
@@ -221,6 +259,12 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
                                  ? SOUK__V1__SKU_TRACKING__SKU_TRACKING_TRACKED
                                  : SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED;
         out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
+        break;
+    case SOUK_IMPORT_ROUTED_LOCATION:
+        import_routed_location(arena, row, out);
+        break;
+    case SOUK_IMPORT_KIT:
+        import_kit(arena, &row->record.kit, out);
         break;
     case SOUK_IMPORT_STOCK:
         out->stock = import_stock_message(arena, &row->record.stock);

@@ -71,6 +71,7 @@ static const struct role_rule role_table[] = {
     {"HoldService/UndoShipment",             RULE_LOCATED | RULE_URGENT},
     {"HoldService/MoveHold",                 RULE_STOREFRONT | RULE_UNBOUND | RULE_URGENT},
     {"HoldService/ListOrders",               RULE_STOREFRONT | RULE_SUPPORT},
+    {"HoldService/SearchOrders",             RULE_STOREFRONT | RULE_LOCATED | RULE_ANALYST | RULE_SUPPORT},
     {"HoldService/BatchGetBuyers",           OPERATOR},
     {"HoldService/ListOrphans",              RULE_UNBOUND | RULE_ANALYST},
     {"HoldService/ReleaseOrphans",           OPERATOR},

@@ -437,6 +437,10 @@ void wire_inventory_query(struct wire *wire, struct inventory_query *query)
     wire_u32(wire, &query->page_size);
     wire_slice(wire, &query->page_token);
     wire_asked(wire, query);
+    if (query->kind == INVENTORY_QUERY_ORDER_SEARCH) {
+        wire_u8(wire, &query->order_states);
+        wire_bool(wire, &query->ready);
+    }
 }
 
 static void wire_availability(struct wire *wire, struct inventory_availability *item)

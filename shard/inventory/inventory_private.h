@@ -23,6 +23,7 @@
 #include "shard/inventory/ledger_index.h"
 #include "shard/inventory/level_history.h"
 #include "shard/inventory/order.h"
+#include "shard/inventory/order_index.h"
 #include "shard/inventory/redemption.h"
 #include "shard/inventory/retention.h"
 #include "shard/inventory/sales.h"
@@ -262,6 +263,7 @@ struct inventory {
     struct inventory_options options;
     struct table skus;
     struct sku_index *index;
+    struct order_index order_index;
     struct table locations;
     struct table aliases;
     struct table products;

@@ -20,6 +20,11 @@ enum ledger_term_kind {
     LEDGER_TERM_LOT = 2,
     LEDGER_TERM_SERIAL = 3,
     LEDGER_TERM_ORDER = 4,
+    /* Level 3; order_index.h. */
+    LEDGER_TERM_ORDERS = 5,
+    LEDGER_TERM_ORDER_REFERENCE = 6,
+    LEDGER_TERM_ORDER_SKU = 7,
+    LEDGER_TERM_ORDER_LOCATION = 8,
 };
 
 uint64_t ledger_term(const struct inventory *inventory, enum ledger_term_kind kind,

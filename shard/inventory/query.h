@@ -60,7 +60,10 @@ enum inventory_query_kind {
     INVENTORY_QUERY_ALIAS_LIST = 74,   /* bound ones, paged */
     INVENTORY_QUERY_COUNT = 75, /* identifier: the count's id; none is an answer too */
     INVENTORY_QUERY_ORDER = 76, /* as HOLD, with order_copy; from feature level 2 on */
-    INVENTORY_QUERY_LAST = INVENTORY_QUERY_ORDER,
+    /* Level 3. Orders in order_states, paged, with what `wanted`, `ready`, sku_ids[0] and location_ids[0]
+     * name. The times are those of creation. */
+    INVENTORY_QUERY_ORDER_SEARCH = 90,
+    INVENTORY_QUERY_LAST = INVENTORY_QUERY_ORDER_SEARCH,
 };
 
 struct inventory_command;
@@ -123,10 +126,12 @@ struct inventory_query {
     struct inventory_movements_wanted wanted;
     int64_t keep_ms; /* FEED: log time that can be gone back; 0: all there is */
     bool homes_only;
-    bool sellable;       /* SKU_LIST: those alone of which the demand is at a location */
-    struct slice filter; /* SKU_LIST: filter.h; those alone that it matches */
-    uint32_t look_max;   /* SKU_LIST: a page ends when so many were looked at; 0: any */
-    uint32_t page_size;  /* 0: the default */
+    uint8_t order_states; /* ORDER_SEARCH: 1 << enum hold_state */
+    bool ready;           /* ORDER_SEARCH: open units, and none of them backordered */
+    bool sellable;        /* SKU_LIST: those alone of which the demand is at a location */
+    struct slice filter;  /* SKU_LIST: filter.h; those alone that it matches */
+    uint32_t look_max;    /* SKU_LIST: a page ends when so many were looked at; 0: any */
+    uint32_t page_size;   /* 0: the default */
     struct slice page_token;
     const struct inventory_command *asked; /* OUTCOME */
 };

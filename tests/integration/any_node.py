@@ -65,6 +65,8 @@ def holds_live_and_end(node):
         assert [node.GetHold(hold_id=each).hold.state for each in ids] == [3, 6, 4]
         assert node.UndoShipment(hold_id=ids[0]).hold.state == 2
         assert node.MoveHold(hold_id=ids[0]).hold.state == 2
+        found = node.SearchOrders(sku_id=skus[-1], ready_to_ship=True).orders
+        assert ids[0] in [order.hold_id for order in found]
         node.FulfilHold(hold_id=ids[0])
         node.ReturnHold(hold_id=ids[0], lines=[{"sku_id": skus[-1], "quantity": 1, "lot": "L7"}])
         kept, other = (node.CreateHold(lines=lines(each)).hold.hold_id for each in (skus, skus[::-1]))

@@ -1,32 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cases of export_people.sh."""
 import json
-import os
-import pathlib
-import subprocess
-import sys
 import uuid
 
-from nodes import given, run, until
+from commands import FOLDER, NODES, souk, souk_text
+from nodes import run, until
 
-ORIGINAL, *COPIES = NODES = given()
-ADDRESSES = dict(zip(NODES, sys.argv[1::2]))
-FOLDER = pathlib.Path(os.environ["SOUK_FOLDER"])
+ORIGINAL, *COPIES = NODES
 SKUS = ["ANN", "DEVICE", "MIA", "OLD", "OLDMIA", "SHY", "LEFT", "REFUSER", "OPEN", "BOB", "TEA", "MUG"]
 PEOPLE = ("ann", "bob", "cy", "dee", "dee-old", "many")
 WITHOUT_PROFILE = ("eve", "fay", "gus", "hal", "ida")
 REFUSED = {"personalization_withdrawn": True, "evidence_withdrawn": True}
-
-
-def souk_text(node, *words, code=0):
-    done = subprocess.run([os.environ["SOUK"], "--address", ADDRESSES[node], "-o", "json", *map(str, words)],
-                          capture_output=True, text=True, check=False)
-    assert done.returncode == code, done.stderr
-    return done.stdout
-
-
-def souk(node, *words, code=0):
-    return json.loads(souk_text(node, *words, code=code))
 
 
 def view(sku, **actor):

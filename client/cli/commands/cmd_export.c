@@ -4,11 +4,15 @@
 #include <unistd.h>
 
 #include "client/cli/core/cli.h"
+#include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/field.h"
 #include "client/cli/core/progress.h"
 #include "client/cli/core/text.h"
 #include "client/cli/export/export_file.h"
+#include "client/cli/export/export_orders.h"
 #include "client/cli/export/export_rows.h"
 #include "client/cli/reader/notation.h"
+#include "shard/base/memory.h"
 
 struct export_job;
 
@@ -28,7 +32,7 @@ struct export_job {
     struct export_file file;
     struct problem problem; /* of the file */
     struct progress progress;
-    struct souk_movement_list_request movements; /* ledger: what is wanted */
+    struct souk_movement_list_request movements; /* ledger, orders: what is wanted */
     int64_t promised;                            /* units of levels that holds have */
     uint64_t anonymous;                          /* events whose actor has no profile */
     bool below_level_3;
@@ -62,7 +66,14 @@ static bool export_locations(struct export_job *job)
         return false;
     }
     for (size_t i = 0; i < reply->location_count; i++) {
-        export_put(job, export_location(&reply->locations[i]));
+        const struct souk_location_routing routing = souk_location_list_routing(reply, i);
+        json_t *row = export_location(&reply->locations[i]);
+        if (routing.priority != 0) {
+            output_number(row, "priority", routing.priority);
+        }
+        output_text(row, "disabled", routing.disabled ? "yes" : "");
+        output_text(row, "supplied_by", routing.supplied_by);
+        export_put(job, row);
     }
     return export_paged(job, reply->location_count, reply->stamps, reply->stamp_count,
                         reply->next_page_token, reply);
@@ -118,6 +129,63 @@ static bool export_catalog(struct export_job *job)
     }
     return export_paged(job, reply->sku_count, reply->stamps, reply->stamp_count,
                         reply->next_page_token, reply);
+}
+
+/* One page of a list that libsouk has no structs for. Takes the request. */
+static bool export_json_page(struct export_job *job, const char *method, json_t *request,
+                             const char *list,
+                             void (*rows_of)(json_t *item, json_t *rows))
+{
+    json_t *response = NULL, *rows = json_array();
+    json_object_set_new(request, "page_size", json_integer(CLI_PAGE_ROWS));
+    output_text(request, "page_token", job->file.token);
+    bool fine = cli_rpc_try(job->cli, method, request, &response) == COMMAND_OK;
+    const json_t *items = json_object_get(response, list),
+                 *listed = json_object_get(response, "stamps");
+    struct souk_stamp *stamps =
+        memory_zalloc((json_array_size(listed) + 1) * sizeof *stamps);
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        rows_of(json_array_get(items, i), rows);
+    }
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        export_put(job, json_incref(json_array_get(rows, i)));
+    }
+    for (size_t i = 0; i < json_array_size(listed); i++) {
+        stamps[i].shard_id =
+            (uint64_t)field_number(json_array_get(listed, i), "shard_id");
+        stamps[i].log_index =
+            (uint64_t)field_number(json_array_get(listed, i), "log_index");
+        (void)text_time_ms(field_text(json_array_get(listed, i), "log_time"),
+                           &stamps[i].log_time_ms);
+    }
+    fine =
+        fine && export_paged(job, json_array_size(rows), stamps, json_array_size(listed),
+                             field_text(response, "next_page_token"), NULL);
+    free(stamps);
+    json_decref(rows);
+    json_decref(response);
+    return fine;
+}
+
+static bool export_kits(struct export_job *job)
+{
+    return export_json_page(job, "CatalogService/ListSkus", json_object(), "skus",
+                            export_kit);
+}
+
+static bool export_orders(struct export_job *job)
+{
+    json_t *request = json_object();
+    output_text(request, "location_id", job->movements.location_id);
+    output_text(request, "reference", job->movements.reference);
+    if (job->movements.start_time_ms != 0) {
+        output_time(request, "start_time", job->movements.start_time_ms);
+    }
+    if (job->movements.end_time_ms != 0) {
+        output_time(request, "end_time", job->movements.end_time_ms);
+    }
+    return export_json_page(job, "HoldService/SearchOrders", request, "orders",
+                            export_order);
 }
 
 /* Levels, or what is allotted of them. */
@@ -302,12 +370,21 @@ static uint64_t export_total_movements(const struct souk_totals *totals)
 static const struct export_kind export_kinds[] = {
     {"locations",
      {"location_id", "name", "type", "address", "time_zone", "latitude", "longitude",
-      "channels"},
+      "channels", "priority", "disabled", "supplied_by"},
      export_locations,
      NULL},
     {"products",
      {"product_id", "name", "brand", "category", "axes"},
      export_products,
+     NULL},
+    {"kits", {"sku_id", "parts"}, export_kits, NULL},
+    {"orders",
+     {"hold_id",     "reference",   "state",      "owner",         "channel",
+      "create_time", "end_time",    "line",       "sku_id",        "kit_sku_id",
+      "location_id", "quantity",    "granted",    "shipped",       "cancelled",
+      "returned",    "backordered", "list_price", "offered_price", "currency",
+      "promotion"},
+     export_orders,
      NULL},
     {"identifiers", {"identifier", "sku_id"}, export_identifiers, NULL},
     {"allotments",
@@ -403,7 +480,8 @@ static json_t *export_what(const struct export_job *job)
     json_t *what = json_object();
     output_text(what, "kind", job->kind->name);
     output_text(what, "format", job->format == EXPORT_JSONL ? "jsonl" : "csv");
-    if (job->kind->page == export_customers || job->kind->page == export_events) {
+    if (job->kind->page == export_locations || job->kind->page == export_customers ||
+        job->kind->page == export_events) {
         output_number(what, "layout", 2); /* release 0.2 wrote fewer columns */
     }
     for (size_t i = 0; i < sizeof filters / sizeof filters[0]; i++) {

@@ -48,6 +48,30 @@ bool bind_edit_line(const struct binding_input *input)
     return false;
 }
 
+bool bind_order_states(const struct binding_input *input)
+{
+    char *copy = memory_string(input->text);
+    bool valid = true;
+    for (char *rest = copy; valid && rest != NULL;) {
+        char *name = text_next(&rest, ',');
+        valid = text_is_one_of(name, "committed, fulfilled or cancelled");
+        for (char *at = name; valid && *at != '\0'; at++) {
+            *at = (char)(*at - 'a' + 'A');
+        }
+        if (valid) {
+            binding_append(input, json_sprintf("HOLD_STATE_%s", name));
+        }
+    }
+    free(copy);
+    if (!valid) {
+        cli_usage(input->cli,
+                  "--state lists committed, fulfilled or cancelled, not '%s'; souk hold "
+                  "list has other holds",
+                  input->text);
+    }
+    return valid;
+}
+
 bool bind_ttl(const struct binding_input *input)
 {
     int64_t ms = 0;

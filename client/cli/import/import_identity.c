@@ -57,7 +57,10 @@ static uint64_t identity_key(const struct souk_import_row *row)
 {
     const struct souk_event *event = &row->record.event;
     switch ((int)row->kind) {
+    case SOUK_IMPORT_KIT:
+        return identity_text(0, row->record.kit.sku_id);
     case SOUK_IMPORT_LOCATION:
+    case SOUK_IMPORT_ROUTED_LOCATION:
         return identity_text(0, row->record.location.location_id);
     case SOUK_IMPORT_PRODUCT:
         return identity_text(0, row->record.product.product_id);

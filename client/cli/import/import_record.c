@@ -29,7 +29,8 @@ enum {
 static const struct schema import_schemas[IMPORT_KINDS] = {
     {.kind = "locations", .fields = {
         MUST("location_id", SCHEMA_LOCATION "|source_code|code|id"), ALSO("name", "location_name"), MAY("type"),
-        MAY("address"), MAY("time_zone"), ALSO("latitude", "lat"), ALSO("longitude", "lon|lng"), MAY("channels")}},
+        MAY("address"), MAY("time_zone"), ALSO("latitude", "lat"), ALSO("longitude", "lon|lng"), MAY("channels"),
+        MAY("priority"), MAY("disabled"), MAY("supplied_by")}},
     {.kind = "products", .fields = {
         MUST("product_id", "handle|id"), ALSO("name", "title|product_name"), ALSO("brand", "vendor"),
         ALSO("category", "category_path"), MAY("axes")}},
@@ -38,6 +39,7 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         MAY("category"), MAY("price"), MAY("currency"), MAY("product_id"), MAY("cost"), MAY("cost_currency"),
         MAY("unit"), MAY("unit_exponent"), MAY("gtins"), MAY("aliases"), MAY("attributes"), MAY("options"),
         MAY("embedding"), MAY("stock_tracking")}},
+    {.kind = "kits", .fields = {MUST("sku_id", SCHEMA_SKU "|kit"), MUST("parts", "components")}},
     {.kind = "identifiers", .fields = {MUST("identifier", "alias|gtin|barcode"), MUST("sku_id", SCHEMA_SKU)}},
     {.kind = "stock", .fields = {
         MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
@@ -77,13 +79,19 @@ const struct schema *import_schema(enum import_kind kind)
 
 /* Whether a field is written. One without a column is not. A blank cell clears a field,
  * except one that cannot be empty. */
-static bool import_writes(struct row *row, const char *field)
+static bool import_writes(const struct import_rules *rules, struct row *row,
+                          const char *field)
 {
     static const char *const kept[] = {"name", "state", "type", "stock_tracking"};
     static const char *const never[] = {
         "currency",         "cost_currency",     "personalization_consent",
         "evidence_consent", "marketing_consent", "deleted",
         "souk_persona"};
+    /* An export has these columns at every level. */
+    if (rules->feature_level < FEATURE_LEVEL_3 &&
+        text_is_one_of(field, "priority, disabled or supplied_by")) {
+        return row_value(row, field) != NULL;
+    }
     for (size_t i = 0; i < sizeof never / sizeof never[0]; i++) {
         if (strcmp(field, never[i]) == 0) {
             return false;
@@ -99,10 +107,11 @@ static bool import_writes(struct row *row, const char *field)
 
 static const char *import_mask_path(const char *field)
 {
-    static const char *const paths[][2] = {{"category", "category_path"},
-                                           {"stock_tracking", "tracking"},
-                                           {"latitude", "latitude_e7"},
-                                           {"longitude", "longitude_e7"}};
+    static const char *const paths[][2] = {
+        {"category", "category_path"},          {"stock_tracking", "tracking"},
+        {"priority", "routing.priority"},       {"disabled", "routing.disabled"},
+        {"supplied_by", "routing.supplied_by"}, {"latitude", "latitude_e7"},
+        {"longitude", "longitude_e7"}};
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
         if (strcmp(field, paths[i][0]) == 0) {
             return paths[i][1];
@@ -120,7 +129,7 @@ static void import_mask(const struct import_rules *rules, struct row *row,
            singly = row_has_column(row, "attributes") ? 0 : row->attribute_count;
     for (size_t i = 0; row->schema->fields[i].name != NULL; i++) {
         const char *field = row->schema->fields[i].name;
-        if ((row->values[i] != NULL && import_writes(row, field)) ||
+        if ((row->values[i] != NULL && import_writes(rules, row, field)) ||
             (row->option_count > 0 && row->values[i] == NULL &&
              strcmp(field, "options") == 0)) {
             mask[count++] = import_mask_path(field);
@@ -144,6 +153,25 @@ static void import_mask(const struct import_rules *rules, struct row *row,
 
 /* --- The catalogue ---------------------------------------------------------------------- */
 
+static bool import_routing(struct row *row, struct souk_import_row *out)
+{
+    struct souk_location_routing *routing = &out->record.routed_location.routing;
+    int64_t priority = 0;
+    if (!row_number(row, "priority", INT32_MIN, &priority) ||
+        !row_flag(row, "disabled", &routing->disabled) ||
+        !row_id(row, "supplied_by", false, &routing->supplied_by)) {
+        return false;
+    }
+    if (priority > INT32_MAX) {
+        return row_bad(row, "priority", "is above %d", INT32_MAX);
+    }
+    routing->priority = (int32_t)priority;
+    if (priority != 0 || routing->disabled || row_value(row, "supplied_by") != NULL) {
+        out->kind = SOUK_IMPORT_ROUTED_LOCATION;
+    }
+    return true;
+}
+
 static bool import_location_row(struct import_rules *rules, struct row *row,
                                 struct souk_import_row *out)
 {
@@ -161,7 +189,7 @@ static bool import_location_row(struct import_rules *rules, struct row *row,
            row_text(row, "name", &location->name) &&
            row_text(row, "address", &location->address) &&
            row_text(row, "time_zone", &location->time_zone) &&
-           import_degrees(row, location) &&
+           import_degrees(row, location) && import_routing(row, out) &&
            import_ids(row, "channels", &location->channels, &location->channel_count);
 }
 
@@ -250,6 +278,32 @@ static bool import_catalog_row(struct import_rules *rules, struct row *row,
     row->wide = true; /* the etag needs the same feature level */
     sku->etag = "*";
     return true;
+}
+
+static bool import_kit_row(struct import_rules *rules, struct row *row,
+                           struct souk_import_row *out)
+{
+    struct souk_import_kit *kit = &out->record.kit;
+    const char *text = row_value(row, "parts");
+    json_t *object = json_loads(text != NULL ? text : "{}", JSON_REJECT_DUPLICATES, NULL);
+    struct souk_kit_part *parts =
+        arena_alloc(row->arena, (json_object_size(object) + 1) * sizeof *parts);
+    bool valid = json_is_object(object);
+    (void)rules;
+    out->kind = SOUK_IMPORT_KIT;
+    kit->parts = parts;
+    for (void *at = json_object_iter(object); valid && at != NULL;
+         at = json_object_iter_next(object, at)) {
+        const char *id = json_object_iter_key(at);
+        parts[kit->part_count] =
+            (struct souk_kit_part){arena_copy(row->arena, id, strlen(id) + 1),
+                                   json_integer_value(json_object_iter_value(at))};
+        valid = parts[kit->part_count++].quantity > 0;
+    }
+    json_decref(object);
+    return row_id(row, "sku_id", true, &kit->sku_id) &&
+           (valid ||
+            row_unwanted(row, "parts", "a JSON object such as {\"MUG\": 2, \"TEA\": 1}"));
 }
 
 /* --- Stock ------------------------------------------------------------------------------ */
@@ -523,9 +577,9 @@ bool import_record_convert(struct import_rules *rules, struct row *row,
 {
     static bool (*const converters[IMPORT_KINDS])(struct import_rules *, struct row *,
                                                   struct souk_import_row *) = {
-        import_location_row,   import_product_row, import_catalog_row,
-        import_identifier_row, import_stock_row,   import_allotment_row,
-        import_customer_row,   import_event_row};
+        import_location_row,  import_product_row,    import_catalog_row,
+        import_kit_row,       import_identifier_row, import_stock_row,
+        import_allotment_row, import_customer_row,   import_event_row};
     memset(out, 0, sizeof *out);
     out->line = row->line;
     return converters[rules->kind](rules, row, out);

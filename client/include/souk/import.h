@@ -28,7 +28,9 @@ enum souk_import_kind {
     SOUK_IMPORT_PRODUCT = 8,
     SOUK_IMPORT_ALLOTMENT = 9,
     SOUK_IMPORT_IDENTIFIER = 10,
-    SOUK_IMPORT_PERSONA = 11,      /* feature level 3 */
+    SOUK_IMPORT_PERSONA = 11,          /* feature level 3 */
+    SOUK_IMPORT_ROUTED_LOCATION = 102, /* sent as ImportRow.location; feature level 3 */
+    SOUK_IMPORT_KIT = 203,         /* sent as ImportRow.sku, which must exist; likewise */
     SOUK_IMPORT_TRACKED_SKU = 103, /* record.sku, and its Sku.tracking; feature level 2 */
     SOUK_IMPORT_UNTRACKED_SKU = 104,
     SOUK_IMPORT_ATTRIBUTED_EVENT = 106, /* sent as ImportRow.event */
@@ -80,6 +82,23 @@ struct souk_import_customer {
     bool marketing_granted;
 };
 
+struct souk_import_routed_location {
+    struct souk_location location;
+    struct souk_location_routing routing;
+};
+
+struct souk_kit_part {
+    const char *sku_id;
+    int64_t quantity;
+};
+
+/* Writes Sku.kit and nothing else. */
+struct souk_import_kit {
+    const char *sku_id;
+    const struct souk_kit_part *parts;
+    size_t part_count;
+};
+
 struct souk_import_row {
     uint64_t line; /* greater than the row before it */
     enum souk_import_kind kind;
@@ -95,6 +114,8 @@ struct souk_import_row {
         struct souk_identifier identifier;
         struct souk_import_customer marketing;
         struct souk_import_full_event full_event;
+        struct souk_import_routed_location routed_location;
+        struct souk_import_kit kit;
         struct souk_persona_record persona;
     } record;
     const char *const

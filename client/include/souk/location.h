@@ -32,6 +32,13 @@ struct souk_location {
     int64_t update_time_ms;
 };
 
+/* Location.routing; feature level 3. */
+struct souk_location_routing {
+    int32_t priority;
+    bool disabled;
+    const char *supplied_by;
+};
+
 struct souk_location_upsert_request {
     const char *request_id;
     int64_t request_time_ms;
@@ -77,6 +84,9 @@ struct souk_location_list_reply {
 SOUK_CALL(location_upsert, souk_location_upsert_request, souk_location_upsert_reply);
 SOUK_CALL(location_get, souk_location_get_request, souk_location_get_reply);
 SOUK_CALL(location_list, souk_location_list_request, souk_location_list_reply);
+/* Of reply->locations[index]. */
+SOUK_API struct souk_location_routing
+souk_location_list_routing(const struct souk_location_list_reply *reply, size_t index);
 
 #ifdef __cplusplus
 }

@@ -118,7 +118,8 @@ static enum status list_take(struct edge_list *list)
     TRY(list->request.status);
     TRY(list->listing.take(list, &page));
     if (page.count == 0 && page.next_token.size > 0 &&
-        list->listing.query.kind == INVENTORY_QUERY_MOVEMENTS &&
+        (list->listing.query.kind == INVENTORY_QUERY_MOVEMENTS ||
+         list->listing.query.kind == INVENTORY_QUERY_ORDER_SEARCH) &&
         ++list->empty_slices < LIST_EMPTY_SLICES_MAX) {
         list->walk.inner = page.next_token;
         return STATUS_OK;

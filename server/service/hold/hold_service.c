@@ -13,6 +13,7 @@
 #include "server/service/hold/hold_parcels.h"
 #include "server/service/hold/hold_run.h"
 #include "server/service/hold/hold_substitutes.h"
+#include "server/service/hold/order_search.h"
 #include "server/service/hold/orphan_service.h"
 #include "server/service/watch/watch_run.h"
 
@@ -386,6 +387,7 @@ void hold_service_register(struct service *service, struct rpc_server *server)
         .batch_create_holds = hold_batch_create,
         .get_hold = hold_get,
         .list_orders = buyer_list_orders,
+        .search_orders = order_service_search,
         .batch_get_buyers = buyer_get_buyers,
         .list_holds = hold_list,
         .extend_hold = hold_extend,

@@ -159,6 +159,10 @@ void hold_tell(struct inventory *inventory, const struct hold_row *hold,
     if ((shipped || sold) && hold->end_ms != 0) { /* for order_archive.c */
         ledger_index_add(inventory, ledger_term_of_order(inventory, hold->id));
     }
+    if ((kind == HOLD_EVENT_FULFILLED || kind == HOLD_EVENT_CANCELLED) &&
+        state_level_3(inventory)) {
+        order_index_ended(inventory, hold);
+    }
     if (counted) {
         event_put_counted(out, hold, kind);
         return;

@@ -131,6 +131,7 @@ static bool due_gather(struct due_names *names, const struct inventory_query *qu
     case INVENTORY_QUERY_PRODUCT:
     case INVENTORY_QUERY_PRODUCT_LIST:
     case INVENTORY_QUERY_ALIAS_LIST:
+    case INVENTORY_QUERY_ORDER_SEARCH:
         break;
     }
     return names->sku_count > 0 || names->hold_count > 0;

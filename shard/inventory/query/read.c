@@ -423,7 +423,8 @@ static void read_counters(const struct inventory *inventory,
         .imports = inventory->lanes.lanes.count,
         .imports_refused = inventory->lanes.refused_count,
         .memory_bytes = inventory->row_bytes + inventory->request_bytes +
-                        sku_index_memory_bytes(inventory->index),
+                        sku_index_memory_bytes(inventory->index) +
+                        order_index_bytes(&inventory->order_index),
     };
 }
 
@@ -524,6 +525,8 @@ static enum status read_answer(const struct inventory *inventory,
         return read_hold_feed(inventory, query, arena, out);
     case INVENTORY_QUERY_HOLD_OPEN:
         return read_hold_open(inventory, query, arena, out);
+    case INVENTORY_QUERY_ORDER_SEARCH:
+        return order_search(inventory, query, arena, out);
     case INVENTORY_QUERY_OUTCOME:
         return read_outcome(inventory, query, arena, out);
     case INVENTORY_QUERY_COUNT:

@@ -337,6 +337,7 @@ static void flush_stock(struct inventory *inventory, struct store_batch *batch,
     }
     while ((node = list_pop(&inventory->dirty_holds)) != NULL) {
         const struct hold_row *hold = LIST_ENTRY(node, struct hold_row, dirty);
+        order_index_follow(inventory, hold);
         flush_key_hold(inventory, &scratch->key, hold->id);
         flush_hold_stored(hold, &scratch->value);
         flush_put(batch, scratch);

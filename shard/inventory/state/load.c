@@ -365,6 +365,7 @@ static enum status load_hold_enter(struct inventory *inventory, struct hold_row 
     }
     state_hold_link(inventory, hold);
     TRY(order_hold_load(inventory, hold, stored->order));
+    order_index_follow(inventory, hold);
     if (hold->step != NULL && hold->step->phase != ORDER_PHASE_PREPARE &&
         hold->home != NULL) {
         hold_outbox_drop(inventory, hold); /* its state is sent when the step is over */

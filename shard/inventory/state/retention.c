@@ -117,6 +117,7 @@ struct inventory_usage inventory_usage(const struct inventory *inventory)
         .fixed_bytes =
             inventory->row_bytes - inventory->retention.hold_bytes +
             sku_index_memory_bytes(inventory->index) +
+            order_index_bytes(&inventory->order_index) +
             (2 * inventory->skus.count + inventory->level_count) * ALLOCATION_BYTES +
             holds_bytes(inventory) - ended_bytes(inventory),
         .ended_bytes = ended_bytes(inventory),

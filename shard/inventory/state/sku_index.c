@@ -6,47 +6,30 @@
 
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
+#include "shard/inventory/term_sets.h"
 
 enum {
     INDEX_SCRATCH_BYTES = 2048, /* decodes a usual document without malloc */
-    INDEX_BITMAP_BYTES = 200,   /* of a small bitmap, for the memory estimate */
-};
-
-/* The SKUs with one term. Names and codes are mostly unique, so a single SKU needs no bitmap. */
-struct posting {
-    struct map_node node; /* its hash is the term */
-    roaring_bitmap_t *bitmap;
-    uint32_t only; /* while `bitmap` is NULL */
 };
 
 struct sku_index {
     uint64_t seed;
-    struct map postings;
+    struct term_sets term_sets;
     struct sku_row **rows; /* by number; number 0 is unused */
     size_t row_count;
     size_t row_capacity;
     roaring_bitmap_t *free_numbers;
-    uint64_t bitmap_count;
-    uint64_t member_count;
 };
 
 struct sku_index *sku_index_new(uint64_t hash_seed)
 {
     struct sku_index *index = memory_zalloc(sizeof *index);
     index->seed = hash_seed;
-    map_init(&index->postings);
+    term_sets_init(&index->term_sets);
     index->row_count = 1;
     index->free_numbers = roaring_bitmap_create();
     ASSERT(index->free_numbers != NULL);
     return index;
-}
-
-static void posting_free(struct posting *posting)
-{
-    if (posting->bitmap != NULL) {
-        roaring_bitmap_free(posting->bitmap);
-    }
-    free(posting);
 }
 
 void sku_index_free(struct sku_index *index)
@@ -54,30 +37,13 @@ void sku_index_free(struct sku_index *index)
     if (index == NULL) {
         return;
     }
-    struct map_node *node = map_next(&index->postings, NULL);
-    while (node != NULL) {
-        struct posting *posting = CONTAINER_OF(node, struct posting, node);
-        node = map_next(&index->postings, node);
-        posting_free(posting);
-    }
-    map_close(&index->postings);
+    term_sets_close(&index->term_sets);
     roaring_bitmap_free(index->free_numbers);
     free(index->rows);
     free(index);
 }
 
 /* --- Postings ------------------------------------------------------------------------ */
-
-static bool posting_equal(const struct map_node *node, const void *key)
-{
-    return node->hash == *(const uint64_t *)key;
-}
-
-static struct posting *posting_find(const struct sku_index *index, uint64_t term)
-{
-    struct map_node *node = map_find(&index->postings, term, posting_equal, &term);
-    return node != NULL ? CONTAINER_OF(node, struct posting, node) : NULL;
-}
 
 /* One SKU whose terms are being added or removed. */
 struct index_change {
@@ -88,39 +54,13 @@ struct index_change {
 static void posting_add(void *context, uint64_t term)
 {
     const struct index_change *change = context;
-    struct sku_index *index = change->index;
-    struct posting *posting = posting_find(index, term);
-    if (posting == NULL) {
-        posting = memory_zalloc(sizeof *posting);
-        posting->only = change->number;
-        map_insert(&index->postings, &posting->node, term);
-        index->member_count++;
-        return;
-    }
-    if (posting->bitmap == NULL) {
-        posting->bitmap = roaring_bitmap_of_ptr(1, &posting->only);
-        ASSERT(posting->bitmap != NULL);
-        index->bitmap_count++;
-    }
-    index->member_count += roaring_bitmap_add_checked(posting->bitmap, change->number);
+    term_sets_add(&change->index->term_sets, term, change->number);
 }
 
 static void posting_remove(void *context, uint64_t term)
 {
     const struct index_change *change = context;
-    struct sku_index *index = change->index;
-    struct posting *posting = posting_find(index, term);
-    if (posting == NULL || (posting->bitmap != NULL ? !roaring_bitmap_remove_checked(
-                                                          posting->bitmap, change->number)
-                                                    : posting->only != change->number)) {
-        return; /* a term that was visited twice */
-    }
-    index->member_count--;
-    if (posting->bitmap == NULL || roaring_bitmap_is_empty(posting->bitmap)) {
-        index->bitmap_count -= posting->bitmap != NULL;
-        map_remove(&index->postings, &posting->node);
-        posting_free(posting);
-    }
+    term_sets_remove(&change->index->term_sets, term, change->number);
 }
 
 /* --- Following the rows -------------------------------------------------------------- */
@@ -219,7 +159,7 @@ void sku_index_level(struct sku_index *index, struct level_row *level)
 void sku_index_intersect(const struct sku_index *index, uint64_t term,
                          roaring_bitmap_t *bitmap)
 {
-    const struct posting *posting = posting_find(index, term);
+    const struct term_set *posting = term_sets_find(&index->term_sets, term);
     if (posting != NULL && posting->bitmap != NULL) {
         roaring_bitmap_and_inplace(bitmap, posting->bitmap);
         return;
@@ -234,7 +174,7 @@ void sku_index_intersect(const struct sku_index *index, uint64_t term,
 void sku_index_unite(const struct sku_index *index, uint64_t term,
                      roaring_bitmap_t *bitmap)
 {
-    const struct posting *posting = posting_find(index, term);
+    const struct term_set *posting = term_sets_find(&index->term_sets, term);
     if (posting != NULL && posting->bitmap != NULL) {
         roaring_bitmap_or_inplace(bitmap, posting->bitmap);
     } else if (posting != NULL) {
@@ -245,7 +185,7 @@ void sku_index_unite(const struct sku_index *index, uint64_t term,
 void sku_index_subtract(const struct sku_index *index, uint64_t term,
                         roaring_bitmap_t *bitmap)
 {
-    const struct posting *posting = posting_find(index, term);
+    const struct term_set *posting = term_sets_find(&index->term_sets, term);
     if (posting != NULL && posting->bitmap != NULL) {
         roaring_bitmap_andnot_inplace(bitmap, posting->bitmap);
     } else if (posting != NULL) {
@@ -261,8 +201,6 @@ const struct sku_row *sku_index_row(const struct sku_index *index, uint32_t numb
 
 uint64_t sku_index_memory_bytes(const struct sku_index *index)
 {
-    return index->postings.count * (sizeof(struct posting) + sizeof(void *)) +
-           index->bitmap_count * INDEX_BITMAP_BYTES +
-           index->member_count * sizeof(uint16_t) +
+    return term_sets_bytes(&index->term_sets) +
            index->row_capacity * sizeof(struct sku_row *);
 }

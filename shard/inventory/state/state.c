@@ -42,6 +42,7 @@ struct inventory *inventory_new(const struct inventory_options *options)
     map_init(&inventory->prepared);
     redemptions_init(&inventory->redemptions);
     sales_init(&inventory->sales);
+    order_index_init(&inventory->order_index);
     list_init(&inventory->refills);
     hold_heaps_init(inventory);
     list_init(&inventory->ended);
@@ -134,6 +135,7 @@ void inventory_free(struct inventory *inventory)
     }
     table_close(&inventory->skus);
     sku_index_free(inventory->index);
+    order_index_close(&inventory->order_index);
     table_close(&inventory->locations);
     table_close(&inventory->aliases);
     table_close(&inventory->products);
@@ -567,6 +569,7 @@ void state_hold_forget(struct inventory *inventory, struct hold_row *hold)
 {
     struct owner_row *owner = hold->owner;
     sale_detach(inventory, hold);
+    order_index_remove(inventory, hold);
     state_hold_undue(inventory, hold);
     map_remove(&inventory->holds, &hold->node);
     list_remove(&hold->owned);

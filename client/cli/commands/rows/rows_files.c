@@ -41,7 +41,7 @@ static const struct command rows[] = {
      "stock corrections are skipped.\n",
      "  souk import online-retail online_retail.csv.xz\n", {NOTATION_OPTIONS, IMPORT_JOB_OPTIONS}, cli_import},
     {"import locations", "FILE", 1, 1, "import locations",
-     "Columns: location_id,name,type,address,time_zone,latitude,longitude,channels\n"
+     "Columns: location_id,name,type,address,time_zone,latitude,longitude,channels,priority,disabled,supplied_by\n"
      "Fields without a column are unchanged. Coordinates are decimal degrees. Separate channels with\n"
      "';'.\n", "  souk import locations locations.csv\n", {IMPORT_OPTIONS}, cli_import},
     {"import products", "FILE", 1, 1, "import products",
@@ -59,6 +59,10 @@ static const struct command rows[] = {
      "  souk import catalog catalog.csv.gz\n"
      "  souk import catalog products_export.csv --set currency=USD --dry-run\n"
      "  souk import catalog artikel.csv --map sku_id=Nummer --map price=Preis --decimal comma\n", {IMPORT_OPTIONS}, cli_import},
+    {"import kits", "FILE", 1, 1, "import the parts of kits",
+     "Columns: sku_id,parts\n"
+     "parts is a JSON object such as {\"MUG\": 2, \"TEA\": 1}; a blank one makes the SKU a plain one. Import\n"
+     "the catalog first.\n", "  souk import kits kits.csv\n", {IMPORT_OPTIONS}, cli_import},
     {"import identifiers", "FILE", 1, 1, "restore the history of aliases and GTINs",
      "Columns: identifier,sku_id\n"
      "Restores the output of souk export identifiers. Each identifier is assigned to its SKU\n"
@@ -143,7 +147,7 @@ static const struct command rows[] = {
      "\n"
      "An export is not a backup: it has no holds, ledger history or visitor ids. To copy the rest into\n"
      "an empty node, use this order:\n"
-     "  kinds='locations products catalog identifiers stock allotments customers events'\n"
+     "  kinds='locations products catalog kits identifiers stock allotments customers events'\n"
      "  for kind in $kinds; do souk export $kind $kind.csv; done\n"
      "  for kind in $kinds; do souk --address NEW import $kind $kind.csv; done\n",
      NULL, {{NULL, NULL, NULL}}, NULL},
@@ -151,6 +155,7 @@ static const struct command rows[] = {
      "  souk export locations locations.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export products", "FILE|-", 1, 1, "export all products with their axes", NULL,
      "  souk export products products.csv\n", {EXPORT_OPTIONS}, cli_export},
+    {"export kits", "FILE|-", 1, 1, "export the parts of all kits", NULL, "  souk export kits kits.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export identifiers", "FILE|-", 1, 1, "export every alias and GTIN ever assigned",
      "Includes retired identifiers and those of deleted SKUs, so that they stay reserved in a copy.\n",
      "  souk export identifiers identifiers.csv\n", {EXPORT_OPTIONS}, cli_export},
@@ -171,6 +176,12 @@ static const struct command rows[] = {
      "Visitors and customers of whom there are only events appear as anon:... because their ids are not stored\n"
      "in clear text. The file contains personal data, and a later erasure does not remove it.\n",
      "  souk export events events.jsonl\n", {EXPORT_OPTIONS}, cli_export},
+    {"export orders", "FILE|-", 1, 1, "export the orders, one row per line",
+     "Open and ended orders, as souk hold find lists them. An order that ends during the export may be\n"
+     "there twice, and its later rows are right. Prices are those that a quote froze.\n",
+     "  souk export orders orders.csv\n  souk export orders november.csv --since 2026-11-01 --until 2026-12-01\n",
+     {{"since", "TIME", "created at this time or later"}, {"until", "TIME", "created before this time"},
+      {"location", "LOCATION", "only orders with a line at this location"}, {"reference", "TEXT", "with exactly this reference"}, EXPORT_OPTIONS}, cli_export},
     {"export ledger", "FILE|-", 1, 1, "export the ledger, one row per movement and level",
      "A row has each bucket's value after the movement and its change; a level's changes sum to its\n"
      "value. shard_id, log_index and log_sub identify the movement. Times are log times in UTC.\n",

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The sets of numbers that have each term, for the in-memory indexes. Private to this directory. */
+#ifndef SOUK_SHARD_INVENTORY_TERM_SETS_H
+#define SOUK_SHARD_INVENTORY_TERM_SETS_H
+
+#include "shard/base/map.h"
+
+struct roaring_bitmap_s;
+
+/* Names and references are mostly unique, so a single number needs no bitmap. */
+struct term_set {
+    struct map_node node; /* its hash is the term */
+    struct roaring_bitmap_s *bitmap;
+    uint32_t only; /* while `bitmap` is NULL */
+};
+
+struct term_sets {
+    struct map terms;
+    uint64_t bitmap_count;
+    uint64_t member_count;
+};
+
+void term_sets_init(struct term_sets *term_sets);
+void term_sets_close(struct term_sets *term_sets);
+/* NULL if no number has the term. */
+struct term_set *term_sets_find(const struct term_sets *term_sets, uint64_t term);
+/* Repeating either changes nothing. */
+void term_sets_add(struct term_sets *term_sets, uint64_t term, uint32_t number);
+void term_sets_remove(struct term_sets *term_sets, uint64_t term, uint32_t number);
+/* Raises the number to the first that has the term. False: there is none. */
+bool term_sets_next(const struct term_sets *term_sets, uint64_t term, uint32_t *number);
+/* An estimate. */
+uint64_t term_sets_bytes(const struct term_sets *term_sets);
+
+#endif
