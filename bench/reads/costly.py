@@ -279,6 +279,8 @@ READS = [
     Read("ListMovements", "all SKUs", PAGE),
     Read("ListMovements", "one SKU", {"sku_id": BUSY, **PAGE}),
     Read("ForecastStock", "100 levels", {"sku_id": BUSY, "history_days": 730}),
+    Read("ReviewStock", "reorders", {"kind": "STOCK_REVIEW_KIND_REORDER", **PAGE}),
+    Read("ReviewStock", "lost demand", {"kind": "STOCK_REVIEW_KIND_LOST", "days": 90, **PAGE}),
     Read("ListHolds", "200 lines each", {"owner": "bulk", **PAGE}),
     Read("WatchStock", "the snapshot", {"location_ids": LOCATIONS[:100]}, messages=40),
     Read("WatchHolds", "the snapshot", {}, messages=1),

@@ -54,6 +54,7 @@ static const struct role_rule role_table[] = {
     {"ExperimentService/GetAssignments",     RULE_STOREFRONT | RULE_ANALYST},
     {"ExperimentService/GetReport",          RULE_ANALYST | RULE_SHEDDABLE},
     {"ForecastService/ForecastStock",        RULE_WAREHOUSE | RULE_ANALYST},
+    {"ForecastService/ReviewStock",          RULE_ANALYST | RULE_SHEDDABLE},
     {"HoldService/CreateHold",               RULE_STOREFRONT | RULE_URGENT},
     {"HoldService/BatchCreateHolds",         RULE_STOREFRONT | RULE_URGENT},
     {"HoldService/StreamHolds",              RULE_STOREFRONT},

@@ -6,17 +6,20 @@
 struct supply_link {
     struct supply_link *next;
     struct slice location_id;
-    struct slice supplier_id;
+    struct slice supplier_id; /* empty: none */
+    bool sells;
 };
 
-void supply_add(struct supply *supply, struct slice location_id, struct slice supplier_id,
+void supply_add(struct supply *supply, const struct inventory_location *location,
                 struct arena *arena)
 {
     struct supply_link **bucket =
-        &supply->buckets[hash64(location_id, 0) % SUPPLY_BUCKETS];
+        &supply->buckets[hash64(location->location_id, 0) % SUPPLY_BUCKETS];
     struct supply_link *link = arena_alloc(arena, sizeof *link);
-    *link = (struct supply_link){*bucket, arena_slice(arena, location_id),
-                                 arena_slice(arena, supplier_id)};
+    *link = (struct supply_link){*bucket, arena_slice(arena, location->location_id),
+                                 arena_slice(arena, location->routing.supplied_by),
+                                 !location->routing.disabled &&
+                                     location->type != LOCATION_TYPE_TRANSIT};
     *bucket = link;
 }
 
@@ -29,12 +32,23 @@ static const struct supply_link *supply_find(const struct supply *supply, struct
     return link;
 }
 
+bool supply_knows(const struct supply *supply, struct slice location_id)
+{
+    return supply_find(supply, location_id) != NULL;
+}
+
+bool supply_sells(const struct supply *supply, struct slice location_id)
+{
+    const struct supply_link *link = supply_find(supply, location_id);
+    return link == NULL || link->sells;
+}
+
 size_t supply_chain(const struct supply *supply, struct slice location_id,
                     struct slice out[SUPPLY_CHAIN_MAX])
 {
     size_t count = 0;
     for (const struct supply_link *link = supply_find(supply, location_id);
-         link != NULL && count < SUPPLY_CHAIN_MAX;
+         link != NULL && link->supplier_id.size > 0 && count < SUPPLY_CHAIN_MAX;
          link = supply_find(supply, link->supplier_id)) {
         bool repeats = slice_equal(link->supplier_id, location_id);
         for (size_t i = 0; i < count; i++) {

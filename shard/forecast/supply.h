@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which location restocks which. */
+/* Which location restocks which, and which ones sell. */
 #ifndef SOUK_SHARD_FORECAST_SUPPLY_H
 #define SOUK_SHARD_FORECAST_SUPPLY_H
 
 #include "shard/base/arena.h"
+#include "shard/inventory/types.h"
 
 enum {
     SUPPLY_CHAIN_MAX = 16,
@@ -15,9 +16,12 @@ struct supply {
     struct supply_link *buckets[SUPPLY_BUCKETS];
 };
 
-/* Copies both ids into an arena without a limit. */
-void supply_add(struct supply *supply, struct slice location_id, struct slice supplier_id,
+/* Copies what it needs into an arena without a limit. */
+void supply_add(struct supply *supply, const struct inventory_location *location,
                 struct arena *arena);
+bool supply_knows(const struct supply *supply, struct slice location_id);
+/* False for a location that is disabled or in transit. */
+bool supply_sells(const struct supply *supply, struct slice location_id);
 
 /* The location's supplier, that one's supplier and so on, until one would repeat or be the location
  * itself. Returns their number. */

@@ -25,6 +25,7 @@
 #include "shard/inventory/order.h"
 #include "shard/inventory/order_index.h"
 #include "shard/inventory/redemption.h"
+#include "shard/inventory/refusals.h"
 #include "shard/inventory/retention.h"
 #include "shard/inventory/sales.h"
 #include "shard/inventory/sku_index.h"
@@ -51,6 +52,7 @@ enum row_kind {
     ROW_ORDER_STEP = 61, /* the participant's key; id = be64(step): a prepared step */
     ROW_REDEMPTION = 65, /* the promotion; price/redemption_table.c */
     ROW_SALE = 66,       /* the anchor; id = be64(unique) of the hold; sales.h */
+    ROW_REFUSAL = 68,    /* the SKU; hold/refusals.c */
     ROW_ALIAS = 70,      /* the identifier; id = it */
     ROW_PRODUCT = 71,    /* the product; id = product_id */
     ROW_SOURCE = 80,     /* the shard; id = source id, 16 bytes: its lane */
@@ -277,6 +279,7 @@ struct inventory {
     uint64_t parts_undecided; /* TENTATIVE */
     struct map prepared;      /* steps, as a participant */
     struct redemptions redemptions;
+    struct refusals refusals;
     struct sales sales;
     struct list refills; /* level_orders; empty between commands */
     /* What to tell other shards; not of the state, and empty unless it leads. */

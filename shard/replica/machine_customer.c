@@ -20,6 +20,7 @@
 #include "shard/replica/profile_page.h"
 #include "shard/replica/redemption_message.h"
 #include "shard/replica/report_page.h"
+#include "shard/replica/review_page.h"
 #include "shard/replica/timeline_message.h"
 #include "shard/replica/trigger_message.h"
 
@@ -494,6 +495,8 @@ static enum status customer_machine_message(const struct machine_customer *custo
         return profile_page_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_REPORT:
         return report_page_serve(customer->shard, query->request, result);
+    case REPLICA_METHOD_REVIEW_INTEREST:
+        return review_interest_serve(customer->shard, query->request, result);
     case REPLICA_METHOD_TRIGGER_SCAN:
         return trigger_scan_serve(customer->shard, query->request, result);
     case REPLICA_METHOD_TRIGGER_FEED:

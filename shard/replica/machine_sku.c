@@ -16,6 +16,7 @@
 #include "shard/replica/machine.h"
 #include "shard/replica/order_message.h"
 #include "shard/replica/redemption_message.h"
+#include "shard/replica/review_page.h"
 #include "shard/replica/source_page.h"
 #include "shard/replica/sourcing_message.h"
 
@@ -205,6 +206,8 @@ static enum status sku_read_message(const struct machine_sku *sku,
         return uses_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_REDEMPTIONS:
         return redemptions_serve(sku->inventory, request, read->arena, response);
+    case REPLICA_METHOD_REVIEW_SKUS:
+        return review_skus_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_SOURCES:
         return source_page_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_SOURCING:

@@ -95,13 +95,15 @@ enum replica_method {
     REPLICA_METHOD_PROFILES = 50,     /* customer shards; profile_page.h */
     REPLICA_METHOD_ALLOWANCE = 60,    /* data shards; allowance.h */
     REPLICA_METHOD_LIMITS = 61,       /* the metadata group; cluster_limits.h */
-    REPLICA_METHOD_MERCHANDISING = 80, /* the metadata group; merchandising_row.h */
-    REPLICA_METHOD_IMPRESSIONS = 81,   /* customer shards; impressions_message.h */
-    REPLICA_METHOD_REPORT = 110,       /* customer shards; report_page.h */
-    REPLICA_METHOD_PERSONA = 70,       /* customer shards; persona_message.h */
-    REPLICA_METHOD_FACTS = 90,         /* customer shards; facts_message.h */
-    REPLICA_METHOD_TRIGGER_SCAN = 91,  /* customer shards; trigger_message.h */
-    REPLICA_METHOD_TRIGGER_FEED = 92,  /* likewise */
+    REPLICA_METHOD_MERCHANDISING = 80,    /* the metadata group; merchandising_row.h */
+    REPLICA_METHOD_IMPRESSIONS = 81,      /* customer shards; impressions_message.h */
+    REPLICA_METHOD_REPORT = 110,          /* customer shards; report_page.h */
+    REPLICA_METHOD_REVIEW_SKUS = 115,     /* SKU shards; review_page.h */
+    REPLICA_METHOD_REVIEW_INTEREST = 116, /* customer shards; likewise */
+    REPLICA_METHOD_PERSONA = 70,          /* customer shards; persona_message.h */
+    REPLICA_METHOD_FACTS = 90,            /* customer shards; facts_message.h */
+    REPLICA_METHOD_TRIGGER_SCAN = 91,     /* customer shards; trigger_message.h */
+    REPLICA_METHOD_TRIGGER_FEED = 92,     /* likewise */
     REPLICA_METHOD_PROMOTION_USES =
         100,                          /* SKU shards; souk/internal/v1/redemption.proto */
     REPLICA_METHOD_REDEMPTIONS = 101, /* likewise */

@@ -255,6 +255,7 @@ def demand_is_forecast(node):
                 dict(location_id="nowhere"), dict(sku_id="unknown")):
         assert refusal(node.ForecastStock, **{"sku_id": "F", **bad}) == (
             "NOT_FOUND" if bad.keys() & {"sku_id", "location_id"} else "INVALID_ARGUMENT"), bad
+    assert "F" in [item.sku_id for item in node.ReviewStock(kind="STOCK_REVIEW_KIND_REORDER").items]
     for place in (f"f{number}" for number in range(100)):
         node.UpsertLocation(location={"location_id": place})
         node.SetStock(sku_id="F", location_id=place, on_hand=1)

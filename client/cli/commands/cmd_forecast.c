@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk stock forecast */
+#include "client/cli/commands/cmd_forecast.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -20,7 +22,7 @@ static bool forecast_days(struct cli *cli, const char *option, int64_t least,
     return true;
 }
 
-static bool forecast_options(struct cli *cli, json_t *request)
+bool cli_forecast_options(struct cli *cli, json_t *request)
 {
     const char *level = cli_option(cli, "service-level");
     if (level != NULL) {
@@ -91,7 +93,7 @@ static enum command_exit forecast_all(struct cli *cli, json_t *request, json_t *
     return result != COMMAND_OK ? result : pager.result;
 }
 
-static int forecast_compare(const void *left, const void *right)
+int cli_forecast_compare(const void *left, const void *right)
 {
     const json_t *a = *(json_t *const *)left;
     const json_t *b = *(json_t *const *)right;
@@ -101,7 +103,8 @@ static int forecast_compare(const void *left, const void *right)
                : strcmp(field_text(a, "location_id"), field_text(b, "location_id"));
 }
 
-static json_t *forecast_sorted(const json_t *rows)
+json_t *cli_forecast_sorted(const json_t *rows,
+                            int (*compare)(const void *, const void *))
 {
     size_t count = json_array_size(rows);
     json_t **order = memory_alloc((count + 1) * sizeof(json_t *));
@@ -109,7 +112,7 @@ static json_t *forecast_sorted(const json_t *rows)
     for (size_t i = 0; i < count; i++) {
         order[i] = json_array_get(rows, i);
     }
-    qsort(order, count, sizeof(json_t *), forecast_compare);
+    qsort(order, count, sizeof(json_t *), compare);
     for (size_t i = 0; i < count; i++) {
         json_array_append(sorted, order[i]);
     }
@@ -141,7 +144,7 @@ enum command_exit cli_stock_forecast(struct cli *cli)
     }
     json_t *rows = json_array();
     enum command_exit result = COMMAND_USAGE;
-    if (forecast_options(cli, request)) {
+    if (cli_forecast_options(cli, request)) {
         result = COMMAND_OK;
         if (sku == NULL && location != NULL) {
             /* A misspelt location must not read as "nothing to order". */
@@ -156,7 +159,8 @@ enum command_exit cli_stock_forecast(struct cli *cli)
         result = result == COMMAND_FAILED ? cli_failed(cli) : result;
     }
     if (result == COMMAND_OK) {
-        output_rows(&cli->output, "forecasts", columns, forecast_sorted(rows), NULL);
+        output_rows(&cli->output, "forecasts", columns,
+                    cli_forecast_sorted(rows, cli_forecast_compare), NULL);
     }
     json_decref(rows);
     json_decref(request);

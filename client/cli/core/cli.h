@@ -117,6 +117,7 @@ enum command_exit cli_stock_audit(struct cli *cli);
 enum command_exit cli_stock_batch(struct cli *cli);
 enum command_exit cli_stock_count_submit(struct cli *cli);
 enum command_exit cli_stock_forecast(struct cli *cli);
+enum command_exit cli_stock_review(struct cli *cli);
 enum command_exit cli_stock_stream(struct cli *cli);
 enum command_exit cli_stock_watch(struct cli *cli);
 enum command_exit cli_hold_watch(struct cli *cli);

@@ -40,13 +40,16 @@ void progress_line(const struct progress *progress, uint64_t done, uint64_t now_
     memset(bar, '.', PROGRESS_BAR_CELLS);
     memset(bar, '#', cells);
     bar[PROGRESS_BAR_CELLS] = '\0';
-    snprintf(out, PROGRESS_LINE_BYTES,
-             "%-9s %s%s%s%3llu%% %llu rows, %.0f rows/s, %llu:%02llu left",
+    char rows[64] = "";
+    if (!progress->share_only) {
+        snprintf(rows, sizeof rows, "%llu rows, %.0f rows/s, ", (unsigned long long)done,
+                 rate);
+    }
+    snprintf(out, PROGRESS_LINE_BYTES, "%-9s %s%s%s%3llu%% %s%llu:%02llu left",
              progress->title, progress->terminal ? "[" : "",
              progress->terminal ? bar : "", progress->terminal ? "] " : "",
-             (unsigned long long)(total ? done * 100 / total : 100),
-             (unsigned long long)done, rate, (unsigned long long)(left_s / 60),
-             (unsigned long long)(left_s % 60));
+             (unsigned long long)(total ? done * 100 / total : 100), rows,
+             (unsigned long long)(left_s / 60), (unsigned long long)(left_s % 60));
 }
 
 static void progress_show(struct progress *progress, uint64_t done, uint64_t now_us)

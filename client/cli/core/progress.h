@@ -25,6 +25,7 @@ struct progress {
     uint64_t start_us;
     uint64_t shown_us;
     bool shown;
+    bool share_only; /* the total counts no rows */
 };
 
 /* The monotonic clock, for who has no other now. */

@@ -20,11 +20,7 @@ static void read_answered(struct shard_request *request);
 static bool read_take(struct forecast_read *read, const struct inventory_answer *page)
 {
     for (uint32_t i = 0; i < page->location_count; i++) {
-        const struct inventory_location *location = &page->locations[i];
-        if (location->routing.supplied_by.size > 0) {
-            supply_add(read->user, location->location_id, location->routing.supplied_by,
-                       read->edge->arena);
-        }
+        supply_add(read->user, &page->locations[i], read->edge->arena);
     }
     for (uint32_t i = 0; i < page->movement_count; i++) {
         if (!read->take(read->user, &page->movements[i])) {

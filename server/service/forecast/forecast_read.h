@@ -23,7 +23,7 @@ struct forecast_read {
 };
 
 void forecast_read_init(struct forecast_read *read, struct edge *edge);
-/* Adds every location's supplier, as the shard that owns `hash` knows them. */
+/* Adds all locations, as the shard that owns `hash` knows them. */
 void forecast_read_supply(struct forecast_read *read, uint64_t hash,
                           struct supply *supply, forecast_read_done *done);
 /* The SKU's movements at all locations, newest first. `sku_id` is borrowed. */

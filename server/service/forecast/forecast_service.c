@@ -4,6 +4,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/forecast/forecast_plan.h"
 #include "server/service/forecast/forecast_read.h"
+#include "server/service/forecast/review_call.h"
 #include "shard/base/working_memory.h"
 
 enum {
@@ -203,6 +204,6 @@ static void forecast_stock(struct rpc_call *rpc,
 void forecast_service_register(struct service *service, struct rpc_server *server)
 {
     static const struct souk__v1__forecast_service__handlers handlers = {
-        .forecast_stock = forecast_stock};
+        .forecast_stock = forecast_stock, .review_stock = review_stock};
     souk__v1__forecast_service__register(server, &handlers, service);
 }

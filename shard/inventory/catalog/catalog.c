@@ -363,6 +363,7 @@ void catalog_sku_delete(struct inventory *inventory,
         inventory->level_count--;
     }
     flush_delete_sku(inventory, row);
+    refusals_forget_sku(inventory, row->node.id);
     sku_index_remove(inventory->index, row);
     state_tell_remove(inventory, row);
     list_remove(&row->dirty);

@@ -565,6 +565,7 @@ void hold_create(struct inventory *inventory, const struct inventory_hold_create
     }
     placed = hold_replace_place(inventory, command, arena, out);
     if (placed == NULL) {
+        refusals_count_hold(inventory, command, out);
         kit_blame_lines(command->lines, command->line_count, out);
         return;
     }

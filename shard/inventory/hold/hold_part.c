@@ -468,6 +468,10 @@ static enum hold_report part_decline(struct inventory *inventory,
         .attempt = message->attempt,
     };
     bool contended = outcome->status == STATUS_STOCK_CONTENDED;
+    if (outcome->status == STATUS_INSUFFICIENT_STOCK && !message->best_effort &&
+        message->version == PART_VERSION_FIRST) {
+        refusals_count_part(inventory, message, outcome);
+    }
     if (!message->best_effort ||
         (outcome->status != STATUS_INSUFFICIENT_STOCK && !contended)) {
         part_rename_lines(message, outcome);

@@ -275,6 +275,7 @@ static enum status rewind_state_row(struct inventory_rewind *rewind, struct slic
     case ROW_LANE:
     case ROW_LEDGER_FLOOR:
     case ROW_ORDER_STEP:
+    case ROW_REFUSAL:
     case ROW_REFUSED:
         return STATUS_OK;
     }

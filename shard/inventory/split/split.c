@@ -67,6 +67,7 @@ static enum status split_row(struct division *division, struct key_state key,
     case ROW_HOLD_PART:
     case ROW_ORDER_STEP:
     case ROW_REDEMPTION:
+    case ROW_REFUSAL:
     case ROW_SALE:
     case ROW_ALIAS:
     case ROW_PRODUCT:

@@ -143,6 +143,7 @@ uint64_t inventory_digest(const struct inventory *inventory)
     sum += digest_maps(inventory, &row);
     sum += digest_counts(inventory, &row);
     sum += redemptions_digest(inventory);
+    sum += refusals_digest(inventory);
     sum += sales_digest(inventory);
     sum += inventory->retention.ledger_floor * hash_mix(ROW_LEDGER_FLOOR);
     if (inventory->heritage.restored || inventory->heritage.scoped) {

@@ -537,6 +537,8 @@ static enum status load_row(struct load *load, enum load_pass pass,
     case ROW_REDEMPTION:
         return pass == LOAD_SHARD ? redemption_load(load->inventory, key, value)
                                   : STATUS_OK;
+    case ROW_REFUSAL:
+        return pass == LOAD_SHARD ? refusal_load(load->inventory, key, value) : STATUS_OK;
     case ROW_SALE:
         return pass == LOAD_SHARD ? sale_load(load->inventory, key, value) : STATUS_OK;
     case ROW_LEVEL:

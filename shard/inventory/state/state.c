@@ -41,6 +41,7 @@ struct inventory *inventory_new(const struct inventory_options *options)
     map_init(&inventory->part_requests);
     map_init(&inventory->prepared);
     redemptions_init(&inventory->redemptions);
+    refusals_init(inventory);
     sales_init(&inventory->sales);
     order_index_init(&inventory->order_index);
     list_init(&inventory->refills);
@@ -125,6 +126,7 @@ void inventory_free(struct inventory *inventory)
     }
     count_free_all(inventory);
     redemptions_close(inventory);
+    refusals_close(inventory);
     sales_close(inventory);
     hold_mail_clear(inventory);
     state_free_rows(inventory);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "shard/base/rng.h"
+#include "shard/forecast/sold_out.h"
 #include "tests/lib/test.h"
 
 enum {
@@ -62,7 +63,11 @@ static void read_ledger(struct sku_history *history, struct supply *supply, int 
     arena_init(arena, NULL, 0, 0);
     for (int i = 0; i < PLACES; i++) {
         if (shop.suppliers[i] != NULL) {
-            supply_add(supply, place_id(i), slice_from_string(shop.suppliers[i]), arena);
+            supply_add(supply,
+                       &(struct inventory_location){
+                           .location_id = place_id(i),
+                           .routing.supplied_by = slice_from_string(shop.suppliers[i])},
+                       arena);
         }
     }
     sku_history_init(history, supply, (int64_t)TODAY * DEMAND_DAY_MS + 9999, days, arena);
@@ -361,4 +366,54 @@ TEST(sku_history, is_idle_only_with_old_stock_that_nobody_bought)
     EXPECT(!idle_at(2, 90) && !idle_at(3, 60));
     shop.suppliers[1] = "0";
     EXPECT(!idle_at(0, 90));
+}
+
+/* For the end of each of the last six days, newest first: 'x' if the SKU was sold out. */
+static const char *sold_out_days(void)
+{
+    static char text[7];
+    struct supply supply = {0};
+    struct sold_out timeline;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    supply_add(&supply,
+               &(struct inventory_location){.location_id = place_id(3),
+                                            .type = LOCATION_TYPE_TRANSIT},
+               &arena);
+    sold_out_init(&timeline, &supply, 1, (int64_t)TODAY * DEMAND_DAY_MS, &arena);
+    for (size_t i = shop.count; i-- > 0 && sold_out_add(&timeline, &shop.movements[i]);) {
+    }
+    for (int i = 0; i < 6; i++) {
+        text[i] =
+            sold_out_at(&timeline, (int64_t)(TODAY - i) * DEMAND_DAY_MS - 1) ? 'x' : '.';
+    }
+    arena_close(&arena);
+    return text;
+}
+
+TEST(sold_out, means_that_no_selling_location_had_units)
+{
+    shop_reset(5);
+    ADJUST(0, RECEIPT, 1);
+    ADJUST(1, RECEIPT, 1);
+    ADJUST(3, RECEIPT, 50);
+    shop.days_ago = 4;
+    ADJUST(0, SALE, -1);
+    shop.days_ago = 3;
+    ORDER(1, COMMIT, 1, 1);
+    shop.days_ago = 1;
+    ADJUST(0, RECEIPT, 1);
+    EXPECT_STRING(sold_out_days(), ".xx...");
+}
+
+TEST(sold_out, is_not_inferred_from_sales_dated_before_the_opening_stock)
+{
+    shop_reset(0);
+    ADJUST(0, RECEIPT, 10);
+    for (int days_ago = 6; days_ago > 0; days_ago--) {
+        ADJUST(0, SALE, -1);
+        shop.movements[shop.count - 1].occurred_ms =
+            (int64_t)(TODAY - days_ago) * DEMAND_DAY_MS;
+    }
+    EXPECT_STRING(sold_out_days(), "......");
 }

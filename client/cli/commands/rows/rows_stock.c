@@ -122,6 +122,19 @@ static const struct command rows[] = {
       {"service-level", "P", "probability of not running out (default 0.95)"},
       {"history-days", "N", "days to learn from (default 180)"}, {"reorder", NULL, "only levels that need an order"}},
      cli_stock_forecast},
+    {"stock review", "KIND", 1, 1, "list what to reorder, dead stock or lost demand",
+     "Scans the whole catalogue, and lists the most urgent first. KIND is one of:\n"
+     "  reorder  levels that need an order, as in `souk stock forecast`\n"
+     "  dead     available units without demand in --days (default 90), and their value\n"
+     "  lost     refused holds, and wishes and views while sold out, in --days (default 30)\n",
+     "  souk stock review reorder --location berlin --lead-days 14 -o csv\n"
+     "  souk stock review dead --days 180\n  souk stock review lost\n",
+     {{"location", "LOCATION", "reorder, dead: only this location"}, {"days", "N", "dead, lost: days to look back"},
+      {"lead-days", "N", "reorder: days from order to receipt (default 7)"},
+      {"review-days", "N", "reorder: days until you can order again (default 0)"},
+      {"service-level", "P", "reorder: probability of not running out (default 0.95)"},
+      {"history-days", "N", "reorder: days to learn from (default 180)"}},
+     cli_stock_review},
     {"stock count", "", 0, 0, "run a cycle count while the location keeps selling",
      "Starting a count records on_hand as the baseline. Closing it posts the differences from that\n"
      "baseline, so sales and receipts during the count are preserved. A location can have one open\n"

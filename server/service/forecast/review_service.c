@@ -1,0 +1,375 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ReviewStock: the request, and the walk of review_call.h. Every step runs in a job. */
+#include <math.h>
+#include <stdlib.h>
+
+#include "proto/souk/v1/forecast.grpc-c.h"
+#include "server/service/forecast/review_call.h"
+#include "server/service/token.h"
+#include "shard/base/encode.h"
+#include "shard/base/feature_level.h"
+#include "shard/base/working_memory.h"
+
+enum {
+    BUDGET_US_MAX = 2000000,
+    BUDGET_SHARE = 4, /* of the time until the deadline, at most one in so many */
+    INTERESTS_MAX = 250000,
+    RESPONSE_BYTES = 1 << 20, /* a page ends with the SKU that passes it */
+    TOKEN_BYTES = 24,
+};
+
+/* --- The response ---------------------------------------------------------------------- */
+
+static double review_progress(const struct review_cursor *at)
+{
+    double customers = (double)(at->customer_last - at->customer_first) + 1;
+    return ((double)at->customer_first + customers * (double)at->sku_hash / 0x1p64) /
+           0x1p64;
+}
+
+static void review_reply(struct review_call *call, bool catalogue_done)
+{
+    Souk__V1__ReviewStockResponse response = SOUK__V1__REVIEW_STOCK_RESPONSE__INIT;
+    struct review_cursor next = call->cursor;
+    response.items = call->items;
+    response.n_items = call->item_count;
+    response.progress = 1;
+    if (!catalogue_done || next.customer_last != UINT64_MAX) {
+        uint8_t key[TOKEN_BYTES];
+        if (catalogue_done) {
+            next = (struct review_cursor){0, next.customer_last + 1, UINT64_MAX};
+        }
+        store_be64(key, next.sku_hash);
+        store_be64(key + 8, next.customer_first);
+        store_be64(key + 16, next.customer_last);
+        response.progress = review_progress(&next);
+        response.next_page_token = token_sign_text(
+            call->edge.service, TOKEN_PAGE,
+            page_token_make(&call->paging, slice_of(key, sizeof key), call->edge.arena),
+            call->edge.arena);
+    }
+    if (call->reply.failed || response.next_page_token == NULL) {
+        edge_fail_memory(&call->edge);
+        return;
+    }
+    souk__v1__forecast_service__review_stock__reply(call->edge.rpc, &response);
+}
+
+/* --- Asking ---------------------------------------------------------------------------- */
+
+static void review_take(void *user);
+
+static void review_answered(struct shard_request *request)
+{
+    struct review_call *call = CONTAINER_OF(request, struct review_call, request);
+    edge_continue(&call->edge, true, review_take, call);
+}
+
+static void review_ask_page(struct review_call *call, bool of_customers)
+{
+    Souk__Internal__V1__ReviewPageRequest page =
+        SOUK__INTERNAL__V1__REVIEW_PAGE_REQUEST__INIT;
+    page.first = of_customers ? call->next_customer : call->cursor.sku_hash;
+    page.last = call->cursor.customer_last;
+    page.start_ms = (call->now_ms / DEMAND_DAY_MS - (int64_t)call->days) * DEMAND_DAY_MS;
+    page.hash_seed = call->edge.service->map->hash_seed;
+    arena_reset(call->page_arena);
+    shard_request_init(
+        &call->request, &call->edge,
+        to_key(of_customers ? SHARD_MAP_CUSTOMER : SHARD_MAP_SKU, page.first));
+    call->request.arena = call->page_arena;
+    shard_request_message(
+        &call->request,
+        of_customers ? REPLICA_METHOD_REVIEW_INTEREST : REPLICA_METHOD_REVIEW_SKUS,
+        &page.base,
+        of_customers ? &souk__internal__v1__review_interest_page__descriptor
+                     : &souk__internal__v1__review_sku_page__descriptor);
+    shard_request_send(&call->request, review_answered);
+}
+
+static void review_ask_levels(struct review_call *call)
+{
+    arena_reset(call->sku_arena);
+    shard_request_init(&call->request, &call->edge,
+                       to_key(SHARD_MAP_SKU, call->cursor.sku_hash));
+    call->request.arena = call->sku_arena;
+    call->request.query = (struct replica_query){
+        .kind = REPLICA_QUERY_INVENTORY,
+        .inventory = {.kind = INVENTORY_QUERY_LEVEL_BATCH,
+                      .sku_ids = &call->sku_id,
+                      .sku_count = 1,
+                      .location_ids = &call->location_id,
+                      .location_count = call->location_id.size > 0}};
+    shard_request_send(&call->request, review_answered);
+}
+
+static bool review_is_late(const struct review_call *call)
+{
+    return service_now().monotonic_us >= call->stop_us ||
+           rpc_call_cancelled(call->edge.rpc);
+}
+
+/* --- The catalogue --------------------------------------------------------------------- */
+
+static bool review_is_full(const struct review_call *call)
+{
+    return call->item_count >= call->page_size || call->item_bytes >= RESPONSE_BYTES ||
+           review_is_late(call);
+}
+
+static void review_select(struct review_call *call)
+{
+    call->sku = call->page->skus[call->next_sku++];
+    call->sku_id = slice_of(call->sku->sku_id.data, call->sku->sku_id.len);
+    uint64_t hash = hash64(call->sku_id, call->edge.service->map->hash_seed);
+    size_t at = call->interest_begin;
+    while (at < call->interest_count && call->interests[at].sku_hash < hash) {
+        at++;
+    }
+    call->interest_begin = at;
+    while (at < call->interest_count && call->interests[at].sku_hash == hash) {
+        at++;
+    }
+    call->interest_end = at;
+    call->cursor.sku_hash = hash;
+}
+
+static void review_next_sku(struct review_call *call)
+{
+    while (call->next_sku < call->page->n_skus) {
+        uint64_t previous = call->cursor.sku_hash;
+        /* A page gets on by at least one SKU. */
+        bool may_end = call->sku != NULL;
+        review_select(call);
+        if (may_end && call->cursor.sku_hash != previous && review_is_full(call)) {
+            review_reply(call, false);
+            return;
+        }
+        if (call->kind->wants_levels(call)) {
+            review_ask_levels(call);
+            return;
+        }
+    }
+    call->cursor.sku_hash = call->page->last + 1;
+    call->sku = NULL;
+    if (call->page->last == UINT64_MAX || review_is_full(call)) {
+        review_reply(call, call->page->last == UINT64_MAX);
+    } else {
+        review_ask_page(call, false);
+    }
+}
+
+static void review_add_items(void *user)
+{
+    struct review_call *call = user;
+    size_t before = call->edge.arena->used_bytes;
+    call->kind->add_items(call);
+    call->item_bytes += call->edge.arena->used_bytes - before;
+    review_next_sku(call);
+}
+
+static void review_got_ledger(struct forecast_read *read)
+{
+    struct review_call *call = CONTAINER_OF(read, struct review_call, read);
+    if (read->request.status == STATUS_NOT_FOUND) { /* it was just deleted */
+        review_next_sku(call);
+    } else if (!edge_failed(&call->edge, read->request.status)) {
+        edge_continue(&call->edge, true, review_add_items, call);
+    }
+}
+
+static void review_take_levels(struct review_call *call)
+{
+    call->levels = call->request.answer.inventory.levels;
+    call->level_count = call->request.answer.inventory.level_count;
+    if (!call->kind->wants_ledger(call)) {
+        review_add_items(call);
+    } else if (!working_memory_keeps(call->edge.rpc, call->sku_arena->used_bytes)) {
+        edge_fail_status(&call->edge, STATUS_OVERLOADED);
+    } else {
+        forecast_read_ledger(&call->read, call->sku_id, call->kind->take, call,
+                             review_got_ledger);
+    }
+}
+
+static void review_begin_catalogue(struct review_call *call)
+{
+    call->stop_us = service_now().monotonic_us + call->budget_us;
+    review_ask_page(call, false);
+}
+
+/* --- The customers --------------------------------------------------------------------- */
+
+static int interest_compare(const void *left, const void *right)
+{
+    const struct review_interest *a = left;
+    const struct review_interest *b = right;
+    return a->sku_hash != b->sku_hash
+               ? (a->sku_hash < b->sku_hash ? -1 : 1)
+               : (a->time_ms < b->time_ms) - (a->time_ms > b->time_ms);
+}
+
+static void review_take_interest(struct review_call *call)
+{
+    const Souk__Internal__V1__ReviewInterestPage *page = call->request.response;
+    size_t count = page->n_sku_hashes;
+    if (page->n_times_ms != count || page->n_wishes != count ||
+        page->last < call->next_customer || page->last > call->cursor.customer_last) {
+        edge_fail_status(&call->edge, STATUS_CHECKSUM);
+        return;
+    }
+    call->interests =
+        review_reserve(call, call->interests, &call->interest_capacity,
+                       call->interest_count + count + 1, sizeof *call->interests);
+    for (size_t i = 0; i < count; i++) {
+        call->interests[call->interest_count++] = (struct review_interest){
+            page->sku_hashes[i], page->times_ms[i], page->wishes[i]};
+    }
+    if (call->cursor.sku_hash == 0 &&
+        (call->interest_count >= INTERESTS_MAX || review_is_late(call))) {
+        call->cursor.customer_last = page->last;
+    }
+    if (page->last < call->cursor.customer_last) {
+        call->next_customer = page->last + 1;
+        review_ask_page(call, true);
+        return;
+    }
+    qsort(call->interests, call->interest_count, sizeof *call->interests,
+          interest_compare);
+    review_begin_catalogue(call);
+}
+
+static void review_take(void *user)
+{
+    struct review_call *call = user;
+    const struct shard_request *request = &call->request;
+    if (edge_failed(&call->edge, request->status)) {
+        return;
+    }
+    if (request->query.kind == REPLICA_QUERY_INVENTORY) {
+        review_take_levels(call);
+    } else if (request->to.table == SHARD_MAP_CUSTOMER) {
+        review_take_interest(call);
+    } else {
+        call->page = request->response;
+        call->next_sku = 0;
+        review_next_sku(call);
+    }
+}
+
+/* --- The request ----------------------------------------------------------------------- */
+
+static void review_got_supply(struct forecast_read *read)
+{
+    struct review_call *call = CONTAINER_OF(read, struct review_call, read);
+    struct problem problem;
+    if (edge_failed(&call->edge, read->request.status)) {
+        return;
+    }
+    if (call->location_id.size > 0 && !supply_knows(&call->supply, call->location_id)) {
+        refusal_missing(&problem, "location_id", "location", call->location_id,
+                        "UpsertLocation");
+        edge_fail(&call->edge, &problem);
+    } else if (call->kind->of_customers) {
+        call->next_customer = call->cursor.customer_first;
+        call->stop_us = service_now().monotonic_us + call->budget_us;
+        review_ask_page(call, true);
+    } else {
+        review_begin_catalogue(call);
+    }
+}
+
+static enum status review_check_unused(const char *field, bool given,
+                                       struct problem *problem)
+{
+    return given ? problem_set(problem, STATUS_INVALID, field,
+                               "%s: does not apply to this kind of review; leave it out",
+                               field)
+                 : STATUS_OK;
+}
+
+static enum status review_check_options(struct review_call *call,
+                                        const Souk__V1__ReviewStockRequest *request,
+                                        struct problem *problem)
+{
+    const struct review_kind *kind = call->kind;
+    if (kind->days_default == 0) {
+        TRY(review_check_unused("days", request->days != 0, problem));
+        return forecast_plan_init(
+            &call->plan,
+            (struct forecast_options){request->lead_time_days, request->review_days,
+                                      request->history_days, request->service_level},
+            problem);
+    }
+    TRY(review_check_unused("lead_time_days", request->lead_time_days != 0, problem));
+    TRY(review_check_unused("review_days", request->review_days != 0, problem));
+    TRY(review_check_unused("history_days", request->history_days != 0, problem));
+    TRY(review_check_unused("service_level",
+                            fpclassify(request->service_level) != FP_ZERO, problem));
+    TRY(review_check_unused("location_id",
+                            kind->of_customers && call->location_id.size > 0, problem));
+    TRY(forecast_check_days("days", request->days, kind->days_max, problem));
+    call->days = (size_t)(request->days > 0 ? request->days : kind->days_default);
+    return STATUS_OK;
+}
+
+static enum status review_check(struct review_call *call,
+                                const Souk__V1__ReviewStockRequest *request,
+                                struct problem *problem)
+{
+    const struct service *service = call->edge.service;
+    const char *token = request->page_token;
+    struct slice key;
+    call->kind = review_kind_of(request->kind);
+    if (call->kind == NULL) {
+        return problem_set(problem, STATUS_INVALID, "kind",
+                           "kind: must be REORDER, DEAD or LOST");
+    }
+    TRY(check_id_or_empty("location_id", request->location_id, &call->location_id,
+                          problem));
+    TRY(review_check_options(call, request, problem));
+    TRY(check_page_size(request->page_size, &call->page_size, problem));
+    TRY(service_require_level(service, FEATURE_LEVEL_3, "ReviewStock", problem));
+    call->paging =
+        (struct page_query){PAGE_LIST_STOCK_REVIEW,
+                            hash64(call->location_id, call->days << 8 | request->kind),
+                            service->map->hash_seed};
+    call->cursor.customer_last = UINT64_MAX;
+    if (token[0] != '\0') {
+        TRY(token_open_text(service, TOKEN_PAGE, &token, call->edge.arena, problem));
+        TRY(page_token_read(&call->paging, token, call->edge.arena, &key, problem));
+        if (key.size != TOKEN_BYTES) {
+            return problem_set(problem, STATUS_BAD_TOKEN, "page_token",
+                               "page_token: is not of this review");
+        }
+        call->cursor = (struct review_cursor){
+            load_be64(key.data), load_be64(key.data + 8), load_be64(key.data + 16)};
+    }
+    return STATUS_OK;
+}
+
+void review_stock(struct rpc_call *rpc, const Souk__V1__ReviewStockRequest *request,
+                  void *context)
+{
+    struct review_call *call = EDGE_NEW(call, context, rpc);
+    struct problem problem;
+    if (call == NULL) {
+        return;
+    }
+    if (review_check(call, request, &problem) != STATUS_OK) {
+        edge_fail(&call->edge, &problem);
+        return;
+    }
+    uint64_t now_us = service_now().monotonic_us;
+    uint64_t share_us = call->edge.deadline_us > now_us
+                            ? (call->edge.deadline_us - now_us) / BUDGET_SHARE
+                            : 0;
+    call->budget_us = share_us < BUDGET_US_MAX ? share_us : BUDGET_US_MAX;
+    call->now_ms = service_now().wall_ms;
+    call->reply.arena = call->edge.arena;
+    call->page_arena = arena_child(call->edge.arena, 0);
+    call->sku_arena = arena_child(call->edge.arena, 0);
+    forecast_read_init(&call->read, &call->edge);
+    forecast_read_supply(&call->read, call->cursor.sku_hash, &call->supply,
+                         review_got_supply);
+}

@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The cases of stock_review.sh."""
+import collections
+import time
+import uuid
+
+from nodes import given, lead_all, once, refusal, run
+
+NOW = int(time.time())
+FILLERS = [f"F{number}" for number in range(600)]  # several pages on every shard
+
+
+def ago(days):
+    return {"seconds": NOW - int(days * 86400)}
+
+
+def change(sku, delta, reason, days, place="a"):
+    return dict(once(), adjustment=dict(sku_id=sku, location_id=place, quantity=delta,
+                                        reason=f"STOCK_REASON_{reason}", occurred_time=ago(days)))
+
+
+def sell_daily(node, sku, received, sold, place="a"):
+    node.BatchAdjustStock(requests=[change(sku, received, "RECEIPT", 30, place)] + [
+        change(sku, -sold, "SALE", days, place) for days in range(30, 0, -1)])
+
+
+def review(node, kind, **fields):
+    items, token, progress = [], "", 0
+    while True:
+        page = node.ReviewStock(kind=f"STOCK_REVIEW_KIND_{kind}", page_token=token, **fields)
+        assert progress <= page.progress <= 1, page
+        items, token, progress = items + list(page.items), page.next_page_token, page.progress
+        if not token:
+            assert progress == 1
+            return items
+
+
+def lost(node, **fields):
+    sums = collections.defaultdict(lambda: (0, 0, 0, 0))
+    for item in review(node, "LOST", **fields):
+        counts = item.lost.views, item.lost.wishes, item.lost.refused_holds, item.lost.refused_units
+        sums[item.sku_id] = tuple(map(sum, zip(sums[item.sku_id], counts, strict=True)))
+    return dict(sums)
+
+
+def event(sku, days, kind="VIEW", **actor):
+    return dict(event_id=uuid.uuid4().hex, sku_id=sku, kind=f"EVENT_KIND_{kind}",
+                occurred_time=ago(days), **actor)
+
+
+def the_shop_opens(node):
+    node.UpsertLocation(location={"location_id": "a"})
+    node.UpsertLocation(location={"location_id": "store", "routing": {"supplied_by": "a"}})
+    for sku in ["ERP", "ORDER", "CHAIN", "RETIRED", "NEW", "GONE", "BACK", *FILLERS]:
+        node.UpsertSku(sku={"sku_id": sku})
+
+
+def nightly_values_are_demand(node):
+    for days in range(30, 0, -1):
+        node.SetStock(sku_id="ERP", location_id="a", on_hand=1000 + 5 * days, occurred_time=ago(days))
+    assert node.ForecastStock(sku_id="ERP").forecasts[0].daily_demand == 5
+
+
+def a_cancelled_order_is_no_demand_and_a_moved_one_follows(node):
+    def dead():
+        return {item.location_id for item in review(node, "DEAD", days=20) if item.sku_id == "ORDER"}
+
+    node.UpsertLocation(location={"location_id": "b"})
+    node.BatchAdjustStock(requests=[change("ORDER", 500, "RECEIPT", 30, place) for place in "ab"])
+    hold = node.CreateHold(lines=[dict(sku_id="ORDER", location_id="a", quantity=200)]).hold.hold_id
+    node.CommitHold(hold_id=hold)
+    assert dead() == {"b"}
+    node.MoveHold(hold_id=hold, to_location_id="b")
+    assert dead() == {"a"}
+    node.CancelHold(hold_id=hold)
+    assert dead() == {"a", "b"}
+
+
+def the_reorder_list_agrees_with_the_forecasts(node):
+    for sku in ["RETIRED", *FILLERS[:9]]:
+        sell_daily(node, sku, 65, 2)
+    node.UpsertSku(sku={"sku_id": "RETIRED", "state": "SKU_STATE_RETIRED"})
+    sell_daily(node, "CHAIN", 1000, 2, "store")
+    node.BatchAdjustStock(requests=[change("CHAIN", 3, "RECEIPT", 30)])
+    items = review(node, "REORDER", lead_time_days=30, page_size=2)
+    assert sorted(item.sku_id for item in items) == ["CHAIN", *FILLERS[:9]], items
+    for item in items:
+        assert (item.location_id, item.reorder.target_stock) == ("a", 73), item
+        assert item.reorder == node.ForecastStock(sku_id=item.sku_id, lead_time_days=30).forecasts[0]
+    assert not review(node, "REORDER", location_id="store")
+
+
+def dead_stock_has_its_value(node):
+    node.UpsertSku(sku=dict(sku_id="FLOUR", unit="kg", unit_exponent=3,
+                            cost=dict(currency="EUR", units=1, nanos=500_000_000)))
+    node.BatchAdjustStock(requests=[change("FLOUR", 2501, "RECEIPT", 100), change("FLOUR", -1, "SALE", 95),
+                                    change("NEW", 5, "RECEIPT", 3)])
+    flour, = review(node, "DEAD")
+    assert (flour.dead.units, flour.dead.cost_value.units, flour.dead.cost_value.nanos) == (2500, 3, 750_000_000)
+    assert not flour.dead.HasField("price_value") and not review(node, "DEAD", days=99)
+    assert {item.sku_id for item in review(node, "DEAD", days=20)} == {"FLOUR", "ORDER"}
+
+
+def lost_demand_counts_sold_out_times_and_follows_consent(node):
+    node.BatchAdjustStock(requests=[change("GONE", 1, "RECEIPT", 20), change("GONE", -1, "SALE", 10),
+                                    change("BACK", 1, "RECEIPT", 20), change("BACK", -1, "SALE", 10),
+                                    change("BACK", 1, "RECEIPT", 4)])
+    for number in range(0, 200, 50):
+        node.RecordEvents(events=[event(sku, days, customer_id=f"c{each}") for each in range(number, number + 50)
+                                  for sku in ("GONE", "BACK", "ERP") for days in (15, 5, 1)])
+    node.RecordEvents(events=[event("GONE", 2, "WISHLIST", visitor_id="cookie"), event("GONE", 2, "CLICK", visitor_id="cookie")])
+    node.LinkIdentity(visitor_id="cookie", customer_id="c0")
+    for first in ["ERP", *FILLERS[:4]]:  # from whichever shard
+        request = dict(once(), lines=[dict(sku_id=first, quantity=1), dict(sku_id="GONE", quantity=3)])
+        assert refusal(node.CreateHold, **request) == refusal(node.CreateHold, **request) == "FAILED_PRECONDITION"
+    assert lost(node) == lost(node, page_size=1) == {"GONE": (400, 1, 5, 15), "BACK": (200, 0, 0, 0)}, lost(node)
+    assert lost(node, days=3) == {"GONE": (200, 1, 5, 15)}
+    node.UpsertCustomer(customer=dict(customer_id="c0", consent={"personalization_withdrawn": True}))
+    node.EraseCustomer(customer_id="c1")
+    assert lost(node) == {"GONE": (396, 0, 5, 15), "BACK": (198, 0, 0, 0)}, lost(node)
+    for _ in range(3):  # a long history, which a job reads
+        node.RecordEvents(events=[event("BACK", 5, customer_id="fan") for _ in range(1000)])
+    assert lost(node)["BACK"] == (3198, 0, 0, 0)
+
+
+def a_refused_kit_counts_for_its_missing_part(node):
+    node.UpsertSku(sku={"sku_id": "KIT", "kit": {"parts": [dict(sku_id="ERP", quantity=1), dict(sku_id="F99", quantity=2)]}})
+    assert refusal(node.CreateHold, lines=[dict(sku_id="KIT", quantity=2)]) == "FAILED_PRECONDITION"
+    assert lost(node)["F99"] == (0, 0, 1, 4) and "KIT" not in lost(node)
+
+
+def bad_requests_are_refused(node):
+    token = node.ReviewStock(kind="STOCK_REVIEW_KIND_REORDER", page_size=1).next_page_token
+    for kind, bad in [("UNSPECIFIED", {}), ("REORDER", dict(days=1)), ("REORDER", dict(service_level=1)),
+                      ("DEAD", dict(days=731)), ("DEAD", dict(lead_time_days=1)), ("LOST", dict(days=91)),
+                      ("LOST", dict(location_id="a")), ("LOST", dict(page_size=-1)), ("DEAD", dict(page_token=token))]:
+        assert refusal(node.ReviewStock, kind=f"STOCK_REVIEW_KIND_{kind}", **bad) == "INVALID_ARGUMENT", (kind, bad)
+    assert refusal(node.ReviewStock, kind="STOCK_REVIEW_KIND_DEAD", location_id="nowhere") == "NOT_FOUND"
+
+
+def main():
+    _, _, third = given()
+    lead_all(third, 1)
+    for case in (the_shop_opens, nightly_values_are_demand, a_cancelled_order_is_no_demand_and_a_moved_one_follows,
+                 the_reorder_list_agrees_with_the_forecasts, dead_stock_has_its_value,
+                 lost_demand_counts_sold_out_times_and_follows_consent, a_refused_kit_counts_for_its_missing_part,
+                 bad_requests_are_refused):
+        run(case, third)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# presets: release
+# targets: soukd souk
+# timeout: 120
+# parallel: yes
+# all: only
+# Forecasts and stock reviews from real orders and events, through a node that leads nothing.
+. "$(dirname "$0")/cluster.bash"
+. "$(dirname "$0")/python.bash"
+cluster_begin "$1"
+cluster_form
+python_with stock_review.py 1 2 3
