@@ -173,6 +173,10 @@ API_ENCODER(import_stock, ImportStock, souk_import_stock,
 
 API_ENCODER(import_allotment, ImportAllotment, souk_import_allotment,
     (TEXT, sku_id) (TEXT, location_id) (MESSAGE, allotment, allotment, stock_allotment))
+
+API_ENCODER(delivery, Delivery, souk_import_delivery,
+    (TEXT, sku_id) (TEXT, location_id) (TEXT, reference) (NUMBER, quantity) (NUMBER, received)
+    (TIME, expected_time))
 /* clang-format on */
 
 _Static_assert(sizeof(struct souk_import_full_event) <= sizeof(struct souk_sku) &&
@@ -236,6 +240,23 @@ static void import_kit(struct arena *arena, const struct souk_import_kit *from,
     out->update_mask = convert_mask(arena, mask, 1);
 }
 
+static void import_event(struct arena *arena, const struct souk_import_row *row,
+                         Souk__V1__ImportRow *out)
+{
+    out->record_case = SOUK__V1__IMPORT_ROW__RECORD_EVENT;
+    if (row->kind == SOUK_IMPORT_ATTRIBUTED_EVENT) {
+        out->event = event_message(arena, &row->record.attributed_event.event);
+        out->event->answer_id = convert_text(row->record.attributed_event.answer_id);
+    } else if (row->kind == SOUK_IMPORT_FULL_EVENT) {
+        out->event = event_message(arena, &row->record.full_event.event);
+        out->event->answer_id = convert_text(row->record.full_event.answer_id);
+        out->event->profile_id = convert_text(row->record.full_event.profile_id);
+        out->event->hold_id = convert_text(row->record.full_event.hold_id);
+    } else {
+        out->event = event_message(arena, &row->record.event);
+    }
+}
+
 static void import_row(struct arena *arena, const struct souk_import_row *row,
                        Souk__V1__ImportRow *out)
 {
@@ -276,6 +297,9 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
     case SOUK_IMPORT_ALLOTMENT:
         out->allotment = import_allotment_message(arena, &row->record.allotment);
         break;
+    case SOUK_IMPORT_DELIVERY:
+        out->delivery = delivery_message(arena, &row->record.delivery);
+        break;
     case SOUK_IMPORT_IDENTIFIER:
         out->identifier = identifier_message(arena, &row->record.identifier);
         break;
@@ -283,25 +307,14 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
         out->customer = import_customer(arena, row);
         out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
         break;
-    case SOUK_IMPORT_ATTRIBUTED_EVENT:
-        out->record_case = SOUK__V1__IMPORT_ROW__RECORD_EVENT;
-        out->event = event_message(arena, &row->record.attributed_event.event);
-        out->event->answer_id = convert_text(row->record.attributed_event.answer_id);
-        break;
-    case SOUK_IMPORT_FULL_EVENT:
-        out->record_case = SOUK__V1__IMPORT_ROW__RECORD_EVENT;
-        out->event = event_message(arena, &row->record.full_event.event);
-        out->event->answer_id = convert_text(row->record.full_event.answer_id);
-        out->event->profile_id = convert_text(row->record.full_event.profile_id);
-        out->event->hold_id = convert_text(row->record.full_event.hold_id);
-        break;
     case SOUK_IMPORT_PERSONA:
         out->persona = persona_record_message(arena, &row->record.persona);
         break;
     case SOUK_IMPORT_EVENT:
+    case SOUK_IMPORT_ATTRIBUTED_EVENT:
+    case SOUK_IMPORT_FULL_EVENT:
     default:
-        out->record_case = SOUK__V1__IMPORT_ROW__RECORD_EVENT;
-        out->event = event_message(arena, &row->record.event);
+        import_event(arena, row, out);
         break;
     }
 }

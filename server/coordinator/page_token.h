@@ -39,6 +39,7 @@ enum page_list {
     PAGE_LIST_TIMELINE = 131,
     PAGE_LIST_ORDER_SEARCH = 132,
     PAGE_LIST_ORPHANS = 111,
+    PAGE_LIST_DELIVERIES = 165,
 };
 
 struct page_query {

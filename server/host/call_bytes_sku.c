@@ -14,19 +14,19 @@ WIRE_KNOWS(inventory_hold, 136);
 WIRE_KNOWS(inventory_hold_line, 96);
 WIRE_KNOWS(inventory_alias, 48);
 WIRE_KNOWS(inventory_movement, 496);
-WIRE_KNOWS(inventory_query, 368); /* location_set and slicing do not travel */
+WIRE_KNOWS(inventory_query, 376); /* location_set, slicing and now_ms do not travel */
 WIRE_KNOWS(inventory_availability, 56);
 WIRE_KNOWS(inventory_counters, 104);
 WIRE_KNOWS(inventory_answer, 456);
 WIRE_KNOWS(inventory_hold_event, 176);
 WIRE_KNOWS(inventory_open_count, 80);
 WIRE_KNOWS(inventory_counted, 32);
-WIRE_KNOWS(inventory_outcome, 1744);
+WIRE_KNOWS(inventory_outcome, 1776);
 WIRE_KNOWS(inventory_source_outcome, 80);
 WIRE_KNOWS(inventory_source_failure, 40);
 WIRE_KNOWS(inventory_product, 104);
 WIRE_KNOWS(inventory_axis, 32);
-WIRE_KNOWS(inventory_check, 56);
+WIRE_KNOWS(inventory_check, 72);
 WIRE_KNOWS(inventory_check_line, 24);
 WIRE_KNOWS(inventory_count_totals, 80);
 WIRE_KNOWS(inventory_leg, 160);
@@ -359,7 +359,10 @@ static void wire_check_lines(struct wire *wire, struct inventory_query *query)
 static void wire_check(struct wire *wire, struct inventory_check *check)
 {
     wire_status(wire, &check->status);
-    wire_bool(wire, &check->missing_location);
+    if (wire_bool_extended(wire, &check->missing_location, check->backordered > 0)) {
+        wire_i64(wire, &check->backordered);
+        wire_i64(wire, &check->promise_ms);
+    }
     wire_i64(wire, &check->requested);
     wire_i64(wire, &check->available);
     wire_slice(wire, &check->location_id);
@@ -408,9 +411,11 @@ void wire_inventory_query(struct wire *wire, struct inventory_query *query)
     wire_slice(wire, &query->demand.channel);
     wire_i64(wire, &query->demand.quantity);
     if (wire_bool_extended(wire, &query->demand.allow_backorder,
-                           query->demand.allow_split || query->wanted.lot.size > 0 ||
+                           query->demand.allow_split || query->demand.allow_preorder ||
+                               query->wanted.lot.size > 0 ||
                                query->wanted.serial.size > 0)) {
-        wire_bool(wire, &query->demand.allow_split);
+        query->demand.allow_preorder = wire_bool_extended(
+            wire, &query->demand.allow_split, query->demand.allow_preorder);
         wire_slice(wire, &query->wanted.lot);
         wire_slice(wire, &query->wanted.serial);
     }
@@ -642,7 +647,13 @@ void wire_inventory_outcome(struct wire *wire, struct inventory_outcome *outcome
     wire_bool(wire, &outcome->has_sku);
     wire_bool(wire, &outcome->has_location);
     wire_bool(wire, &outcome->has_product);
-    wire_bool(wire, &outcome->has_count);
+    if (wire_bool_extended(wire, &outcome->has_count, outcome->has_delivery)) {
+        outcome->has_delivery = true;
+        wire_i64(wire, &outcome->delivery.quantity);
+        wire_i64(wire, &outcome->delivery.received);
+        wire_i64(wire, &outcome->delivery.expected_ms);
+        wire_i64(wire, &outcome->delivery_units);
+    }
     wire_bool(wire, &outcome->has_alias);
     WIRE_ENUM(wire, outcome->field, inventory_field, INVENTORY_FIELD_LAST);
     wire_u32(wire, &outcome->line);

@@ -239,6 +239,19 @@ struct inventory_stock_allot {
     uint64_t etag;                                /* of the level; 0: unconditional */
 };
 
+/* DELIVERY_*, level 3. For a whole reference there is no SKU, and the location is optional. */
+struct inventory_delivery_change {
+    struct slice sku_id;
+    struct slice location_id;
+    struct slice reference;
+    int64_t quantity;      /* PUT: 0 keeps it; RECEIVE: 0 is all that is open */
+    int64_t expected_ms;   /* PUT: 0 keeps it */
+    int64_t received;      /* PUT of an import: 0 keeps it */
+    bool already_incoming; /* PUT */
+    int64_t occurred_ms;   /* receipts, as is the trace */
+    struct inventory_trace trace;
+};
+
 struct inventory_count_start {
     struct slice count_id;
     struct slice location_id;
@@ -309,6 +322,7 @@ struct inventory_hold_create {
     int64_t quote_expire_ms; /* or INVENTORY_QUOTE_UNVERIFIED */
     struct slice buyer;      /* level 3; shard/base/sale.h; empty: none */
     bool fewest_parcels;     /* level 3 */
+    bool allow_preorder; /* level 3, with allow_backorder: deliveries add to the limit */
     /* The handler's plan for that, and no part of what was asked: ids of locations, each followed
      * by a NUL. A line without a location uses the first that has enough in stock. */
     struct slice preferred;
@@ -479,6 +493,7 @@ struct inventory_hold_message {
     int64_t named_ms;
     bool kit;               /* level 3; PREPARE: the hold has the parts of this SKU */
     struct slice preferred; /* level 3; PREPARE; as of inventory_hold_create */
+    bool allow_preorder;    /* level 3; PREPARE, ORDER_STEP */
 };
 
 /* What waiting reads touch, and what the shard's memory needs. Due holds on the SKUs and
@@ -618,6 +633,7 @@ struct inventory_command {
         struct inventory_stock_set stock_set;
         struct inventory_stock_move stock_move;
         struct inventory_stock_allot stock_allot;
+        struct inventory_delivery_change delivery_change; /* all five */
         struct inventory_count_start count_start;
         struct inventory_count_submit count_submit;
         struct inventory_count_close count_close;

@@ -68,6 +68,17 @@
       check_order, command_put_order, order_change) \
     X(INVENTORY_HOLD_MERGE, 46, order, hold_merge, CLIENT, HASH(hold_id.anchor), \
       check_merge, command_put_order, order_merge) \
+    /* Level 3. Expected deliveries; those about a whole reference go to every shard. */ \
+    X(INVENTORY_DELIVERY_PUT, 110, delivery_change, delivery_put, CLIENT, ID(sku_id), \
+      check_delivery, command_put_delivery, delivery_put) \
+    X(INVENTORY_DELIVERY_RECEIVE, 111, delivery_change, delivery_receive, CLIENT, ID(sku_id), \
+      check_delivery, command_put_delivery, delivery_end) \
+    X(INVENTORY_DELIVERY_CANCEL, 112, delivery_change, delivery_cancel, CLIENT, ID(sku_id), \
+      check_delivery, command_put_delivery, delivery_end) \
+    X(INVENTORY_DELIVERY_RECEIVE_ALL, 113, delivery_change, delivery_receive_all, CLIENT, GIVEN, \
+      check_delivery_all, command_put_delivery, delivery_end_all) \
+    X(INVENTORY_DELIVERY_CANCEL_ALL, 114, delivery_change, delivery_cancel_all, CLIENT, GIVEN, \
+      check_delivery_all, command_put_delivery, delivery_end_all) \
     /* A hold over several shards. The coordinating shard sends PREPARE and STATE; the \
      * shards of its lines send VOTE, ACK and QUESTION. */ \
     X(INVENTORY_HOLD_PREPARE, 60, hold_message, hold_prepare, MESSAGE, GIVEN, \

@@ -185,6 +185,7 @@ struct hold_row {
     enum hold_state state;
     bool allow_backorder;
     bool allow_split;
+    bool allow_preorder;
     bool locked; /* the donor of a prepared merge; not stored */
     bool partly; /* COMMITTED: a part of it alone; the rest went back */
     uint32_t line_count;

@@ -17,6 +17,7 @@
 #include "shard/base/map.h"
 #include "shard/base/memory.h"
 #include "shard/inventory/allot.h"
+#include "shard/inventory/delivery_private.h"
 #include "shard/inventory/heritage.h"
 #include "shard/inventory/hold.h"
 #include "shard/inventory/inventory.h"
@@ -48,6 +49,7 @@ enum row_kind {
     ROW_REFUSED = 9,       /* the shard; id = import id, be64(base): refused lines */
     ROW_COUNT = 12,        /* the shard; id = count_id: an open count */
     ROW_COUNT_LINE = 13, /* the SKU; id = count_id NUL sku_id: what a count knows of it */
+    ROW_DELIVERY = 20,   /* the SKU; delivery/delivery_table.c */
     ROW_HOLD_PART = 60,  /* the SKU; id = be64(anchor) be64(unique) of the hold */
     ROW_ORDER_STEP = 61, /* the participant's key; id = be64(step): a prepared step */
     ROW_REDEMPTION = 65, /* the promotion; price/redemption_table.c */
@@ -281,6 +283,7 @@ struct inventory {
     struct redemptions redemptions;
     struct refusals refusals;
     struct sales sales;
+    struct deliveries deliveries;
     struct list refills; /* level_orders; empty between commands */
     /* What to tell other shards; not of the state, and empty unless it leads. */
     struct heap outbox; /* homes by send_us */
@@ -401,11 +404,14 @@ int64_t level_clip(wide value);
 
 /* Where units come from if nobody says. Of the locations that have enough in stock: the first that is
  * preferred, else by priority, then the nearest or the one with most. Else of those that have enough
- * with backorders: by priority, then the one with most in stock. Else the one with most room. Ties go to
+ * with backorders: by priority, then the one with most in stock; a preorder
+ * takes the earliest promise before that. Else the one with most room. Ties go to
  * the first that is offered. */
 struct level_source {
     struct geo_point near;  /* not known: where most is */
     struct slice preferred; /* as of inventory_hold_create */
+    struct slice channel;
+    int64_t preorder_ms; /* the present time; 0: no preorder */
     wide requested;
     struct level_row *level; /* NULL: nothing is anywhere */
     wide room;
@@ -419,6 +425,9 @@ wide level_sound(const int64_t buckets[STOCK_BUCKET_COUNT]);
 /* What a hold through the channel could take; below 0 if the level is oversold. */
 wide level_supply(const struct level_row *level, struct slice channel,
                   bool allow_backorder);
+/* The same with backorders, and with the deliveries that are not overdue at `now_ms`. */
+wide level_preorder_supply(const struct level_row *level, struct slice channel,
+                           int64_t now_ms);
 /* Units that may still be granted through the channel (none: empty), claims of this command
  * taken off. */
 wide level_room(const struct level_row *level, struct slice channel,

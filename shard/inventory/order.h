@@ -76,6 +76,7 @@ struct order_step {
     struct slice reference;         /* of the hold, as are the next two */
     struct slice channel;
     bool allow_backorder;
+    bool allow_preorder;
     struct geo_point near;
     struct inventory_order_item *items;
     uint32_t item_count;

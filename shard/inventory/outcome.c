@@ -73,6 +73,23 @@ static const char *outcome_sentence(const struct inventory_outcome *outcome)
         {STATUS_INVALID, INVENTORY_FIELD_KIT,
          "a kit cannot contain a kit, be held with best effort, or have a lot or serial "
          "numbers; name its parts for those"},
+        {STATUS_NOT_FOUND, INVENTORY_FIELD_DELIVERY,
+         "reference: no such delivery has open units; ListDeliveries shows those that "
+         "do"},
+        {STATUS_INVALID, INVENTORY_FIELD_DELIVERY,
+         "reference: no such delivery is open, and a new one needs quantity and "
+         "expected_time"},
+        {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_DELIVERY,
+         "a level has at most 256 open deliveries, and a reference 10,000 in one shard; "
+         "receive or cancel some"},
+        {STATUS_QUOTA, INVENTORY_FIELD_OWNER,
+         "the owner's open holds have reached owner_holds_max "
+         "(unowned_holds_max without an owner); fulfil or release some"},
+        {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_TTL,
+         "the hold has reached its maximum lifetime (hold_ttl_max_s); commit "
+         "it, or create another"},
+        {STATUS_ALREADY_EXISTS, INVENTORY_FIELD_SKU_ID,
+         "this id is taken by another SKU, perhaps as an alias or a GTIN"},
         {STATUS_NOT_FOUND, INVENTORY_FIELD_DONOR, "from_hold_id: no such hold"},
         {STATUS_INVALID, INVENTORY_FIELD_DONOR,
          "from_hold_id: the two holds have different channels"},
@@ -100,6 +117,14 @@ void inventory_outcome_problem(const struct inventory_outcome *outcome,
     outcome_path(outcome, path);
     if (outcome_sentence(outcome) != NULL) {
         problem_set(out_problem, outcome->status, path, "%s", outcome_sentence(outcome));
+    } else if (outcome->field == INVENTORY_FIELD_DELIVERY_QUANTITY) {
+        problem_set(out_problem, outcome->status, path,
+                    "quantity: requested %" PRId64 ", but the delivery has %" PRId64
+                    " %s",
+                    shortage->requested, shortage->available,
+                    outcome->status == STATUS_EXCEEDS_ORDER
+                        ? "open; raise its quantity first"
+                        : "received already, which its quantity includes");
     } else if (outcome->status == STATUS_EXCEEDS_ORDER) {
         problem_set(out_problem, outcome->status, path,
                     "%s: requested %" PRId64 ", but the order has %" PRId64
@@ -125,24 +150,10 @@ void inventory_outcome_problem(const struct inventory_outcome *outcome,
                outcome->status == STATUS_INVALID) {
         problem_set(out_problem, outcome->status, path,
                     "%s: that hold uses another channel; release it separately", path);
-    } else if (outcome->status == STATUS_QUOTA &&
-               outcome->field == INVENTORY_FIELD_OWNER) {
-        problem_set(out_problem, outcome->status, path,
-                    "the owner's open holds have reached owner_holds_max "
-                    "(unowned_holds_max without an owner); fulfil or release some");
-    } else if (outcome->status == STATUS_QUANTITY_LIMIT &&
-               outcome->field == INVENTORY_FIELD_TTL) {
-        problem_set(out_problem, outcome->status, path,
-                    "the hold has reached its maximum lifetime (hold_ttl_max_s); commit "
-                    "it, or create another");
     } else if (outcome->status == STATUS_CANCELLED) {
         problem_set(out_problem, outcome->status, path,
                     "GetOutcome reported this request as not applied, so it never will "
                     "be; use a new request_id");
-    } else if (outcome->status == STATUS_ALREADY_EXISTS &&
-               outcome->field == INVENTORY_FIELD_SKU_ID) {
-        problem_set(out_problem, outcome->status, path,
-                    "this id is taken by another SKU, perhaps as an alias or a GTIN");
     } else if (outcome->status == STATUS_STOCK_COMPARE_FAILED) {
         problem_set(out_problem, outcome->status, path, "on_hand is %" PRId64,
                     outcome->level.buckets[STOCK_BUCKET_ON_HAND]);

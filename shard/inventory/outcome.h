@@ -34,6 +34,8 @@ enum inventory_field {
     INVENTORY_FIELD_DONOR = 26, /* the hold that a merge empties */
     INVENTORY_FIELD_LINES = 27,
     INVENTORY_FIELD_UPDATE_MASK = 28, /* level 3 */
+    INVENTORY_FIELD_DELIVERY = 35,
+    INVENTORY_FIELD_DELIVERY_QUANTITY = 36, /* with a shortage */
     INVENTORY_FIELD_KIT = 40,
     INVENTORY_FIELD_LAST = INVENTORY_FIELD_KIT,
 };
@@ -96,7 +98,9 @@ struct inventory_outcome {
     bool has_sku;      /* SKU_UPSERT */
     bool has_location;
     bool has_product;
-    bool has_count; /* COUNT_* */
+    bool
+        has_count; /* COUNT_*; a whole reference, with deliveries as `lines` and units as `found` */
+    bool has_delivery;
     bool
         has_alias; /* ALIAS_RESERVE: whose it is, also when it is another SKU's; SKU_UPSERT
                        refused for an identifier: which one, and whose */
@@ -110,6 +114,8 @@ struct inventory_outcome {
     struct inventory_level level;
     struct inventory_level level_to;
     struct inventory_count_totals count;
+    struct inventory_delivery delivery;
+    int64_t delivery_units; /* received or cancelled */
     /* A replay restores id, state, times and what was granted; the rest of a hold, a SKU
      * or a location is filled from the row as it is now, if it still stands. */
     struct inventory_hold hold;

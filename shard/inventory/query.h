@@ -76,6 +76,7 @@ struct inventory_demand {
     int64_t quantity;     /* least available at one location; 0 counts as 1 */
     bool allow_backorder; /* counts the backorder limit as available */
     bool allow_split;     /* CHECK: a line may come from several locations */
+    bool allow_preorder;  /* CHECK, with allow_backorder; level 3 */
 };
 
 /* What a CHECK wants of the SKU of the same index. */
@@ -90,7 +91,9 @@ struct inventory_movements_wanted {
     struct slice lot;       /* likewise */
     struct slice serial;    /* likewise */
     int64_t start_ms;       /* at this log time or later */
-    int64_t end_ms;         /* before this log time; 0: no end */
+    /* Before this log time; 0: no end. A read of levels leaves the deliveries that are expected
+     * from then on out of `incoming`. */
+    int64_t end_ms;
 };
 
 struct location_set;
@@ -107,6 +110,7 @@ struct inventory_query {
     const struct location_set *location_set; /* the shard's own, of many location_ids */
     /* The shard's own. AVAILABILITY and CHECK then read each SKU, but not all, at one moment. */
     struct slicing *slicing;
+    int64_t now_ms;       /* the shard's own; log time counts if it is later */
     bool locations_known; /* NOT_FOUND, and in missing, when one of them is not there */
     struct inventory_demand demand;
     const struct inventory_check_line *check_lines; /* sku_count of them */
@@ -157,6 +161,9 @@ struct inventory_check {
     struct slice location_id; /* where it would be taken; most there is, if not enough */
     int64_t location_available;
     int64_t distance_m; /* -1: not known */
+    /* Level 3. */
+    int64_t backordered; /* of `requested`, what is not in stock */
+    int64_t promise_ms;  /* when deliveries cover those; 0: not known */
 };
 
 struct inventory_counters {

@@ -247,6 +247,13 @@ struct inventory_level {
     int64_t common; /* with allotments: available to every other channel */
 };
 
+/* Level 3. Units of a level's `incoming` that are expected by a time (delivery.h). */
+struct inventory_delivery {
+    int64_t quantity; /* with the received ones */
+    int64_t received;
+    int64_t expected_ms;
+};
+
 enum hold_state {
     HOLD_STATE_UNSPECIFIED = 0,
     HOLD_STATE_HELD = 1,

@@ -147,6 +147,10 @@ CODEC(command_hold_id, CommandHoldId, struct inventory_hold_id, (NUMBER, anchor)
 CODEC(command_hold_line, CommandHoldLine, struct inventory_hold_line,
     (BYTES, sku_id) (BYTES, location_id) (NUMBER, quantity) (ENUM, kit_role))
 
+CODEC(delivery_change, DeliveryChange, struct inventory_delivery_change,
+    (BYTES, sku_id) (BYTES, location_id) (BYTES, reference) (NUMBER, quantity) (NUMBER, expected_ms)
+    (NUMBER, received) (NUMBER, already_incoming) (NUMBER, occurred_ms) TRACE_ROWS)
+
 CODEC(hold_create, HoldCreate, struct inventory_hold_create,
     (LIST, lines, lines, line_count, INVENTORY_HOLD_LINES_MAX, command_hold_line)
     (LIST, replaces, replaces, replace_count, INVENTORY_REPLACES_MAX, command_hold_id)
@@ -155,7 +159,7 @@ CODEC(hold_create, HoldCreate, struct inventory_hold_create,
     (NUMBER, owner_holds_max) (NUMBER, unowned_holds_max) (NUMBER, lines_max) (NUMBER, nonce)
     (NUMBER, prepare_ms) (NUMBER, best_effort_spans) (NUMBER, uncountable_is_short)
     (BYTES, prices) (BYTES, buyer) (NUMBER, quote_expire_ms) (NUMBER, allow_split)
-    (NUMBER, fewest_parcels) (BYTES, preferred) NEAR_ROWS)
+    (NUMBER, fewest_parcels) (NUMBER, allow_preorder) (BYTES, preferred) NEAR_ROWS)
 
 CODEC(hold_change, HoldChange, struct inventory_hold_change,
     (MESSAGE, hold_id, hold_id, command_hold_id)
@@ -187,7 +191,7 @@ CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
     (NUMBERS, replaces, replaces, replace_count, INVENTORY_REPLACES_MAX)
     (OPTIONAL, list_price, list_price, command_money, in->list_price.currency[0] != '\0')
-    (BYTES, buyer) (NUMBER, named_ms) (BYTES, preferred) (NUMBER, kit)
+    (BYTES, buyer) (NUMBER, named_ms) (NUMBER, allow_preorder) (BYTES, preferred) (NUMBER, kit)
     (NUMBER, sku_hash) (NUMBER, version) (ENUM, state) (NUMBER, expire_ms) (NUMBER, fulfil)
     (NUMBER, code) (NUMBER, field) (NUMBER, line) (ENUM, report) (BYTES, sku_id) (BYTES, reference)
     (NUMBER, allow_backorder) (BYTES, channel) (NUMBER, request_ms) (NUMBER, attempt)

@@ -12,6 +12,7 @@
 #include "shard/inventory/heritage.h"
 #include "shard/inventory/retention.h"
 #include "shard/replica/claim_message.h"
+#include "shard/replica/delivery_message.h"
 #include "shard/replica/eligibility_message.h"
 #include "shard/replica/machine.h"
 #include "shard/replica/order_message.h"
@@ -193,7 +194,7 @@ static enum status sku_read_tokens(const struct machine_sku *sku,
 }
 
 static enum status sku_read_message(const struct machine_sku *sku,
-                                    struct replica_read *read)
+                                    struct replica_read *read, int64_t now_ms)
 {
     struct slice request = read->query->message.request;
     struct slice *response = &read->answer->response;
@@ -210,6 +211,10 @@ static enum status sku_read_message(const struct machine_sku *sku,
         return review_skus_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_SOURCES:
         return source_page_serve(sku->inventory, request, read->arena, response);
+    case REPLICA_METHOD_DELIVERIES:
+        return deliveries_serve(sku->inventory, request, read->arena, response);
+    case REPLICA_METHOD_PROMISES:
+        return promises_serve(sku->inventory, request, now_ms, read->arena, response);
     case REPLICA_METHOD_SOURCING:
         return sourcing_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_CLAIMS_SCAN:
@@ -305,7 +310,8 @@ static bool sku_grows(uint32_t kind)
 {
     return kind == INVENTORY_SKU_UPSERT || kind == INVENTORY_PRODUCT_UPSERT ||
            kind == INVENTORY_PRODUCT_GENERATE || kind == INVENTORY_ALIAS_RESERVE ||
-           kind == INVENTORY_HOLD_CREATE || kind == INVENTORY_COUNT_SUBMIT;
+           kind == INVENTORY_HOLD_CREATE || kind == INVENTORY_COUNT_SUBMIT ||
+           kind == INVENTORY_DELIVERY_PUT;
 }
 
 static void sku_allow(struct machine *machine, const struct shard_allowance *allowance)
@@ -452,12 +458,12 @@ static void sku_read(const struct machine *machine, struct replica_read *read,
     const struct replica_query *query = read->query;
     struct replica_answer *out = read->answer;
     struct inventory_query inventory;
-    (void)bounded_ms;
     inventory_raise_level(sku->inventory, read->feature_level);
     switch (query->kind) {
     case REPLICA_QUERY_INVENTORY:
         inventory = query->inventory;
         inventory.slicing = replica_read_slicing(read);
+        inventory.now_ms = bounded_ms;
         out->status =
             inventory_read(sku->inventory, &inventory, read->arena, &out->inventory);
         break;
@@ -468,7 +474,7 @@ static void sku_read(const struct machine *machine, struct replica_read *read,
         out->status = sku_read_tokens(sku, &query->tokens, read->arena, &out->tokens);
         break;
     case REPLICA_QUERY_MESSAGE:
-        out->status = sku_read_message(sku, read);
+        out->status = sku_read_message(sku, read, bounded_ms);
         break;
     case REPLICA_QUERY_STATUS:
     case REPLICA_QUERY_DIRECTORY:

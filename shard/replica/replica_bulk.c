@@ -28,6 +28,8 @@ static bool method_is_bulk(uint32_t method)
     case REPLICA_METHOD_TRIGGER_SCAN:
     case REPLICA_METHOD_TRIGGER_FEED:
     case REPLICA_METHOD_REDEMPTIONS:
+    case REPLICA_METHOD_DELIVERIES:
+    case REPLICA_METHOD_PROMISES:
     case REPLICA_METHOD_PERSONA:
     case REPLICA_METHOD_MERCHANDISING:
         return true;

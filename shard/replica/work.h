@@ -115,8 +115,10 @@ enum replica_method {
     REPLICA_METHOD_CLAIMS_STAND = 143,
     REPLICA_METHOD_ORDERS = 150, /* customer shards; order_message.h */
     REPLICA_METHOD_ORDER_BUYERS = 151,
-    REPLICA_METHOD_TIMELINE = 152, /* customer shards; timeline_message.h */
-    REPLICA_METHOD_SOURCING = 160, /* SKU shards; sourcing_message.h */
+    REPLICA_METHOD_TIMELINE = 152,   /* customer shards; timeline_message.h */
+    REPLICA_METHOD_SOURCING = 160,   /* SKU shards; sourcing_message.h */
+    REPLICA_METHOD_DELIVERIES = 165, /* SKU shards, as the next; delivery_message.h */
+    REPLICA_METHOD_PROMISES = 166,
 };
 
 struct replica_message_query {

@@ -37,6 +37,12 @@ def stock_is_kept(node):
     assert node.GetOutcome(**request, sku_id="S0").outcome == 1
     node.MoveStock(sku_id="S0", from_location_id="a", to_location_id="b", quantity=1)
     node.AllotStock(sku_id="S1", location_id="a", allotments=[{"channel": "web", "units": 2}])
+    delivery = {"sku_id": "S2", "location_id": "a", "reference": "PO"}
+    node.UpsertDelivery(**delivery, quantity=2, expected_time={"seconds": 2**32})
+    assert node.ListDeliveries().deliveries[0].open == 2
+    assert node.ReceiveDelivery(**delivery, quantity=1).delivery.received == 1
+    assert node.CancelDelivery(reference="PO").units == 1
+    node.AdjustStock(adjustment={"sku_id": "S2", "location_id": "a", "quantity": -1})
     for read in {}, {"session_token": node.token}, {"max_staleness": {"seconds": 5}}:
         assert node.GetStockLevel(sku_id="S0", location_id="b", read=read).level.on_hand == 1
         assert len(node.BatchGetStockLevels(sku_ids=SKUS, read=read).levels) == len(SKUS) + 1

@@ -137,11 +137,19 @@ def a_warehouse_stays_at_its_locations(address):
         operator.CommitHold(hold_id=holds[-1])
     operator.StartCount(count_id="berlin2:1", location_id="berlin2")
     batch = [{"adjustment": {**line, "quantity": 1}} for line in (own, other)]
+    delivery = {"reference": "PO", "quantity": 1, "expected_time": {"seconds": 2**32}}
+    operator.UpsertDelivery(**other, **delivery)
+    wms.UpsertDelivery(**own, **delivery)
+    assert [each.location_id for each in wms.ListDeliveries().deliveries] == ["berlin"]
+    assert wms.CancelDelivery(reference="PO", location_id="berlin").deliveries == 1
     for call, fields in [
         (wms.SetStock, {**other, "on_hand": 0}),
         (wms.AdjustStock, batch[1]),
         (wms.BatchAdjustStock, {"requests": batch}),
         (wms.AllotStock, other),
+        (wms.UpsertDelivery, {**other, **delivery}),
+        (wms.ReceiveDelivery, {"reference": "PO"}),
+        (wms.CancelDelivery, {**other, "reference": "PO"}),
         (wms.MoveStock, {**move, "to_location_id": "berlin2"}),
         (wms.MoveStock, {**move, "from_location_id": "berlin2", "to_location_id": "berlin"}),
         (wms.UpsertLocation, {"location": {"location_id": "berlin2"}}),

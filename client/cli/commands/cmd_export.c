@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk export: lists, page by page, as files that import takes again. */
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -224,6 +225,38 @@ static bool export_allotments(struct export_job *job)
     return export_levels(job, true);
 }
 
+static bool export_deliveries(struct export_job *job)
+{
+    json_t *page = NULL;
+    if (cli_rpc_try(job->cli, "DeliveryService/ListDeliveries",
+                    json_pack("{s:i,s:s}", "page_size", CLI_PAGE_ROWS, "page_token",
+                              job->file.token),
+                    &page) != COMMAND_OK) {
+        return false;
+    }
+    const json_t *rows = json_object_get(page, "deliveries"),
+                 *seen = json_object_get(page, "stamps");
+    struct souk_stamp *stamps =
+        memory_zalloc((json_array_size(seen) + 1) * sizeof *stamps);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        json_object_del(row, "open");
+        json_object_del(row, "overdue");
+        export_put(job, json_incref(row));
+    }
+    for (size_t i = 0; i < json_array_size(seen); i++) {
+        const json_t *stamp = json_array_get(seen, i);
+        stamps[i].shard_id = (uint64_t)field_number(stamp, "shard_id");
+        stamps[i].log_index = (uint64_t)field_number(stamp, "log_index");
+        (void)text_time_ms(field_text(stamp, "log_time"), &stamps[i].log_time_ms);
+    }
+    bool noted = export_paged(job, json_array_size(rows), stamps, json_array_size(seen),
+                              field_text(page, "next_page_token"), NULL);
+    free(stamps);
+    json_decref(page);
+    return noted;
+}
+
 /* Whether the call failed for the feature level. The export then goes on without personas. */
 static bool export_steps_down(struct export_job *job)
 {
@@ -390,6 +423,10 @@ static const struct export_kind export_kinds[] = {
     {"allotments",
      {"sku_id", "location_id", "channel", "allotted", "taken", "sold"},
      export_allotments,
+     NULL},
+    {"deliveries",
+     {"reference", "sku_id", "location_id", "quantity", "received", "expected_time"},
+     export_deliveries,
      NULL},
     {"catalog",
      {"sku_id", "name", "state", "product_id", "brand", "category", "price", "currency",

@@ -77,6 +77,10 @@ static uint64_t identity_key(const struct souk_import_row *row)
         return identity_text(identity_text(identity_text(0, row->record.allotment.sku_id),
                                            row->record.allotment.location_id),
                              row->record.allotment.allotment.channel);
+    case SOUK_IMPORT_DELIVERY:
+        return identity_text(identity_text(identity_text(0, row->record.delivery.sku_id),
+                                           row->record.delivery.location_id),
+                             row->record.delivery.reference);
     case SOUK_IMPORT_EVENT:
     case SOUK_IMPORT_ATTRIBUTED_EVENT:
         return event->event_id != NULL

@@ -49,6 +49,9 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
     {.kind = "allotments", .fields = {
         MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION), MUST("channel", NULL),
         MUST("allotted", NULL), MAY("taken"), MAY("sold")}},
+    {.kind = "deliveries", .fields = {
+        MUST("reference", "purchase_order|po_number|po"), MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
+        MUST("quantity", "qty"), MUST("expected_time", "expected|expected_date|eta"), MAY("received")}},
     {.kind = "customers", .attributes = true, .fields = {
         MUST("customer_id", "user_id|id|email"), MAY("personalization_consent"), MAY("evidence_consent"),
         MAY("marketing_consent"), MAY("attributes"), MAY("souk_persona")}},
@@ -437,6 +440,22 @@ static bool import_allotment_row(struct import_rules *rules, struct row *row,
            row_number(row, "sold", 0, &allotment->sold);
 }
 
+static bool import_delivery_row(struct import_rules *rules, struct row *row,
+                                struct souk_import_row *out)
+{
+    struct souk_import_delivery *record = &out->record.delivery;
+    out->kind = SOUK_IMPORT_DELIVERY;
+    if (row_value(row, "reference") == NULL) {
+        return row_bad(row, "reference", "is missing");
+    }
+    return row_id(row, "sku_id", true, &record->sku_id) &&
+           import_location_id(rules, row, &record->location_id) &&
+           row_text(row, "reference", &record->reference) &&
+           row_number(row, "quantity", 1, &record->quantity) &&
+           row_number(row, "received", 0, &record->received) &&
+           row_time(row, "expected_time", &record->expected_time_ms);
+}
+
 /* --- Customers -------------------------------------------------------------------------- */
 
 /* A mask that names one purpose of consent writes no other unless it names that too. */
@@ -579,7 +598,8 @@ bool import_record_convert(struct import_rules *rules, struct row *row,
                                                   struct souk_import_row *) = {
         import_location_row,  import_product_row,    import_catalog_row,
         import_kit_row,       import_identifier_row, import_stock_row,
-        import_allotment_row, import_customer_row,   import_event_row};
+        import_allotment_row, import_delivery_row,   import_customer_row,
+        import_event_row};
     memset(out, 0, sizeof *out);
     out->line = row->line;
     return converters[rules->kind](rules, row, out);

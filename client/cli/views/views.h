@@ -18,6 +18,9 @@ extern const struct view level_view, level_response_view, level_move_view,
     availability_view, movement_view, stock_watch_view, count_start_view, count_view,
     count_difference_view, count_close_view;
 
+/* views_delivery.c */
+extern const struct view delivery_view, delivery_put_view, delivery_end_view;
+
 /* views_hold.c */
 extern const struct view hold_view, hold_response_view, hold_watch_view, price_view,
     quote_view, redemption_view, order_view;

@@ -79,6 +79,7 @@ static const struct view hold_line_view = {
         {"cancelled", view_value},
         {"returned", view_value},
         {"backordered", view_value},
+        {"promise_time", view_time},
         {"missing", view_value},
         {"kit_sku_id", view_value}),
 };

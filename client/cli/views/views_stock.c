@@ -219,10 +219,13 @@ const struct view availability_view = {
         {"location_id", view_value},
         {"location_available", view_always},
         {"distance_m", format_distance},
+        {"backordered", view_value},
+        {"promise_time", view_time},
         {"status", format_reason, "reason"}),
     VIEW_COLUMNS({"SKU", "sku_id"}, {"QTY", "quantity", true}, {"OK", "ok"}, {"AVAILABLE", "available", true},
                  {"FROM", "location_id"}, {"THERE", "location_available", true}, {"METRES", "distance_m", true},
                  {"WHY NOT", "reason"}),
+    .rare_columns = (const struct output_column[]){{"PROMISED", "promise_time"}, {0}},
 };
 
 const struct view movement_view = {

@@ -29,6 +29,7 @@ enum souk_import_kind {
     SOUK_IMPORT_ALLOTMENT = 9,
     SOUK_IMPORT_IDENTIFIER = 10,
     SOUK_IMPORT_PERSONA = 11,          /* feature level 3 */
+    SOUK_IMPORT_DELIVERY = 15,         /* feature level 3 */
     SOUK_IMPORT_ROUTED_LOCATION = 102, /* sent as ImportRow.location; feature level 3 */
     SOUK_IMPORT_KIT = 203,         /* sent as ImportRow.sku, which must exist; likewise */
     SOUK_IMPORT_TRACKED_SKU = 103, /* record.sku, and its Sku.tracking; feature level 2 */
@@ -53,6 +54,16 @@ struct souk_import_stock {
     int64_t safety_stock;
     bool set_backorder_limit;
     int64_t backorder_limit;
+};
+
+/* An expected delivery; see souk.v1.ImportRow.delivery. */
+struct souk_import_delivery {
+    const char *sku_id;
+    const char *location_id;
+    const char *reference;
+    int64_t quantity;
+    int64_t received;
+    int64_t expected_time_ms;
 };
 
 /* What of a level is kept for one channel, with what was taken of it. */
@@ -117,6 +128,7 @@ struct souk_import_row {
         struct souk_import_routed_location routed_location;
         struct souk_import_kit kit;
         struct souk_persona_record persona;
+        struct souk_import_delivery delivery;
     } record;
     const char *const
         *update_mask; /* SKU, product, location, customer; empty: all fields */

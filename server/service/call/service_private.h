@@ -21,6 +21,7 @@ void persona_service_register(struct service *service, struct rpc_server *server
 void event_service_register(struct service *service, struct rpc_server *server);
 void insight_service_register(struct service *service, struct rpc_server *server);
 void recommend_service_register(struct service *service, struct rpc_server *server);
+void delivery_service_register(struct service *service, struct rpc_server *server);
 void timeline_service_register(struct service *service, struct rpc_server *server);
 void segment_service_register(struct service *service, struct rpc_server *server);
 void trigger_service_register(struct service *service, struct rpc_server *server);

@@ -278,7 +278,8 @@ enum status intake_hold(const Souk__V1__CreateHoldRequest *request,
         .mode = request->mode == SOUK__V1__HOLD_MODE__HOLD_MODE_BEST_EFFORT
                     ? HOLD_MODE_BEST_EFFORT
                     : HOLD_MODE_ALL_OR_NOTHING,
-        .allow_backorder = request->allow_backorder,
+        .allow_backorder = request->allow_backorder || request->allow_preorder,
+        .allow_preorder = request->allow_preorder,
         .allow_split = request->allow_split,
         .fewest_parcels = request->fewest_parcels,
         .ttl_ms = settings->hold_ttl_default_s * 1000,

@@ -56,6 +56,11 @@ void refusal_names_of_row(const Souk__V1__ImportRow *row, struct refusal_names *
         out->sku_id = slice_from_string(row->allotment->sku_id);
         out->location_id = slice_from_string(row->allotment->location_id);
         return;
+    case SOUK__V1__IMPORT_ROW__RECORD_DELIVERY:
+        out->prefix = "delivery.";
+        out->sku_id = slice_from_string(row->delivery->sku_id);
+        out->location_id = slice_from_string(row->delivery->location_id);
+        return;
     case SOUK__V1__IMPORT_ROW__RECORD_PRODUCT:
     case SOUK__V1__IMPORT_ROW__RECORD_IDENTIFIER:
         return; /* nothing that it names has to be there */
@@ -105,6 +110,12 @@ void refusal_names_of_command(const struct inventory_command *command, uint32_t 
     case INVENTORY_STOCK_ALLOT:
         out->sku_id = command->stock_allot.sku_id;
         out->location_id = command->stock_allot.location_id;
+        return;
+    case INVENTORY_DELIVERY_PUT:
+    case INVENTORY_DELIVERY_RECEIVE:
+    case INVENTORY_DELIVERY_CANCEL:
+        out->sku_id = command->delivery_change.sku_id;
+        out->location_id = command->delivery_change.location_id;
         return;
     case INVENTORY_STOCK_MOVE:
         out->plain = true;

@@ -44,6 +44,14 @@ enum status forecast_plan_init(struct forecast_plan *plan,
     return STATUS_OK;
 }
 
+struct inventory_movements_wanted forecast_plan_due(const struct forecast_plan *plan,
+                                                    int64_t now_ms)
+{
+    /* To the end of the day on which an order of today would arrive. */
+    return (struct inventory_movements_wanted){
+        .end_ms = (now_ms / DEMAND_DAY_MS + plan->horizon_days + 1) * DEMAND_DAY_MS};
+}
+
 bool forecast_take(void *history, const struct inventory_movement *movement)
 {
     return sku_history_add(history, movement);

@@ -7,6 +7,7 @@
 #include "server/service/convert/check.h"
 #include "server/service/convert/reply.h"
 #include "shard/forecast/sku_history.h"
+#include "shard/inventory/query.h"
 
 /* As in ForecastStockRequest. */
 struct forecast_options {
@@ -28,6 +29,10 @@ MUST_USE enum status forecast_check_days(const char *field, int32_t days, int mo
 MUST_USE enum status forecast_plan_init(struct forecast_plan *plan,
                                         struct forecast_options options,
                                         struct problem *problem);
+
+/* For a read of levels: deliveries after the horizon cannot meet its demand. */
+struct inventory_movements_wanted forecast_plan_due(const struct forecast_plan *plan,
+                                                    int64_t now_ms);
 
 /* As forecast_read_take, for a struct sku_history. */
 bool forecast_take(void *history, const struct inventory_movement *movement);

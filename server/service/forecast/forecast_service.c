@@ -16,6 +16,7 @@ struct forecast_call {
     struct slice ids[2]; /* the SKU, the location */
     uint64_t sku_hash;
     struct forecast_plan plan;
+    struct inventory_movements_wanted due;
     const struct inventory_level *levels[LEVELS_MAX];
     size_t level_count;
     char *next_page_token;
@@ -39,6 +40,7 @@ static enum status forecast_check(struct forecast_call *run,
         return problem_set(problem, STATUS_INVALID, "page_token",
                            "page_token: must be empty with a location_id");
     }
+    run->due = forecast_plan_due(&run->plan, service_now().wall_ms);
     run->sku_hash = hash64(run->ids[0], run->edge->service->map->hash_seed);
     return STATUS_OK;
 }
@@ -164,7 +166,8 @@ static void forecast_list_levels(struct forecast_call *run,
                                            .user = run,
                                            .query = {.kind = INVENTORY_QUERY_LEVEL_LIST,
                                                      .sku_ids = run->ids,
-                                                     .sku_count = 1},
+                                                     .sku_count = 1,
+                                                     .wanted = run->due},
                                            .count_offset = EDGE_LIST_COUNT(level_count),
                                            .finish = forecast_got_levels});
 }
@@ -196,7 +199,8 @@ static void forecast_stock(struct rpc_call *rpc,
                                                           .sku_ids = &run->ids[0],
                                                           .sku_count = 1,
                                                           .location_ids = &run->ids[1],
-                                                          .location_count = 1}};
+                                                          .location_count = 1,
+                                                          .wanted = run->due}};
         edge_ask(one, SHARD_MAP_SKU, run->sku_hash, forecast_got_level);
     }
 }

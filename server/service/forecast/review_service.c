@@ -99,7 +99,8 @@ static void review_ask_levels(struct review_call *call)
                       .sku_ids = &call->sku_id,
                       .sku_count = 1,
                       .location_ids = &call->location_id,
-                      .location_count = call->location_id.size > 0}};
+                      .location_count = call->location_id.size > 0,
+                      .wanted = forecast_plan_due(&call->plan, call->now_ms)}};
     shard_request_send(&call->request, review_answered);
 }
 

@@ -7,6 +7,7 @@
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
 #include "server/service/convert/warehouse_view.h"
+#include "server/service/delivery/hold_promise.h"
 #include "server/service/hold/buyer_service.h"
 #include "server/service/hold/hold_change.h"
 #include "server/service/hold/hold_many.h"
@@ -310,8 +311,7 @@ static void hold_got(struct edge_one *one)
         edge_fail_memory(&one->edge);
         return;
     }
-    edge_trailers(&one->edge, &one->call.stamp, 1, false);
-    souk__v1__hold_service__get_hold__reply(one->edge.rpc, &response);
+    hold_promise_reply(one, &response);
 }
 
 static void hold_get(struct rpc_call *rpc, const Souk__V1__GetHoldRequest *request,

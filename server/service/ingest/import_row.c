@@ -79,6 +79,27 @@ static enum status import_take_allotment(const Souk__V1__ImportAllotment *row,
     return STATUS_OK;
 }
 
+static enum status import_take_delivery(const Souk__V1__Delivery *row,
+                                        struct inventory_delivery_change *out,
+                                        struct problem *problem)
+{
+    *out = (struct inventory_delivery_change){
+        .quantity = row->quantity, .received = row->received, .already_incoming = true};
+    TRY(check_id("delivery.sku_id", row->sku_id, &out->sku_id, problem));
+    TRY(check_id("delivery.location_id", row->location_id, &out->location_id, problem));
+    TRY(check_text("delivery.reference", row->reference, INVENTORY_REFERENCE_BYTES_MAX,
+                   &out->reference, problem));
+    if (row->open != 0 || row->overdue) {
+        return problem_set(
+            problem, STATUS_INVALID, "delivery.open",
+            "delivery: open and overdue are output only; give quantity and received");
+    }
+    return row->expected_time != NULL
+               ? check_time("delivery.expected_time", row->expected_time,
+                            &out->expected_ms, problem)
+               : STATUS_OK;
+}
+
 static enum status import_take_identifier(const Souk__V1__Identifier *row,
                                           struct arena *arena,
                                           struct inventory_alias_reserve *out,
@@ -185,6 +206,9 @@ static enum status import_take_command(struct import_message *message,
         out->kind = INVENTORY_STOCK_ALLOT;
         return import_take_allotment(row->allotment, message->arena, &out->stock_allot,
                                      problem);
+    case SOUK__V1__IMPORT_ROW__RECORD_DELIVERY:
+        out->kind = INVENTORY_DELIVERY_PUT;
+        return import_take_delivery(row->delivery, &out->delivery_change, problem);
     case SOUK__V1__IMPORT_ROW__RECORD_IDENTIFIER:
         out->kind = INVENTORY_ALIAS_RESERVE;
         return import_take_identifier(row->identifier, message->arena,
@@ -242,6 +266,7 @@ enum status import_row_take(struct import_message *message,
     case SOUK__V1__IMPORT_ROW__RECORD_STOCK:
     case SOUK__V1__IMPORT_ROW__RECORD_PRODUCT:
     case SOUK__V1__IMPORT_ROW__RECORD_ALLOTMENT:
+    case SOUK__V1__IMPORT_ROW__RECORD_DELIVERY:
     case SOUK__V1__IMPORT_ROW__RECORD_IDENTIFIER:
         return import_take_sku_row(message, row, out, problem);
     case SOUK__V1__IMPORT_ROW__RECORD_CUSTOMER:

@@ -40,6 +40,25 @@ static void fold_least(int64_t *kits, int64_t units, int64_t per_kit)
     }
 }
 
+/* A kit waits for its last part, and has no date if a part that it waits for has none. */
+static void fold_promise(const Souk__V1__AvailabilityResult *part, int64_t per_kit,
+                         Souk__V1__AvailabilityResult *kit)
+{
+    if (part->backordered == 0) {
+        return;
+    }
+    const Google__Protobuf__Timestamp *time = part->promise_time,
+                                      *last = kit->promise_time;
+    int64_t kits = (part->backordered - 1) / per_kit + 1;
+    if (kit->backordered == 0 || time == NULL ||
+        (last != NULL && (time->seconds != last->seconds ? time->seconds > last->seconds
+                                                         : time->nanos > last->nanos))) {
+        kit->promise_time = part->promise_time;
+    }
+    kits = kits < kit->requested ? kits : kit->requested;
+    kit->backordered = kits > kit->backordered ? kits : kit->backordered;
+}
+
 /* The first part that fails decides the status, and the message names it. */
 static void fold_status(struct reply *reply, size_t line, struct slice part_id,
                         const Souk__V1__ItemStatus *status,
@@ -74,6 +93,7 @@ void check_kits_fold(const struct slice *kits, size_t count, struct reply *reply
         for (struct kit_part part; kit_next(&parts, &part); at++) {
             const Souk__V1__AvailabilityResult *result = response->results[at];
             fold_status(reply, i, part.sku_id, result->status, kit);
+            fold_promise(result, part.quantity, kit);
             fold_least(&kit->available, result->available, part.quantity);
             if (result->available == INT64_MAX) {
                 continue; /* untracked */

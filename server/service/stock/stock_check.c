@@ -68,7 +68,12 @@ static enum status check_question_take(struct edge *edge,
     out->location_ids = locations;
     out->locations_known = true;
     out->location_count = (uint32_t)request->n_location_ids;
-    out->demand.allow_backorder = request->allow_backorder;
+    out->demand.allow_backorder = request->allow_backorder || request->allow_preorder;
+    out->demand.allow_preorder = request->allow_preorder;
+    if (request->allow_preorder) {
+        TRY(service_require_level(edge->service, FEATURE_LEVEL_3, "allow_preorder",
+                                  problem));
+    }
     out->demand.allow_split = request->allow_split;
     if (request->allow_split) {
         TRY(service_require_level(edge->service, FEATURE_LEVEL_2, "allow_split",
@@ -123,6 +128,8 @@ static Souk__V1__AvailabilityResult *check_result(struct reply *reply,
     result->available = check->available;
     result->location_id = reply_text(reply, check->location_id);
     result->location_available = check->location_available;
+    result->backordered = check->backordered;
+    result->promise_time = reply_time(reply, check->promise_ms);
     if (check->distance_m >= 0) {
         result->distance_case = SOUK__V1__AVAILABILITY_RESULT__DISTANCE_DISTANCE_M;
         result->distance_m = check->distance_m;

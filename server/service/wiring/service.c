@@ -146,6 +146,7 @@ void service_register(struct service *service, struct rpc_server *server)
     catalog_service_register(service, server);
     location_service_register(service, server);
     stock_service_register(service, server);
+    delivery_service_register(service, server);
     experiment_service_register(service, server);
     forecast_service_register(service, server);
     hold_service_register(service, server);

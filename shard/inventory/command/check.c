@@ -319,6 +319,7 @@ static bool check_create(const struct inventory_hold_create *command,
                          struct check_fault *fault)
 {
     if (!check_buyer(command->buyer, fault) ||
+        (command->allow_preorder && !check_level_3("allow_preorder", fault)) ||
         (command->fewest_parcels && !check_level_3("fewest_parcels", fault))) {
         return false;
     }
@@ -608,7 +609,10 @@ const char *check_field_path(enum inventory_field field)
     case INVENTORY_FIELD_LOCATION_ID:
         return "location_id";
     case INVENTORY_FIELD_QUANTITY:
+    case INVENTORY_FIELD_DELIVERY_QUANTITY:
         return "quantity";
+    case INVENTORY_FIELD_DELIVERY:
+        return "reference";
     case INVENTORY_FIELD_HOLD_ID:
         return "hold_id";
     case INVENTORY_FIELD_OWNER:

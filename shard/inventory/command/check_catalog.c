@@ -105,6 +105,34 @@ static bool check_sku_update(const struct inventory_sku_upsert *command,
     return true;
 }
 
+/* How the SKU's stock is counted. */
+static bool check_sku_stocking(const struct inventory_sku_upsert *command,
+                               struct check_fault *fault)
+{
+    const struct inventory_sku *sku = &command->sku;
+    if (!check_level_2(sku->tracking != SKU_TRACKING_UNSPECIFIED ||
+                           (command->update_mask & SKU_FIELD_TRACKING) != 0,
+                       "sku.tracking", fault)) {
+        return false;
+    }
+    if (command->update_mask & SKU_FIELD_KIT && !check_level_3("sku.kit", fault)) {
+        return false;
+    }
+    if (sku->kit.size > 0 && !kit_valid(sku->kit, sku->sku_id)) {
+        return check_refuse(
+            fault, INVENTORY_FIELD_OTHER, "sku.kit.parts",
+            "up to 64 distinct other SKUs, each with a quantity of 1 to 100,000");
+    }
+    if ((unsigned)sku->tracking > SKU_TRACKING_UNTRACKED) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.tracking",
+                            "unknown value");
+    }
+    if (sku->unit_exponent > CHECK_EXPONENT_MAX) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.unit_exponent", "above 9");
+    }
+    return true;
+}
+
 bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *fault)
 {
     const struct inventory_sku *sku = &command->sku;
@@ -161,27 +189,7 @@ bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *f
                             "price and cost need a currency of three capitals, no "
                             "negative part, and nanos below 10^9");
     }
-    if (!check_level_2(sku->tracking != SKU_TRACKING_UNSPECIFIED ||
-                           (command->update_mask & SKU_FIELD_TRACKING) != 0,
-                       "sku.tracking", fault)) {
-        return false;
-    }
-    if (command->update_mask & SKU_FIELD_KIT && !check_level_3("sku.kit", fault)) {
-        return false;
-    }
-    if (sku->kit.size > 0 && !kit_valid(sku->kit, sku->sku_id)) {
-        return check_refuse(
-            fault, INVENTORY_FIELD_OTHER, "sku.kit.parts",
-            "up to 64 distinct other SKUs, each with a quantity of 1 to 100,000");
-    }
-    if ((unsigned)sku->tracking > SKU_TRACKING_UNTRACKED) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.tracking",
-                            "unknown value");
-    }
-    if (sku->unit_exponent > CHECK_EXPONENT_MAX) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.unit_exponent", "above 9");
-    }
-    return check_sku_update(command, fault);
+    return check_sku_stocking(command, fault) && check_sku_update(command, fault);
 }
 
 bool check_location(const struct inventory_location_upsert *command,

@@ -24,6 +24,12 @@ bool check_order(const struct inventory_order *command, struct check_fault *faul
 bool check_merge(const struct inventory_order *command, struct check_fault *fault);
 bool check_step(const struct inventory_hold_message *message, struct check_fault *fault);
 
+/* check_delivery.c */
+bool check_delivery(const struct inventory_delivery_change *command,
+                    struct check_fault *fault);
+bool check_delivery_all(const struct inventory_delivery_change *command,
+                        struct check_fault *fault);
+
 /* check_catalog.c */
 bool check_alias(struct slice identifier, struct slice sku_id, struct check_fault *fault);
 bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *fault);

@@ -282,6 +282,9 @@ static void command_put_create(struct buffer *out,
     if (command->allow_split) {
         encode_bytes(out, slice_from_string("split"));
     }
+    if (command->allow_preorder) {
+        encode_bytes(out, slice_from_string("preorder"));
+    }
     if (command->fewest_parcels) {
         encode_bytes(out, slice_from_string("parcels"));
     }
@@ -375,6 +378,20 @@ static void command_put_order(struct buffer *out, const struct inventory_order *
         encode_u8(out, 0); /* no action */
         encode_zigzag(out, command->occurred_ms);
     }
+}
+
+static void command_put_delivery(struct buffer *out,
+                                 const struct inventory_delivery_change *command)
+{
+    encode_bytes(out, command->sku_id);
+    encode_bytes(out, command->location_id);
+    encode_bytes(out, command->reference);
+    encode_zigzag(out, command->quantity);
+    encode_zigzag(out, command->expected_ms);
+    encode_zigzag(out, command->received);
+    encode_zigzag(out, command->occurred_ms);
+    encode_u8(out, command->already_incoming);
+    command_put_trace(out, &command->trace);
 }
 
 /* For kinds whose outcome is never remembered. */

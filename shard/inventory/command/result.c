@@ -52,7 +52,8 @@ enum {
     RESULT_RETAKEN = 8,
     RESULT_HOLD_LINES = 16, /* a refusal counts lines as the hold does */
     RESULT_SUPERSEDED = 32,
-    RESULT_MORE_FLAGS = 63,
+    RESULT_DELIVERY = 64,
+    RESULT_MORE_FLAGS = 127,
     RESULT_PENDING = 42, /* in the place of a code: OK, and not decided yet */
     /* of a hold's line */
     RESULT_LINE_FULL = 1,     /* granted what was asked */
@@ -144,6 +145,24 @@ static void result_get_count(struct reader *reader, struct arena *arena,
     count->lost = read_zigzag(reader);
 }
 
+static void result_put_delivery(struct buffer *out,
+                                const struct inventory_outcome *outcome)
+{
+    encode_zigzag(out, outcome->delivery.quantity);
+    encode_zigzag(out, outcome->delivery.received);
+    encode_zigzag(out, outcome->delivery.expected_ms);
+    encode_zigzag(out, outcome->delivery_units);
+}
+
+static void result_get_delivery(struct reader *reader, struct inventory_outcome *out)
+{
+    out->has_delivery = true;
+    out->delivery.quantity = read_zigzag(reader);
+    out->delivery.received = read_zigzag(reader);
+    out->delivery.expected_ms = read_zigzag(reader);
+    out->delivery_units = read_zigzag(reader);
+}
+
 /* `asked` is NULL if the hold's lines are not those of the request. */
 static void result_put_line(struct buffer *out, const struct inventory_hold_line *line,
                             const struct inventory_hold_line *asked)
@@ -211,6 +230,7 @@ void result_encode(struct buffer *out, const struct inventory_command *command,
         (uint8_t)((outcome->has_level_to ? RESULT_LEVEL_TO : 0) |
                   (outcome->has_count ? RESULT_COUNT : 0) |
                   (outcome->has_product ? RESULT_PRODUCT : 0) |
+                  (outcome->has_delivery ? RESULT_DELIVERY : 0) |
                   (outcome->retaken ? RESULT_RETAKEN : 0) |
                   (outcome->superseded ? RESULT_SUPERSEDED : 0) |
                   (result_by_hold_lines(command, outcome) ? RESULT_HOLD_LINES : 0));
@@ -240,6 +260,9 @@ void result_encode(struct buffer *out, const struct inventory_command *command,
     }
     if (outcome->has_count) {
         result_put_count(out, &outcome->count);
+    }
+    if (outcome->has_delivery) {
+        result_put_delivery(out, outcome);
     }
     if (outcome->has_hold) {
         result_put_hold(out, command, &outcome->hold);
@@ -418,6 +441,10 @@ static void result_fill_rows(const struct inventory *inventory,
     } else if (command->kind == INVENTORY_STOCK_ALLOT) {
         result_fill_level(inventory, command->stock_allot.sku_id,
                           command->stock_allot.location_id, arena, &out->level);
+    } else if (command->kind >= INVENTORY_DELIVERY_PUT &&
+               command->kind <= INVENTORY_DELIVERY_CANCEL) {
+        result_fill_level(inventory, command->delivery_change.sku_id,
+                          command->delivery_change.location_id, arena, &out->level);
     } else if (command->kind == INVENTORY_STOCK_MOVE) {
         result_fill_level(inventory, command->stock_move.sku_id,
                           command->stock_move.location_id, arena, &out->level);
@@ -466,6 +493,9 @@ enum status result_decode(const struct inventory *inventory, struct slice result
     if (out->has_count) {
         result_get_count(&reader, arena, &out->count);
         out->count.superseded = out->superseded ? read_varint(&reader) : 0;
+    }
+    if (more & RESULT_DELIVERY) {
+        result_get_delivery(&reader, out);
     }
     if (out->has_hold) {
         result_get_hold(inventory, &reader, command, arena, &out->hold);

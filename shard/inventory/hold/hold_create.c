@@ -162,6 +162,15 @@ static wide hold_countable(const struct level_row *level)
            level->buckets[STOCK_BUCKET_COMMITTED] - level->claim;
 }
 
+/* A time of 0 leaves it to log time which deliveries are overdue. */
+static wide hold_supply(const struct level_row *level,
+                        const struct inventory_hold_create *command, bool backorders)
+{
+    return backorders && command->allow_preorder
+               ? level_preorder_supply(level, command->channel, 0)
+               : level_supply(level, command->channel, backorders);
+}
+
 /* Cut so that held + committed always fit an int64. */
 int64_t hold_room(const struct level_row *level,
                   const struct inventory_hold_create *command, bool backorders)
@@ -172,7 +181,8 @@ int64_t hold_room(const struct level_row *level,
     }
     if (level->sku->state == SKU_STATE_ACTIVE &&
         location_sells(level->location, command->channel, true)) {
-        room = level_room(level, command->channel, backorders);
+        room = hold_supply(level, command, backorders) - level->claim;
+        room = room > 0 ? room : 0;
     }
     /* Lent units may themselves be backordered. */
     if (room < (wide)level->lent - level->claim &&
@@ -203,8 +213,8 @@ bool hold_would_fit(const struct inventory *inventory, const struct level_row *l
     if (command->uncountable_is_short && hold_countable(level) + undecided < requested) {
         return false;
     }
-    room = level_supply(level, command->channel, command->allow_backorder) -
-           level->claim + undecided;
+    room =
+        hold_supply(level, command, command->allow_backorder) - level->claim + undecided;
     return room >= requested;
 }
 
@@ -231,6 +241,9 @@ static struct level_source hold_source(const struct inventory *inventory,
 {
     struct level_source source = {.near = command->near,
                                   .preferred = command->preferred,
+                                  .channel = command->channel,
+                                  .preorder_ms =
+                                      command->allow_preorder ? inventory->log_ms : 0,
                                   .requested = group->requested};
     bool apart = command->allow_backorder && state_level_2(inventory);
     for (uint32_t i = 0; i < group->sku->level_count; i++) {
@@ -512,6 +525,7 @@ static struct hold_row *hold_build(struct inventory *inventory,
     hold->due_ms = expire_ms;
     hold->allow_backorder = command->allow_backorder;
     hold->allow_split = command->allow_split;
+    hold->allow_preorder = command->allow_preorder;
     for (uint32_t i = 0; i < hold->line_count; i++) {
         hold_fill_line(&hold->lines[i], &command->lines[placed[i].origin], &placed[i]);
         spans = spans || placed[i].remote;

@@ -360,7 +360,8 @@ void hold_home_again(struct inventory *inventory, struct hold_row *hold,
 static void home_nothing(struct inventory *inventory, struct hold_row *hold)
 {
     const struct inventory_hold_create asked = {.channel = hold->channel,
-                                                .allow_backorder = hold->allow_backorder};
+                                                .allow_backorder = hold->allow_backorder,
+                                                .allow_preorder = hold->allow_preorder};
     struct inventory_outcome why = {.status = STATUS_INSUFFICIENT_STOCK,
                                     .field = INVENTORY_FIELD_QUANTITY};
     bool contended = false;

@@ -249,6 +249,7 @@ static void parcel_prepare(const struct hold_row *hold, const struct hold_share 
     message->reference = hold->reference;
     message->channel = hold->channel;
     message->allow_backorder = hold->allow_backorder;
+    message->allow_preorder = hold->allow_preorder;
     message->allow_split = hold->allow_split && hold->home->lapsed == NULL;
     message->best_effort = hold_home_partial(hold->home);
     message->near = hold->home->near;

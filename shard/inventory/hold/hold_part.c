@@ -269,6 +269,7 @@ part_as_create(const struct inventory_hold_message *message, struct arena *arena
         .near = message->near,
         .preferred = message->preferred,
         .allow_backorder = message->allow_backorder,
+        .allow_preorder = message->allow_preorder,
         .allow_split = message->allow_split};
 }
 

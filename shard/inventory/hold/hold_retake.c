@@ -236,7 +236,8 @@ void hold_retake(struct inventory *inventory, struct hold_row *hold,
     struct retake retake = {.hold = hold, .command = command};
     struct inventory_hold_create create = {.mode = HOLD_MODE_ALL_OR_NOTHING,
                                            .channel = hold->channel,
-                                           .allow_backorder = hold->allow_backorder};
+                                           .allow_backorder = hold->allow_backorder,
+                                           .allow_preorder = hold->allow_preorder};
     retake.lines = arena_zalloc(arena, (hold->line_count + 1) * sizeof *retake.lines);
     retake.places = arena_zalloc(arena, (hold->line_count + 1) * sizeof *retake.places);
     ASSERT(retake.lines != NULL && retake.places != NULL);

@@ -13,6 +13,7 @@ static struct order_step order_step_of(const struct inventory *inventory,
         .reference = hold->reference,
         .channel = hold->channel,
         .allow_backorder = hold->allow_backorder,
+        .allow_preorder = hold->allow_preorder,
         .due_ms = level_clip((wide)inventory->log_ms +
                              (prepare_ms > 0 ? prepare_ms : ORDER_PREPARE_MS)),
     };

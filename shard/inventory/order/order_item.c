@@ -93,6 +93,7 @@ static bool items_check_added(struct inventory *inventory, struct order_step *st
                                            .channel = step->channel,
                                            .near = step->near,
                                            .allow_backorder = step->allow_backorder,
+                                           .allow_preorder = step->allow_preorder,
                                            .uncountable_is_short = true};
     ASSERT(lines != NULL && places != NULL);
     for (uint32_t i = 0; i < step->item_count; i++) {

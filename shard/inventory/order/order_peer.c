@@ -53,6 +53,7 @@ static struct order_step peer_step_of(const struct inventory_hold_message *messa
                               .reference = message->reference,
                               .channel = message->channel,
                               .allow_backorder = message->allow_backorder,
+                              .allow_preorder = message->allow_preorder,
                               .near = message->near,
                               .item_count = message->item_count};
     step.items = arena_alloc(arena, (message->item_count + 1) * sizeof *step.items);

@@ -10,6 +10,9 @@ enum {
     ITEM_DATED = 0x40, /* and then `varint occurred_ms` */
     ORDER_SPLIT = 1,
     ORDER_KITS = 2, /* each line begins with `varint kit_role` */
+    ORDER_PREORDER = 4,
+    STEP_BACKORDER = 1,
+    STEP_PREORDER = 2,
 };
 
 static int64_t get_number(struct reader *reader, int64_t most)
@@ -85,7 +88,8 @@ void order_step_encode(struct buffer *out, const struct order_step *step)
     }
     encode_bytes(out, step->reference);
     encode_bytes(out, step->channel);
-    encode_u8(out, step->allow_backorder);
+    encode_u8(out, (step->allow_backorder ? STEP_BACKORDER : 0) |
+                       (step->allow_preorder ? STEP_PREORDER : 0));
     encode_le32(out, (uint32_t)step->near.latitude_e7);
     encode_le32(out, (uint32_t)step->near.longitude_e7);
     encode_varint(out, step->item_count);
@@ -135,7 +139,9 @@ struct order_step *order_step_decode(struct slice bytes)
     }
     step->reference = read_bytes(&reader);
     step->channel = read_bytes(&reader);
-    step->allow_backorder = get_u32(&reader, 1) != 0;
+    uint32_t flags = get_u32(&reader, STEP_BACKORDER | STEP_PREORDER);
+    step->allow_backorder = flags & STEP_BACKORDER;
+    step->allow_preorder = flags & STEP_PREORDER;
     step->near.latitude_e7 = (int32_t)read_le32(&reader);
     step->near.longitude_e7 = (int32_t)read_le32(&reader);
     step->item_count = get_u32(&reader, reader_left(&reader));
@@ -211,7 +217,8 @@ static void get_stock(struct reader *reader, const struct hold_moved *line,
 
 static bool hold_plain(const struct hold_row *hold)
 {
-    bool plain = hold->step == NULL && hold->kept_ms == 0 && !hold->allow_split;
+    bool plain = hold->step == NULL && hold->kept_ms == 0 && !hold->allow_split &&
+                 !hold->allow_preorder;
     for (uint32_t i = 0; plain && i < hold->line_count; i++) {
         const struct hold_line_row *line = &hold->lines[i];
         plain =
@@ -235,7 +242,8 @@ void order_hold_encode(struct buffer *out, const struct hold_row *hold)
     for (uint32_t i = 0; i < hold->line_count; i++) {
         kits = kits || hold->lines[i].kit_role != KIT_ROLE_NONE;
     }
-    encode_u8(out, (hold->allow_split ? ORDER_SPLIT : 0) | (kits ? ORDER_KITS : 0));
+    encode_u8(out, (hold->allow_split ? ORDER_SPLIT : 0) | (kits ? ORDER_KITS : 0) |
+                       (hold->allow_preorder ? ORDER_PREORDER : 0));
     encode_varint(out, (uint64_t)hold->kept_ms);
     for (uint32_t i = 0; i < hold->line_count; i++) {
         const struct hold_line_row *line = &hold->lines[i];
@@ -301,7 +309,8 @@ enum status order_hold_load(struct inventory *inventory, struct hold_row *hold,
         return STATUS_OK;
     }
     reader_init(&reader, bytes);
-    uint32_t flags = get_u32(&reader, ORDER_SPLIT | ORDER_KITS);
+    uint32_t flags = get_u32(&reader, ORDER_SPLIT | ORDER_KITS | ORDER_PREORDER);
+    hold->allow_preorder = flags & ORDER_PREORDER;
     hold->allow_split = flags & ORDER_SPLIT;
     hold->kept_ms = get_number(&reader, INT64_MAX);
     for (uint32_t i = 0; i < hold->line_count; i++) {

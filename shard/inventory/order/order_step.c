@@ -104,6 +104,7 @@ bool order_step_message(const struct inventory *inventory, struct order_step *st
         .reference = step->reference,
         .channel = step->channel,
         .allow_backorder = step->allow_backorder,
+        .allow_preorder = step->allow_preorder,
         .near = step->near,
         .request_id = step->ask.request_id,
         /* So that the tombstone of a part made now outlives every earlier PREPARE. */

@@ -16,6 +16,8 @@ struct check_group {
     wide claimed;   /* of the level; 0 when there is not enough */
     wide room;      /* of the level, before this group claims */
     wide available; /* over all levels that count */
+    wide backordered;
+    int64_t promise_ms;
     enum status status;
     bool decided;
     struct check_group *sibling; /* the groups of one SKU form a ring */
@@ -38,6 +40,11 @@ static struct geo_point check_near(const struct check_plan *plan)
                               plan->query->near_longitude_e7};
 }
 
+static int64_t check_now(const struct check_plan *plan)
+{
+    return plan->query->now_ms > 0 ? plan->query->now_ms : plan->inventory->log_ms;
+}
+
 /* May units come from here at all? */
 static bool check_counts(const struct inventory_query *query,
                          const struct check_group *group, const struct level_row *level)
@@ -50,15 +57,53 @@ static bool check_counts(const struct inventory_query *query,
                           group->location != NULL || query->location_count > 0);
 }
 
+/* What the other lines of the SKU take of the level. */
+static wide check_claimed(const struct check_group *group, const struct level_row *level)
+{
+    wide claimed = 0;
+    for (const struct check_group *other = group->sibling; other != group;
+         other = other->sibling) {
+        claimed += other->level == level ? other->claimed : 0;
+    }
+    return claimed;
+}
+
 static wide check_room(const struct check_plan *plan, const struct check_group *group,
                        const struct level_row *level, bool backorders)
 {
-    wide room = level_room(level, plan->query->demand.channel, backorders);
-    for (const struct check_group *other = group->sibling; other != group;
-         other = other->sibling) {
-        room -= other->level == level ? other->claimed : 0;
-    }
+    const struct inventory_query *query = plan->query;
+    wide room = backorders && query->demand.allow_preorder
+                    ? level_preorder_supply(level, query->demand.channel, query->now_ms)
+                    : level_room(level, query->demand.channel, backorders);
+    room -= check_claimed(group, level);
     return room > 0 ? room : 0;
+}
+
+/* A line that fits gets the date of its location, and one that does not the earliest of any. One that
+ * would be split has no single place in a queue, and gets none. */
+static void check_promise(const struct check_plan *plan, struct check_group *group)
+{
+    const struct inventory_query *query = plan->query;
+    bool fits = group->status == STATUS_OK;
+    bool splits = fits && query->demand.allow_split && group->available > group->room;
+    wide stock = 0;
+    for (uint32_t i = 0; i < group->sku->level_count; i++) {
+        const struct level_row *level = group->sku->levels[i];
+        bool chosen = level == group->level;
+        if (!check_counts(query, group, level) || (fits && !splits && !chosen)) {
+            continue;
+        }
+        stock += chosen || splits ? check_room(plan, group, level, false) : 0;
+        int64_t promise_ms =
+            splits ? 0
+                   : delivery_promise(level, query->demand.channel,
+                                      group->requested + check_claimed(group, level),
+                                      query->now_ms);
+        group->promise_ms = delivery_sooner(promise_ms, group->promise_ms)
+                                ? promise_ms
+                                : group->promise_ms;
+    }
+    group->backordered = stock < group->requested ? group->requested - stock : 0;
 }
 
 /* Keeps the INVENTORY_SPLIT_MAX largest rooms. */
@@ -76,6 +121,9 @@ static void check_decide(struct check_plan *plan, struct check_group *group)
     const struct inventory_demand *demand = &plan->query->demand;
     bool apart = demand->allow_backorder && state_level_2(plan->inventory);
     struct level_source source = {.near = check_near(plan),
+                                  .channel = demand->channel,
+                                  .preorder_ms =
+                                      demand->allow_preorder ? check_now(plan) : 0,
                                   .requested = group->requested};
     wide largest[INVENTORY_SPLIT_MAX] = {0}, split = 0;
     if (group->sku != NULL && group->sku->untracked) {
@@ -105,6 +153,11 @@ static void check_decide(struct check_plan *plan, struct check_group *group)
         group->status = STATUS_INSUFFICIENT_STOCK;
     }
     group->claimed = group->status == STATUS_OK ? group->requested : 0;
+    if (source.stock < group->requested && group->sku != NULL &&
+        state_level_3(plan->inventory) &&
+        (group->status == STATUS_OK || group->status == STATUS_INSUFFICIENT_STOCK)) {
+        check_promise(plan, group);
+    }
 }
 
 static uint32_t check_group_get(struct check_plan *plan, const struct sku_row *sku,
@@ -158,6 +211,8 @@ static void check_show(const struct check_plan *plan, uint32_t line, struct aren
         state_sku_find(plan->inventory, plan->query->sku_ids[line]) != NULL;
     out->requested = level_clip(group->requested);
     out->available = level_clip(group->available);
+    out->backordered = level_clip(group->backordered);
+    out->promise_ms = group->promise_ms;
     out->distance_m = -1;
     if (group->level == NULL) {
         return;

@@ -18,6 +18,10 @@ static void read_level_for(const struct inventory_query *query,
 {
     const struct slice channel = query->demand.channel;
     view_level(level, arena, out);
+    if (query->wanted.end_ms != 0) {
+        out->buckets[STOCK_BUCKET_INCOMING] -= (int64_t)delivery_units(
+            level->location->inventory, level, query->wanted.end_ms);
+    }
     if (channel.size > 0) {
         out->available = read_channel_served(level->location->view, channel)
                              ? level_clip(allot_available(level, channel))

@@ -271,6 +271,7 @@ static enum status rewind_state_row(struct inventory_rewind *rewind, struct slic
     case ROW_SOURCE:
         return rewind_source(rewind, value);
     case ROW_ALIAS:
+    case ROW_DELIVERY: /* its time is a plan, and no reading of a clock */
     case ROW_HERITAGE:
     case ROW_LANE:
     case ROW_LEDGER_FLOOR:

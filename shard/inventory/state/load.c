@@ -543,6 +543,9 @@ static enum status load_row(struct load *load, enum load_pass pass,
         return pass == LOAD_SHARD ? sale_load(load->inventory, key, value) : STATUS_OK;
     case ROW_LEVEL:
         return pass == LOAD_STOCK ? load_level(load, key, value) : STATUS_OK;
+    case ROW_DELIVERY:
+        return pass == LOAD_STOCK ? delivery_load(load->inventory, key, value)
+                                  : STATUS_OK;
     case ROW_COUNT:
         return pass == LOAD_STOCK ? load_count(load, key, value) : STATUS_OK;
     case ROW_COUNT_LINE:

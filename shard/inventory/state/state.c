@@ -44,6 +44,7 @@ struct inventory *inventory_new(const struct inventory_options *options)
     refusals_init(inventory);
     sales_init(&inventory->sales);
     order_index_init(&inventory->order_index);
+    deliveries_init(inventory);
     list_init(&inventory->refills);
     hold_heaps_init(inventory);
     list_init(&inventory->ended);
@@ -128,6 +129,7 @@ void inventory_free(struct inventory *inventory)
     redemptions_close(inventory);
     refusals_close(inventory);
     sales_close(inventory);
+    deliveries_close(inventory);
     hold_mail_clear(inventory);
     state_free_rows(inventory);
     requests_free(inventory);

@@ -55,6 +55,15 @@ static bool level_better(const struct level_source *source, const struct level_r
     if (priority != priority_before) {
         return priority > priority_before;
     }
+    if (rank == 1 && source->preorder_ms != 0) {
+        int64_t promise_ms = delivery_promise(level, source->channel, source->requested,
+                                              source->preorder_ms);
+        int64_t before_ms = delivery_promise(source->level, source->channel,
+                                             source->requested, source->preorder_ms);
+        if (promise_ms != before_ms) {
+            return delivery_sooner(promise_ms, before_ms);
+        }
+    }
     if (geo_known(source->near) && (rank == 2 || stock == source->stock)) {
         return level_nearer(source->near, level, source->level);
     }
@@ -85,18 +94,34 @@ wide level_available(const int64_t buckets[STOCK_BUCKET_COUNT])
            buckets[STOCK_BUCKET_QUALITY_CONTROL] - buckets[STOCK_BUCKET_SAFETY_STOCK];
 }
 
-wide level_supply(const struct level_row *level, struct slice channel,
-                  bool allow_backorder)
+static wide level_backorder_supply(const struct level_row *level, struct slice channel,
+                                   wide limit)
 {
     wide stock = allot_available(level, channel);
-    wide limit = allow_backorder ? level->buckets[STOCK_BUCKET_BACKORDER_LIMIT] : 0;
-    if (!allow_backorder || level->allotments == NULL || !level_rules_3(level)) {
+    if (level->allotments == NULL || !level_rules_3(level)) {
         return stock + limit;
     }
     /* Units that are kept for another channel do not make room for more backorders. */
     wide free = level_free(level);
     wide more = limit - level_waiting(level) + (free < 0 ? free : 0);
     return stock > 0 ? stock + (more > 0 ? more : 0) : more;
+}
+
+wide level_supply(const struct level_row *level, struct slice channel,
+                  bool allow_backorder)
+{
+    return allow_backorder
+               ? level_backorder_supply(level, channel,
+                                        level->buckets[STOCK_BUCKET_BACKORDER_LIMIT])
+               : allot_available(level, channel);
+}
+
+wide level_preorder_supply(const struct level_row *level, struct slice channel,
+                           int64_t now_ms)
+{
+    return level_backorder_supply(level, channel,
+                                  level->buckets[STOCK_BUCKET_BACKORDER_LIMIT] +
+                                      delivery_preorder_limit(level, channel, now_ms));
 }
 
 /*
@@ -165,6 +190,9 @@ static void level_become(struct inventory *inventory, struct level_row *level,
     if (level->location->count != NULL &&
         buckets[STOCK_BUCKET_ON_HAND] != level->buckets[STOCK_BUCKET_ON_HAND]) {
         count_capture(inventory, level);
+    }
+    if (buckets[STOCK_BUCKET_INCOMING] < level->buckets[STOCK_BUCKET_INCOMING]) {
+        delivery_follow(inventory, level, buckets[STOCK_BUCKET_INCOMING]);
     }
     inventory->units_on_hand +=
         (wide)buckets[STOCK_BUCKET_ON_HAND] - level->buckets[STOCK_BUCKET_ON_HAND];

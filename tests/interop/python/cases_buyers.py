@@ -42,4 +42,4 @@ def test_the_command_line_traces_a_lot_and_a_serial_number(world):
     for words in ["--customer", "a", "--visitor", "b"], ["--profile", "mia"]:
         souk(server, "hold", "create", sku, *words, code=2)
     assert souk(server, "customer", "orders", guest, "--visitor")[0]["orders"][0]["hold_id"] == holds[0]
-    assert souk(server, "events", "record", "cancel", sku, "--visitor", guest, "--hold", holds[0])[0]["duplicates"] == 1
+    assert souk(server, "events", "record", "purchase", sku, "--visitor", guest, "--hold", holds[0])[0]["duplicates"] == 1

@@ -159,6 +159,23 @@ struct inventory_command shop_merge_command(struct inventory_hold_id id,
                                                 .prepare_ms = SHARDS_PREPARE_MS}};
 }
 
+struct inventory_command shop_delivery_command(struct shop *shop,
+                                               enum inventory_command_kind kind,
+                                               const char *reference, const char *level,
+                                               int64_t quantity, int64_t expected_ms)
+{
+    struct inventory_command command = {
+        .kind = kind,
+        .delivery_change = {.reference = arena_slice(&shop->shards.arena, S(reference)),
+                            .quantity = quantity,
+                            .expected_ms = expected_ms}};
+    if (level != NULL) {
+        command.delivery_change.sku_id = shop_sku(shop, level[0]);
+        command.delivery_change.location_id = S(level + 2);
+    }
+    return command;
+}
+
 /* --- Asking -------------------------------------------------------------------------------- */
 
 static void shop_settle(struct shop *shop)

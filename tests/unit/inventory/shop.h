@@ -41,6 +41,12 @@ shop_order_command(struct shop *shop, struct inventory_hold_id id, const char *i
 struct inventory_command shop_merge_command(struct inventory_hold_id id,
                                             struct inventory_hold_id donor);
 
+/* A DELIVERY_* command about a level or, with NULL, about the whole reference. */
+struct inventory_command shop_delivery_command(struct shop *shop,
+                                               enum inventory_command_kind kind,
+                                               const char *reference, const char *level,
+                                               int64_t quantity, int64_t expected_ms);
+
 /* The final status; the outcome is in the shop. */
 enum status shop_ask(struct shop *shop, struct inventory_command command);
 enum status shop_order(struct shop *shop, struct inventory_hold_id id, const char *items);

@@ -120,7 +120,7 @@ TEST(arrival, a_count_is_exact_beyond_the_history_and_within_one_millisecond)
     shop->reloads = false;
     shop_adjust(shop, "B@L1", STOCK_BUCKET_ON_HAND, 10);
     count_start(shop, false);
-    for (int64_t i = 1; i <= 4 * LEVEL_HISTORY_EXACT; i++) {
+    for (int64_t i = 1; i <= INT64_C(4) * LEVEL_HISTORY_EXACT; i++) {
         wait_until(shop, 60 * i);
         shop_adjust(shop, "B@L1", STOCK_BUCKET_ON_HAND, i % 2 == 1 ? 1 : -1);
     }

@@ -126,6 +126,37 @@ static void life_dated(FILE *out, struct shop *shop)
     ask_halfway(out, shop, command);
 }
 
+static void life_of_delivery(FILE *out, struct shop *shop)
+{
+    const int64_t expected_ms = WORLD_START_MS + 5000000;
+    shop_set(shop, "A@L1", 9);
+    struct inventory_command command = shop_delivery_command(
+        shop, INVENTORY_DELIVERY_PUT, "PO-1", "B@L1", 9, expected_ms);
+    command.delivery_change.already_incoming = true;
+    ask(out, shop, command);
+    command =
+        shop_delivery_command(shop, INVENTORY_DELIVERY_RECEIVE, "PO-1", "B@L1", 1, 0);
+    command.delivery_change.occurred_ms = WORLD_START_MS - 1000;
+    command.delivery_change.trace =
+        (struct inventory_trace){S("lot-7"), slice_of("s1", 3)};
+    ask(out, shop, command);
+    ask(out, shop,
+        shop_delivery_command(shop, INVENTORY_DELIVERY_PUT, "PO-2", "A@L1", 2,
+                              expected_ms));
+    ask(out, shop,
+        shop_delivery_command(shop, INVENTORY_DELIVERY_CANCEL, "PO-2", "A@L1", 0, 0));
+    ask(out, shop,
+        shop_delivery_command(shop, INVENTORY_DELIVERY_RECEIVE_ALL, "PO-2", NULL, 0, 0));
+    ask(out, shop,
+        shop_delivery_command(shop, INVENTORY_DELIVERY_CANCEL_ALL, "PO-2", NULL, 0, 0));
+    command = shop_hold_command(shop, "A:1 B:3");
+    command.hold_create.allow_backorder = command.hold_create.allow_preorder = true;
+    ask(out, shop, command);
+    const struct inventory_hold_id id = shop->outcome.hold.hold_id;
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
+    ask_halfway(out, shop, shop_order_command(shop, id, "add B:1"));
+}
+
 static void put_rows(FILE *out, struct world *world)
 {
     const struct store_scan scan = {.descending = false};
@@ -170,6 +201,11 @@ TEST(order_golden, level_2_is_logged_sent_and_stored_as_it_always_was)
 TEST(order_golden, deficits_counts_and_dated_shipments_keep_their_bytes)
 {
     expect_golden("golden/inventory/dated_3.txt", FEATURE_LEVEL_3, life_dated);
+}
+
+TEST(order_golden, deliveries_and_preorders_keep_their_bytes)
+{
+    expect_golden("golden/inventory/deliveries_3.txt", FEATURE_LEVEL_3, life_of_delivery);
 }
 
 TEST(order_golden, level_3_is_logged_sent_and_stored_as_it_always_was)

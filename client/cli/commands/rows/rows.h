@@ -13,6 +13,7 @@
 #define COMMAND_AREAS(X) \
     X(stock, "Stock and reservations") \
     X(hold, "Stock and reservations") \
+    X(delivery, "Stock and reservations") \
     X(catalog, "Catalogue") \
     X(customer, "Customers") \
     X(segment, "Customers") \

@@ -73,6 +73,11 @@ static const struct command rows[] = {
      "allotted is a number of units (20) or a share (12.5%), as in souk stock allot. taken and sold\n"
      "are the units that holds have used through this channel and in total; 0 for a new allotment.\n",
      "  souk import allotments allotments.csv\n", {IMPORT_OPTIONS}, cli_import},
+    {"import deliveries", "FILE", 1, 1, "import expected deliveries",
+     "Columns: reference,sku_id,location_id,quantity,expected_time,received\n"
+     "quantity includes the received units. Each row is a souk delivery put --already-incoming, so a\n"
+     "level's incoming rises only as far as needed to cover its deliveries.\n",
+     "  souk import deliveries purchase-orders.csv\n", {IMPORT_OPTIONS}, cli_import},
     {"import stock", "FILE", 1, 1, "import stock levels",
      "Columns: sku_id,location_id,on_hand,reference\n"
      "Also sets damaged, quality_control, incoming, safety_stock and backorder_limit if those columns\n"
@@ -147,7 +152,7 @@ static const struct command rows[] = {
      "\n"
      "An export is not a backup: it has no holds, ledger history or visitor ids. To copy the rest into\n"
      "an empty node, use this order:\n"
-     "  kinds='locations products catalog kits identifiers stock allotments customers events'\n"
+     "  kinds='locations products catalog kits identifiers stock allotments deliveries customers events'\n"
      "  for kind in $kinds; do souk export $kind $kind.csv; done\n"
      "  for kind in $kinds; do souk --address NEW import $kind $kind.csv; done\n",
      NULL, {{NULL, NULL, NULL}}, NULL},
@@ -161,6 +166,8 @@ static const struct command rows[] = {
      "  souk export identifiers identifiers.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export allotments", "FILE|-", 1, 1, "export sales channel allotments", NULL,
      "  souk export allotments allotments.csv\n", {EXPORT_OPTIONS}, cli_export},
+    {"export deliveries", "FILE|-", 1, 1, "export the deliveries that have open units", NULL,
+     "  souk export deliveries deliveries.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export catalog", "FILE|-", 1, 1, "export all SKUs",
      "attributes and options are JSON objects, in CSV too.\n",
      "  souk export catalog catalog.csv\n  souk export catalog - --format jsonl | jq .sku_id\n", {EXPORT_OPTIONS}, cli_export},

@@ -31,6 +31,7 @@ static const struct command rows[] = {
       {"ttl", "DURATION", "time until the hold expires (15m)", BIND("ttl", bind_duration)},
       {"best-effort", NULL, "reserve what is available, at least one unit", BIND("mode", bind_switch, .words = "HOLD_MODE_BEST_EFFORT")},
       {"backorder", NULL, "count the backorder limit as available", BIND("allow_backorder", bind_switch)},
+      {"preorder", NULL, "let lines wait for expected deliveries too; implies --backorder", BIND("allow_preorder", bind_switch)},
       {"channel", "CHANNEL", "sales channel whose allotment may be used", BIND("channel")},
       {"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location", BIND("near", bind_place)},
       {"split", NULL, "let a line draw on several locations if no single one has enough", BIND("allow_split", bind_switch)},

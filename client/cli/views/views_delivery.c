@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The views of expected deliveries. */
+#include "client/cli/views/views.h"
+
+/* clang-format off */
+const struct view delivery_view = {
+    VIEW_FIELDS(
+        {"reference", view_value},
+        {"sku_id", view_value},
+        {"location_id", view_value},
+        {"quantity", view_always},
+        {"received", view_always},
+        {"open", view_always},
+        {"expected_time", view_time},
+        {"overdue", view_value}),
+    VIEW_COLUMNS({"REFERENCE", "reference"}, {"SKU", "sku_id"}, {"LOCATION", "location_id"},
+                 {"QUANTITY", "quantity", true}, {"RECEIVED", "received", true}, {"OPEN", "open", true},
+                 {"EXPECTED", "expected_time"}, {"OVERDUE", "overdue"}),
+};
+
+const struct view delivery_put_view = {
+    VIEW_FIELDS(
+        {"delivery", view_inline, .view = &delivery_view},
+        {"created", view_value},
+        {"level", view_omit},
+        {"stamp", view_omit}),
+};
+
+const struct view delivery_end_view = {
+    VIEW_FIELDS(
+        {"deliveries", view_always},
+        {"units", view_always},
+        {"delivery", view_inline, .view = &delivery_view},
+        {"level", view_omit},
+        {"stamps", view_omit}),
+};
+/* clang-format on */

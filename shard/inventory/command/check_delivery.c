@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Stateless validation of the commands about deliveries. */
+#include "shard/base/identifier.h"
+#include "shard/inventory/command/check_private.h"
+
+static bool check_delivery_fields(const struct inventory_delivery_change *command,
+                                  struct check_fault *fault)
+{
+    if (command->reference.size == 0 ||
+        !check_utf8(command->reference, INVENTORY_REFERENCE_BYTES_MAX)) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "reference",
+                            "required, and at most 128 bytes");
+    }
+    if (command->quantity < 0) {
+        return check_refuse(fault, INVENTORY_FIELD_QUANTITY, "quantity",
+                            "must not be negative");
+    }
+    if (command->received < 0) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "received",
+                            "must not be negative");
+    }
+    if (command->expected_ms < 0) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "expected_time",
+                            "must be after 1970");
+    }
+    return check_level_3("reference", fault);
+}
+
+bool check_delivery(const struct inventory_delivery_change *command,
+                    struct check_fault *fault)
+{
+    if (!identifier_valid(command->sku_id)) {
+        return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
+    }
+    if (!identifier_valid(command->location_id)) {
+        return check_refuse(fault, INVENTORY_FIELD_LOCATION_ID, "location_id",
+                            "required with sku_id");
+    }
+    return check_delivery_fields(command, fault) &&
+           check_trace(&command->trace, command->quantity, fault);
+}
+
+bool check_delivery_all(const struct inventory_delivery_change *command,
+                        struct check_fault *fault)
+{
+    if (command->quantity != 0 || inventory_trace_given(&command->trace)) {
+        return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id",
+                            "required with quantity, lot or serials");
+    }
+    return check_delivery_fields(command, fault);
+}

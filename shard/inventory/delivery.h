@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Expected deliveries (feature level 3), as other modules read them. A delivery dates some units of
+ * a level's `incoming`, and exists while it has open units:
+ *
+ *     incoming >= the open units of the level's deliveries
+ *
+ * One that is overdue promises nothing. `now_ms` is the reader's time; log time counts if it is later.
+ */
+#ifndef SOUK_SHARD_INVENTORY_DELIVERY_H
+#define SOUK_SHARD_INVENTORY_DELIVERY_H
+
+#include "shard/inventory/inventory.h"
+
+enum {
+    DELIVERIES_OF_LEVEL_MAX = 256,
+    DELIVERIES_OF_REFERENCE_MAX = 10000, /* in one shard */
+};
+
+struct delivery_listed {
+    struct slice sku_id;
+    struct slice location_id;
+    struct slice reference;
+    struct inventory_delivery delivery;
+};
+
+/* An empty filter matches all. */
+struct delivery_query {
+    struct slice sku_id;
+    struct slice location_id;
+    struct slice reference;
+    uint32_t page_size;
+    struct slice page_token;
+};
+
+struct delivery_page {
+    const struct delivery_listed *found;
+    uint32_t count;
+    struct slice next_token; /* empty at the end; a page before that may be empty */
+};
+
+/* By SKU hash, location, time and reference. The ids are borrowed until the next entry.
+ * NOT_FOUND: no such SKU. */
+MUST_USE enum status inventory_deliveries(const struct inventory *inventory,
+                                          const struct delivery_query *query,
+                                          struct arena *arena, struct delivery_page *out);
+
+/* When deliveries cover all that the hold waits for at a level. 0: they do not, or it does not wait. */
+int64_t inventory_hold_promise(const struct inventory *inventory,
+                               struct inventory_hold_id id, struct slice sku_id,
+                               struct slice location_id, int64_t now_ms);
+
+#endif
