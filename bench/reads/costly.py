@@ -182,6 +182,14 @@ def fill(client: Client) -> None:
         client.call("CreateHold", owner="bulk", lines=hold_lines(200), ttl={"seconds": 3600})
 
 
+def deliveries() -> Iterator[Fields]:
+    now = int(time.time())
+    for sku, day in itertools.product(UBIQUITOUS, range(1, 257)):
+        level = {"sku_id": sku, "location_id": LOCATIONS[0]}
+        due = {"seconds": now + day * 86400}
+        yield {**level, "reference": f"po-{day}", "quantity": 1, "expected_time": due}
+
+
 def enlarge(client: Client) -> None:
     def alike(number: int) -> Fields:
         rare = [{"name": f"r{at}", "text": f"{at}-{number}"} for at in range(60)]
@@ -197,6 +205,10 @@ def enlarge(client: Client) -> None:
     import_rows(client, "sku", map(alike, range(len(ALIKE))), "more")
     import_rows(client, "stock", stock, "more")
     import_rows(client, "event", purchases, "more")
+    import_rows(client, "delivery", deliveries())
+    for _ in range(500):
+        hold = client.call("CreateHold", owner="orders", lines=hold_lines(200)).hold
+        client.call("CommitHold", hold_id=hold.hold_id)
     consent = {"marketing_granted": True}
     regular = {"customer_id": "regular", "consent": consent}
     client.call("UpsertCustomer", customer=regular, update_mask={"paths": ["consent"]})
@@ -307,11 +319,15 @@ READS = [
 ]
 
 LINES = [{"sku_id": sku, "quantity": 1} for sku in UBIQUITOUS]
+SHORT_LINES = [{"sku_id": sku, "quantity": 250} for sku in UBIQUITOUS]
 LARGE_READS = [
     Read("Recommend", "5,000 similar", {"placement": "similar", "seeds": ALIKE[:1], "count": 200}),
     Read("ExplainAnswer", "2,000 buyers", {"placement": "also-bought", "seeds": UBIQUITOUS[:5], "count": 200}),
     Read("RankItems", "200,000 levels", {"sku_ids": UBIQUITOUS, "stock": EVERYWHERE}),
     Read("CheckAvailability", "200,000 levels", {"lines": LINES, **EVERYWHERE}),
+    Read("CheckAvailability", "51,200 deliveries", {"lines": SHORT_LINES, "allow_preorder": True}),
+    Read("ListDeliveries", "one reference", {"reference": "po-1", **PAGE}),
+    Read("SearchOrders", "200 lines each", {"ready_to_ship": True, **PAGE}),
     Read("VerifyShard", "SKUs", {"shard_id": 1}),
     Read("VerifyShard", "customers", {"shard_id": 5}),
     Read("GetPersona", "beside trigger scans", PICKY, "triggers"),

@@ -301,7 +301,7 @@ SHOP_TEST(an_expired_preorder_is_taken_again)
     put(shop, "X", 3, 1);
     EXPECT_OK(preorder(shop, "A:1 B:2", ""));
     const struct inventory_hold_id id = shop->outcome.hold.hold_id;
-    shards_later(&shop->shards, 2 * WORLD_TTL_MS);
+    shards_later(&shop->shards, INT64_C(2) * WORLD_TTL_MS);
     shop_set(shop, "A@L1", 1);
     struct inventory_command command = world_change_command(INVENTORY_HOLD_COMMIT, id);
     command.hold_change.retake = true;

@@ -27,7 +27,7 @@ static int letter_compare(const void *a, const void *b)
 /* In pages of one. */
 static struct slice found(struct shop *shop, struct wanted wanted)
 {
-    const struct slice sku = shop_sku(shop, wanted.sku != 0 ? wanted.sku : 'A');
+    const struct slice sku = shop_sku(shop, (char)(wanted.sku != 0 ? wanted.sku : 'A'));
     const struct slice location = S(wanted.location != NULL ? wanted.location : "");
     struct inventory_query query = {
         .kind = INVENTORY_QUERY_ORDER_SEARCH,
