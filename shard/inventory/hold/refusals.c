@@ -186,10 +186,10 @@ uint64_t refusals_digest(const struct inventory *inventory)
 
 static void refusals_make_room(struct inventory *inventory, int64_t today)
 {
-    for (int i = 0; i < EXPIRE_PER_ROW_MAX && inventory->refusals.rows.count > 0; i++) {
+    for (int i = 0; i < EXPIRE_PER_ROW_MAX; i++) {
         struct refusal_row *oldest = row_oldest(inventory);
-        if (oldest->day >= today - REFUSAL_DAYS_MAX &&
-            inventory->refusals.rows.count < REFUSAL_ROWS_MAX) {
+        if (oldest == NULL || (oldest->day >= today - REFUSAL_DAYS_MAX &&
+                               inventory->refusals.rows.count < REFUSAL_ROWS_MAX)) {
             return;
         }
         row_delete(inventory, oldest);
