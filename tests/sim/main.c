@@ -28,6 +28,7 @@ struct arguments {
     struct sim_report report;
     struct sim_options options;
     bool json;
+    bool no_shrink;
     const char *history;
     const char *replay;
     const char *failures; /* folder for shrunk schedules */
@@ -38,7 +39,8 @@ static const char usage[] =
     "usage: souk-sim [--seeds A-B] [--profile calm|crash|net|disk|all|scale|split]\n"
     "                [--nodes 1-6] [--minutes M] [--mutant NAME] [--json] [--history "
     "FILE]\n"
-    "                [--replay FILE] [--failures DIR] [--list-mutants] [--help]\n"
+    "                [--replay FILE] [--failures DIR] [--no-shrink] [--list-mutants] "
+    "[--help]\n"
     "                [--hours H [--seeds A | --seeds-from-clock]]\n"
     "\n"
     "Runs a whole cluster for M simulated minutes of faults from each seed, and judges\n"
@@ -203,6 +205,8 @@ static int parse(struct arguments *arguments, int count, char **values)
         } else if (strcmp(values[i], "--seeds-from-clock") == 0) {
             arguments->report.first_seed = (uint64_t)seconds_of(CLOCK_REALTIME) * 1000000;
             arguments->report.last_seed = arguments->report.first_seed + 99;
+        } else if (strcmp(values[i], "--no-shrink") == 0) {
+            arguments->no_shrink = true;
         } else if (strcmp(values[i], "--json") == 0) {
             arguments->json = true;
         } else if (i + 1 < count && argument(arguments, values[i], values[i + 1])) {
@@ -295,7 +299,8 @@ static bool run_seed(struct arguments *arguments, const struct sim_options *opti
     if (!sound) {
         char replay[SIM_REPLAY_BYTES];
         name_replay(arguments, options, replay);
-        if (report->mutant == NULL && options->schedule == NULL) {
+        if (report->mutant == NULL && options->schedule == NULL &&
+            !arguments->no_shrink) {
             write_failure(arguments, options, world, replay);
         }
         report_violation(report, options->seed, &world->history.violation, replay);

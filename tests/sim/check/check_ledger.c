@@ -7,6 +7,9 @@
  * ones have to be the levels that every replica has after the world was healed. An
  * acknowledged write has to have its rows, in the entry that was told; a request moves
  * units in one entry only, and only if nobody was told that it was refused.
+ *
+ * A count that loses more than is on hand leaves a deficit, which later units pay off before they
+ * show. The ledger does not have it, so it is derived here from what the counts have posted.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +18,7 @@
 #include "tests/sim/check/check_private.h"
 
 enum {
+    REASON_RETURN = 3,
     REASON_COUNT = 7,
     REASON_HOLD = 10,
     REASON_COMMIT = 11,
@@ -33,6 +37,8 @@ struct ledger_level {
     /* What was available before the holds that entry `let_go_index` let go. */
     uint64_t let_go_index;
     int64_t let_go_from;
+    /* Bounds of the deficit. They differ only after a change whose size is not known. */
+    int64_t owed_least, owed_most;
 };
 
 struct check_ledger {
@@ -105,32 +111,57 @@ static bool ledger_reason_fits(const struct history_row *row,
     }
 }
 
-/* Units that come to an empty level may pay off what a count left it owing. The ledger does not
- * show how much that is; sku_model.c knows. */
-static bool ledger_adds(const struct history_row *row, uint32_t bucket, int64_t quantity)
+static int64_t above_zero(int64_t units)
 {
-    int64_t added = row->after[bucket] - row->before[bucket];
-    return added == quantity ||
-           (bucket == HISTORY_ON_HAND && row->before[bucket] == 0 && added < quantity);
+    return units > 0 ? units : 0;
+}
+
+/* A value of 0 ends a deficit without a row. Can one lie between the level's last row and this? */
+static bool ledger_may_be_cleared(const struct check_ledger *ledger,
+                                  const struct ledger_level *level,
+                                  const struct history_row *row)
+{
+    const struct check_request *set = NULL;
+    uint64_t name;
+    while ((set = check_requests_next(ledger->requests, set, &name)) != NULL) {
+        if (set->op == HISTORY_OP_SET && set->quantity == 0 && set->sku == row->sku &&
+            set->location == row->location &&
+            (!set->answered || set->status == STATUS_OK) &&
+            (set->index == 0 ||
+             (set->index >= level->index && set->index <= row->index))) {
+            return true;
+        }
+    }
+    return ledger->report->forgotten > 0;
+}
+
+/* Does the row add so many units to on_hand, less the deficit? Updates the deficit. */
+static bool ledger_adds(struct ledger_level *level, const struct history_row *row,
+                        int64_t quantity)
+{
+    int64_t least = row->before[HISTORY_ON_HAND] - level->owed_most + quantity;
+    int64_t most = row->before[HISTORY_ON_HAND] - level->owed_least + quantity;
+    level->owed_least = above_zero(-most);
+    level->owed_most = above_zero(-least);
+    return row->after[HISTORY_ON_HAND] >= above_zero(least) &&
+           row->after[HISTORY_ON_HAND] <= above_zero(most);
 }
 
 /* One of the two levels of a move: units leave here and come there. */
-static bool ledger_does_move(const struct check_request *request,
+static bool ledger_does_move(struct ledger_level *level, struct check_request *request,
                              const struct history_row *row)
 {
-    int64_t moved = row->after[HISTORY_ON_HAND] - row->before[HISTORY_ON_HAND];
-    if (row->reason != REASON_MOVE) {
-        return false;
-    }
-    return row->location == request->location
-               ? moved == -request->quantity
-               : row->location == request->to_location &&
-                     ledger_adds(row, HISTORY_ON_HAND, request->quantity);
+    bool leaves = row->location == request->location;
+    int64_t units = leaves ? -request->quantity : request->quantity;
+    request->moved += units;
+    return row->reason == REASON_MOVE &&
+           (leaves || row->location == request->to_location) &&
+           row->before[HISTORY_ON_HAND] + units >= 0 && ledger_adds(level, row, units);
 }
 
 /* Does a row do what its request asked for? An id that two payloads were asked with says
  * nothing, as long as no answer tells which was first. */
-static bool ledger_does(const struct check_request *request,
+static bool ledger_does(struct ledger_level *level, struct check_request *request,
                         const struct history_row *row)
 {
     static const uint32_t reasons[HISTORY_OPS] = {
@@ -143,20 +174,37 @@ static bool ledger_does(const struct check_request *request,
     };
     uint32_t bucket = request->bucket;
     if (request->payload == 0) {
+        level->owed_least = 0;
         return true;
     } else if (request->op == HISTORY_OP_ADJUST) {
-        return ledger_adds(row, bucket, request->quantity);
+        return row->before[bucket] + request->quantity >= 0 &&
+               (bucket == HISTORY_ON_HAND
+                    ? ledger_adds(level, row, request->quantity)
+                    : row->after[bucket] - row->before[bucket] == request->quantity);
     } else if (request->op == HISTORY_OP_SET) {
+        if (bucket == HISTORY_ON_HAND) {
+            level->owed_least = level->owed_most = 0;
+        }
         return row->after[bucket] == request->quantity;
     } else if (request->op == HISTORY_OP_MOVE) {
-        return ledger_does_move(request, row);
+        return ledger_does_move(level, request, row);
+    } else if (request->op == HISTORY_OP_COUNT_CLOSE && request->answered) {
+        return row->reason == REASON_COUNT && ledger_adds(level, row, request->quantity);
+    } else if (request->op == HISTORY_OP_COUNT_CLOSE) {
+        level->owed_least = 0;
+        level->owed_most = INT32_MAX;
     }
     return reasons[request->op] == row->reason;
 }
 
 static void ledger_request(struct check_ledger *ledger, const struct history_row *row)
 {
+    struct ledger_level *level = &ledger->levels[row->sku][row->location];
     struct check_request *request;
+    if (level->owed_least > 0 && ((row->request == 0 && row->reason == REASON_RETURN) ||
+                                  ledger_may_be_cleared(ledger, level, row))) {
+        level->owed_least = 0;
+    }
     if (row->request == 0) {
         return;
     }
@@ -185,13 +233,12 @@ static void ledger_request(struct check_ledger *ledger, const struct history_row
                    "request %lu was too old at index %lu and moves units at index %lu",
                    row->request, request->expired_index, row->index);
     }
-    if (!ledger_does(request, row)) {
+    if (!ledger_does(level, request, row)) {
         check_fail(ledger->report, CHECK_CONSERVATION,
                    "request %lu does something else than it asked for, at index %lu",
                    row->request, row->index);
     }
     request->moved_index = row->index;
-    request->moved += row->after[HISTORY_ON_HAND] - row->before[HISTORY_ON_HAND];
 }
 
 /* A hold over several shards may take what another lets go in the same entry, though units
@@ -252,6 +299,9 @@ static void ledger_movement(struct check_ledger *ledger, const struct history_ro
         level->let_go_from = ledger_available(row->before);
     }
     ledger_request(ledger, row);
+    if (row->after[HISTORY_ON_HAND] > 0) {
+        level->owed_least = level->owed_most = 0;
+    }
     memcpy(level->buckets, row->after, sizeof level->buckets);
     level->index = row->index;
     level->sub = row->sub;

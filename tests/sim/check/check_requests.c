@@ -96,6 +96,7 @@ static void requests_asked(struct check_request *known, const struct history_cal
     known->op = asked->op;
     known->bucket = asked->bucket != 0 ? asked->bucket : HISTORY_ON_HAND;
     known->quantity = asked->quantity;
+    known->sku = asked->sku;
     known->location = asked->location;
     known->to_location = asked->to_location;
 }
@@ -127,6 +128,9 @@ static void requests_answered(struct check_requests *requests,
         known->result = requests_result(told);
         known->moves = requests_moves(&call->asked, told);
         known->index = told->replayed ? 0 : told->index;
+        if (known->op == HISTORY_OP_COUNT_CLOSE) {
+            known->quantity = told->posted;
+        }
         return;
     }
     if (known->status == STATUS_QUOTA || known->status == STATUS_STOCK_CONTENDED) {

@@ -7,6 +7,7 @@ enum {
     RECEIPT = 1,
     SALE = 2,
     COUNT = 7,
+    MOVE = 17,
 };
 
 struct told {
@@ -121,4 +122,47 @@ TEST(counts, that_post_nothing_though_units_differ_are_found)
 {
     EXPECT(judge(false, 0, false) > 0);
     EXPECT(judge(true, 1, false) > 0);
+}
+
+/* A count leaves a deficit of 3. Then 5 units move in, of which the ledger shows `shown`. */
+static uint64_t judge_deficit(int64_t shown, bool set_to_zero)
+{
+    struct told told = {.checker = checker_new(NULL)};
+    struct check_verdict verdict;
+    adjust(&told, 4);
+    ask(&told, (struct history_call){.op = HISTORY_OP_COUNT_START, .count = 5});
+    adjust(&told, -3);
+    ask(&told, (struct history_call){.op = HISTORY_OP_COUNT_SUBMIT, .count = 5});
+    ask(&told,
+        (struct history_call){.op = HISTORY_OP_COUNT_CLOSE, .count = 5, .posted = -4});
+    move(&told, COUNT, -1);
+    if (set_to_zero) {
+        ask(&told, (struct history_call){.op = HISTORY_OP_SET});
+    }
+    ask(&told,
+        (struct history_call){.op = HISTORY_OP_ADJUST, .location = 1, .quantity = 5});
+    move(&told, RECEIPT, 5);
+    told.rows[told.row_count - 1].row.location = 1;
+    ask(&told,
+        (struct history_call){.op = HISTORY_OP_MOVE, .location = 1, .quantity = 5});
+    move(&told, MOVE, -5);
+    told.rows[told.row_count - 1].row.location = 1;
+    move(&told, MOVE, shown);
+    for (unsigned i = 0; i < told.row_count; i++) {
+        told.rows[i].at_us = ++told.now_us;
+        checker_event(told.checker, &told.rows[i]);
+    }
+    checker_verdict(told.checker, &verdict);
+    uint64_t seen = verdict.violations_seen;
+    checker_free(told.checker);
+    return seen;
+}
+
+TEST(counts, leave_a_deficit_that_a_move_pays_off_exactly)
+{
+    EXPECT_EQ(judge_deficit(2, false), 0);
+    EXPECT(judge_deficit(1, false) > 0);
+    EXPECT(judge_deficit(3, false) > 0);
+    EXPECT(judge_deficit(5, false) > 0);
+    EXPECT_EQ(judge_deficit(5, true), 0);
 }
