@@ -71,13 +71,12 @@ static enum status host_propose(struct shard_host *host, struct host_shard *shar
     return replica_propose(shard->replica, &call->work.proposal);
 }
 
-/* The degree tables of all loops, as far as they are the shard's: each loop has its own. */
+/* The node's degree tables, as far as they are the shard's. */
 static void host_add_tables(const struct shard_host *host, uint64_t shard_id,
                             struct replica_status *status)
 {
-    uint64_t loops = settings_loop_count(host->settings);
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
-        uint64_t bytes = loops * degree_table_shard_bytes(host->degrees[kind], shard_id);
+        uint64_t bytes = degree_table_shard_bytes(host->degrees[kind], shard_id);
         status->evidence_bytes += bytes;
         if (kind == RECOMMEND_DEGREES_TOKENS) {
             status->inventory.memory_bytes += bytes;
@@ -286,6 +285,14 @@ void host_tell_degrees(struct shard_host *host, const struct host_news *news)
     enum status status =
         degree_table_apply(host->degrees[news->kind], news->shard_id, &news->delta);
     ASSERT(status == STATUS_OK); /* one source, in order, within the limit of shards */
+}
+
+void host_share_degrees(struct shard_host *host, struct shard_host *with)
+{
+    for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
+        degree_table_free(host->degrees[kind]);
+        host->degrees[kind] = degree_table_share(with->degrees[kind]);
+    }
 }
 
 struct degree_table *host_degrees(struct shard_host *host, enum recommend_degrees kind)

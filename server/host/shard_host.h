@@ -170,8 +170,8 @@ uint64_t host_next_due_us(const struct shard_host *host, struct moment now);
 
 /*
  * The degree tables of this thread, one per vector: sums over all shards of the node, not
- * only over those here. Whoever drives the hosts hands the news of each to all of them,
- * the own one first, so that reads here never see less than this host's shards have told.
+ * only over those here. The hosts of a node share the counts, and whoever drives
+ * them tells each host the news of its own shards.
  */
 struct host_news {
     enum recommend_degrees kind;
@@ -183,6 +183,8 @@ struct host_news {
 MUST_USE bool host_take_degrees(struct shard_host *host, struct host_news *out_news);
 /* Adds the news of a shard, here or elsewhere; in the order in which they were taken. */
 void host_tell_degrees(struct shard_host *host, const struct host_news *news);
+/* Replaces the tables of a host that has no replica yet. */
+void host_share_degrees(struct shard_host *host, struct shard_host *with);
 /* While held, a new replica's degrees are not taken: the tables have another source. */
 void host_hold_degrees(struct shard_host *host, uint64_t shard_id, bool held);
 /* Borrowed, and for the host's thread only. */

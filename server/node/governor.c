@@ -273,6 +273,9 @@ static void governor_divide(struct governor *governor)
         total->request_bytes += status->usage.request_bytes;
         total->ended_bytes += status->usage.ended_bytes;
     }
+    uint64_t count_bytes = runtime_degrees_bytes(governor->options.runtime);
+    metric_gauge_set(METRIC_MEMORY_ITEM_COUNTS, (int64_t)count_bytes);
+    total->fixed_bytes += count_bytes;
     metric_gauge_set(METRIC_MEMORY_FIXED, (int64_t)total->fixed_bytes);
     metric_gauge_set(METRIC_MEMORY_EVIDENCE, (int64_t)total->evidence_bytes);
     metric_gauge_set(METRIC_MEMORY_REQUESTS, (int64_t)total->request_bytes);

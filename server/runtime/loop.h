@@ -180,7 +180,7 @@ void loop_end_call(struct loop *loop, struct shard_call *call);
 bool runtime_is_quiet(const struct runtime *runtime);
 /* runtime_replicas.c: follows the level of the directory, if this loop has it. */
 void runtime_note_level(struct runtime *runtime, const struct loop *loop);
-/* runtime.c: tells the hosts of all loops; takes the delta. Loop's thread. */
+/* runtime_degrees.c: tells the tables and subscribers; takes the delta. Loop's thread. */
 void runtime_publish_degrees(struct runtime *runtime, struct loop *from,
                              struct host_news *news);
 

@@ -32,20 +32,6 @@ struct runtime_place *runtime_find(const struct runtime *runtime, uint64_t shard
 
 /* --- Start ------------------------------------------------------------------------- */
 
-/* What the opened replicas know goes into every table before any thread reads one. */
-static void runtime_first_degrees(struct runtime *runtime)
-{
-    for (unsigned i = 0; i < runtime->loop_count; i++) {
-        struct host_news news;
-        while (host_take_degrees(runtime->loops[i].host, &news)) {
-            for (unsigned k = 0; k < runtime->loop_count; k++) {
-                host_tell_degrees(runtime->loops[k].host, &news);
-            }
-            degree_delta_close(&news.delta);
-        }
-    }
-}
-
 /* On the apply writer's thread. */
 static void runtime_on_persisted(void *context, uint64_t shard_id, uint64_t index)
 {
@@ -119,6 +105,7 @@ static void runtime_free(struct runtime *runtime)
         change_feed_close(&runtime->places[i].publisher.feed);
     }
     runtime_split_free(runtime);
+    runtime_degrees_close(runtime);
     map_close(&runtime->by_shard);
     free(runtime->places);
     free(runtime->loops);
@@ -149,12 +136,13 @@ enum status runtime_start(const struct runtime_options *options, struct problem 
         runtime->loops[i].network = options->network;
         runtime->loops[i].node_id = options->node_id;
     }
+    runtime_degrees_init(runtime);
     enum status status = runtime_open_all(runtime, options, problem);
     if (status != STATUS_OK) {
         runtime_free(runtime);
         return status;
     }
-    runtime_first_degrees(runtime);
+    runtime_degrees_start(runtime);
     runtime->purger = purger_new(runtime);
     runtime_start_threads(runtime, options);
     purger_start(runtime->purger);
@@ -353,70 +341,4 @@ void runtime_unwatch(struct runtime_watcher *watcher)
     if (watcher->link.next != NULL) {
         list_remove(&watcher->link);
     }
-}
-
-/* --- Degrees ----------------------------------------------------------------------- */
-
-/* News for all other loops; freed by the last of them. */
-struct degrees_letter {
-    _Atomic(unsigned) references;
-    struct host_news news;
-};
-
-struct degrees_note {
-    struct runtime_task task;
-    struct shard_host *host;
-    struct degrees_letter *letter;
-};
-
-static void runtime_take_note(struct runtime_task *task, struct moment now)
-{
-    (void)now;
-    struct degrees_note *note = CONTAINER_OF(task, struct degrees_note, task);
-    struct degrees_letter *letter = note->letter;
-    host_tell_degrees(note->host, &letter->news);
-    if (atomic_fetch_sub_explicit(&letter->references, 1, memory_order_acq_rel) == 1) {
-        degree_delta_close(&letter->news.delta);
-        free(letter);
-    }
-    free(note);
-}
-
-void runtime_publish_degrees(struct runtime *runtime, struct loop *from,
-                             struct host_news *news)
-{
-    change_feed_add_degrees(&runtime_find(runtime, news->shard_id)->publisher.feed,
-                            news->kind, &news->delta);
-    host_tell_degrees(from->host, news);
-    if (runtime->loop_count == 1) {
-        degree_delta_close(&news->delta);
-        return;
-    }
-    struct degrees_letter *letter = memory_zalloc(sizeof *letter);
-    letter->news = *news;
-    atomic_init(&letter->references, runtime->loop_count - 1);
-    for (unsigned i = 0; i < runtime->loop_count; i++) {
-        struct loop *loop = &runtime->loops[i];
-        if (loop == from) {
-            continue;
-        }
-        struct degrees_note *note = memory_zalloc(sizeof *note);
-        note->task.run = runtime_take_note;
-        note->host = loop->host;
-        note->letter = letter;
-        loop_post_task(loop, &note->task);
-    }
-}
-
-struct degree_table *runtime_degrees(struct runtime *runtime, unsigned loop,
-                                     enum recommend_degrees kind)
-{
-    ASSERT(loop < runtime->loop_count);
-    return host_degrees(runtime->loops[loop].host, kind);
-}
-
-struct trending *runtime_trending(struct runtime *runtime, unsigned loop)
-{
-    ASSERT(loop < runtime->loop_count);
-    return host_trending(runtime->loops[loop].host);
 }

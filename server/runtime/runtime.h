@@ -240,12 +240,13 @@ struct shard_host *runtime_host(struct runtime *runtime, unsigned loop);
 
 /*
  * The degrees of all shards, local or subscribed to, as searching and ranking need them: one table
- * per vector. Every loop has its own ones, kept up to date by the runtime; the changing
- * shard's loop before the answers of that turn go out, the others as soon as they turn:
- * borrowed, and for that loop's thread only.
+ * per vector. The loops share the counts, which a shard's loop updates before the answers of
+ * that turn go out. Borrowed, and for that loop's thread only.
  */
 struct degree_table *runtime_degrees(struct runtime *runtime, unsigned loop,
                                      enum recommend_degrees kind);
+/* Their memory. Any thread. */
+uint64_t runtime_degrees_bytes(struct runtime *runtime);
 /* What rises in a loop's tables; as runtime_degrees. */
 struct trending *runtime_trending(struct runtime *runtime, unsigned loop);
 

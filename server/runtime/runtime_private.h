@@ -3,6 +3,8 @@
 #ifndef SOUK_SERVER_RUNTIME_RUNTIME_PRIVATE_H
 #define SOUK_SERVER_RUNTIME_RUNTIME_PRIVATE_H
 
+#include <pthread.h>
+
 #include "server/host/call_route.h"
 #include "server/runtime/job_pool.h"
 #include "server/runtime/loop.h"
@@ -55,6 +57,8 @@ struct runtime {
     _Atomic(uint32_t) cluster_level;
     _Atomic(bool) draining;
     _Atomic(size_t) tasks_pending;
+    struct degree_threads degree_threads;
+    pthread_mutex_t degree_lock;
 };
 
 /* NULL: there is no such shard. */
@@ -68,7 +72,11 @@ void runtime_split_free(struct runtime *runtime);
 /* How long a replica or a subscription is trusted without word from the shard's leader. */
 uint64_t runtime_trust_us(const struct runtime_place *place);
 void runtime_note_standing(struct runtime_place *place, struct moment now);
-/* Empties the shard's vectors in the tables of all loops. */
+/* After the loops were made; after their replicas were opened, before any thread runs; at the end. */
+void runtime_degrees_init(struct runtime *runtime);
+void runtime_degrees_start(struct runtime *runtime);
+void runtime_degrees_close(struct runtime *runtime);
+/* Empties the shard's vectors in the tables. */
 void runtime_forget_degrees(const struct runtime_place *place);
 /* The applied index of the shard's local replica, or of its subscription; 0: neither. */
 uint64_t runtime_known_index(const struct runtime_place *place);

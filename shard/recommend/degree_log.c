@@ -40,12 +40,31 @@ static int change_compare(const void *left, const void *right)
     return a->period < b->period ? -1 : a->period > b->period;
 }
 
+/* Sorts only what follows the part that is in order already, and merges the two. */
+static void changes_sort(struct degree_change *changes, size_t count)
+{
+    size_t head = 1;
+    while (head < count && change_compare(&changes[head - 1], &changes[head]) <= 0) {
+        head++;
+    }
+    if (head >= count) {
+        return;
+    }
+    size_t tail = count - head;
+    struct degree_change *sorted = memory_copy(&changes[head], tail * sizeof *changes);
+    qsort(sorted, tail, sizeof *changes, change_compare);
+    while (tail > 0) {
+        bool from_head =
+            head > 0 && change_compare(&changes[head - 1], &sorted[tail - 1]) > 0;
+        changes[--count] = from_head ? changes[--head] : sorted[--tail];
+    }
+    free(sorted);
+}
+
 static size_t changes_combine(struct degree_change *changes, size_t count)
 {
     size_t kept = 0;
-    if (count > 0) {
-        qsort(changes, count, sizeof *changes, change_compare);
-    }
+    changes_sort(changes, count);
     for (size_t i = 0; i < count; i++) {
         if (kept > 0 && change_compare(&changes[kept - 1], &changes[i]) == 0) {
             changes[kept - 1].change += changes[i].change;
@@ -72,13 +91,22 @@ void degree_log_note_at(struct degree_log *log, uint64_t place, uint64_t sku_has
                         int64_t period, int64_t change)
 {
     if (log->count > CHANGES_UNCOMBINED_MIN + 2 * log->combined) {
-        log->count = changes_combine(log->changes, log->count);
-        log->combined = log->count;
+        degree_log_combine(log);
     }
+    degree_log_append(log, &(struct degree_change){place, sku_hash, period, change});
+}
+
+void degree_log_append(struct degree_log *log, const struct degree_change *change)
+{
     memory_reserve((void **)&log->changes, &log->capacity, log->count + 1,
                    sizeof *log->changes);
-    log->changes[log->count++] = (struct degree_change){
-        .place = place, .sku_hash = sku_hash, .period = period, .change = change};
+    log->changes[log->count++] = *change;
+}
+
+void degree_log_combine(struct degree_log *log)
+{
+    log->count = changes_combine(log->changes, log->count);
+    log->combined = log->count;
 }
 
 void degree_log_take(struct degree_log *log, uint64_t version,
@@ -89,8 +117,15 @@ void degree_log_take(struct degree_log *log, uint64_t version,
     out_delta->from_version = log->taken_version;
     out_delta->version = version;
     out_delta->change_count = count;
-    out_delta->changes =
-        count > 0 ? memory_copy(log->changes, count * sizeof *log->changes) : NULL;
+    if (log->capacity > CHANGES_UNCOMBINED_MIN) { /* too large to keep idle */
+        out_delta->changes =
+            memory_realloc(log->changes, (count + 1) * sizeof *log->changes);
+        log->changes = NULL;
+        log->capacity = 0;
+    } else {
+        out_delta->changes =
+            count > 0 ? memory_copy(log->changes, count * sizeof *log->changes) : NULL;
+    }
     log->count = 0;
     log->combined = 0;
     log->taken_version = version;

@@ -29,6 +29,10 @@ void degree_log_note(struct degree_log *log, uint64_t sku_hash, int64_t period,
 /* The same at a place (not 0). */
 void degree_log_note_at(struct degree_log *log, uint64_t place, uint64_t sku_hash,
                         int64_t period, int64_t change);
+/* As degree_log_note_at, but it never combines. */
+void degree_log_append(struct degree_log *log, const struct degree_change *change);
+/* Leaves `changes` as in a degree_delta. */
+void degree_log_combine(struct degree_log *log);
 /* Everything noted since the last take, stamped; the log is empty afterwards. */
 void degree_log_take(struct degree_log *log, uint64_t version,
                      struct degree_delta *out_delta);

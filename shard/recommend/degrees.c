@@ -3,284 +3,260 @@
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "shard/base/assert.h"
-#include "shard/base/encode.h"
-#include "shard/base/hash.h"
+#include "shard/base/hash_table.h"
 #include "shard/base/memory.h"
+#include "shard/recommend/degree_rows.h"
+#include "shard/recommend/degree_vector.h"
 #include "shard/recommend/degrees_private.h"
 
 enum {
-    ROWS_MIN = 64,
-    CHANGE_BYTES_MIN = 10, /* hash, period, change */
+    LOGS_KEPT = 256,
+    PLACES_MIN = 8,
+    /* The writer lets go of the lock after so many changes, so that other loops never wait long. */
+    CHANGES_PER_LOCK = 4096,
 };
-/* Spreads the items of places over the rows; odd, so that places stay apart. */
-#define PLACE_FACTOR UINT64_C(0x9e3779b97f4a7c15)
 
-void degree_delta_close(struct degree_delta *delta)
+struct degree_place {
+    uint64_t place;
+    _Atomic(struct degree_rows *) rows;
+    _Atomic(uint64_t) stamp;
+    _Atomic(size_t) count; /* of items that do not count 0 */
+};
+
+/* Open addressing, at most half full. Empty places leave when it is rebuilt. */
+struct degree_places {
+    size_t capacity; /* a power of two */
+    size_t used;
+    _Atomic(struct degree_place *) slots[];
+};
+
+/* Only the thread that applies the shard's deltas uses it. */
+struct degree_shard {
+    uint64_t version;
+    struct degree_vector vector;
+};
+
+struct degree_shard_slot {
+    uint64_t key; /* the shard's id plus 1 */
+    struct degree_shard *shard;
+};
+
+struct degree_counts {
+    struct degree_place everywhere; /* place 0 */
+    _Atomic(struct degree_places *) places;
+    _Atomic(int64_t) total;
+    _Atomic(size_t) sum_bytes;
+    _Atomic(size_t) vector_bytes;
+    double logs[LOGS_KEPT];
+    struct degree_threads *threads; /* may be NULL; its lock guards what follows */
+    uint64_t changes;
+    struct hash_table shards;
+    unsigned tables;
+};
+
+static void counts_lock(struct degree_counts *counts, bool held)
 {
-    if (delta != NULL) {
-        free(delta->changes);
-        *delta = (struct degree_delta){0};
+    if (counts->threads != NULL) {
+        counts->threads->lock(counts->threads, held);
     }
 }
 
-/* version byte, u8 whole, varint from_version, varint version, varint n, n * { (version 2:
- * le64 place) le64 hash, zigzag period, zigzag change }. Places sort, so the last change has
- * one if any has. */
-void degree_delta_encode(const struct degree_delta *delta, struct buffer *out)
+static void counts_retire(struct degree_counts *counts, void *block, size_t bytes)
 {
-    size_t count = delta->change_count;
-    bool places = count > 0 && delta->changes[count - 1].place != 0;
-    encode_u8(out, places ? DEGREE_DELTA_VERSION_PLACES : DEGREE_DELTA_VERSION);
-    encode_u8(out, delta->whole);
-    encode_varint(out, delta->from_version);
-    encode_varint(out, delta->version);
-    encode_varint(out, delta->change_count);
-    for (size_t i = 0; i < delta->change_count; i++) {
-        if (places) {
-            encode_le64(out, delta->changes[i].place);
-        }
-        encode_le64(out, delta->changes[i].sku_hash);
-        encode_zigzag(out, delta->changes[i].period);
-        encode_zigzag(out, delta->changes[i].change);
-    }
-}
-
-static bool change_follows(const struct degree_change *before,
-                           const struct degree_change *after)
-{
-    if (before->place != after->place) {
-        return before->place < after->place;
-    }
-    return before->sku_hash < after->sku_hash ||
-           (before->sku_hash == after->sku_hash && before->period < after->period);
-}
-
-enum status degree_delta_decode(struct slice bytes, struct degree_delta *out_delta)
-{
-    struct reader reader;
-    struct degree_delta delta = {0};
-    reader_init(&reader, bytes);
-    uint8_t version = read_u8(&reader);
-    if (version > DEGREE_DELTA_VERSION_PLACES) {
-        return STATUS_VERSION;
-    }
-    delta.whole = read_u8(&reader) != 0;
-    delta.from_version = read_varint(&reader);
-    delta.version = read_varint(&reader);
-    uint64_t count = read_varint(&reader);
-    if (version < DEGREE_DELTA_VERSION || reader.failed ||
-        count > reader_left(&reader) / CHANGE_BYTES_MIN) {
-        return STATUS_CHECKSUM;
-    }
-    delta.change_count = (size_t)count;
-    delta.changes =
-        count ? memory_alloc(delta.change_count * sizeof *delta.changes) : NULL;
-    for (size_t i = 0; i < delta.change_count; i++) {
-        struct degree_change *change = &delta.changes[i];
-        change->place = version == DEGREE_DELTA_VERSION_PLACES ? read_le64(&reader) : 0;
-        change->sku_hash = read_le64(&reader);
-        change->period = read_zigzag(&reader);
-        change->change = read_zigzag(&reader);
-        /* Bounds that honest shards never meet keep every later sum inside int64. */
-        if (change->change == 0 || change->change > INT32_MAX ||
-            change->change < -INT32_MAX || change->period > INT32_MAX ||
-            change->period < -INT32_MAX ||
-            (i > 0 && !change_follows(change - 1, change))) {
-            reader_fail(&reader);
-        }
-    }
-    enum status status = reader_finish(&reader);
-    if (status != STATUS_OK) {
-        degree_delta_close(&delta);
-        return status;
-    }
-    *out_delta = delta;
-    return STATUS_OK;
-}
-
-/* --- One vector ---------------------------------------------------------------------- */
-
-static struct degree_row *rows_alloc(size_t capacity)
-{
-    size_t size = capacity * sizeof(struct degree_row);
-    return memset(memory_alloc_aligned(DEGREE_LINE_BYTES, size), 0, size);
-}
-
-static void rows_init(struct degree_rows *rows)
-{
-    *rows = (struct degree_rows){.capacity = ROWS_MIN};
-    rows->rows = rows_alloc(rows->capacity);
-}
-
-static struct degree_row *rows_place(const struct degree_rows *rows, uint64_t place,
-                                     uint64_t sku_hash)
-{
-    uint64_t key = sku_hash + place * PLACE_FACTOR;
-    size_t at = (size_t)hash_mix(key) & (rows->capacity - 1);
-    while (rows->rows[at].used &&
-           (rows->rows[at].sku_hash != sku_hash || rows->rows[at].place != place)) {
-        at = (at + 1) & (rows->capacity - 1);
-    }
-    return &rows->rows[at];
-}
-
-static bool row_empty(const struct degree_row *row)
-{
-    int64_t rest = row->sessions;
-    for (unsigned i = 0; i < DEGREE_PERIODS; i++) {
-        rest |= row->periods[i];
-    }
-    return rest == 0;
-}
-
-/* Without the empty rows, which say what no row says: what falls out of the ring of periods
- * is never asked for again, since nothing occurs later than the clock says. */
-static void rows_rebuild(struct degree_rows *rows)
-{
-    struct degree_rows made = {.capacity = rows->capacity, .total = rows->total};
-    for (size_t i = 0; i < rows->capacity; i++) {
-        made.count += rows->rows[i].used && !row_empty(&rows->rows[i]);
-    }
-    if (made.count * 4 >= rows->capacity) {
-        made.capacity *= 2;
-    }
-    made.rows = rows_alloc(made.capacity);
-    for (size_t i = 0; i < rows->capacity; i++) {
-        const struct degree_row *row = &rows->rows[i];
-        if (row->used && !row_empty(row)) {
-            *rows_place(&made, row->place, row->sku_hash) = *row;
-        }
-    }
-    free(rows->rows);
-    *rows = made;
-}
-
-static struct degree_row *rows_find_or_add(struct degree_rows *rows, uint64_t place,
-                                           uint64_t sku_hash)
-{
-    struct degree_row *row = rows_place(rows, place, sku_hash);
-    if (row->used) {
-        return row;
-    }
-    if (rows->count * 2 >= rows->capacity) {
-        rows_rebuild(rows);
-        row = rows_place(rows, place, sku_hash);
-    }
-    rows->count++;
-    *row = (struct degree_row){.sku_hash = sku_hash,
-                               .place = place,
-                               .period_newest = DEGREE_PERIOD_NONE,
-                               .used = true};
-    return row;
-}
-
-/* Makes the ring end at `period`, forgetting what falls off its other end. */
-static void row_advance(struct degree_row *row, int64_t period)
-{
-    if (row->period_newest == DEGREE_PERIOD_NONE ||
-        period - row->period_newest >= DEGREE_PERIODS) {
-        memset(row->periods, 0, sizeof row->periods);
+    counts->sum_bytes -= bytes;
+    if (counts->threads != NULL) {
+        counts->threads->retire(counts->threads, block);
     } else {
-        for (int64_t p = row->period_newest + 1; p <= period; p++) {
-            row->periods[degree_period_place(p)] = 0;
-        }
+        free(block);
     }
-    row->period_newest = period;
-}
-
-static struct degree_row *rows_add(struct degree_rows *rows,
-                                   const struct degree_change *change)
-{
-    struct degree_row *row = rows_find_or_add(rows, change->place, change->sku_hash);
-    row->sessions += change->change;
-    rows->total += change->change;
-    if (change->period == DEGREE_PERIOD_NONE) {
-        return row;
-    }
-    if (change->period > row->period_newest) {
-        row_advance(row, change->period);
-    }
-    if (row->period_newest - change->period < DEGREE_PERIODS) {
-        row->periods[degree_period_place(change->period)] += change->change;
-    }
-    return row;
 }
 
 /* --- Places ---------------------------------------------------------------------------- */
 
-static struct degree_place *places_find_or_add(struct degree_places *places,
-                                               uint64_t place)
+static size_t places_bytes(size_t capacity)
 {
-    return hash_table_add(&places->table, sizeof(struct degree_place), place);
+    return sizeof(struct degree_places) + capacity * sizeof(void *);
 }
 
-static void places_close(struct degree_places *places)
+static struct degree_places *places_new(struct degree_counts *counts, size_t capacity)
 {
-    struct degree_place *slots = places->table.slots;
-    for (size_t i = 0; i < places->table.capacity; i++) {
-        free(slots[i].items);
-    }
-    hash_table_close(&places->table);
-    *places = (struct degree_places){0};
+    struct degree_places *places = memory_zalloc(places_bytes(capacity));
+    places->capacity = capacity;
+    counts->sum_bytes += places_bytes(capacity);
+    return places;
 }
 
-static void place_list(struct degree_places *places, uint64_t place, uint64_t sku_hash)
+/* The place's slot, or the free one that it would take. */
+static size_t places_slot(const struct degree_places *places, uint64_t place,
+                          struct degree_place **out_found)
 {
-    struct degree_place *slot = places_find_or_add(places, place);
-    places->item_capacity -= slot->capacity;
-    memory_reserve((void **)&slot->items, &slot->capacity, slot->count + 1,
-                   sizeof *slot->items);
-    places->item_capacity += slot->capacity;
-    slot->items[slot->count++] = sku_hash;
-}
-
-static const struct degree_place *table_place(const struct degree_table *table,
-                                              uint64_t place)
-{
-    return hash_table_find(&table->places.table, sizeof(struct degree_place), place);
-}
-
-const uint64_t *degree_table_place_items(const struct degree_table *table, uint64_t place,
-                                         size_t *out_count)
-{
-    const struct degree_place *found = table_place(table, place);
-    *out_count = found != NULL ? found->count : 0;
-    return found != NULL ? found->items : NULL;
-}
-
-uint64_t degree_table_stamp(const struct degree_table *table, uint64_t place)
-{
-    const struct degree_place *found = place != 0 ? table_place(table, place) : NULL;
-    return place == 0 ? table->changes : found != NULL ? found->stamp : 0;
-}
-
-/* The rows were made anew. A place that has none left is forgotten: its stamp is then 0, as
- * no place's that is listed. */
-static void places_rebuild(struct degree_table *table)
-{
-    struct degree_places made = {0};
-    for (size_t i = 0; i < table->sum.capacity; i++) {
-        const struct degree_row *row = &table->sum.rows[i];
-        if (row->used && row->place != 0) {
-            place_list(&made, row->place, row->sku_hash);
-            places_find_or_add(&made, row->place)->stamp =
-                degree_table_stamp(table, row->place);
+    for (size_t at = hash_mix(place);; at++) {
+        *out_found = places->slots[at & (places->capacity - 1)];
+        if (*out_found == NULL || (*out_found)->place == place) {
+            return at & (places->capacity - 1);
         }
     }
-    places_close(&table->places);
-    table->places = made;
 }
 
-/* --- The sum over shards -------------------------------------------------------------- */
+static void places_insert(struct degree_places *places, struct degree_place *place)
+{
+    struct degree_place *found;
+    places->slots[places_slot(places, place->place, &found)] = place;
+    places->used++;
+}
+
+static struct degree_place *place_find(struct degree_counts *counts, uint64_t place)
+{
+    struct degree_place *found = &counts->everywhere;
+    if (place != 0) {
+        (void)places_slot(counts->places, place, &found);
+    }
+    return found;
+}
+
+static void place_init(struct degree_counts *counts, struct degree_place *place)
+{
+    place->rows = degree_rows_rebuild(NULL, 1);
+    counts->sum_bytes += degree_rows_bytes(place->rows);
+}
+
+static void places_rebuild(struct degree_counts *counts)
+{
+    struct degree_places *old = counts->places;
+    size_t kept = 0, capacity = PLACES_MIN;
+    for (size_t i = 0; i < old->capacity; i++) {
+        kept += old->slots[i] != NULL && old->slots[i]->count > 0;
+    }
+    while (capacity < 4 * kept) {
+        capacity *= 2;
+    }
+    struct degree_places *made = places_new(counts, capacity);
+    for (size_t i = 0; i < old->capacity; i++) {
+        if (old->slots[i] != NULL && old->slots[i]->count > 0) {
+            places_insert(made, old->slots[i]);
+        }
+    }
+    counts->places = made;
+    for (size_t i = 0; i < old->capacity; i++) {
+        struct degree_place *place = old->slots[i];
+        if (place != NULL && place->count == 0) {
+            counts_retire(counts, place->rows, degree_rows_bytes(place->rows));
+            counts_retire(counts, place, sizeof *place);
+        }
+    }
+    counts_retire(counts, old, places_bytes(old->capacity));
+}
+
+static struct degree_place *place_find_or_add(struct degree_counts *counts, uint64_t id)
+{
+    struct degree_place *place = place_find(counts, id);
+    if (place != NULL) {
+        return place;
+    }
+    if (2 * counts->places->used >= counts->places->capacity) {
+        places_rebuild(counts);
+    }
+    place = memory_zalloc(sizeof *place);
+    place->place = id;
+    counts->sum_bytes += sizeof *place;
+    place_init(counts, place);
+    places_insert(counts->places, place);
+    return place;
+}
+
+static void place_rebuild(struct degree_counts *counts, struct degree_place *place)
+{
+    struct degree_rows *old = place->rows;
+    place->rows = degree_rows_rebuild(old, 1);
+    counts->sum_bytes += degree_rows_bytes(place->rows);
+    counts_retire(counts, old, degree_rows_bytes(old));
+}
+
+/* --- The sum --------------------------------------------------------------------------- */
+
+static void sum_add_item(struct degree_counts *counts,
+                         const struct degree_change *changes, size_t count)
+{
+    struct degree_place *place = place_find_or_add(counts, changes->place);
+    struct degree_row row = degree_rows_get(place->rows, changes->sku_hash);
+    bool was_counted = row.sessions != 0;
+    for (size_t i = 0; i < count; i++) {
+        degree_row_add(&row, changes[i].period, changes[i].change);
+        atomic_store_explicit(&counts->total, counts->total + changes[i].change,
+                              memory_order_relaxed);
+    }
+    while (!degree_rows_put(place->rows, &row)) {
+        place_rebuild(counts, place);
+    }
+    atomic_store_explicit(&place->count, place->count + (row.sessions != 0) - was_counted,
+                          memory_order_relaxed);
+    if (place->rows->capacity / 8 > place->count + 1) {
+        place_rebuild(counts, place);
+    }
+    atomic_store_explicit(&place->stamp, ++counts->changes, memory_order_release);
+}
+
+static void sum_add(struct degree_counts *counts, const struct degree_change *changes,
+                    size_t count)
+{
+    for (size_t at = 0; at < count;) {
+        counts_lock(counts, true);
+        for (size_t end = at + CHANGES_PER_LOCK, run; at < count && at < end; at += run) {
+            run = degree_changes_of_item(&changes[at], count - at);
+            sum_add_item(counts, &changes[at], run);
+        }
+        counts_lock(counts, false);
+    }
+}
+
+/* --- Tables and shards ----------------------------------------------------------------- */
 
 struct degree_table *degree_table_new(void)
 {
-    struct degree_table *table = memory_zalloc(sizeof *table);
-    rows_init(&table->sum);
-    return table;
+    struct degree_counts *counts = memory_zalloc(sizeof *counts);
+    place_init(counts, &counts->everywhere);
+    counts->places = places_new(counts, PLACES_MIN);
+    for (unsigned i = 2; i < LOGS_KEPT; i++) {
+        counts->logs[i] = log(i);
+    }
+    return degree_table_share(&(struct degree_table){.counts = counts});
+}
+
+struct degree_table *degree_table_share(struct degree_table *table)
+{
+    struct degree_table *other = memory_zalloc(sizeof *other);
+    other->counts = table->counts;
+    other->counts->tables++;
+    return other;
+}
+
+void degree_table_set_threads(struct degree_table *table, struct degree_threads *threads)
+{
+    table->counts->threads = threads;
+}
+
+static void counts_free(struct degree_counts *counts)
+{
+    struct degree_shard_slot *shards = counts->shards.slots;
+    struct degree_places *places = counts->places;
+    for (size_t i = 0; i < counts->shards.capacity; i++) {
+        if (shards[i].shard != NULL) {
+            degree_vector_close(&shards[i].shard->vector);
+            free(shards[i].shard);
+        }
+    }
+    for (size_t i = 0; i < places->capacity; i++) {
+        if (places->slots[i] != NULL) {
+            free(places->slots[i]->rows);
+            free(places->slots[i]);
+        }
+    }
+    hash_table_close(&counts->shards);
+    free(counts->everywhere.rows);
+    free(places);
+    free(counts);
 }
 
 void degree_table_free(struct degree_table *table)
@@ -288,235 +264,171 @@ void degree_table_free(struct degree_table *table)
     if (table == NULL) {
         return;
     }
-    for (size_t i = 0; i < table->shard_count; i++) {
-        free(table->shards[i].rows.rows);
+    if (--table->counts->tables == 0) {
+        counts_free(table->counts);
     }
-    free(table->shards);
-    free(table->sum.rows);
-    places_close(&table->places);
-    free(table->popular);
+    free(table->popular.items);
     free(table);
 }
 
-static struct degree_shard *table_shard(const struct degree_table *table,
-                                        uint64_t shard_id)
+/* NULL: it is unknown and not to be added, or there are too many. */
+static struct degree_shard *counts_shard(struct degree_counts *counts, uint64_t shard_id,
+                                         bool add)
 {
-    for (size_t i = 0; i < table->shard_count; i++) {
-        if (table->shards[i].shard_id == shard_id) {
-            return &table->shards[i];
-        }
+    counts_lock(counts, true);
+    struct degree_shard_slot *slot =
+        hash_table_find(&counts->shards, sizeof *slot, shard_id + 1);
+    if (slot == NULL && add && counts->shards.count < DEGREE_SHARDS_MAX) {
+        slot = hash_table_add(&counts->shards, sizeof *slot, shard_id + 1);
+        slot->shard = memory_zalloc(sizeof *slot->shard);
     }
-    return NULL;
+    struct degree_shard *shard = slot != NULL ? slot->shard : NULL;
+    counts_lock(counts, false);
+    return shard;
 }
 
-static void sum_add(struct degree_table *table, const struct degree_change *change)
+/* Only the differences reach the sum, so that other threads never see the shard as missing. */
+static void shard_replace(struct degree_counts *counts, struct degree_shard *shard,
+                          const struct degree_delta *delta)
 {
-    size_t count = table->sum.count;
-    const struct degree_row *rows = table->sum.rows;
-    struct degree_row *row = rows_add(&table->sum, change);
-    if (rows != table->sum.rows) {
-        places_rebuild(table); /* lists the row too */
-    } else if (change->place != 0 && count != table->sum.count) {
-        place_list(&table->places, change->place, change->sku_hash);
+    struct degree_log log = {0};
+    for (size_t i = 0; i < delta->change_count; i++) {
+        degree_log_append(&log, &delta->changes[i]);
     }
-    if (change->place != 0) {
-        places_find_or_add(&table->places, change->place)->stamp = table->changes;
-    }
-    row->log_sessions = row->sessions > 1 ? log((double)row->sessions) : 0.0;
-}
-
-/* Takes all that the shard has said out of the sum. */
-static void table_subtract(struct degree_table *table, struct degree_shard *shard)
-{
-    table->changes++;
-    for (size_t i = 0; i < shard->rows.capacity; i++) {
-        const struct degree_row *row = &shard->rows.rows[i];
-        struct degree_change change = {.place = row->place, .sku_hash = row->sku_hash};
-        int64_t rest = row->used ? row->sessions : 0;
-        if (!row->used) {
-            continue;
-        }
-        for (int64_t age = 0;
-             age < DEGREE_PERIODS && row->period_newest != DEGREE_PERIOD_NONE; age++) {
-            change.period = row->period_newest - age;
-            change.change = -row->periods[degree_period_place(change.period)];
-            rest += change.change;
-            if (change.change != 0) {
-                sum_add(table, &change);
-            }
-        }
-        change.period = DEGREE_PERIOD_NONE;
-        change.change = -rest;
-        sum_add(table, &change);
-    }
-    free(shard->rows.rows);
-    rows_init(&shard->rows);
+    degree_vector_note(&shard->vector, -1, &log);
+    degree_log_combine(&log);
+    sum_add(counts, log.changes, log.count);
+    degree_log_close(&log);
+    degree_vector_close(&shard->vector);
 }
 
 enum status degree_table_apply(struct degree_table *table, uint64_t shard_id,
                                const struct degree_delta *delta)
 {
-    struct degree_shard *shard = table_shard(table, shard_id);
-    if (!delta->whole && (shard ? shard->version : 0) != delta->from_version) {
+    struct degree_counts *counts = table->counts;
+    bool starts = delta->whole || delta->from_version == 0;
+    struct degree_shard *shard = counts_shard(counts, shard_id, starts);
+    if (shard == NULL) {
+        return starts ? STATUS_QUANTITY_LIMIT : STATUS_SEQUENCE_GAP;
+    }
+    if (!delta->whole && shard->version != delta->from_version) {
         return STATUS_SEQUENCE_GAP;
     }
-    if (shard == NULL) {
-        if (table->shard_count == DEGREE_SHARDS_MAX) {
-            return STATUS_QUANTITY_LIMIT;
-        }
-        memory_reserve((void **)&table->shards, &table->shard_capacity,
-                       table->shard_count + 1, sizeof *table->shards);
-        shard = &table->shards[table->shard_count++];
-        *shard = (struct degree_shard){.shard_id = shard_id};
-        rows_init(&shard->rows);
-    } else if (delta->whole) {
-        table_subtract(table, shard);
+    size_t bytes_before = shard->vector.bytes;
+    if (delta->whole && bytes_before > 0) {
+        shard_replace(counts, shard, delta);
+    } else {
+        sum_add(counts, delta->changes, delta->change_count);
     }
-    table->changes += delta->change_count > 0;
-    for (size_t i = 0; i < delta->change_count; i++) {
-        (void)rows_add(&shard->rows, &delta->changes[i]);
-        sum_add(table, &delta->changes[i]);
-    }
+    degree_vector_add(&shard->vector, delta->changes, delta->change_count);
+    counts->vector_bytes += shard->vector.bytes - bytes_before;
     shard->version = delta->version;
     return STATUS_OK;
 }
 
 void degree_table_drop(struct degree_table *table, uint64_t shard_id)
 {
-    struct degree_shard *shard = table_shard(table, shard_id);
-    if (shard != NULL) {
-        table_subtract(table, shard);
-        free(shard->rows.rows);
-        *shard = table->shards[--table->shard_count];
+    if (counts_shard(table->counts, shard_id, false) != NULL) {
+        enum status status =
+            degree_table_apply(table, shard_id, &(struct degree_delta){.whole = true});
+        ASSERT(status == STATUS_OK);
     }
 }
 
-const struct degree_row *degree_table_row(const struct degree_table *table,
-                                          uint64_t place, uint64_t sku_hash)
+void degree_table_export(const struct degree_table *table, uint64_t shard_id,
+                         struct degree_delta *out_delta)
 {
-    const struct degree_row *row = rows_place(&table->sum, place, sku_hash);
-    return row->used ? row : NULL;
+    const struct degree_shard *shard = counts_shard(table->counts, shard_id, false);
+    struct degree_log log = {0};
+    if (shard != NULL) {
+        degree_vector_note(&shard->vector, 1, &log);
+    }
+    degree_log_take(&log, shard != NULL ? shard->version : 0, out_delta);
+    degree_log_close(&log);
+}
+
+uint64_t degree_table_version(const struct degree_table *table, uint64_t shard_id)
+{
+    const struct degree_shard *shard = counts_shard(table->counts, shard_id, false);
+    return shard != NULL ? shard->version : 0;
+}
+
+uint64_t degree_table_bytes(const struct degree_table *table)
+{
+    return sizeof *table->counts + table->counts->sum_bytes + table->counts->vector_bytes;
+}
+
+uint64_t degree_table_shard_bytes(const struct degree_table *table, uint64_t shard_id)
+{
+    const struct degree_shard *shard = counts_shard(table->counts, shard_id, false);
+    if (shard == NULL || shard->vector.bytes == 0) {
+        return 0;
+    }
+    double part = (double)shard->vector.bytes / (double)table->counts->vector_bytes;
+    return (uint64_t)(part * (double)degree_table_bytes(table));
+}
+
+/* --- Reads ----------------------------------------------------------------------------- */
+
+struct degree_row degree_table_row(const struct degree_table *table, uint64_t place,
+                                   uint64_t sku_hash)
+{
+    const struct degree_place *found = place_find(table->counts, place);
+    return found != NULL ? degree_rows_get(found->rows, sku_hash)
+                         : (struct degree_row){.sku_hash = sku_hash};
+}
+
+void degree_table_scan(const struct degree_table *table, uint64_t place,
+                       degree_visit *visit, void *context)
+{
+    const struct degree_place *found = place_find(table->counts, place);
+    if (found != NULL) {
+        degree_rows_scan(found->rows, visit, context);
+    }
+}
+
+size_t degree_table_count(const struct degree_table *table, uint64_t place)
+{
+    const struct degree_place *found = place_find(table->counts, place);
+    return found != NULL ? found->count : 0;
+}
+
+uint64_t degree_table_stamp(const struct degree_table *table, uint64_t place)
+{
+    const struct degree_place *found = place_find(table->counts, place);
+    return found != NULL ? found->stamp : 0;
 }
 
 int64_t degree_table_items_at(const struct degree_table *table, uint64_t place,
                               uint64_t sku_hash)
 {
-    const struct degree_row *row = rows_place(&table->sum, place, sku_hash);
-    return row->used ? row->sessions : 0;
+    const struct degree_place *found = place_find(table->counts, place);
+    return found != NULL ? degree_rows_sessions(found->rows, sku_hash) : 0;
 }
 
 int64_t degree_table_items(const struct degree_table *table, uint64_t sku_hash)
 {
-    return degree_table_items_at(table, 0, sku_hash);
+    return degree_rows_sessions(table->counts->everywhere.rows, sku_hash);
+}
+
+double degree_table_log_of(const struct degree_table *table, int64_t sessions)
+{
+    return sessions < LOGS_KEPT ? table->counts->logs[sessions > 0 ? sessions : 0]
+                                : log((double)sessions);
 }
 
 double degree_table_log(const struct degree_table *table, uint64_t sku_hash)
 {
-    const struct degree_row *row = rows_place(&table->sum, 0, sku_hash);
-    return row->used ? row->log_sessions : 0.0;
+    return degree_table_log_of(table, degree_table_items(table, sku_hash));
 }
 
 void degree_table_prefetch(const struct degree_table *table, uint64_t sku_hash)
 {
-    memory_prefetch(
-        &table->sum.rows[(size_t)hash_mix(sku_hash) & (table->sum.capacity - 1)]);
+    const struct degree_rows *rows = table->counts->everywhere.rows;
+    memory_prefetch(&rows->slots[degree_rows_home(rows, sku_hash)]);
 }
 
 int64_t degree_table_total(const struct degree_table *table)
 {
-    return table->sum.total;
-}
-
-uint64_t degree_table_version(const struct degree_table *table, uint64_t shard_id)
-{
-    const struct degree_shard *shard = table_shard(table, shard_id);
-    return shard ? shard->version : 0;
-}
-
-uint64_t degree_table_shard_bytes(const struct degree_table *table, uint64_t shard_id)
-{
-    const struct degree_shard *shard = table_shard(table, shard_id);
-    uint64_t rows = 0;
-    uint64_t sum = table->sum.capacity * sizeof *table->sum.rows +
-                   table->places.table.capacity * sizeof(struct degree_place) +
-                   table->places.item_capacity * sizeof(uint64_t);
-    for (size_t i = 0; i < table->shard_count; i++) {
-        rows += table->shards[i].rows.count;
-    }
-    if (shard == NULL || rows == 0) {
-        return 0;
-    }
-    double part = (double)shard->rows.count / (double)rows;
-    return shard->rows.capacity * sizeof *shard->rows.rows +
-           (uint64_t)((double)sum * part);
-}
-
-/* --- What is popular ------------------------------------------------------------------ */
-
-int64_t degree_row_popularity(const struct degree_row *row, int64_t period_now)
-{
-    int64_t score = row->sessions;
-    for (int64_t p = period_now - (DEGREE_PERIODS - 2); p <= period_now + 1; p++) {
-        if (row->period_newest == DEGREE_PERIOD_NONE || p > row->period_newest ||
-            row->period_newest - p >= DEGREE_PERIODS) {
-            continue;
-        }
-        int64_t age = p < period_now ? period_now - p : 0;
-        score += row->periods[degree_period_place(p)] << (DEGREE_PERIODS - 2 - age);
-    }
-    return score > 0 ? score : 1;
-}
-
-static int popular_compare(const void *left, const void *right)
-{
-    const struct degree_popular *a = left, *b = right;
-    if (a->score != b->score) {
-        return a->score > b->score ? -1 : 1;
-    }
-    return a->sku_hash < b->sku_hash ? -1 : a->sku_hash > b->sku_hash;
-}
-
-/* Keeps the best DEGREE_POPULAR_MAX: fills twice that, sorts, cuts, goes on. */
-static void popular_scan(struct degree_table *table, int64_t period_now)
-{
-    size_t count = 0;
-    if (table->popular == NULL) {
-        table->popular = memory_alloc(2 * DEGREE_POPULAR_MAX * sizeof *table->popular);
-    }
-    for (size_t i = 0; i < table->sum.capacity; i++) {
-        const struct degree_row *row = &table->sum.rows[i];
-        if (!row->used || row->sessions <= 0) {
-            continue;
-        }
-        table->popular[count++] =
-            (struct degree_popular){.sku_hash = row->sku_hash,
-                                    .score = degree_row_popularity(row, period_now),
-                                    .sessions = row->sessions};
-        if (count == 2 * DEGREE_POPULAR_MAX) {
-            qsort(table->popular, count, sizeof *table->popular, popular_compare);
-            count = DEGREE_POPULAR_MAX;
-        }
-    }
-    if (count > 0) {
-        qsort(table->popular, count, sizeof *table->popular, popular_compare);
-    }
-    table->popular_count = count < DEGREE_POPULAR_MAX ? count : DEGREE_POPULAR_MAX;
-}
-
-const struct degree_popular *degree_table_popular(struct degree_table *table,
-                                                  int64_t now_ms, size_t *out_count)
-{
-    int64_t period_now = now_ms / DEGREE_PERIOD_MS;
-    bool stale = table->changes != table->popular_changes;
-    bool due = table->sum.count <= DEGREE_POPULAR_SCAN_MAX ||
-               now_ms - table->popular_ms >= DEGREE_POPULAR_AGE_MAX_MS ||
-               now_ms < table->popular_ms;
-    if (table->popular == NULL || period_now != table->popular_period || (stale && due)) {
-        popular_scan(table, period_now);
-        table->popular_period = period_now;
-        table->popular_changes = table->changes;
-        table->popular_ms = now_ms;
-    }
-    *out_count = table->popular_count;
-    return table->popular;
+    return table->counts->total;
 }

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "shard/recommend/best.h"
-#include "shard/recommend/degrees_private.h"
 #include "shard/recommend/shared.h"
 
 enum {
@@ -137,10 +136,10 @@ static uint64_t rows_popularity(struct personal_item *rows, uint32_t count,
 {
     uint64_t highest = 1;
     for (uint32_t i = 0; popular != NULL && i < count; i++) {
-        const struct degree_row *row = degree_table_row(popular, 0, rows[i].sku_hash);
-        if (row != NULL && row->sessions > 0) {
+        const struct degree_row row = degree_table_row(popular, 0, rows[i].sku_hash);
+        if (row.sessions > 0) {
             rows[i].popularity =
-                (uint64_t)degree_row_popularity(row, now_ms / DEGREE_PERIOD_MS);
+                (uint64_t)degree_row_popularity(&row, now_ms / DEGREE_PERIOD_MS);
             highest = rows[i].popularity > highest ? rows[i].popularity : highest;
         }
     }

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "shard/base/memory.h"
-#include "shard/recommend/degrees_private.h"
 #include "shard/recommend/shared.h"
 
 struct trending_item {
@@ -65,24 +64,15 @@ static void item_add(struct trending_item *item, trending_wide score)
 static void row_rise(const struct degree_row *row, int64_t period_now, uint32_t weight,
                      struct trending_item *item)
 {
-    int64_t recent = 0, sessions = 0;
-    for (int64_t p = period_now - (DEGREE_PERIODS - 2); p <= period_now + 1; p++) {
-        if (row->period_newest == DEGREE_PERIOD_NONE || p > row->period_newest ||
-            row->period_newest - p >= DEGREE_PERIODS) {
-            continue;
-        }
-        int64_t age = p < period_now ? period_now - p : 0;
-        int64_t count = row->periods[degree_period_place(p)];
-        recent += count << (DEGREE_PERIODS - 2 - age);
-        sessions += count;
-    }
-    if (recent <= 0 || row->sessions <= 0) {
+    const struct degree_recent recent = degree_row_recent(row, period_now);
+    if (recent.weighted <= 0 || row->sessions <= 0) {
         return;
     }
-    trending_wide square = (trending_wide)recent * (trending_wide)recent;
+    trending_wide square =
+        (trending_wide)recent.weighted * (trending_wide)recent.weighted;
     trending_wide whole = (trending_wide)row->sessions + TRENDING_SMOOTHING;
     item_add(item, square * weight / (64 * whole));
-    item->sessions = sessions;
+    item->sessions = recent.sessions;
 }
 
 /* What a row says as a part of its item; false when it says nothing. A part may be too low
@@ -108,9 +98,9 @@ int64_t trending_score(const struct trending_query *query, uint64_t sku_hash)
 {
     struct trending_item item = {0}, part;
     for (uint32_t t = 0; t < query->table_count; t++) {
-        const struct degree_row *row =
+        const struct degree_row row =
             degree_table_row(query->tables[t].table, query->tables[t].place, sku_hash);
-        if (row != NULL && row_part(row, query, t, &part)) {
+        if (row_part(&row, query, t, &part)) {
             item_add(&item, (trending_wide)part.score);
         }
     }
@@ -145,11 +135,19 @@ static size_t trending_cut(struct trending_item *items, size_t count)
     return count < DEGREE_POPULAR_MAX ? count : DEGREE_POPULAR_MAX;
 }
 
-static void scan_row(struct trending *trending, const struct trending_query *query,
-                     uint32_t table, const struct degree_row *row)
+struct trending_scan {
+    struct trending *trending;
+    const struct trending_query *query;
+    uint32_t table;
+};
+
+static void scan_row(void *context, const struct degree_row *row)
 {
+    const struct trending_scan *scan = context;
+    const struct trending_query *query = scan->query;
+    struct trending *trending = scan->trending;
     struct trending_item part;
-    if (row == NULL || !row->used || !row_part(row, query, table, &part) ||
+    if (!row_part(row, query, scan->table, &part) ||
         (query->table_count == 1 && part.score == 0)) {
         return;
     }
@@ -166,20 +164,15 @@ static void scan_table(struct trending *trending, const struct trending_query *q
                        uint32_t table, const struct sku_set *within)
 {
     const struct trending_table *from = &query->tables[table];
-    const struct degree_rows *rows = &from->table->sum;
-    size_t count = within != NULL ? within->count : 0;
-    if (from->place != 0 || within != NULL) {
-        const uint64_t *items =
-            within != NULL ? within->hashes
-                           : degree_table_place_items(from->table, from->place, &count);
-        for (size_t i = 0; i < count; i++) {
-            scan_row(trending, query, table,
-                     degree_table_row(from->table, from->place, items[i]));
-        }
+    struct trending_scan scan = {trending, query, table};
+    if (within == NULL) {
+        degree_table_scan(from->table, from->place, scan_row, &scan);
         return;
     }
-    for (size_t i = 0; i < rows->capacity; i++) {
-        scan_row(trending, query, table, &rows->rows[i]);
+    for (size_t i = 0; i < within->count; i++) {
+        const struct degree_row row =
+            degree_table_row(from->table, from->place, within->hashes[i]);
+        scan_row(&scan, &row);
     }
 }
 
@@ -218,9 +211,9 @@ static void list_make(struct trending *trending, const struct trending_query *qu
 {
     trending->part_count = 0;
     for (uint32_t t = 0; t < query->table_count; t++) {
-        scan_table(trending, query, t, within);
         list->stamps[t] =
             degree_table_stamp(query->tables[t].table, query->tables[t].place);
+        scan_table(trending, query, t, within);
     }
     if (query->table_count > 1) {
         parts_join(trending);
@@ -248,15 +241,14 @@ static bool list_current(const struct trending_list *list,
                          const struct trending_query *query)
 {
     bool changed = false;
-    size_t items = 0, count;
+    size_t items = 0;
     if (list->query.now_ms / DEGREE_PERIOD_MS != query->now_ms / DEGREE_PERIOD_MS) {
         return false;
     }
     for (uint32_t t = 0; t < query->table_count; t++) {
         const struct trending_table *from = &query->tables[t];
         changed |= degree_table_stamp(from->table, from->place) != list->stamps[t];
-        (void)degree_table_place_items(from->table, from->place, &count);
-        items += from->place != 0 ? count : from->table->sum.count;
+        items += degree_table_count(from->table, from->place);
     }
     int64_t age_ms = query->now_ms - list->query.now_ms;
     return !changed || (items > DEGREE_POPULAR_SCAN_MAX && age_ms >= 0 &&

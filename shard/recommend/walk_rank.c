@@ -4,7 +4,6 @@
 
 #include "shard/base/hash.h"
 #include "shard/recommend/best.h"
-#include "shard/recommend/degrees_private.h"
 #include "shard/recommend/shared.h"
 #include "shard/recommend/walk.h"
 
@@ -64,17 +63,20 @@ struct seed_powers {
     double few[DEGREES_FEW]; /* by n_j; 0: not needed so far */
 };
 
-static double seed_power(struct seed_powers *powers, const struct degree_row *row)
+static double seed_power(struct seed_powers *powers, const struct degree_table *degrees,
+                         uint64_t sku_hash)
 {
-    uint64_t held = row != NULL ? (uint64_t)row->sessions : 0;
-    double log_both = powers->seed_log + (row != NULL ? row->log_sessions : 0.0);
-    if (held >= DEGREES_FEW) {
-        return exp(-powers->power * log_both);
+    int64_t held = degree_table_items(degrees, sku_hash);
+    bool few = held >= 0 && held < DEGREES_FEW;
+    if (few && powers->few[held] > 0) {
+        return powers->few[held];
     }
-    if (powers->few[held] <= 0) {
-        powers->few[held] = exp(-powers->power * log_both);
+    double power =
+        exp(-powers->power * (powers->seed_log + degree_table_log_of(degrees, held)));
+    if (few) {
+        powers->few[held] = power;
     }
-    return powers->few[held];
+    return power;
 }
 
 /* The N nearest of one seed that found more, in no order; `scored` has room for all. */
@@ -91,10 +93,9 @@ static void seed_nearest(const struct walk_votes *votes, uint64_t seed_hash,
         if (i + WALK_VOTES_AHEAD < votes->count) {
             degree_table_prefetch(degrees, vote[WALK_VOTES_AHEAD].sku_hash);
         }
-        double power =
-            sku_set_has(options->rank.within, vote->sku_hash)
-                ? seed_power(&powers, degree_table_row(degrees, 0, vote->sku_hash))
-                : 0.0;
+        double power = sku_set_has(options->rank.within, vote->sku_hash)
+                           ? seed_power(&powers, degrees, vote->sku_hash)
+                           : 0.0;
         scored[i] = (struct best_item){.score = (double)vote->sum * unit * power,
                                        .sku_hash = vote->sku_hash,
                                        .row = i};

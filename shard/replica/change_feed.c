@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "proto/souk/internal/v1/subscribe.pb-c.h"
-#include "shard/recommend/degrees_export.h"
 #include "shard/replica/message.h"
 
 #define PB(name) Souk__Internal__V1__##name

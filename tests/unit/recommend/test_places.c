@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "shard/base/rng.h"
-#include "shard/recommend/degrees_private.h"
+#include "shard/recommend/degrees.h"
 #include "shard/recommend/evidence.h"
 #include "shard/recommend/trending.h"
 #include "tests/lib/test.h"
@@ -265,7 +265,6 @@ TEST(places, that_nobody_names_any_more_leave_the_table)
 {
     struct degree_table *table = degree_table_new();
     struct degree_change changes[2] = {{.place = 0, .sku_hash = 7, .change = 1}};
-    size_t count;
     for (uint64_t i = 1; i <= 100000; i++) {
         /* One comes, the one before it goes: what a limit on sessions leaves behind. */
         struct degree_delta delta = {
@@ -275,21 +274,18 @@ TEST(places, that_nobody_names_any_more_leave_the_table)
         delta.change_count = i > 1 ? 2 : 1;
         delta.changes = i > 1 ? changes : changes + 1;
         EXPECT_OK(degree_table_apply(table, 1, &delta));
-        EXPECT(degree_table_stamp(table, i) == i);
+        EXPECT(degree_table_stamp(table, i) >= i);
     }
-    EXPECT(table->sum.capacity <= 256 && table->places.table.capacity <= 256);
-    EXPECT(table->shards[0].rows.capacity <= 256);
-    EXPECT(degree_table_shard_bytes(table, 1) > 2 * 64 * sizeof(struct degree_row));
-    EXPECT(degree_table_shard_bytes(table, 1) < 100 * 1000);
+    EXPECT(degree_table_shard_bytes(table, 1) > 0 && degree_table_bytes(table) < 10000);
     EXPECT_EQ(degree_table_shard_bytes(table, 2), 0);
-    const uint64_t *items = degree_table_place_items(table, 100000, &count);
-    EXPECT(count == 1 && items[0] == 7);
-    (void)degree_table_place_items(table, 5, &count);
-    EXPECT_EQ(count, 0);
+    EXPECT_EQ(degree_table_count(table, 100000), 1);
+    EXPECT_EQ(degree_table_items_at(table, 100000, 7), 1);
+    EXPECT_EQ(degree_table_count(table, 5), 0);
+    uint64_t stamp = degree_table_stamp(table, 100000);
     EXPECT_EQ(degree_table_stamp(table, 5), 0);
     EXPECT_EQ(degree_table_items(table, 7), 0); /* without a place there is none */
     degree_table_drop(table, 1);
-    EXPECT(degree_table_stamp(table, 100000) > 100000);
+    EXPECT(degree_table_stamp(table, 100000) != stamp);
     degree_table_free(table);
 }
 

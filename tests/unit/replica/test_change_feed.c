@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/base/rng.h"
-#include "shard/recommend/degrees_private.h"
+#include "shard/recommend/degrees.h"
 #include "shard/replica/change_feed.h"
 #include "tests/lib/test.h"
 
@@ -114,16 +114,12 @@ static void pair_catch_up(struct pair *pair)
         EXPECT_EQ(degree_table_total(pair->subscriber[kind]),
                   degree_table_total(pair->leader[kind]));
         for (uint64_t i = 0; i < (uint64_t)2 * ITEMS; i++) {
-            const struct degree_row *ours =
+            struct degree_row ours =
                 degree_table_row(pair->subscriber[kind], i % 2, i / 2);
-            const struct degree_row *theirs =
-                degree_table_row(pair->leader[kind], i % 2, i / 2);
-            EXPECT_EQ(ours != NULL ? ours->sessions : 0,
-                      theirs != NULL ? theirs->sessions : 0);
-            if (theirs != NULL) {
-                EXPECT_EQ(degree_row_popularity(ours, PERIOD),
-                          degree_row_popularity(theirs, PERIOD));
-            }
+            struct degree_row theirs = degree_table_row(pair->leader[kind], i % 2, i / 2);
+            EXPECT_EQ(ours.sessions, theirs.sessions);
+            EXPECT_EQ(degree_row_popularity(&ours, PERIOD),
+                      degree_row_popularity(&theirs, PERIOD));
         }
     }
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What replicas keep for recommendations, and what they answer of it. */
-#include "shard/recommend/degrees_private.h"
+#include "shard/recommend/degrees.h"
 #include "shard/recommend/histories.h"
 #include "tests/lib/shard_world.h"
 #include "tests/lib/test.h"
@@ -524,6 +524,13 @@ struct seen_degrees {
     int64_t here;  /* ... and the sum over a hash of each */
 };
 
+static void see_row(void *context, const struct degree_row *row)
+{
+    struct seen_degrees *out = context;
+    out->places++;
+    out->here += row->sessions * (int64_t)(row->sku_hash % 1009);
+}
+
 static void see_degrees(struct shard_world *world, struct seen_degrees *out)
 {
     const char *colours[] = {"red", "blue"};
@@ -531,11 +538,7 @@ static void see_degrees(struct shard_world *world, struct seen_degrees *out)
         host_degrees(world->host, RECOMMEND_DEGREES_PLACES);
     uint64_t berlin = hash_place(slice_from_string("berlin"), WORLD_HASH_SEED);
     memset(out, 0, sizeof *out);
-    const uint64_t *items = degree_table_place_items(places, berlin, &out->places);
-    for (size_t i = 0; i < out->places; i++) {
-        const struct degree_row *row = degree_table_row(places, berlin, items[i]);
-        out->here += row->sessions * (int64_t)(items[i] % 1009);
-    }
+    degree_table_scan(places, berlin, see_row, out);
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         out->totals[kind] = degree_table_total(host_degrees(world->host, kind));
         for (unsigned i = 0; i < 12; i++) {

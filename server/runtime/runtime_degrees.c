@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The item counts that the loops of a node share. */
+#include <stdlib.h>
+
+#include "server/runtime/barrier.h"
+#include "server/runtime/runtime_private.h"
+#include "shard/base/assert.h"
+#include "shard/base/memory.h"
+
+/* No loop reads a table across two tasks, so a barrier outlasts every reader. */
+struct retired_block {
+    struct runtime_barrier barrier;
+    void *block;
+    struct runtime_barrier_stop stops[];
+};
+
+static void degrees_reclaim(struct runtime_barrier *barrier)
+{
+    struct retired_block *retired = CONTAINER_OF(barrier, struct retired_block, barrier);
+    free(retired->block);
+    free(retired);
+}
+
+static void degrees_retire(struct degree_threads *threads, void *block)
+{
+    struct runtime *runtime = CONTAINER_OF(threads, struct runtime, degree_threads);
+    struct retired_block *retired =
+        memory_zalloc(sizeof *retired + runtime->loop_count * sizeof *retired->stops);
+    retired->block = block;
+    runtime_barrier_start(runtime, &retired->barrier, retired->stops, degrees_reclaim);
+}
+
+static void degrees_lock(struct degree_threads *threads, bool held)
+{
+    struct runtime *runtime = CONTAINER_OF(threads, struct runtime, degree_threads);
+    (held ? pthread_mutex_lock : pthread_mutex_unlock)(&runtime->degree_lock);
+}
+
+void runtime_degrees_init(struct runtime *runtime)
+{
+    runtime->degree_threads = (struct degree_threads){degrees_lock, degrees_retire};
+    pthread_mutex_init(&runtime->degree_lock, NULL);
+    for (unsigned i = 1; i < runtime->loop_count; i++) {
+        host_share_degrees(runtime->loops[i].host, runtime->loops[0].host);
+    }
+}
+
+void runtime_degrees_start(struct runtime *runtime)
+{
+    for (unsigned i = 0; i < runtime->loop_count; i++) {
+        struct host_news news;
+        while (host_take_degrees(runtime->loops[i].host, &news)) {
+            host_tell_degrees(runtime->loops[i].host, &news);
+            degree_delta_close(&news.delta);
+        }
+    }
+    for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS && runtime->loop_count > 1;
+         kind++) {
+        degree_table_set_threads(
+            runtime_degrees(runtime, 0, (enum recommend_degrees)kind),
+            &runtime->degree_threads);
+    }
+}
+
+void runtime_degrees_close(struct runtime *runtime)
+{
+    pthread_mutex_destroy(&runtime->degree_lock);
+}
+
+void runtime_publish_degrees(struct runtime *runtime, struct loop *from,
+                             struct host_news *news)
+{
+    change_feed_add_degrees(&runtime_find(runtime, news->shard_id)->publisher.feed,
+                            news->kind, &news->delta);
+    host_tell_degrees(from->host, news);
+    degree_delta_close(&news->delta);
+}
+
+struct degree_table *runtime_degrees(struct runtime *runtime, unsigned loop,
+                                     enum recommend_degrees kind)
+{
+    ASSERT(loop < runtime->loop_count);
+    return host_degrees(runtime->loops[loop].host, kind);
+}
+
+uint64_t runtime_degrees_bytes(struct runtime *runtime)
+{
+    uint64_t bytes = 0;
+    for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
+        bytes +=
+            degree_table_bytes(runtime_degrees(runtime, 0, (enum recommend_degrees)kind));
+    }
+    return bytes;
+}
+
+struct trending *runtime_trending(struct runtime *runtime, unsigned loop)
+{
+    ASSERT(loop < runtime->loop_count);
+    return host_trending(runtime->loops[loop].host);
+}
