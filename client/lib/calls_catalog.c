@@ -5,23 +5,43 @@
 #include "proto/souk/v1/catalog.grpc-c.h"
 #include "proto/souk/v1/location.grpc-c.h"
 
-/* The SKUs are followed by one flag each, for which their struct has no room. */
+/* The SKUs of a list are followed by one of these each, for which their struct has no room. */
+struct sku_extra {
+    bool untracked;
+    enum souk_lot_tracking lot_tracking;
+};
+
 static const struct souk_sku *skus_back(Souk__V1__Sku *const *skus, size_t count,
                                         struct arena *arena)
 {
-    struct souk_sku *out = arena_zalloc(arena, count * (sizeof *out + sizeof(bool)));
+    struct souk_sku *out =
+        arena_zalloc(arena, count * (sizeof *out + sizeof(struct sku_extra)));
     for (size_t i = 0; i < count; i++) {
         (void)sku_decode(skus[i], &out[i], arena);
-        ((bool *)(out + count))[i] =
-            skus[i]->tracking == SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED;
+        ((struct sku_extra *)(out + count))[i] = (struct sku_extra){
+            skus[i]->tracking == SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED,
+            (enum souk_lot_tracking)skus[i]->lot_tracking};
     }
     return out;
 }
 
+static struct sku_extra sku_extra_of(const struct souk_sku_list_reply *reply,
+                                     size_t index)
+{
+    return index < reply->sku_count
+               ? ((const struct sku_extra *)(reply->skus + reply->sku_count))[index]
+               : (struct sku_extra){.untracked = false};
+}
+
 bool souk_sku_list_untracked(const struct souk_sku_list_reply *reply, size_t index)
 {
-    return index < reply->sku_count &&
-           ((const bool *)(reply->skus + reply->sku_count))[index];
+    return sku_extra_of(reply, index).untracked;
+}
+
+enum souk_lot_tracking souk_sku_list_lot_tracking(const struct souk_sku_list_reply *reply,
+                                                  size_t index)
+{
+    return sku_extra_of(reply, index).lot_tracking;
 }
 
 /* Likewise, the locations are followed by their routing. */

@@ -177,6 +177,10 @@ API_ENCODER(import_allotment, ImportAllotment, souk_import_allotment,
 API_ENCODER(delivery, Delivery, souk_import_delivery,
     (TEXT, sku_id) (TEXT, location_id) (TEXT, reference) (NUMBER, quantity) (NUMBER, received)
     (TIME, expected_time))
+
+API_ENCODER(lot, Lot, souk_import_lot,
+    (TEXT, sku_id) (TEXT, location_id) (TEXT, lot) (TEXT, serial) (TIME, expire_time) (NUMBER, on_hand)
+    (NUMBER, damaged) (NUMBER, quality_control) (NUMBER, incoming))
 /* clang-format on */
 
 _Static_assert(sizeof(struct souk_import_full_event) <= sizeof(struct souk_sku) &&
@@ -257,6 +261,22 @@ static void import_event(struct arena *arena, const struct souk_import_row *row,
     }
 }
 
+static Souk__V1__Sku *import_sku(struct arena *arena, const struct souk_import_row *row)
+{
+    Souk__V1__Sku *out = sku_message(arena, &row->record.sku);
+    if (row->kind != SOUK_IMPORT_SKU) {
+        out->tracking = row->kind == SOUK_IMPORT_UNTRACKED_SKU
+                            ? SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED
+                            : SOUK__V1__SKU_TRACKING__SKU_TRACKING_TRACKED;
+    }
+    if (row->kind == SOUK_IMPORT_SKU_BY_LOT) {
+        out->lot_tracking = SOUK__V1__LOT_TRACKING__LOT_TRACKING_LOTS;
+    } else if (row->kind == SOUK_IMPORT_SKU_BY_SERIAL) {
+        out->lot_tracking = SOUK__V1__LOT_TRACKING__LOT_TRACKING_SERIALS;
+    }
+    return out;
+}
+
 static void import_row(struct arena *arena, const struct souk_import_row *row,
                        Souk__V1__ImportRow *out)
 {
@@ -269,16 +289,12 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
         out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
         break;
     case SOUK_IMPORT_SKU:
-        out->sku = sku_message(arena, &row->record.sku);
-        out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
-        break;
     case SOUK_IMPORT_TRACKED_SKU:
     case SOUK_IMPORT_UNTRACKED_SKU:
+    case SOUK_IMPORT_SKU_BY_LOT:
+    case SOUK_IMPORT_SKU_BY_SERIAL:
         out->record_case = SOUK__V1__IMPORT_ROW__RECORD_SKU;
-        out->sku = sku_message(arena, &row->record.sku);
-        out->sku->tracking = row->kind == SOUK_IMPORT_TRACKED_SKU
-                                 ? SOUK__V1__SKU_TRACKING__SKU_TRACKING_TRACKED
-                                 : SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED;
+        out->sku = import_sku(arena, row);
         out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
         break;
     case SOUK_IMPORT_ROUTED_LOCATION:
@@ -286,6 +302,9 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
         break;
     case SOUK_IMPORT_KIT:
         import_kit(arena, &row->record.kit, out);
+        break;
+    case SOUK_IMPORT_LOT:
+        out->lot = lot_message(arena, &row->record.lot);
         break;
     case SOUK_IMPORT_STOCK:
         out->stock = import_stock_message(arena, &row->record.stock);

@@ -47,6 +47,7 @@ static const struct role_rule role_table[] = {
     {"DeliveryService/UpsertDelivery",       RULE_LOCATED},
     {"DeliveryService/CancelDelivery",       RULE_LOCATED},
     {"DeliveryService/ReceiveDelivery",      RULE_LOCATED | RULE_URGENT},
+    {"LotService/ListLots",                  RULE_WAREHOUSE | RULE_ANALYST},
     {"InsightService/GetInsights",           RULE_STOREFRONT},
     {"SegmentService/GetSegments",           RULE_STOREFRONT},
     {"SegmentService/ListSegmentMembers",    OPERATOR},

@@ -65,19 +65,22 @@ static void wire_money(struct wire *wire, struct inventory_money *money)
     wire_i32(wire, &money->nanos);
 }
 
-/* One number for the state, the tracking and whether a kit follows: the state alone for most SKUs. */
+/* One number for the state, the tracking, the lots and whether a kit follows: the state alone for most SKUs. */
 static void wire_sku_state(struct wire *wire, struct inventory_sku *sku)
 {
     enum {
         STATES = SKU_STATE_RETIRED + 1,
+        LOTS = 16,
         KIT = 64,
     };
-    uint32_t number = wire_number(
-        wire, sku->state + STATES * sku->tracking + (sku->kit.size > 0 ? KIT : 0),
-        2 * KIT - 1);
+    uint32_t number = wire_number(wire,
+                                  sku->state + STATES * sku->tracking + LOTS * sku->lots +
+                                      (sku->kit.size > 0 ? KIT : 0),
+                                  2 * KIT - 1);
     sku->state = (enum sku_state)(number % STATES);
-    sku->tracking = (enum sku_tracking)(number % KIT / STATES);
-    if (sku->tracking > SKU_TRACKING_UNTRACKED) {
+    sku->tracking = (enum sku_tracking)(number % LOTS / STATES);
+    sku->lots = (enum sku_lots)(number % KIT / LOTS);
+    if (sku->tracking > SKU_TRACKING_UNTRACKED || sku->lots > SKU_LOTS_SERIALS) {
         wire_fail(wire);
     }
     if (number >= KIT) {

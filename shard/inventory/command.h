@@ -75,6 +75,7 @@ enum {
     SKU_FIELD_TRACKING = 1u << 15,
     SKU_FIELD_KIT =
         1u << 20, /* level 3; not among ALL either, so older clients keep it */
+    SKU_FIELD_LOTS = 1u << 21, /* likewise */
     SKU_FIELDS_ALL = ((1u << 12) - 1) | SKU_FIELD_ALIASES | SKU_FIELD_EMBEDDING,
 };
 
@@ -193,6 +194,7 @@ struct inventory_stock_adjust {
     uint64_t etag;       /* of the level; 0: unconditional */
     int64_t occurred_ms; /* 0: undated (level_history.h) */
     struct inventory_trace trace;
+    int64_t expire_ms; /* level 3; of the lot; 0: not said */
 };
 
 /* Absolute values of the buckets named in `mask` (1u << bucket). */
@@ -228,6 +230,8 @@ struct inventory_stock_move {
     enum stock_reason reason;    /* below HOLD; none is recorded as MOVE */
     struct slice reference;
     int64_t occurred_ms;
+    struct inventory_trace trace; /* level 3, as is the next */
+    int64_t expire_ms;            /* of a lot that incoming units get */
 };
 
 /* Channels that are not named keep what they have. */
@@ -248,8 +252,21 @@ struct inventory_delivery_change {
     int64_t expected_ms;   /* PUT: 0 keeps it */
     int64_t received;      /* PUT of an import: 0 keeps it */
     bool already_incoming; /* PUT */
-    int64_t occurred_ms;   /* receipts, as is the trace */
+    int64_t occurred_ms;   /* receipts, as are the next two */
     struct inventory_trace trace;
+    int64_t expire_ms;
+};
+
+/* Level 3. How many of a level's units are in a lot, or which one has a serial number. */
+struct inventory_lot_label {
+    struct slice sku_id;
+    struct slice location_id;
+    struct inventory_trace trace; /* with at most one serial number */
+    int64_t expire_ms;            /* 0: not said */
+    int64_t on_hand;              /* includes the next two */
+    int64_t damaged;
+    int64_t quality_control;
+    int64_t incoming;
 };
 
 struct inventory_count_start {
@@ -552,6 +569,7 @@ struct inventory_source_item {
     struct slice reference;
     int64_t occurred_ms; /* 0: not said */
     struct inventory_trace trace;
+    int64_t expire_ms; /* as of an adjustment */
 };
 
 /*
@@ -634,6 +652,7 @@ struct inventory_command {
         struct inventory_stock_move stock_move;
         struct inventory_stock_allot stock_allot;
         struct inventory_delivery_change delivery_change; /* all five */
+        struct inventory_lot_label lot_label;
         struct inventory_count_start count_start;
         struct inventory_count_submit count_submit;
         struct inventory_count_close count_close;

@@ -79,6 +79,9 @@
       check_delivery_all, command_put_delivery, delivery_end_all) \
     X(INVENTORY_DELIVERY_CANCEL_ALL, 114, delivery_change, delivery_cancel_all, CLIENT, GIVEN, \
       check_delivery_all, command_put_delivery, delivery_end_all) \
+    /* Level 3. A row of an import of lots. */ \
+    X(INVENTORY_LOT_LABEL, 120, lot_label, lot_label, CLIENT, ID(sku_id), \
+      check_lot_label, command_put_lot_label, lots_label) \
     /* A hold over several shards. The coordinating shard sends PREPARE and STATE; the \
      * shards of its lines send VOTE, ACK and QUESTION. */ \
     X(INVENTORY_HOLD_PREPARE, 60, hold_message, hold_prepare, MESSAGE, GIVEN, \

@@ -23,6 +23,7 @@
 #include "shard/inventory/inventory.h"
 #include "shard/inventory/ledger_index.h"
 #include "shard/inventory/level_history.h"
+#include "shard/inventory/lots.h"
 #include "shard/inventory/order.h"
 #include "shard/inventory/order_index.h"
 #include "shard/inventory/redemption.h"
@@ -60,6 +61,8 @@ enum row_kind {
     ROW_SOURCE = 80,     /* the shard; id = source id, 16 bytes: its lane */
     ROW_LEDGER_FLOOR = 90, /* the shard; no id: retention.h */
     ROW_HERITAGE = 91,     /* the shard; no id: heritage.h */
+    ROW_LOTS = 110,        /* the SKU; lot/lot_rows.c, as is the next */
+    ROW_SERIAL = 111,
 };
 
 enum {
@@ -191,6 +194,7 @@ struct sku_row {
     bool deleted;
     bool untracked; /* or a kit */
     bool kit;
+    uint8_t lots;        /* enum sku_lots */
     struct sku_due *due; /* lines of HELD holds; NULL while there are none */
     struct heap *parts;  /* HELD ones of holds whose home is another shard, by expiry */
     uint64_t movement_sequence;
@@ -284,6 +288,7 @@ struct inventory {
     struct refusals refusals;
     struct sales sales;
     struct deliveries deliveries;
+    struct lots lots;
     struct list refills; /* level_orders; empty between commands */
     /* What to tell other shards; not of the state, and empty unless it leads. */
     struct heap outbox; /* homes by send_us */
@@ -442,7 +447,11 @@ struct level_change {
     int64_t occurred_ms;   /* 0: undated */
     uint32_t values; /* buckets (1u << bucket) that level_history_value has recorded */
     struct inventory_trace trace;
+    int64_t expire_ms; /* of the lot, if it is new */
 };
+/* Appends the movement to the ledger, as the SKU's next. */
+void level_note(struct inventory *inventory, struct sku_row *sku,
+                const struct inventory_movement *movement);
 /* Sets the buckets, writes the movement, marks dirty; nothing if they are as before. They may be
  * below 0 where state_takes_as_fact. */
 void level_write(struct inventory *inventory, struct level_row *level,

@@ -38,72 +38,109 @@ static void outcome_path(const struct inventory_outcome *outcome,
     }
 }
 
-/* Refusals that their status and field describe completely; NULL for others. */
+/* Refusals that their status and field describe completely. */
+static const struct {
+    enum status status;
+    enum inventory_field field;
+    const char *text;
+} outcome_sentences[] = {
+    {STATUS_SKU_IN_USE, INVENTORY_FIELD_UNIT,
+     "unit and unit_exponent cannot change while the SKU has stock or open holds; "
+     "send their "
+     "present values, or leave them out of update_mask"},
+    {STATUS_SKU_IN_USE, INVENTORY_FIELD_TRACKING,
+     "a SKU with stock or open holds cannot become untracked; bring its levels to 0 "
+     "first"},
+    {STATUS_INVALID, INVENTORY_FIELD_UPDATE_MASK,
+     "update_mask: a path names no attribute of the request or the stored SKU, but "
+     "one is spelled similarly; write attributes.NAME with the exact name, and "
+     "nothing "
+     "after it"},
+    {STATUS_BAD_TOKEN, INVENTORY_FIELD_NONE,
+     "quote_token: not issued by this cluster, or altered; pass the token of "
+     "QuotePrices unchanged"},
+    {STATUS_SKU_IN_USE, INVENTORY_FIELD_KIT,
+     "a SKU with stock or open holds cannot become a kit; bring its levels to 0 "
+     "first"},
+    {STATUS_SKU_UNTRACKED, INVENTORY_FIELD_KIT,
+     "a kit has no stock of its own; change that of its parts"},
+    {STATUS_NOT_FOUND, INVENTORY_FIELD_KIT,
+     "a part of the kit does not exist; CheckAvailability names it"},
+    {STATUS_SKU_NOT_ACTIVE, INVENTORY_FIELD_KIT,
+     "a part of the kit is not active; CheckAvailability names it"},
+    {STATUS_INVALID, INVENTORY_FIELD_KIT,
+     "a kit cannot contain a kit, be held with best effort, or have a lot or serial "
+     "numbers; name its parts for those"},
+    {STATUS_NOT_FOUND, INVENTORY_FIELD_DELIVERY,
+     "reference: no such delivery has open units; ListDeliveries shows those that "
+     "do"},
+    {STATUS_INVALID, INVENTORY_FIELD_DELIVERY,
+     "reference: no such delivery is open, and a new one needs quantity and "
+     "expected_time"},
+    {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_DELIVERY,
+     "a level has at most 256 open deliveries, and a reference 10,000 in one shard; "
+     "receive or cancel some"},
+    {STATUS_QUOTA, INVENTORY_FIELD_OWNER,
+     "the owner's open holds have reached owner_holds_max "
+     "(unowned_holds_max without an owner); fulfil or release some"},
+    {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_TTL,
+     "the hold has reached its maximum lifetime (hold_ttl_max_s); commit "
+     "it, or create another"},
+    {STATUS_ALREADY_EXISTS, INVENTORY_FIELD_SKU_ID,
+     "this id is taken by another SKU, perhaps as an alias or a GTIN"},
+    {STATUS_SKU_IN_USE, INVENTORY_FIELD_LOT_TRACKING,
+     "lot_tracking cannot be reduced while lots or serial numbers are in stock; take "
+     "them out first"},
+    {STATUS_INVALID, INVENTORY_FIELD_LOT_TRACKING,
+     "the SKU does not keep its stock by lot or serial number; set its lot_tracking "
+     "first"},
+    {STATUS_SKU_UNTRACKED, INVENTORY_FIELD_LOT_TRACKING,
+     "a kit or an untracked SKU has no stock to keep by lot; set lot_tracking to NONE"},
+    {STATUS_INSUFFICIENT_STOCK, INVENTORY_FIELD_LOT_LABEL,
+     "the level has too few units in this condition that have no lot or serial number "
+     "yet; import its stock first"},
+    {STATUS_INVALID, INVENTORY_FIELD_LOT_LABEL,
+     "the lot has more serial numbers than these units; take those out of stock first"},
+    {STATUS_INVALID, INVENTORY_FIELD_LOT_EXPIRY,
+     "this lot is in stock with another expiry; leave expire_time out, or name "
+     "another lot"},
+    {STATUS_INVALID, INVENTORY_FIELD_LOT,
+     "the lot has expired, so its units cannot become sellable; take them out of "
+     "on_hand"},
+    {STATUS_EXCEEDS_ORDER, INVENTORY_FIELD_LOT,
+     "the order did not ship so many units of this lot, or they are back; "
+     "ListMovements shows what it shipped"},
+    {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LOT,
+     "a level has at most 1,000 lots; take old ones out first"},
+    {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_SERIALS,
+     "a SKU has at most 250,000 serial numbers; keep it by lot instead"},
+    {STATUS_NOT_FOUND, INVENTORY_FIELD_SERIALS,
+     "a serial number is not in stock at this location, in this lot and in this "
+     "condition, or is named twice; ListLots shows where it is"},
+    {STATUS_ALREADY_EXISTS, INVENTORY_FIELD_SERIALS,
+     "a serial number is in stock already or has shipped; use MoveStock or "
+     "ReturnHold for it"},
+    {STATUS_EXCEEDS_ORDER, INVENTORY_FIELD_SERIALS,
+     "a serial number did not ship with this order, or is back; ListMovements finds "
+     "its order"},
+    {STATUS_NOT_FOUND, INVENTORY_FIELD_DONOR, "from_hold_id: no such hold"},
+    {STATUS_INVALID, INVENTORY_FIELD_DONOR,
+     "from_hold_id: the two holds have different channels"},
+    {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LINES,
+     "the hold would have more lines than setting hold_lines_max allows"},
+    {STATUS_INVALID, INVENTORY_FIELD_HOLD_ID,
+     "some lines of this hold shipped before the cluster was upgraded; finish it "
+     "with "
+     "FulfilHold or CancelHold without lines"},
+};
+
+/* NULL for other refusals. */
 static const char *outcome_sentence(const struct inventory_outcome *outcome)
 {
-    static const struct {
-        enum status status;
-        enum inventory_field field;
-        const char *text;
-    } sentences[] = {
-        {STATUS_SKU_IN_USE, INVENTORY_FIELD_UNIT,
-         "unit and unit_exponent cannot change while the SKU has stock or open holds; "
-         "send their "
-         "present values, or leave them out of update_mask"},
-        {STATUS_SKU_IN_USE, INVENTORY_FIELD_TRACKING,
-         "a SKU with stock or open holds cannot become untracked; bring its levels to 0 "
-         "first"},
-        {STATUS_INVALID, INVENTORY_FIELD_UPDATE_MASK,
-         "update_mask: a path names no attribute of the request or the stored SKU, but "
-         "one is spelled similarly; write attributes.NAME with the exact name, and "
-         "nothing "
-         "after it"},
-        {STATUS_BAD_TOKEN, INVENTORY_FIELD_NONE,
-         "quote_token: not issued by this cluster, or altered; pass the token of "
-         "QuotePrices unchanged"},
-        {STATUS_SKU_IN_USE, INVENTORY_FIELD_KIT,
-         "a SKU with stock or open holds cannot become a kit; bring its levels to 0 "
-         "first"},
-        {STATUS_SKU_UNTRACKED, INVENTORY_FIELD_KIT,
-         "a kit has no stock of its own; change that of its parts"},
-        {STATUS_NOT_FOUND, INVENTORY_FIELD_KIT,
-         "a part of the kit does not exist; CheckAvailability names it"},
-        {STATUS_SKU_NOT_ACTIVE, INVENTORY_FIELD_KIT,
-         "a part of the kit is not active; CheckAvailability names it"},
-        {STATUS_INVALID, INVENTORY_FIELD_KIT,
-         "a kit cannot contain a kit, be held with best effort, or have a lot or serial "
-         "numbers; name its parts for those"},
-        {STATUS_NOT_FOUND, INVENTORY_FIELD_DELIVERY,
-         "reference: no such delivery has open units; ListDeliveries shows those that "
-         "do"},
-        {STATUS_INVALID, INVENTORY_FIELD_DELIVERY,
-         "reference: no such delivery is open, and a new one needs quantity and "
-         "expected_time"},
-        {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_DELIVERY,
-         "a level has at most 256 open deliveries, and a reference 10,000 in one shard; "
-         "receive or cancel some"},
-        {STATUS_QUOTA, INVENTORY_FIELD_OWNER,
-         "the owner's open holds have reached owner_holds_max "
-         "(unowned_holds_max without an owner); fulfil or release some"},
-        {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_TTL,
-         "the hold has reached its maximum lifetime (hold_ttl_max_s); commit "
-         "it, or create another"},
-        {STATUS_ALREADY_EXISTS, INVENTORY_FIELD_SKU_ID,
-         "this id is taken by another SKU, perhaps as an alias or a GTIN"},
-        {STATUS_NOT_FOUND, INVENTORY_FIELD_DONOR, "from_hold_id: no such hold"},
-        {STATUS_INVALID, INVENTORY_FIELD_DONOR,
-         "from_hold_id: the two holds have different channels"},
-        {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LINES,
-         "the hold would have more lines than setting hold_lines_max allows"},
-        {STATUS_INVALID, INVENTORY_FIELD_HOLD_ID,
-         "some lines of this hold shipped before the cluster was upgraded; finish it "
-         "with "
-         "FulfilHold or CancelHold without lines"},
-    };
-    for (size_t i = 0; i < sizeof sentences / sizeof sentences[0]; i++) {
-        if (sentences[i].status == outcome->status &&
-            sentences[i].field == outcome->field) {
-            return sentences[i].text;
+    for (size_t i = 0; i < sizeof outcome_sentences / sizeof outcome_sentences[0]; i++) {
+        if (outcome_sentences[i].status == outcome->status &&
+            outcome_sentences[i].field == outcome->field) {
+            return outcome_sentences[i].text;
         }
     }
     return NULL;
@@ -133,8 +170,9 @@ void inventory_outcome_problem(const struct inventory_outcome *outcome,
     } else if (outcome->status == STATUS_INSUFFICIENT_STOCK &&
                outcome->shortage_count > 0) {
         problem_set(out_problem, outcome->status, path,
-                    "requested %" PRId64 ", available %" PRId64, shortage->requested,
-                    shortage->available);
+                    "requested %" PRId64 ", available %" PRId64 "%s", shortage->requested,
+                    shortage->available,
+                    outcome->field == INVENTORY_FIELD_LOT ? " in this lot" : "");
     } else if (outcome->field == INVENTORY_FIELD_CHANNEL) {
         problem_set(out_problem, outcome->status, path, "%s",
                     outcome->status == STATUS_NOT_FOUND

@@ -60,6 +60,13 @@ enum sku_tracking {
     SKU_TRACKING_UNTRACKED = 2, /* no stock levels; every hold is granted */
 };
 
+/* Level 3. What stock is kept by; one less than souk.v1.LotTracking. */
+enum sku_lots {
+    SKU_LOTS_NONE = 0,
+    SKU_LOTS_LOTS = 1,
+    SKU_LOTS_SERIALS = 2, /* and lots */
+};
+
 enum inventory_attribute_kind {
     INVENTORY_ATTRIBUTE_TEXT = 1,
     INVENTORY_ATTRIBUTE_NUMBER = 2,
@@ -97,6 +104,7 @@ struct inventory_sku {
     enum sku_tracking tracking;
     const struct inventory_attribute *options;
     uint32_t option_count;
+    enum sku_lots lots;
     const struct slice *gtins; /* as written; see inventory_identifier_canonical */
     uint32_t gtin_count;
     const struct slice *aliases;

@@ -26,6 +26,7 @@ CODEC(sku_upsert, SkuUpsert, struct inventory_sku_upsert,
     (NUMBER, unit_exponent, sku.unit_exponent)
     (ENUM, tracking, sku.tracking)
     (BYTES, kit, sku.kit)
+    (ENUM, lots, sku.lots)
     (BYTES, embedding, sku.embedding)
     (SLICES, merged_names, merged_names, merged_count, INVENTORY_ATTRIBUTES_MAX)
     (SLICES, reserved, reserved, reserved_count, INVENTORY_GTINS_MAX + INVENTORY_ALIASES_MAX)
@@ -81,7 +82,7 @@ CODEC(location_upsert, LocationUpsert, struct inventory_location_upsert,
 
 CODEC(stock_adjust, StockAdjust, struct inventory_stock_adjust,
     (BYTES, sku_id) (BYTES, location_id) (ENUM, bucket) (NUMBER, delta) (ENUM, reason)
-    (BYTES, reference) (NUMBER, etag) (NUMBER, occurred_ms) TRACE_ROWS)
+    (BYTES, reference) (NUMBER, etag) (NUMBER, occurred_ms) (NUMBER, expire_ms) TRACE_ROWS)
 /* clang-format on */
 
 /* Every bucket is sent, as 0 unless the mask has it. */
@@ -115,7 +116,8 @@ CODEC(stock_set, StockSet, struct inventory_stock_set,
 
 CODEC(stock_move, StockMove, struct inventory_stock_move,
     (BYTES, sku_id) (BYTES, location_id) (ENUM, bucket) (BYTES, to_location_id) (ENUM, to_bucket)
-    (NUMBER, quantity) (ENUM, reason) (BYTES, reference) (NUMBER, occurred_ms))
+    (NUMBER, quantity) (ENUM, reason) (BYTES, reference) (NUMBER, occurred_ms)
+    (NUMBER, expire_ms) TRACE_ROWS)
 
 CODEC(command_allotment, CommandAllotment, struct inventory_allotment,
     (BYTES, channel) (NUMBER, units) (NUMBER, share) (NUMBER, taken) (NUMBER, sold))
@@ -149,7 +151,11 @@ CODEC(command_hold_line, CommandHoldLine, struct inventory_hold_line,
 
 CODEC(delivery_change, DeliveryChange, struct inventory_delivery_change,
     (BYTES, sku_id) (BYTES, location_id) (BYTES, reference) (NUMBER, quantity) (NUMBER, expected_ms)
-    (NUMBER, received) (NUMBER, already_incoming) (NUMBER, occurred_ms) TRACE_ROWS)
+    (NUMBER, received) (NUMBER, already_incoming) (NUMBER, occurred_ms) (NUMBER, expire_ms) TRACE_ROWS)
+
+CODEC(lot_label, LotLabel, struct inventory_lot_label,
+    (BYTES, sku_id) (BYTES, location_id) (NUMBER, expire_ms) (NUMBER, on_hand) (NUMBER, damaged)
+    (NUMBER, quality_control) (NUMBER, incoming) TRACE_ROWS)
 
 CODEC(hold_create, HoldCreate, struct inventory_hold_create,
     (LIST, lines, lines, line_count, INVENTORY_HOLD_LINES_MAX, command_hold_line)
@@ -218,7 +224,7 @@ CODEC(source_delete, SourceDelete, struct inventory_source_delete, (HALVES, id, 
 
 CODEC(command_source_item, CommandSourceItem, struct inventory_source_item,
     (BYTES, sku_id) (BYTES, location_id) (NUMBER, absolute) (ENUM, bucket) (NUMBER, quantity)
-    (ENUM, reason) (BYTES, reference) (NUMBER, occurred_ms) TRACE_ROWS)
+    (ENUM, reason) (BYTES, reference) (NUMBER, occurred_ms) (NUMBER, expire_ms) TRACE_ROWS)
 /* clang-format on */
 
 /* An item's sequence is sent as the step from the one before it. */

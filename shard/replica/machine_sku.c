@@ -14,6 +14,7 @@
 #include "shard/replica/claim_message.h"
 #include "shard/replica/delivery_message.h"
 #include "shard/replica/eligibility_message.h"
+#include "shard/replica/lot_page.h"
 #include "shard/replica/machine.h"
 #include "shard/replica/order_message.h"
 #include "shard/replica/redemption_message.h"
@@ -209,6 +210,8 @@ static enum status sku_read_message(const struct machine_sku *sku,
         return redemptions_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_REVIEW_SKUS:
         return review_skus_serve(sku->inventory, request, read->arena, response);
+    case REPLICA_METHOD_LOTS:
+        return lot_page_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_SOURCES:
         return source_page_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_DELIVERIES:
@@ -311,7 +314,7 @@ static bool sku_grows(uint32_t kind)
     return kind == INVENTORY_SKU_UPSERT || kind == INVENTORY_PRODUCT_UPSERT ||
            kind == INVENTORY_PRODUCT_GENERATE || kind == INVENTORY_ALIAS_RESERVE ||
            kind == INVENTORY_HOLD_CREATE || kind == INVENTORY_COUNT_SUBMIT ||
-           kind == INVENTORY_DELIVERY_PUT;
+           kind == INVENTORY_DELIVERY_PUT || kind == INVENTORY_LOT_LABEL;
 }
 
 static void sku_allow(struct machine *machine, const struct shard_allowance *allowance)

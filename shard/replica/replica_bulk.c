@@ -15,6 +15,7 @@ static bool method_is_bulk(uint32_t method)
     switch (method) {
     case REPLICA_METHOD_ELIGIBLE:
     case REPLICA_METHOD_IDENTIFY:
+    case REPLICA_METHOD_LOTS:
     case REPLICA_METHOD_SIMILAR:
     case REPLICA_METHOD_PROFILES:
     case REPLICA_METHOD_ORDERS:

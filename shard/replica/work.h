@@ -119,6 +119,7 @@ enum replica_method {
     REPLICA_METHOD_SOURCING = 160,   /* SKU shards; sourcing_message.h */
     REPLICA_METHOD_DELIVERIES = 165, /* SKU shards, as the next; delivery_message.h */
     REPLICA_METHOD_PROMISES = 166,
+    REPLICA_METHOD_LOTS = 180, /* SKU shards; lot_page.h */
 };
 
 struct replica_message_query {

@@ -127,6 +127,7 @@ cart=$(held CUP JUG POT --ttl 1h --owner ada)
 echo "ok - a step that lasts is followed"
 
 souk customer link ada cookie > /dev/null
+{ souk sku put CUP --lot-tracking lots && souk stock adjust CUP a +2 --lot L1 --expires 2200-01-01; } > /dev/null
 order=$(held CUP:2 JUG --quote "$(quoted CUP:2 JUG --customer ada)")
 { souk hold commit "$order" && souk hold fulfil "$order" CUP:1 && souk shard split 1; } > /dev/null
 await "the split" 20 cluster_is 4 "len(c['shards']) == 7 and all(s['from_leader'] for s in c['shards'])"
@@ -143,6 +144,7 @@ facts() {
   souk price redemptions --customer ada -o json | jq -c '[.redemptions[].hold_id]'
   souk price quote TEA --customer ada -o json | jq -c '[.prices[].promotion]'
   souk customer export ada -o json | jq -c '[.events[] | [.kind, .sku_id]]'
+  souk stock lots -o json | jq -c .lots
   souk stock audit
 }
 

@@ -142,6 +142,10 @@ def a_warehouse_stays_at_its_locations(address):
     wms.UpsertDelivery(**own, **delivery)
     assert [each.location_id for each in wms.ListDeliveries().deliveries] == ["berlin"]
     assert wms.CancelDelivery(reference="PO", location_id="berlin").deliveries == 1
+    operator.UpsertSku(sku={"sku_id": "MILK", "lot_tracking": "LOT_TRACKING_LOTS"})
+    for place in "berlin", "berlin2":
+        operator.AdjustStock(adjustment={"sku_id": "MILK", "location_id": place, "quantity": 1, "lot": "L1"})
+    assert [each.location_id for each in wms.ListLots(sku_id="MILK").lots] == ["berlin"]
     for call, fields in [
         (wms.SetStock, {**other, "on_hand": 0}),
         (wms.AdjustStock, batch[1]),

@@ -126,6 +126,11 @@ static bool export_catalog(struct export_job *job)
         if (souk_sku_list_untracked(reply, i)) {
             output_text(row, "stock_tracking", "untracked");
         }
+        enum souk_lot_tracking lots = souk_sku_list_lot_tracking(reply, i);
+        if (lots != SOUK_LOT_TRACKING_NONE) {
+            output_text(row, "lot_tracking",
+                        lots == SOUK_LOT_TRACKING_LOTS ? "lots" : "serials");
+        }
         export_put(job, row);
     }
     return export_paged(job, reply->sku_count, reply->stamps, reply->stamp_count,
@@ -225,6 +230,25 @@ static bool export_allotments(struct export_job *job)
     return export_levels(job, true);
 }
 
+/* As export_paged, for a response in JSON. */
+static bool export_json_paged(struct export_job *job, uint64_t rows, json_t *page,
+                              const char *next_token)
+{
+    const json_t *seen = json_object_get(page, "stamps");
+    struct souk_stamp *stamps =
+        memory_zalloc((json_array_size(seen) + 1) * sizeof *stamps);
+    for (size_t i = 0; i < json_array_size(seen); i++) {
+        const json_t *stamp = json_array_get(seen, i);
+        stamps[i].shard_id = (uint64_t)field_number(stamp, "shard_id");
+        stamps[i].log_index = (uint64_t)field_number(stamp, "log_index");
+        (void)text_time_ms(field_text(stamp, "log_time"), &stamps[i].log_time_ms);
+    }
+    bool noted = export_paged(job, rows, stamps, json_array_size(seen), next_token, NULL);
+    free(stamps);
+    json_decref(page);
+    return noted;
+}
+
 static bool export_deliveries(struct export_job *job)
 {
     json_t *page = NULL;
@@ -234,27 +258,44 @@ static bool export_deliveries(struct export_job *job)
                     &page) != COMMAND_OK) {
         return false;
     }
-    const json_t *rows = json_object_get(page, "deliveries"),
-                 *seen = json_object_get(page, "stamps");
-    struct souk_stamp *stamps =
-        memory_zalloc((json_array_size(seen) + 1) * sizeof *stamps);
+    const json_t *rows = json_object_get(page, "deliveries");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_t *row = json_array_get(rows, i);
         json_object_del(row, "open");
         json_object_del(row, "overdue");
         export_put(job, json_incref(row));
     }
-    for (size_t i = 0; i < json_array_size(seen); i++) {
-        const json_t *stamp = json_array_get(seen, i);
-        stamps[i].shard_id = (uint64_t)field_number(stamp, "shard_id");
-        stamps[i].log_index = (uint64_t)field_number(stamp, "log_index");
-        (void)text_time_ms(field_text(stamp, "log_time"), &stamps[i].log_time_ms);
+    return export_json_paged(job, json_array_size(rows), page,
+                             field_text(page, "next_page_token"));
+}
+
+/* All named lots, and then all serial numbers, whose tokens have a prefix. */
+static bool export_lots(struct export_job *job)
+{
+    static const char prefix[] = "serials:";
+    bool serials = strncmp(job->file.token, prefix, strlen(prefix)) == 0;
+    char token[EXPORT_TOKEN_BYTES];
+    json_t *page = NULL;
+    uint64_t count = 0;
+    if (cli_rpc_try(job->cli, "LotService/ListLots",
+                    json_pack("{s:i,s:b,s:s}", "page_size", CLI_PAGE_ROWS, "serials",
+                              serials, "page_token",
+                              job->file.token + (serials ? strlen(prefix) : 0)),
+                    &page) != COMMAND_OK) {
+        return false;
     }
-    bool noted = export_paged(job, json_array_size(rows), stamps, json_array_size(seen),
-                              field_text(page, "next_page_token"), NULL);
-    free(stamps);
-    json_decref(page);
-    return noted;
+    const json_t *rows = json_object_get(page, "lots");
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        if (serials || field_text(row, "lot")[0] != '\0') {
+            export_put(job, json_incref(row));
+            count++;
+        }
+    }
+    const char *next = field_text(page, "next_page_token");
+    bool serials_next = next[0] != '\0' ? serials : !serials;
+    snprintf(token, sizeof token, "%s%s", serials_next ? prefix : "", next);
+    return export_json_paged(job, count, page, token);
 }
 
 /* Whether the call failed for the feature level. The export then goes on without personas. */
@@ -428,10 +469,15 @@ static const struct export_kind export_kinds[] = {
      {"reference", "sku_id", "location_id", "quantity", "received", "expected_time"},
      export_deliveries,
      NULL},
+    {"lots",
+     {"sku_id", "location_id", "lot", "serial", "expire_time", "on_hand", "damaged",
+      "quality_control", "incoming"},
+     export_lots,
+     NULL},
     {"catalog",
      {"sku_id", "name", "state", "product_id", "brand", "category", "price", "currency",
       "cost", "cost_currency", "unit", "unit_exponent", "gtins", "aliases", "attributes",
-      "options", "embedding", "stock_tracking"},
+      "options", "embedding", "stock_tracking", "lot_tracking"},
      export_catalog,
      export_total_skus},
     {"stock",
@@ -518,7 +564,7 @@ static json_t *export_what(const struct export_job *job)
     output_text(what, "kind", job->kind->name);
     output_text(what, "format", job->format == EXPORT_JSONL ? "jsonl" : "csv");
     if (job->kind->page == export_locations || job->kind->page == export_customers ||
-        job->kind->page == export_events) {
+        job->kind->page == export_events || job->kind->page == export_catalog) {
         output_number(what, "layout", 2); /* release 0.2 wrote fewer columns */
     }
     for (size_t i = 0; i < sizeof filters / sizeof filters[0]; i++) {

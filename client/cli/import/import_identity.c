@@ -52,6 +52,14 @@ static uint64_t identity_of_gtin(const char *gtin)
                          gtin_canonical(slice_from_string(gtin), digits) ? digits : gtin);
 }
 
+static uint64_t identity_of_lot(const struct souk_import_lot *lot)
+{
+    uint64_t sku = identity_text(0, lot->sku_id);
+    return lot->serial != NULL && lot->serial[0] != '\0'
+               ? identity_text(~sku, lot->serial)
+               : identity_text(identity_text(sku, lot->location_id), lot->lot);
+}
+
 /* What the record writes; 0 for an event without an id. */
 static uint64_t identity_key(const struct souk_import_row *row)
 {
@@ -67,6 +75,8 @@ static uint64_t identity_key(const struct souk_import_row *row)
     case SOUK_IMPORT_SKU:
     case SOUK_IMPORT_TRACKED_SKU:
     case SOUK_IMPORT_UNTRACKED_SKU:
+    case SOUK_IMPORT_SKU_BY_LOT:
+    case SOUK_IMPORT_SKU_BY_SERIAL:
         return identity_text(0, row->record.sku.sku_id);
     case SOUK_IMPORT_CUSTOMER:
         return identity_text(0, row->record.customer.customer_id);
@@ -81,6 +91,8 @@ static uint64_t identity_key(const struct souk_import_row *row)
         return identity_text(identity_text(identity_text(0, row->record.delivery.sku_id),
                                            row->record.delivery.location_id),
                              row->record.delivery.reference);
+    case SOUK_IMPORT_LOT:
+        return identity_of_lot(&row->record.lot);
     case SOUK_IMPORT_EVENT:
     case SOUK_IMPORT_ATTRIBUTED_EVENT:
         return event->event_id != NULL
@@ -101,7 +113,9 @@ static bool identity_is_event(const struct souk_import_row *record)
 static bool identity_has_gtin(const struct souk_import_row *record)
 {
     return (record->kind == SOUK_IMPORT_SKU || record->kind == SOUK_IMPORT_TRACKED_SKU ||
-            record->kind == SOUK_IMPORT_UNTRACKED_SKU) &&
+            record->kind == SOUK_IMPORT_UNTRACKED_SKU ||
+            record->kind == SOUK_IMPORT_SKU_BY_LOT ||
+            record->kind == SOUK_IMPORT_SKU_BY_SERIAL) &&
            record->record.sku.gtin_count == 1;
 }
 

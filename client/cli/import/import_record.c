@@ -38,7 +38,7 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         MUST("sku_id", SCHEMA_SKU "|id"), ALSO("name", "title|product_name|item_name"), MAY("state"), MAY("brand"),
         MAY("category"), MAY("price"), MAY("currency"), MAY("product_id"), MAY("cost"), MAY("cost_currency"),
         MAY("unit"), MAY("unit_exponent"), MAY("gtins"), MAY("aliases"), MAY("attributes"), MAY("options"),
-        MAY("embedding"), MAY("stock_tracking")}},
+        MAY("embedding"), MAY("stock_tracking"), MAY("lot_tracking")}},
     {.kind = "kits", .fields = {MUST("sku_id", SCHEMA_SKU "|kit"), MUST("parts", "components")}},
     {.kind = "identifiers", .fields = {MUST("identifier", "alias|gtin|barcode"), MUST("sku_id", SCHEMA_SKU)}},
     {.kind = "stock", .fields = {
@@ -52,6 +52,11 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
     {.kind = "deliveries", .fields = {
         MUST("reference", "purchase_order|po_number|po"), MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
         MUST("quantity", "qty"), MUST("expected_time", "expected|expected_date|eta"), MAY("received")}},
+    {.kind = "lots", .fields = {
+        MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
+        {"lot", SCHEMA_EITHER, "lot_number|batch|batch_number"}, {"serial", SCHEMA_EITHER, "serial_number"},
+        ALSO("expire_time", "expires|expiry|expiry_date|expiration_date"), ALSO("on_hand", "quantity|qty"),
+        MAY("damaged"), MAY("quality_control"), MAY("incoming")}},
     {.kind = "customers", .attributes = true, .fields = {
         MUST("customer_id", "user_id|id|email"), MAY("personalization_consent"), MAY("evidence_consent"),
         MAY("marketing_consent"), MAY("attributes"), MAY("souk_persona")}},
@@ -85,7 +90,8 @@ const struct schema *import_schema(enum import_kind kind)
 static bool import_writes(const struct import_rules *rules, struct row *row,
                           const char *field)
 {
-    static const char *const kept[] = {"name", "state", "type", "stock_tracking"};
+    static const char *const kept[] = {"name", "state", "type", "stock_tracking",
+                                       "lot_tracking"};
     static const char *const never[] = {
         "currency",         "cost_currency",     "personalization_consent",
         "evidence_consent", "marketing_consent", "deleted",
@@ -243,6 +249,26 @@ static bool import_catalog_more(struct import_rules *rules, struct row *row,
            import_options(row, sku) && import_embedding(row, sku);
 }
 
+static bool import_catalog_kind(struct row *row, enum souk_import_kind *out)
+{
+    static const char *const trackings[] = {"tracked", "untracked", NULL};
+    static const char *const lot_trackings[] = {"none", "lots", "serials", NULL};
+    static const enum souk_import_kind kinds[] = {
+        SOUK_IMPORT_TRACKED_SKU, SOUK_IMPORT_UNTRACKED_SKU, SOUK_IMPORT_SKU};
+    unsigned tracking = 2, lots = 0;
+    if (!row_choice(row, "stock_tracking", trackings, &tracking) ||
+        !row_choice(row, "lot_tracking", lot_trackings, &lots)) {
+        return false;
+    }
+    if (lots != 0 && kinds[tracking] == SOUK_IMPORT_UNTRACKED_SKU) {
+        return row_unwanted(row, "lot_tracking", "none for an untracked SKU");
+    }
+    *out = lots == 0   ? kinds[tracking]
+           : lots == 1 ? SOUK_IMPORT_SKU_BY_LOT
+                       : SOUK_IMPORT_SKU_BY_SERIAL;
+    return true;
+}
+
 static bool import_catalog_row(struct import_rules *rules, struct row *row,
                                struct souk_import_row *out)
 {
@@ -251,12 +277,9 @@ static bool import_catalog_row(struct import_rules *rules, struct row *row,
     static const enum souk_sku_state values[] = {SOUK_SKU_ACTIVE, SOUK_SKU_DRAFT,
                                                  SOUK_SKU_RETIRED};
     struct souk_sku *sku = &out->record.sku;
-    static const char *const trackings[] = {"tracked", "untracked", NULL};
-    static const enum souk_import_kind kinds[] = {
-        SOUK_IMPORT_TRACKED_SKU, SOUK_IMPORT_UNTRACKED_SKU, SOUK_IMPORT_SKU};
-    unsigned state = 0, tracking = 2;
+    unsigned state = 0;
     if (!row_id(row, "sku_id", true, &sku->sku_id) ||
-        !row_choice(row, "stock_tracking", trackings, &tracking) ||
+        !import_catalog_kind(row, &out->kind) ||
         !row_choice(row, "state", states, &state) || !row_text(row, "name", &sku->name) ||
         !row_text(row, "brand", &sku->brand) ||
         !import_category(row, &sku->category_path, &sku->category_count) ||
@@ -266,7 +289,6 @@ static bool import_catalog_row(struct import_rules *rules, struct row *row,
         return false;
     }
     sku->state = values[state];
-    out->kind = kinds[tracking];
     import_mask(rules, row, out);
     /* A row without a name updates a SKU, as in a price list. One that creates a nameless SKU
      * says its state, as an export does. */
@@ -456,6 +478,28 @@ static bool import_delivery_row(struct import_rules *rules, struct row *row,
            row_time(row, "expected_time", &record->expected_time_ms);
 }
 
+static bool import_lot_row(struct import_rules *rules, struct row *row,
+                           struct souk_import_row *out)
+{
+    struct souk_import_lot *record = &out->record.lot;
+    out->kind = SOUK_IMPORT_LOT;
+    if (row_value(row, "on_hand") == NULL && row_value(row, "incoming") == NULL) {
+        if (row_value(row, "serial") == NULL) {
+            return row_bad(row, "on_hand", "is missing");
+        }
+        record->on_hand = 1;
+    }
+    return row_id(row, "sku_id", true, &record->sku_id) &&
+           import_location_id(rules, row, &record->location_id) &&
+           row_text(row, "lot", &record->lot) &&
+           row_text(row, "serial", &record->serial) &&
+           row_time(row, "expire_time", &record->expire_time_ms) &&
+           row_number(row, "on_hand", 0, &record->on_hand) &&
+           row_number(row, "damaged", 0, &record->damaged) &&
+           row_number(row, "quality_control", 0, &record->quality_control) &&
+           row_number(row, "incoming", 0, &record->incoming);
+}
+
 /* --- Customers -------------------------------------------------------------------------- */
 
 /* A mask that names one purpose of consent writes no other unless it names that too. */
@@ -598,8 +642,8 @@ bool import_record_convert(struct import_rules *rules, struct row *row,
                                                   struct souk_import_row *) = {
         import_location_row,  import_product_row,    import_catalog_row,
         import_kit_row,       import_identifier_row, import_stock_row,
-        import_allotment_row, import_delivery_row,   import_customer_row,
-        import_event_row};
+        import_allotment_row, import_delivery_row,   import_lot_row,
+        import_customer_row,  import_event_row};
     memset(out, 0, sizeof *out);
     out->line = row->line;
     return converters[rules->kind](rules, row, out);

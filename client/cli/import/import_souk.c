@@ -420,7 +420,7 @@ static enum command_exit import_run(struct import *import, const char *kind)
     struct import_job *job = import->job;
     enum command_exit result = COMMAND_OK;
     if (import->rules.kind == IMPORT_STOCK || import->rules.kind == IMPORT_ALLOTMENTS ||
-        import->rules.kind == IMPORT_DELIVERIES) {
+        import->rules.kind == IMPORT_DELIVERIES || import->rules.kind == IMPORT_LOTS) {
         result = import_find_locations(import);
     }
     if (result == COMMAND_OK) {

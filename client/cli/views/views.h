@@ -16,7 +16,7 @@ extern const struct view sku_view, generated_sku_view, resolved_sku_view, produc
 /* views_stock.c */
 extern const struct view level_view, level_response_view, level_move_view,
     availability_view, movement_view, stock_watch_view, count_start_view, count_view,
-    count_difference_view, count_close_view;
+    count_difference_view, count_close_view, lot_view;
 
 /* views_delivery.c */
 extern const struct view delivery_view, delivery_put_view, delivery_end_view;

@@ -77,6 +77,14 @@ static void format_tracking(const struct view_cell *cell)
     view_set(cell, json_string(untracked ? "untracked" : "tracked"));
 }
 
+static void format_lot_tracking(const struct view_cell *cell)
+{
+    const char *mode = field_text(cell->message, "lot_tracking");
+    if (mode[0] != '\0' && strcmp(mode, "LOT_TRACKING_UNSPECIFIED") != 0) {
+        view_enum(cell);
+    }
+}
+
 static void format_refusal(const struct view_cell *cell)
 {
     if (field_number(cell->value, "code") != 0) {
@@ -118,6 +126,7 @@ const struct view sku_view = {
         {"unit_exponent", view_value},
         {"tracking", format_tracking},
         {"kit", format_kit},
+        {"lot_tracking", format_lot_tracking, .text = "LOT_TRACKING_"},
         {"create_time", view_time},
         {"update_time", view_time},
         {"etag", view_value}),

@@ -228,6 +228,24 @@ const struct view availability_view = {
     .rare_columns = (const struct output_column[]){{"PROMISED", "promise_time"}, {0}},
 };
 
+const struct view lot_view = {
+    VIEW_FIELDS(
+        {"sku_id", view_value},
+        {"location_id", view_value},
+        {"lot", view_value},
+        {"serial", view_value},
+        {"expire_time", view_time},
+        {"on_hand", view_always},
+        {"damaged", view_value},
+        {"quality_control", view_value},
+        {"incoming", view_value}),
+    VIEW_COLUMNS({"SKU", "sku_id"}, {"LOCATION", "location_id"}, {"LOT", "lot"}, {"EXPIRES", "expire_time"},
+                 {"ON HAND", "on_hand", true}),
+    .rare_columns = (const struct output_column[]){
+        {"SERIAL", "serial"}, {"DAMAGED", "damaged", true}, {"QUALITY", "quality_control", true},
+        {"INCOMING", "incoming", true}, {0}},
+};
+
 const struct view movement_view = {
     VIEW_FIELDS(
         {"log_time", view_time, "time"},

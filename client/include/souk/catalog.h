@@ -264,6 +264,15 @@ SOUK_CALL(sku_list, souk_sku_list_request, souk_sku_list_reply);
 /* Whether reply->skus[index] has no stock levels and is always available. */
 SOUK_API bool souk_sku_list_untracked(const struct souk_sku_list_reply *reply,
                                       size_t index);
+/* The numbers of souk.v1.LotTracking, as responses have them. */
+enum souk_lot_tracking {
+    SOUK_LOT_TRACKING_NONE = 0,
+    SOUK_LOT_TRACKING_LOTS = 2,
+    SOUK_LOT_TRACKING_SERIALS = 3,
+};
+/* What the stock of reply->skus[index] is kept by. */
+SOUK_API enum souk_lot_tracking
+souk_sku_list_lot_tracking(const struct souk_sku_list_reply *reply, size_t index);
 SOUK_CALL(sku_delete, souk_sku_delete_request, souk_sku_delete_reply);
 SOUK_CALL(identifier_resolve, souk_identifier_resolve_request,
           souk_identifier_resolve_reply);

@@ -30,12 +30,16 @@ enum souk_import_kind {
     SOUK_IMPORT_IDENTIFIER = 10,
     SOUK_IMPORT_PERSONA = 11,          /* feature level 3 */
     SOUK_IMPORT_DELIVERY = 15,         /* feature level 3 */
+    SOUK_IMPORT_LOT = 16,              /* feature level 3 */
     SOUK_IMPORT_ROUTED_LOCATION = 102, /* sent as ImportRow.location; feature level 3 */
     SOUK_IMPORT_KIT = 203,         /* sent as ImportRow.sku, which must exist; likewise */
     SOUK_IMPORT_TRACKED_SKU = 103, /* record.sku, and its Sku.tracking; feature level 2 */
     SOUK_IMPORT_UNTRACKED_SKU = 104,
     SOUK_IMPORT_ATTRIBUTED_EVENT = 106, /* sent as ImportRow.event */
     SOUK_IMPORT_FULL_EVENT = 206,       /* likewise */
+    /* record.sku, tracked, and its Sku.lot_tracking; feature level 3 */
+    SOUK_IMPORT_SKU_BY_LOT = 303,
+    SOUK_IMPORT_SKU_BY_SERIAL = 304,
 };
 
 /* Opening stock: writes on_hand of a level, and what else is set. */
@@ -64,6 +68,19 @@ struct souk_import_delivery {
     int64_t quantity;
     int64_t received;
     int64_t expected_time_ms;
+};
+
+/* The units of a lot, or the unit with one serial number; see souk.v1.ImportRow.lot. */
+struct souk_import_lot {
+    const char *sku_id;
+    const char *location_id;
+    const char *lot;
+    const char *serial;
+    int64_t expire_time_ms;
+    int64_t on_hand;
+    int64_t damaged;
+    int64_t quality_control;
+    int64_t incoming;
 };
 
 /* What of a level is kept for one channel, with what was taken of it. */
@@ -129,6 +146,7 @@ struct souk_import_row {
         struct souk_import_kit kit;
         struct souk_persona_record persona;
         struct souk_import_delivery delivery;
+        struct souk_import_lot lot;
     } record;
     const char *const
         *update_mask; /* SKU, product, location, customer; empty: all fields */

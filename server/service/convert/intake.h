@@ -53,6 +53,10 @@ MUST_USE enum status intake_location(const Souk__V1__Location *location,
                                      struct arena *arena,
                                      struct inventory_location_upsert *out,
                                      struct problem *problem);
+/* The expiry of a lot; `time` may be NULL. */
+MUST_USE enum status intake_expiry(const char *field,
+                                   const Google__Protobuf__Timestamp *time,
+                                   int64_t *out_ms, struct problem *problem);
 /* Packs a lot and serial numbers; the check of the command validates them. */
 MUST_USE enum status intake_trace(const char *lot, char *const *serials, size_t count,
                                   struct arena *arena, struct inventory_trace *out,
@@ -64,7 +68,7 @@ MUST_USE enum status intake_adjustment(const Souk__V1__StockAdjustment *adjustme
 MUST_USE enum status intake_set(const Souk__V1__SetStockRequest *request,
                                 struct inventory_stock_set *out, struct problem *problem);
 MUST_USE enum status intake_move(const Souk__V1__MoveStockRequest *request,
-                                 struct inventory_stock_move *out,
+                                 struct arena *arena, struct inventory_stock_move *out,
                                  struct problem *problem);
 /* Lines of a hold, each a SKU with a quantity above 0. */
 MUST_USE enum status intake_hold_lines(Souk__V1__HoldLine *const *lines, size_t count,

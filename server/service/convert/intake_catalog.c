@@ -136,6 +136,7 @@ static const struct intake_path intake_sku_paths[] = {
     {"tracking", SKU_FIELD_TRACKING},
     {"kit", SKU_FIELD_KIT},
     {"kit.parts", SKU_FIELD_KIT},
+    {"lot_tracking", SKU_FIELD_LOTS},
     {"sku_id", 0}, /* names the row; written by no update */
     {"*", SKU_FIELDS_ALL},
     {NULL, 0},
@@ -366,6 +367,16 @@ static enum status intake_embedding(const Souk__V1__Sku *sku, struct arena *aren
     return STATUS_OK;
 }
 
+/* `whole`: the request writes all fields, which include this one only if it is given. */
+static void intake_lots(Souk__V1__LotTracking tracking, bool whole,
+                        struct inventory_sku_upsert *out)
+{
+    if (tracking != 0 && (whole || out->update_mask & SKU_FIELD_LOTS)) {
+        out->update_mask |= SKU_FIELD_LOTS;
+        out->sku.lots = (enum sku_lots)((unsigned)tracking - 1);
+    }
+}
+
 /* A write of all fields includes the kit only if it has one. */
 static enum status intake_kit(const Souk__V1__Kit *kit, struct arena *arena,
                               struct inventory_sku_upsert *out, struct problem *problem)
@@ -417,7 +428,9 @@ enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMa
         (out->update_mask & SKU_FIELD_TRACKING) != 0) {
         plain->tracking = (enum sku_tracking)sku->tracking;
     }
+    bool whole = out->update_mask == SKU_FIELDS_ALL;
     TRY(intake_kit(sku->kit, arena, out, problem));
+    intake_lots(sku->lot_tracking, whole, out);
     TRY(intake_money("sku.price", sku->price, &plain->price, problem));
     TRY(intake_money("sku.cost", sku->cost, &plain->cost, problem));
     TRY(intake_sku_lists(sku, out->attributes_max, arena, plain, problem));

@@ -39,6 +39,18 @@ enum status intake_trace(const char *lot, char *const *serials, size_t count,
     return STATUS_OK;
 }
 
+enum status intake_expiry(const char *field, const Google__Protobuf__Timestamp *time,
+                          int64_t *out_ms, struct problem *problem)
+{
+    if (time == NULL) {
+        return STATUS_OK;
+    }
+    TRY(check_time(field, time, out_ms, problem));
+    return *out_ms > 0 ? STATUS_OK
+                       : problem_set(problem, STATUS_INVALID, field,
+                                     "%s: must be after 1970", field);
+}
+
 enum status intake_adjustment(const Souk__V1__StockAdjustment *adjustment,
                               struct arena *arena, struct inventory_stock_adjust *out,
                               struct problem *problem)
@@ -73,6 +85,8 @@ enum status intake_adjustment(const Souk__V1__StockAdjustment *adjustment,
     }
     out->delta = adjustment->quantity;
     out->reason = (enum stock_reason)adjustment->reason;
+    TRY(intake_expiry("adjustment.expire_time", adjustment->expire_time, &out->expire_ms,
+                      problem));
     return intake_trace(adjustment->lot, adjustment->serials, adjustment->n_serials,
                         arena, &out->trace, problem);
 }
@@ -133,7 +147,7 @@ static enum status intake_set_buckets(const Souk__V1__SetStockRequest *request,
     return STATUS_OK;
 }
 
-enum status intake_move(const Souk__V1__MoveStockRequest *request,
+enum status intake_move(const Souk__V1__MoveStockRequest *request, struct arena *arena,
                         struct inventory_stock_move *out, struct problem *problem)
 {
     *out = (struct inventory_stock_move){.quantity = request->quantity};
@@ -160,7 +174,9 @@ enum status intake_move(const Souk__V1__MoveStockRequest *request,
     out->to_bucket = request->to_bucket == 0 ? STOCK_BUCKET_ON_HAND
                                              : (enum stock_bucket)request->to_bucket;
     out->reason = (enum stock_reason)request->reason;
-    return STATUS_OK;
+    TRY(intake_expiry("expire_time", request->expire_time, &out->expire_ms, problem));
+    return intake_trace(request->lot, request->serials, request->n_serials, arena,
+                        &out->trace, problem);
 }
 
 enum status intake_set(const Souk__V1__SetStockRequest *request,

@@ -61,6 +61,11 @@ void refusal_names_of_row(const Souk__V1__ImportRow *row, struct refusal_names *
         out->sku_id = slice_from_string(row->delivery->sku_id);
         out->location_id = slice_from_string(row->delivery->location_id);
         return;
+    case SOUK__V1__IMPORT_ROW__RECORD_LOT:
+        out->prefix = "lot.";
+        out->sku_id = slice_from_string(row->lot->sku_id);
+        out->location_id = slice_from_string(row->lot->location_id);
+        return;
     case SOUK__V1__IMPORT_ROW__RECORD_PRODUCT:
     case SOUK__V1__IMPORT_ROW__RECORD_IDENTIFIER:
         return; /* nothing that it names has to be there */
@@ -226,7 +231,9 @@ void refusal_of_outcome(const struct inventory_outcome *outcome,
     location = strcmp(leaf, "location_id") == 0;
     to_location = strcmp(leaf, "to_location_id") == 0;
     hold = strcmp(leaf, "hold_id") == 0;
-    quantity = strcmp(leaf, "quantity") == 0;
+    quantity = strcmp(leaf, "quantity") == 0 || outcome->field == INVENTORY_FIELD_LOT ||
+               outcome->field == INVENTORY_FIELD_SERIALS ||
+               outcome->field == INVENTORY_FIELD_LOT_EXPIRY;
     etag = strcmp(leaf, "etag") == 0;
     if (names->of_line && (sku || location || to_location || quantity)) {
         snprintf(field, sizeof field, "lines[%u].%.32s", outcome->line, leaf);

@@ -220,6 +220,8 @@ Souk__V1__Sku *reply_sku(struct reply *reply, const struct inventory_sku *sku)
     message->unit = reply_text(reply, sku->unit);
     message->unit_exponent = sku->unit_exponent;
     message->tracking = (Souk__V1__SkuTracking)sku->tracking;
+    message->lot_tracking =
+        (Souk__V1__LotTracking)(sku->lots != SKU_LOTS_NONE ? sku->lots + 1 : 0);
     message->kit = sku->kit.size > 0 ? reply_kit(reply, sku->kit) : NULL;
     message->options =
         reply_attributes(reply, sku->options, sku->option_count, &message->n_options);

@@ -71,6 +71,8 @@ static enum status delivery_take(struct edge *edge,
                        problem));
     }
     if (receipt != NULL) {
+        TRY(intake_expiry("expire_time", receipt->expire_time, &change->expire_ms,
+                          problem));
         TRY(intake_trace(receipt->lot, receipt->serials, receipt->n_serials, edge->arena,
                          &change->trace, problem));
     }

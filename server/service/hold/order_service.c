@@ -70,7 +70,7 @@ static enum status order_take_line(const struct order_line *line, size_t index,
         snprintf(field, sizeof field, "lines[%zu]", index);
         return problem_set(problem, STATUS_INVALID, field,
                            "%s: set at most one of damaged, inspect and lost; lost units "
-                           "have no destination",
+                           "have no destination, lot or serial numbers",
                            field);
     }
     if (line->lot == NULL) {
@@ -311,7 +311,8 @@ void order_service_move(struct rpc_call *rpc, const Souk__V1__MoveHoldRequest *r
 static enum order_action order_return_action(const Souk__V1__ReturnLine *line)
 {
     if (line->damaged + line->inspect + line->lost > 1 ||
-        (line->lost && line->to_location_id[0] != '\0')) {
+        (line->lost && (line->to_location_id[0] != '\0' || line->lot[0] != '\0' ||
+                        line->n_serials > 0))) {
         return 0;
     }
     return line->damaged   ? ORDER_RETURN_DAMAGED

@@ -100,6 +100,21 @@ static enum status import_take_delivery(const Souk__V1__Delivery *row,
                : STATUS_OK;
 }
 
+static enum status import_take_lot(const Souk__V1__Lot *row, struct arena *arena,
+                                   struct inventory_lot_label *out,
+                                   struct problem *problem)
+{
+    *out = (struct inventory_lot_label){.on_hand = row->on_hand,
+                                        .damaged = row->damaged,
+                                        .quality_control = row->quality_control,
+                                        .incoming = row->incoming};
+    TRY(check_id("lot.sku_id", row->sku_id, &out->sku_id, problem));
+    TRY(check_id("lot.location_id", row->location_id, &out->location_id, problem));
+    TRY(intake_expiry("lot.expire_time", row->expire_time, &out->expire_ms, problem));
+    return intake_trace(row->lot, &row->serial, row->serial[0] != '\0', arena,
+                        &out->trace, problem);
+}
+
 static enum status import_take_identifier(const Souk__V1__Identifier *row,
                                           struct arena *arena,
                                           struct inventory_alias_reserve *out,
@@ -209,6 +224,9 @@ static enum status import_take_command(struct import_message *message,
     case SOUK__V1__IMPORT_ROW__RECORD_DELIVERY:
         out->kind = INVENTORY_DELIVERY_PUT;
         return import_take_delivery(row->delivery, &out->delivery_change, problem);
+    case SOUK__V1__IMPORT_ROW__RECORD_LOT:
+        out->kind = INVENTORY_LOT_LABEL;
+        return import_take_lot(row->lot, message->arena, &out->lot_label, problem);
     case SOUK__V1__IMPORT_ROW__RECORD_IDENTIFIER:
         out->kind = INVENTORY_ALIAS_RESERVE;
         return import_take_identifier(row->identifier, message->arena,
@@ -267,6 +285,7 @@ enum status import_row_take(struct import_message *message,
     case SOUK__V1__IMPORT_ROW__RECORD_PRODUCT:
     case SOUK__V1__IMPORT_ROW__RECORD_ALLOTMENT:
     case SOUK__V1__IMPORT_ROW__RECORD_DELIVERY:
+    case SOUK__V1__IMPORT_ROW__RECORD_LOT:
     case SOUK__V1__IMPORT_ROW__RECORD_IDENTIFIER:
         return import_take_sku_row(message, row, out, problem);
     case SOUK__V1__IMPORT_ROW__RECORD_CUSTOMER:

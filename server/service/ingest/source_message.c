@@ -50,7 +50,10 @@ static enum status source_take_trace(const struct service *service,
 {
     TRY(intake_trace(update->lot, update->serials, update->n_serials, arena, &out->trace,
                      problem));
-    if (!inventory_trace_given(&out->trace)) {
+    TRY(intake_expiry("expire_time", update->expire_time, &out->expire_ms, problem));
+    if (out->expire_ms != 0) {
+        TRY(service_require_level(service, FEATURE_LEVEL_3, "expire_time", problem));
+    } else if (!inventory_trace_given(&out->trace)) {
         return STATUS_OK;
     }
     if (update->change_case != SOUK__V1__STOCK_UPDATE__CHANGE_DELTA) {

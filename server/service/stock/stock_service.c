@@ -197,7 +197,8 @@ static void stock_move(struct rpc_call *rpc, const Souk__V1__MoveStockRequest *r
     }
     if (edge_identity(&one->edge, request->request_id, request->request_time,
                       &command.identity, &problem) != STATUS_OK ||
-        intake_move(request, &command.stock_move, &problem) != STATUS_OK) {
+        intake_move(request, one->edge.arena, &command.stock_move, &problem) !=
+            STATUS_OK) {
         edge_fail(&one->edge, &problem);
         return;
     }

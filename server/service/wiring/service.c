@@ -147,6 +147,7 @@ void service_register(struct service *service, struct rpc_server *server)
     location_service_register(service, server);
     stock_service_register(service, server);
     delivery_service_register(service, server);
+    lot_service_register(service, server);
     experiment_service_register(service, server);
     forecast_service_register(service, server);
     hold_service_register(service, server);

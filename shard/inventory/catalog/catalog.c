@@ -45,6 +45,9 @@ static void catalog_merge(struct inventory_sku *into, const struct inventory_sku
     if (mask & SKU_FIELD_KIT) {
         into->kit = from->kit;
     }
+    if (mask & SKU_FIELD_LOTS) {
+        into->lots = from->lots;
+    }
     if (from->tracking != SKU_TRACKING_UNSPECIFIED) {
         into->tracking = from->tracking;
     }
@@ -179,7 +182,18 @@ static bool catalog_meaning_kept(struct inventory *inventory, struct sku_row *ro
                              : INVENTORY_FIELD_TRACKING);
         return false;
     }
-    return true;
+    return !(mask & SKU_FIELD_LOTS) ||
+           lots_may_configure(inventory, row, written->lots, out);
+}
+
+/* Would the SKU have lots, but no stock of its own? */
+static bool catalog_lots_misplaced(const struct inventory_sku *stored,
+                                   const struct inventory_sku *written, uint32_t mask)
+{
+    struct inventory_sku merged = *stored;
+    catalog_merge(&merged, written, mask);
+    return merged.lots != SKU_LOTS_NONE &&
+           (merged.tracking == SKU_TRACKING_UNTRACKED || merged.kit.size > 0);
 }
 
 static void catalog_sku_store(struct inventory *inventory, struct sku_row *row,
@@ -198,6 +212,7 @@ static void catalog_sku_store(struct inventory *inventory, struct sku_row *row,
     row->kit = sku->kit.size > 0;
     row->untracked = sku->tracking == SKU_TRACKING_UNTRACKED || row->kit;
     row->etag = sku->etag;
+    lots_configure(inventory, row, sku->lots);
     buffer_close(&document);
     state_dirty(inventory, &inventory->dirty_skus, &row->dirty, row->document_size);
     sku_index_put(inventory->index, row, sku);
@@ -304,6 +319,10 @@ void catalog_sku_upsert(struct inventory *inventory,
             return;
         }
     }
+    if (catalog_lots_misplaced(&merged, &written, mask)) {
+        outcome_refuse(out, STATUS_SKU_UNTRACKED, INVENTORY_FIELD_LOT_TRACKING);
+        return;
+    }
     if (command->merged_count > 0 && state_level_3(inventory) &&
         catalog_mask_misspelled(command, &merged)) {
         outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_UPDATE_MASK);
@@ -356,6 +375,7 @@ void catalog_sku_delete(struct inventory *inventory,
         outcome_refuse(out, STATUS_SKU_IN_USE, INVENTORY_FIELD_SKU_ID);
         return;
     }
+    lots_configure(inventory, row, SKU_LOTS_NONE);
     for (uint32_t i = 0; i < row->level_count; i++) {
         level_write(inventory, row->levels[i], nothing, &change);
         list_remove(&row->levels[i]->dirty);

@@ -34,6 +34,7 @@ void inventory_entry_end(struct inventory *inventory)
 {
     ASSERT(inventory->apply.open);
     hold_expire_due(inventory, INVENTORY_EXPIRE_PER_ENTRY_MAX);
+    lots_expire_due(inventory, INVENTORY_EXPIRE_PER_ENTRY_MAX);
     if (MUTANT(hold_part_expires)) {
         hold_part_mutant(inventory);
     }
@@ -41,6 +42,7 @@ void inventory_entry_end(struct inventory *inventory)
     sales_follow(inventory);
     retention_forget_old(inventory);
     redemptions_forget_old(inventory);
+    lots_forget_old(inventory);
     ledger_block_close(inventory);
     flush_stage(inventory);
     inventory->apply.open = false;
@@ -426,10 +428,12 @@ enum status inventory_room(const struct inventory *inventory, struct hash128 req
 int64_t inventory_next_due(const struct inventory *inventory)
 {
     const struct heap_node *node = heap_peek(&inventory->due);
+    int64_t lot_ms = lots_next_due(inventory);
     if (node == NULL || MUTANT(no_expiry)) {
-        return INT64_MAX;
+        return lot_ms;
     }
-    return CONTAINER_OF(node, const struct hold_row, due)->due_ms;
+    int64_t hold_ms = CONTAINER_OF(node, const struct hold_row, due)->due_ms;
+    return hold_ms < lot_ms ? hold_ms : lot_ms;
 }
 
 bool inventory_tick_wanted(const struct inventory *inventory, int64_t bounded_ms,

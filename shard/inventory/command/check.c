@@ -72,7 +72,10 @@ static bool check_adjust(const struct inventory_stock_adjust *command,
     if (command->delta == 0) {
         return check_refuse(fault, INVENTORY_FIELD_QUANTITY, "quantity", "is 0");
     }
-    return check_trace(&command->trace, command->delta, fault);
+    bool arrives = command->delta > 0 && (command->bucket == STOCK_BUCKET_ON_HAND ||
+                                          command->bucket == STOCK_BUCKET_INCOMING);
+    return check_trace(&command->trace, command->delta, fault) &&
+           check_expiry(command->expire_ms, command->trace.lot, arrives, fault);
 }
 
 static bool check_set(const struct inventory_stock_set *command,
@@ -127,7 +130,10 @@ static bool check_move(const struct inventory_stock_move *command,
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "to_bucket",
                             "the units are there already");
     }
-    return true;
+    return (!inventory_trace_given(&command->trace) || check_level_3("lot", fault)) &&
+           check_trace(&command->trace, command->quantity, fault) &&
+           check_expiry(command->expire_ms, command->trace.lot,
+                        command->bucket == STOCK_BUCKET_INCOMING, fault);
 }
 
 static bool check_channel(struct slice channel)
@@ -643,6 +649,15 @@ const char *check_field_path(enum inventory_field field)
         return "sku_id";
     case INVENTORY_FIELD_TRACKING:
         return "sku.tracking";
+    case INVENTORY_FIELD_LOT:
+    case INVENTORY_FIELD_LOT_LABEL:
+        return "lot";
+    case INVENTORY_FIELD_SERIALS:
+        return "serials";
+    case INVENTORY_FIELD_LOT_EXPIRY:
+        return "expire_time";
+    case INVENTORY_FIELD_LOT_TRACKING:
+        return "sku.lot_tracking";
     case INVENTORY_FIELD_DONOR:
         return "from_hold_id";
     case INVENTORY_FIELD_LINES:

@@ -87,7 +87,7 @@ static bool check_money(const struct inventory_money *money)
            money->nanos <= CHECK_NANOS_MAX;
 }
 
-/* What only an update of an existing SKU needs. */
+/* The mask, and what it enables. */
 static bool check_sku_update(const struct inventory_sku_upsert *command,
                              struct check_fault *fault)
 {
@@ -97,12 +97,17 @@ static bool check_sku_update(const struct inventory_sku_upsert *command,
     }
     if ((command->merged_count > 0 && !known) ||
         (command->update_mask != SKU_FIELDS_NONE &&
-         (command->update_mask &
-          ~(uint32_t)(SKU_FIELDS_ALL | SKU_FIELD_TRACKING | SKU_FIELD_KIT)) != 0)) {
+         (command->update_mask & ~(uint32_t)(SKU_FIELDS_ALL | SKU_FIELD_TRACKING |
+                                             SKU_FIELD_KIT | SKU_FIELD_LOTS)) != 0)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
                             "names an unknown field");
     }
-    return true;
+    if ((unsigned)command->sku.lots > SKU_LOTS_SERIALS) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.lot_tracking",
+                            "unknown value");
+    }
+    return !(command->update_mask & SKU_FIELD_LOTS) ||
+           check_level_3("sku.lot_tracking", fault);
 }
 
 /* How the SKU's stock is counted. */

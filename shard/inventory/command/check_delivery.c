@@ -37,15 +37,17 @@ bool check_delivery(const struct inventory_delivery_change *command,
                             "required with sku_id");
     }
     return check_delivery_fields(command, fault) &&
-           check_trace(&command->trace, command->quantity, fault);
+           check_trace(&command->trace, command->quantity, fault) &&
+           check_expiry(command->expire_ms, command->trace.lot, true, fault);
 }
 
 bool check_delivery_all(const struct inventory_delivery_change *command,
                         struct check_fault *fault)
 {
-    if (command->quantity != 0 || inventory_trace_given(&command->trace)) {
+    if (command->quantity != 0 || inventory_trace_given(&command->trace) ||
+        command->expire_ms != 0) {
         return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id",
-                            "required with quantity, lot or serials");
+                            "required with quantity, lot, serials or expire_time");
     }
     return check_delivery_fields(command, fault);
 }

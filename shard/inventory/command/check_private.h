@@ -30,6 +30,13 @@ bool check_delivery(const struct inventory_delivery_change *command,
 bool check_delivery_all(const struct inventory_delivery_change *command,
                         struct check_fault *fault);
 
+/* check_lot.c */
+/* `arrives`: the units may get their lot with this change. */
+bool check_expiry(int64_t expire_ms, struct slice lot, bool arrives,
+                  struct check_fault *fault);
+bool check_lot_label(const struct inventory_lot_label *command,
+                     struct check_fault *fault);
+
 /* check_catalog.c */
 bool check_alias(struct slice identifier, struct slice sku_id, struct check_fault *fault);
 bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *fault);

@@ -123,6 +123,9 @@ static void command_put_sku(struct buffer *out,
     if (mask & SKU_FIELD_KIT) {
         encode_bytes(out, sku->kit);
     }
+    if (mask & SKU_FIELD_LOTS) {
+        encode_u8(out, (uint8_t)sku->lots);
+    }
 }
 
 static void command_put_product(struct buffer *out,
@@ -200,6 +203,9 @@ static void command_put_adjust(struct buffer *out,
     if (inventory_trace_given(&command->trace)) {
         command_put_trace(out, &command->trace);
     }
+    if (command->expire_ms != 0) {
+        encode_zigzag(out, command->expire_ms);
+    }
 }
 
 static void command_put_move(struct buffer *out,
@@ -213,6 +219,10 @@ static void command_put_move(struct buffer *out,
     encode_zigzag(out, command->quantity);
     encode_u8(out, (uint8_t)command->reason);
     encode_bytes(out, command->reference);
+    if (inventory_trace_given(&command->trace)) {
+        command_put_trace(out, &command->trace);
+        encode_zigzag(out, command->expire_ms);
+    }
 }
 
 static void command_put_allot(struct buffer *out,
@@ -392,6 +402,22 @@ static void command_put_delivery(struct buffer *out,
     encode_zigzag(out, command->occurred_ms);
     encode_u8(out, command->already_incoming);
     command_put_trace(out, &command->trace);
+    if (command->expire_ms != 0) {
+        encode_zigzag(out, command->expire_ms);
+    }
+}
+
+static void command_put_lot_label(struct buffer *out,
+                                  const struct inventory_lot_label *command)
+{
+    encode_bytes(out, command->sku_id);
+    encode_bytes(out, command->location_id);
+    command_put_trace(out, &command->trace);
+    encode_zigzag(out, command->expire_ms);
+    encode_zigzag(out, command->on_hand);
+    encode_zigzag(out, command->damaged);
+    encode_zigzag(out, command->quality_control);
+    encode_zigzag(out, command->incoming);
 }
 
 /* For kinds whose outcome is never remembered. */

@@ -129,7 +129,8 @@ delivery_take(struct inventory *inventory, const struct delivery_row *row, int64
                                                            : STOCK_REASON_CORRECTION,
                                         .reference = command->reference,
                                         .occurred_ms = command->occurred_ms,
-                                        .trace = command->trace};
+                                        .trace = command->trace,
+                                        .expire_ms = command->expire_ms};
     struct inventory_delivery view = row->view;
     struct level_row *level = row->level;
     int64_t buckets[STOCK_BUCKET_COUNT];
@@ -143,6 +144,7 @@ delivery_take(struct inventory *inventory, const struct delivery_row *row, int64
     }
     delivery_store(inventory, level, command->reference, view);
     level_write(inventory, level, buckets, &change);
+    lots_expire_sku(inventory, level->sku);
     return view;
 }
 
@@ -161,7 +163,8 @@ void delivery_end(struct inventory *inventory,
         return;
     }
     int64_t units = command->quantity != 0 ? command->quantity : delivery_open(row);
-    if (delivery_fits(inventory, row, units, out)) {
+    if (delivery_fits(inventory, row, units, out) &&
+        lots_check_receipt(inventory, target.sku, command, units, out)) {
         delivery_show(&target, delivery_take(inventory, row, units, command), arena, out);
         out->delivery_units = units;
     }

@@ -207,6 +207,9 @@ static bool hold_any_due(const struct inventory *inventory)
 
 void hold_expire_sku(struct inventory *inventory, struct sku_row *sku)
 {
+    if (sku->lots != SKU_LOTS_NONE) {
+        lots_expire_sku(inventory, sku);
+    }
     while (sku->due != NULL && hold_any_due(inventory)) {
         struct hold_row *hold =
             CONTAINER_OF(heap_peek(&sku->due->lines), struct hold_line_row, due)->hold;

@@ -255,7 +255,8 @@ bool order_items_check(struct inventory *inventory, struct order_step *step,
         }
     }
     return items_check_added(inventory, step, arena, out) &&
-           items_check_stock(inventory, step, out);
+           items_check_stock(inventory, step, out) &&
+           lots_check_step(inventory, step, out);
 }
 
 /* --- Reserving --------------------------------------------------------------------------- */
@@ -268,6 +269,7 @@ void order_items_pin(struct inventory *inventory, const struct order_step *step,
         wide units = (wide)sign * item->quantity;
         if (rows.sku != NULL) {
             rows.sku->step_pins += sign;
+            lots_pin(inventory, step, item, sign);
         }
         if (rows.level != NULL && item->action == ORDER_SHIP) {
             level_orders_get(rows.level)->shipping += units;
@@ -450,8 +452,13 @@ static void item_adopt(struct inventory *inventory, const struct order_step *ste
 
 void order_items_apply(struct inventory *inventory, const struct order_step *step)
 {
+    /* So that an item that names no units does not take those of a later one. */
+    for (uint32_t i = 0; i < step->item_count; i++) {
+        lots_pin(inventory, step, &step->items[i], 1);
+    }
     for (uint32_t i = 0; i < step->item_count; i++) {
         const struct inventory_order_item *item = &step->items[i];
+        lots_pin(inventory, step, item, -1);
         if (item->action == ORDER_CONFIRM || !item_here(inventory, item)) {
             continue;
         }

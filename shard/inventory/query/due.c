@@ -18,11 +18,13 @@ struct due_names {
 
 static void due_sku(struct due_names *names, const struct sku_row *sku)
 {
-    if (sku == NULL || sku->due == NULL || names->sku_count == INVENTORY_TICK_NAMES_MAX) {
+    if (sku == NULL || names->sku_count == INVENTORY_TICK_NAMES_MAX) {
         return;
     }
-    if (CONTAINER_OF(heap_peek(&sku->due->lines), struct hold_line_row, due)
-            ->hold->due_ms <= names->bounded_ms) {
+    if (lots_due(names->inventory, sku, names->bounded_ms) ||
+        (sku->due != NULL &&
+         CONTAINER_OF(heap_peek(&sku->due->lines), struct hold_line_row, due)
+                 ->hold->due_ms <= names->bounded_ms)) {
         names->sku_hashes[names->sku_count++] = sku->node.hash;
     }
 }

@@ -259,6 +259,7 @@ static enum status rewind_state_row(struct inventory_rewind *rewind, struct slic
     case ROW_SHARD:
         return rewind_shard(rewind, value);
     case ROW_REQUESTS:
+    case ROW_LOTS:
         return rewind_head(rewind, value);
     case ROW_HOLD:
         return rewind_hold(rewind, &parts, value);
@@ -278,6 +279,7 @@ static enum status rewind_state_row(struct inventory_rewind *rewind, struct slic
     case ROW_ORDER_STEP:
     case ROW_REFUSAL:
     case ROW_REFUSED:
+    case ROW_SERIAL:
         return STATUS_OK;
     }
     return STATUS_VERSION;

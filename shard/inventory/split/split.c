@@ -63,6 +63,8 @@ static enum status split_row(struct division *division, struct key_state key,
     case ROW_SHARD: /* done first */
     case ROW_SKU:
     case ROW_LEVEL:
+    case ROW_LOTS:
+    case ROW_SERIAL:
     case ROW_COUNT_LINE:
     case ROW_DELIVERY:
     case ROW_HOLD_PART:

@@ -146,6 +146,7 @@ uint64_t inventory_digest(const struct inventory *inventory)
     sum += refusals_digest(inventory);
     sum += sales_digest(inventory);
     sum += deliveries_digest(inventory);
+    sum += lots_digest(inventory);
     sum += inventory->retention.ledger_floor * hash_mix(ROW_LEDGER_FLOOR);
     if (inventory->heritage.restored || inventory->heritage.scoped) {
         heritage_encode(&row, &inventory->heritage);

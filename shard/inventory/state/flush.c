@@ -483,6 +483,7 @@ void inventory_collect(struct inventory *inventory, struct store_batch *batch)
     }
     flush_catalog(inventory, batch, scratch);
     flush_counts(inventory, batch, scratch);
+    lots_collect(inventory, batch);
     flush_memory_of_requests(inventory, batch, scratch);
     flush_lanes(inventory, batch, scratch);
     flush_sources(inventory, batch, scratch);

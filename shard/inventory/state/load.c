@@ -105,6 +105,7 @@ static enum status load_sku(struct load *load, const struct key_state *key,
     row->kit = sku.kit.size > 0;
     row->untracked = sku.tracking == SKU_TRACKING_UNTRACKED || row->kit;
     row->etag = sku.etag;
+    lots_configure(inventory, row, sku.lots);
     load->sku = row;
     sku_index_put(inventory->index, row, &sku);
     state_tell_put(inventory, row, &sku);
@@ -545,6 +546,10 @@ static enum status load_row(struct load *load, enum load_pass pass,
         return pass == LOAD_STOCK ? load_level(load, key, value) : STATUS_OK;
     case ROW_DELIVERY:
         return pass == LOAD_STOCK ? delivery_load(load->inventory, key, value)
+                                  : STATUS_OK;
+    case ROW_LOTS:
+    case ROW_SERIAL:
+        return pass == LOAD_STOCK ? lots_load(load->inventory, load->sku, key, value)
                                   : STATUS_OK;
     case ROW_COUNT:
         return pass == LOAD_STOCK ? load_count(load, key, value) : STATUS_OK;

@@ -45,6 +45,7 @@ struct inventory *inventory_new(const struct inventory_options *options)
     sales_init(&inventory->sales);
     order_index_init(&inventory->order_index);
     deliveries_init(inventory);
+    lots_init(inventory);
     list_init(&inventory->refills);
     hold_heaps_init(inventory);
     list_init(&inventory->ended);
@@ -130,6 +131,7 @@ void inventory_free(struct inventory *inventory)
     refusals_close(inventory);
     sales_close(inventory);
     deliveries_close(inventory);
+    lots_close(inventory);
     hold_mail_clear(inventory);
     state_free_rows(inventory);
     requests_free(inventory);

@@ -160,14 +160,25 @@ static struct inventory_movement level_movement(const struct inventory *inventor
     };
 }
 
-static void level_note(struct inventory *inventory, struct sku_row *sku,
-                       const struct inventory_movement *movement)
+void level_note(struct inventory *inventory, struct sku_row *sku,
+                const struct inventory_movement *movement)
 {
     ledger_append(inventory, movement);
     inventory->apply.movement_sub++;
     inventory->movement_count++;
     sku->movement = movement->position;
     sku->movement_sequence = movement->sequence;
+}
+
+static void level_record(struct inventory *inventory, struct level_row *level,
+                         struct level_row *to, struct inventory_movement *movement,
+                         const struct level_change *change)
+{
+    if (level->sku->lots != SKU_LOTS_NONE) {
+        lots_follow(inventory, level, to, movement, change);
+    } else {
+        level_note(inventory, level->sku, movement);
+    }
 }
 
 /* Tells the level's backorders of a change that is about to happen. */
@@ -219,13 +230,16 @@ void level_write(struct inventory *inventory, struct level_row *level,
     movement = level_movement(inventory, level, change);
     memcpy(movement.before, level->buckets, sizeof movement.before);
     memcpy(movement.after, buckets, sizeof movement.after);
+    if (level->sku->lots != SKU_LOTS_NONE) {
+        lots_widen(inventory, level, movement.after, change);
+    }
     /* A change of only the deficit is in the ledger too, with its reference and its lot. */
     if (!level_date_changes(inventory, level, movement.after, change) &&
         !change->always &&
         memcmp(level->buckets, movement.after, sizeof level->buckets) == 0) {
         return;
     }
-    level_note(inventory, level->sku, &movement);
+    level_record(inventory, level, NULL, &movement, change);
     if (level->allotments != NULL && level_change_by_hold(change)) {
         allot_follow(level, movement.after, change->channel);
     }
@@ -246,7 +260,7 @@ void level_write_pair(struct inventory *inventory, const struct level_target *fr
     memcpy(movement.to.after, to->buckets, sizeof movement.to.after);
     (void)level_date_changes(inventory, from->level, movement.after, change);
     (void)level_date_changes(inventory, to->level, movement.to.after, change);
-    level_note(inventory, from->level->sku, &movement);
+    level_record(inventory, from->level, to->level, &movement, change);
     level_remember(inventory, from->level, movement.after, change);
     level_remember(inventory, to->level, movement.to.after, change);
     level_become(inventory, from->level, movement.after, &movement);

@@ -138,10 +138,13 @@ void stock_move(struct inventory *inventory, const struct inventory_stock_move *
     struct level_target from = {.level = NULL}, to = {.level = NULL};
     struct level_change change = {.reason = command->reason,
                                   .reference = command->reference,
+                                  .trace = command->trace,
+                                  .expire_ms = command->expire_ms,
                                   .occurred_ms = command->occurred_ms};
     bool same = slice_equal(command->location_id, command->to_location_id);
     int64_t room;
-    if (!move_find(inventory, command, &source, &target, out)) {
+    if (!move_find(inventory, command, &source, &target, out) ||
+        !lots_check_move(inventory, source.sku, command, out)) {
         return;
     }
     if (source.level != NULL) {
@@ -174,11 +177,13 @@ void stock_move(struct inventory *inventory, const struct inventory_stock_move *
     from.level = source.level;
     if (same) {
         level_write(inventory, from.level, from.buckets, &change);
+        lots_expire_sku(inventory, source.sku);
     } else {
         stock_level_make(inventory, &target);
         to.level = target.level;
         if (!out->superseded) {
             level_write_pair(inventory, &from, &to, &change);
+            lots_expire_sku(inventory, source.sku);
         }
         out->has_level_to = true;
         stock_view(&target, arena, &out->level_to);

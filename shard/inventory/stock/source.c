@@ -197,6 +197,7 @@ static void source_command(const struct inventory_source_item *item,
                                                         .delta = item->quantity,
                                                         .occurred_ms = item->occurred_ms,
                                                         .trace = item->trace,
+                                                        .expire_ms = item->expire_ms,
                                                         .reason = item->reason,
                                                         .reference = item->reference}};
         return;

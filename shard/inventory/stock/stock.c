@@ -75,6 +75,7 @@ static void stock_write(struct inventory *inventory, struct stock_target *target
     }
     stock_level_make(inventory, target);
     level_write(inventory, target->level, buckets, &change);
+    lots_expire_sku(inventory, target->sku);
 }
 
 void stock_adjust(struct inventory *inventory,
@@ -96,6 +97,9 @@ void stock_adjust(struct inventory *inventory,
                              command->occurred_ms)) {
         out->superseded = true;
         stock_show(&target, arena, out);
+        return;
+    }
+    if (!lots_check_adjust(inventory, target.sku, command, out)) {
         return;
     }
     if (target.level != NULL) {
@@ -120,6 +124,7 @@ void stock_adjust(struct inventory *inventory,
                 (struct level_change){.reason = command->reason,
                                       .reference = command->reference,
                                       .occurred_ms = command->occurred_ms,
+                                      .expire_ms = command->expire_ms,
                                       .trace = command->trace});
     stock_show(&target, arena, out);
 }

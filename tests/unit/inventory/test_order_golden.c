@@ -157,6 +157,38 @@ static void life_of_delivery(FILE *out, struct shop *shop)
     ask_halfway(out, shop, shop_order_command(shop, id, "add B:1"));
 }
 
+static void life_of_lots(FILE *out, struct shop *shop)
+{
+    struct inventory_command command = world_sku_command(shop->skus[1]);
+    command.sku_upsert.sku.lots = SKU_LOTS_SERIALS;
+    command.sku_upsert.update_mask = SKU_FIELD_LOTS;
+    ask(out, shop, command);
+    command = shop_adjust_command(shop, "B@L1", 3);
+    command.stock_adjust.trace =
+        (struct inventory_trace){S("lot-7"), slice_of("s1\0s2\0s3", 9)};
+    command.stock_adjust.expire_ms = 2 * (int64_t)WORLD_START_MS;
+    ask(out, shop, command);
+    ask(out, shop,
+        (struct inventory_command){
+            .kind = INVENTORY_STOCK_MOVE,
+            .stock_move = {.sku_id = shop_sku(shop, 'B'),
+                           .location_id = S("L1"),
+                           .bucket = STOCK_BUCKET_ON_HAND,
+                           .to_location_id = S("L2"),
+                           .to_bucket = STOCK_BUCKET_INCOMING,
+                           .quantity = 1,
+                           .trace = {S("lot-7"), slice_of("s2", 3)}}});
+    shop_set(shop, "B@L3", 2);
+    ask(out, shop,
+        (struct inventory_command){.kind = INVENTORY_LOT_LABEL,
+                                   .lot_label = {.sku_id = shop_sku(shop, 'B'),
+                                                 .location_id = S("L3"),
+                                                 .trace = {S("lot-8"), slice_of("s4", 3)},
+                                                 .expire_ms = 3 * (int64_t)WORLD_START_MS,
+                                                 .on_hand = 1}});
+    EXPECT_OK(shop_order(shop, shop_sell(shop, "B:1"), "ship B:1"));
+}
+
 static void put_rows(FILE *out, struct world *world)
 {
     const struct store_scan scan = {.descending = false};
@@ -216,4 +248,9 @@ TEST(order_golden, level_3_is_logged_sent_and_stored_as_it_always_was)
 TEST(order_golden, kits_are_logged_sent_and_stored_as_they_always_were)
 {
     expect_golden("golden/inventory/kits_3.txt", FEATURE_LEVEL_3, life_of_kit);
+}
+
+TEST(order_golden, lots_are_logged_and_stored_as_they_always_were)
+{
+    expect_golden("golden/inventory/lots_3.txt", FEATURE_LEVEL_3, life_of_lots);
 }

@@ -56,8 +56,9 @@ COMMAND_AREAS(COMMAND_ROWS_DECLARE)
 #define OPTION_OCCURRED(IN) \
     {"occurred", "TIME", "when it happened, in UTC (now); late updates are put in their place", BIND(IN "occurred_time", bind_time)}
 #define OPTIONS_TRACE(IN) \
-    {"lot", "LOT", "lot number, for the ledger", BIND(IN "lot")}, \
+    {"lot", "LOT", "lot number of the units", BIND(IN "lot")}, \
     {"serials", "SERIAL,...", "one serial number for each unit", BIND(IN "serials", bind_items)}
+#define OPTION_EXPIRES(IN) {"expires", "TIME", "when the lot that arrives expires, in UTC", BIND(IN "expire_time", bind_time)}
 #define OPTION_REFERENCE(IN) {"reference", "TEXT", "free text, such as an order number", BIND(IN "reference")}
 #define OPTION_ETAG(IN) {"etag", "ETAG", "fail unless the current etag matches", BIND(IN "etag")}
 #define OPTION_MAX_STALENESS \

@@ -27,7 +27,7 @@ static const struct command rows[] = {
     {"delivery receive", "REFERENCE [SKU LOCATION [QUANTITY]]", 1, 4, "move delivered units from incoming to on_hand",
      "Without QUANTITY, receives all open units of the delivery. Without SKU, those of the whole reference.\n",
      "  souk delivery receive PO-771 MUG-RED berlin 10\n  souk delivery receive PO-771 --location berlin\n",
-     {OPTION_AT, OPTION_OCCURRED(""), OPTIONS_TRACE(""), OPTION_REQUEST_ID},
+     {OPTION_AT, OPTION_OCCURRED(""), OPTIONS_TRACE(""), OPTION_EXPIRES(""), OPTION_REQUEST_ID},
      RPC("DeliveryService/ReceiveDelivery", NULL, &delivery_end_view, DELIVERY_ARGUMENTS)},
     {"delivery cancel", "REFERENCE [SKU LOCATION]", 1, 3, "remove the open units of a delivery from incoming",
      "Without SKU, cancels the whole reference. Holds that wait for the units keep waiting.\n",

@@ -78,6 +78,11 @@ static const struct command rows[] = {
      "quantity includes the received units. Each row is a souk delivery put --already-incoming, so a\n"
      "level's incoming rises only as far as needed to cover its deliveries.\n",
      "  souk import deliveries purchase-orders.csv\n", {IMPORT_OPTIONS}, cli_import},
+    {"import lots", "FILE", 1, 1, "give lots and serial numbers to units in stock",
+     "Columns: sku_id,location_id,lot,serial,expire_time,on_hand,damaged,quality_control,incoming\n"
+     "Import the stock first: this changes no quantity. A row without a serial says how many of a level's\n"
+     "units are in the lot; a row with one gives that number to one unit. The SKU needs a lot_tracking.\n",
+     "  souk import lots lots.csv\n", {IMPORT_OPTIONS}, cli_import},
     {"import stock", "FILE", 1, 1, "import stock levels",
      "Columns: sku_id,location_id,on_hand,reference\n"
      "Also sets damaged, quality_control, incoming, safety_stock and backorder_limit if those columns\n"
@@ -152,7 +157,7 @@ static const struct command rows[] = {
      "\n"
      "An export is not a backup: it has no holds, ledger history or visitor ids. To copy the rest into\n"
      "an empty node, use this order:\n"
-     "  kinds='locations products catalog kits identifiers stock allotments deliveries customers events'\n"
+     "  kinds='locations products catalog kits identifiers stock allotments deliveries lots customers events'\n"
      "  for kind in $kinds; do souk export $kind $kind.csv; done\n"
      "  for kind in $kinds; do souk --address NEW import $kind $kind.csv; done\n",
      NULL, {{NULL, NULL, NULL}}, NULL},
@@ -168,6 +173,9 @@ static const struct command rows[] = {
      "  souk export allotments allotments.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export deliveries", "FILE|-", 1, 1, "export the deliveries that have open units", NULL,
      "  souk export deliveries deliveries.csv\n", {EXPORT_OPTIONS}, cli_export},
+    {"export lots", "FILE|-", 1, 1, "export the lots and serial numbers in stock",
+     "A unit with a serial number has its own row, and also counts in the row of its lot.\n",
+     "  souk export lots lots.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export catalog", "FILE|-", 1, 1, "export all SKUs",
      "attributes and options are JSON objects, in CSV too.\n",
      "  souk export catalog catalog.csv\n  souk export catalog - --format jsonl | jq .sku_id\n", {EXPORT_OPTIONS}, cli_export},

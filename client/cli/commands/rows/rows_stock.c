@@ -46,7 +46,7 @@ static const struct command rows[] = {
      {{"reason", "REASON", "receipt sale return damage loss found count correction", BIND_REASON("adjustment.reason")},
       {"bucket", "BUCKET", "on_hand (default), damaged, quality_control, incoming, safety_stock, backorder_limit", BIND("adjustment.bucket", bind_enum, .prefix = "STOCK_BUCKET_",
             .words = "on_hand, damaged, quality_control, incoming, safety_stock or backorder_limit")},
-      OPTION_OCCURRED("adjustment."), OPTIONS_TRACE("adjustment."), OPTION_REFERENCE("adjustment."), OPTION_REQUEST_ID},
+      OPTION_OCCURRED("adjustment."), OPTIONS_TRACE("adjustment."), OPTION_EXPIRES("adjustment."), OPTION_REFERENCE("adjustment."), OPTION_REQUEST_ID},
      RPC("StockService/AdjustStock", NULL, &level_response_view, .show = stock_show_write,
          .arguments = {{"adjustment.sku_id"}, {"adjustment.location_id"}, {"adjustment.quantity", bind_delta}})},
     {"stock batch", "FILE|-", 1, 1, "apply independent adjustments from a file",
@@ -81,7 +81,7 @@ static const struct command rows[] = {
      "  souk stock move MUG-RED 5 hamburg/incoming hamburg         receive\n"
      "  souk stock move MUG-RED 1 berlin berlin/damaged --reason damage\n",
      {{"reason", "REASON", "receipt sale return damage loss found count correction", BIND_REASON("reason")},
-      OPTION_OCCURRED(""), OPTION_REFERENCE(""), OPTION_REQUEST_ID},
+      OPTION_OCCURRED(""), OPTIONS_TRACE(""), OPTION_EXPIRES(""), OPTION_REFERENCE(""), OPTION_REQUEST_ID},
      RPC("StockService/MoveStock", NULL, &level_move_view, .show = stock_show_move,
          .arguments = {{"sku_id"}, {"quantity", bind_moved_quantity}, {"from_location_id", bind_stock_place},
                        {"to_location_id", bind_stock_place}})},
@@ -96,6 +96,17 @@ static const struct command rows[] = {
      {OPTION_ETAG(""), OPTION_REQUEST_ID},
      RPC("StockService/AllotStock", "level", &level_view, .arguments = {{"sku_id"}, {"location_id"}},
          .rest = {"allotments", bind_allotment}, .show = stock_show_allotments)},
+    {"stock lots", "[SKU [LOCATION]]", 0, 2, "list the lots or serial numbers in stock",
+     "Covers the SKUs that have --lot-tracking. A level's lots are in the order in which they ship.\n"
+     "Expired units count as damaged.\n",
+     "  souk stock lots MILK\n  souk stock lots --location berlin --expiring 2026-12-01\n"
+     "  souk stock lots PHONE --serials\n",
+     {{"location", "LOCATION", "only at this location", BIND("location_id")},
+      {"lot", "LOT", "only this lot", BIND("lot")},
+      {"expiring", "TIME", "only lots that expire before this time", BIND("expire_before_time", bind_time)},
+      {"serials", NULL, "list serial numbers instead of lots", BIND("serials", bind_switch)},
+      OPTION_LIMIT},
+     RPC_LIST("LotService/ListLots", "lots", &lot_view, .arguments = {{"sku_id"}, {"location_id"}})},
     {"stock movements", "[SKU [LOCATION]]", 0, 2, "list movements from the ledger",
      "Lists one SKU's movements newest first, or all movements shard by shard in log order. Times are\n"
      "log times in UTC; --since is inclusive and --until exclusive.\n",

@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A SKU's book has places, a place has lots, and a lot has units in four conditions. A place is a level or
+ * an order: shipping moves units to the order's place, and a return moves them back.
+ *
+ * A condition is named by its bucket. ON_HAND stands for the sound units.
+ */
+#ifndef SOUK_SHARD_INVENTORY_LOT_LOT_PRIVATE_H
+#define SOUK_SHARD_INVENTORY_LOT_LOT_PRIVATE_H
+
+#include "shard/inventory/inventory_private.h"
+
+enum {
+    LOT_CONDITIONS_END = STOCK_BUCKET_INCOMING + 1,
+    LOT_ORDER_ID_BYTES = 17,
+};
+
+struct lot_book {
+    struct table_node node; /* the SKU's hash; no id */
+    struct sku_row *sku;
+    struct table places;
+    struct table serials;
+    struct table pins; /* derived from the prepared steps */
+};
+
+struct lot_place {
+    struct table_node node; /* a location's id, or lot_order_id */
+    struct list dirty;
+    struct heap_node shipped;
+    struct lot_book *book;
+    struct level_row *level; /* NULL: an order */
+    int64_t ship_ms;         /* an order's last shipment */
+    struct lot **lots;       /* by lot_compare */
+    size_t count;
+    size_t capacity;
+};
+
+struct lot {
+    struct heap_node due;
+    struct lot_place *place;
+    struct slice name; /* empty: the unnamed lot */
+    int64_t expire_ms; /* 0: never */
+    int64_t units[LOT_CONDITIONS_END];
+    struct heap *serials; /* of each condition, by name; NULL until there is one */
+};
+
+struct lot_serial {
+    struct table_node node;
+    struct heap_node in_lot;
+    struct lot *lot;
+    enum stock_bucket condition;
+};
+
+/* Units that steps have named: a serial number, or some of a place's lot. */
+struct lot_pin {
+    struct table_node node;
+    wide units; /* by prepared steps */
+    wide claim; /* by the step that is being checked */
+};
+
+/* --- lot_table.c ----------------------------------------------------------------------------- */
+/* Divides a level's units. Damaged and inspected ones count only as far as they are on hand. */
+void lot_conditions(const int64_t buckets[STOCK_BUCKET_COUNT],
+                    int64_t out[LOT_CONDITIONS_END]);
+/* The SKU has opted in. */
+struct lot_book *lot_book(const struct inventory *inventory, const struct sku_row *sku);
+/* A NUL, which no location's id has, and the hold's id. */
+struct slice lot_order_id(struct inventory_hold_id id, uint8_t out[LOT_ORDER_ID_BYTES]);
+struct lot_place *lot_place_find(const struct inventory *inventory,
+                                 const struct lot_book *book, struct slice id);
+struct lot_place *lot_place_get(struct inventory *inventory, struct lot_book *book,
+                                struct slice id);
+/* After its lots have changed: drops the empty ones, and then the place if it has none. */
+void lot_place_changed(struct inventory *inventory, struct lot_place *place);
+/* Puts the place and its lots into the heaps. */
+void lot_place_schedule(struct inventory *inventory, struct lot_place *place);
+/* The order of leaving: by expiry, those without one last, then by name. */
+int lot_compare(const struct lot *lot, int64_t expire_ms, struct slice name);
+/* `place` may be NULL. */
+struct lot *lot_find(const struct lot_place *place, struct slice name);
+/* At any level of the SKU. */
+const struct lot *lot_find_in_stock(const struct inventory *inventory,
+                                    const struct lot_book *book, struct slice name);
+struct lot *lot_add(struct inventory *inventory, struct lot_place *place,
+                    struct slice name, int64_t expire_ms);
+/* Its units that have no serial number; 0 for NULL. */
+int64_t lot_anonymous(const struct lot *lot, enum stock_bucket condition);
+struct lot_serial *lot_serial_find(const struct inventory *inventory,
+                                   const struct lot_book *book, struct slice name);
+/* Gives the number, which may be in another lot, to an anonymous unit. Stores nothing. */
+struct lot_serial *lot_serial_put(struct inventory *inventory, struct lot *lot,
+                                  enum stock_bucket condition, struct slice name);
+/* Its unit becomes anonymous. */
+void lot_serial_remove(struct inventory *inventory, struct lot_serial *serial);
+
+static inline bool lot_expired(const struct lot *lot, int64_t now_ms)
+{
+    return lot->expire_ms != 0 && lot->expire_ms <= now_ms;
+}
+
+/* --- lot_rows.c ------------------------------------------------------------------------------ */
+void lot_serial_store(struct inventory *inventory, const struct lot_serial *serial);
+void lot_row_delete(struct inventory *inventory, const struct lot_book *book,
+                    enum row_kind kind, struct slice id);
+
+/* --- lot_check.c ----------------------------------------------------------------------------- */
+static inline bool lot_refuse(struct inventory_outcome *out, enum status status,
+                              enum inventory_field field)
+{
+    outcome_refuse(out, status, field);
+    return false;
+}
+
+/* Can the location take the lot, with this expiry? False: refused in `out`. */
+bool lot_check_arrival(const struct inventory *inventory, const struct lot_book *book,
+                       struct slice location_id, struct slice name, int64_t expire_ms,
+                       struct inventory_outcome *out);
+bool lot_serial_pinned(const struct inventory *inventory, const struct lot_book *book,
+                       struct slice serial);
+/* The units that steps have named by this lot alone. */
+int64_t lot_pinned(const struct inventory *inventory, const struct lot *lot);
+
+#endif

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The stored forms, both under the SKU's hash:
+ *
+ *     ROW_LOTS    id of the place:  version, zigzag ship_ms,
+ *                                   (bytes name, varint expire_ms, varint units of each condition)...
+ *     ROW_SERIAL  serial number:    version, condition, bytes id of the place, bytes name of the lot
+ */
+#include "shard/inventory/lot/lot_private.h"
+
+static struct slice row_key(struct inventory *inventory, const struct lot_book *book,
+                            enum row_kind kind, struct slice id)
+{
+    struct buffer *key = &inventory->scratch.key;
+    buffer_clear(key);
+    key_append_state(key, &(struct key_state){.table = KEY_TABLE_SKU,
+                                              .kind = (uint8_t)kind,
+                                              .hash = book->node.hash,
+                                              .id = id});
+    return buffer_slice(key);
+}
+
+static void place_encode(struct buffer *out, const struct lot_place *place)
+{
+    encode_u8(out, ROW_VERSION);
+    encode_zigzag(out, place->ship_ms);
+    for (size_t i = 0; i < place->count; i++) {
+        encode_bytes(out, place->lots[i]->name);
+        encode_varint(out, (uint64_t)place->lots[i]->expire_ms);
+        for (unsigned c = 1; c < LOT_CONDITIONS_END; c++) {
+            encode_varint(out, (uint64_t)place->lots[i]->units[c]);
+        }
+    }
+}
+
+static void serial_encode(struct buffer *out, const struct lot_serial *serial)
+{
+    encode_u8(out, ROW_VERSION);
+    encode_u8(out, (uint8_t)serial->condition);
+    encode_bytes(out, serial->lot->place->node.id);
+    encode_bytes(out, serial->lot->name);
+}
+
+void lot_serial_store(struct inventory *inventory, const struct lot_serial *serial)
+{
+    struct buffer *value = &inventory->scratch.value;
+    serial_encode(value, serial);
+    store_batch_put(
+        &inventory->staged,
+        row_key(inventory, serial->lot->place->book, ROW_SERIAL, serial->node.id),
+        buffer_slice(value));
+    buffer_clear(value);
+}
+
+void lot_row_delete(struct inventory *inventory, const struct lot_book *book,
+                    enum row_kind kind, struct slice id)
+{
+    store_batch_delete(&inventory->staged, row_key(inventory, book, kind, id));
+}
+
+void lots_collect(struct inventory *inventory, struct store_batch *batch)
+{
+    struct buffer *value = &inventory->scratch.value;
+    for (struct list *node; (node = list_pop(&inventory->lots.dirty)) != NULL;) {
+        const struct lot_place *place = LIST_ENTRY(node, struct lot_place, dirty);
+        place_encode(value, place);
+        store_batch_put(batch, row_key(inventory, place->book, ROW_LOTS, place->node.id),
+                        buffer_slice(value));
+        buffer_clear(value);
+    }
+}
+
+static int64_t read_amount(struct reader *reader)
+{
+    uint64_t value = read_varint(reader);
+    if (value > INT64_MAX) {
+        reader_fail(reader);
+        return 0;
+    }
+    return (int64_t)value;
+}
+
+static enum status place_load(struct inventory *inventory, struct lot_book *book,
+                              struct slice id, struct reader *reader)
+{
+    struct lot_place *place = lot_place_get(inventory, book, id);
+    wide sums[LOT_CONDITIONS_END] = {0};
+    int64_t expected[LOT_CONDITIONS_END];
+    place->ship_ms = read_zigzag(reader);
+    while (!reader->failed && reader_left(reader) > 0) {
+        struct slice name = read_bytes(reader);
+        struct lot *lot = lot_add(inventory, place, name, read_amount(reader));
+        for (unsigned c = 1; c < LOT_CONDITIONS_END; c++) {
+            lot->units[c] = read_amount(reader);
+            sums[c] += lot->units[c];
+        }
+    }
+    TRY(reader_finish(reader));
+    lot_place_schedule(inventory, place);
+    if (place->level == NULL) {
+        return id.size == LOT_ORDER_ID_BYTES && id.data[0] == 0 ? STATUS_OK
+                                                                : STATUS_CHECKSUM;
+    }
+    lot_conditions(place->level->buckets, expected);
+    for (unsigned c = 1; c < LOT_CONDITIONS_END; c++) {
+        if (sums[c] != expected[c]) {
+            return STATUS_CHECKSUM;
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status serial_load(struct inventory *inventory, const struct lot_book *book,
+                               struct slice name, struct reader *reader)
+{
+    enum stock_bucket condition = (enum stock_bucket)read_u8(reader);
+    const struct lot_place *place = lot_place_find(inventory, book, read_bytes(reader));
+    struct lot *lot = lot_find(place, read_bytes(reader));
+    TRY(reader_finish(reader));
+    if (condition > STOCK_BUCKET_INCOMING || lot_anonymous(lot, condition) == 0) {
+        return STATUS_CHECKSUM;
+    }
+    (void)lot_serial_put(inventory, lot, condition, name);
+    return STATUS_OK;
+}
+
+enum status lots_load(struct inventory *inventory, struct sku_row *sku,
+                      const struct key_state *key, struct slice value)
+{
+    struct reader reader;
+    if (sku == NULL || sku->node.hash != key->hash || sku->lots == SKU_LOTS_NONE ||
+        key->id.size == 0 || value.size == 0) {
+        return STATUS_CHECKSUM;
+    }
+    reader_init(&reader, value);
+    if (read_u8(&reader) != ROW_VERSION) {
+        return STATUS_VERSION;
+    }
+    struct lot_book *book = lot_book(inventory, sku);
+    return key->kind == ROW_LOTS ? place_load(inventory, book, key->id, &reader)
+                                 : serial_load(inventory, book, key->id, &reader);
+}
+
+static uint64_t digest_take(struct buffer *row, uint64_t seed, struct slice id)
+{
+    encode_bytes(row, id);
+    uint64_t hash = hash64(buffer_slice(row), seed);
+    buffer_clear(row);
+    return hash;
+}
+
+uint64_t lots_digest(const struct inventory *inventory)
+{
+    const struct table *books = &inventory->lots.books;
+    struct buffer row = {0};
+    uint64_t sum = 0;
+    for (const struct table_node *at = table_next(books, NULL); at != NULL;
+         at = table_next(books, at)) {
+        const struct lot_book *book = CONTAINER_OF(at, const struct lot_book, node);
+        for (const struct table_node *node = NULL;
+             (node = table_next(&book->places, node)) != NULL;) {
+            place_encode(&row, CONTAINER_OF(node, const struct lot_place, node));
+            sum += digest_take(&row, at->hash ^ ROW_LOTS, node->id);
+        }
+        for (const struct table_node *node = NULL;
+             (node = table_next(&book->serials, node)) != NULL;) {
+            serial_encode(&row, CONTAINER_OF(node, const struct lot_serial, node));
+            sum += digest_take(&row, at->hash ^ ROW_SERIAL, node->id);
+        }
+    }
+    buffer_close(&row);
+    return sum;
+}

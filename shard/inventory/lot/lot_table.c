@@ -1,0 +1,416 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Books, places, lots and serial numbers in memory. */
+#include <stdlib.h>
+
+#include "shard/inventory/lot/lot_private.h"
+
+enum {
+    /* Beside the structs: the allocator's share, and the slots in tables and heaps. */
+    ROW_OVERHEAD_BYTES = 48,
+    BOOK_BYTES = 640,
+    PLACE_BYTES = sizeof(struct lot_place) + 3 * (size_t)ROW_OVERHEAD_BYTES,
+    LOT_BYTES = sizeof(struct lot) + ROW_OVERHEAD_BYTES,
+    SERIAL_BYTES = sizeof(struct lot_serial) + ROW_OVERHEAD_BYTES,
+    SERIAL_HEAPS_BYTES =
+        LOT_CONDITIONS_END * sizeof(struct heap) + 4 * (size_t)ROW_OVERHEAD_BYTES,
+    FORGET_PER_ENTRY_MAX = 4096,
+};
+
+static bool place_less(const struct lot_place *a, const struct lot_place *b)
+{
+    return a->book != b->book ? a->book->node.hash < b->book->node.hash
+                              : slice_compare(a->node.id, b->node.id) < 0;
+}
+
+static bool due_less(const struct heap_node *left, const struct heap_node *right)
+{
+    const struct lot *a = CONTAINER_OF(left, const struct lot, due);
+    const struct lot *b = CONTAINER_OF(right, const struct lot, due);
+    return a->expire_ms != b->expire_ms || a->place == b->place
+               ? lot_compare(a, b->expire_ms, b->name) < 0
+               : place_less(a->place, b->place);
+}
+
+static bool shipped_less(const struct heap_node *left, const struct heap_node *right)
+{
+    const struct lot_place *a = CONTAINER_OF(left, const struct lot_place, shipped);
+    const struct lot_place *b = CONTAINER_OF(right, const struct lot_place, shipped);
+    return a->ship_ms != b->ship_ms ? a->ship_ms < b->ship_ms : place_less(a, b);
+}
+
+static bool serial_less(const struct heap_node *a, const struct heap_node *b)
+{
+    return slice_compare(CONTAINER_OF(a, const struct lot_serial, in_lot)->node.id,
+                         CONTAINER_OF(b, const struct lot_serial, in_lot)->node.id) < 0;
+}
+
+/* Copies the name to the end of the block that holds its row. */
+static struct slice name_behind(void *end, struct slice name)
+{
+    if (name.size > 0) {
+        memcpy(end, name.data, name.size);
+    }
+    return slice_of(end, name.size);
+}
+
+void lot_conditions(const int64_t buckets[STOCK_BUCKET_COUNT],
+                    int64_t out[LOT_CONDITIONS_END])
+{
+    int64_t left = buckets[STOCK_BUCKET_ON_HAND];
+    for (unsigned i = STOCK_BUCKET_DAMAGED; i <= STOCK_BUCKET_QUALITY_CONTROL; i++) {
+        out[i] = buckets[i] < left ? buckets[i] : left;
+        left -= out[i];
+    }
+    out[0] = 0;
+    out[STOCK_BUCKET_ON_HAND] = left;
+    out[STOCK_BUCKET_INCOMING] = buckets[STOCK_BUCKET_INCOMING];
+}
+
+/* --- Serial numbers ------------------------------------------------------------------------- */
+
+int64_t lot_anonymous(const struct lot *lot, enum stock_bucket condition)
+{
+    if (lot == NULL) {
+        return 0;
+    }
+    return lot->units[condition] -
+           (lot->serials != NULL ? (int64_t)lot->serials[condition].count : 0);
+}
+
+struct lot_serial *lot_serial_find(const struct inventory *inventory,
+                                   const struct lot_book *book, struct slice name)
+{
+    struct table_node *node =
+        table_find(&book->serials, state_hash(inventory, name), name);
+    return node != NULL ? CONTAINER_OF(node, struct lot_serial, node) : NULL;
+}
+
+static void serial_detach(struct inventory *inventory, struct lot_serial *serial)
+{
+    heap_remove(&serial->lot->serials[serial->condition], &serial->in_lot);
+    inventory->lots.shipped_count -= serial->lot->place->level == NULL;
+}
+
+struct lot_serial *lot_serial_put(struct inventory *inventory, struct lot *lot,
+                                  enum stock_bucket condition, struct slice name)
+{
+    struct lot_serial *serial = lot_serial_find(inventory, lot->place->book, name);
+    if (serial != NULL) {
+        serial_detach(inventory, serial);
+    } else {
+        serial = memory_zalloc(sizeof *serial + name.size);
+        serial->node.id = name_behind(serial + 1, name);
+        serial->node.hash = state_hash(inventory, name);
+        table_insert(&lot->place->book->serials, &serial->node);
+        inventory->row_bytes += SERIAL_BYTES + name.size;
+    }
+    if (lot->serials == NULL) {
+        lot->serials = memory_alloc(LOT_CONDITIONS_END * sizeof *lot->serials);
+        for (unsigned i = 0; i < LOT_CONDITIONS_END; i++) {
+            heap_init(&lot->serials[i], serial_less);
+        }
+        inventory->row_bytes += SERIAL_HEAPS_BYTES;
+    }
+    serial->lot = lot;
+    serial->condition = condition;
+    heap_push(&lot->serials[condition], &serial->in_lot);
+    inventory->lots.shipped_count += lot->place->level == NULL;
+    return serial;
+}
+
+static void serial_free(struct inventory *inventory, struct lot_serial *serial)
+{
+    serial_detach(inventory, serial);
+    table_remove(&serial->lot->place->book->serials, &serial->node);
+    inventory->row_bytes -= SERIAL_BYTES + serial->node.id.size;
+    free(serial);
+}
+
+void lot_serial_remove(struct inventory *inventory, struct lot_serial *serial)
+{
+    lot_row_delete(inventory, serial->lot->place->book, ROW_SERIAL, serial->node.id);
+    serial_free(inventory, serial);
+}
+
+/* --- Lots ------------------------------------------------------------------------------------ */
+
+int lot_compare(const struct lot *lot, int64_t expire_ms, struct slice name)
+{
+    if (lot->expire_ms == expire_ms) {
+        return slice_compare(lot->name, name);
+    }
+    return expire_ms == 0 || (lot->expire_ms != 0 && lot->expire_ms < expire_ms) ? -1 : 1;
+}
+
+struct lot *lot_find(const struct lot_place *place, struct slice name)
+{
+    for (size_t i = 0; place != NULL && i < place->count; i++) {
+        if (slice_equal(place->lots[i]->name, name)) {
+            return place->lots[i];
+        }
+    }
+    return NULL;
+}
+
+const struct lot *lot_find_in_stock(const struct inventory *inventory,
+                                    const struct lot_book *book, struct slice name)
+{
+    const struct lot *lot = NULL;
+    for (uint32_t i = 0; lot == NULL && i < book->sku->level_count; i++) {
+        lot = lot_find(
+            lot_place_find(inventory, book, book->sku->levels[i]->location->node.id),
+            name);
+    }
+    return lot;
+}
+
+struct lot *lot_add(struct inventory *inventory, struct lot_place *place,
+                    struct slice name, int64_t expire_ms)
+{
+    struct lot *lot = memory_zalloc(sizeof *lot + name.size);
+    void *lots = place->lots;
+    lot->place = place;
+    lot->name = name_behind(lot + 1, name);
+    lot->expire_ms = expire_ms;
+    memory_reserve(&lots, &place->capacity, place->count + 1, sizeof(struct lot *));
+    place->lots = lots;
+    size_t at = place->count++;
+    for (; at > 0 && lot_compare(place->lots[at - 1], expire_ms, name) > 0; at--) {
+        place->lots[at] = place->lots[at - 1];
+    }
+    place->lots[at] = lot;
+    inventory->row_bytes += LOT_BYTES + name.size;
+    inventory->lots.shipped_count += place->level == NULL;
+    return lot;
+}
+
+/* `erase`: from the store too. */
+static void lot_free(struct inventory *inventory, struct lot *lot, bool erase)
+{
+    for (unsigned i = 0; lot->serials != NULL && i < LOT_CONDITIONS_END; i++) {
+        for (struct heap_node *node; (node = heap_peek(&lot->serials[i])) != NULL;) {
+            (erase ? lot_serial_remove : serial_free)(
+                inventory, CONTAINER_OF(node, struct lot_serial, in_lot));
+        }
+        heap_close(&lot->serials[i]);
+    }
+    heap_remove(&inventory->lots.due, &lot->due);
+    inventory->row_bytes -=
+        LOT_BYTES + lot->name.size + (lot->serials != NULL ? SERIAL_HEAPS_BYTES : 0);
+    inventory->lots.shipped_count -= lot->place->level == NULL;
+    free(lot->serials);
+    free(lot);
+}
+
+/* --- Places ---------------------------------------------------------------------------------- */
+
+struct slice lot_order_id(struct inventory_hold_id id, uint8_t out[LOT_ORDER_ID_BYTES])
+{
+    out[0] = 0;
+    store_be64(out + 1, id.anchor);
+    store_be64(out + 1 + sizeof id.anchor, id.unique);
+    return slice_of(out, LOT_ORDER_ID_BYTES);
+}
+
+struct lot_place *lot_place_find(const struct inventory *inventory,
+                                 const struct lot_book *book, struct slice id)
+{
+    struct table_node *node = table_find(&book->places, state_hash(inventory, id), id);
+    return node != NULL ? CONTAINER_OF(node, struct lot_place, node) : NULL;
+}
+
+struct lot_place *lot_place_get(struct inventory *inventory, struct lot_book *book,
+                                struct slice id)
+{
+    struct lot_place *place = lot_place_find(inventory, book, id);
+    if (place == NULL) {
+        place = memory_zalloc(sizeof *place + id.size);
+        place->node.id = name_behind(place + 1, id);
+        place->node.hash = state_hash(inventory, id);
+        place->book = book;
+        place->level = state_level_find(book->sku, id);
+        list_init(&place->dirty);
+        table_insert(&book->places, &place->node);
+        inventory->row_bytes += PLACE_BYTES + id.size;
+    }
+    return place;
+}
+
+static void place_free(struct inventory *inventory, struct lot_place *place, bool erase)
+{
+    for (size_t i = 0; i < place->count; i++) {
+        lot_free(inventory, place->lots[i], erase);
+    }
+    if (erase) {
+        lot_row_delete(inventory, place->book, ROW_LOTS, place->node.id);
+    }
+    heap_remove(&inventory->lots.shipped, &place->shipped);
+    list_remove(&place->dirty);
+    table_remove(&place->book->places, &place->node);
+    inventory->row_bytes -= PLACE_BYTES + place->node.id.size;
+    free(place->lots);
+    free(place);
+}
+
+void lot_place_schedule(struct inventory *inventory, struct lot_place *place)
+{
+    if (place->level == NULL && place->shipped.place == 0) {
+        heap_push(&inventory->lots.shipped, &place->shipped);
+    }
+    for (size_t i = 0; place->level != NULL && i < place->count; i++) {
+        struct lot *lot = place->lots[i];
+        if (lot->expire_ms == 0 || lot->units[STOCK_BUCKET_ON_HAND] == 0) {
+            heap_remove(&inventory->lots.due, &lot->due);
+        } else if (lot->due.place == 0) {
+            heap_push(&inventory->lots.due, &lot->due);
+        }
+    }
+}
+
+void lot_place_changed(struct inventory *inventory, struct lot_place *place)
+{
+    static const int64_t none[LOT_CONDITIONS_END];
+    size_t kept = 0;
+    for (size_t i = 0; i < place->count; i++) {
+        if (memcmp(place->lots[i]->units, none, sizeof none) != 0) {
+            place->lots[kept++] = place->lots[i];
+        } else {
+            lot_free(inventory, place->lots[i], true);
+        }
+    }
+    place->count = kept;
+    if (kept == 0) {
+        place_free(inventory, place, true);
+        return;
+    }
+    lot_place_schedule(inventory, place);
+    state_dirty(inventory, &inventory->lots.dirty, &place->dirty,
+                kept * ROW_OVERHEAD_BYTES);
+}
+
+void lots_forget_old(struct inventory *inventory)
+{
+    struct lots *lots = &inventory->lots;
+    for (int i = 0;
+         i < FORGET_PER_ENTRY_MAX && lots->shipped_count > LOTS_SHIPPED_KEEP_MAX; i++) {
+        place_free(inventory,
+                   CONTAINER_OF(heap_peek(&lots->shipped), struct lot_place, shipped),
+                   true);
+    }
+}
+
+/* --- Books ----------------------------------------------------------------------------------- */
+
+struct lot_book *lot_book(const struct inventory *inventory, const struct sku_row *sku)
+{
+    struct table_node *node = table_find_hash(&inventory->lots.books, sku->node.hash);
+    ASSERT(node != NULL);
+    return CONTAINER_OF(node, struct lot_book, node);
+}
+
+/* What is in stock goes into the unnamed lot. */
+static void book_open(struct inventory *inventory, struct sku_row *sku)
+{
+    struct lot_book *book = memory_zalloc(sizeof *book);
+    book->node.hash = sku->node.hash;
+    book->sku = sku;
+    table_init(&book->places, 0, 0);
+    table_init(&book->serials, 0, 0);
+    table_init(&book->pins, 0, 0);
+    table_insert(&inventory->lots.books, &book->node);
+    inventory->row_bytes += BOOK_BYTES;
+    for (uint32_t i = 0; i < sku->level_count; i++) {
+        struct lot_place *place =
+            lot_place_get(inventory, book, sku->levels[i]->location->node.id);
+        lot_conditions(sku->levels[i]->buckets,
+                       lot_add(inventory, place, slice_of(NULL, 0), 0)->units);
+        lot_place_changed(inventory, place);
+    }
+}
+
+static void book_free(struct inventory *inventory, struct lot_book *book, bool erase)
+{
+    struct table_node *node, *next;
+    for (node = table_next(&book->places, NULL); node != NULL; node = next) {
+        next = table_next(&book->places, node);
+        place_free(inventory, CONTAINER_OF(node, struct lot_place, node), erase);
+    }
+    for (node = table_next(&book->pins, NULL); node != NULL; node = next) {
+        next = table_next(&book->pins, node);
+        free(CONTAINER_OF(node, struct lot_pin, node));
+    }
+    table_close(&book->places);
+    table_close(&book->serials);
+    table_close(&book->pins);
+    table_remove(&inventory->lots.books, &book->node);
+    inventory->row_bytes -= BOOK_BYTES;
+    free(book);
+}
+
+static bool book_has_names_in_stock(const struct inventory *inventory,
+                                    const struct lot_book *book)
+{
+    for (uint32_t i = 0; i < book->sku->level_count; i++) {
+        const struct lot_place *place =
+            lot_place_find(inventory, book, book->sku->levels[i]->location->node.id);
+        for (size_t k = 0; place != NULL && k < place->count; k++) {
+            const struct lot *lot = place->lots[k];
+            for (enum stock_bucket c = 1; c <= STOCK_BUCKET_INCOMING; c++) {
+                if (lot->name.size > 0 || lot_anonymous(lot, c) < lot->units[c]) {
+                    return true;
+                }
+            }
+        }
+    }
+    return false;
+}
+
+bool lots_may_configure(const struct inventory *inventory, const struct sku_row *sku,
+                        enum sku_lots mode, struct inventory_outcome *out)
+{
+    if (mode < sku->lots &&
+        book_has_names_in_stock(inventory, lot_book(inventory, sku))) {
+        outcome_refuse(out, STATUS_SKU_IN_USE, INVENTORY_FIELD_LOT_TRACKING);
+        return false;
+    }
+    /* A prepared step was checked and pinned by the present rules. */
+    if (mode != sku->lots && sku->step_pins > 0) {
+        outcome_refuse(out, STATUS_STOCK_CONTENDED, INVENTORY_FIELD_LOT_TRACKING);
+        return false;
+    }
+    return true;
+}
+
+void lots_configure(struct inventory *inventory, struct sku_row *sku, enum sku_lots mode)
+{
+    if (mode < sku->lots) {
+        book_free(inventory, lot_book(inventory, sku), true);
+        sku->lots = SKU_LOTS_NONE;
+    }
+    if (sku->lots == SKU_LOTS_NONE && mode != SKU_LOTS_NONE) {
+        book_open(inventory, sku);
+    }
+    sku->lots = (uint8_t)mode;
+}
+
+void lots_init(struct inventory *inventory)
+{
+    const struct key_range range = inventory->options.range;
+    table_init(&inventory->lots.books, range.start, range.end - range.start);
+    heap_init(&inventory->lots.due, due_less);
+    heap_init(&inventory->lots.shipped, shipped_less);
+    list_init(&inventory->lots.dirty);
+}
+
+void lots_close(struct inventory *inventory)
+{
+    struct lots *lots = &inventory->lots;
+    for (struct table_node *node = table_next(&lots->books, NULL), *next; node != NULL;
+         node = next) {
+        next = table_next(&lots->books, node);
+        book_free(inventory, CONTAINER_OF(node, struct lot_book, node), false);
+    }
+    table_close(&lots->books);
+    heap_close(&lots->due);
+    heap_close(&lots->shipped);
+}

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Lots and serial numbers as stock (feature level 3), for SKUs that opt in. Private to this directory.
+ *
+ * A level stays the authority on quantities. Every write of it moves units between lots so that, in each
+ * condition, the lots add up to the level. A change that names no lot takes the first to expire, and
+ * adds to the lot without a name.
+ */
+#ifndef SOUK_SHARD_INVENTORY_LOTS_H
+#define SOUK_SHARD_INVENTORY_LOTS_H
+
+#include "shard/base/heap.h"
+#include "shard/base/list.h"
+#include "shard/inventory/command.h"
+#include "shard/inventory/outcome.h"
+#include "shard/inventory/table.h"
+#include "shard/storage/store.h"
+
+enum {
+    LOTS_PER_LEVEL_MAX = 1000,
+    LOTS_SERIALS_MAX = 250000,     /* of one SKU */
+    LOTS_SHIPPED_KEEP_MAX = 50000, /* lots and serial numbers of orders, in one shard */
+};
+
+struct inventory;
+struct level_change;
+struct level_row;
+struct order_step;
+struct sku_row;
+
+struct lots {
+    struct table books;  /* one for each SKU that has opted in */
+    struct heap due;     /* lots with sound units in stock, by expiry */
+    struct heap shipped; /* what orders have shipped, oldest first */
+    uint64_t shipped_count;
+    struct list dirty;
+};
+
+/* --- lot_table.c: memory -------------------------------------------------------------------- */
+void lots_init(struct inventory *inventory);
+void lots_close(struct inventory *inventory);
+/* False: refused in `out`. */
+bool lots_may_configure(const struct inventory *inventory, const struct sku_row *sku,
+                        enum sku_lots mode, struct inventory_outcome *out);
+void lots_configure(struct inventory *inventory, struct sku_row *sku, enum sku_lots mode);
+void lots_forget_old(struct inventory *inventory);
+
+/* --- lot_rows.c: stored forms ---------------------------------------------------------------- */
+void lots_collect(struct inventory *inventory, struct store_batch *batch);
+/* `sku` is the last one that was loaded, with its levels; NULL if none was. */
+MUST_USE enum status lots_load(struct inventory *inventory, struct sku_row *sku,
+                               const struct key_state *key, struct slice value);
+uint64_t lots_digest(const struct inventory *inventory);
+
+/* --- lot_follow.c: writes of a level ---------------------------------------------------------- */
+/* Named units that leave on_hand while they are set apart leave that bucket too. */
+void lots_widen(struct inventory *inventory, const struct level_row *level,
+                int64_t buckets[STOCK_BUCKET_COUNT], const struct level_change *change);
+/* Moves the lots, and writes the movement as one for each lot; it is left as the last of them. `to` is
+ * NULL unless the movement has two levels. */
+void lots_follow(struct inventory *inventory, struct level_row *level,
+                 struct level_row *to, struct inventory_movement *movement,
+                 const struct level_change *change);
+
+/* --- lot_check.c: before a change that names units. False: refused in `out`. ------------------- */
+bool lots_check_adjust(struct inventory *inventory, struct sku_row *sku,
+                       const struct inventory_stock_adjust *command,
+                       struct inventory_outcome *out);
+bool lots_check_move(struct inventory *inventory, struct sku_row *sku,
+                     const struct inventory_stock_move *command,
+                     struct inventory_outcome *out);
+bool lots_check_receipt(struct inventory *inventory, struct sku_row *sku,
+                        const struct inventory_delivery_change *command, int64_t units,
+                        struct inventory_outcome *out);
+bool lots_check_step(struct inventory *inventory, const struct order_step *step,
+                     struct inventory_outcome *out);
+/* Keeps the units that an item names from other changes (sign 1), or ends that (-1). */
+void lots_pin(struct inventory *inventory, const struct order_step *step,
+              const struct inventory_order_item *item, int sign);
+
+/* --- lot_label.c: INVENTORY_LOT_LABEL ---------------------------------------------------------- */
+void lots_label(struct inventory *inventory, const struct inventory_lot_label *command,
+                struct arena *arena, struct inventory_outcome *out);
+
+/* --- lot_expire.c: sound units of a lot become damaged when it expires ------------------------- */
+int64_t lots_next_due(const struct inventory *inventory);
+bool lots_due(const struct inventory *inventory, const struct sku_row *sku,
+              int64_t now_ms);
+void lots_expire_sku(struct inventory *inventory, struct sku_row *sku);
+void lots_expire_due(struct inventory *inventory, uint32_t count_max);
+
+#endif
