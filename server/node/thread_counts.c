@@ -13,7 +13,7 @@ enum {
     SEARCH_EIGHTHS = 2,
     WORKERS_MAX = 16,
     LOOPS_MAX = 8,
-    LOOP_BUDGET_BYTES = 1 << 30, /* each loop keeps its own copy of the item counts */
+    LOOP_BUDGET_BYTES = 1 << 30, /* each loop has its own queues and batches */
 };
 
 unsigned thread_counts_cores(void)
