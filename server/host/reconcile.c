@@ -104,7 +104,7 @@ void reconcile_observe(struct reconcile *reconcile, uint64_t shard_id,
  * Only leader preferences are proposed together. If the directory changes meanwhile, a later
  * command may meet the version it expects by chance, and a wrong preference does no harm.
  */
-void reconcile_plan(const struct reconcile *reconcile, const struct directory *directory,
+void reconcile_plan(struct reconcile *reconcile, const struct directory *directory,
                     struct reconcile_steps *out_steps)
 {
     struct directory copy;
@@ -113,6 +113,10 @@ void reconcile_plan(const struct reconcile *reconcile, const struct directory *d
                                 ? plan_next(directory, &reconcile->view)
                                 : plan_liveness(directory, &reconcile->view);
     bool more = next.step.action != DIRECTORY_ACTION_NONE;
+    if (next.step.action == DIRECTORY_ACTION_REMOVE) {
+        /* Only a new survey shows whether the replica has joined meanwhile, and can be kept. */
+        reconcile_observe(reconcile, next.step.shard_id, NULL);
+    }
     directory_init(&copy);
     for (out_steps->count = 0; more && out_steps->count < RECONCILE_STEPS_MAX;) {
         const struct directory_command command = {

@@ -46,7 +46,7 @@ uint64_t reconcile_next_shard(struct reconcile *reconcile);
 void reconcile_observe(struct reconcile *reconcile, uint64_t shard_id,
                        const struct replica_status *status);
 /* The commands to propose now, if any. */
-void reconcile_plan(const struct reconcile *reconcile, const struct directory *directory,
+void reconcile_plan(struct reconcile *reconcile, const struct directory *directory,
                     struct reconcile_steps *out_steps);
 
 #endif

@@ -18,6 +18,7 @@ struct plan_shard {
     node_set silent;    /* holders that the shard's leader does not hear */
     node_set learners;  /* holders that do not vote yet */
     node_set keepable;  /* nodes whose newest replica is leaving, but still votes */
+    node_set lingering; /* nodes with a leaving replica that is still a member */
     uint64_t newest_replica_id;
     bool answered;
     bool converged;
@@ -103,6 +104,7 @@ static void plan_add_place(struct plan *plan, struct plan_shard *shard,
     shard->keepable &= ~node;
     if (place->leaving || node == 0) {
         shard->departing |= place->let_go ? 0 : node;
+        shard->lingering |= !place->let_go && member != NULL ? node : 0;
         shard->keepable |= !place->let_go && member != NULL && member->voter ? node : 0;
         return;
     }
@@ -237,8 +239,9 @@ static bool plan_move(struct plan *plan, const struct plan_shard *shard, unsigne
         step.from_node_id = plan->directory->nodes[from].node_id;
     }
     bool ready = reason == PLAN_REPAIR ? shard->answered : shard->converged;
-    return plan_take(plan, ready && node_set_has(plan->heard & ~plan->receiving, to),
-                     reason, step);
+    /* A leaving learner may have got its vote since the survey, and would lose it to its successor. */
+    node_set unoccupied = plan->heard & ~plan->receiving & ~shard->lingering;
+    return plan_take(plan, ready && node_set_has(unoccupied, to), reason, step);
 }
 
 /* --- Repairing and relocating ---------------------------------------------------------- */

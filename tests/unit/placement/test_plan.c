@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "server/host/reconcile.h"
 #include "shard/base/memory.h"
 #include "shard/base/rng.h"
 #include "shard/placement/plan.h"
@@ -416,6 +417,62 @@ TEST(plan, a_move_to_a_node_that_never_catches_up_is_undone_by_the_old_spec)
     EXPECT_EQ(model_settle(model), 0);
     EXPECT_EQ(model->steps[DIRECTORY_ACTION_KEEP], 1);
     expect_reached(model);
+    model_free(model);
+}
+
+static void model_step(struct model *model, struct directory_step step)
+{
+    EXPECT_OK(directory_try(
+        &model->directory,
+        &(struct directory_command){
+            .kind = DIRECTORY_STEP, .expected = model->directory.version, .step = step}));
+}
+
+TEST(plan, a_repair_waits_while_a_leaving_member_is_on_its_node)
+{
+    struct model *model = model_new(1, 0, 1);
+    struct placement_group *group = &model->groups[0];
+    const struct plan_view view = {.groups = group,
+                                   .group_count = 1,
+                                   .heard = node_bit(0) | node_bit(1) | node_bit(3),
+                                   .silent_ms[2] = SPEC_DEAD_AFTER_MS_DEFAULT};
+    struct directory_step step = {
+        .action = DIRECTORY_ACTION_ADD, .shard_id = 1, .node_id = 4};
+    model_apply(model, 3, "---");
+    (void)model_settle(model);
+    model_apply(model, 3, "----");
+    model_step(model, step);
+    group->members[group->member_count++] = (struct placement_member){
+        .replica_id = directory_own_place(&model->directory, 1, 4)->replica_id,
+        .node_id = 4};
+    step.action = DIRECTORY_ACTION_REMOVE;
+    model_step(model, step);
+    model_step(model, (struct directory_step){.action = DIRECTORY_ACTION_MARK_DEAD,
+                                              .node_id = 3});
+    EXPECT_EQ(plan_next(&model->directory, &view).step.action, DIRECTORY_ACTION_NONE);
+    group->members[3].voter = true;
+    EXPECT_EQ(plan_next(&model->directory, &view).step.action, DIRECTORY_ACTION_KEEP);
+    group->member_count--;
+    EXPECT_EQ(plan_next(&model->directory, &view).step.action, DIRECTORY_ACTION_MOVE);
+    model_free(model);
+}
+
+TEST(plan, a_shard_is_surveyed_again_after_a_removal)
+{
+    struct model *model = model_new(1, 0, 1);
+    struct reconcile_steps steps;
+    struct reconcile reconcile = {
+        .view = {.groups = model->groups, .group_count = 1, .heard = ~(node_set)0},
+        .groups = model->groups,
+        .pending = true};
+    model_apply(model, 3, "---");
+    (void)model_settle(model);
+    model_apply(model, 3, "----");
+    model_step(model, (struct directory_step){
+                          .action = DIRECTORY_ACTION_ADD, .shard_id = 1, .node_id = 4});
+    reconcile_plan(&reconcile, &model->directory, &steps);
+    EXPECT_EQ(steps.commands[0].step.action, DIRECTORY_ACTION_REMOVE);
+    EXPECT_EQ(reconcile.groups[0].member_count, 0);
     model_free(model);
 }
 
