@@ -201,9 +201,14 @@ static void ledger_request(struct check_ledger *ledger, const struct history_row
 {
     struct ledger_level *level = &ledger->levels[row->sku][row->location];
     struct check_request *request;
-    if (level->owed_least > 0 && ((row->request == 0 && row->reason == REASON_RETURN) ||
-                                  ledger_may_be_cleared(ledger, level, row))) {
+    if (level->owed_least > 0 && ledger_may_be_cleared(ledger, level, row)) {
         level->owed_least = 0;
+    }
+    /* Orders return one unit at a time. */
+    if (row->request == 0 && row->reason == REASON_RETURN &&
+        !ledger_adds(level, row, 1)) {
+        check_fail(ledger->report, CHECK_CONSERVATION,
+                   "the return at index %lu does not add its unit", row->index);
     }
     if (row->request == 0) {
         return;

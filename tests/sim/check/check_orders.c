@@ -164,8 +164,9 @@ void check_orders_movement(struct check_orders *orders, const struct history_row
         level->units[HISTORY_ORDER_CANCEL] -= committed;
     } else if (row->reason == REASON_RETURN) {
         bool damaged = row->after[HISTORY_DAMAGED] != row->before[HISTORY_DAMAGED];
+        /* At an empty level the unit may pay off a deficit, which check_ledger.c follows. */
         level->units[damaged ? HISTORY_ORDER_RETURN_DAMAGED : HISTORY_ORDER_RETURN] +=
-            on_hand;
+            row->after[HISTORY_ON_HAND] == 0 ? 1 : on_hand;
     }
 }
 
