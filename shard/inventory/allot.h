@@ -34,10 +34,16 @@ wide allot_available(const struct level_row *level, struct slice channel);
 /* Units in stock that the channel's backorders may get. Below 0: units that its holds count on,
  * and that are gone or are not theirs to ship. */
 wide allot_balance(const struct level_row *level, struct slice channel);
-/* Whether that is above 0 for a channel that may have backorders. */
+/* The same once so many more units have arrived, and no share has grown. */
+wide allot_balance_after(const struct level_row *level, struct slice channel,
+                         wide arrived);
+/* Whether the balance is above 0 for a channel that may have backorders. */
 bool allot_any_spare(const struct level_row *level);
 /* So many more units of the channel are backordered. */
 void allot_wait(struct level_row *level, struct slice channel, wide units);
+/* Level 3. Backorders from before an allotment are served from it, so they count as taken. False:
+ * all do already. */
+bool allot_charge_waiting(struct level_row *level);
 /* A hold through the channel is about to change the buckets of a level with allotments. */
 void allot_follow(struct level_row *level, const int64_t after[STOCK_BUCKET_COUNT],
                   struct slice channel);

@@ -476,6 +476,9 @@ struct hold_share *hold_home_share(const struct hold_row *hold, uint64_t sku_has
 /* Gives the remote lines from `first` on their shares, and the hold a home if it has none. */
 void hold_home_cover(struct inventory *inventory, struct hold_row *hold, uint32_t first,
                      int64_t request_ms);
+/* One more share, which is up to date. */
+void hold_home_add_share(struct inventory *inventory, struct hold_row *hold,
+                         struct hold_share share, int64_t request_ms);
 /* The request being applied, and how its outcome is remembered once it is decided. */
 struct hold_waiter hold_home_asker(const struct inventory *inventory,
                                    enum inventory_command_kind kind);

@@ -26,6 +26,8 @@
 #include "shard/inventory/allot.h"
 #include "shard/inventory/hold.h"
 
+struct location_row;
+
 enum {
     ORDER_PREPARE_MS = 2000, /* for a command that names no deadline */
 };
@@ -146,6 +148,8 @@ void backorder_set(struct backorder *waiting, int64_t units, bool committed);
 /* Gives the line a place in its level's queue; it has none. */
 void backorder_restore(const struct hold_moved *line, int64_t units, uint64_t sequence,
                        bool committed);
+/* The new line of an undone shipment waits for the units that other holds count on. */
+void backorder_unshipped(struct inventory *inventory, const struct hold_moved *line);
 /* Out of the queue, if it is in it. */
 void backorder_drop(struct line_stock *stock);
 /* Keeps the line's backorder true after its units have moved. */
@@ -165,6 +169,9 @@ void backorder_hear(struct inventory *inventory, struct hold_row *hold,
 void backorder_level_changed(struct inventory *inventory, struct level_row *level,
                              wide lost);
 void backorder_allotments_changed(struct inventory *inventory, struct level_row *level);
+/* The location serves other channels now, so other allotments count. Looks at every SKU. */
+void backorder_channels_changed(struct inventory *inventory,
+                                const struct location_row *location);
 /* Hands free units of changed levels to their queues, and takes vanished ones back. Not while a
  * hold is being replaced, so that a cart that changes keeps its units. */
 void backorder_fill(struct inventory *inventory);

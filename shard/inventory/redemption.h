@@ -79,6 +79,8 @@ void redemption_take(struct inventory *inventory, enum inventory_command_kind ki
 /* Appends a share for each promotion; the arrays have room for one per line. */
 uint32_t hold_price_shares(const struct inventory *inventory, const struct hold_row *hold,
                            uint64_t *hashes, uint32_t *first_lines);
+/* Level 3. An order that is back from the ledger gets those shares again. */
+void hold_price_revive(struct inventory *inventory, struct hold_row *hold);
 bool hold_price_promoted(const struct hold_row *hold);
 /* Whether the share is a promotion's, and the hold has units that it discounts. */
 bool hold_price_uses(const struct inventory *inventory, const struct hold_row *hold,

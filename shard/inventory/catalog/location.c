@@ -69,6 +69,23 @@ static bool location_place(const struct inventory *inventory,
     return true;
 }
 
+static void location_write(struct inventory *inventory, struct location_row *row,
+                           const struct inventory_location *value)
+{
+    const struct inventory_location *before = row->view;
+    bool narrows =
+        before != NULL && before->channel_count == 0 && value->channel_count > 0;
+    for (uint32_t i = 0; before != NULL && i < before->channel_count; i++) {
+        narrows = narrows || !read_channel_served(value, before->channels[i]);
+    }
+    state_location_set(row, value);
+    state_dirty(inventory, &inventory->dirty_locations, &row->dirty,
+                LOCATION_BYTES_ABOUT);
+    if (narrows && state_level_3(inventory)) {
+        backorder_channels_changed(inventory, row);
+    }
+}
+
 static void location_show(const struct location_row *row, struct arena *arena,
                           struct inventory_outcome *out)
 {
@@ -107,9 +124,7 @@ void location_upsert(struct inventory *inventory,
         row = state_location_add(inventory, value.location_id);
     }
     row->copy = false;
-    state_location_set(row, &value);
-    state_dirty(inventory, &inventory->dirty_locations, &row->dirty,
-                LOCATION_BYTES_ABOUT);
+    location_write(inventory, row, &value);
     location_show(row, arena, out);
 }
 
@@ -126,9 +141,7 @@ void location_copy(struct inventory *inventory,
             row = state_location_add(inventory, value->location_id);
         }
         row->copy = true;
-        state_location_set(row, value);
-        state_dirty(inventory, &inventory->dirty_locations, &row->dirty,
-                    LOCATION_BYTES_ABOUT);
+        location_write(inventory, row, value);
     }
     if (row != NULL) {
         location_show(row, arena, out);

@@ -37,7 +37,7 @@ static wide promise_lacking(wide balance)
     return balance < 0 ? -balance : 0;
 }
 
-/* When so many units have arrived beyond the deficit. */
+/* When the channel can have so many units. */
 static int64_t promise_time(const struct level_row *level, struct slice channel,
                             wide needed, int64_t now_ms)
 {
@@ -48,7 +48,9 @@ static int64_t promise_time(const struct level_row *level, struct slice channel,
             continue;
         }
         arrived += delivery_open(span.rows[i]);
-        if (arrived > 0 && promise_usable(level, channel, arrived) >= needed) {
+        if (arrived > 0 &&
+            allot_balance_after(level, channel,
+                                promise_usable(level, channel, arrived)) >= needed) {
             return span.rows[i]->view.expected_ms;
         }
     }
@@ -61,18 +63,17 @@ wide delivery_preorder_limit(const struct level_row *level, struct slice channel
     wide dated =
         delivery_units(level->location->inventory, level, promise_now(level, now_ms));
     /* level_supply has taken off what the level itself lacks, but not what allotments do. */
-    wide limit = promise_usable(level, channel, dated - promise_deficit(level)) -
-                 promise_lacking(allot_balance(level, channel)) +
-                 promise_lacking(level_free(level));
+    wide usable = promise_usable(level, channel, dated - promise_deficit(level));
+    wide in_stock = allot_balance(level, channel);
+    wide limit = allot_balance_after(level, channel, usable) -
+                 (in_stock > 0 ? in_stock : 0) + promise_lacking(level_free(level));
     return dated > 0 && limit > 0 ? limit : 0;
 }
 
 int64_t delivery_promise(const struct level_row *level, struct slice channel, wide units,
                          int64_t now_ms)
 {
-    return promise_time(level, channel,
-                        units + level_waiting(level) - allot_balance(level, channel),
-                        now_ms);
+    return promise_time(level, channel, units + level_waiting(level), now_ms);
 }
 
 int64_t inventory_hold_promise(const struct inventory *inventory,
@@ -99,7 +100,7 @@ int64_t inventory_hold_promise(const struct inventory *inventory,
     if (last == NULL) {
         return 0;
     }
-    wide needed = promise_lacking(allot_balance(level, backorder_channel(last)));
+    wide needed = 0;
     for (size_t i = 0; i < queue->count; i++) {
         const struct backorder *line =
             CONTAINER_OF(queue->nodes[i], const struct backorder, queue);

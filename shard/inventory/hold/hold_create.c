@@ -197,9 +197,11 @@ int64_t hold_room(const struct level_row *level,
 int64_t hold_room_unnamed(const struct level_row *level,
                           const struct inventory_hold_create *command, bool backorders)
 {
-    return level->lent > 0 || location_sells(level->location, command->channel, false)
-               ? hold_room(level, command, backorders)
-               : 0;
+    bool sells = location_sells(level->location, command->channel, false);
+    int64_t room = sells || level->lent > 0 ? hold_room(level, command, backorders) : 0;
+    /* A cart keeps what it has in transit, but gets no more there. */
+    int64_t kept = level->lent > level->claim ? level->lent - level->claim : 0;
+    return sells || room < kept || !level_rules_3(level) ? room : kept;
 }
 
 bool hold_would_fit(const struct inventory *inventory, const struct level_row *level,
@@ -318,7 +320,10 @@ static void hold_group_decide(const struct inventory *inventory,
         }
         group->level = source.level;
     }
-    int64_t room = hold_room(group->level, command, command->allow_backorder);
+    int64_t room =
+        group->location == NULL && group->level != NULL
+            ? hold_room_unnamed(group->level, command, command->allow_backorder)
+            : hold_room(group->level, command, command->allow_backorder);
     if (room >= group->requested) {
         group->granted = (int64_t)group->requested;
     } else {

@@ -156,7 +156,9 @@ void hold_tell(struct inventory *inventory, const struct hold_row *hold,
         counted = counted || inventory_line_extended(&line);
         shipped = shipped || inventory_line_shipped(&line) > 0;
     }
-    if ((shipped || sold) && hold->end_ms != 0) { /* for order_archive.c */
+    /* For order_archive.c. A cancelled order may have ended before, with a shipment undone since. */
+    bool cancelled = kind == HOLD_EVENT_CANCELLED && state_level_3(inventory);
+    if ((shipped || sold || cancelled) && hold->end_ms != 0) {
         ledger_index_add(inventory, ledger_term_of_order(inventory, hold->id));
     }
     if ((kind == HOLD_EVENT_FULFILLED || kind == HOLD_EVENT_CANCELLED) &&

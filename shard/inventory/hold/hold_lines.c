@@ -152,31 +152,39 @@ void state_line_bind(struct inventory *inventory, struct hold_line_row *line,
     }
 }
 
+void hold_home_add_share(struct inventory *inventory, struct hold_row *hold,
+                         struct hold_share share, int64_t request_ms)
+{
+    struct hold_home *before = hold->home;
+    uint32_t count = before != NULL ? before->share_count : 0;
+    struct hold_home *home = hold_home_new(count + 1);
+    home->version = 1;
+    home->ask.request_ms = request_ms;
+    if (before != NULL) {
+        hold_outbox_drop(inventory, hold);
+        memcpy(home, before, sizeof *home + count * sizeof home->shares[0]);
+        free(before);
+    }
+    home->hold = hold;
+    home->share_count = count + 1;
+    share.voted = true;
+    share.acked = home->version;
+    home->shares[count] = share;
+    hold->home = home;
+    if (!hold_home_acked(hold)) {
+        hold_outbox_put(inventory, hold);
+    }
+}
+
 void hold_home_cover(struct inventory *inventory, struct hold_row *hold, uint32_t first,
                      int64_t request_ms)
 {
     for (uint32_t i = first; i < hold->line_count; i++) {
         uint64_t sku_hash = hold->lines[i].sku->node.hash;
-        struct hold_home *before = hold->home;
-        if (!hold->lines[i].remote || hold_home_share(hold, sku_hash) != NULL) {
-            continue;
-        }
-        uint32_t count = before != NULL ? before->share_count : 0;
-        struct hold_home *home = hold_home_new(count + 1);
-        home->version = 1;
-        home->ask.request_ms = request_ms;
-        if (before != NULL) {
-            hold_outbox_drop(inventory, hold);
-            memcpy(home, before, sizeof *home + count * sizeof home->shares[0]);
-            free(before);
-        }
-        home->hold = hold;
-        home->share_count = count + 1;
-        home->shares[count] = (struct hold_share){
-            .sku_hash = sku_hash, .voted = true, .acked = home->version, .first_line = i};
-        hold->home = home;
-        if (!hold_home_acked(hold)) {
-            hold_outbox_put(inventory, hold);
+        if (hold->lines[i].remote && hold_home_share(hold, sku_hash) == NULL) {
+            hold_home_add_share(
+                inventory, hold,
+                (struct hold_share){.sku_hash = sku_hash, .first_line = i}, request_ms);
         }
     }
 }

@@ -181,6 +181,16 @@ static void backorder_join(const struct hold_moved *moved)
     }
 }
 
+void backorder_unshipped(struct inventory *inventory, const struct hold_moved *line)
+{
+    int64_t units = backorder_lacking(level_unpromised(line->level), line->quantity);
+    if (units > 0) {
+        backorder_restore(line, units, line->level->sku->movement_sequence, true);
+        backorder_level_changed(inventory, line->level, 0);
+        backorder_changed(inventory, line->hold, line->part);
+    }
+}
+
 /* Only a hold that replaces this one takes units before the queue is served again. */
 static void backorder_vacate(struct inventory *inventory, const struct hold_moved *moved)
 {
@@ -229,6 +239,11 @@ void backorder_follow(struct inventory *inventory, const struct hold_moved *move
         backorder_reduce(moved, reason);
     }
     int64_t after = backorder_units(stock);
+    if (after != before && state_level_3(inventory)) {
+        /* A dated shipment of backordered units has taken those of other lines. */
+        backorder_level_changed(inventory, moved->level,
+                                reason == STOCK_REASON_FULFIL ? before - after : 0);
+    }
     if (reason == STOCK_REASON_COMMIT) {
         stock->missing = backorder_lacking(level_uncommitted(moved->level),
                                            moved->quantity - moved->back - after);

@@ -19,6 +19,13 @@ void backorder_level_changed(struct inventory *inventory, struct level_row *leve
     }
 }
 
+static void queue_charge(struct inventory *inventory, struct level_row *level)
+{
+    if (state_level_3(inventory) && allot_charge_waiting(level)) {
+        state_changed(&inventory->dirty_levels, &level->dirty);
+    }
+}
+
 void backorder_allotments_changed(struct inventory *inventory, struct level_row *level)
 {
     const struct level_orders *orders = level->orders;
@@ -28,7 +35,21 @@ void backorder_allotments_changed(struct inventory *inventory, struct level_row 
         allot_wait(level, backorder_channel(waiting), waiting->units);
     }
     if (orders != NULL) {
+        queue_charge(inventory, level);
         backorder_level_changed(inventory, level, 0);
+    }
+}
+
+void backorder_channels_changed(struct inventory *inventory,
+                                const struct location_row *location)
+{
+    for (const struct table_node *node = table_next(&inventory->skus, NULL); node != NULL;
+         node = table_next(&inventory->skus, node)) {
+        struct level_row *level = state_level_find(
+            CONTAINER_OF(node, const struct sku_row, node), location->node.id);
+        if (level != NULL && level->orders != NULL && level->allotments != NULL) {
+            backorder_level_changed(inventory, level, 0);
+        }
     }
 }
 
@@ -144,6 +165,7 @@ void backorder_fill(struct inventory *inventory)
     while ((node = list_pop(&inventory->refills)) != NULL) {
         struct level_orders *orders = LIST_ENTRY(node, struct level_orders, refill);
         queue_take_back(inventory, orders);
+        queue_charge(inventory, orders->level);
         queue_serve(inventory, orders);
         orders->lost = orders->vacated_units = 0;
         orders->vacated_sequence = 0;

@@ -143,6 +143,9 @@ static struct hold_row *archive_build(struct inventory *inventory,
     }
     state_hold_link(inventory, hold);
     hold_home_cover(inventory, hold, 0, 0);
+    if (state_level_3(inventory)) {
+        hold_price_revive(inventory, hold);
+    }
     if (from->has_buyer) {
         sale_revive(inventory, hold, from->buyer_bucket);
     }

@@ -464,10 +464,16 @@ void order_items_apply(struct inventory *inventory, const struct order_step *ste
         }
         if (item_returns(item)) {
             item_return(inventory, step, item);
+        }
+        if (order_returns(item->action)) {
             continue;
         }
         const struct hold_moved line = item_line(inventory, step, item);
-        if (line.level != NULL && item->action == ORDER_ADD) {
+        if (item->action == ORDER_RESTORE) {
+            if (line.level != NULL && step->allow_backorder) {
+                backorder_unshipped(inventory, &line);
+            }
+        } else if (line.level != NULL && item->action == ORDER_ADD) {
             item_add(inventory, step, item, &line);
         } else if (line.level != NULL && item->action == ORDER_ADOPT) {
             item_adopt(inventory, step, item, &line);

@@ -241,9 +241,14 @@ static void step_apply(struct inventory *inventory, const struct order_step *ste
         step_count(&hold->lines[step->items[i].line], &step->items[i]);
     }
     kit_follow(hold);
-    backorder_fill(inventory);
-    step_announce(inventory, hold,
-                  step->item_count > 0 ? step->items[0].action : ORDER_SHIP);
+    enum order_action action = step->item_count > 0 ? step->items[0].action : ORDER_SHIP;
+    if (action == ORDER_UNSHIP) { /* watchers hear first that the order is open again */
+        step_announce(inventory, hold, action);
+        backorder_fill(inventory);
+    } else {
+        backorder_fill(inventory);
+        step_announce(inventory, hold, action);
+    }
     hold_dirty(inventory, hold);
 }
 

@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a hold tells the shards of its promotions. redemption.h has the protocol. */
+#include <stdlib.h>
+
 #include "shard/inventory/inventory_private.h"
+
+enum {
+    VERSION_INDEX_SHIFT = 8, /* no entry changes a hold this often */
+};
 
 static bool item_of(const struct inventory *inventory, const struct price_item *item,
                     uint64_t key)
@@ -36,16 +42,39 @@ uint32_t hold_price_shares(const struct inventory *inventory, const struct hold_
         while (at < count && hashes[at] != key) {
             at++;
         }
-        if (item.promotion.size == 0 || at < count) {
+        if (item.promotion.size == 0 || at < count || count == hold->line_count) {
             continue;
         }
-        while (!slice_equal(hold->lines[line].sku->node.id, item.sku_id)) {
+        while (line + 1 < hold->line_count &&
+               !slice_equal(hold->lines[line].sku->node.id, item.sku_id)) {
             line++; /* prices_cover has found it */
         }
         hashes[count] = key;
         first_lines[count++] = line;
     }
     return count;
+}
+
+void hold_price_revive(struct inventory *inventory, struct hold_row *hold)
+{
+    if (!hold_price_promoted(hold)) {
+        return;
+    }
+    uint64_t *hashes = memory_alloc(hold->line_count * sizeof *hashes);
+    uint32_t *first_lines = memory_alloc(hold->line_count * sizeof *first_lines);
+    uint32_t count = hold_price_shares(inventory, hold, hashes, first_lines);
+    for (uint32_t i = 0; i < count; i++) {
+        hold_home_add_share(
+            inventory, hold,
+            (struct hold_share){.sku_hash = hashes[i], .first_line = first_lines[i]}, 0);
+    }
+    /* The promotions remember the version that the order had, which the ledger does not. */
+    hold->home->version = inventory->apply.position.index << VERSION_INDEX_SHIFT;
+    for (uint32_t i = 0; i < hold->home->share_count; i++) {
+        hold->home->shares[i].acked = hold->home->version;
+    }
+    free(hashes);
+    free(first_lines);
 }
 
 /* The item's units that the hold has, or has shipped. Those beyond the quoted quantity came later, by a

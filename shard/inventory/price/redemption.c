@@ -157,10 +157,12 @@ static void redemption_follow(struct inventory *inventory, struct redemption_row
     struct price_reader reader;
     struct price_item item;
     prices_open(&reader, message->prices);
-    bool used = prices_next(&reader, &item);
+    /* A use that was given back may be someone else's by the time that its order is reopened. */
+    bool used = prices_next(&reader, &item) &&
+                !(row != NULL && row->view.given_back && state_level_3(inventory));
     bool was_order =
         message->state == HOLD_STATE_CANCELLED || message->state == HOLD_STATE_FULFILLED;
-    if (row != NULL && (used || was_order)) {
+    if (row != NULL && (used || was_order || row->view.given_back)) {
         struct redemption view = row->view;
         view.state = message->state;
         view.given_back = !used;

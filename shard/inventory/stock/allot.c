@@ -101,10 +101,11 @@ static struct level_allotment *allot_find(const struct level_row *level,
     return NULL;
 }
 
-wide allot_balance(const struct level_row *level, struct slice channel)
+wide allot_balance_after(const struct level_row *level, struct slice channel,
+                         wide arrived)
 {
     const struct level_allotment *item = allot_find(level, channel);
-    wide common = allot_common(level);
+    wide common = allot_common(level) + arrived;
     if (item == NULL) {
         return common;
     }
@@ -112,7 +113,12 @@ wide allot_balance(const struct level_row *level, struct slice channel)
     wide balance = common > 0     ? common + (own > 0 ? own : 0)
                    : own > common ? own
                                   : common;
-    return allot_least(balance, level_free(level));
+    return allot_least(balance, level_free(level) + arrived);
+}
+
+wide allot_balance(const struct level_row *level, struct slice channel)
+{
+    return allot_balance_after(level, channel, 0);
 }
 
 bool allot_any_spare(const struct level_row *level)
@@ -132,6 +138,20 @@ void allot_wait(struct level_row *level, struct slice channel, wide units)
     if (item != NULL) {
         item->waiting = allot_add(item->waiting, units);
     }
+}
+
+bool allot_charge_waiting(struct level_row *level)
+{
+    bool changed = false;
+    for (uint32_t i = 0; level->allotments != NULL && i < level->allotments->count; i++) {
+        struct level_allotment *item = &level->allotments->items[i];
+        if (item->waiting > item->taken) {
+            item->sold = allot_add(item->sold, item->waiting - item->taken);
+            item->taken = item->waiting;
+            changed = true;
+        }
+    }
+    return changed;
 }
 
 void allot_follow(struct level_row *level, const int64_t after[STOCK_BUCKET_COUNT],

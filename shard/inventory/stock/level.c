@@ -186,12 +186,15 @@ static void level_remember(struct inventory *inventory, struct level_row *level,
                            const int64_t buckets[STOCK_BUCKET_COUNT],
                            const struct level_change *change)
 {
-    if (level->orders != NULL && state_level_2(inventory)) {
-        backorder_level_changed(inventory, level,
-                                change->reason == STOCK_REASON_FULFIL
-                                    ? 0
-                                    : level_sound(level->buckets) - level_sound(buckets));
+    if (level->orders == NULL || !state_level_2(inventory)) {
+        return;
     }
+    wide lost = level_sound(level->buckets) - level_sound(buckets);
+    if (change->reason == STOCK_REASON_UNSHIP) { /* a later value may include the units */
+        lost += buckets[STOCK_BUCKET_COMMITTED] - level->buckets[STOCK_BUCKET_COMMITTED];
+    }
+    backorder_level_changed(inventory, level,
+                            change->reason == STOCK_REASON_FULFIL ? 0 : lost);
 }
 
 static void level_become(struct inventory *inventory, struct level_row *level,
