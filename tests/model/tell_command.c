@@ -59,6 +59,13 @@ static void tell_hold_id(struct tell *tell, struct inventory_hold_id id)
              (unsigned)(id.unique & 0xffff));
 }
 
+static void tell_time(struct tell *tell, int64_t occurred_ms)
+{
+    if (occurred_ms != 0) {
+        tell_add(tell, " occurred %" PRId64, occurred_ms);
+    }
+}
+
 static void tell_stock(struct tell *tell, const struct inventory_command *command)
 {
     const struct inventory_stock_adjust *adjust = &command->stock_adjust;
@@ -68,6 +75,7 @@ static void tell_stock(struct tell *tell, const struct inventory_command *comman
         tell_id(tell, "adjust ", adjust->sku_id);
         tell_id(tell, " ", adjust->location_id);
         tell_add(tell, " %s %+" PRId64, tell_bucket(adjust->bucket), adjust->delta);
+        tell_time(tell, adjust->occurred_ms);
     } else if (command->kind == INVENTORY_STOCK_SET) {
         tell_id(tell, "set ", set->sku_id);
         tell_id(tell, " ", set->location_id);
@@ -77,6 +85,7 @@ static void tell_stock(struct tell *tell, const struct inventory_command *comman
                          set->buckets[i]);
             }
         }
+        tell_time(tell, set->occurred_ms);
     } else {
         tell_add(tell, "move %" PRId64, move->quantity);
         tell_id(tell, " ", move->sku_id);
@@ -84,6 +93,7 @@ static void tell_stock(struct tell *tell, const struct inventory_command *comman
         tell_add(tell, "/%s", tell_bucket(move->bucket));
         tell_id(tell, " to ", move->to_location_id);
         tell_add(tell, "/%s", tell_bucket(move->to_bucket));
+        tell_time(tell, move->occurred_ms);
     }
 }
 
@@ -97,7 +107,8 @@ static void tell_hold(struct tell *tell, const struct inventory_command *command
         tell_add(tell, "%s", changes[command->kind - INVENTORY_HOLD_EXTEND]);
         tell_hold_id(tell, change->hold_id);
         tell_lines(tell, change->lines, change->line_count);
-        tell_add(tell, "%s", change->retake ? " or take again" : "");
+        tell_add(tell, "%s%s", change->retake ? " or take again" : "",
+                 change->require_stock ? " if in stock" : "");
         return;
     }
     tell_add(tell, "hold");
@@ -106,9 +117,62 @@ static void tell_hold(struct tell *tell, const struct inventory_command *command
     tell_id(tell, " through ", create->channel);
     tell_add(tell, "%s%s", create->mode == HOLD_MODE_BEST_EFFORT ? " best effort" : "",
              create->allow_backorder ? " backorder" : "");
+    tell_add(tell, "%s%s%s", create->allow_preorder ? " preorder" : "",
+             create->allow_split ? " split" : "",
+             create->prices.size > 0 ? " quoted" : "");
     for (uint32_t i = 0; i < create->replace_count; i++) {
         tell_add(tell, "%s", i == 0 ? " in the place of" : "");
         tell_hold_id(tell, create->replaces[i]);
+    }
+}
+
+static void tell_order(struct tell *tell, const struct inventory_command *command)
+{
+    static const char *const actions[ORDER_ACTION_LAST + 1] = {
+        "",        "ship",  "close",   "cancel", "return", "damaged", "add",
+        "confirm", "adopt", "inspect", "lost",   "move",   "unship",  "restore"};
+    const struct inventory_order *order = &command->order;
+    tell_add(tell, "%s", command->kind == INVENTORY_HOLD_MERGE ? "merge" : "order");
+    tell_hold_id(tell, order->hold_id);
+    if (command->kind == INVENTORY_HOLD_MERGE) {
+        tell_hold_id(tell, order->donor);
+    } else if (order->item_count == 0) {
+        tell_add(tell, " %s all", actions[order->close_all ? ORDER_CLOSE : order->all]);
+        tell_id(tell, " to ", order->to_location_id);
+    }
+    for (uint32_t i = 0; i < order->item_count; i++) {
+        const struct inventory_order_item *item = &order->items[i];
+        tell_add(tell, " %s", actions[item->action]);
+        tell_id(tell, " ", item->sku_id);
+        tell_add(tell, ":%" PRId64, item->quantity);
+        tell_id(tell, "@", item->location_id);
+        tell_id(tell, " to ", item->to_location_id);
+    }
+    tell_time(tell, order->occurred_ms);
+}
+
+static void tell_delivery(struct tell *tell, const struct inventory_command *command)
+{
+    static const char *const verbs[] = {"expect", "receive", "cancel"};
+    const struct inventory_delivery_change *change = &command->delivery_change;
+    tell_add(tell, "%s %" PRId64, verbs[command->kind - INVENTORY_DELIVERY_PUT],
+             change->quantity);
+    tell_id(tell, " ", change->sku_id);
+    tell_id(tell, " ", change->location_id);
+    tell_id(tell, " of the delivery ", change->reference);
+    tell_time(tell, change->occurred_ms);
+}
+
+static void tell_stream(struct tell *tell, const struct inventory_source_update *update)
+{
+    tell_add(tell, "stream");
+    for (uint32_t i = 0; i < update->item_count; i++) {
+        const struct inventory_source_item *item = &update->items[i];
+        tell_id(tell, " ", item->sku_id);
+        tell_id(tell, " ", item->location_id);
+        tell_add(tell, " %s%s%" PRId64, tell_bucket(item->bucket),
+                 item->absolute ? "=" : " ", item->quantity);
+        tell_time(tell, item->occurred_ms);
     }
 }
 
@@ -121,9 +185,26 @@ static void tell_other(struct tell *tell, const struct inventory_command *comman
     case INVENTORY_SKU_DELETE:
         tell_id(tell, "delete the SKU ", command->sku_delete.sku_id);
         break;
+    case INVENTORY_ORDER_CHANGE:
+    case INVENTORY_HOLD_MERGE:
+        tell_order(tell, command);
+        break;
+    case INVENTORY_DELIVERY_PUT:
+    case INVENTORY_DELIVERY_RECEIVE:
+    case INVENTORY_DELIVERY_CANCEL:
+        tell_delivery(tell, command);
+        break;
+    case INVENTORY_SOURCE_UPDATE:
+        tell_stream(tell, &command->source_update);
+        break;
     case INVENTORY_LOCATION_UPSERT:
+    case INVENTORY_LOCATION_COPY:
         tell_id(tell, "write the location ",
                 command->location_upsert.location.location_id);
+        tell_add(tell, " type %d, %u channels%s",
+                 (int)command->location_upsert.location.type,
+                 command->location_upsert.location.channel_count,
+                 command->location_upsert.location.routing.disabled ? ", disabled" : "");
         break;
     case INVENTORY_STOCK_ALLOT:
         tell_id(tell, "allot ", command->stock_allot.sku_id);

@@ -146,12 +146,9 @@ void shards_deliver(struct shards *shards, unsigned parcel)
 {
     const struct shards_parcel *taken = &shards->parcels[parcel];
     struct world *world = &shards->worlds[shards_owner(shards, taken->to_hash)];
-    const struct apply_position position = world_next_position(world);
     struct inventory_command command;
     EXPECT_OK(command_decode_sku(taken->bytes, &shards->arena, &command));
-    inventory_entry_begin(world->inventory, &position);
-    inventory_apply(world->inventory, &command, &shards->arena, &world->last);
-    inventory_entry_end(world->inventory);
+    world_enter(world, &command, &shards->arena);
 }
 
 void shards_drop(struct shards *shards, unsigned parcel)
@@ -223,6 +220,9 @@ bool shards_split(struct shards *shards, const char *sku_id)
     EXPECT_OK(inventory_split(&split, &batch));
     struct world *upper = &shards->worlds[shards->count++];
     world_open(upper);
+    if (lower->log != NULL) {
+        world_keep_log(upper);
+    }
     upper->now_ms = lower->now_ms;
     upper->feature_level = lower->feature_level;
     upper->index = lower->index;

@@ -1,8 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/unit/inventory/world.h"
 
+#include <stdlib.h>
+
+#include "shard/base/memory.h"
+#include "shard/replica/command.h"
 #include "tests/lib/memory_store.h"
 #include "tests/lib/test.h"
+
+struct world_entry {
+    struct apply_position position;
+    struct inventory_identity identity;
+    struct slice command; /* encoded; empty: none */
+};
+
+struct world_log {
+    struct arena arena;
+    struct world_entry *entries;
+    size_t count;
+    size_t capacity;
+};
 
 void world_open_range(struct world *world, struct key_range range)
 {
@@ -24,7 +41,7 @@ void world_open(struct world *world)
     world_open_range(world, (struct key_range){0, 0});
 }
 
-static void world_audit(struct world *world)
+void world_audit(struct world *world)
 {
     struct inventory_audit_report report;
     EXPECT_OK(inventory_audit(world->inventory, &world->arena, &report));
@@ -41,6 +58,11 @@ void world_close(struct world *world)
     inventory_free(world->inventory);
     store_close(world->store);
     arena_close(&world->arena);
+    if (world->log != NULL) {
+        arena_close(&world->log->arena);
+        free(world->log->entries);
+        free(world->log);
+    }
 }
 
 void world_identify(struct world *world, struct inventory_command *command)
@@ -62,25 +84,41 @@ struct apply_position world_next_position(struct world *world)
                                    .feature_level = world->feature_level};
 }
 
+void world_enter(struct world *world, const struct inventory_command *command,
+                 struct arena *arena)
+{
+    struct world_entry entry = {.position = world_next_position(world)};
+    struct world_log *log = world->log;
+    if (log != NULL && command != NULL) {
+        entry.identity = command->identity;
+        EXPECT_OK(command_encode_sku(command, &log->arena, &entry.command));
+    }
+    if (log != NULL) {
+        memory_reserve((void **)&log->entries, &log->capacity, log->count + 1,
+                       sizeof entry);
+        log->entries[log->count++] = entry;
+    }
+    inventory_entry_begin(world->inventory, &entry.position);
+    if (command != NULL) {
+        inventory_apply(world->inventory, command, arena, &world->last);
+    }
+    inventory_entry_end(world->inventory);
+}
+
 const struct inventory_outcome *world_apply(struct world *world,
                                             struct inventory_command command)
 {
-    const struct apply_position position = world_next_position(world);
     if (command.identity.kind == INVENTORY_IDENTITY_NONE &&
         !inventory_command_of_source(command.kind)) {
         world_identify(world, &command);
     }
-    inventory_entry_begin(world->inventory, &position);
-    inventory_apply(world->inventory, &command, &world->arena, &world->last);
-    inventory_entry_end(world->inventory);
+    world_enter(world, &command, &world->arena);
     return &world->last;
 }
 
 void world_tick(struct world *world)
 {
-    const struct apply_position position = world_next_position(world);
-    inventory_entry_begin(world->inventory, &position);
-    inventory_entry_end(world->inventory);
+    world_enter(world, NULL, NULL);
 }
 
 void world_flush(struct world *world)
@@ -91,6 +129,38 @@ void world_flush(struct world *world)
     EXPECT_OK(store_write(world->store, &batch));
     inventory_flushed(world->inventory, world->index);
     store_batch_close(&batch);
+    if (world->log != NULL) {
+        world->log->count = 0;
+        arena_reset(&world->log->arena);
+    }
+}
+
+void world_keep_log(struct world *world)
+{
+    world_flush(world);
+    world->log = memory_zalloc(sizeof *world->log);
+    arena_init(&world->log->arena, NULL, 0, 0);
+}
+
+void world_crash(struct world *world)
+{
+    uint64_t digest = inventory_digest(world->inventory);
+    inventory_free(world->inventory);
+    world->inventory = inventory_new(&world->options);
+    EXPECT_OK(inventory_load(world->inventory));
+    for (size_t i = 0; i < world->log->count; i++) {
+        const struct world_entry *entry = &world->log->entries[i];
+        struct inventory_command command;
+        struct inventory_outcome outcome;
+        inventory_entry_begin(world->inventory, &entry->position);
+        if (entry->command.size > 0) {
+            EXPECT_OK(command_decode_sku(entry->command, &world->arena, &command));
+            command.identity = entry->identity;
+            inventory_apply(world->inventory, &command, &world->arena, &outcome);
+        }
+        inventory_entry_end(world->inventory);
+    }
+    EXPECT(inventory_digest(world->inventory) == digest);
 }
 
 void world_reload(struct world *world)

@@ -28,6 +28,7 @@ struct world {
     uint64_t requests;
     struct inventory_outcome last;
     struct inventory_answer answer;
+    struct world_log *log; /* NULL without world_keep_log */
 };
 
 #define S(literal) slice_from_string(literal)
@@ -42,6 +43,9 @@ void world_close(struct world *world);
 /* An entry with one command. A command without identity gets a fresh request id. */
 const struct inventory_outcome *world_apply(struct world *world,
                                             struct inventory_command command);
+/* The same for a command that is complete, or for none. */
+void world_enter(struct world *world, const struct inventory_command *command,
+                 struct arena *arena);
 struct apply_position world_next_position(struct world *world);
 void world_identify(struct world *world, struct inventory_command *command);
 /* An entry without commands, at the present time. */
@@ -49,6 +53,12 @@ void world_tick(struct world *world);
 void world_flush(struct world *world);
 /* Flush, forget the memory, load the store; digests must agree. */
 void world_reload(struct world *world);
+/* Flushes, and from then on keeps the entries since the last flush. */
+void world_keep_log(struct world *world);
+/* Forget the memory, load the store, apply those entries again; digests must agree. */
+void world_crash(struct world *world);
+/* The ledger must sum to the levels, and the feed to the holds. */
+void world_audit(struct world *world);
 const struct inventory_answer *world_read(struct world *world,
                                           struct inventory_query query);
 
