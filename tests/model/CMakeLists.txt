@@ -14,6 +14,7 @@ souk_test(test_order_model
   SOURCES test_order_model.c order_model.c shrink.c
   LINKS souk_test_inventory)
 souk_test(test_mixed_model
-  SOURCES test_mixed_model.c mixed_allocation.c mixed_books.c mixed_deliveries.c mixed_orders.c
-          mixed_search.c mixed_stock.c mixed_view.c shrink.c tell_command.c timeline_model.c
+  SOURCES test_mixed_model.c mixed_allocation.c mixed_books.c mixed_deliveries.c mixed_lots.c
+          mixed_orders.c mixed_search.c mixed_stock.c mixed_view.c shrink.c tell_command.c
+          timeline_model.c
   LINKS souk_test_inventory)

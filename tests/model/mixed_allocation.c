@@ -194,7 +194,9 @@ static void check_gain(struct mixed *mixed, int slot, int level)
         was.waiting += more.waiting;
     }
     if (request != NULL && request->feature == FEATURE_unship) {
-        RULE(!hold->backorder || ready(is) <= ready(was) ||
+        bool expired = stock->buckets[STOCK_BUCKET_DAMAGED] >
+                       mixed->before.levels[level].buckets[STOCK_BUCKET_DAMAGED];
+        RULE(!hold->backorder || ready(is) <= ready(was) || expired ||
                  mixed_free(&mixed->after, level) +
                          stock->buckets[STOCK_BUCKET_SAFETY_STOCK] >=
                      0,

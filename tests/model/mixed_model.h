@@ -24,6 +24,8 @@ enum {
     MIXED_BUYERS = 4, /* 0 is none */
     MIXED_REFERENCES = 3,
     MIXED_DELIVERIES = 3, /* of a level, by reference */
+    MIXED_LOTS = 3,       /* by expiry; the last is the unnamed one */
+    MIXED_SERIALS = 64,
     MIXED_ANY = -1,
 };
 #define MIXED_HOUR_MS ((int64_t)3600 * 1000)
@@ -44,6 +46,7 @@ enum {
     X(place_inherited) X(kit_held) X(kit_shipped) X(kit_backordered) X(promotion) \
     X(promotion_exhausted) X(promotion_given_back) X(order_found) X(ready_found) \
     X(delivery) X(delivery_received) X(delivery_cancelled) X(preorder) X(promise_kept) \
+    X(lot_shipped) X(lot_returned) X(lot_expired) X(serial_shipped) X(serial_returned) \
     X(refusal) X(overlap) X(retry) X(flush) X(crash) X(reload) X(shard_split)
 /* clang-format on */
 
@@ -78,6 +81,9 @@ struct mixed_hold {
     uint64_t prices; /* a hash */
     struct mixed_line lines[MIXED_LINES];
     int line_count;
+    int64_t lots_shipped[MIXED_SKUS][MIXED_LOTS]; /* less what is back */
+    bool lots_unknown; /* a request of it has overlapped another */
+    uint64_t serials;  /* a bit for each that it has shipped */
 };
 
 struct mixed_allotment {
@@ -90,6 +96,8 @@ struct mixed_level {
     struct mixed_delivery {
         int64_t open, expected_ms;
     } deliveries[MIXED_DELIVERIES];
+    int64_t lots[MIXED_LOTS][STOCK_BUCKET_INCOMING + 1];
+    uint64_t serials; /* a bit for each */
 };
 
 struct mixed_view {
@@ -134,6 +142,9 @@ struct mixed {
     int64_t begin_ms[MIXED_OPERATIONS + 1]; /* of the operations so far */
     int begun;
     int promoted; /* the SKU that the promotion discounts */
+    bool lots;
+    int serial_count;
+    uint64_t serials_seen;
     struct mixed_view before, after;
     struct mixed_request requests[2];
     struct mixed_hold retired[2 * MIXED_OPERATIONS]; /* ended, and out of their slots */
@@ -219,10 +230,16 @@ mixed_draw mixed_deliver, mixed_keep_promise;
 void mixed_record_delivery(struct mixed *mixed, const struct inventory_command *command);
 /* The open units of the deliveries that are not overdue. */
 int64_t mixed_expected(const struct mixed *mixed, const struct mixed_level *level);
+/* mixed_lots.c */
+void mixed_keep_lots(struct mixed *mixed);
+mixed_draw mixed_name_lots; /* completes a request that was drawn */
+void mixed_look_lots(struct mixed *mixed, int level);
+void mixed_record_expiry(struct mixed *mixed);
 
 /* --- Rules ----------------------------------------------------------------------------------- */
 void mixed_check_books(struct mixed *mixed);      /* mixed_books.c */
 void mixed_check_allocation(struct mixed *mixed); /* mixed_allocation.c */
+void mixed_check_lots(struct mixed *mixed);       /* mixed_lots.c */
 void mixed_check_search(struct mixed *mixed);     /* mixed_search.c */
 
 #endif

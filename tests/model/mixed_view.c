@@ -204,6 +204,7 @@ void mixed_look(struct mixed *mixed)
 {
     for (int i = 0; i < MIXED_LEVELS; i++) {
         look_level(mixed, i);
+        mixed_look_lots(mixed, i);
     }
     for (int i = 0; i < MIXED_SLOTS; i++) {
         if (mixed->after.holds[i].state != 0) {

@@ -75,6 +75,7 @@ static void tell_stock(struct tell *tell, const struct inventory_command *comman
         tell_id(tell, "adjust ", adjust->sku_id);
         tell_id(tell, " ", adjust->location_id);
         tell_add(tell, " %s %+" PRId64, tell_bucket(adjust->bucket), adjust->delta);
+        tell_id(tell, " lot ", adjust->trace.lot);
         tell_time(tell, adjust->occurred_ms);
     } else if (command->kind == INVENTORY_STOCK_SET) {
         tell_id(tell, "set ", set->sku_id);
@@ -93,6 +94,7 @@ static void tell_stock(struct tell *tell, const struct inventory_command *comman
         tell_add(tell, "/%s", tell_bucket(move->bucket));
         tell_id(tell, " to ", move->to_location_id);
         tell_add(tell, "/%s", tell_bucket(move->to_bucket));
+        tell_id(tell, " lot ", move->trace.lot);
         tell_time(tell, move->occurred_ms);
     }
 }

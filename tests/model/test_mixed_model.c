@@ -138,12 +138,14 @@ static void requests_run(struct mixed *mixed)
     struct mixed_request *first = &mixed->requests[0], *second = &mixed->requests[1];
     *first = *second = none;
     operation_draw(mixed)->draw(mixed, first);
+    mixed_name_lots(mixed, first);
     if (first->command.kind == 0) {
         return;
     }
     const struct operation *other = operation_draw(mixed);
     if (first->slot != MIXED_ANY && other->overlaps && mixed_one_in(mixed, 3)) {
         other->draw(mixed, second);
+        mixed_name_lots(mixed, second);
         *second = may_overlap(first, second) ? *second : none;
     }
     bool revives = moves_goods(first) && archived(mixed, first->slot);
@@ -229,7 +231,9 @@ static void operation_run(struct mixed *mixed)
             mixed_record(mixed, &mixed->requests[i]);
         }
     }
+    mixed_record_expiry(mixed);
     mixed_check_books(mixed);
+    mixed_check_lots(mixed);
     mixed_check_allocation(mixed);
     mixed_check_search(mixed);
     for (unsigned i = 0; i < shards->count; i++) {
@@ -247,6 +251,9 @@ static void stock_up(struct mixed *mixed)
 {
     struct shop *shop = mixed->shop;
     EXPECT_OK(shop_kit(shop, 'D', "B:2 C:1"));
+    if (mixed->shrink->seed % 3 != 0) {
+        mixed_keep_lots(mixed);
+    }
     mixed->begin_ms[mixed->begun++] = shop->shards.now_ms;
     for (int level = 0; level < MIXED_LEVELS; level++) {
         static const enum stock_bucket buckets[] = {STOCK_BUCKET_ON_HAND,
