@@ -150,6 +150,8 @@ void backorder_restore(const struct hold_moved *line, int64_t units, uint64_t se
                        bool committed);
 /* The new line of an undone shipment waits for the units that other holds count on. */
 void backorder_unshipped(struct inventory *inventory, const struct hold_moved *line);
+/* A line whose units were held without it leaves those that arrived meanwhile to older backorders. */
+void backorder_yield(struct inventory *inventory, const struct hold_moved *line);
 /* Out of the queue, if it is in it. */
 void backorder_drop(struct line_stock *stock);
 /* Keeps the line's backorder true after its units have moved. */

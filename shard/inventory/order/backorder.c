@@ -191,6 +191,18 @@ void backorder_unshipped(struct inventory *inventory, const struct hold_moved *l
     }
 }
 
+void backorder_yield(struct inventory *inventory, const struct hold_moved *line)
+{
+    int64_t units = backorder_units(line->stock);
+    if (units < line->quantity && level_waiting(line->level) > units) {
+        backorder_drop(line->stock);
+        backorder_restore(line, line->quantity, line->level->sku->movement_sequence,
+                          false);
+        backorder_level_changed(inventory, line->level, 0);
+        backorder_changed(inventory, line->hold, line->part);
+    }
+}
+
 /* Only a hold that replaces this one takes units before the queue is served again. */
 static void backorder_vacate(struct inventory *inventory, const struct hold_moved *moved)
 {

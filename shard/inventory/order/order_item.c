@@ -403,6 +403,9 @@ static void item_add(struct inventory *inventory, const struct order_step *step,
     if (step->allow_backorder || !state_level_3(inventory)) {
         backorder_follow(inventory, line, STOCK_REASON_HOLD);
     }
+    if (step->allow_backorder && step->id != 0 && state_level_3(inventory)) {
+        backorder_yield(inventory, line); /* the step was prepared in an earlier entry */
+    }
     backorder_follow(inventory, line, STOCK_REASON_COMMIT);
 }
 

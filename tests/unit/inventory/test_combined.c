@@ -98,6 +98,23 @@ SHOP_TEST(an_undone_shipment_takes_back_the_units_that_a_count_gave_to_a_backord
     EXPECT_HOLD(second, "committed A:1@L1 B:2@L1 backordered=2");
 }
 
+TEST(combined, a_receipt_during_an_edit_goes_to_the_older_backorder)
+{
+    struct shop *shop = shop_open_at(SHOP_SKUS, FEATURE_LEVEL_3);
+    stock(shop, 0, 10);
+    const struct inventory_hold_id first = shop_sell(shop, "B:2");
+    const struct inventory_hold_id second = shop_sell(shop, "A:1");
+    struct inventory_command edit = shop_order_command(shop, second, "add B:2");
+    EXPECT(shards_apply(&shop->shards, &edit)->pending);
+    shards_pull(&shop->shards);
+    shards_deliver(&shop->shards, 0);
+    EXPECT_LEVEL("B@L1", "0/2/2");
+    receive(shop, 2);
+    EXPECT_HOLD(first, "committed B:2@L1");
+    EXPECT_HOLD(second, "committed A:1@L1 B:2@L1 backordered=2");
+    shop_close(shop);
+}
+
 /* --- Allotments and locations ---------------------------------------------------------------- */
 
 SHOP_TEST(backorders_from_before_an_allotment_use_it_up)
