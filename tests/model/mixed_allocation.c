@@ -113,6 +113,18 @@ static void check_turn(struct mixed *mixed, int slot, const struct mixed_line *l
     }
 }
 
+/* A line that an edit adds is last in the queue, whatever happens while the edit is under way. */
+static void check_added(struct mixed *mixed, int slot, int level)
+{
+    for (int i = 0; i < MIXED_SLOTS; i++) {
+        const struct mixed_hold *other = &mixed->after.holds[i];
+        RULE(i == slot || other->channel != mixed->after.holds[slot].channel ||
+                 mixed_sum_at(&mixed->before.holds[i], level).waiting == 0 ||
+                 mixed_sum_at(other, level).waiting == 0,
+             "an edit gets no units before older backorders do");
+    }
+}
+
 static void check_line(struct mixed *mixed, int slot, int index)
 {
     const struct mixed_view *view = &mixed->after;
@@ -131,6 +143,11 @@ static void check_line(struct mixed *mixed, int slot, int index)
     RULE(line->units.waiting == 0 || spare <= 0 ||
              (spare <= kept && stock->allotments[channel].left == 0),
          "no line waits while there are units for it");
+    if (index >= mixed->before.holds[slot].line_count && ready(line->units) > 0 &&
+        mixed->requests[0].feature == FEATURE_edit && mixed->requests[0].slot == slot &&
+        mixed->requests[1].slot == MIXED_ANY) {
+        check_added(mixed, slot, level);
+    }
     SEEN(allotment_kept, line->units.waiting > 0 && spare > 0);
     if (!mixed_overlaps(mixed) && was->open == line->units.open &&
         was->waiting != line->units.waiting) {

@@ -376,6 +376,11 @@ static void order_items(struct mixed *mixed, struct mixed_request *request,
             items[i].sku_id = S(mixed->shop->skus[mixed_pick(mixed, SHOP_SKUS)]);
             items[i].location_id = to;
         }
+        /* Discounted units are exchanged, so that an order has some with and without the promotion. */
+        if (choice->action == ORDER_ADD && hold->buyer != 0) {
+            items[i].sku_id = S(mixed->shop->skus[mixed->promoted]);
+            items[i].location_id = S("");
+        }
     }
     request->expectation = order_expect(mixed, request, choice->after_sale);
     request->command = shop_expand(mixed->shop, request->command);
