@@ -16,6 +16,7 @@ enum {
     REPORT_AGAIN_MS = 17000, /* by then a lost report of backorders is repeated */
     ATTEMPTS_MAX = 20,
     AUDIT_EVERY = 100,
+    INDEX_GAP = 1000000,
 };
 
 static uint64_t *features; /* shared with the processes of the seeds */
@@ -281,6 +282,8 @@ static void run_seed(const struct shrink *shrink)
     mixed->shop->reloads = false;
     stock_up(mixed);
     for (unsigned i = 0; i < mixed->shop->shards.count; i++) {
+        /* The fixture's shards share one id, so only the log index keeps their steps' ids apart. */
+        mixed->shop->shards.worlds[i].index += (uint64_t)i * INDEX_GAP;
         world_keep_log(&mixed->shop->shards.worlds[i]);
     }
     mixed->shop->chances = &mixed->chances;
