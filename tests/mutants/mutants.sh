@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: mutants
 # targets: souk-sim
-# timeout: 400
+# timeout: 900
 # parallel: yes
 # all: only
 # Each planted fault that touches stock, storage or replication is caught by an invariant

@@ -11,9 +11,13 @@ add_library(souk_sim STATIC
   nemesis.c network.c node.c node_reads.c node_recommend.c node_serve.c node_split.c node_travel.c
   people.c people_check.c plot.c reconciler.c report.c schedule.c shrink.c
   streamer.c watch.c world.c
+  trade/check_arrival.c trade/check_books.c trade/check_lots.c trade/check_movements.c
+  trade/choose_lot.c trade/choose_order.c trade/choose_stock.c trade/trade.c
   ../lib/crash_files.c ../lib/memory_store.c)
 target_link_libraries(souk_sim PUBLIC souk_sim_check souk_pipeline souk_host souk_roster souk_replica souk_storage
-                                      m PRIVATE souk_build_info souk_warnings)
+                                      m PRIVATE souk_proto souk_build_info souk_warnings)
+set_source_files_properties(trade/check_lots.c  # the generated __INIT macros cast a constant
+  PROPERTIES COMPILE_OPTIONS $<$<C_COMPILER_ID:Clang>:-Wno-cast-qual>)
 souk_program(souk-sim SOURCES main.c LINKS souk_sim)
 target_link_options(souk-sim PRIVATE -Wl,--as-needed)
 

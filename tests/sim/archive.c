@@ -39,6 +39,8 @@ static void archive_add(struct sim_archive *archive,
     row->movement.sku_id = arena_slice(&archive->arena, movement->sku_id);
     row->movement.location_id = arena_slice(&archive->arena, movement->location_id);
     row->movement.to.location_id = arena_slice(&archive->arena, movement->to.location_id);
+    row->movement.trace.lot = arena_slice(&archive->arena, movement->trace.lot);
+    row->movement.trace.serials = arena_slice(&archive->arena, movement->trace.serials);
 }
 
 void archive_list(struct sim_world *world, const struct inventory_movement *movements,
@@ -208,7 +210,8 @@ void archive_finish(struct sim_world *world)
                             (unsigned long long)movement->position.index);
         }
         world->counts.trimmed += !row->listed;
-        if (!streamer_row(world, owner, movement)) {
+        if (!streamer_row(world, owner, movement) &&
+            (world->trade == NULL || !trade_movement(world->trade, movement))) {
             judge_ledger(&world->history, movement, 1);
         }
     }

@@ -96,10 +96,12 @@ static void client_begin(struct sim_client *client)
     client->first_attempt = 0;
     client->patience_us =
         sim_percent(&client->rng, 5) ? SIM_IMPATIENCE_US : SIM_PATIENCE_US;
-    if (operation->kind == SIM_COUNT_CLOSE) {
-        client->patience_us = UINT64_MAX; /* client_counts.c */
+    if (operation->kind == SIM_COUNT_CLOSE || operation->trade != NULL) {
+        client->patience_us = UINT64_MAX; /* the checks need its outcome */
     }
-    history_invoke(&world->history, operation);
+    if (operation->trade == NULL) {
+        history_invoke(&world->history, operation);
+    }
     people_observe(world, operation, NULL);
     client_try(client);
 }
@@ -118,6 +120,11 @@ static void client_give_up(struct sim_client *client)
     struct sim_world *world = client->world;
     bool writes = sim_operation_writes(client->operation.kind);
     client->operation.completed_us = world->now_us;
+    if (client->operation.trade != NULL) {
+        world_violation(world, "exactly_once", "the outcome of request %llu is forgotten",
+                        (unsigned long long)client->operation.request);
+        return;
+    }
     if (writes) {
         world->counts.info++;
     } else {
@@ -207,18 +214,11 @@ static bool client_flow_over(struct sim_client *client, const struct sim_result 
     return true;
 }
 
-static void client_decided(struct sim_client *client, const struct sim_result *result)
+static void client_remember(struct sim_client *client, const struct sim_result *result)
 {
     struct sim_world *world = client->world;
-    struct sim_operation *operation = &client->operation;
-    if (sim_operation_spans(operation->kind) && !client_flow_over(client, result)) {
-        return;
-    }
-    operation->completed_us = world->now_us;
-    world->counts.ok++;
-    world->counts.operations[operation->kind]++;
+    const struct sim_operation *operation = &client->operation;
     history_end(&world->history, operation, result);
-    people_observe(world, operation, result);
     if (sim_operation_writes(operation->kind) && !operation->reused &&
         !operation->repeated && operation->request != 0 &&
         result->status != STATUS_REQUEST_ID_EXPIRED) {
@@ -238,6 +238,25 @@ static void client_decided(struct sim_client *client, const struct sim_result *r
     }
     if (operation->kind >= SIM_COUNT_START && operation->kind <= SIM_COUNT_CLOSE) {
         client_count_decided(world, operation, result);
+    }
+}
+
+static void client_decided(struct sim_client *client, const struct sim_packet *packet)
+{
+    struct sim_world *world = client->world;
+    struct sim_operation *operation = &client->operation;
+    const struct sim_result *result = &packet->result;
+    if (sim_operation_spans(operation->kind) && !client_flow_over(client, result)) {
+        return;
+    }
+    operation->completed_us = world->now_us;
+    world->counts.ok++;
+    world->counts.operations[operation->kind]++;
+    people_observe(world, operation, result);
+    if (operation->trade != NULL) {
+        trade_decided(world->trade, operation, result, packet->call);
+    } else {
+        client_remember(client, result);
     }
     client->since_healing += world->phase == SIM_PHASE_HEALING;
     client_rest(client);
@@ -281,10 +300,10 @@ void client_take(struct sim_client *client, const struct sim_packet *packet)
         return; /* of an operation that is over */
     }
     if (packet->result.decided) {
-        if (packet->call != NULL) {
+        if (packet->call != NULL && client->operation.kind == SIM_LEDGER) {
             client_turn_page(client, packet->call);
         }
-        client_decided(client, &packet->result);
+        client_decided(client, packet);
     } else if (packet->result.forgotten) {
         client_give_up(client);
     } else if (packet->attempt == client->last_attempt &&

@@ -76,15 +76,20 @@ static bool choose_setup(struct sim_client *client)
     return false;
 }
 
+static bool may_read(struct sim_world *world)
+{
+    return world_is_settled(world) && lineage_rests(world) &&
+           (world->trade == NULL || trade_rests(world->trade));
+}
+
 static bool choose_reading(struct sim_client *client)
 {
     struct sim_world *world = client->world;
     unsigned tracked = world_all_skus(world) - world->variant.orders;
     unsigned levels = tracked * world->location_count;
     client->operation = (struct sim_operation){0};
-    if (client->id == 0 && (!world_others_done(world) ||
-                            (client->read_next == 0 &&
-                             (!world_is_settled(world) || !lineage_rests(world))))) {
+    if (client->id == 0 &&
+        (!world_others_done(world) || (client->read_next == 0 && !may_read(world)))) {
         client_plan(client, SIM_AGAIN_US);
         return false;
     }
@@ -368,6 +373,9 @@ static bool choose_work(struct sim_client *client)
 
 bool client_choose(struct sim_client *client)
 {
+    if (client->id >= SIM_CLIENTS) {
+        return trade_choose(client);
+    }
     switch (client->world->phase) {
     case SIM_PHASE_SETUP:
         return choose_setup(client);

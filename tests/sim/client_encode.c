@@ -188,7 +188,9 @@ static void encode_write(struct sim_client *client)
     struct inventory_hold_line lines[SIM_LINES_MAX];
     struct inventory_allotment allotment = {.channel = slice_from_string("web")};
     struct inventory_command command = {0};
-    if (operation->kind == SIM_LOCATION || operation->kind == SIM_SKU) {
+    if (trade_command(operation) != NULL) {
+        command = *trade_command(operation);
+    } else if (operation->kind == SIM_LOCATION || operation->kind == SIM_SKU) {
         encode_catalog(world, operation, &command);
     } else if (operation->kind == SIM_ADJUST || operation->kind == SIM_SET ||
                operation->kind == SIM_MOVE) {
@@ -263,6 +265,7 @@ void client_encode(struct sim_client *client)
         .hold = operation->hold,
         .session = operation->session,
         .timeout_us = SIM_TRY_US,
+        .whole = operation->trade != NULL,
         .routed = client->id % 2 != 0, /* half of them ask any node, as callers do */
         .staleness_us = operation->staleness_us,
     };

@@ -43,6 +43,9 @@ void history_fault(struct sim_history *history, const char *what, const char *ta
 void history_finish(struct sim_history *history)
 {
     archive_finish(history->world);
+    if (history->world->trade != NULL && !history->violation.found) {
+        trade_finish(history->world->trade);
+    }
     judge_rows(history);
     if (!history->violation.found) {
         judge_finish(history);

@@ -249,7 +249,7 @@ void node_call_ended(struct node_call *call)
         } else {
             node_answer_read(call, &result);
         }
-        bool large = (call->request.operation == SIM_LEDGER ||
+        bool large = (call->request.whole || call->request.operation == SIM_LEDGER ||
                       call->request.operation == SIM_SOURCE ||
                       call->request.operation == SIM_FEED) &&
                      result.decided;

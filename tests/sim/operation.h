@@ -30,6 +30,7 @@
     X(COUNT_START, "count_start", true)                                                  \
     X(COUNT_SUBMIT, "count_submit", true)                                                \
     X(COUNT_CLOSE, "count_close", true)                                                  \
+    X(DELIVERY, "delivery", true)                                                        \
     X(CATALOG_WRITE, "catalog_write", true)                                              \
     X(CATALOG_DELETE, "catalog_delete", true)                                            \
     X(CATALOG_READ, "catalog_read", false)                                               \
@@ -77,6 +78,8 @@ struct sim_hold_line {
     int64_t quantity;
 };
 
+struct trade_call;
+
 struct sim_operation {
     enum sim_operation_kind kind;
     unsigned client;
@@ -117,6 +120,7 @@ struct sim_operation {
     uint64_t token;                 /* reads: at least this log index of the shard */
     uint64_t invoked_us;            /* world time */
     uint64_t completed_us;          /* likewise */
+    struct trade_call *trade;       /* of a trader, who has made the command; else NULL */
 };
 
 enum sim_request_kind {
@@ -148,6 +152,7 @@ struct sim_request {
     uint64_t timeout_us;
     bool any_replica; /* READ: a follower read */
     uint64_t staleness_us;
+    bool whole;  /* the reply brings the call, with the whole outcome */
     bool routed; /* the node finds who leads, else it says who may */
 };
 

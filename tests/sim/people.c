@@ -55,7 +55,7 @@ static bool is_priced(const struct sim_world *world,
                       const struct sim_operation *operation)
 {
     return hash_mix(operation->request + 1) % PRICED_ONE_IN == 0 &&
-           operation->sku < world->sku_count &&
+           (operation->trade != NULL || operation->sku < world->sku_count) &&
            operation->mode == HOLD_MODE_ALL_OR_NOTHING;
 }
 

@@ -106,6 +106,9 @@ static struct units units_of_hold(const struct inventory_hold *hold)
                 hold->state == HOLD_STATE_FULFILLED ||
                 hold->state == HOLD_STATE_CANCELLED;
     for (uint32_t i = 0; sold && i < hold->line_count; i++) {
+        if (hold->lines[i].kit_role >= KIT_ROLE_PART) {
+            continue; /* the buyer sees the kit */
+        }
         int64_t *sums = units.of[world_number(hold->lines[i].sku_id)];
         sums[0] += hold->lines[i].granted;
         sums[1] += inventory_line_cancelled(&hold->lines[i], hold->state);

@@ -28,6 +28,7 @@ void variant_draw(uint64_t seed, enum sim_profile profile,
         out_variant->request_age_ms = SIM_REQUEST_AGE_MS;
         out_variant->request_memory_bytes = SIM_REQUEST_MEMORY_BYTES;
     }
+    out_variant->trade = out_variant->request_age_ms == 0;
     if ((profile & SIM_PROFILE_MANAGED) == 0) {
         return;
     }

@@ -34,6 +34,7 @@ struct sim_variant {
     /* Requests are so old, and few of them remembered: the floor rises below new ones. */
     int64_t request_age_ms;
     int64_t request_memory_bytes;
+    bool trade; /* with traders, who need every outcome to be remembered */
     /* With a manifest only. */
     bool lulls;           /* all clients pause now and then, so that groups go quiet */
     bool orders;          /* backorders, split lines and an untracked SKU */

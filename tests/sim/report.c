@@ -73,6 +73,9 @@ void report_add(struct sim_report *report, const struct sim_world *world)
     to->orders += from->orders;
     to->copied += from->copied;
     to->triggers += from->triggers;
+#define TRADE_TOTAL_ADD(name) to->trade.name += from->trade.name;
+    TRADE_TOTAL_TABLE(TRADE_TOTAL_ADD)
+#undef TRADE_TOTAL_ADD
     to->quiet += from->quiet;
     to->boots += from->boots;
     to->joined += from->joined;
@@ -127,6 +130,17 @@ static void json_violations(const struct sim_report *report, FILE *file)
     }
 }
 
+static void write_trade(const struct trade_totals *totals, const char *before_name,
+                        const char *after_name, const char *between, FILE *file)
+{
+    unsigned written = 0;
+#define TRADE_TOTAL_WRITE(name)                                                          \
+    fprintf(file, "%s%s" #name "%s%" PRIu64, written++ > 0 ? between : "", before_name,  \
+            after_name, totals->name);
+    TRADE_TOTAL_TABLE(TRADE_TOTAL_WRITE)
+#undef TRADE_TOTAL_WRITE
+}
+
 void report_json(const struct sim_report *report, double seconds, FILE *file)
 {
     const struct sim_counts *counts = &report->counts;
@@ -169,6 +183,8 @@ void report_json(const struct sim_report *report, double seconds, FILE *file)
             "},\"people\":{\"orders\":%" PRIu64 ",\"copied_events\":%" PRIu64
             ",\"triggers\":%" PRIu64,
             counts->orders, counts->copied, counts->triggers);
+    fputs("},\"traders\":{", file);
+    write_trade(&counts->trade, "\"", "\":", ",", file);
     fprintf(file, "},\"movements_trimmed\":%" PRIu64, counts->trimmed);
     fprintf(file, ",\"quiet_sku_replica_ticks\":%" PRIu64, counts->quiet);
     fprintf(file, ",\"searches\":%" PRIu64 ",\"unknown\":%" PRIu64 ",\"violations\":[",
@@ -240,6 +256,9 @@ void report_text(const struct sim_report *report, double seconds, FILE *file)
             "%" PRIu64 " orders with a buyer, %" PRIu64 " copied events and %" PRIu64
             " triggers checked\n",
             counts->orders, counts->copied, counts->triggers);
+    fputs("checked for traders: ", file);
+    write_trade(&counts->trade, "", " ", " ", file);
+    fputc('\n', file);
     if (counts->splits_begun > 0) {
         fprintf(file, "%" PRIu64 " splits of %" PRIu64 " begun\n", counts->splits,
                 counts->splits_begun);

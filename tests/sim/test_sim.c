@@ -101,11 +101,14 @@ TEST(sim_schedule, reads_a_file_whose_first_comment_is_long)
 TEST(sim_world, is_sound_under_all_faults_and_uses_every_kind_of_operation)
 {
     uint64_t operations[SIM_OPERATION_KINDS] = {0};
+    struct trade_totals traded = {0};
     const unsigned worlds = test_rounds(WORLDS);
     for (uint64_t seed = 1; seed <= worlds; seed++) {
         struct sim_world *world = run((struct sim_options){
             .seed = seed, .profile = SIM_PROFILE_ALL, .nodes = 3, .minutes = 1});
         EXPECT(!world->history.violation.found);
+#define ADD(name) traded.name += world->counts.trade.name;
+        TRADE_TOTAL_TABLE(ADD)
         EXPECT_EQ(world->phase, SIM_PHASE_OVER);
         EXPECT(world->counts.ok > 500);
         EXPECT(world->counts.follower_reads > 0);
@@ -117,6 +120,8 @@ TEST(sim_world, is_sound_under_all_faults_and_uses_every_kind_of_operation)
     for (unsigned i = 0; i < SIM_OPERATION_KINDS; i++) {
         EXPECT(operations[i] > 0 || worlds < WORLDS);
     }
+#define EXPECT_SOME(name) EXPECT(traded.name > 0 || worlds < WORLDS);
+    TRADE_TOTAL_TABLE(EXPECT_SOME)
 }
 
 TEST(sim_world, changes_members_and_rebuilds_what_its_checksums_refuse)

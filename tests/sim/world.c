@@ -164,7 +164,8 @@ static void world_name(struct sim_world *world)
     world->sku_count = (unsigned)sim_between(&world->rng, SKUS_LEAST, SKUS_MOST);
     world->location_count = (unsigned)sim_between(&world->rng, 1, SIM_LOCATIONS_MAX);
     world->customer_count = CUSTOMERS;
-    world->client_count = SIM_CLIENTS;
+    world->client_count = SIM_CLIENTS + (world->variant.trade ? TRADERS : 0);
+    world->trade = world->variant.trade ? trade_new(world) : NULL;
     for (unsigned i = 0; i < world_all_skus(world); i++) {
         snprintf(world->sku_names[i], SIM_NAME_BYTES, "S%u", i);
         world->sku_hashes[i] = key_hash(world_sku_id(world, i), SIM_HASH_SEED);
@@ -345,6 +346,7 @@ void world_close(struct sim_world *world)
     shard_map_close(&world->lineage.first);
     archive_close(&world->archive);
     free(world->people.orders);
+    trade_free(world->trade);
     homes_close(world);
 }
 
@@ -359,7 +361,8 @@ static void world_enter(struct sim_world *world, enum sim_phase phase)
 bool world_begin_faults(struct sim_world *world)
 {
     const struct sim_options *options = &world->options;
-    if (!members_rest(world)) {
+    if (!members_rest(world) ||
+        (world->trade != NULL && !trade_is_set_up(world->trade))) {
         return false;
     }
     world_enter(world, SIM_PHASE_FAULTS);
@@ -443,15 +446,20 @@ static void shard_compare(struct sim_world *world, unsigned place)
     }
 }
 
-/* Who was removed does not count. */
-static bool world_agrees(struct sim_world *world)
+bool world_is_even(struct sim_world *world)
 {
     for (unsigned place = 0; place < world->shard_count; place++) {
         if (world->shards[place].serves && !shard_is_even(world, place)) {
             return false;
         }
     }
-    if (!people_agree(world)) {
+    return true;
+}
+
+/* Who was removed does not count. */
+static bool world_agrees(struct sim_world *world)
+{
+    if (!world_is_even(world) || !people_agree(world)) {
         return false;
     }
     for (unsigned place = 0; place < world->shard_count; place++) {

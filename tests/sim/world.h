@@ -33,9 +33,10 @@
 #include "tests/sim/plot.h"
 #include "tests/sim/schedule.h"
 #include "tests/sim/streamer.h"
+#include "tests/sim/trade/trade.h"
 
 enum {
-    SIM_SKUS_MAX = 16,
+    SIM_SKUS_MAX = 22,
     SIM_ORDER_SKUS = 3,
     SIM_LOCATIONS_MAX = 3,
     SIM_CUSTOMERS_MAX = 8,
@@ -108,6 +109,7 @@ struct sim_counts {
     uint64_t
         quiet; /* ticks of a conductor, under faults, at which a SKU replica was quiet */
     uint64_t orders, copied, triggers; /* that people_check.c has found right */
+    struct trade_totals trade;
     uint64_t boots;
     uint64_t tries;     /* of operations */
     uint64_t forwarded; /* calls, from the node that was asked to another */
@@ -128,6 +130,7 @@ struct sim_world {
     struct sim_lineage lineage;
     struct sim_archive archive;
     struct sim_people people;
+    struct trade *trade; /* NULL: the run has no traders */
     struct sim_shard shards[SIM_SHARDS_MAX];
     struct {
         uint64_t term;
@@ -151,7 +154,7 @@ struct sim_world {
     bool spans;                       /* there are holds over several SKU shards */
     unsigned span_skus[SIM_SKUS_MAX]; /* what they are made of */
     unsigned span_count;
-    char location_names[SIM_LOCATIONS_MAX][SIM_NAME_BYTES];
+    char location_names[TRADE_LOCATION_FIRST + TRADE_LOCATIONS][SIM_NAME_BYTES];
     unsigned location_count;
     unsigned customer_count;
     struct rng members_rng; /* SIM_STREAM_MEMBERS */
@@ -193,6 +196,8 @@ bool world_lulls(const struct sim_world *world);
 /* Have all clients but the first stopped? */
 bool world_others_done(const struct sim_world *world);
 bool world_is_settled(const struct sim_world *world);
+/* Have the members of each shard applied the same? */
+bool world_is_even(struct sim_world *world);
 struct hash128 world_request_id(uint64_t request);
 struct slice world_sku_id(const struct sim_world *world, unsigned sku);
 struct slice world_location_id(const struct sim_world *world, unsigned location);
