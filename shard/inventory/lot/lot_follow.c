@@ -89,19 +89,22 @@ static bool end_on_hand(const struct lot_end *end, const struct lot_place *place
     return end->place == place && end->condition != STOCK_BUCKET_INCOMING;
 }
 
-/* Takes one level's buckets as far towards their final values as these units explain. */
+/* Takes one level's buckets as far towards their final values as these units explain. on_hand follows
+ * them exactly, even if one lot comes and another goes, so that each lot's movements add up to it. */
 static void level_approach(const struct lot_place *place, const struct lot_flow *flow,
                            int64_t units, int64_t buckets[STOCK_BUCKET_COUNT],
                            const int64_t final[STOCK_BUCKET_COUNT])
 {
-    for (enum stock_bucket i = 1; place != NULL && i < STOCK_BUCKET_COUNT; i++) {
-        bool moves =
-            i == STOCK_BUCKET_ON_HAND
-                ? end_on_hand(&flow->from, place) != end_on_hand(&flow->to, place)
-                : i == STOCK_BUCKET_COMMITTED ||
-                      (flow->from.place == place && flow->from.condition == i) ||
-                      (flow->to.place == place && flow->to.condition == i);
-        if (moves) {
+    if (place == NULL) {
+        return;
+    }
+    int sign = end_on_hand(&flow->to, place) - end_on_hand(&flow->from, place);
+    buckets[STOCK_BUCKET_ON_HAND] =
+        level_clip(buckets[STOCK_BUCKET_ON_HAND] + (wide)sign * units);
+    for (enum stock_bucket i = STOCK_BUCKET_DAMAGED; i < STOCK_BUCKET_COUNT; i++) {
+        if (i == STOCK_BUCKET_COMMITTED ||
+            (flow->from.place == place && flow->from.condition == i) ||
+            (flow->to.place == place && flow->to.condition == i)) {
             bucket_approach(&buckets[i], final[i], units);
         }
     }

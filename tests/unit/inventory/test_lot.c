@@ -189,6 +189,22 @@ SHOP_TEST(the_first_to_expire_ships_and_the_ledger_names_it)
     EXPECT_LOTS('B', "y@L1=3 x@L1=5q1 @L1=1");
 }
 
+SHOP_TEST(the_ledger_shows_both_lots_when_one_takes_the_place_of_another)
+{
+    struct inventory_command count = shop_set_command(shop, "B@L2", 2);
+    struct inventory_command late = move_command(shop, "B@L1", SOUND, "L2", INSPECTED, 2);
+    stock(shop);
+    count.stock_set.occurred_ms = WORLD_START_MS - 1;
+    late.stock_move.occurred_ms = WORLD_START_MS - 2;
+    EXPECT_OK(shop_ask(shop, count));
+    EXPECT_OK(shop_ask(shop, late));
+    EXPECT_LOTS('B', "y@L1=1 x@L1=5 @L1=1 y@L2=2q2");
+    EXPECT_SLICE(moved(shop, 'B', 1).trace.lot, S("y"));
+    EXPECT_EQ(moved(shop, 'B', 1).to.after[SOUND], 4);
+    EXPECT_SLICE(moved(shop, 'B', 0).trace.lot, S(""));
+    EXPECT_EQ(moved(shop, 'B', 0).to.after[SOUND], 2);
+}
+
 SHOP_TEST(a_named_lot_is_used_or_nothing_changes)
 {
     stock(shop);
