@@ -46,6 +46,20 @@
     X(split_snapshot_no_ancestors, "a child's snapshot lacks its ancestors' ledger")    \
     X(split_frozen_reads, "a shard that is frozen for a split answers reads")           \
     X(backorder_ships,   "units that wait for stock can be shipped")                    \
+    X(unsellable_ships,  "damaged and inspected units can be shipped")                  \
+    X(backorder_stays_served, "a backorder keeps its units when they vanish")           \
+    X(backorder_takes_allotted, "a backorder gets safety stock and other channels' units") \
+    X(backorder_unserved, "free units do not go to backorders")                         \
+    X(preorder_oversold, "preorders may exceed their deliveries")                       \
+    X(delivery_outlasts_incoming, "a delivery stays open when incoming is lowered")     \
+    X(late_change_counted, "a late change counts though a value includes it")           \
+    X(count_misses_late_sale, "a count does not include what is reported while it is open") \
+    X(history_unloaded,  "a level's dated updates are forgotten at a restart")          \
+    X(kit_ships_early,   "a kit counts as shipped while a part is incomplete")          \
+    X(lost_return_uncounted, "units that are returned as lost can be returned again")   \
+    X(lot_never_expires, "an expired lot stays sellable")                               \
+    X(lot_newest_first,  "the lot that expires last leaves first")                      \
+    X(serial_unchecked,  "a named serial number ships or returns wherever it is")       \
     X(ledger_trimmed_early, "movements are deleted after a quarter of their retention") \
     X(hold_part_expires, "a line of a hold ends by itself when its own shard's time has come") \
     X(hold_commit_alone, "a commit over several shards is told to nobody else")         \

@@ -3,6 +3,7 @@
  * the level, so that delivery_follow finds nothing to do. */
 #include <stdlib.h>
 
+#include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
 
 static void delivery_show(const struct stock_target *target,
@@ -217,7 +218,9 @@ void delivery_end_all(struct inventory *inventory,
 void delivery_follow(struct inventory *inventory, struct level_row *level,
                      int64_t incoming)
 {
-    wide excess = delivery_units(inventory, level, 0) - incoming;
+    wide excess = MUTANT(delivery_outlasts_incoming)
+                      ? 0
+                      : delivery_units(inventory, level, 0) - incoming;
     while (excess > 0) {
         const struct delivery_row *first = delivery_span(inventory, level).rows[0];
         struct inventory_delivery view = first->view;

@@ -4,6 +4,7 @@
  * units and other channels' allotments, and then serve the backorders, oldest first. With allotments
  * a promise may be later than needed, because all lines ahead count, whichever channel they use.
  */
+#include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
 
 static int64_t promise_now(const struct level_row *level, int64_t now_ms)
@@ -67,7 +68,7 @@ wide delivery_preorder_limit(const struct level_row *level, struct slice channel
     wide in_stock = allot_balance(level, channel);
     wide limit = allot_balance_after(level, channel, usable) -
                  (in_stock > 0 ? in_stock : 0) + promise_lacking(level_free(level));
-    return dated > 0 && limit > 0 ? limit : 0;
+    return dated > 0 && limit > 0 ? limit * (MUTANT(preorder_oversold) ? 4 : 1) : 0;
 }
 
 int64_t delivery_promise(const struct level_row *level, struct slice channel, wide units,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The lines of a kit in a hold. The parts' lines hold the stock, and the kit's line follows them. */
+#include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
 
 enum {
@@ -40,6 +41,7 @@ bool kit_group_next(const struct hold_row *hold, uint32_t kit, struct kit_group 
 /* A kit has shipped or come back once all of it has. */
 static void kit_count_all(int64_t *kits, wide units, int64_t per_kit)
 {
+    units += MUTANT(kit_ships_early) ? per_kit - 1 : 0;
     *kits = units / per_kit < *kits ? (int64_t)(units / per_kit) : *kits;
 }
 

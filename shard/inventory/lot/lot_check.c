@@ -2,6 +2,7 @@
 /* Whether the units that a change names are there, and the pins that keep them for a prepared step. */
 #include <stdlib.h>
 
+#include "shard/base/mutant.h"
 #include "shard/inventory/lot/lot_private.h"
 
 enum {
@@ -172,7 +173,7 @@ static bool ask_check_serials(const struct lot_ask *ask, struct inventory_outcom
         bool there = row == NULL ? blanks-- > 0
                                  : ask_has_serial(ask, row) ||
                                        (ask->found && row->lot->place->level == NULL);
-        if (!there || (pin != NULL && pin->claim > 1)) {
+        if ((!there && !MUTANT(serial_unchecked)) || (pin != NULL && pin->claim > 1)) {
             bool duplicate = row != NULL && ask->labels && !ask->returned &&
                              row->condition != STOCK_BUCKET_INCOMING;
             return lot_refuse(out, duplicate ? STATUS_ALREADY_EXISTS : absent,

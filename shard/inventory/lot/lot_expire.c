@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* When a lot expires, the shard moves its sound units to `damaged`. */
+#include "shard/base/mutant.h"
 #include "shard/inventory/lot/lot_private.h"
 
 int64_t lots_next_due(const struct inventory *inventory)
 {
     const struct heap_node *node = heap_peek(&inventory->lots.due);
-    return node != NULL ? CONTAINER_OF(node, const struct lot, due)->expire_ms
-                        : INT64_MAX;
+    return node != NULL && !MUTANT(lot_never_expires)
+               ? CONTAINER_OF(node, const struct lot, due)->expire_ms
+               : INT64_MAX;
 }
 
 static struct lot *level_first_due(const struct inventory *inventory,

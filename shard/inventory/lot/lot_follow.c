@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "shard/base/mutant.h"
 #include "shard/inventory/lot/lot_private.h"
 
 /* Without a place, units come from outside or vanish. */
@@ -294,7 +295,8 @@ static void flow_take_any(struct lot_run *run, struct lot_flow *flow, bool first
     bool heals = flow->to.place == place && flow->to.condition == STOCK_BUCKET_ON_HAND;
     /* A lot that is inserted meanwhile only makes the loop see one twice. */
     for (size_t i = 0; place != NULL && i < place->count && flow->units > 0; i++) {
-        struct lot *lot = place->lots[i];
+        struct lot *lot =
+            place->lots[MUTANT(lot_newest_first) ? place->count - 1 - i : i];
         int64_t most = lot->units[flow->from.condition];
         if (first_pass && heals && lot_expired(lot, run->inventory->log_ms)) {
             continue;

@@ -5,16 +5,18 @@
  */
 #include <stdlib.h>
 
+#include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
 
 void backorder_level_changed(struct inventory *inventory, struct level_row *level,
                              wide lost)
 {
     struct level_orders *orders = level->orders;
-    if (lost > 0 && orders->served.count > 0 && state_level_3(inventory)) {
+    if (lost > 0 && orders->served.count > 0 && state_level_3(inventory) &&
+        !MUTANT(backorder_stays_served)) {
         orders->lost += lost;
     }
-    if (orders->waiting > 0 || orders->lost > 0) {
+    if ((orders->waiting > 0 && !MUTANT(backorder_unserved)) || orders->lost > 0) {
         state_changed(&inventory->refills, &orders->refill);
     }
 }
@@ -141,7 +143,7 @@ static void queue_take_back(struct inventory *inventory, struct level_orders *or
 static void queue_serve(struct inventory *inventory, struct level_orders *orders)
 {
     const struct level_row *level = orders->level;
-    bool by_channel = state_level_3(inventory);
+    bool by_channel = state_level_3(inventory) && !MUTANT(backorder_takes_allotted);
     struct passed passed = {0};
     while (orders->queue.count > 0 &&
            (by_channel ? allot_any_spare(level) : level_unpromised(level) > 0)) {

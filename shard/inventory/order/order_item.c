@@ -189,9 +189,10 @@ static bool item_judge(const struct hold_moved *line,
 {
     struct level_row *level = line->level;
     bool ships = item->action == ORDER_SHIP;
-    wide there = !ships                 ? level_uncommitted(level)
-                 : level_rules_3(level) ? level_sound(level->buckets)
-                                        : level->buckets[STOCK_BUCKET_ON_HAND];
+    wide there = !ships ? level_uncommitted(level)
+                 : level_rules_3(level) && !MUTANT(unsellable_ships)
+                     ? level_sound(level->buckets)
+                     : level->buckets[STOCK_BUCKET_ON_HAND];
     wide reserved = level->orders == NULL ? 0
                     : ships               ? level->orders->shipping
                                           : level->orders->confirming;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The coordinator of a step: the shard of the hold. order.h has the protocol. */
+#include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
 
 static bool step_merges(const struct order_step *step)
@@ -151,7 +152,10 @@ static void step_count(struct hold_line_row *line,
                        const struct inventory_order_item *item)
 {
     if (order_returns(item->action)) {
-        line->returned += item->quantity;
+        line->returned +=
+            MUTANT(lost_return_uncounted) && item->action == ORDER_RETURN_LOST
+                ? 0
+                : item->quantity;
     } else if (item->action == ORDER_CONFIRM) {
         line->back = line->granted - item->quantity;
     } else if (!order_item_adds(item) && item->action != ORDER_UNSHIP &&

@@ -7,6 +7,7 @@
  */
 #include <stdlib.h>
 
+#include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
 #include "shard/storage/store.h"
@@ -178,6 +179,9 @@ static enum status load_level(struct load *load, const struct key_state *key,
     }
     inventory->units_on_hand += level->buckets[STOCK_BUCKET_ON_HAND];
     if (stored.history.size == 0) {
+        return STATUS_OK;
+    }
+    if (MUTANT(history_unloaded)) {
         return STATUS_OK;
     }
     level->history = level_history_load(stored.history);

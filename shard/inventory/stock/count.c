@@ -135,7 +135,8 @@ bool count_correct(struct inventory *inventory, const struct level_row *level,
     count_capture(inventory, level);
     struct count_line *line =
         count_line_find(inventory, level->location->count, level->sku->node.id);
-    if (line == NULL || occurred_ms <= 0 || occurred_ms >= line->baseline_ms) {
+    if (line == NULL || occurred_ms <= 0 || occurred_ms >= line->baseline_ms ||
+        MUTANT(count_misses_late_sale)) {
         return false;
     }
     line->baseline = level_clip(line->baseline + delta);

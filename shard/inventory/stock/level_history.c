@@ -353,7 +353,7 @@ bool level_history_covers(const struct inventory *inventory,
                           int64_t occurred_ms)
 {
     int64_t first_ms;
-    return level != NULL && occurred_ms > 0 &&
+    return level != NULL && occurred_ms > 0 && !MUTANT(late_change_counted) &&
            history_time(inventory, occurred_ms) <
                history_head(level->history, bucket, &first_ms);
 }
