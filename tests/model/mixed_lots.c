@@ -216,11 +216,17 @@ static void check_serials(struct mixed *mixed)
     for (int i = 0; i < 2; i++) {
         const struct mixed_request *request = &mixed->requests[i];
         if (mixed_action(&request->command) != 0) {
+            owned |= mixed->before.holds[request->slot].serials;
+        }
+    }
+    /* Of two requests, one may ship what the other has just returned. */
+    for (int i = 0; i < 2; i++) {
+        const struct mixed_request *request = &mixed->requests[i];
+        if (mixed_action(&request->command) != 0) {
             uint64_t *shipped = &mixed->after.holds[request->slot].serials;
-            owned |= *shipped;
             SEEN(serial_shipped, (was & ~is) != 0);
             SEEN(serial_returned, (*shipped & is & ~was) != 0);
-            *shipped = (*shipped | was) & ~is;
+            *shipped = (owned | was) & ~is;
         }
     }
     RULE((is & ~was & mixed->serials_seen & ~owned) == 0,
