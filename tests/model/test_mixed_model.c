@@ -78,7 +78,12 @@ static bool may_overlap(const struct mixed_request *first,
         second->feature == FEATURE_dated_shipment ||
         command->kind == INVENTORY_STOCK_MOVE ||
         (command->kind == INVENTORY_STOCK_ADJUST && command->stock_adjust.delta < 0);
-    return !(first->slot == second->slot && moves_goods(first) && moves_goods(second)) &&
+    /* No view would show that the order had ended and given its promotion back. */
+    bool reopens =
+        (first->feature == FEATURE_unship && second->feature == FEATURE_cancel) ||
+        (first->feature == FEATURE_cancel && second->feature == FEATURE_unship);
+    return !(first->slot == second->slot &&
+             (reopens || (moves_goods(first) && moves_goods(second)))) &&
            !(checks_stock(first) && removes) &&
            !(checks_stock(second) && first->feature == FEATURE_dated_shipment);
 }
