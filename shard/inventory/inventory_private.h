@@ -448,6 +448,9 @@ struct level_change {
     uint32_t values; /* buckets (1u << bucket) that level_history_value has recorded */
     struct inventory_trace trace;
     int64_t expire_ms; /* of the lot, if it is new */
+    /* lots_included, at the level and at the destination of a move. */
+    int64_t included[2];
+    bool transfer; /* what leaves `incoming` has its lots already */
 };
 /* Appends the movement to the ledger, as the SKU's next. */
 void level_note(struct inventory *inventory, struct sku_row *sku,

@@ -5,12 +5,16 @@
  * A level stays the authority on quantities. Every write of it moves units between lots so that, in each
  * condition, the lots add up to the level. A change that names no lot takes the first to expire, and
  * adds to the lot without a name.
+ *
+ * An absolute value names no lot, so what it takes is a guess, and is kept aside for some days. When a change
+ * that the value includes arrives, the guess is undone, and the change moves its own lots.
  */
 #ifndef SOUK_SHARD_INVENTORY_LOTS_H
 #define SOUK_SHARD_INVENTORY_LOTS_H
 
 #include "shard/base/heap.h"
 #include "shard/base/list.h"
+#include "shard/inventory/allot.h"
 #include "shard/inventory/command.h"
 #include "shard/inventory/outcome.h"
 #include "shard/inventory/table.h"
@@ -61,6 +65,13 @@ void lots_widen(struct inventory *inventory, const struct level_row *level,
 void lots_follow(struct inventory *inventory, struct level_row *level,
                  struct level_row *to, struct inventory_movement *movement,
                  const struct level_change *change);
+/* The part of a dated change of on_hand that a later value includes, and whose lots are still to move.
+ * `level` may be NULL. */
+int64_t lots_included(const struct inventory *inventory, const struct level_row *level,
+                      int64_t occurred_ms, int64_t delta);
+/* The level's incoming units that have a lot or a serial number. `level` may be NULL. */
+wide lots_named_incoming(const struct inventory *inventory,
+                         const struct level_row *level);
 
 /* --- lot_check.c: before a change that names units. False: refused in `out`. ------------------- */
 bool lots_check_adjust(struct inventory *inventory, struct sku_row *sku,

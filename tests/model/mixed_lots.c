@@ -140,6 +140,15 @@ void mixed_record_expiry(struct mixed *mixed)
 
 /* --- Rules --------------------------------------------------------------------------------- */
 
+/* It may be one that a value includes, and then undoes what that value guessed about lots. */
+static bool corrects_guess(const struct inventory_command *command)
+{
+    if (mixed_action(command) != 0) {
+        return command->order.occurred_ms != 0 || mixed_action(command) == ORDER_CLOSE;
+    }
+    return command->kind == INVENTORY_STOCK_MOVE && command->stock_move.occurred_ms != 0;
+}
+
 static void check_level(struct mixed *mixed, int level)
 {
     const struct mixed_level *was = &mixed->before.levels[level];
@@ -185,6 +194,7 @@ static void check_totals(struct mixed *mixed, int sku, int lot)
     } else if (mixed_action(&request->command) != 0) {
         struct mixed_hold *hold = &mixed->after.holds[request->slot];
         hold->lots_shipped[sku][lot] -= more;
+        hold->lots_unknown = hold->lots_unknown || corrects_guess(&request->command);
         RULE(hold->lots_shipped[sku][lot] >= 0 || hold->lots_unknown,
              "an order returns only the lots that it has shipped");
         SEEN(lot_returned, more > 0);
@@ -218,6 +228,7 @@ static void check_serials(struct mixed *mixed)
         if (mixed_action(&request->command) != 0) {
             owned |= mixed->before.holds[request->slot].serials;
         }
+        owned |= corrects_guess(&request->command) ? mixed->serials_guessed : 0;
     }
     /* Of two requests, one may ship what the other has just returned. */
     for (int i = 0; i < 2; i++) {
@@ -232,6 +243,10 @@ static void check_serials(struct mixed *mixed)
     RULE((is & ~was & mixed->serials_seen & ~owned) == 0,
          "a serial number returns only from the order that shipped it");
     mixed->serials_seen |= is;
+    if (mixed_overlaps(mixed) || mixed_action(&mixed->requests[0].command) == 0 ||
+        corrects_guess(&mixed->requests[0].command)) {
+        mixed->serials_guessed |= was & ~is;
+    }
 }
 
 void mixed_check_lots(struct mixed *mixed)

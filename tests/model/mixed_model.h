@@ -145,6 +145,7 @@ struct mixed {
     bool lots;
     int serial_count;
     uint64_t serials_seen;
+    uint64_t serials_guessed; /* a value may have taken them */
     struct mixed_view before, after;
     struct mixed_request requests[2];
     struct mixed_hold retired[2 * MIXED_OPERATIONS]; /* ended, and out of their slots */

@@ -51,6 +51,18 @@ static wide delivery_incoming_delta(const struct inventory *inventory,
     return delta > uncovered ? delta : uncovered;
 }
 
+/* Whether incoming units that have their lots, still lack a delivery. */
+static bool delivery_is_transfer(const struct inventory *inventory,
+                                 const struct level_row *level)
+{
+    const struct delivery_span span = delivery_span(inventory, level);
+    wide named = lots_named_incoming(inventory, level);
+    for (size_t i = 0; i < span.count; i++) {
+        named -= span.rows[i]->transfer ? delivery_open(span.rows[i]) : 0;
+    }
+    return named > 0;
+}
+
 void delivery_put(struct inventory *inventory,
                   const struct inventory_delivery_change *command, struct arena *arena,
                   struct inventory_outcome *out)
@@ -91,7 +103,10 @@ void delivery_put(struct inventory *inventory,
     buckets[STOCK_BUCKET_INCOMING] = (int64_t)incoming;
     out->created = row == NULL;
     stock_level_make(inventory, &target);
-    delivery_store(inventory, target.level, command->reference, view);
+    delivery_store(inventory, target.level, command->reference, view,
+                   row != NULL ? row->transfer
+                               : command->already_incoming &&
+                                     delivery_is_transfer(inventory, target.level));
     level_write(inventory, target.level, buckets,
                 &(struct level_change){.reason = STOCK_REASON_CORRECTION,
                                        .reference = command->reference});
@@ -126,12 +141,16 @@ delivery_take(struct inventory *inventory, const struct delivery_row *row, int64
               const struct inventory_delivery_change *command)
 {
     bool receives = delivery_receives(inventory);
-    const struct level_change change = {.reason = receives ? STOCK_REASON_RECEIPT
-                                                           : STOCK_REASON_CORRECTION,
-                                        .reference = command->reference,
-                                        .occurred_ms = command->occurred_ms,
-                                        .trace = command->trace,
-                                        .expire_ms = command->expire_ms};
+    const struct level_change change = {
+        .reason = receives ? STOCK_REASON_RECEIPT : STOCK_REASON_CORRECTION,
+        .reference = command->reference,
+        .occurred_ms = command->occurred_ms,
+        .trace = command->trace,
+        .expire_ms = command->expire_ms,
+        .included = {receives ? lots_included(inventory, row->level, command->occurred_ms,
+                                              units)
+                              : 0},
+        .transfer = row->transfer};
     struct inventory_delivery view = row->view;
     struct level_row *level = row->level;
     int64_t buckets[STOCK_BUCKET_COUNT];
@@ -143,7 +162,7 @@ delivery_take(struct inventory *inventory, const struct delivery_row *row, int64
     } else {
         view.quantity -= units;
     }
-    delivery_store(inventory, level, command->reference, view);
+    delivery_store(inventory, level, command->reference, view, row->transfer);
     level_write(inventory, level, buckets, &change);
     lots_expire_sku(inventory, level->sku);
     return view;
@@ -228,6 +247,7 @@ void delivery_follow(struct inventory *inventory, struct level_row *level,
             excess < delivery_open(first) ? (int64_t)excess : delivery_open(first);
         view.received += units;
         excess -= units;
-        delivery_store(inventory, level, first->reference->node.id, view);
+        delivery_store(inventory, level, first->reference->node.id, view,
+                       first->transfer);
     }
 }

@@ -146,7 +146,8 @@ static struct delivery_reference *delivery_reference_get(struct inventory *inven
 }
 
 static void delivery_add(struct inventory *inventory, struct level_row *level,
-                         struct slice reference, struct inventory_delivery view)
+                         struct slice reference, struct inventory_delivery view,
+                         bool transfer)
 {
     struct delivery_sku *sku = delivery_sku_find(inventory, level->sku);
     struct delivery_row *row = memory_alloc(sizeof *row);
@@ -160,7 +161,8 @@ static void delivery_add(struct inventory *inventory, struct level_row *level,
     *row =
         (struct delivery_row){.level = level,
                               .reference = delivery_reference_get(inventory, reference),
-                              .view = view};
+                              .view = view,
+                              .transfer = transfer};
     list_init(&row->of_reference);
     list_append(&row->reference->rows, &row->of_reference);
     row->reference->count++;
@@ -216,24 +218,28 @@ static void delivery_key(struct buffer *key, const struct level_row *level,
     buffer_append_slice(key, reference);
 }
 
-static void delivery_encode(struct buffer *out, const struct inventory_delivery *view)
+static void delivery_encode(struct buffer *out, const struct inventory_delivery *view,
+                            bool transfer)
 {
     encode_u8(out, ROW_VERSION);
     encode_varint(out, (uint64_t)view->quantity);
     encode_varint(out, (uint64_t)view->received);
     encode_varint(out, (uint64_t)view->expected_ms);
+    if (transfer) {
+        encode_u8(out, 1);
+    }
 }
 
 void delivery_store(struct inventory *inventory, struct level_row *level,
-                    struct slice reference, struct inventory_delivery view)
+                    struct slice reference, struct inventory_delivery view, bool transfer)
 {
     struct delivery_row *before = delivery_find(inventory, level, reference);
     struct buffer key = {0}, value = {0};
     delivery_key(&key, level, reference);
     if (view.received < view.quantity) {
-        delivery_encode(&value, &view);
+        delivery_encode(&value, &view, transfer);
         store_batch_put(&inventory->staged, buffer_slice(&key), buffer_slice(&value));
-        delivery_add(inventory, level, reference, view);
+        delivery_add(inventory, level, reference, view, transfer);
     } else {
         store_batch_delete(&inventory->staged, buffer_slice(&key));
     }
@@ -261,6 +267,7 @@ enum status delivery_load(struct inventory *inventory, const struct key_state *k
     view.quantity = (int64_t)read_varint(&reader);
     view.received = (int64_t)read_varint(&reader);
     view.expected_ms = (int64_t)read_varint(&reader);
+    bool transfer = reader_left(&reader) > 0 && read_u8(&reader) != 0;
     TRY(reader_finish(&reader));
     if (level == NULL || key->hash != sku->node.hash || reference.size == 0 ||
         view.received < 0 || view.quantity <= view.received || view.expected_ms <= 0 ||
@@ -268,7 +275,7 @@ enum status delivery_load(struct inventory *inventory, const struct key_state *k
             level->buckets[STOCK_BUCKET_INCOMING]) {
         return STATUS_CHECKSUM;
     }
-    delivery_add(inventory, level, reference, view);
+    delivery_add(inventory, level, reference, view, transfer);
     return STATUS_OK;
 }
 
@@ -283,7 +290,7 @@ uint64_t deliveries_digest(const struct inventory *inventory)
             CONTAINER_OF(node, const struct delivery_sku, node);
         for (size_t i = 0; i < sku->count; i++) {
             buffer_clear(&bytes);
-            delivery_encode(&bytes, &sku->rows[i]->view);
+            delivery_encode(&bytes, &sku->rows[i]->view, sku->rows[i]->transfer);
             delivery_key(&bytes, sku->rows[i]->level, sku->rows[i]->reference->node.id);
             sum += hash64(buffer_slice(&bytes), ROW_DELIVERY);
         }

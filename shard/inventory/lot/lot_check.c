@@ -148,6 +148,19 @@ static wide ask_blanks(const struct lot_ask *ask)
     return units;
 }
 
+/* The units are there, but only with those of expired lots. */
+static bool ask_needs_expired(const struct lot_ask *ask)
+{
+    wide all = 0, fresh = 0;
+    for (size_t i = 0; ask->from != NULL && i < ask->from->count; i++) {
+        const struct lot *lot = ask->from->lots[i];
+        all += ask_units(ask, lot, false);
+        fresh +=
+            lot_expired(lot, ask->inventory->log_ms) ? 0 : ask_units(ask, lot, false);
+    }
+    return fresh < ask->units && ask->units <= all;
+}
+
 static bool ask_has_serial(const struct lot_ask *ask, const struct lot_serial *row)
 {
     return row->lot->place == ask->from && ask->conditions & 1u << row->condition &&
@@ -324,6 +337,9 @@ bool lots_check_move(struct inventory *inventory, struct sku_row *sku,
     ask.leaves = !stays && command->bucket == STOCK_BUCKET_ON_HAND;
     ask.heals = !ask.labels && command->to_bucket == STOCK_BUCKET_ON_HAND;
     ask.fact = state_takes_as_fact(inventory, command->occurred_ms);
+    if (ask.heals && stays && !ask.fact && ask_needs_expired(&ask)) {
+        return lot_refuse(out, STATUS_INVALID, INVENTORY_FIELD_LOT);
+    }
     return ask_check(&ask, out) &&
            lot_check_arrival(inventory, ask.book, command->to_location_id, ask.trace.lot,
                              command->expire_ms, out);

@@ -26,6 +26,7 @@ struct lot_run {
     struct lot_book *book;
     const struct level_change *change;
     struct inventory_movement whole;
+    struct lot_place *guessed;   /* if it gets units */
     struct lot_place *places[2]; /* of the movement's levels; the second may be NULL */
     /* Which of the change's serial numbers are in a piece. */
     bool told[INVENTORY_SERIALS_MAX];
@@ -34,6 +35,8 @@ struct lot_run {
     int64_t piece_units;
     struct slice piece_lot; /* of a lot that stays until the run ends */
     struct buffer piece_serials;
+    bool named_only; /* flows leave anonymous units of the unnamed lot */
+    bool correcting; /* the pieces make or undo a guess, and are no part of the change */
 };
 
 static bool run_has_serials(const struct lot_run *run)
@@ -126,11 +129,12 @@ static void piece_add(struct lot_run *run, const struct lot_flow *flow, struct s
     run->piece_units = level_clip((wide)run->piece_units + units);
     if (serial.size > 0) {
         piece_add_serial(run, serial);
-    } else if (!run_has_serials(run)) {
+    } else if (!run_has_serials(run) && !run->correcting) {
         piece_add_untold(run, units);
     }
-    level_approach(run->places[0], flow, units, run->piece.after, run->whole.after);
-    level_approach(run->places[1], flow, units, run->piece.to.after, run->whole.to.after);
+    const struct inventory_movement *final = run->correcting ? &run->piece : &run->whole;
+    level_approach(run->places[0], flow, units, run->piece.after, final->after);
+    level_approach(run->places[1], flow, units, run->piece.to.after, final->to.after);
 }
 
 /* --- One flow -------------------------------------------------------------------------------- */
@@ -264,7 +268,7 @@ static void flow_take_lot(struct lot_run *run, struct lot_flow *flow, struct lot
     if (lot == NULL || left <= 0) {
         return;
     }
-    if (anonymous > 0) {
+    if (anonymous > 0 && !(run->named_only && lot->name.size == 0)) {
         flow_move(run, flow, lot, anonymous, slice_of(NULL, 0), flow_labels(flow));
         left -= anonymous;
     }
@@ -318,10 +322,14 @@ static void flow_run(struct lot_run *run, struct lot_flow flow)
     for (int pass = 0; pass < 2 && name.size > 0; pass++) {
         flow_take_lot(run, &flow, lot_find(from, name), INT64_MAX, pass == 0);
     }
-    /* A move out of `incoming` receives transferred lots first; any other change, purchases. */
-    if (flow_labels(&flow) &&
-        (name.size > 0 || (flow_from_stock(&flow) &&
-                           run->inventory->apply.kind != INVENTORY_STOCK_MOVE))) {
+    /* Out of `incoming`, a transfer takes the units that have their lots; any other change, purchases. */
+    if (flow_labels(&flow) && flow_from_stock(&flow) && name.size == 0 &&
+        run->change->transfer) {
+        run->named_only = true;
+        flow_take_any(run, &flow, true);
+        run->named_only = false;
+    }
+    if (flow_labels(&flow) && (name.size > 0 || flow_from_stock(&flow))) {
         flow_take_lot(run, &flow, lot_find(from, slice_of(NULL, 0)), INT64_MAX, true);
     }
     if (flow_from_stock(&flow) || name.size == 0) {
@@ -331,6 +339,78 @@ static void flow_run(struct lot_run *run, struct lot_flow flow)
     if (flow.units > 0) {
         flow_move(run, &flow, NULL, flow.units, slice_of(NULL, 0), true);
     }
+}
+
+/* --- Guesses --------------------------------------------------------------------------------- */
+
+static int64_t guessed_units(const struct lot_place *place, int64_t most)
+{
+    wide units = 0;
+    for (size_t i = 0; place != NULL && i < place->count; i++) {
+        units += place->lots[i]->units[STOCK_BUCKET_ON_HAND];
+    }
+    return units < most ? (int64_t)units : most;
+}
+
+/* Gives the level back what values took: the units that the change names, then the last that they took. */
+static void run_undo_guess(struct lot_run *run, struct lot_place *guessed, int64_t units)
+{
+    struct lot_flow flow = {{guessed, STOCK_BUCKET_ON_HAND, 0},
+                            {run->places[0], STOCK_BUCKET_ON_HAND, 0},
+                            units};
+    const struct level_change *change = run->change, unnamed = {0};
+    run->change = &unnamed;
+    run->correcting = true;
+    run->piece.reason = STOCK_REASON_CORRECTION;
+    run->piece.hold_id = (struct inventory_hold_id){0};
+    for (struct slice serials = change->trace.serials;
+         serials.size > 0 && flow.units > 0;) {
+        const struct slice serial = inventory_serial_next(&serials);
+        struct lot_serial *row = lot_serial_find_any(run->inventory, run->book, serial);
+        if (row != NULL && row->lot->place == guessed) {
+            flow_move(run, &flow, row->lot, 1, serial, false);
+        }
+    }
+    if (change->trace.lot.size > 0) {
+        flow_take_lot(run, &flow, lot_find(guessed, change->trace.lot), INT64_MAX, false);
+    }
+    for (size_t i = guessed->count; i-- > 0;) {
+        flow_take_lot(run, &flow, guessed->lots[i],
+                      guessed->lots[i]->units[STOCK_BUCKET_ON_HAND], false);
+    }
+    piece_write(run);
+    run->piece_lot = change->trace.lot;
+    run->change = change;
+    run->correcting = false;
+    run->piece.reason = run->whole.reason;
+    run->piece.hold_id = run->whole.hold_id;
+    lot_place_changed(run->inventory, guessed);
+}
+
+/* A value has counted these units already: it gives up the unnamed ones that it added, or else guesses. */
+static void run_give_up(struct lot_run *run, struct lot_place *place, int64_t units)
+{
+    struct lot_flow flow = {.from = {place, STOCK_BUCKET_ON_HAND, 0}, .units = units};
+    struct lot *unnamed = lot_find(place, slice_of(NULL, 0));
+    const struct level_change *change = run->change, none = {0};
+    piece_add_untold(run, INT64_MAX);
+    piece_write(run);
+    if (order_id_given(run->piece.hold_id)) { /* these units are not the order's */
+        run->piece.reason = STOCK_REASON_CORRECTION;
+        run->piece.hold_id = (struct inventory_hold_id){0};
+    }
+    run->change = &none;
+    run->correcting = true;
+    flow_take_lot(run, &flow, unnamed, lot_anonymous(unnamed, STOCK_BUCKET_ON_HAND),
+                  false);
+    if (flow.units > 0) {
+        flow.to = (struct lot_end){lot_guessed_get(run->inventory, place->level),
+                                   STOCK_BUCKET_ON_HAND, 0};
+        run->guessed = flow.to.place;
+        flow_take_any(run, &flow, true);
+        flow_take_any(run, &flow, false);
+    }
+    run->change = change;
 }
 
 /* --- A write --------------------------------------------------------------------------------- */
@@ -356,6 +436,17 @@ static void ends_add(struct lot_place *place, const int64_t before[STOCK_BUCKET_
     }
 }
 
+static struct lot_end run_exit(struct lot_run *run, const struct lot_end *from,
+                               struct lot_end outside)
+{
+    if (run->change->values & 1u << STOCK_BUCKET_ON_HAND &&
+        from->condition == STOCK_BUCKET_ON_HAND) {
+        outside.place = run->guessed =
+            lot_guessed_get(run->inventory, from->place->level);
+    }
+    return outside;
+}
+
 /* What one end loses and another gains has moved between them. The rest leaves to `outside`, or comes from it. */
 static void run_flows(struct lot_run *run, struct lot_ends *sources,
                       struct lot_ends *sinks, struct lot_end outside)
@@ -374,7 +465,8 @@ static void run_flows(struct lot_run *run, struct lot_ends *sources,
             }
         }
         if (from->units > 0) {
-            flow_run(run, (struct lot_flow){*from, outside, from->units});
+            flow_run(run,
+                     (struct lot_flow){*from, run_exit(run, from, outside), from->units});
         }
     }
     for (const struct lot_end *to = sinks->ends; to < sinks->ends + sinks->count; to++) {
@@ -429,12 +521,41 @@ static struct lot_place *run_order(struct lot_run *run)
     return order;
 }
 
+/* Undoes the guesses that the change explains. Returns the units that the level has more for now. */
+static int64_t run_begin(struct lot_run *run, const struct level_row *level, bool ships)
+{
+    const int64_t *before = run->whole.before, *after = run->whole.after;
+    struct lot_place *guessed = lot_guessed_find(run->inventory, level);
+    int64_t units = ships
+                        ? before[STOCK_BUCKET_COMMITTED] - after[STOCK_BUCKET_COMMITTED] -
+                              (before[STOCK_BUCKET_ON_HAND] - after[STOCK_BUCKET_ON_HAND])
+                        : -run->change->included[0];
+    units = level_sound(before) >= 0 && units <= INT64_MAX - before[STOCK_BUCKET_ON_HAND]
+                ? guessed_units(guessed, units)
+                : 0;
+    if (units > 0) {
+        run_undo_guess(run, guessed, units);
+    }
+    return units > 0 ? units : 0;
+}
+
+/* What a later value includes of an arrival at one of the two levels. */
+static int64_t run_surplus(const struct lot_run *run, unsigned side)
+{
+    const int64_t *after = side == 0 ? run->whole.after : run->whole.to.after;
+    int64_t units = run->change->included[side];
+    return units > 0 && level_sound(after) >= 0 &&
+                   units <= INT64_MAX - after[STOCK_BUCKET_ON_HAND]
+               ? units
+               : 0;
+}
+
 void lots_follow(struct inventory *inventory, struct level_row *level,
                  struct level_row *to, struct inventory_movement *movement,
                  const struct level_change *change)
 {
     bool ships = change->reason == STOCK_REASON_FULFIL && order_id_given(change->hold_id);
-    if (!ships && to == NULL &&
+    if (!ships && to == NULL && change->included[0] == 0 &&
         memcmp(movement->before, movement->after, LOT_CONDITIONS_END * sizeof(int64_t)) ==
             0) {
         level_note(inventory, level->sku, movement);
@@ -451,10 +572,15 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
     memcpy(run.piece.after, movement->before, sizeof movement->before);
     memcpy(run.piece.to.after, movement->to.before, sizeof movement->before);
     run.places[0] = lot_place_get(inventory, run.book, level->location->node.id);
-    ends_add(run.places[0], movement->before, movement->after, &sources, &sinks);
+    run.places[1] =
+        to != NULL ? lot_place_get(inventory, run.book, to->location->node.id) : NULL;
+    const int64_t surplus[] = {run_surplus(&run, 0), run_surplus(&run, 1)};
+    run.whole.before[STOCK_BUCKET_ON_HAND] += run_begin(&run, level, ships);
+    run.whole.after[STOCK_BUCKET_ON_HAND] += surplus[0];
+    run.whole.to.after[STOCK_BUCKET_ON_HAND] += surplus[1];
+    ends_add(run.places[0], run.whole.before, run.whole.after, &sources, &sinks);
     if (to != NULL) {
-        run.places[1] = lot_place_get(inventory, run.book, to->location->node.id);
-        ends_add(run.places[1], movement->to.before, movement->to.after, &sources,
+        ends_add(run.places[1], run.whole.to.before, run.whole.to.after, &sources,
                  &sinks);
     }
     run_flows(&run, &sources, &sinks, (struct lot_end){order, STOCK_BUCKET_ON_HAND, 0});
@@ -463,19 +589,36 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
                           run.piece.after[STOCK_BUCKET_COMMITTED] -
                               movement->after[STOCK_BUCKET_COMMITTED]);
     }
-    memcpy(run.piece.after, movement->after, sizeof movement->after);
-    memcpy(run.piece.to.after, movement->to.after, sizeof movement->after);
+    memcpy(run.piece.after, run.whole.after, sizeof movement->after);
+    memcpy(run.piece.to.after, run.whole.to.after, sizeof movement->after);
+    for (unsigned side = 0; side < 2; side++) {
+        if (surplus[side] > 0) {
+            run_give_up(&run, run.places[side], surplus[side]);
+        }
+    }
     piece_add_untold(&run, INT64_MAX);
     piece_write(&run);
     buffer_close(&run.piece_serials);
     movement->position = run.piece.position;
     movement->sequence = run.piece.sequence;
-    struct lot_place *changed[] = {run.places[0], run.places[1], order};
+    struct lot_place *changed[] = {run.places[0], run.places[1], order, run.guessed};
     for (size_t i = 0; i < sizeof changed / sizeof changed[0]; i++) {
         if (changed[i] != NULL) {
             lot_place_changed(inventory, changed[i]);
         }
     }
+}
+
+int64_t lots_included(const struct inventory *inventory, const struct level_row *level,
+                      int64_t occurred_ms, int64_t delta)
+{
+    if (level == NULL || level->sku->lots == SKU_LOTS_NONE ||
+        !level_history_covers(inventory, level, STOCK_BUCKET_ON_HAND, occurred_ms)) {
+        return 0;
+    }
+    return delta >= 0 ? delta
+                      : -guessed_units(lot_guessed_find(inventory, level),
+                                       level_clip(-(wide)delta));
 }
 
 void lots_widen(struct inventory *inventory, const struct level_row *level,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A SKU's book has places, a place has lots, and a lot has units in four conditions. A place is a level or
- * an order: shipping moves units to the order's place, and a return moves them back.
+ * an order: shipping moves units to the order's place, and a return moves them back. Each level may
+ * have a further place, for what absolute values have guessed to be gone.
  *
  * A condition is named by its bucket. ON_HAND stands for the sound units.
  */
@@ -13,6 +14,7 @@
 enum {
     LOT_CONDITIONS_END = STOCK_BUCKET_INCOMING + 1,
     LOT_ORDER_ID_BYTES = 17,
+    LOT_GUESSED_TAG = 1, /* before the location's id, in that of the guessed place */
 };
 
 struct lot_book {
@@ -28,8 +30,8 @@ struct lot_place {
     struct list dirty;
     struct heap_node shipped;
     struct lot_book *book;
-    struct level_row *level; /* NULL: an order */
-    int64_t ship_ms;         /* an order's last shipment */
+    struct level_row *level; /* NULL: an order, or guessed */
+    int64_t ship_ms;         /* an order's last shipment; the first guess */
     struct lot **lots;       /* by lot_compare */
     size_t count;
     size_t capacity;
@@ -70,6 +72,12 @@ struct lot_place *lot_place_find(const struct inventory *inventory,
                                  const struct lot_book *book, struct slice id);
 struct lot_place *lot_place_get(struct inventory *inventory, struct lot_book *book,
                                 struct slice id);
+/* NULL: it has none, or none that is recent. */
+struct lot_place *lot_guessed_find(const struct inventory *inventory,
+                                   const struct level_row *level);
+/* For a further guess. Older ones are dropped, so that no stale lot comes back. */
+struct lot_place *lot_guessed_get(struct inventory *inventory,
+                                  const struct level_row *level);
 /* After its lots have changed: drops the empty ones, and then the place if it has none. */
 void lot_place_changed(struct inventory *inventory, struct lot_place *place);
 /* Puts the place and its lots into the heaps. */
@@ -85,6 +93,9 @@ struct lot *lot_add(struct inventory *inventory, struct lot_place *place,
                     struct slice name, int64_t expire_ms);
 /* Its units that have no serial number; 0 for NULL. */
 int64_t lot_anonymous(const struct lot *lot, enum stock_bucket condition);
+/* Also one that is guessed to be gone. */
+struct lot_serial *lot_serial_find_any(const struct inventory *inventory,
+                                       const struct lot_book *book, struct slice name);
 struct lot_serial *lot_serial_find(const struct inventory *inventory,
                                    const struct lot_book *book, struct slice name);
 /* Gives the number, which may be in another lot, to an anonymous unit. Stores nothing. */

@@ -14,6 +14,8 @@ enum {
     SERIAL_HEAPS_BYTES =
         LOT_CONDITIONS_END * sizeof(struct heap) + 4 * (size_t)ROW_OVERHEAD_BYTES,
     FORGET_PER_ENTRY_MAX = 4096,
+    GUESSED_JOIN_MS =
+        2 * 24 * 60 * 60 * 1000, /* guesses within this time are kept together */
 };
 
 static bool place_less(const struct lot_place *a, const struct lot_place *b)
@@ -77,12 +79,21 @@ int64_t lot_anonymous(const struct lot *lot, enum stock_bucket condition)
            (lot->serials != NULL ? (int64_t)lot->serials[condition].count : 0);
 }
 
-struct lot_serial *lot_serial_find(const struct inventory *inventory,
-                                   const struct lot_book *book, struct slice name)
+struct lot_serial *lot_serial_find_any(const struct inventory *inventory,
+                                       const struct lot_book *book, struct slice name)
 {
     struct table_node *node =
         table_find(&book->serials, state_hash(inventory, name), name);
     return node != NULL ? CONTAINER_OF(node, struct lot_serial, node) : NULL;
+}
+
+struct lot_serial *lot_serial_find(const struct inventory *inventory,
+                                   const struct lot_book *book, struct slice name)
+{
+    struct lot_serial *serial = lot_serial_find_any(inventory, book, name);
+    return serial != NULL && serial->lot->place->node.id.data[0] != LOT_GUESSED_TAG
+               ? serial
+               : NULL;
 }
 
 static void serial_detach(struct inventory *inventory, struct lot_serial *serial)
@@ -94,7 +105,7 @@ static void serial_detach(struct inventory *inventory, struct lot_serial *serial
 struct lot_serial *lot_serial_put(struct inventory *inventory, struct lot *lot,
                                   enum stock_bucket condition, struct slice name)
 {
-    struct lot_serial *serial = lot_serial_find(inventory, lot->place->book, name);
+    struct lot_serial *serial = lot_serial_find_any(inventory, lot->place->book, name);
     if (serial != NULL) {
         serial_detach(inventory, serial);
     } else {
@@ -252,6 +263,43 @@ static void place_free(struct inventory *inventory, struct lot_place *place, boo
     free(place);
 }
 
+static struct slice guessed_id(const struct level_row *level,
+                               uint8_t out[1 + INVENTORY_ID_BYTES_MAX])
+{
+    const struct slice location_id = level->location->node.id;
+    out[0] = LOT_GUESSED_TAG;
+    memcpy(out + 1, location_id.data, location_id.size);
+    return slice_of(out, 1 + location_id.size);
+}
+
+struct lot_place *lot_guessed_find(const struct inventory *inventory,
+                                   const struct level_row *level)
+{
+    uint8_t bytes[1 + INVENTORY_ID_BYTES_MAX];
+    struct lot_place *place = lot_place_find(inventory, lot_book(inventory, level->sku),
+                                             guessed_id(level, bytes));
+    return place != NULL && inventory->log_ms - LEVEL_HISTORY_KEEP_MS < place->ship_ms
+               ? place
+               : NULL;
+}
+
+struct lot_place *lot_guessed_get(struct inventory *inventory,
+                                  const struct level_row *level)
+{
+    uint8_t bytes[1 + INVENTORY_ID_BYTES_MAX];
+    struct lot_book *book = lot_book(inventory, level->sku);
+    struct lot_place *place = lot_place_find(inventory, book, guessed_id(level, bytes));
+    if (place != NULL && inventory->log_ms - GUESSED_JOIN_MS < place->ship_ms) {
+        return place;
+    }
+    if (place != NULL) {
+        place_free(inventory, place, true);
+    }
+    place = lot_place_get(inventory, book, guessed_id(level, bytes));
+    place->ship_ms = inventory->log_ms;
+    return place;
+}
+
 void lot_place_schedule(struct inventory *inventory, struct lot_place *place)
 {
     if (place->level == NULL && place->shipped.place == 0) {
@@ -345,6 +393,17 @@ static void book_free(struct inventory *inventory, struct lot_book *book, bool e
     table_remove(&inventory->lots.books, &book->node);
     inventory->row_bytes -= BOOK_BYTES;
     free(book);
+}
+
+wide lots_named_incoming(const struct inventory *inventory, const struct level_row *level)
+{
+    if (level == NULL || level->sku->lots == SKU_LOTS_NONE) {
+        return 0;
+    }
+    const struct lot_place *place = lot_place_find(
+        inventory, lot_book(inventory, level->sku), level->location->node.id);
+    return level->buckets[STOCK_BUCKET_INCOMING] -
+           lot_anonymous(lot_find(place, slice_of(NULL, 0)), STOCK_BUCKET_INCOMING);
 }
 
 static bool book_has_names_in_stock(const struct inventory *inventory,

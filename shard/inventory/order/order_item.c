@@ -316,14 +316,16 @@ static void item_return(struct inventory *inventory, const struct order_step *st
     const struct item_rows rows = item_rows(inventory, item);
     struct stock_target target = {
         rows.sku, state_location_find(inventory, item_location(item)), rows.level};
-    const struct level_change change = {.reason = item->action == ORDER_RESTORE
-                                                      ? STOCK_REASON_UNSHIP
-                                                      : STOCK_REASON_RETURN,
-                                        .occurred_ms = item->occurred_ms,
-                                        .reference = step->reference,
-                                        .hold_id = step->hold_id,
-                                        .trace = item->trace,
-                                        .keeps_allotments = true};
+    const struct level_change change = {
+        .reason =
+            item->action == ORDER_RESTORE ? STOCK_REASON_UNSHIP : STOCK_REASON_RETURN,
+        .occurred_ms = item->occurred_ms,
+        .reference = step->reference,
+        .hold_id = step->hold_id,
+        .trace = item->trace,
+        .included = {lots_included(inventory, rows.level, item->occurred_ms,
+                                   item->quantity)},
+        .keeps_allotments = true};
     int64_t buckets[STOCK_BUCKET_COUNT];
     if (rows.sku == NULL || rows.sku->untracked || target.location == NULL) {
         return;

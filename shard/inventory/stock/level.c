@@ -238,7 +238,7 @@ void level_write(struct inventory *inventory, struct level_row *level,
     }
     /* A change of only the deficit is in the ledger too, with its reference and its lot. */
     if (!level_date_changes(inventory, level, movement.after, change) &&
-        !change->always &&
+        !change->always && change->included[0] == 0 &&
         memcmp(level->buckets, movement.after, sizeof level->buckets) == 0) {
         return;
     }

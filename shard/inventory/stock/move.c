@@ -131,6 +131,17 @@ static bool move_spare_counted(const struct inventory *inventory, int64_t occurr
     return level == NULL || memcmp(level->buckets, buckets, sizeof level->buckets) != 0;
 }
 
+static int64_t move_included(const struct inventory *inventory,
+                             const struct inventory_stock_move *command,
+                             const struct level_row *level,
+                             const int64_t buckets[STOCK_BUCKET_COUNT])
+{
+    return level == NULL ? 0
+                         : lots_included(inventory, level, command->occurred_ms,
+                                         buckets[STOCK_BUCKET_ON_HAND] -
+                                             level->buckets[STOCK_BUCKET_ON_HAND]);
+}
+
 void stock_move(struct inventory *inventory, const struct inventory_stock_move *command,
                 struct arena *arena, struct inventory_outcome *out)
 {
@@ -140,7 +151,8 @@ void stock_move(struct inventory *inventory, const struct inventory_stock_move *
                                   .reference = command->reference,
                                   .trace = command->trace,
                                   .expire_ms = command->expire_ms,
-                                  .occurred_ms = command->occurred_ms};
+                                  .occurred_ms = command->occurred_ms,
+                                  .transfer = true};
     bool same = slice_equal(command->location_id, command->to_location_id);
     int64_t room;
     if (!move_find(inventory, command, &source, &target, out) ||
@@ -168,6 +180,9 @@ void stock_move(struct inventory *inventory, const struct inventory_stock_move *
     if (change.reason == STOCK_REASON_UNSPECIFIED) {
         change.reason = STOCK_REASON_MOVE;
     }
+    change.included[0] = move_included(inventory, command, source.level, from.buckets);
+    change.included[1] =
+        same ? 0 : move_included(inventory, command, target.level, to.buckets);
     bool leaves =
         move_spare_counted(inventory, command->occurred_ms, source.level, from.buckets);
     bool arrives = !same && move_spare_counted(inventory, command->occurred_ms,
@@ -181,7 +196,7 @@ void stock_move(struct inventory *inventory, const struct inventory_stock_move *
     } else {
         stock_level_make(inventory, &target);
         to.level = target.level;
-        if (!out->superseded) {
+        if (!out->superseded || change.included[0] != 0) {
             level_write_pair(inventory, &from, &to, &change);
             lots_expire_sku(inventory, source.sku);
         }

@@ -78,6 +78,27 @@ static void stock_write(struct inventory *inventory, struct stock_target *target
     lots_expire_sku(inventory, target->sku);
 }
 
+/* A later value includes the change, but did not know its lot. */
+static void stock_adjust_included(struct inventory *inventory,
+                                  struct stock_target *target,
+                                  const struct inventory_stock_adjust *command)
+{
+    struct inventory_outcome check = {.status = STATUS_OK};
+    int64_t included =
+        lots_included(inventory, target->level, command->occurred_ms, command->delta);
+    if (command->bucket == STOCK_BUCKET_ON_HAND && included != 0 &&
+        inventory_trace_given(&command->trace) &&
+        lots_check_adjust(inventory, target->sku, command, &check)) {
+        stock_write(inventory, target, target->level->buckets,
+                    (struct level_change){.reason = command->reason,
+                                          .reference = command->reference,
+                                          .occurred_ms = command->occurred_ms,
+                                          .expire_ms = command->expire_ms,
+                                          .trace = command->trace,
+                                          .included = {included}});
+    }
+}
+
 void stock_adjust(struct inventory *inventory,
                   const struct inventory_stock_adjust *command, struct arena *arena,
                   struct inventory_outcome *out)
@@ -96,6 +117,7 @@ void stock_adjust(struct inventory *inventory,
     if (level_history_covers(inventory, target.level, command->bucket,
                              command->occurred_ms)) {
         out->superseded = true;
+        stock_adjust_included(inventory, &target, command);
         stock_show(&target, arena, out);
         return;
     }

@@ -295,15 +295,124 @@ SHOP_TEST(a_serial_ships_once_and_returns_only_from_its_order)
     EXPECT_LOTS('C', "z@L1=1:s2 z@L2=1:s1");
 }
 
+SHOP_TEST(a_return_that_a_later_value_includes_brings_its_serial_back)
+{
+    static const char *const items[] = {"return C:1", "damaged C:1"};
+    stock(shop);
+    const struct inventory_hold_id id = shop_sell(shop, "C:2");
+    EXPECT_OK(order(shop, id, "ship C:2", ":s2,s3"));
+    shards_later(&shop->shards, 1000);
+    struct inventory_command value = shop_set_command(shop, "C@L1", 3);
+    value.stock_set.occurred_ms = WORLD_START_MS + 900;
+    EXPECT_OK(shop_ask(shop, value));
+    EXPECT_LOTS('C', "@L1=2 z@L1=1:s1");
+    for (size_t i = 0; i < 2; i++) {
+        struct inventory_command late =
+            order_command(shop, id, items[i], i == 0 ? ":s2" : ":s3");
+        late.order.occurred_ms = WORLD_START_MS + 800;
+        EXPECT_OK(shop_ask(shop, late));
+    }
+    EXPECT_LOTS('C', "z@L1=3d1:s1:s2:s3");
+    EXPECT_OK(order(shop, shop_sell(shop, "C:2"), "ship C:2", ":s1,s2"));
+}
+
+/* The value is true as of now, and what follows occurred before it. */
+static int64_t value_first(struct shop *shop, const char *level, int64_t on_hand)
+{
+    shards_later(&shop->shards, 1000);
+    struct inventory_command value = shop_set_command(shop, level, on_hand);
+    value.stock_set.occurred_ms = WORLD_START_MS + 900;
+    EXPECT_OK(shop_ask(shop, value));
+    return WORLD_START_MS + 800;
+}
+
+SHOP_TEST(a_receipt_that_a_later_value_includes_names_its_units_and_they_expire)
+{
+    stock(shop);
+    struct inventory_command late = shop_adjust_command(shop, "B@L2", 4);
+    late.stock_adjust.trace = trace(shop, "w");
+    late.stock_adjust.expire_ms = WORLD_START_MS;
+    late.stock_adjust.occurred_ms = value_first(shop, "B@L2", 5);
+    EXPECT_OK(shop_ask(shop, late));
+    EXPECT_LOTS('B', "y@L1=3 x@L1=5 @L1=1 w@L2=4d4 @L2=1");
+}
+
+SHOP_TEST(a_shipment_corrects_what_an_earlier_value_guessed)
+{
+    stock(shop);
+    const struct inventory_hold_id id = shop_sell(shop, "B:3 C:1");
+    struct inventory_command late = order_command(shop, id, "ship C:1", ":s3");
+    late.order.occurred_ms = value_first(shop, "C@L1", 2);
+    EXPECT_LOTS('C', "z@L1=2:s2:s3");
+    EXPECT_OK(shop_ask(shop, late));
+    EXPECT_LOTS('C', "z@L1=2:s1:s2");
+    shop_set(shop, "B@L1", 6);
+    EXPECT_OK(order(shop, id, "close B:3", "x"));
+    EXPECT_LOTS('B', "y@L1=3 x@L1=2 @L1=1");
+    EXPECT_OK(shop_order(shop, id, "return B:3"));
+    EXPECT_LOTS('B', "y@L1=3 x@L1=5 @L1=1");
+}
+
+SHOP_TEST(a_transfer_that_both_values_include_keeps_its_lot)
+{
+    stock(shop);
+    struct inventory_command late = move_command(shop, "B@L1", SOUND, "L2", SOUND, 5);
+    (void)value_first(shop, "B@L1", 4);
+    late.stock_move.occurred_ms = value_first(shop, "B@L2", 5);
+    EXPECT_OK(move(shop, late, "x"));
+    EXPECT_LOTS('B', "y@L1=3 @L1=1 x@L2=5");
+}
+
+SHOP_TEST(a_serial_that_a_value_took_can_be_received_again)
+{
+    stock(shop);
+    shop_set(shop, "C@L1", 2);
+    EXPECT_OK(adjust(shop, "C@L2", 1, "z:s1", 0));
+    EXPECT_LOTS('C', "z@L1=2:s2:s3 z@L2=1:s1");
+}
+
+SHOP_TEST(a_transfer_and_a_purchase_each_receive_their_own_units)
+{
+    struct inventory_command command = {
+        .kind = INVENTORY_DELIVERY_PUT,
+        .delivery_change = {.sku_id = shop_sku(shop, 'C'),
+                            .location_id = S("L2"),
+                            .reference = S("transfer"),
+                            .quantity = 2,
+                            .expected_ms = WORLD_START_MS + HOUR_MS,
+                            .already_incoming = true}};
+    struct inventory_delivery_change *change = &command.delivery_change;
+    stock(shop);
+    EXPECT_OK(MOVE("", "C@L1", SOUND, "L2", INCOMING, 2));
+    EXPECT_OK(shop_ask(shop, command));
+    change->reference = S("purchase");
+    change->already_incoming = false;
+    EXPECT_OK(shop_ask(shop, command));
+    command.kind = INVENTORY_DELIVERY_RECEIVE;
+    change->expected_ms = 0;
+    change->quantity = 1;
+    EXPECT_OK(shop_ask(shop, command));
+    change->reference = S("transfer");
+    change->quantity = 0;
+    EXPECT_OK(shop_ask(shop, command));
+    EXPECT_LOTS('C', "z@L1=1:s3 @L2=1i1 z@L2=2:s1:s2");
+}
+
+SHOP_TEST(expired_units_do_not_become_sellable_although_no_lot_is_named)
+{
+    stock(shop);
+    shards_later(&shop->shards, 3 * HOUR_MS);
+    EXPECT_REFUSED(MOVE("", "B@L1", DAMAGED, "L1", SOUND, 1), INVALID, LOT);
+}
+
 SHOP_TEST(a_deducted_shipment_takes_its_serial_out_of_stock)
 {
     stock(shop);
     const struct inventory_hold_id id = shop_sell(shop, "C:1");
-    shop_set(shop, "C@L1", 2);
     EXPECT_OK(order(shop, id, "close C:1", ":s3"));
-    EXPECT_LOTS('C', "z@L1=2:s2");
+    EXPECT_LOTS('C', "z@L1=3:s1:s2");
     EXPECT_OK(order(shop, id, "return C:1", ":s3"));
-    EXPECT_LOTS('C', "z@L1=3:s2:s3");
+    EXPECT_LOTS('C', "z@L1=4:s1:s2:s3");
 }
 
 SHOP_TEST(the_setting_is_kept_and_reduced_only_without_lots)
