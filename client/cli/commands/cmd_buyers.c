@@ -6,33 +6,87 @@ enum {
     BUYERS_PER_CALL = 1000,
 };
 
-/* One row for each order and SKU that shipped such units. */
+static int64_t bucket_change(const json_t *movement, const char *bucket)
+{
+    return field_number(json_object_get(movement, "after"), bucket) -
+           field_number(json_object_get(movement, "before"), bucket);
+}
+
+/* The wanted units that a movement ships; negative if it undoes their shipment. */
+static int64_t units_shipped(const json_t *movement, bool one_serial)
+{
+    if (field_is(movement, "reason", "STOCK_REASON_UNSHIP")) {
+        return one_serial ? -1 : -bucket_change(movement, "committed");
+    }
+    if (!field_is(movement, "reason", "STOCK_REASON_FULFIL")) {
+        return 0;
+    }
+    /* on_hand stays if the units were deducted before, and committed if a recovery lost the line. */
+    int64_t committed = -bucket_change(movement, "committed");
+    int64_t on_hand = -bucket_change(movement, "on_hand");
+    int64_t units = committed > on_hand ? committed : on_hand;
+    return one_serial || units < 1 ? 1 : units;
+}
+
+/* Appends the units to those of the movement's order and SKU. */
+static void shipment_add(json_t *orders, const json_t *movement, int64_t units)
+{
+    json_t *key = json_sprintf("%s %s", field_text(movement, "hold_id"),
+                               field_text(movement, "sku_id"));
+    json_t *row = json_object_get(orders, json_string_value(key));
+    if (row == NULL) {
+        row = json_pack("{s:[]}", "units");
+        field_copy(row, movement, "hold_id");
+        field_copy(row, movement, "reference");
+        field_copy(row, movement, "sku_id");
+        json_object_set_new(orders, json_string_value(key), row);
+    }
+    json_array_append_new(json_object_get(row, "units"), json_integer(units));
+    json_decref(key);
+}
+
+/* An undo counts only against earlier shipments: its own may have named no lot, or left the ledger. */
+static bool shipment_stands(const json_t *units, bool newest_first)
+{
+    size_t count = json_array_size(units);
+    int64_t out = 0;
+    for (size_t i = 0; i < count; i++) {
+        out +=
+            json_integer_value(json_array_get(units, newest_first ? count - 1 - i : i));
+        out = out > 0 ? out : 0;
+    }
+    return out > 0;
+}
+
+/* One row for each order and SKU that shipped such units, unless all of that was undone. */
 static enum command_exit shipments_list(struct cli *cli, json_t *filter, json_t *rows)
 {
     struct cli_pager pager = {cli, "StockService/ListMovements", .request = filter};
-    json_t *seen = json_object();
+    bool one_serial = field_text(filter, "serial")[0] != '\0';
+    bool newest_first = field_text(filter, "sku_id")[0] != '\0';
+    json_t *orders = json_object(), *row;
+    const char *key;
     output_number(filter, "page_size", CLI_PAGE_ROWS);
     while (cli_pager_next(&pager)) {
         const json_t *movements = json_object_get(pager.response, "movements");
         for (size_t i = 0; i < json_array_size(movements); i++) {
             const json_t *movement = json_array_get(movements, i);
-            json_t *key = json_sprintf("%s %s", field_text(movement, "hold_id"),
-                                       field_text(movement, "sku_id"));
-            if (field_is(movement, "reason", "STOCK_REASON_FULFIL") &&
-                json_object_get(seen, json_string_value(key)) == NULL) {
-                json_t *row = json_object();
-                field_copy(row, movement, "hold_id");
-                field_copy(row, movement, "reference");
-                field_copy(row, movement, "sku_id");
-                json_array_append_new(rows, row);
-                json_object_set_new(seen, json_string_value(key), json_true());
+            int64_t units = units_shipped(movement, one_serial);
+            if (units != 0) {
+                shipment_add(orders, movement, units);
             }
-            json_decref(key);
+        }
+    }
+    json_object_foreach(orders, key, row)
+    {
+        if (shipment_stands(json_object_get(row, "units"), newest_first)) {
+            json_object_del(row, "units");
+            json_array_append(rows, row);
         }
     }
     enum command_exit result = pager.result;
     cli_pager_close(&pager);
-    json_decref(seen);
+    json_decref(orders);
     return result == COMMAND_FAILED ? cli_failed(cli) : result;
 }
 
