@@ -38,7 +38,7 @@ static void response_set(ProtobufCMessage *response, const char *name, void *val
     }
 }
 
-static void list_reply(struct edge_list *list)
+void edge_list_reply(struct edge_list *list)
 {
     const ProtobufCMessageDescriptor *type = rpc_call_method(list->edge.rpc)->response;
     struct reply reply = {.arena = list->edge.arena};
@@ -83,7 +83,7 @@ static void list_reply(struct edge_list *list)
 static void list_finish(void *user)
 {
     struct edge_list *list = user;
-    (list->listing.finish != NULL ? list->listing.finish : list_reply)(list);
+    (list->listing.finish != NULL ? list->listing.finish : edge_list_reply)(list);
 }
 
 /* --- Inventory lists ------------------------------------------------------------------- */
@@ -142,7 +142,12 @@ static void list_answered(struct shard_request *request)
     const struct inventory_query *query = &list->listing.query;
     struct problem problem;
     enum status status = list_take(list);
-    if (status == STATUS_NOT_FOUND && query->sku_count == 1) {
+    if (status == STATUS_NOT_FOUND && query->locations_known &&
+        request->answer.inventory.missing_count > 0) {
+        refusal_missing(&problem, "location_id", "location",
+                        request->answer.inventory.missing[0], "UpsertLocation");
+        edge_fail(&list->edge, &problem);
+    } else if (status == STATUS_NOT_FOUND && query->sku_count == 1) {
         refusal_missing(&problem, "sku_id", "SKU", query->sku_ids[0], "UpsertSku");
         edge_fail(&list->edge, &problem);
     } else if (status != STATUS_OK) {

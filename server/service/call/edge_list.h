@@ -73,6 +73,8 @@ void edge_list_start(struct edge_list *list, const struct edge_listing *listing)
 /* Both of the above, for a request that needs no other check. */
 void edge_list_serve(struct service *service, struct rpc_call *rpc,
                      const struct edge_listing *listing);
+/* For a `finish` that has `item` too: sends the response. */
+void edge_list_reply(struct edge_list *list);
 char *edge_list_token(const struct edge_list *list, struct reply *reply);
 
 #endif

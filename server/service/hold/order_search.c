@@ -3,6 +3,7 @@
 
 #include "server/service/call/service_private.h"
 #include "server/service/convert/warehouse_view.h"
+#include "server/service/hold/order_ready.h"
 #include "shard/base/feature_level.h"
 
 enum {
@@ -43,6 +44,7 @@ static enum status search_query(const struct edge *edge,
                                     .sku_count = ids[0].size > 0,
                                     .location_ids = &ids[1],
                                     .location_count = ids[1].size > 0,
+                                    .locations_known = true,
                                     .ready = request->ready_to_ship};
     TRY(check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &out->wanted.reference, problem));
@@ -71,8 +73,11 @@ static uint64_t search_fingerprint(const struct inventory_query *query)
 static void *search_item(const struct edge_list *list, struct reply *reply,
                          const struct edge_page *page, uint32_t index)
 {
-    return warehouse_reply_hold(warehouse_of(list->edge.rpc), reply,
-                                &page->answer.inventory.holds[index]);
+    const struct inventory_hold *hold = &page->answer.inventory.holds[index];
+    if (list->listing.query.ready && !order_ready(list, hold)) {
+        return NULL;
+    }
+    return warehouse_reply_hold(warehouse_of(list->edge.rpc), reply, hold);
 }
 
 void order_service_search(struct rpc_call *rpc,
@@ -88,13 +93,14 @@ void order_service_search(struct rpc_call *rpc,
         edge_fail(&list->edge, &problem);
         return;
     }
-    edge_list_start(list,
-                    &(struct edge_listing){.list = PAGE_LIST_ORDER_SEARCH,
-                                           .fingerprint = search_fingerprint(&query),
-                                           .page_size = request->page_size,
-                                           .page_token = request->page_token,
-                                           .read = request->read,
-                                           .query = query,
-                                           .count_offset = EDGE_LIST_COUNT(hold_count),
-                                           .item = search_item});
+    edge_list_start(
+        list, &(struct edge_listing){.list = PAGE_LIST_ORDER_SEARCH,
+                                     .fingerprint = search_fingerprint(&query),
+                                     .page_size = request->page_size,
+                                     .page_token = request->page_token,
+                                     .read = request->read,
+                                     .query = query,
+                                     .count_offset = EDGE_LIST_COUNT(hold_count),
+                                     .item = search_item,
+                                     .finish = query.ready ? order_ready_finish : NULL});
 }

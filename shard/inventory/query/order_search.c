@@ -40,7 +40,17 @@ static bool search_full(const struct search *search)
            search->arena->used_bytes - search->bytes_before > SEARCH_BYTES_MAX;
 }
 
-/* Some line has the SKU at the location. An order is ready if its open units there are all in stock. */
+/* A kit is where its parts are. */
+static bool search_line_has(const struct inventory_hold *hold,
+                            const struct inventory_hold_line *line, struct slice sku_id)
+{
+    return slice_equal(line->sku_id, sku_id) ||
+           (line->kit_role >= KIT_ROLE_PART &&
+            slice_equal(hold->lines[line->kit_role - KIT_ROLE_PART].sku_id, sku_id));
+}
+
+/* Some line has the SKU at the location. An order is ready if none of its open units there is
+ * backordered; the RPC handler checks their levels. */
 static bool search_matches(const struct inventory_query *query,
                            const struct inventory_hold *hold)
 {
@@ -51,7 +61,7 @@ static bool search_matches(const struct inventory_query *query,
             (query->location_count == 0 ||
              slice_equal(line->location_id, query->location_ids[0]))) {
             has = has || query->sku_count == 0 ||
-                  slice_equal(line->sku_id, query->sku_ids[0]);
+                  search_line_has(hold, line, query->sku_ids[0]);
             open = open || line->granted > line->shipped + line->cancelled;
             waits = waits || line->backordered > 0;
         }

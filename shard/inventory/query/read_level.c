@@ -100,7 +100,8 @@ static size_t read_batch_rows(const struct inventory *inventory,
         rows[i] = state_sku_find(inventory, query->sku_ids[i]);
         if (rows[i] != NULL) {
             memory_prefetch(rows[i]->levels);
-            levels += rows[i]->level_count;
+            uint32_t most = rows[i]->level_count, named = query->location_count;
+            levels += named > 0 && named < most ? named : most;
         }
     }
     return levels;

@@ -59,7 +59,7 @@ static const struct command rows[] = {
       {"location", "LOCATION", "with a line at this location", BIND("location_id")},
       {"reference", "TEXT", "with exactly this reference", BIND("reference")},
       {"state", "STATE,...", "some of committed, fulfilled, cancelled (all)", BIND("states", bind_order_states)},
-      {"ready", NULL, "with open units of which none is backordered", BIND("ready_to_ship", bind_switch)},
+      {"ready", NULL, "with open units that could all ship now", BIND("ready_to_ship", bind_switch)},
       {"since", "TIME", "created at this time or later", BIND("start_time", bind_time)},
       {"until", "TIME", "created before this time", BIND("end_time", bind_time)},
       OPTION_LIMIT, OPTION_MAX_STALENESS},
@@ -128,7 +128,7 @@ static const struct command rows[] = {
      "  souk hold merge HOLD OTHER\n", {OPTION_REQUEST_ID},
      RPC_HOLD("MergeHolds", .arguments = {{"hold_id"}, {"from_hold_id"}}, .strict_text = true)},
     {"hold buyers", "[HOLD...]", 0, COMMAND_ARGUMENTS_MAX, "show who bought these orders, a lot or a serial number",
-     "For a recall, --lot and --serial find the orders that souk hold fulfil shipped with them. An order\n"
+     "For a recall, --lot and --serial find the orders that shipped them, unless that was undone. An order\n"
      "names nobody if it has no buyer, or if the buyer was erased.\n",
      "  souk hold buyers --lot L7 --sku PHONE -o csv\n  souk hold buyers --serial A17\n  souk hold buyers HOLD\n",
      {{"lot", "LOT", "orders that shipped units of this lot", BIND("lot")},
