@@ -94,7 +94,11 @@ static void next_fill(const struct command_line *line, const struct souk_error *
                          : "HOLD";
     if (strcmp(words->path, "hold create") == 0) {
         next_fill_line(next_argument(line, next_hold_line(error)), words);
-    } else if (strcmp(words->path, "hold commit") == 0) {
+    } else if (strcmp(words->path, "hold move") == 0) {
+        next_fill_id(words->location_id, command_option(line, "to"));
+    } else if (strcmp(words->path, "hold commit") == 0 ||
+               (next_path_begins(words->path, "hold ") &&
+                next_field_is(next_field(error), "serials"))) {
         next_fill_line(next_argument(line, next_hold_line(error) + 1), words);
     } else if (next_path_begins(words->path, "stock count ")) {
         next_fill_counted(line, error, words);
@@ -155,6 +159,7 @@ static const char *next_when_missing(const char *path, const char *field)
     return next_field_is(field, "count_id") ? "souk stock count start COUNT LOCATION"
            : strstr(field, "location_id") != NULL ? "souk location list"
            : next_field_is(field, "hold_id")      ? "souk hold list --owner OWNER"
+           : next_field_is(field, "serials")      ? "souk stock lots %S --serials"
            : next_field_is(field, "product_id")   ? "souk product list"
            : next_field_is(field, "experiment")   ? "souk merchandising get"
            : next_field_is(field, "segment")      ? "souk merchandising get"
@@ -288,6 +293,29 @@ static const char *next_for_source(const char *path, const struct souk_error *er
                : NULL;
 }
 
+/* Causes that only the message tells apart. NULL: it has none of them. */
+static const char *next_by_message(const struct souk_error *error)
+{
+    static const struct {
+        const char *reason, *words, *step;
+    } steps[] = {
+        {"INSUFFICIENT_STOCK", " of kit '",
+         "souk sku get %S   lists its parts; souk stock list --sku PART shows their "
+         "units"},
+        {"INSUFFICIENT_STOCK", "if it is disabled",
+         "souk location get %L   shows whether it is disabled, and its channels"},
+        {"EXCEEDS_ORDER", "CancelHold without lines",
+         "souk hold cancel %H   cancels all open units of the order"},
+    };
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        if (strcmp(error->reason, steps[i].reason) == 0 &&
+            strstr(error->message, steps[i].words) != NULL) {
+            return steps[i].step;
+        }
+    }
+    return NULL;
+}
+
 /* Where the command says more than the reason; NULL: it does not. */
 static const char *next_by_command(const struct command_line *line,
                                    const struct souk_error *error,
@@ -347,7 +375,8 @@ void next_step(const struct command_line *line, const struct souk_error *error,
     next_fill(line, error, &words);
     next_quote(words.sku_id, NEXT_SKU);
     next_quote(words.location_id, "LOCATION");
-    step = next_by_command(line, error, &words);
+    step = next_by_message(error);
+    step = step != NULL ? step : next_by_command(line, error, &words);
     step = step != NULL ? step : next_by_reason(error->reason);
     step = step != NULL ? step : next_by_code(error, words.path);
     for (out[0] = '\0'; *step != '\0' && size + 1 < NEXT_STEP_BYTES; step++) {

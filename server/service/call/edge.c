@@ -8,6 +8,7 @@
 #include "server/access/warehouse.h"
 #include "server/runtime/system_clock.h"
 #include "server/service/call/service_private.h"
+#include "server/service/convert/hold_refusal.h"
 #include "server/service/token.h"
 #include "shard/base/assert.h"
 #include "shard/base/identifier.h"
@@ -154,14 +155,19 @@ static void edge_outcome_details(const struct inventory_outcome *outcome,
     }
 }
 
-void edge_fail_outcome(struct edge *edge, const struct inventory_outcome *outcome,
-                       const struct refusal_names *names)
+/* `asked` may be NULL. */
+static void edge_fail_asked(struct edge *edge, const struct inventory_command *asked,
+                            const struct inventory_outcome *outcome,
+                            const struct refusal_names *names)
 {
     struct problem problem;
     struct rpc_violation violation;
     struct rpc_status status;
     struct edge_details details;
     refusal_of_outcome(outcome, names, &problem);
+    if (asked != NULL) {
+        hold_refusal_explain(asked, outcome, &problem);
+    }
     rpc_status_from_problem(&problem, &status, &violation);
     edge_outcome_details(outcome, names, &details);
     for (size_t i = 0; i < edge->note_count && i < EDGE_NOTES_MAX; i++) {
@@ -419,6 +425,12 @@ static void edge_fail_call(struct edge *edge, const struct shard_call *call,
     edge_fail(edge, &problem);
 }
 
+void edge_fail_outcome(struct edge *edge, const struct inventory_outcome *outcome,
+                       const struct refusal_names *names)
+{
+    edge_fail_asked(edge, NULL, outcome, names);
+}
+
 void edge_refuse(struct edge_one *one)
 {
     struct refusal_names names = {.prefix = ""};
@@ -443,7 +455,7 @@ void edge_refuse(struct edge_one *one)
                                                                       : names.location_id;
     }
     names.hold_id = one->named;
-    edge_fail_outcome(&one->edge, &one->outcome->inventory, &names);
+    edge_fail_asked(&one->edge, one->asked, outcome, &names);
 }
 
 void edge_command_ended(struct edge_one *one)
