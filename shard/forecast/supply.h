@@ -28,4 +28,12 @@ bool supply_sells(const struct supply *supply, struct slice location_id);
 size_t supply_chain(const struct supply *supply, struct slice location_id,
                     struct slice out[SUPPLY_CHAIN_MAX]);
 
+/* Empty levels for the suppliers, direct or not, that `levels` of one SKU have and that are not among
+ * them. With a `location_id`, only for that one; without, not for vendors and those that do not sell.
+ * Returns their number. The arena has no limit. */
+size_t supply_missing_levels(const struct supply *supply,
+                             const struct inventory_level *levels, size_t count,
+                             struct slice location_id, struct arena *arena,
+                             const struct inventory_level **out_levels);
+
 #endif

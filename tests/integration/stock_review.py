@@ -129,6 +129,40 @@ def a_refused_kit_counts_for_its_missing_part(node):
     assert lost(node)["F99"] == (0, 0, 1, 4) and "KIT" not in lost(node)
 
 
+def a_long_overdue_delivery_does_not_suppress_a_reorder(node):
+    node.UpsertSku(sku={"sku_id": "LATE"})
+    sell_daily(node, "LATE", 62, 2)
+    for reference, units, days in ("PO-1", 1, 6), ("PO-2", 500, 9):
+        node.UpsertDelivery(reference=reference, sku_id="LATE", location_id="a", quantity=units, expected_time=ago(days))
+    forecasts = [node.ForecastStock(sku_id="LATE", **where).forecasts[0] for where in ({}, {"location_id": "a"})]
+    forecasts += [item.reorder for item in review(node, "REORDER") if item.sku_id == "LATE"]
+    assert [(each.incoming, each.target_stock - each.reorder_quantity) for each in forecasts] == [(1, 3)] * 3
+    assert node.ForecastStock(sku_id="LATE", lead_time_days=10).forecasts[0].incoming == 501
+
+
+def a_supplier_without_a_level_is_listed(node):
+    def reorders(**where):
+        return [item.reorder for item in review(node, "REORDER", **where) if item.sku_id == "DIRECT"]
+
+    node.UpsertLocation(location={"location_id": "vendor", "type": "LOCATION_TYPE_SUPPLIER"})
+    node.UpsertLocation(location={"location_id": "a", "routing": {"supplied_by": "vendor"}})
+    node.UpsertSku(sku={"sku_id": "DIRECT"})
+    sell_daily(node, "DIRECT", 1000, 7, "store")
+    wanted, = node.ForecastStock(sku_id="DIRECT", location_id="a").forecasts
+    assert wanted.reorder_quantity > 49
+    assert list(node.ForecastStock(sku_id="DIRECT").forecasts)[1:] == [wanted]
+    assert reorders() == reorders(location_id="a") == [wanted] and not reorders(location_id="store")
+
+    others = [f"z{number:03}" for number in range(100)]  # the store is not on the last page
+    for place in others:
+        node.UpsertLocation(location={"location_id": place})
+    node.BatchAdjustStock(requests=[change("DIRECT", 1, "RECEIPT", 1, place) for place in others])
+    first = node.ForecastStock(sku_id="DIRECT")
+    last = node.ForecastStock(sku_id="DIRECT", page_token=first.next_page_token)
+    assert [each.location_id for each in [*first.forecasts, *last.forecasts]] == ["store", *others, "a"]
+    assert last.forecasts[-1] == wanted
+
+
 def bad_requests_are_refused(node):
     token = node.ReviewStock(kind="STOCK_REVIEW_KIND_REORDER", page_size=1).next_page_token
     for kind, bad in [("UNSPECIFIED", {}), ("REORDER", dict(days=1)), ("REORDER", dict(service_level=1)),
@@ -144,6 +178,7 @@ def main():
     for case in (the_shop_opens, nightly_values_are_demand, a_cancelled_order_is_no_demand_and_a_moved_one_follows,
                  the_reorder_list_agrees_with_the_forecasts, dead_stock_has_its_value,
                  lost_demand_counts_sold_out_times_and_follows_consent, a_refused_kit_counts_for_its_missing_part,
+                 a_long_overdue_delivery_does_not_suppress_a_reorder, a_supplier_without_a_level_is_listed,
                  bad_requests_are_refused):
         run(case, third)
 

@@ -11,3 +11,5 @@
 cluster_begin "$1"
 cluster_form
 python_with stock_review.py 1 2 3
+souk_at 2 stock forecast --location a --reorder | grep '^DIRECT  *a ' > /dev/null ||
+  fail "the forecast of a location lacks a SKU that only its store has"

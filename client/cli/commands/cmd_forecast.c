@@ -11,6 +11,10 @@
 #include "client/cli/core/progress.h"
 #include "shard/base/memory.h"
 
+enum {
+    SUPPLIERS_MAX = 16, /* of one location, as the server follows them */
+};
+
 static bool forecast_days(struct cli *cli, const char *option, int64_t least,
                           int64_t most, json_t *request, const char *field)
 {
@@ -59,14 +63,43 @@ static enum command_exit forecast_sku(struct cli *cli, json_t *request, json_t *
     return result;
 }
 
-/* Every SKU that has a level, at the request's location if it names one. */
+/* Sets each location's supplier under its id. Fails as cli_rpc_try. */
+static enum command_exit forecast_suppliers(struct cli *cli, json_t *suppliers)
+{
+    json_t *locations = json_array();
+    enum command_exit result = cli_rpc_pages(
+        cli, "LocationService/ListLocations",
+        json_pack("{s:i}", "page_size", CLI_PAGE_ROWS), "locations", locations);
+    for (size_t i = 0; i < json_array_size(locations); i++) {
+        const json_t *location = json_array_get(locations, i);
+        output_text(suppliers, field_text(location, "location_id"),
+                    field_text(json_object_get(location, "routing"), "supplied_by"));
+    }
+    json_decref(locations);
+    return result;
+}
+
+/* Whether demand at `place` counts at `location`. */
+static bool forecast_counts_at(const json_t *suppliers, const char *place,
+                               const char *location)
+{
+    for (int i = 0; i < SUPPLIERS_MAX && place[0] != '\0' && strcmp(place, location) != 0;
+         i++) {
+        place = field_text(suppliers, place);
+    }
+    return strcmp(place, location) == 0;
+}
+
+/* Every SKU that has a level; if the request names a location, there or at one that it supplies. */
 static enum command_exit forecast_all(struct cli *cli, json_t *request, json_t *rows)
 {
     const char *location = field_text(request, "location_id");
     struct cli_pager pager = {.cli = cli,
                               .method = "StockService/ListStockLevels",
                               .request = json_pack("{s:i}", "page_size", CLI_PAGE_ROWS)};
-    enum command_exit result = COMMAND_OK;
+    json_t *suppliers = json_object();
+    enum command_exit result =
+        location[0] != '\0' ? forecast_suppliers(cli, suppliers) : COMMAND_OK;
     struct progress progress;
     uint64_t done = 0;
     progress_init(&progress, stderr, isatty(STDERR_FILENO));
@@ -79,7 +112,8 @@ static enum command_exit forecast_all(struct cli *cli, json_t *request, json_t *
             /* The levels of one SKU are adjacent. */
             if (strcmp(sku, field_text(request, "sku_id")) != 0 &&
                 (location[0] == '\0' ||
-                 strcmp(location, field_text(level, "location_id")) == 0)) {
+                 forecast_counts_at(suppliers, field_text(level, "location_id"),
+                                    location))) {
                 json_object_set_new(request, "sku_id", json_string(sku));
                 result = forecast_sku(cli, request, rows);
                 progress_update(&progress, ++done, progress_now_us());
@@ -90,6 +124,7 @@ static enum command_exit forecast_all(struct cli *cli, json_t *request, json_t *
         progress_end(&progress, done, progress_now_us());
     }
     cli_pager_close(&pager);
+    json_decref(suppliers);
     return result != COMMAND_OK ? result : pager.result;
 }
 

@@ -47,9 +47,11 @@ enum status forecast_plan_init(struct forecast_plan *plan,
 struct inventory_movements_wanted forecast_plan_due(const struct forecast_plan *plan,
                                                     int64_t now_ms)
 {
+    int64_t today = now_ms / DEMAND_DAY_MS;
     /* To the end of the day on which an order of today would arrive. */
     return (struct inventory_movements_wanted){
-        .end_ms = (now_ms / DEMAND_DAY_MS + plan->horizon_days + 1) * DEMAND_DAY_MS};
+        .start_ms = (today - plan->horizon_days) * DEMAND_DAY_MS,
+        .end_ms = (today + plan->horizon_days + 1) * DEMAND_DAY_MS};
 }
 
 bool forecast_take(void *history, const struct inventory_movement *movement)

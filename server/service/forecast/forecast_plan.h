@@ -30,7 +30,8 @@ MUST_USE enum status forecast_plan_init(struct forecast_plan *plan,
                                         struct forecast_options options,
                                         struct problem *problem);
 
-/* For a read of levels: deliveries after the horizon cannot meet its demand. */
+/* For a read of levels: deliveries after the horizon cannot meet its demand, and those that
+ * are overdue by more than the horizon are not expected any more. */
 struct inventory_movements_wanted forecast_plan_due(const struct forecast_plan *plan,
                                                     int64_t now_ms);
 

@@ -17,8 +17,12 @@ struct forecast_call {
     uint64_t sku_hash;
     struct forecast_plan plan;
     struct inventory_movements_wanted due;
-    const struct inventory_level *levels[LEVELS_MAX];
+    struct inventory_level levels[LEVELS_MAX];
     size_t level_count;
+    const struct inventory_level *suppliers; /* without a level; they end the last page */
+    size_t supplier_count;
+    bool resumed; /* this is not the first page */
+    struct shard_request all_levels;
     char *next_page_token;
     struct forecast_read read;
     struct supply supply;
@@ -40,23 +44,35 @@ static enum status forecast_check(struct forecast_call *run,
         return problem_set(problem, STATUS_INVALID, "page_token",
                            "page_token: must be empty with a location_id");
     }
+    run->resumed = request->page_token[0] != '\0';
     run->due = forecast_plan_due(&run->plan, service_now().wall_ms);
     run->sku_hash = hash64(run->ids[0], run->edge->service->map->hash_seed);
     return STATUS_OK;
+}
+
+static const struct inventory_level *forecast_level(const struct forecast_call *run,
+                                                    size_t index)
+{
+    return index < run->level_count ? &run->levels[index]
+                                    : &run->suppliers[index - run->level_count];
 }
 
 static void forecast_reply(struct forecast_call *run, const struct replica_stamp *stamp)
 {
     struct reply reply = {.arena = run->edge->arena};
     Souk__V1__ForecastStockResponse response = SOUK__V1__FORECAST_STOCK_RESPONSE__INIT;
-    Souk__V1__StockForecast forecasts[LEVELS_MAX];
-    Souk__V1__StockForecast *pointers[LEVELS_MAX];
-    for (size_t i = 0; i < run->level_count; i++) {
+    size_t count = run->level_count + run->supplier_count;
+    Souk__V1__StockForecast *forecasts =
+        reply_alloc(&reply, (count + 1) * sizeof *forecasts);
+    Souk__V1__StockForecast **pointers =
+        (Souk__V1__StockForecast **)reply_alloc(&reply, (count + 1) * sizeof(void *));
+    for (size_t i = 0; i < count && !reply.failed; i++) {
         pointers[i] = &forecasts[i];
-        forecast_fill(&run->plan, &run->history, run->levels[i], &reply, pointers[i]);
+        forecast_fill(&run->plan, &run->history, forecast_level(run, i), &reply,
+                      pointers[i]);
     }
     response.forecasts = pointers;
-    response.n_forecasts = run->level_count;
+    response.n_forecasts = count;
     response.next_page_token = run->next_page_token;
     response.stamp = reply_stamp(&reply, stamp);
     if (reply.failed) {
@@ -84,23 +100,62 @@ static void forecast_got_ledger(struct forecast_read *read)
     }
 }
 
+static void forecast_ask_ledger(struct forecast_call *run)
+{
+    sku_history_init(&run->history, &run->supply, service_now().wall_ms,
+                     run->plan.ledger_days, run->edge->arena);
+    for (size_t i = 0; i < run->level_count + run->supplier_count; i++) {
+        sku_history_want(&run->history, forecast_level(run, i));
+    }
+    if (!working_memory_keeps(run->edge->rpc, run->edge->arena->used_bytes)) {
+        edge_fail_status(run->edge, STATUS_OVERLOADED);
+        return;
+    }
+    forecast_read_ledger(&run->read, run->ids[0], forecast_take, &run->history,
+                         forecast_got_ledger);
+}
+
+/* --- The suppliers ----------------------------------------------------------------- */
+
+static void forecast_add_suppliers(void *user)
+{
+    struct forecast_call *run = user;
+    const struct inventory_answer *all = &run->all_levels.answer.inventory;
+    run->supplier_count =
+        supply_missing_levels(&run->supply, run->resumed ? all->levels : run->levels,
+                              run->resumed ? all->level_count : run->level_count,
+                              (struct slice){0}, run->edge->arena, &run->suppliers);
+    forecast_ask_ledger(run);
+}
+
+static void forecast_got_all_levels(struct shard_request *request)
+{
+    struct forecast_call *run = CONTAINER_OF(request, struct forecast_call, all_levels);
+    if (!edge_failed(run->edge, request->status)) {
+        edge_continue(run->edge, true, forecast_add_suppliers, run);
+    }
+}
+
 static void forecast_got_supply(struct forecast_read *read)
 {
     struct forecast_call *run = CONTAINER_OF(read, struct forecast_call, read);
     if (edge_failed(run->edge, read->request.status)) {
         return;
     }
-    sku_history_init(&run->history, &run->supply, service_now().wall_ms,
-                     run->plan.ledger_days, run->edge->arena);
-    for (size_t i = 0; i < run->level_count; i++) {
-        sku_history_want(&run->history, run->levels[i]);
+    if (run->ids[1].size > 0 || run->next_page_token[0] != '\0') {
+        forecast_ask_ledger(run);
+    } else if (!run->resumed) {
+        forecast_add_suppliers(run);
+    } else {
+        shard_request_init(&run->all_levels, run->edge,
+                           to_key(SHARD_MAP_SKU, run->sku_hash));
+        run->all_levels.query =
+            (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
+                                   .inventory = {.kind = INVENTORY_QUERY_LEVEL_BATCH,
+                                                 .sku_ids = run->ids,
+                                                 .sku_count = 1}};
+        shard_request_send(&run->all_levels, forecast_got_all_levels);
     }
-    if (!working_memory_keeps(run->edge->rpc, run->edge->arena->used_bytes)) {
-        edge_fail_status(run->edge, STATUS_OVERLOADED);
-        return;
-    }
-    forecast_read_ledger(read, run->ids[0], forecast_take, &run->history,
-                         forecast_got_ledger);
 }
 
 /* --- The levels -------------------------------------------------------------------- */
@@ -109,14 +164,14 @@ static void forecast_add_levels(struct forecast_call *run,
                                 const struct inventory_answer *answer)
 {
     for (uint32_t i = 0; i < answer->level_count && run->level_count < LEVELS_MAX; i++) {
-        run->levels[run->level_count++] = &answer->levels[i];
+        run->levels[run->level_count++] = answer->levels[i];
     }
 }
 
 static void forecast_read_history(struct forecast_call *run,
                                   const struct replica_stamp *stamp)
 {
-    if (run->level_count == 0) {
+    if (run->level_count == 0 && !run->resumed) {
         forecast_reply(run, stamp);
         return;
     }

@@ -73,6 +73,7 @@ struct review_kind {
     int32_t days_default; /* 0: it takes forecast options instead */
     int32_t days_max;
     bool of_customers;
+    bool of_suppliers; /* also those that have no level */
     /* Whether to read the current SKU's levels; and then, having set up `take`, its ledger. */
     bool (*wants_levels)(const struct review_call *call);
     bool (*wants_ledger)(struct review_call *call);

@@ -191,21 +191,17 @@ static void lost_add_items(struct review_call *call)
 const struct review_kind *review_kind_of(Souk__V1__StockReviewKind kind)
 {
     static const struct review_kind kinds[] = {
-        [SOUK__V1__STOCK_REVIEW_KIND__STOCK_REVIEW_KIND_REORDER] = {0, 0, false,
+        [SOUK__V1__STOCK_REVIEW_KIND__STOCK_REVIEW_KIND_REORDER] = {0, 0, false, true,
                                                                     reorder_wants_levels,
                                                                     reorder_wants_ledger,
                                                                     history_take,
                                                                     reorder_add_items},
-        [SOUK__V1__STOCK_REVIEW_KIND__STOCK_REVIEW_KIND_DEAD] = {90, DEMAND_DAYS_MAX,
-                                                                 false, dead_wants_levels,
-                                                                 dead_wants_ledger,
-                                                                 history_take,
-                                                                 dead_add_items},
-        [SOUK__V1__STOCK_REVIEW_KIND__STOCK_REVIEW_KIND_LOST] = {30, REFUSAL_DAYS_MAX,
-                                                                 true, lost_wants_levels,
-                                                                 lost_wants_ledger,
-                                                                 lost_take,
-                                                                 lost_add_items},
+        [SOUK__V1__STOCK_REVIEW_KIND__STOCK_REVIEW_KIND_DEAD] =
+            {90, DEMAND_DAYS_MAX, false, false, dead_wants_levels, dead_wants_ledger,
+             history_take, dead_add_items},
+        [SOUK__V1__STOCK_REVIEW_KIND__STOCK_REVIEW_KIND_LOST] =
+            {30, REFUSAL_DAYS_MAX, true, false, lost_wants_levels, lost_wants_ledger,
+             lost_take, lost_add_items},
     };
     return kind > 0 && (size_t)kind < sizeof kinds / sizeof *kinds ? &kinds[kind] : NULL;
 }

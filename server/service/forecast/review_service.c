@@ -99,7 +99,8 @@ static void review_ask_levels(struct review_call *call)
                       .sku_ids = &call->sku_id,
                       .sku_count = 1,
                       .location_ids = &call->location_id,
-                      .location_count = call->location_id.size > 0,
+                      .location_count =
+                          call->location_id.size > 0 && !call->kind->of_suppliers,
                       .wanted = forecast_plan_due(&call->plan, call->now_ms)}};
     shard_request_send(&call->request, review_answered);
 }
@@ -179,10 +180,33 @@ static void review_got_ledger(struct forecast_read *read)
     }
 }
 
+/* Adds the suppliers to all of the SKU's levels, and keeps those of the request's location. */
+static void review_add_suppliers(struct review_call *call)
+{
+    const struct inventory_level *suppliers;
+    size_t count = call->level_count +
+                   supply_missing_levels(&call->supply, call->levels, call->level_count,
+                                         call->location_id, call->sku_arena, &suppliers);
+    struct inventory_level *levels =
+        arena_alloc(call->sku_arena, (count + 1) * sizeof *levels);
+    uint32_t kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        levels[kept] =
+            i < call->level_count ? call->levels[i] : suppliers[i - call->level_count];
+        kept += call->location_id.size == 0 ||
+                slice_equal(levels[kept].location_id, call->location_id);
+    }
+    call->levels = levels;
+    call->level_count = kept;
+}
+
 static void review_take_levels(struct review_call *call)
 {
     call->levels = call->request.answer.inventory.levels;
     call->level_count = call->request.answer.inventory.level_count;
+    if (call->kind->of_suppliers) {
+        review_add_suppliers(call);
+    }
     if (!call->kind->wants_ledger(call)) {
         review_add_items(call);
     } else if (!working_memory_keeps(call->edge.rpc, call->sku_arena->used_bytes)) {

@@ -19,8 +19,11 @@ static void read_level_for(const struct inventory_query *query,
     const struct slice channel = query->demand.channel;
     view_level(level, arena, out);
     if (query->wanted.end_ms != 0) {
-        out->buckets[STOCK_BUCKET_INCOMING] -= (int64_t)delivery_units(
-            level->location->inventory, level, query->wanted.end_ms);
+        const struct inventory *inventory = level->location->inventory;
+        wide early = delivery_units(inventory, level, 0) -
+                     delivery_units(inventory, level, query->wanted.start_ms);
+        wide late = delivery_units(inventory, level, query->wanted.end_ms);
+        out->buckets[STOCK_BUCKET_INCOMING] -= (int64_t)(early + late);
     }
     if (channel.size > 0) {
         out->available = read_channel_served(level->location->view, channel)
