@@ -65,6 +65,13 @@ KEYED_CALL(stock_batch_adjust, stock, BatchAdjustStock, batch_adjust_stock,
     souk_stock_batch_adjust_request, (EACH, requests, requests, request_count, stock_adjust_input),
     souk_stock_batch_adjust_reply, (EACH, results, results, result_count, batch_adjust_stock_result));
 
+MAPPING_ENCODER(lot_adjustment, struct souk_stock_lot_adjustment, Souk__V1__AdjustStockRequest,
+    souk__v1__adjust_stock_request, (BASE, adjust, stock_adjust_input) (LOT, out->adjustment))
+
+KEYED_CALL(stock_batch_adjust_lots, stock, BatchAdjustStock, batch_adjust_stock,
+    souk_stock_batch_adjust_lots_request, (EACH, requests, requests, request_count, lot_adjustment),
+    souk_stock_batch_adjust_reply, (EACH, results, results, result_count, batch_adjust_stock_result));
+
 WRITE_CALL(stock_set, stock, SetStock, set_stock,
     souk_stock_set_request,
     (TEXT, sku_id) (TEXT, location_id) CAUSE_ROWS CHANGE_ROWS

@@ -90,6 +90,16 @@ bool convert_is_chosen(const ProtobufCMessage *message, const char *field);
 #define ROWS_NAME(field) ROWS_QUOTE(field)
 #define ROWS_QUOTE(field) #field
 
+/* (BASE, member, mapping): the first row of a struct that extends a released one. */
+#define MAPPING_ENCODE_BASE(member, mapping) TRY(mapping##_encode(&in->member, out, arena));
+
+/* (LOT, message): the member `units`, a struct souk_stock_lot. */
+#define MAPPING_ENCODE_LOT(message) \
+    (message)->lot = convert_text(in->units.lot); \
+    (message)->serials = mapping_borrow(in->units.serials); \
+    (message)->n_serials = in->units.serial_count; \
+    (message)->expire_time = convert_time(arena, in->units.expire_time_ms);
+
 /* Rows that many messages have. */
 #define ACTOR_ROWS \
     (CHOICE, in->customer_id != NULL, TEXT, customer_id) (CHOICE, in->visitor_id != NULL, TEXT, visitor_id)

@@ -65,11 +65,16 @@ API_ENCODER(stock_update, StockUpdate, souk_stock_update,
     (CHOICE, in->absolute, NUMBER, quantity) (CHOICE, true, NUMBER, delta, quantity)
     (TEXT, sku_id) (TEXT, location_id) (ENUM, bucket) (ENUM, reason) (TEXT, reference)
     (TIME, occurred_time))
+
+MAPPING_ENCODER(lot_update, struct souk_stock_lot_update, Souk__V1__StockUpdate,
+    souk__v1__stock_update, (BASE, update, stock_update) (LOT, out))
 /* clang-format on */
 
-enum souk_code souk_stock_stream_send(struct souk_stock_stream *stream,
-                                      const struct souk_stock_update *updates,
-                                      size_t update_count, struct souk_error *out_error)
+/* One of `plain` and `with_lots` is NULL. */
+static enum souk_code stock_send(struct souk_stock_stream *stream,
+                                 const struct souk_stock_update *plain,
+                                 const struct souk_stock_lot_update *with_lots,
+                                 size_t update_count, struct souk_error *out_error)
 {
     Souk__V1__StreamStockUpdatesRequest request =
         SOUK__V1__STREAM_STOCK_UPDATES_REQUEST__INIT;
@@ -86,8 +91,11 @@ enum souk_code souk_stock_stream_send(struct souk_stock_stream *stream,
     arena_init(&arena, NULL, 0, 0);
     out = convert_array(&arena, update_count, sizeof *out, &pointers);
     for (size_t i = 0; i < update_count; i++) {
-        (void)stock_update_encode(&updates[i], &out[i], &arena);
-        marks[i] = updates[i].mark;
+        const struct souk_stock_lot_update each =
+            with_lots != NULL ? with_lots[i]
+                              : (struct souk_stock_lot_update){.update = plain[i]};
+        (void)lot_update_encode(&each, &out[i], &arena);
+        marks[i] = each.update.mark;
         all |= marks[i];
     }
     batch.first_sequence = stream->source.next;
@@ -100,6 +108,21 @@ enum souk_code souk_stock_stream_send(struct souk_stock_stream *stream,
     code = source_stream_send(&stream->source, &request.base, update_count, out_error);
     arena_close(&arena);
     return code;
+}
+
+enum souk_code souk_stock_stream_send(struct souk_stock_stream *stream,
+                                      const struct souk_stock_update *updates,
+                                      size_t update_count, struct souk_error *out_error)
+{
+    return stock_send(stream, updates, NULL, update_count, out_error);
+}
+
+enum souk_code souk_stock_stream_send_lots(struct souk_stock_stream *stream,
+                                           const struct souk_stock_lot_update *updates,
+                                           size_t update_count,
+                                           struct souk_error *out_error)
+{
+    return stock_send(stream, NULL, updates, update_count, out_error);
 }
 
 enum souk_code souk_stock_stream_drain(struct souk_stock_stream *stream,

@@ -37,7 +37,7 @@ static void convert(const struct heard *heard, struct row *row)
                                  .feature_level = FEATURE_LEVEL_NEWEST,
                                  .currency = "EUR"};
     struct souk_import_row record;
-    struct souk_stock_update update;
+    struct souk_stock_lot_update update;
     struct retail_line line;
     if (heard->kind == KIND_RETAIL) {
         ASSERT(retail_line_read(row, &line) != RETAIL_SALE || line.quantity > 0);

@@ -15,12 +15,13 @@ static const struct schema batch_schema = {
                {"reason", SCHEMA_OPTIONAL, NULL},
                {"reference", SCHEMA_OPTIONAL, NULL},
                {"time", SCHEMA_OPTIONAL, "timestamp|occurred_time"},
+               STREAM_LOT_FIELDS,
                {"request_id", SCHEMA_OPTIONAL, NULL},
                {"request_time", SCHEMA_OPTIONAL, NULL}}};
 
 struct batch_job {
     struct many many;
-    struct souk_stock_adjust_request requests[SOUK_BATCH_MAX];
+    struct souk_stock_lot_adjustment requests[SOUK_BATCH_MAX];
     uint64_t numbers[SOUK_BATCH_MAX]; /* their rows */
     size_t count;
     struct arena arena; /* of the requests */
@@ -30,8 +31,8 @@ static void batch_answered(struct batch_job *job, size_t index,
                            const struct souk_stock_batch_adjust_result *result)
 {
     json_t *answer = json_object();
-    output_text(answer, "sku_id", job->requests[index].sku_id);
-    output_text(answer, "location_id", job->requests[index].location_id);
+    output_text(answer, "sku_id", job->requests[index].adjust.sku_id);
+    output_text(answer, "location_id", job->requests[index].adjust.location_id);
     output_number(answer, "on_hand", result->level.on_hand);
     output_number(answer, "available", result->level.available);
     many_answered(&job->many, job->numbers[index], &result->status, result->replayed,
@@ -40,13 +41,14 @@ static void batch_answered(struct batch_job *job, size_t index,
 
 static bool batch_flush(struct batch_job *job)
 {
-    const struct souk_stock_batch_adjust_request request = {job->requests, job->count};
+    const struct souk_stock_batch_adjust_lots_request request = {job->requests,
+                                                                 job->count};
     struct souk_stock_batch_adjust_reply *reply = NULL;
     struct cli *cli = job->many.view.cli;
     if (job->count == 0) {
         return true;
     }
-    if (souk_stock_batch_adjust(cli->client, &request, NULL, &reply, &cli->error) !=
+    if (souk_stock_batch_adjust_lots(cli->client, &request, NULL, &reply, &cli->error) !=
         SOUK_OK) {
         return false;
     }
@@ -59,22 +61,23 @@ static bool batch_flush(struct batch_job *job)
     return true;
 }
 
-static bool batch_request(struct row *row, struct souk_stock_adjust_request *out)
+static bool batch_request(struct row *row, struct souk_stock_lot_adjustment *out)
 {
-    struct souk_stock_update update;
-    if (!stream_rows_update(row, &update)) {
+    struct souk_stock_lot_update read;
+    if (!stream_rows_update(row, &read)) {
         return false;
     }
-    *out = (struct souk_stock_adjust_request){
-        .sku_id = update.sku_id,
-        .location_id = update.location_id,
-        .quantity = update.quantity,
-        .bucket = update.bucket,
-        .reason = update.reason,
-        .reference = update.reference,
-        .occurred_time_ms = update.occurred_time_ms,
+    out->units = read.units;
+    out->adjust = (struct souk_stock_adjust_request){
+        .sku_id = read.update.sku_id,
+        .location_id = read.update.location_id,
+        .quantity = read.update.quantity,
+        .bucket = read.update.bucket,
+        .reason = read.update.reason,
+        .reference = read.update.reference,
+        .occurred_time_ms = read.update.occurred_time_ms,
     };
-    return many_request(row, &out->request_id, &out->request_time_ms);
+    return many_request(row, &out->adjust.request_id, &out->adjust.request_time_ms);
 }
 
 static bool batch_row(void *context, uint64_t number, struct row *row)
@@ -86,7 +89,9 @@ static bool batch_row(void *context, uint64_t number, struct row *row)
     }
     job->many.rows++;
     job->numbers[job->count++] = number;
-    return job->count < SOUK_BATCH_MAX || batch_flush(job);
+    return (job->count < SOUK_BATCH_MAX &&
+            job->arena.used_bytes < STREAM_MESSAGE_BYTES) ||
+           batch_flush(job);
 }
 
 static void batch_title(void)

@@ -25,7 +25,7 @@ static enum souk_code stock_open(void *rows, struct souk_client *client,
 static enum souk_code stock_send(void *stream, const void *updates, size_t count,
                                  struct souk_error *out_error)
 {
-    return souk_stock_stream_send(stream, updates, count, out_error);
+    return souk_stock_stream_send_lots(stream, updates, count, out_error);
 }
 
 static enum souk_code stock_barrier(void *stream, uint64_t mark,
@@ -52,8 +52,8 @@ static void stock_close(void *stream)
 enum command_exit cli_stock_stream(struct cli *cli)
 {
     static const struct stream_kind kind = {
-        .update_size = sizeof(struct souk_stock_update),
-        .mark_at = offsetof(struct souk_stock_update, mark),
+        .update_size = sizeof(struct souk_stock_lot_update),
+        .mark_at = offsetof(struct souk_stock_lot_update, update.mark),
         .convert = stock_convert,
         .open = stock_open,
         .send = stock_send,

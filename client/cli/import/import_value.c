@@ -10,6 +10,7 @@
 
 enum {
     IMPORT_LIST_MAX = 64, /* ids in one field */
+    IMPORT_SERIALS_MAX = 1000,
     IMPORT_PATH_MAX = 32,
     IMPORT_AXES_MAX = 16,
 };
@@ -151,6 +152,29 @@ bool import_category(struct row *row, const char *const **out_path, size_t *out_
         }
     }
     *out_path = arena_copy(row->arena, path, *out_count * sizeof path[0]);
+    return true;
+}
+
+bool import_serials(struct row *row, const char *const **out_serials, size_t *out_count)
+{
+    const char *text = row_value(row, "serials"), *serials[IMPORT_SERIALS_MAX];
+    if (text == NULL) {
+        return true;
+    }
+    if (text[0] == '['
+            ? !import_json_list(row, text, serials, IMPORT_SERIALS_MAX, out_count)
+            : !import_list(row, text, strchr(text, ';') != NULL ? ";" : ",", serials,
+                           IMPORT_SERIALS_MAX, out_count)) {
+        return row_bad(
+            row, "serials",
+            "at most 1000, with ';' between them or as a JSON list of strings");
+    }
+    for (size_t i = 0; i < *out_count; i++) {
+        if (!row_check_text(row, "serials", serials[i], &serials[i])) {
+            return false;
+        }
+    }
+    *out_serials = arena_copy(row->arena, serials, *out_count * sizeof serials[0]);
     return true;
 }
 

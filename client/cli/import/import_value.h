@@ -16,6 +16,8 @@ bool import_category(struct row *row, const char *const **out_path, size_t *out_
 /* Ids with ';' between them, or a JSON list of them. */
 bool import_ids(struct row *row, const char *field, const char *const **out_ids,
                 size_t *out_count);
+/* A JSON list, or serial numbers with ';' or else ',' between them. */
+bool import_serials(struct row *row, const char *const **out_serials, size_t *out_count);
 /* A number that has no thousands, with a decimal point and without spaces. */
 const char *import_pointed(struct row *row, const char *text);
 bool import_degrees(struct row *row, struct souk_location *location);

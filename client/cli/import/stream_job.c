@@ -15,6 +15,7 @@
 #include "client/cli/formats/csv_writer.h"
 #include "client/cli/import/rejects.h"
 #include "client/cli/import/retry_notice.h"
+#include "client/cli/import/stream_rows.h"
 #include "client/cli/import/stream_text.h"
 #include "client/cli/reader/reader_cli.h"
 #include "shard/base/hash.h"
@@ -211,7 +212,9 @@ static bool stream_add(struct stream_job *job, const struct row *row)
     memcpy((char *)stream_place(job) + job->kind->mark_at, &job->hash, sizeof job->hash);
     job->update_count++;
     job->mark = job->hash;
-    return job->update_count < (size_t)job->batch || stream_flush(job);
+    return (job->update_count < (size_t)job->batch &&
+            job->arena.used_bytes < STREAM_MESSAGE_BYTES) ||
+           stream_flush(job);
 }
 
 /* Its place in the count goes to the server as an update that is refused. */

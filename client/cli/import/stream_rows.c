@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/cli/core/output.h"
+#include "client/cli/import/import_value.h"
 
 enum {
     STREAM_REFERENCE_BYTES_MAX = 128,
@@ -20,7 +21,8 @@ const struct schema stream_rows_schema = {
                {"bucket", SCHEMA_OPTIONAL, NULL},
                {"reason", SCHEMA_OPTIONAL, NULL},
                {"reference", SCHEMA_OPTIONAL, NULL},
-               {"time", SCHEMA_OPTIONAL, "timestamp|occurred_time"}}};
+               {"time", SCHEMA_OPTIONAL, "timestamp|occurred_time"},
+               STREAM_LOT_FIELDS}};
 
 static bool stream_change(struct row *row, struct souk_stock_update *out)
 {
@@ -77,14 +79,31 @@ static bool stream_words(struct row *row, struct souk_stock_update *out)
     return row_time(row, "time", &out->occurred_time_ms);
 }
 
-bool stream_rows_update(struct row *row, struct souk_stock_update *out)
+static bool stream_units(struct row *row, bool absolute, struct souk_stock_lot *out)
 {
-    *out = (struct souk_stock_update){.quantity = 0};
-    if (row_id(row, "sku_id", true, &out->sku_id) &&
-        row_id(row, "location_id", true, &out->location_id) && stream_change(row, out) &&
-        stream_words(row, out)) {
+    static const char *const fields[] = {"lot", "expire_time", "serials"};
+    for (size_t i = 0; absolute && i < sizeof fields / sizeof *fields; i++) {
+        if (row_value(row, fields[i]) != NULL) {
+            return row_bad(row, fields[i],
+                           "needs a delta, because a quantity is that of all lots; use "
+                           "souk import lots, or leave the column out with --ignore");
+        }
+    }
+    return row_check_text(row, "lot", row_value(row, "lot"), &out->lot) &&
+           row_time(row, "expire_time", &out->expire_time_ms) &&
+           import_serials(row, &out->serials, &out->serial_count);
+}
+
+bool stream_rows_update(struct row *row, struct souk_stock_lot_update *out)
+{
+    struct souk_stock_update *update = &out->update;
+    *out = (struct souk_stock_lot_update){0};
+    if (row_id(row, "sku_id", true, &update->sku_id) &&
+        row_id(row, "location_id", true, &update->location_id) &&
+        stream_change(row, update) && stream_words(row, update) &&
+        stream_units(row, update->absolute, &out->units)) {
         return true;
     }
-    *out = (struct souk_stock_update){.quantity = 0};
+    *out = (struct souk_stock_lot_update){0};
     return false;
 }

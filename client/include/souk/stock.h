@@ -172,6 +172,24 @@ struct souk_stock_batch_adjust_request {
     size_t request_count;
 };
 
+/* Which units a change is about; all 0: any. See StockAdjustment. */
+struct souk_stock_lot {
+    const char *lot;
+    const char *const *serials; /* none, or one for each unit */
+    size_t serial_count;
+    int64_t expire_time_ms; /* of a lot that arrives */
+};
+
+struct souk_stock_lot_adjustment {
+    struct souk_stock_adjust_request adjust;
+    struct souk_stock_lot units;
+};
+
+struct souk_stock_batch_adjust_lots_request {
+    const struct souk_stock_lot_adjustment *requests;
+    size_t request_count;
+};
+
 struct souk_stock_batch_adjust_result {
     struct souk_item_status status;
     struct souk_stock_level level;
@@ -382,6 +400,8 @@ SOUK_CALL(stock_list, souk_stock_list_request, souk_stock_list_reply);
 SOUK_CALL(stock_check, souk_stock_check_request, souk_stock_check_reply);
 SOUK_CALL(stock_adjust, souk_stock_adjust_request, souk_stock_level_reply);
 SOUK_CALL(stock_batch_adjust, souk_stock_batch_adjust_request,
+          souk_stock_batch_adjust_reply);
+SOUK_CALL(stock_batch_adjust_lots, souk_stock_batch_adjust_lots_request,
           souk_stock_batch_adjust_reply);
 SOUK_CALL(stock_set, souk_stock_set_request, souk_stock_level_reply);
 SOUK_CALL(stock_allot, souk_stock_allot_request, souk_stock_level_reply);

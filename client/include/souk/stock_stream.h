@@ -28,6 +28,11 @@ struct souk_stock_update {
     uint64_t mark;
 };
 
+struct souk_stock_lot_update {
+    struct souk_stock_update update;
+    struct souk_stock_lot units; /* all 0 if the update is absolute */
+};
+
 enum souk_on_missing {
     SOUK_ON_MISSING_REFUSE = 1, /* the update is a failure; the default */
     SOUK_ON_MISSING_SKIP = 2,   /* taken, and nothing is done */
@@ -78,6 +83,11 @@ SOUK_API enum souk_code souk_stock_stream_send(struct souk_stock_stream *stream,
                                                const struct souk_stock_update *updates,
                                                size_t update_count,
                                                struct souk_error *out_error);
+/* The same, with lots and serial numbers. A stream may use both. */
+SOUK_API enum souk_code
+souk_stock_stream_send_lots(struct souk_stock_stream *stream,
+                            const struct souk_stock_lot_update *updates,
+                            size_t update_count, struct souk_error *out_error);
 /* Waits until all that was sent is acknowledged. */
 SOUK_API enum souk_code souk_stock_stream_drain(struct souk_stock_stream *stream,
                                                 struct souk_error *out_error);

@@ -353,3 +353,24 @@ def test_a_streamed_row_without_name_or_state_leaves_them_as_they_are(world):
         row = server.catalog.GetSku(catalog_pb2.GetSkuRequest(sku_id=sku)).sku
         same((row.name, row.state), ("Mug", catalog_pb2.SKU_STATE_RETIRED))
     same(row.brand, "Acme")
+
+
+def test_streamed_and_batched_rows_carry_lots_and_serial_numbers(world):
+    server = world.shared
+
+    def souk(*words, text=None):
+        process = start_souk(server, *words, "-o", "json", stdin=subprocess.PIPE, cwd=world.work)
+        out, err = process.communicate(text, timeout=60)
+        assert process.returncode == 0, (out[-500:], err)
+        return json.loads(out)
+
+    for command in (["stream", "-", "--source", world.name("wms")], ["batch", "-"]):
+        milk, phone = (server.sku(world.name(), 0) for _ in range(2))
+        souk("sku", "put", milk, "--lot-tracking", "lots")
+        souk("sku", "put", phone, "--lot-tracking", "serials")
+        souk("stock", *command, text="sku_id,location_id,delta,lot,expire_time,serials\n"
+             f"{milk},main,5,L1,2040-03-01,\n{milk},main,7,L2,2040-06-01,\n{milk},main,-3,L2,,\n"
+             f"{phone},main,2,,,A17;A18\n{phone},main,-1,,,A18\n")
+        same([(lot["lot"], lot["expire_time"][:10], lot["on_hand"]) for lot in souk("stock", "lots", milk)["lots"]],
+             [("L1", "2040-03-01", 5), ("L2", "2040-06-01", 4)])
+        same([lot["serial"] for lot in souk("stock", "lots", phone, "--serials")["lots"]], ["A17"])

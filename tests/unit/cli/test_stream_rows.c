@@ -10,10 +10,19 @@ static struct souk_stock_update update;
 
 static void show_update(struct row *row, FILE *out)
 {
-    if (stream_rows_update(row, &update)) {
+    struct souk_stock_lot_update read;
+    bool good = stream_rows_update(row, &read);
+    update = read.update;
+    if (good) {
         fprintf(out, "%s %s %s%" PRId64 " %s", update.sku_id, update.location_id,
                 update.absolute ? "=" : "", update.quantity,
                 update.reference != NULL ? update.reference : "-");
+        if (read.units.lot != NULL) {
+            fprintf(out, " %s@%" PRId64, read.units.lot, read.units.expire_time_ms);
+        }
+        for (size_t i = 0; i < read.units.serial_count; i++) {
+            fprintf(out, " <%s>", read.units.serials[i]);
+        }
     }
 }
 
@@ -41,6 +50,21 @@ TEST(stream_rows, a_row_sets_or_changes_and_never_both)
                   "2: A L1 =0 -\n3: bad: delta: a row has a delta or a quantity, not "
                   "both\n4: bad: delta: is missing\n");
     EXPECT(update.sku_id == NULL && update.quantity == 0); /* what every server refuses */
+}
+
+TEST(stream_rows, a_delta_names_its_lot_and_serial_numbers)
+{
+    EXPECT_STRING(read_updates("sku_id,location_id,delta,lot,expire_time,serials\n"
+                               "A,a,5, L1 ,2026-01-02,\n"
+                               "A,a,2,,,x; y\n"
+                               "A,a,2,,,\"x,y\"\n"
+                               "A,a,1,,,\"[\"\"x,y\"\"]\"\n"
+                               "A,a,1,,,[17]\n"),
+                  "2: A a 5 - L1@1767312000000\n3: A a 2 - <x> <y>\n4: A a 2 - <x> <y>\n"
+                  "5: A a 1 - <x,y>\n6: bad: serials: at most 1000, with ';' between "
+                  "them or as a JSON list of strings\n");
+    EXPECT(strstr(read_updates("sku_id,location_id,quantity,lot\nA,a,5,L1\n"),
+                  "2: bad: lot: needs a delta") != NULL);
 }
 
 TEST(stream_rows, says_what_is_wrong_with_a_row)

@@ -51,8 +51,8 @@ static const struct command rows[] = {
          .arguments = {{"adjustment.sku_id"}, {"adjustment.location_id"}, {"adjustment.quantity", bind_delta}})},
     {"stock batch", "FILE|-", 1, 1, "apply independent adjustments from a file",
      "Reads CSV with a header, or JSON Lines. Required columns: sku_id, location_id, delta. Optional:\n"
-     "bucket, reason, reference, time, request_id, request_time. For a continuous feed use souk stock\n"
-     "stream, which deduplicates and resumes by row number.\n",
+     "bucket, reason, reference, time, lot, expire_time, serials, request_id, request_time. For a\n"
+     "continuous feed use souk stock stream, which deduplicates and resumes by row number.\n",
      "  souk stock batch receipts.csv\n"
      "  echo '{\"sku_id\": \"MUG-RED\", \"location_id\": \"berlin\", \"delta\": 5}' | souk stock batch -\n",
      {READER_OPTIONS}, cli_stock_batch},
@@ -189,7 +189,8 @@ static const struct command rows[] = {
      "Reads CSV with a header. Required columns: sku_id, location_id, and delta (a change) or quantity\n"
      "(an absolute value). Optional: bucket, reason, reference, time (UTC). A row's number is its\n"
      "sequence number, so running the command again, even after a crash, resumes where it stopped. A\n"
-     "quantity older than the source's last update of that level is skipped.\n"
+     "quantity older than the source's last update of that level is skipped. A row with a delta may\n"
+     "also have lot, expire_time and serials (with ';' between them).\n"
      "\n"
      "Rejected rows go to the rejects file. Fix them there and stream that file under a new --source.\n"
      "A different file under an existing source is rejected, because its rows would be mistaken for\n"
