@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/forecast/sold_out.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -56,6 +57,8 @@ static void place_set(struct sold_out *timeline, struct sold_out_place *place,
 {
     timeline->stocked -= place->sells && place->available > 0;
     timeline->stocked += place->sells && available > 0;
+    timeline->available +=
+        place->sells ? fmax(available, 0) - fmax(place->available, 0) : 0;
     place->available = available;
     place->on_hand = on_hand;
 }
@@ -117,7 +120,7 @@ static int change_newer(const void *left, const void *right)
     return (a < b) - (a > b);
 }
 
-bool sold_out_at(struct sold_out *timeline, int64_t time_ms)
+bool sold_out_short_at(struct sold_out *timeline, int64_t time_ms, int64_t units)
 {
     if (!timeline->sorted && timeline->count > 0) {
         qsort(timeline->changes, timeline->count, sizeof *timeline->changes,
@@ -134,7 +137,14 @@ bool sold_out_at(struct sold_out *timeline, int64_t time_ms)
                   place->on_hand - change->on_hand);
         timeline->negative += place->on_hand < 0;
     }
+    bool lacks =
+        timeline->stocked == 0 || (units > 1 && timeline->available < (double)units);
     /* A SKU that has never had stock was sold out even before Souk knew it. */
-    return timeline->stocked == 0 && timeline->negative == 0 &&
+    return lacks && timeline->negative == 0 &&
            (timeline->count == 0 || time_ms >= timeline->known_ms);
+}
+
+bool sold_out_at(struct sold_out *timeline, int64_t time_ms)
+{
+    return sold_out_short_at(timeline, time_ms, 1);
 }

@@ -20,7 +20,8 @@ struct sold_out {
     int64_t from_ms;
     int64_t known_ms; /* earlier times are unknown */
     struct sold_out_place *places[SOLD_OUT_BUCKETS];
-    size_t stocked; /* places, once `undone` changes are taken back */
+    size_t stocked;   /* places, once `undone` changes are taken back */
+    double available; /* at those places */
     size_t
         negative; /* places, likewise, whose dated movements add up to less than nothing */
     struct sold_out_change *changes;
@@ -38,5 +39,7 @@ void sold_out_level(struct sold_out *timeline, const struct inventory_level *lev
 bool sold_out_add(struct sold_out *timeline, const struct inventory_movement *movement);
 /* Times must not increase from call to call. False where the ledger does not tell. */
 bool sold_out_at(struct sold_out *timeline, int64_t time_ms);
+/* The same, for fewer than `units` at all of those locations together. */
+bool sold_out_short_at(struct sold_out *timeline, int64_t time_ms, int64_t units);
 
 #endif

@@ -15,8 +15,8 @@ def ago(days):
 
 
 def change(sku, delta, reason, days, place="a"):
-    return dict(once(), adjustment=dict(sku_id=sku, location_id=place, quantity=delta,
-                                        reason=f"STOCK_REASON_{reason}", occurred_time=ago(days)))
+    return dict(once(), adjustment={"sku_id": sku, "location_id": place, "quantity": delta,
+                                        "reason": f"STOCK_REASON_{reason}", "occurred_time": ago(days)})
 
 
 def sell_daily(node, sku, received, sold, place="a"):
@@ -67,7 +67,7 @@ def a_cancelled_order_is_no_demand_and_a_moved_one_follows(node):
 
     node.UpsertLocation(location={"location_id": "b"})
     node.BatchAdjustStock(requests=[change("ORDER", 500, "RECEIPT", 30, place) for place in "ab"])
-    hold = node.CreateHold(lines=[dict(sku_id="ORDER", location_id="a", quantity=200)]).hold.hold_id
+    hold = node.CreateHold(lines=[{"sku_id": "ORDER", "location_id": "a", "quantity": 200}]).hold.hold_id
     node.CommitHold(hold_id=hold)
     assert dead() == {"b"}
     node.MoveHold(hold_id=hold, to_location_id="b")
@@ -91,8 +91,8 @@ def the_reorder_list_agrees_with_the_forecasts(node):
 
 
 def dead_stock_has_its_value(node):
-    node.UpsertSku(sku=dict(sku_id="FLOUR", unit="kg", unit_exponent=3,
-                            cost=dict(currency="EUR", units=1, nanos=500_000_000)))
+    node.UpsertSku(sku={"sku_id": "FLOUR", "unit": "kg", "unit_exponent": 3,
+                            "cost": {"currency": "EUR", "units": 1, "nanos": 500_000_000}})
     node.BatchAdjustStock(requests=[change("FLOUR", 2501, "RECEIPT", 100), change("FLOUR", -1, "SALE", 95),
                                     change("NEW", 5, "RECEIPT", 3)])
     flour, = review(node, "DEAD")
@@ -111,11 +111,11 @@ def lost_demand_counts_sold_out_times_and_follows_consent(node):
     node.RecordEvents(events=[event("GONE", 2, "WISHLIST", visitor_id="cookie"), event("GONE", 2, "CLICK", visitor_id="cookie")])
     node.LinkIdentity(visitor_id="cookie", customer_id="c0")
     for first in ["ERP", *FILLERS[:4]]:  # from whichever shard
-        request = dict(once(), lines=[dict(sku_id=first, quantity=1), dict(sku_id="GONE", quantity=3)])
+        request = dict(once(), lines=[{"sku_id": first, "quantity": 1}, {"sku_id": "GONE", "quantity": 3}])
         assert refusal(node.CreateHold, **request) == refusal(node.CreateHold, **request) == "FAILED_PRECONDITION"
     assert lost(node) == lost(node, page_size=1) == {"GONE": (400, 1, 5, 15), "BACK": (200, 0, 0, 0)}, lost(node)
     assert lost(node, days=3) == {"GONE": (200, 1, 5, 15)}
-    node.UpsertCustomer(customer=dict(customer_id="c0", consent={"personalization_withdrawn": True}))
+    node.UpsertCustomer(customer={"customer_id": "c0", "consent": {"personalization_withdrawn": True}})
     node.EraseCustomer(customer_id="c1")
     assert lost(node) == {"GONE": (396, 0, 5, 15), "BACK": (198, 0, 0, 0)}, lost(node)
     for _ in range(3):  # a long history, which a job reads
@@ -124,9 +124,20 @@ def lost_demand_counts_sold_out_times_and_follows_consent(node):
 
 
 def a_refused_kit_counts_for_its_missing_part(node):
-    node.UpsertSku(sku={"sku_id": "KIT", "kit": {"parts": [dict(sku_id="ERP", quantity=1), dict(sku_id="F99", quantity=2)]}})
-    assert refusal(node.CreateHold, lines=[dict(sku_id="KIT", quantity=2)]) == "FAILED_PRECONDITION"
+    node.UpsertSku(sku={"sku_id": "KIT", "kit": {"parts": [{"sku_id": "ERP", "quantity": 1}, {"sku_id": "F99", "quantity": 2}]}})
+    assert refusal(node.CreateHold, lines=[{"sku_id": "KIT", "quantity": 2}]) == "FAILED_PRECONDITION"
     assert lost(node)["F99"] == (0, 0, 1, 4) and "KIT" not in lost(node)
+
+
+def views_of_a_kit_count_for_the_parts_that_were_short(node):
+    node.BatchAdjustStock(requests=[change("F98", 2, "RECEIPT", 20), change("F98", -1, "SALE", 10)])
+    node.UpsertSku(sku={"sku_id": "PAIR", "kit": {"parts": [{"sku_id": "ERP", "quantity": 1}, {"sku_id": "F98", "quantity": 2}]}})
+    node.RecordEvents(events=[event(sku, days, kind, customer_id="giver") for sku, days, kind in [
+        ("PAIR", 15, "VIEW"), ("PAIR", 5, "VIEW"), ("PAIR", 4, "WISHLIST"), ("F98", 5, "VIEW"), ("KIT", 1, "VIEW"),
+        *((sku, 1, "VIEW") for sku in FILLERS[100:])]])
+    found = lost(node)
+    assert (found.get("F98"), found["F99"]) == ((1, 1, 0, 0), (1, 0, 1, 4)), found
+    assert not {"PAIR", "KIT", "ERP"} & set(found) and all(found[sku] == (1, 0, 0, 0) for sku in FILLERS[100:])
 
 
 def a_long_overdue_delivery_does_not_suppress_a_reorder(node):
@@ -165,9 +176,9 @@ def a_supplier_without_a_level_is_listed(node):
 
 def bad_requests_are_refused(node):
     token = node.ReviewStock(kind="STOCK_REVIEW_KIND_REORDER", page_size=1).next_page_token
-    for kind, bad in [("UNSPECIFIED", {}), ("REORDER", dict(days=1)), ("REORDER", dict(service_level=1)),
-                      ("DEAD", dict(days=731)), ("DEAD", dict(lead_time_days=1)), ("LOST", dict(days=91)),
-                      ("LOST", dict(location_id="a")), ("LOST", dict(page_size=-1)), ("DEAD", dict(page_token=token))]:
+    for kind, bad in [("UNSPECIFIED", {}), ("REORDER", {"days": 1}), ("REORDER", {"service_level": 1}),
+                      ("DEAD", {"days": 731}), ("DEAD", {"lead_time_days": 1}), ("LOST", {"days": 91}),
+                      ("LOST", {"location_id": "a"}), ("LOST", {"page_size": -1}), ("DEAD", {"page_token": token})]:
         assert refusal(node.ReviewStock, kind=f"STOCK_REVIEW_KIND_{kind}", **bad) == "INVALID_ARGUMENT", (kind, bad)
     assert refusal(node.ReviewStock, kind="STOCK_REVIEW_KIND_DEAD", location_id="nowhere") == "NOT_FOUND"
 
@@ -178,6 +189,7 @@ def main():
     for case in (the_shop_opens, nightly_values_are_demand, a_cancelled_order_is_no_demand_and_a_moved_one_follows,
                  the_reorder_list_agrees_with_the_forecasts, dead_stock_has_its_value,
                  lost_demand_counts_sold_out_times_and_follows_consent, a_refused_kit_counts_for_its_missing_part,
+                 views_of_a_kit_count_for_the_parts_that_were_short,
                  a_long_overdue_delivery_does_not_suppress_a_reorder, a_supplier_without_a_level_is_listed,
                  bad_requests_are_refused):
         run(case, third)

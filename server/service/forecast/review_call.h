@@ -17,6 +17,21 @@ struct review_interest {
     uint64_t sku_hash;
     int64_t time_ms;
     bool wish;
+    uint32_t units; /* that it needs: 1, or those of a part in its kit */
+};
+
+enum {
+    REVIEW_KITS_ASKED_MAX = 128,
+};
+
+struct review_call;
+
+/* The search for kits among the interests from `next` to `end`. */
+struct review_kits {
+    size_t next;
+    size_t end;
+    uint64_t hashes[REVIEW_KITS_ASKED_MAX];
+    void (*done)(struct review_call *call);
 };
 
 /* What a page token holds. */
@@ -44,6 +59,7 @@ struct review_call {
     struct review_interest *interests; /* by hash, then newest first */
     size_t interest_count;
     size_t interest_capacity;
+    struct review_kits kits;
 
     struct shard_request request;
     struct forecast_read read;
@@ -87,6 +103,9 @@ const struct review_kind *review_kind_of(Souk__V1__StockReviewKind kind);
 /* Makes room for `wanted` elements in an array of the call's arena. Returns the array. */
 void *review_reserve(struct review_call *call, void *array, size_t *capacity,
                      size_t wanted, size_t size);
+
+/* Repeats each interest in a kit for its parts, and sorts all. Calls `done` or fails the call. */
+void review_expand_kits(struct review_call *call, void (*done)(struct review_call *call));
 
 void review_stock(struct rpc_call *rpc, const Souk__V1__ReviewStockRequest *request,
                   void *context);

@@ -175,8 +175,8 @@ static void lost_add_items(struct review_call *call)
     Souk__V1__LostDemand lost = SOUK__V1__LOST_DEMAND__INIT;
     lost.sold_out = sold_out_at(&call->timeline, INT64_MAX);
     for (size_t i = call->interest_begin; i < call->interest_end; i++) {
-        *(call->interests[i].wish ? &lost.wishes : &lost.views) +=
-            sold_out_at(&call->timeline, call->interests[i].time_ms);
+        *(call->interests[i].wish ? &lost.wishes : &lost.views) += sold_out_short_at(
+            &call->timeline, call->interests[i].time_ms, call->interests[i].units);
     }
     if (lost_has_refusals(call)) {
         lost.refused_holds = call->sku->refused_holds;

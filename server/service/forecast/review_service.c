@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ReviewStock: the request, and the walk of review_call.h. Every step runs in a job. */
 #include <math.h>
-#include <stdlib.h>
 
 #include "proto/souk/v1/forecast.grpc-c.h"
 #include "server/service/forecast/review_call.h"
@@ -225,15 +224,6 @@ static void review_begin_catalogue(struct review_call *call)
 
 /* --- The customers --------------------------------------------------------------------- */
 
-static int interest_compare(const void *left, const void *right)
-{
-    const struct review_interest *a = left;
-    const struct review_interest *b = right;
-    return a->sku_hash != b->sku_hash
-               ? (a->sku_hash < b->sku_hash ? -1 : 1)
-               : (a->time_ms < b->time_ms) - (a->time_ms > b->time_ms);
-}
-
 static void review_take_interest(struct review_call *call)
 {
     const Souk__Internal__V1__ReviewInterestPage *page = call->request.response;
@@ -248,7 +238,7 @@ static void review_take_interest(struct review_call *call)
                        call->interest_count + count + 1, sizeof *call->interests);
     for (size_t i = 0; i < count; i++) {
         call->interests[call->interest_count++] = (struct review_interest){
-            page->sku_hashes[i], page->times_ms[i], page->wishes[i]};
+            page->sku_hashes[i], page->times_ms[i], page->wishes[i], 1};
     }
     if (call->cursor.sku_hash == 0 &&
         (call->interest_count >= INTERESTS_MAX || review_is_late(call))) {
@@ -259,9 +249,7 @@ static void review_take_interest(struct review_call *call)
         review_ask_page(call, true);
         return;
     }
-    qsort(call->interests, call->interest_count, sizeof *call->interests,
-          interest_compare);
-    review_begin_catalogue(call);
+    review_expand_kits(call, review_begin_catalogue);
 }
 
 static void review_take(void *user)
