@@ -94,6 +94,18 @@ static bool stream_units(struct row *row, bool absolute, struct souk_stock_lot *
            import_serials(row, &out->serials, &out->serial_count);
 }
 
+/* The server refuses these too, but does not say why. */
+static bool stream_expiry(struct row *row, const struct souk_stock_lot_update *read)
+{
+    enum souk_stock_bucket bucket = read->update.bucket;
+    bool arrives = read->update.quantity > 0 &&
+                   (bucket == SOUK_BUCKET_ON_HAND || bucket == SOUK_BUCKET_INCOMING);
+    return read->units.expire_time_ms == 0 || (arrives && read->units.lot != NULL) ||
+           row_bad(row, "expire_time",
+                   "needs a lot and an increase of on_hand or incoming; leave it blank "
+                   "otherwise");
+}
+
 bool stream_rows_update(struct row *row, struct souk_stock_lot_update *out)
 {
     struct souk_stock_update *update = &out->update;
@@ -101,7 +113,7 @@ bool stream_rows_update(struct row *row, struct souk_stock_lot_update *out)
     if (row_id(row, "sku_id", true, &update->sku_id) &&
         row_id(row, "location_id", true, &update->location_id) &&
         stream_change(row, update) && stream_words(row, update) &&
-        stream_units(row, update->absolute, &out->units)) {
+        stream_units(row, update->absolute, &out->units) && stream_expiry(row, out)) {
         return true;
     }
     *out = (struct souk_stock_lot_update){0};

@@ -65,6 +65,9 @@ TEST(stream_rows, a_delta_names_its_lot_and_serial_numbers)
                   "them or as a JSON list of strings\n");
     EXPECT(strstr(read_updates("sku_id,location_id,quantity,lot\nA,a,5,L1\n"),
                   "2: bad: lot: needs a delta") != NULL);
+    EXPECT(strstr(read_updates(
+                      "sku_id,location_id,delta,lot,expires\nA,a,-5,L1,2040-01-01\n"),
+                  "2: bad: expire_time: needs a lot and an increase") != NULL);
 }
 
 TEST(stream_rows, says_what_is_wrong_with_a_row)
