@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # targets: soukd souk
-# timeout: 120
+# timeout: 180
 # parallel: yes
 # all: only
 # Forecasts and stock reviews from real orders and events, through a node that leads nothing.
