@@ -12,7 +12,9 @@ void backorder_level_changed(struct inventory *inventory, struct level_row *leve
                              wide lost)
 {
     struct level_orders *orders = level->orders;
-    if (lost > 0 && orders->served.count > 0 && state_level_3(inventory) &&
+    /* Not `served` alone: lines that wait in full leave it lazily, and are back after a restart. */
+    bool has_lines = orders->served.count > 0 || orders->queue.count > 0;
+    if (lost > 0 && has_lines && state_level_3(inventory) &&
         !MUTANT(backorder_stays_served)) {
         orders->lost += lost;
     }
@@ -128,7 +130,7 @@ static void queue_take_back(struct inventory *inventory, struct level_orders *or
         wide taken = -allot_balance(level, backorder_channel(newest));
         taken = taken < orders->lost ? taken : orders->lost;
         taken = taken < ready ? taken : ready;
-        if (ready <= 0) {
+        if (ready <= 0 && newest->units > 0) {
             heap_remove(&orders->served, &newest->served);
         } else if (taken <= 0) {
             passed_add(&passed, &orders->served, &newest->served);

@@ -79,6 +79,10 @@ static bool hold_ended(enum history_hold_state state)
     return state > HISTORY_HOLD_COMMITTED;
 }
 
+enum {
+    STEP_UNDECIDED_MS_MAX = 2000, /* the prepare time of the simulated clients */
+};
+
 static void holds_time(struct check_holds *holds, const struct history_call *told)
 {
     if (told->hold_state == HISTORY_HOLD_EXPIRED &&
@@ -89,7 +93,11 @@ static void holds_time(struct check_holds *holds, const struct history_call *tol
                    told->hold.anchor, told->hold.unique, told->end_ms, told->log_ms,
                    told->expire_ms, told->number);
     }
-    if (told->hold_state == HISTORY_HOLD_HELD && told->log_ms >= told->expire_ms &&
+    /* A merge that began in time is decided before its holds expire. */
+    bool changing =
+        check_facts_find(&holds->piecemeal, told->hold.anchor, told->hold.unique) != NULL;
+    if (told->hold_state == HISTORY_HOLD_HELD &&
+        told->log_ms >= told->expire_ms + (changing ? STEP_UNDECIDED_MS_MAX : 0) &&
         holds->open <= CHECK_EXPIRE_PER_ENTRY) {
         check_fail(holds->report, CHECK_HOLDS,
                    "hold %lx-%lx is HELD at log time %ld and was due at %ld (operation "
