@@ -425,12 +425,6 @@ static void edge_fail_call(struct edge *edge, const struct shard_call *call,
     edge_fail(edge, &problem);
 }
 
-void edge_fail_outcome(struct edge *edge, const struct inventory_outcome *outcome,
-                       const struct refusal_names *names)
-{
-    edge_fail_asked(edge, NULL, outcome, names);
-}
-
 void edge_refuse(struct edge_one *one)
 {
     struct refusal_names names = {.prefix = ""};

@@ -78,9 +78,6 @@ void edge_fail(struct edge *edge, const struct problem *problem);
 void edge_fail_status(struct edge *edge, enum status status);
 /* Answers the call unless `status` is OK, and returns whether it did. */
 MUST_USE bool edge_failed(struct edge *edge, enum status status);
-/* The same for a command that was decided so: shortages, current values, replay. */
-void edge_fail_outcome(struct edge *edge, const struct inventory_outcome *outcome,
-                       const struct refusal_names *names);
 /* The same for a refusal that may be a remembered one. */
 void edge_fail_again(struct edge *edge, const struct problem *problem, bool replayed);
 /* The same for what a customer shard decided. */
