@@ -521,7 +521,7 @@ static struct lot_place *run_order(struct lot_run *run)
     return order;
 }
 
-/* Undoes the guesses that the change explains. Returns the units that the level has more for now. */
+/* Undoes the guesses that the change explains. Returns the units that the level got back. */
 static int64_t run_begin(struct lot_run *run, const struct level_row *level, bool ships)
 {
     const int64_t *before = run->whole.before, *after = run->whole.after;
