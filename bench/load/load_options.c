@@ -33,6 +33,7 @@ void load_options_usage(FILE *out)
         "                  and event records them\n"
         "  --as-customers  each line of that file is a customer to recommend for\n"
         "  --placement P   of a recommendation, --count N items, 20\n"
+        "  --missing-ranges  coverage lists only what is missing\n"
         "  --filter F      of a recommendation, --budget-ms N its time budget\n"
         "  --server PID    count its CPU time, too; may be repeated\n"
         "  --location L, --ttl-ms N, --deadline-ms N, --seed N\n"
@@ -65,6 +66,7 @@ enum {
     OPTION_SERVER,
     OPTION_SESSIONS,
     OPTION_AS_CUSTOMERS,
+    OPTION_MISSING_RANGES,
     OPTION_PLACEMENT,
     OPTION_FILTER,
     OPTION_HELP,
@@ -149,6 +151,9 @@ static bool parse_one(int option, struct load_options *options, double *numbers)
     case OPTION_SESSIONS:
         options->sessions = optarg;
         return true;
+    case OPTION_MISSING_RANGES:
+        options->missing_ranges = true;
+        return true;
     case OPTION_AS_CUSTOMERS:
         options->as_customers = true;
         return true;
@@ -202,6 +207,7 @@ bool load_options_parse(int argc, char **argv, struct load_options *out_options)
         {"stream", no_argument, NULL, OPTION_STREAM},
         {"server", required_argument, NULL, OPTION_SERVER},
         {"sessions", required_argument, NULL, OPTION_SESSIONS},
+        {"missing-ranges", no_argument, NULL, OPTION_MISSING_RANGES},
         {"as-customers", no_argument, NULL, OPTION_AS_CUSTOMERS},
         {"placement", required_argument, NULL, OPTION_PLACEMENT},
         {"filter", required_argument, NULL, OPTION_FILTER},

@@ -40,15 +40,16 @@ struct load_options {
     unsigned workers;
     uint64_t seed;
     int64_t deadline_ms;
-    int64_t budget_ms;     /* of a recommendation; 0: the default */
-    int64_t ttl_ms;        /* of a hold */
-    bool setup;            /* first make the location, the SKUs and their stock */
-    uint64_t events;       /* and so many purchases, for recommendations */
-    const char *sessions;  /* recommend asks with these, event records them */
-    bool as_customers;     /* their items are customer ids */
-    const char *placement; /* of a recommendation; NULL: the server's own */
-    const char *filter;    /* of a recommendation; NULL: none */
-    int32_t count;         /* of a recommendation */
+    int64_t budget_ms;    /* of a recommendation; 0: the default */
+    int64_t ttl_ms;       /* of a hold */
+    bool setup;           /* first make the location, the SKUs and their stock */
+    uint64_t events;      /* and so many purchases, for recommendations */
+    const char *sessions; /* recommend asks with these, event records them */
+    bool missing_ranges;
+    bool as_customers;               /* their items are customer ids */
+    const char *placement;           /* of a recommendation; NULL: the server's own */
+    const char *filter;              /* of a recommendation; NULL: none */
+    int32_t count;                   /* of a recommendation */
     pid_t servers[LOAD_SERVERS_MAX]; /* whose CPU time is counted */
     unsigned server_count;
 };

@@ -28,6 +28,11 @@ static struct souk_recommend_request question(struct load_slot *slot, unsigned a
     return request;
 }
 
+static uint32_t recommend_flags(const struct load *load)
+{
+    return load->options.missing_ranges ? SOUK_RECOMMEND_MISSING_RANGES_ONLY : 0;
+}
+
 /* --- One at a time ----------------------------------------------------------------- */
 
 static void recommend_done(void *context, const struct souk_recommend_reply *reply,
@@ -80,8 +85,9 @@ static void *stream_send(void *context)
     struct load_slot *slot;
     while ((slot = load_stream_take(&load->recommendations.way)) != NULL) {
         struct souk_error error = SOUK_ERROR_INIT;
-        if (souk_recommend_stream_send(load->recommendations.stream, slot->questions,
-                                       slot->items, &error) != SOUK_OK) {
+        if (souk_recommend_stream_send_with_flags(
+                load->recommendations.stream, slot->questions, slot->items,
+                recommend_flags(load), &error) != SOUK_OK) {
             stream_fail(load, &error);
             souk_error_clear(&error);
         }
@@ -130,6 +136,9 @@ void load_recommend_start(struct load_slot *slot)
     if (load->recommendations.stream != NULL) {
         load_stream_push(&load->recommendations.way, slot);
     } else {
-        souk_recommend_start(load->client, slot->questions, NULL, recommend_done, slot);
+        const struct souk_recommend_with_flags_request request = {
+            .request = slot->questions[0], .flags = recommend_flags(load)};
+        souk_recommend_with_flags_start(load->client, &request, NULL, recommend_done,
+                                        slot);
     }
 }

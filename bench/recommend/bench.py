@@ -36,12 +36,15 @@ CURVE_SHARDS_CUSTOMERS = 1  # which of the sizes is cut
 # Of the whole run, bringing in one size of the curve may take so long in proportion.
 CURVE_IMPORT_SHARE = 10
 
+MANY_SKU_SHARDS, MANY_CUSTOMER_SHARDS = 64, 16  # beside the default of 4 and 1
+
 # A run of a second shows that everything works; nothing that big is worth loading for it.
 SHORT_S = 1
 SHORT_PAIRS = 50_000
 SHORT_CUSTOMERS = (1_000, 5_000)
 
-GROUPS = ("unary", "batch", "open", "events", "sold-out", "also-bought", "curve", "filters")
+GROUPS = ("unary", "batch", "open", "events", "sold-out", "also-bought", "curve", "filters",
+          "shards")
 
 STATE = {}
 
@@ -144,16 +147,28 @@ def sold_out_cases(context, sessions):
                   Peer(serenade.NAME, of="unary", of_peer=serenade.NAME, bar="ratio >= 0.5")])]
 
 
+def shard_cases(context, sessions):
+    """The same data and questions in 5 and in 80 shards of one node."""
+    many = souk_node.Node(context, "80-shards", sessions, MANY_CUSTOMER_SHARDS,
+                          sku_shards=MANY_SKU_SHARDS)
+    few = [Peer("souk, 5 shards", of="unary", bar="cpu_ratio <= 1.5")]
+    return [Case("unary, 80 shards", "answers/s", many.closed(CLIENTS), few),
+            Case("unary, 80 shards, missing ranges only", "answers/s",
+                 many.closed(CLIENTS, "--missing-ranges"), few)]
+
+
 def start(context):
     wanted = set(context.options.only or GROUPS)
-    if "sold-out" in wanted:
-        wanted.add("unary")  # it stands beside that one
+    if wanted & {"sold-out", "shards"}:
+        wanted.add("unary")  # they stand beside that one
     sessions = evidence(context)
     cases = []
     if wanted & {"unary", "batch", "open", "events"}:
         cases += main_cases(context, sessions, wanted)
     if "sold-out" in wanted:
         cases += sold_out_cases(context, sessions)
+    if "shards" in wanted:
+        cases += shard_cases(context, sessions)
     if "also-bought" in wanted:
         cases += also_bought_cases(context, sessions)
     if "curve" in wanted:

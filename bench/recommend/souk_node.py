@@ -29,7 +29,7 @@ def sold_out(sessions, percent):
 
 class Node:
     def __init__(self, context, name, sessions, customer_shards=1, sold_out_percent=0,
-                 kind="view"):
+                 kind="view", sku_shards=4):
         self.context = context
         self.sessions = sessions
         self.bin = context.build / "bin"
@@ -41,7 +41,8 @@ class Node:
         folder.mkdir()
         self.process = context.spawn(
             [self.bin / "soukd", "--dir", folder, "--port", "0", "--neighbours_candidates", 500,
-             "--neighbours_kept", 100, "--customer_shards", customer_shards])
+             "--neighbours_kept", 100, "--customer_shards", customer_shards,
+             "--sku_shards", sku_shards])
         self.address = f"127.0.0.1:{self.port_of(folder / 'ports.json')}"
         started = time.monotonic()
         self.bring_in("sessions", sessions.evidence, "--end", END, "--kind", kind)

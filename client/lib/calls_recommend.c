@@ -32,7 +32,8 @@ CALL(recommend_with_flags, recommend, Recommend, recommend,
     souk_recommend_with_flags_request,
     (BASE, request, recommend_input) EXTRAS_ROWS
     (VALUE, exclude_purchased, (in->flags & SOUK_RECOMMEND_EXCLUDE_PURCHASED) != 0)
-    (VALUE, separate_variants, (in->flags & SOUK_RECOMMEND_SEPARATE_VARIANTS) != 0),
+    (VALUE, separate_variants, (in->flags & SOUK_RECOMMEND_SEPARATE_VARIANTS) != 0)
+    (VALUE, missing_ranges_only, (in->flags & SOUK_RECOMMEND_MISSING_RANGES_ONLY) != 0),
     souk_recommend_reply, (CUSTOM, recommend_response));
 
 CANDIDATE_MAPPINGS(rank, souk_recommend_rank_request)
@@ -47,6 +48,12 @@ CALL(recommend_rank, recommend, RankItems, rank_items,
 
 CALL(recommend_rank_with_extras, recommend, RankItems, rank_items,
     souk_recommend_rank_with_extras_request, (BASE, request, recommend_rank_input) EXTRAS_ROWS,
+    souk_recommend_rank_reply, (CUSTOM, recommend_rank_output));
+
+CALL(recommend_rank_with_flags, recommend, RankItems, rank_items,
+    souk_recommend_rank_with_flags_request,
+    (BASE, request, recommend_rank_input) EXTRAS_ROWS
+    (VALUE, missing_ranges_only, (in->flags & SOUK_RECOMMEND_MISSING_RANGES_ONLY) != 0),
     souk_recommend_rank_reply, (CUSTOM, recommend_rank_output));
 
 API_DECODER(answer_source, AnswerSource, souk_answer_source,

@@ -99,6 +99,14 @@ enum souk_code souk_recommend_stream_send(struct souk_recommend_stream *stream,
                                           size_t request_count,
                                           struct souk_error *out_error)
 {
+    return souk_recommend_stream_send_with_flags(stream, requests, request_count, 0,
+                                                 out_error);
+}
+
+enum souk_code souk_recommend_stream_send_with_flags(
+    struct souk_recommend_stream *stream, const struct souk_recommend_request *requests,
+    size_t request_count, uint32_t flags, struct souk_error *out_error)
+{
     Souk__V1__BatchRecommendRequest message = SOUK__V1__BATCH_RECOMMEND_REQUEST__INIT;
     struct arena arena;
     enum souk_code code;
@@ -110,7 +118,12 @@ enum souk_code souk_recommend_stream_send(struct souk_recommend_stream *stream,
     message.requests = arena_alloc(&arena, request_count * sizeof *message.requests);
     message.n_requests = request_count;
     for (size_t i = 0; i < request_count; i++) {
-        message.requests[i] = recommend_request_message(&arena, &requests[i]);
+        Souk__V1__RecommendRequest *request =
+            recommend_request_message(&arena, &requests[i]);
+        request->exclude_purchased = (flags & SOUK_RECOMMEND_EXCLUDE_PURCHASED) != 0;
+        request->separate_variants = (flags & SOUK_RECOMMEND_SEPARATE_VARIANTS) != 0;
+        request->missing_ranges_only = (flags & SOUK_RECOMMEND_MISSING_RANGES_ONLY) != 0;
+        message.requests[i] = request;
     }
     code = window_send(&stream->window, &message.base, out_error);
     arena_close(&arena);

@@ -68,8 +68,7 @@ double coverage_fraction(const struct coverage *coverage)
         double missed = 0.0;
         for (unsigned i = 0;
              coverage->asked[table] && i < shard_map_count(coverage->map, table); i++) {
-            enum coverage_outcome outcome = coverage->ranges[table][i].outcome;
-            if (outcome != COVERAGE_COMPLETE && outcome != COVERAGE_SKIPPED) {
+            if (coverage_is_missing(coverage->ranges[table][i].outcome)) {
                 missed += shard_range_share(shard_map_range(coverage->map, table, i));
             }
         }

@@ -27,6 +27,11 @@ enum coverage_outcome {
     COVERAGE_SKIPPED = 7, /* nothing was to be asked of it */
 };
 
+static inline bool coverage_is_missing(enum coverage_outcome outcome)
+{
+    return outcome != COVERAGE_COMPLETE && outcome != COVERAGE_SKIPPED;
+}
+
 struct coverage_range {
     enum coverage_outcome outcome;
     uint64_t applied_index;

@@ -25,9 +25,9 @@ void session_token_init(struct session_token *token, uint64_t incarnation,
 
 void session_token_add(struct session_token *token, uint64_t shard_id, uint64_t index)
 {
-    unsigned at = 0;
-    while (at < token->count && token->marks[at].shard_id < shard_id) {
-        at++;
+    unsigned at = token->count; /* shards mostly come in ascending order */
+    while (at > 0 && token->marks[at - 1].shard_id >= shard_id) {
+        at--;
     }
     if (at < token->count && token->marks[at].shard_id == shard_id) {
         if (token->marks[at].index < index) {

@@ -60,7 +60,7 @@ void wire_currency(struct wire *wire, char currency[4])
     }
 }
 
-static void wire_stamp(struct wire *wire, struct replica_stamp *stamp)
+void wire_stamp(struct wire *wire, struct replica_stamp *stamp)
 {
     wire_u64(wire, &stamp->shard_id);
     wire_u64(wire, &stamp->range_epoch);
@@ -142,7 +142,7 @@ void wire_status_answer(struct wire *wire, struct replica_status *status)
 
 /* --- Questions and answers ----------------------------------------------------------- */
 
-static void wire_query(struct wire *wire, struct replica_query *query)
+void wire_query(struct wire *wire, struct replica_query *query)
 {
     WIRE_ENUM(wire, query->kind, replica_query_kind, REPLICA_QUERY_MESSAGE);
     wire_bool(wire, &query->at_leader);
@@ -187,8 +187,8 @@ static void wire_query(struct wire *wire, struct replica_query *query)
     }
 }
 
-static void wire_answer_of(struct wire *wire, const struct replica_query *query,
-                           struct replica_answer *answer)
+void wire_answer_of(struct wire *wire, const struct replica_query *query,
+                    struct replica_answer *answer)
 {
     switch (query->kind) {
     case REPLICA_QUERY_STATUS:
@@ -282,7 +282,7 @@ static bool call_has_index(const struct shard_call *call)
     return call->travel.read_index.index != 0;
 }
 
-static void wire_read_index(struct wire *wire, struct read_index *at)
+void wire_read_index(struct wire *wire, struct read_index *at)
 {
     wire_u64(wire, &at->index);
     wire_u64(wire, &at->term);
@@ -322,6 +322,9 @@ void call_encode_request(const struct shard_call *call, uint64_t now_us,
         break;
     case SHARD_CALL_NODE:
         encode_bytes(out, call->question);
+        break;
+    case SHARD_CALL_MULTI:
+        multi_encode_request(&wire, call);
         break;
     }
 }
@@ -373,6 +376,8 @@ static enum status decode_body(struct wire *wire, uint64_t kind, struct shard_ca
     case SHARD_CALL_NODE:
         shard_call_init_node(call, 0, read_bytes(wire->in));
         return STATUS_OK;
+    case SHARD_CALL_MULTI:
+        return multi_decode_request(wire, call);
     default:
         return STATUS_VERSION;
     }
@@ -410,6 +415,9 @@ enum status call_decode_request(struct slice bytes, uint64_t now_us,
 
 static bool answers_read(const struct shard_call *call)
 {
+    if (call->kind == SHARD_CALL_MULTI) {
+        return call->status == STATUS_OK;
+    }
     return call->kind == SHARD_CALL_READ &&
            (call->status == STATUS_OK || call->status == call->answer->status);
 }
@@ -436,6 +444,8 @@ void call_encode_answer(const struct shard_call *call, struct buffer *out)
     wire_bool(&wire, &answered);
     if (call->reply.size > 0) {
         encode_bytes(out, call->reply);
+    } else if (answered && call->kind == SHARD_CALL_MULTI) {
+        wire_multi_answer(&wire, call->query, call->multi);
     } else if (answered) {
         wire_answer(&wire, call->query, call->answer);
     }
@@ -460,6 +470,10 @@ static enum status decode_results(struct wire *wire, struct shard_call *call,
         TRY(reader_finish(wire->in));
         call->reply = reply;
         return STATUS_OK;
+    }
+    if (answered && call->kind == SHARD_CALL_MULTI) {
+        wire_multi_answer(wire, call->query, call->multi);
+        return reader_finish(wire->in);
     }
     if (answered && call->kind != SHARD_CALL_READ) {
         return STATUS_CHECKSUM;
@@ -512,6 +526,10 @@ enum status call_decode_answer(struct slice bytes, struct shard_call *call)
 {
     const struct arena mark = *call->arena;
     TRY(decode_answer(bytes, call));
+    if (call->kind == SHARD_CALL_MULTI && call->status == STATUS_OK &&
+        !arena_keep(call->arena, &mark)) {
+        call->status = STATUS_OVERLOADED;
+    }
     if (call->kind == SHARD_CALL_READ && call->status == STATUS_OK &&
         replica_query_is_bulk(call->query) && !arena_keep(call->arena, &mark)) {
         memset(call->answer, 0, sizeof *call->answer);

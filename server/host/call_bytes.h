@@ -10,6 +10,8 @@
  * From feature level 2 on, a read may have a kind of its own: its read index follows the query,
  * and `by_follower` follows the stamp.
  *
+ * From feature level 3 on, a call may read several shards (call_bytes_multi.c).
+ *
  * The structs of shard/inventory, shard/customer and shard/recommend that a call may carry
  * are described field by field in call_bytes_sku.c and call_bytes_customer.c; a struct that
  * grows stops the build there, so that no field is forgotten on the way. Both ends of a

@@ -3,6 +3,7 @@
 #ifndef SOUK_SERVER_HOST_CALL_BYTES_PRIVATE_H
 #define SOUK_SERVER_HOST_CALL_BYTES_PRIVATE_H
 
+#include "server/host/shard_call.h"
 #include "server/host/wire.h"
 #include "shard/replica/work.h"
 
@@ -32,6 +33,17 @@ void wire_together(struct wire *wire, struct replica_query *query);
 void wire_found(struct wire *wire, const struct replica_query *query,
                 struct replica_answer *answer);
 void wire_status_answer(struct wire *wire, struct replica_status *status);
+
+void wire_query(struct wire *wire, struct replica_query *query);
+void wire_answer_of(struct wire *wire, const struct replica_query *query,
+                    struct replica_answer *answer);
+void wire_stamp(struct wire *wire, struct replica_stamp *stamp);
+void wire_read_index(struct wire *wire, struct read_index *at);
+
+void multi_encode_request(struct wire *wire, const struct shard_call *call);
+MUST_USE enum status multi_decode_request(struct wire *wire, struct shard_call *call);
+void wire_multi_answer(struct wire *wire, const struct replica_query *query,
+                       struct multi_read *multi);
 
 void wire_status(struct wire *wire, enum status *status);
 void wire_currency(struct wire *wire, char currency[4]);

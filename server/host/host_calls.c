@@ -196,6 +196,7 @@ static enum status host_take(struct shard_host *host, struct host_shard *shard,
         }
         return call->status;
     case SHARD_CALL_NODE:
+    case SHARD_CALL_MULTI:
         return STATUS_INVALID;
     }
     UNREACHABLE();

@@ -163,6 +163,37 @@ static bool reads_wanted(const struct shard_call *call)
            !call->travel.leader_only && call->travel.attempts < READS_ATTEMPTS_MAX;
 }
 
+/* reads_proof, which also asks for the round that the call or later ones need. */
+static const struct read_proof *reads_proof_or_round(struct shard_host *host,
+                                                     struct read_shard *shard,
+                                                     const struct shard_call *call,
+                                                     struct moment now)
+{
+    const struct read_proof *proof = reads_proof(host, shard, call, now);
+    /* Renewed at half of the bound, so that a stream of stale reads never waits. */
+    if (proof == NULL || shard->confirmed.covers_us + call->fresh.staleness_us / 2 <
+                             call->fresh.since_us) {
+        reads_want_round(host, shard, call->fresh.since_us,
+                         proof != NULL ? call->fresh.staleness_us / 2 : 0);
+    }
+    return proof;
+}
+
+bool reads_locate(struct shard_host *host, struct moment now, struct shard_call *call,
+                  uint64_t *out_node_id)
+{
+    struct read_shard *shard = reads_find(host, call->shard_id);
+    if (shard == NULL || shard->holder_count == 0 || host->reads.stopped) {
+        return true;
+    }
+    const struct read_proof *proof = reads_proof_or_round(host, shard, call, now);
+    if (proof != NULL) {
+        call->travel.read_index = proof->at;
+        *out_node_id = reads_choose(host, shard, call, now);
+    }
+    return proof != NULL || shard->failing;
+}
+
 bool host_take_read(struct shard_host *host, struct moment now, struct shard_call *call)
 {
     struct read_shard *shard =
@@ -178,13 +209,7 @@ bool host_take_read(struct shard_host *host, struct moment now, struct shard_cal
         reads_wait_here(host, shard, now, call);
         return true;
     }
-    const struct read_proof *proof = reads_proof(host, shard, call, now);
-    /* Renewed at half of the bound, so that a stream of stale reads never waits. */
-    if (proof == NULL || shard->confirmed.covers_us + call->fresh.staleness_us / 2 <
-                             call->fresh.since_us) {
-        reads_want_round(host, shard, call->fresh.since_us,
-                         proof != NULL ? call->fresh.staleness_us / 2 : 0);
-    }
+    const struct read_proof *proof = reads_proof_or_round(host, shard, call, now);
     if (proof == NULL && shard->failing) {
         metric_add(METRIC_READS_FALLEN_BACK, 1);
         return false;

@@ -67,6 +67,10 @@ void reads_want_round(struct shard_host *host, struct read_shard *shard,
 /* Moves on the calls in `unconfirmed` that need not or cannot wait any longer. */
 void reads_route_confirmed(struct shard_host *host, struct read_shard *shard,
                            struct moment now);
+/* Where host_take_read would have the call served, without taking it. Sets the call's read index,
+ * and the node unless the call is for the leader. False: a round has to end first. */
+bool reads_locate(struct shard_host *host, struct moment now, struct shard_call *call,
+                  uint64_t *out_node_id);
 uint64_t reads_calls_due_us(const struct shard_host *host,
                             const struct read_shard *shard);
 

@@ -43,6 +43,7 @@ enum shard_call_kind {
     SHARD_CALL_READ,
     SHARD_CALL_TRANSFER, /* leadership, to another replica; OK: begun */
     SHARD_CALL_NODE,     /* no replica is asked, but the desk of node `at_node` */
+    SHARD_CALL_MULTI,    /* a read of several shards of node `at_node` (multi_read.h) */
 };
 
 /* Lets any replica serve a read that is current enough (host_reads.h). */
@@ -53,6 +54,7 @@ struct call_freshness {
     bool second_choice;    /* a hedge: another replica than the nearest */
 };
 
+struct multi_read;
 struct shard_call;
 typedef void shard_call_done(struct shard_call *call);
 
@@ -85,6 +87,9 @@ struct shard_call {
     struct call_freshness fresh;
     /* Out, READ: the caller's. */
     struct replica_answer *answer;
+
+    /* In and out, MULTI, which also has `query` and `fresh`. */
+    struct multi_read *multi;
 
     /* In, TRANSFER: a replica id; 0: whoever is most up to date. */
     uint64_t transfer_to;

@@ -87,8 +87,12 @@ struct recommend_reply {
     const struct facts *facts;             /* CONTEXT */
     const struct recommend_tokens *tokens; /* TOKENS */
     uint32_t tokens_count;
-    const struct recommend_customer_found *customer;     /* SEARCH, customer shard */
-    const struct recommend_sku_found *sku;               /* SEARCH, SKU shard */
+    const struct recommend_customer_found *customer; /* SEARCH, customer shard */
+    const struct recommend_sku_found *sku;           /* SEARCH, SKU shard */
+    /* SEARCH: that result is the sum of several shards, whose replies come in a row and all point to
+     * it. This shard named `item_count` items. */
+    bool summed;
+    uint64_t item_count;
     const struct inventory_availability *availabilities; /* RANK */
     uint32_t availability_count;
     struct slice location_missing;    /* RANK: a location that the shard does not know */

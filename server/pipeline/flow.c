@@ -295,6 +295,21 @@ const struct recommend_ask *recommend_flow_next(struct recommend_flow *flow)
                                                 : NULL;
 }
 
+const struct recommend_ask *recommend_flow_next_alike(struct recommend_flow *flow,
+                                                      uint32_t *out_count)
+{
+    const struct recommend_ask *first = recommend_flow_next(flow);
+    for (*out_count = first != NULL; flow->asks_sent < flow->asks_stamped; ++*out_count) {
+        const struct recommend_ask *ask = &flow->env.round.asks[flow->asks_sent];
+        if (first == NULL || ask->kind != first->kind || ask->table != first->table ||
+            ask->brief != first->brief || ask->scans != first->scans) {
+            break;
+        }
+        flow->asks_sent++;
+    }
+    return first;
+}
+
 bool recommend_flow_scans(const struct recommend_flow *flow)
 {
     return flow->asks_sent < flow->asks_stamped &&

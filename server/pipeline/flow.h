@@ -26,6 +26,10 @@ void recommend_flow_start(struct recommend_flow *flow, const struct recommend_pl
                           struct moment now);
 /* The next request to send; NULL when all of the round have been handed out. */
 const struct recommend_ask *recommend_flow_next(struct recommend_flow *flow);
+/* Hands out the next request and those that follow it with the same kind, table and options.
+ * Returns the first of `*out_count`, or NULL. */
+const struct recommend_ask *recommend_flow_next_alike(struct recommend_flow *flow,
+                                                      uint32_t *out_count);
 /* Whether the requests that wait to be handed out are slices of a long scan. */
 bool recommend_flow_scans(const struct recommend_flow *flow);
 /* False for a request that has been answered or has timed out. */

@@ -148,6 +148,7 @@ struct recommend_plan {
     uint64_t soft_us;  /* monotonic: answer by then */
     uint64_t grace_us; /* monotonic, >= soft_us: wait so long for min_coverage */
     double min_coverage;
+    bool missing_ranges_only; /* of the coverage in the response */
 };
 
 /* Everything that has a default: placement "session", count 20, VERIFIED, the options of

@@ -200,56 +200,65 @@ static enum status search_start(void *stage, struct stage_env *env)
 /* --- Replies --------------------------------------------------------------------------- */
 
 /* These functions return the sources whose results have the query's shape, since others would spoil
- * the sums. They add the number of items that the shard named to `candidates`. */
+ * the sums. */
 
-static bool walk_usable(const struct walk_partial *found, const struct walk_query *query,
-                        uint64_t *candidates)
+static bool walk_usable(const struct walk_partial *found, const struct walk_query *query)
 {
-    for (uint32_t i = 0; i < found->seed_count; i++) {
-        *candidates += found->seeds[i].count;
-    }
     return found->seed_count == query->seed_count &&
            found->bucket_count == query->bucket_count;
 }
 
 static uint32_t customer_usable(const struct recommend_customer_found *found,
-                                const struct recommend_customer_search *query,
-                                uint64_t *candidates)
+                                const struct recommend_customer_search *query)
 {
     uint32_t sources = found->sources & query->sources;
     if ((sources & SOURCE_BIT(NEIGHBOURS)) != 0) {
         struct recommend_items items;
         recommend_query_items(&query->neighbours, &items);
-        *candidates += found->neighbours.item_count;
         if (found->neighbours.related != items.count ||
             found->neighbours.bucket_count != query->neighbours.bucket_count) {
             sources &= ~SOURCE_BIT(NEIGHBOURS);
         }
     }
-    if ((sources & SOURCE_BIT(WALK)) != 0 &&
-        !walk_usable(&found->walk, &query->walk, candidates)) {
+    if ((sources & SOURCE_BIT(WALK)) != 0 && !walk_usable(&found->walk, &query->walk)) {
         sources &= ~SOURCE_BIT(WALK);
     }
     if ((sources & SOURCE_BIT(WALK_THEN)) != 0 &&
-        !walk_usable(&found->walk_then, &query->walk_then, candidates)) {
+        !walk_usable(&found->walk_then, &query->walk_then)) {
         sources &= ~SOURCE_BIT(WALK_THEN);
     }
     return sources;
 }
 
 static uint32_t sku_usable(const struct recommend_sku_found *found,
-                           const struct recommend_sku_search *query, uint64_t *candidates)
+                           const struct recommend_sku_search *query)
 {
     uint32_t sources = found->sources & query->sources;
-    *candidates += (sources & SOURCE_BIT(ARRIVALS)) != 0 ? found->arrivals.item_count : 0;
-    if ((sources & SOURCE_BIT(CONTENT)) != 0) {
-        *candidates += found->content.item_count;
-        if (found->content.related != query->content.seed_count ||
-            found->content.item_count > query->content.count) {
-            sources &= ~SOURCE_BIT(CONTENT);
-        }
+    if ((sources & SOURCE_BIT(CONTENT)) != 0 &&
+        (found->content.related != query->content.seed_count ||
+         found->content.item_count > query->content.count)) {
+        sources &= ~SOURCE_BIT(CONTENT);
     }
     return sources;
+}
+
+/* Adds the reply's result, unless it is a sum that the previous reply brought. */
+static const struct search_result *search_keep(struct stage_search *self, bool customers,
+                                               const struct recommend_reply *reply)
+{
+    struct search_result *result = &self->results[self->result_count];
+    if (reply->summed && self->result_count > 0 &&
+        result[-1].customer == reply->customer && result[-1].sku == reply->sku) {
+        return &result[-1];
+    }
+    *result = (struct search_result){.customer = reply->customer, .sku = reply->sku};
+    if (customers && result->customer != NULL) {
+        result->sources = customer_usable(result->customer, &self->customer);
+    } else if (!customers && result->sku != NULL) {
+        result->sources = sku_usable(result->sku, &self->sku);
+    }
+    self->result_count++;
+    return result;
 }
 
 /* A reply that lacks a source, such as an older peer's, is PARTIAL. */
@@ -259,20 +268,20 @@ static enum status search_reply(void *stage, struct stage_env *env,
                                 struct coverage_range *effect)
 {
     struct stage_search *self = stage;
-    struct search_result result = {.customer = reply->customer, .sku = reply->sku};
     bool customers = ask->table == SHARD_MAP_CUSTOMER;
     (void)env;
     if (reply->status != STATUS_OK) {
         return STATUS_OK;
     }
-    if (customers && result.customer != NULL) {
-        result.sources =
-            customer_usable(result.customer, &self->customer, &effect->candidates);
-    } else if (!customers && result.sku != NULL) {
-        result.sources = sku_usable(result.sku, &self->sku, &effect->candidates);
+    if (reply->summed) {
+        effect->candidates = reply->item_count;
+    } else if (customers && reply->customer != NULL) {
+        effect->candidates = recommend_customer_found_items(reply->customer);
+    } else if (!customers && reply->sku != NULL) {
+        effect->candidates = recommend_sku_found_items(reply->sku);
     }
-    self->results[self->result_count++] = result;
-    if (result.sources != (customers ? self->customer.sources : self->sku.sources)) {
+    if (search_keep(self, customers, reply)->sources !=
+        (customers ? self->customer.sources : self->sku.sources)) {
         effect->outcome = COVERAGE_PARTIAL;
     }
     return STATUS_OK;

@@ -10,7 +10,7 @@ enum {
     SEARCH_CONTENT_BASE = 40, /* of tier_list_length */
 };
 
-/* One shard's results. `sources` omits those that do not fit the query. */
+/* The results of one shard, or the sum of a node's. `sources` omits those that do not fit the query. */
 struct search_result {
     const struct recommend_customer_found *customer; /* or */
     const struct recommend_sku_found *sku;

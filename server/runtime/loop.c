@@ -152,6 +152,10 @@ static void loop_take_searched(struct loop *loop)
 
 void loop_take_call(struct loop *loop, struct moment now, struct shard_call *call)
 {
+    if (call->kind == SHARD_CALL_MULTI) {
+        loop_take_multi(loop, now, call);
+        return;
+    }
     struct runtime_place *place = runtime_find(loop->runtime, call->shard_id);
     if (atomic_load_explicit(&place->retired, memory_order_relaxed)) {
         call->status = STATUS_EPOCH_CHANGED;
@@ -404,6 +408,7 @@ static void loop_turn(struct loop *loop)
     loop_send_letters(loop); /* entries travel while they are synced here */
     bool applied = loop_apply(loop, now);
     applied |= loop_serve_reads(loop, now);
+    applied |= loop_advance_multi(loop, now);
     bool written = loop_write_state(loop, now);
     loop_carry(loop, now);
     bool moved = host_take_moved(loop->host) || applied || written;
@@ -466,6 +471,8 @@ static void loop_arm_timer(struct loop *loop)
     }
     uint64_t travel_us = loop_travel_due_us(loop);
     due_us = travel_us < due_us ? travel_us : due_us;
+    uint64_t multi_us = loop_multi_due_us(loop);
+    due_us = multi_us < due_us ? multi_us : due_us;
     uint64_t wait_us = due_us > now.monotonic_us ? due_us - now.monotonic_us : 0;
     if (loop_is_stopping(loop)) {
         wait_us = MILLISECOND_US; /* others come to rest without telling */
@@ -554,6 +561,8 @@ void loop_init(struct loop *loop, struct runtime *runtime, unsigned index,
     host_pace_reads(loop->host);
     heap_init(&loop->timers, loop_timer_less);
     list_init(&loop->watchers);
+    list_init(&loop->multi_waiting);
+    list_init(&loop->multi_ready);
     for (size_t i = 0; i < LOOP_LOG_JOBS; i++) {
         loop->log_jobs[i].loop = loop;
         loop->log_jobs[i].job.written = loop_log_synced;

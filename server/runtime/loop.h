@@ -89,6 +89,9 @@ struct loop {
     struct heap timers;
     struct mailbox_node *paced_next; /* taken from paced_tasks, and not run yet */
     struct heap waiting;             /* calls, for their next attempt: travel.waits */
+    struct list multi_waiting; /* reads of several shards, for rounds or for replicas */
+    struct list multi_ready;   /* and for their share of a turn */
+    size_t multi_ready_count;
     const struct runtime_network *network; /* or NULL */
     uint64_t node_id;
     struct list watchers; /* struct runtime_watcher */
@@ -155,6 +158,13 @@ MUST_USE enum status loop_take_replica(struct loop *loop, struct replica **repli
 /* loop_reads.c: host_advance_reads and host_serve_reads. */
 void loop_advance_reads(struct loop *loop, struct moment now);
 bool loop_serve_reads(struct loop *loop, struct moment now);
+
+/* loop_multi.c. Advancing is true if it applied entries; serving tries one shard, and is false if
+ * there was none. */
+void loop_take_multi(struct loop *loop, struct moment now, struct shard_call *call);
+bool loop_advance_multi(struct loop *loop, struct moment now);
+bool loop_serve_multi(struct loop *loop, struct moment now);
+uint64_t loop_multi_due_us(const struct loop *loop);
 
 /* loop_pace.c. Each runs as many as fit into its share of a turn, and at least one. */
 void loop_run_paced_tasks(struct loop *loop, struct moment now);

@@ -50,9 +50,16 @@ void loop_run_paced_tasks(struct loop *loop, struct moment now)
 
 void loop_serve_paced_reads(struct loop *loop, struct moment now)
 {
-    uint64_t until_us = system_clock_monotonic_us() + LOOP_PACE_US;
-    while (host_serve_paced(loop->host, now)) {
-        if (system_clock_monotonic_us() >= until_us) {
+    struct moment later = {.monotonic_us = system_clock_monotonic_us(),
+                           .wall_ms = now.wall_ms};
+    uint64_t until_us = later.monotonic_us + LOOP_PACE_US;
+    for (;;) {
+        bool served = host_serve_paced(loop->host, now);
+        if (!loop_serve_multi(loop, later) && !served) {
+            return;
+        }
+        later.monotonic_us = system_clock_monotonic_us();
+        if (later.monotonic_us >= until_us) {
             loop->again = true;
             return;
         }

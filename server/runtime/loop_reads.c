@@ -58,6 +58,18 @@ bool runtime_has_follower_reads(const struct runtime *runtime, uint64_t shard_id
     return place != NULL && place->follower_reads;
 }
 
+struct runtime_sight runtime_sight(const struct runtime *runtime, uint64_t shard_id)
+{
+    const struct runtime_place *place = runtime_find(runtime, shard_id);
+    if (place == NULL) {
+        return (struct runtime_sight){0};
+    }
+    return (struct runtime_sight){.loop = place->loop->index,
+                                  .only_here = runtime->network == NULL ||
+                                               (place->leads && !place->follower_reads),
+                                  .orphaned = place->standing == REPLICA_ORPHANED};
+}
+
 uint64_t runtime_prepare_reads(struct runtime *runtime, uint64_t staleness_us)
 {
     uint64_t since_us = system_clock_monotonic_us();

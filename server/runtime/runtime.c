@@ -22,8 +22,15 @@ struct runtime_place *runtime_find(const struct runtime *runtime, uint64_t shard
     if (node != NULL) {
         return CONTAINER_OF(node, struct runtime_place, node);
     }
+    /* Children of splits are appended while other threads look, so they are not in the map. */
+    _Atomic(uint32_t) *hint = &runtime->child_hints[shard_id % LAYOUT_CHILDREN_MAX];
+    uint32_t last = atomic_load_explicit(hint, memory_order_acquire);
+    if (runtime->places[last].shard_id == shard_id) {
+        return &runtime->places[last];
+    }
     for (size_t i = runtime->place_count; i-- > runtime->first_place_count;) {
         if (runtime->places[i].shard_id == shard_id) {
+            atomic_store_explicit(hint, (uint32_t)i, memory_order_release);
             return &runtime->places[i];
         }
     }
@@ -108,6 +115,7 @@ static void runtime_free(struct runtime *runtime)
     runtime_degrees_close(runtime);
     map_close(&runtime->by_shard);
     free(runtime->places);
+    free((void *)(uintptr_t)runtime->child_hints);
     free(runtime->loops);
     free(runtime);
 }
@@ -126,6 +134,8 @@ enum status runtime_start(const struct runtime_options *options, struct problem 
     runtime->loops = memory_zalloc(runtime->loop_count * sizeof *runtime->loops);
     runtime->places = memory_zalloc((options->shard_count + LAYOUT_CHILDREN_MAX) *
                                     sizeof *runtime->places);
+    runtime->child_hints =
+        memory_zalloc(LAYOUT_CHILDREN_MAX * sizeof *runtime->child_hints);
     runtime->first_place_count = options->shard_count;
     map_init(&runtime->by_shard);
     atomic_init(&runtime->draining, false);

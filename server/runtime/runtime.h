@@ -197,6 +197,13 @@ bool runtime_follow_layout(struct runtime *runtime, unsigned loop,
 void runtime_follow_holders(struct runtime *runtime, unsigned loop,
                             const struct directory *directory);
 bool runtime_has_follower_reads(const struct runtime *runtime, uint64_t shard_id);
+/* What a submitter can know of a shard without asking its loop; as of the last survey. */
+struct runtime_sight {
+    unsigned loop;
+    bool only_here; /* this node leads it, and no other serves its reads */
+    bool orphaned;  /* REPLICA_ORPHANED */
+};
+struct runtime_sight runtime_sight(const struct runtime *runtime, uint64_t shard_id);
 /* Returns `fresh.since_us` for the calls of a request that has arrived. Unless they may be stale,
  * their ReadIndex round begins now. */
 uint64_t runtime_prepare_reads(struct runtime *runtime, uint64_t staleness_us);

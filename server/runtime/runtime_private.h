@@ -43,6 +43,7 @@ struct runtime {
     _Atomic(size_t) place_count; /* a split appends */
     size_t first_place_count;
     struct map by_shard; /* of the first places; read by any thread once started */
+    _Atomic(uint32_t) *child_hints; /* by shard id: the later place that was last found */
     _Atomic(struct runtime_split_listener *) split_listener;
     _Atomic(bool) splitting;
     _Atomic(uint64_t) split_us;  /* when the last split ended here; 0: none has */

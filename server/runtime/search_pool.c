@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "server/host/host_multi.h"
 #include "server/runtime/system_clock.h"
 #include "server/runtime/thread.h"
 #include "shard/base/assert.h"
@@ -14,10 +15,9 @@ enum {
     SEARCH_POOL_NAME_BYTES = 16,
 };
 
-static void search_worker_answer(struct search_worker *worker, struct shard_call *call)
+static void search_answer_shard(struct shard_call *call, bool late)
 {
     const struct replica_search *search = &call->work.search.begun;
-    bool late = call->deadline_us != 0 && system_clock_monotonic_us() > call->deadline_us;
     if (late) {
         replica_search_drop(search);
         call->status = STATUS_OUTCOME_UNKNOWN;
@@ -30,6 +30,18 @@ static void search_worker_answer(struct search_worker *worker, struct shard_call
         call->status = call->answer->status;
     }
     call->stamp = search->stamp;
+}
+
+static void search_worker_answer(struct search_worker *worker, struct shard_call *call)
+{
+    bool late = call->deadline_us != 0 && system_clock_monotonic_us() > call->deadline_us;
+    if (call->kind != SHARD_CALL_MULTI) {
+        search_answer_shard(call, late);
+    } else if (late) {
+        host_multi_drop(call, MULTI_SKIPPED);
+    } else {
+        host_multi_finish(call);
+    }
     atomic_fetch_sub_explicit(&worker->depth, 1, memory_order_relaxed);
     worker->pool->answered(call->work.search.home, call);
 }
@@ -103,11 +115,32 @@ static struct search_worker *search_pool_least_busy(struct search_pool *pool)
     return least;
 }
 
-static enum search_offer search_pool_refuse(struct shard_call *call)
+/* NULL: a short search stays on its loop, and a long one finds no room. */
+static struct search_worker *search_pool_choose(struct search_pool *pool, uint64_t work,
+                                                size_t behind)
 {
-    metric_add(METRIC_SEARCHES_SHED, 1);
-    call->status = STATUS_OVERLOADED;
-    return SEARCH_OFFER_REFUSED;
+    bool is_short = work < pool->work_least;
+    if (pool->worker_count == 0 || (is_short && behind < SEARCH_POOL_BEHIND_LEAST)) {
+        return NULL;
+    }
+    struct search_worker *worker = search_pool_least_busy(pool);
+    /* Of short ones no more than the loop keeps for itself. */
+    size_t short_most = behind < SEARCH_POOL_SHORT_MAX ? behind : SEARCH_POOL_SHORT_MAX;
+    size_t most = is_short ? short_most : SEARCH_POOL_QUEUE_MAX;
+    /* Several loops may pass this at once: the limit holds but for one call of each. */
+    return atomic_load_explicit(&worker->depth, memory_order_relaxed) < most ? worker
+                                                                             : NULL;
+}
+
+static void search_worker_take(struct search_worker *worker, void *home,
+                               struct shard_call *call)
+{
+    call->work.search.home = home;
+    metric_add(METRIC_SEARCHES_HANDED_OVER, 1);
+    atomic_fetch_add_explicit(&worker->depth, 1, memory_order_relaxed);
+    if (mailbox_post(&worker->calls, &call->node)) {
+        sem_post(&worker->wake);
+    }
 }
 
 enum search_offer search_pool_offer(struct search_pool *pool, struct shard_host *host,
@@ -121,24 +154,36 @@ enum search_offer search_pool_offer(struct search_pool *pool, struct shard_host 
     struct replica_query query = *call->query;
     query.at_index = query.at_index != 0 ? query.at_index : call->travel.read_index.index;
     uint64_t work = replica != NULL ? replica_search_work(replica, &query) : 0;
-    bool is_short = work < pool->work_least;
-    if (work == 0 || (is_short && behind < SEARCH_POOL_BEHIND_LEAST)) {
+    struct search_worker *worker =
+        work > 0 ? search_pool_choose(pool, work, behind) : NULL;
+    if (worker != NULL &&
+        replica_search_begin(replica, &query, &call->work.search.begun)) {
+        search_worker_take(worker, home, call);
+        return SEARCH_OFFER_TAKEN;
+    }
+    if (work == 0 || work < pool->work_least) {
         return SEARCH_OFFER_DECLINED;
     }
-    struct search_worker *worker = search_pool_least_busy(pool);
-    /* Of short ones no more than the loop keeps for itself. */
-    size_t short_most = behind < SEARCH_POOL_SHORT_MAX ? behind : SEARCH_POOL_SHORT_MAX;
-    size_t most = is_short ? short_most : SEARCH_POOL_QUEUE_MAX;
-    /* Several loops may pass this at once: the limit holds but for one call of each. */
-    if (atomic_load_explicit(&worker->depth, memory_order_relaxed) >= most ||
-        !replica_search_begin(replica, &query, &call->work.search.begun)) {
-        return is_short ? SEARCH_OFFER_DECLINED : search_pool_refuse(call);
+    metric_add(METRIC_SEARCHES_SHED, 1);
+    call->status = STATUS_OVERLOADED;
+    return SEARCH_OFFER_REFUSED;
+}
+
+bool search_pool_finish_multi(struct search_pool *pool, const struct shard_host *host,
+                              void *home, struct shard_call *call, size_t behind)
+{
+    uint64_t work = host_multi_work(host, call);
+    struct search_worker *worker =
+        work > 0 ? search_pool_choose(pool, work, behind) : NULL;
+    if (worker != NULL) {
+        search_worker_take(worker, home, call);
+    } else if (work == 0 || work < pool->work_least) {
+        host_multi_finish(call);
+    } else if (pool->worker_count == 0) {
+        host_multi_drop(call, MULTI_COSTLY); /* shard by shard, turns are shorter */
+    } else {
+        metric_add(METRIC_SEARCHES_SHED, 1);
+        host_multi_drop(call, MULTI_SHED);
     }
-    call->work.search.home = home;
-    metric_add(METRIC_SEARCHES_HANDED_OVER, 1);
-    atomic_fetch_add_explicit(&worker->depth, 1, memory_order_relaxed);
-    if (mailbox_post(&worker->calls, &call->node)) {
-        sem_post(&worker->wake);
-    }
-    return SEARCH_OFFER_TAKEN;
+    return worker != NULL;
 }

@@ -26,8 +26,8 @@
 
 enum {
     SEARCH_POOL_WORKERS_MAX = 64,
-    /* At one worker, the one it works on included. A request has one search per customer shard,
-     * and one whose deadline has passed costs nothing. */
+    /* At one worker, the one it works on included. A request has one search per loop, and one
+     * whose deadline has passed costs nothing. */
     SEARCH_POOL_QUEUE_MAX = 500,
     SEARCH_POOL_SHORT_MAX = 32,   /* a short search joins no longer queue */
     SEARCH_POOL_BEHIND_LEAST = 8, /* calls its loop has yet to take, for a short one */
@@ -64,5 +64,9 @@ enum search_offer {
 /* On the loop of `host`, which has `behind` more calls to take after this one. */
 enum search_offer search_pool_offer(struct search_pool *pool, struct shard_host *host,
                                     void *home, struct shard_call *call, size_t behind);
+/* Has a read of several shards finished (host_multi_finish), by the same rule. True: a worker took
+ * it, and `answered` comes. False: it is finished, and the caller ends it. */
+bool search_pool_finish_multi(struct search_pool *pool, const struct shard_host *host,
+                              void *home, struct shard_call *call, size_t behind);
 
 #endif

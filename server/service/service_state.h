@@ -17,6 +17,12 @@ struct token_signer;
 
 enum {
     SERVICE_ADDRESS_BYTES = 128,
+    SERVICE_PHASES_MAX = 16, /* of a recommendation */
+};
+
+/* Until when the asks of a table and phase go to each shard alone (recommend_bundle.c). */
+struct bundle_pauses {
+    uint64_t until_us[SHARD_MAP_TABLES][SERVICE_PHASES_MAX];
 };
 
 /*
@@ -50,6 +56,7 @@ struct service {
     struct hedge *hedges; /* one for each loop, which owns it */
     unsigned hedge_count;
     struct scan_gate *scan_gates; /* likewise */
+    struct bundle_pauses *bundle_pauses;
 };
 
 struct service *service_newest(struct service *service);

@@ -100,6 +100,7 @@
     X(READS_FALLEN_BACK,    COUNTER,   "souk_reads_fallen_back_total",     "Follower reads sent to the leader because a replica lagged, no majority responded or a hold had to expire") \
     X(SEARCHES_HANDED_OVER, COUNTER,   "souk_searches_handed_over_total",  "Recommendation searches run on a search worker instead of the shard loop") \
     X(SEARCHES_SHED,        COUNTER,   "souk_searches_shed_total",         "Recommendation searches rejected because the search workers were busy") \
+    X(SHARD_READS_BUNDLED,  COUNTER,   "souk_shard_reads_bundled_total",   "Shard reads of recommendations that were served by one call for several shards of a node") \
     X(SEARCHES_HEDGED,      COUNTER,   "souk_searches_hedged_total",       "Recommendation subrequests hedged to another replica because a node was slow or unresponsive") \
     X(SEARCHES_HEDGED_FIRST, COUNTER,  "souk_searches_hedged_first_total", "Hedged recommendation subrequests for which the other replica responded first")
 /* clang-format on */

@@ -65,6 +65,27 @@ uint32_t item_index_find(const struct item_index *index, uint64_t sku_hash)
     return item;
 }
 
+static const _Atomic(uint32_t) *cells_home(const struct item_index *index,
+                                           uint64_t sku_hash)
+{
+    const struct item_cells *cells = cells_of(index);
+    return &cells->cells[(uint32_t)hash_mix(sku_hash) & cells->mask];
+}
+
+void item_index_prefetch_cell(const struct item_index *index, uint64_t sku_hash)
+{
+    memory_prefetch((const void *)(uintptr_t)cells_home(index, sku_hash));
+}
+
+void item_index_prefetch_row(const struct item_index *index, uint64_t sku_hash)
+{
+    uint32_t cell =
+        atomic_load_explicit(cells_home(index, sku_hash), memory_order_acquire);
+    if (cell != 0) {
+        memory_prefetch(item_index_at(index, cell - 1));
+    }
+}
+
 static void cells_grow(struct item_index *index, struct epoch *epoch)
 {
     struct item_cells *old = cells_of(index);

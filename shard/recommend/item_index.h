@@ -46,6 +46,9 @@ void item_index_init(struct item_index *index);
 void item_index_close(struct item_index *index);
 /* ITEM_NONE when nobody ever added it. */
 uint32_t item_index_find(const struct item_index *index, uint64_t sku_hash);
+/* Hints for a later item_index_find, in this order: the item's cell, and the row that it names. */
+void item_index_prefetch_cell(const struct item_index *index, uint64_t sku_hash);
+void item_index_prefetch_row(const struct item_index *index, uint64_t sku_hash);
 uint32_t item_index_find_or_add(struct item_index *index, struct epoch *epoch,
                                 uint64_t sku_hash);
 uint64_t item_index_bytes(const struct item_index *index);

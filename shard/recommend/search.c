@@ -128,7 +128,7 @@ static uint32_t cursors_open(struct search *search,
     /* The dead first: if there were none, those of this version are in no list loaded
      * from here on. */
     search->mixed = atomic_load_explicit(&bucket->buried, memory_order_acquire) > 0;
-    for (uint32_t i = 0; i < search->items.count; i++) {
+    for (uint32_t i = 0; i < search->items->count; i++) {
         cursors[count].item = i;
         count += search->item[i] != NULL &&
                  posting_cursor_open(&cursors[count].at,
@@ -163,7 +163,7 @@ static uint32_t list_candidates(struct search *search, struct cursor *cursor,
                                 bool exclude, uint32_t count)
 {
     const struct candidate alike = {.mask = (uint16_t)(1u << cursor->item),
-                                    .sim = (uint16_t)search->items.weight[cursor->item]};
+                                    .sim = (uint16_t)search->items->weight[cursor->item]};
     bool more = true;
     while (more && count < search->candidates_max) {
         uint32_t session = cursor->at.next->session;
@@ -182,7 +182,7 @@ static uint32_t list_candidates(struct search *search, struct cursor *cursor,
 static void bucket_prefetch(const struct search *search, uint32_t bucket)
 {
     uint32_t bucket_count = search->query->bucket_count;
-    for (uint32_t i = 0; i < search->items.count; i++) {
+    for (uint32_t i = 0; i < search->items->count; i++) {
         const struct posting_head *head =
             search->item[i] != NULL ? postings_head(&search->item[i]->postings) : NULL;
         if (head == NULL || !head->is_table) {
@@ -223,7 +223,7 @@ static uint32_t bucket_candidates(struct search *search, uint32_t bucket)
             }
             candidate.mask |= (uint16_t)(1u << cursor->item);
             candidate.sim =
-                (uint16_t)(candidate.sim + search->items.weight[cursor->item]);
+                (uint16_t)(candidate.sim + search->items->weight[cursor->item]);
             if (cursor_step(search, cursor)) {
                 i++;
             } else {
@@ -269,64 +269,133 @@ static void bucket_neighbours(struct search *search, uint32_t count)
     }
 }
 
-static bool search_init(struct search *search)
+static void search_find_items(struct search *search)
 {
-    size_t candidates = search->candidates_max;
-    size_t neighbours = (size_t)search->neighbours_max *
-                        (size_t)__builtin_popcountll(search->query->buckets);
-    search->candidates =
-        arena_alloc(search->scratch, candidates * sizeof *search->candidates);
-    search->neighbours =
-        arena_alloc(search->scratch, neighbours * sizeof *search->neighbours);
-    return search->candidates != NULL && search->neighbours != NULL;
+    const struct item_index *index = &search->evidence->items;
+    for (uint32_t i = 0; i < search->items->count; i++) {
+        uint32_t item = item_index_find(index, search->items->sku_hash[i]);
+        search->number[i] = item;
+        search->item[i] = item != ITEM_NONE ? item_index_at(index, item) : NULL;
+        if (search->item[i] != NULL) {
+            memory_prefetch(postings_head(&search->item[i]->postings));
+        }
+    }
 }
 
-static enum status search_buckets(struct search *search,
-                                  struct recommend_partial *partial)
+/* Where the lists of the search's first bucket begin; with `entries`, their newest postings. */
+static void search_prefetch_lists(const struct search *search, bool entries)
 {
-    if (!search_init(search)) {
+    uint32_t bucket =
+        search->buckets != 0 ? (uint32_t)__builtin_ctzll(search->buckets) : 0;
+    for (uint32_t i = 0; i < search->items->count; i++) {
+        const struct posting_head *head =
+            search->item[i] != NULL ? postings_head(&search->item[i]->postings) : NULL;
+        const struct posting_table *table = (const void *)head;
+        const struct posting_block *block = (const void *)head;
+        if (head != NULL && head->is_table) {
+            memory_prefetch(entries ? (const void *)posting_table_newest(table, bucket)
+                                    : (const void *)(uintptr_t)&table->newest[bucket]);
+        } else if (head != NULL && !entries) {
+            memory_prefetch(posting_block_ends(block));
+        } else if (head != NULL) {
+            uint32_t runs = (uint32_t)__builtin_popcountll(head->buckets);
+            for (uint32_t run = 0; run < runs && run < PREFETCH_CHUNKS; run++) {
+                memory_prefetch(&block->entries[posting_block_ends(block)[run] - 1]);
+            }
+        }
+    }
+}
+
+/* Each shard has its own index of items, and each step from a hash to its postings misses the
+ * cache. So all shards take one step before any takes the next. */
+static void searches_find_items(struct search *searches, size_t count)
+{
+    const struct recommend_items *items = searches->items;
+    for (size_t s = 0; s < count; s++) {
+        for (uint32_t i = 0; i < items->count; i++) {
+            item_index_prefetch_cell(&searches[s].evidence->items, items->sku_hash[i]);
+        }
+    }
+    for (size_t s = 0; s < count; s++) {
+        for (uint32_t i = 0; i < items->count; i++) {
+            item_index_prefetch_row(&searches[s].evidence->items, items->sku_hash[i]);
+        }
+    }
+    for (size_t s = 0; s < count; s++) {
+        search_find_items(&searches[s]);
+    }
+    for (size_t s = 0; s < count; s++) {
+        search_prefetch_lists(&searches[s], false);
+    }
+    for (size_t s = 0; s < count; s++) {
+        search_prefetch_lists(&searches[s], true);
+    }
+}
+
+static enum status searches_run(struct search *searches, size_t count,
+                                struct recommend_partial *partial)
+{
+    struct arena *scratch = searches->scratch;
+    size_t most =
+        (size_t)searches->neighbours_max * (size_t)__builtin_popcountll(partial->buckets);
+    struct candidate *candidates =
+        arena_alloc(scratch, searches->candidates_max * sizeof *candidates);
+    struct candidate *neighbours = arena_alloc(scratch, most * sizeof *neighbours);
+    if (candidates == NULL || neighbours == NULL) {
         return STATUS_TOO_LARGE;
     }
-    for (uint64_t left = search->query->buckets; left != 0; left &= left - 1) {
-        bucket_neighbours(search,
-                          bucket_candidates(search, (uint32_t)__builtin_ctzll(left)));
+    searches_find_items(searches, count);
+    for (struct search *search = searches; search < searches + count; search++) {
+        search->candidates = candidates;
+        search->neighbours = neighbours;
+        for (uint64_t left = search->buckets; left != 0; left &= left - 1) {
+            bucket_neighbours(search,
+                              bucket_candidates(search, (uint32_t)__builtin_ctzll(left)));
+        }
+        neighbours += search->neighbour_count;
     }
-    return search_sum(search, partial);
+    return search_sum(searches, count, partial);
 }
 
-static enum status search_run(const struct evidence *evidence, uint64_t version,
-                              const struct recommend_query *query, struct arena *arena,
-                              struct recommend_partial *out_partial)
+enum status recommend_search_shares(struct recommend_share *shares, size_t count,
+                                    const struct recommend_query *query,
+                                    struct arena *arena,
+                                    struct recommend_partial *out_partial)
 {
-    struct search search = {.evidence = evidence,
-                            .pool = &evidence->pool,
-                            .version = version,
-                            .query = query,
-                            .arena = arena};
-    struct recommend_partial partial = {0};
-    TRY(recommend_query_check(query));
-    if (query->bucket_count != evidence->options.bucket_count) {
-        return STATUS_INVALID;
-    }
-    uint32_t v = query->bucket_count;
-    search.candidates_max = (query->candidates + v - 1) / v;
-    search.neighbours_max = (query->neighbours + v - 1) / v;
-    recommend_query_items(query, &search.items);
-    for (uint32_t i = 0; i < search.items.count; i++) {
-        uint32_t item = item_index_find(&evidence->items, search.items.sku_hash[i]);
-        search.number[i] = item;
-        search.item[i] = item != ITEM_NONE ? item_index_at(&evidence->items, item) : NULL;
-    }
-    partial.bucket_count = v;
-    partial.buckets = query->buckets;
-    partial.related = search.items.count;
-    uint8_t stack[SCRATCH_BYTES];
+    struct search searches[EVIDENCE_BUCKETS_MAX];
+    struct recommend_items items;
     struct arena scratch;
+    uint8_t stack[SCRATCH_BYTES];
+    uint32_t v = query->bucket_count;
+    ASSERT(count > 0 && count <= EVIDENCE_BUCKETS_MAX);
+    TRY(recommend_query_check(query));
+    recommend_query_items(query, &items);
+    struct recommend_partial partial = {.bucket_count = v, .related = items.count};
+    for (size_t s = 0; s < count; s++) {
+        const struct evidence *evidence = shares[s].view->evidence;
+        uint64_t buckets = shares[s].buckets & query->buckets;
+        if (v != evidence->options.bucket_count || (buckets & partial.buckets) != 0) {
+            return STATUS_INVALID;
+        }
+        partial.buckets |= buckets;
+        searches[s] = (struct search){.evidence = evidence,
+                                      .pool = &evidence->pool,
+                                      .version = shares[s].view->pin.version,
+                                      .query = query,
+                                      .arena = arena,
+                                      .scratch = &scratch,
+                                      .items = &items,
+                                      .buckets = buckets,
+                                      .candidates_max = (query->candidates + v - 1) / v,
+                                      .neighbours_max = (query->neighbours + v - 1) / v};
+    }
     arena_init_scratch(&scratch, arena, stack, sizeof stack);
-    search.scratch = &scratch;
-    enum status status = search_buckets(&search, &partial);
+    enum status status = searches_run(searches, count, &partial);
     arena_close(&scratch);
     TRY(status);
+    for (size_t s = 0; s < count; s++) {
+        shares[s].item_count = searches[s].item_count;
+    }
     *out_partial = partial;
     return STATUS_OK;
 }
@@ -351,7 +420,10 @@ enum status recommend_search(const struct evidence *evidence,
                              const struct recommend_query *query, struct arena *arena,
                              struct recommend_partial *out_partial)
 {
-    return search_run(evidence, evidence_version(evidence), query, arena, out_partial);
+    /* The owner's thread needs no pin, and only reads through the view. */
+    const struct evidence_view view = {.evidence = (struct evidence *)(uintptr_t)evidence,
+                                       .pin.version = evidence_version(evidence)};
+    return recommend_search_view(&view, query, arena, out_partial);
 }
 
 enum status recommend_search_view(const struct evidence_view *view,
@@ -359,5 +431,6 @@ enum status recommend_search_view(const struct evidence_view *view,
                                   struct arena *arena,
                                   struct recommend_partial *out_partial)
 {
-    return search_run(view->evidence, view->pin.version, query, arena, out_partial);
+    struct recommend_share share = {.view = view, .buckets = query->buckets};
+    return recommend_search_shares(&share, 1, query, arena, out_partial);
 }

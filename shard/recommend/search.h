@@ -119,6 +119,18 @@ MUST_USE enum status recommend_search_view(const struct evidence_view *view,
                                            struct arena *arena,
                                            struct recommend_partial *out_partial);
 
+/* One shard's share of a search over several. */
+struct recommend_share {
+    const struct evidence_view *view;
+    uint64_t buckets;    /* of the query's; no other share has any of them */
+    uint32_t item_count; /* out: the items that this shard voted for */
+};
+/* The sum of recommend_search_view over 1 to EVIDENCE_BUCKETS_MAX shards, in one pass. */
+MUST_USE enum status recommend_search_shares(struct recommend_share *shares, size_t count,
+                                             const struct recommend_query *query,
+                                             struct arena *arena,
+                                             struct recommend_partial *out_partial);
+
 void recommend_partial_encode(const struct recommend_partial *partial,
                               struct buffer *out);
 /* CHECKSUM, VERSION, TOO_LARGE (arena). */

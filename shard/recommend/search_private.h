@@ -13,6 +13,7 @@ struct candidate {
     uint16_t mask; /* bit i: it holds query item i */
 };
 
+/* The search of one shard. */
 struct search {
     const struct evidence *evidence;
     const struct session_pool *pool;
@@ -20,7 +21,8 @@ struct search {
     const struct recommend_query *query;
     struct arena *arena;   /* of the result */
     struct arena *scratch; /* of all else */
-    struct recommend_items items;
+    const struct recommend_items *items;
+    uint64_t buckets; /* those of the query that are searched here */
     const struct evidence_item *item[RECOMMEND_CLICKS_MAX]; /* NULL: never seen */
     uint32_t number[RECOMMEND_CLICKS_MAX]; /* of each item, or ITEM_NONE */
     uint32_t bucket;                       /* the one at hand */
@@ -30,10 +32,12 @@ struct search {
     struct candidate *candidates; /* of the bucket at hand, newest first */
     struct candidate *neighbours; /* of all buckets so far */
     uint32_t neighbour_count;
+    uint32_t item_count; /* that they voted for */
 };
 
-/* Fills the rows of the partial from the neighbours. TOO_LARGE past the arena's limit. */
-MUST_USE enum status search_sum(const struct search *search,
+/* Fills the rows of the partial from the neighbours of all searches, which share their query and
+ * arenas. TOO_LARGE past the arena's limit. */
+MUST_USE enum status search_sum(struct search *searches, size_t count,
                                 struct recommend_partial *out);
 
 #endif

@@ -16,11 +16,13 @@ enum {
 
 #define NEIGHBOUR_NONE UINT32_MAX
 
+/* A row's key is the item's number if one shard votes, which saves looking up its hash for every
+ * vote. Otherwise it is the hash. */
 struct sums {
-    uint32_t *table; /* row + 1 by item number, 0 free */
+    uint32_t *table; /* row + 1 by key, 0 free */
     uint32_t table_mask;
-    const struct item_index *items;
-    uint32_t *rows; /* item numbers */
+    bool by_hash;
+    uint64_t *keys;
     uint32_t row_count;
     uint32_t related;
     /* Per row and query item: the sum of votes in the upper bits, the number of
@@ -30,16 +32,20 @@ struct sums {
      * query items. */
     struct row_voter {
         uint32_t actor;
-        uint32_t mask;
+        uint16_t mask;
+        uint16_t shard; /* the last that voted for it, from 1 */
     } * voters;
+    uint16_t shard; /* that votes now */
 };
 
-static uint32_t sums_row(struct sums *sums, uint32_t item)
+static uint32_t sums_row(struct sums *sums, const struct item_index *items, uint32_t item)
 {
-    uint32_t place = (item * 0x9e3779b1u) & sums->table_mask;
+    uint64_t key = sums->by_hash ? item_index_at(items, item)->sku_hash : item;
+    uint32_t place =
+        (uint32_t)(key * UINT64_C(0x9e3779b97f4a7c15) >> 32) & sums->table_mask;
     while (sums->table[place] != 0) {
         uint32_t row = sums->table[place] - 1;
-        if (sums->rows[row] == item) {
+        if (sums->keys[row] == key) {
             return row;
         }
         place = (place + 1) & sums->table_mask;
@@ -47,39 +53,50 @@ static uint32_t sums_row(struct sums *sums, uint32_t item)
     uint32_t row = sums->row_count++;
     size_t first = (size_t)row * sums->related;
     sums->table[place] = row + 1;
-    sums->rows[row] = item;
-    memory_prefetch(&item_index_at(sums->items, item)->sku_hash); /* for sums_unpack */
-    sums->voters[row].actor = NEIGHBOUR_NONE;
+    sums->keys[row] = key;
+    memory_prefetch(&item_index_at(items, item)->sku_hash); /* for sums_unpack */
+    sums->voters[row].shard = 0;
     for (uint32_t q = 0; q < sums->related; q++) {
         sums->cells[first + q] = 0;
     }
     return row;
 }
 
-static bool sums_init(struct sums *sums, const struct search *search)
+/* The most rows that the search can add. */
+static uint64_t search_rows(const struct search *search, bool by_hash)
 {
-    uint64_t rows = 0;
-    uint64_t size = TABLE_SIZE_MIN;
+    uint64_t rows = 0, items = item_index_count(&search->evidence->items);
     for (uint32_t i = 0; i < search->neighbour_count; i++) {
         struct session_record *record =
             session_pool_at(search->pool, search->neighbours[i].session);
         rows += record->item_count;
         memory_prefetch(session_marks(record));
+        for (uint32_t n = 0; by_hash && n < record->item_count; n++) {
+            memory_prefetch(item_index_at(&search->evidence->items, record->items[n]));
+        }
     }
-    uint64_t items = item_index_count(&search->evidence->items);
-    rows = rows < items ? rows : items;
+    return rows < items ? rows : items;
+}
+
+static bool sums_init(struct sums *sums, const struct search *searches, size_t count)
+{
+    struct arena *scratch = searches->scratch;
+    uint64_t rows = 0, size = TABLE_SIZE_MIN;
+    for (size_t s = 0; s < count; s++) {
+        rows += search_rows(&searches[s], count > 1);
+    }
     while (size < rows * 2) {
         size *= 2;
     }
     *sums = (struct sums){.table_mask = (uint32_t)(size - 1),
-                          .items = &search->evidence->items,
-                          .related = search->items.count};
+                          .by_hash = count > 1,
+                          .related = searches->items->count};
     size_t cells = (size_t)rows * sums->related;
-    sums->table = arena_zalloc(search->scratch, (size_t)size * sizeof *sums->table);
-    sums->rows = arena_alloc(search->scratch, (size_t)rows * sizeof *sums->rows);
-    sums->cells = arena_alloc(search->scratch, cells * sizeof *sums->cells);
-    sums->voters = arena_alloc(search->scratch, (size_t)rows * sizeof *sums->voters);
-    return sums->voters != NULL && sums->table != NULL && sums->rows != NULL &&
+    sums->table = arena_zalloc(scratch, (size_t)size * sizeof *sums->table);
+    sums->keys = arena_alloc(scratch, (size_t)rows * sizeof *sums->keys);
+    sums->cells = arena_alloc(scratch, cells * sizeof *sums->cells);
+    sums->voters = arena_alloc(scratch, (size_t)rows * sizeof *sums->voters);
+    return sums->voters != NULL && sums->table != NULL && sums->keys != NULL &&
            sums->cells != NULL;
 }
 
@@ -94,7 +111,7 @@ static uint64_t neighbour_vote(const struct search *search, uint32_t newest,
 {
     /* 16 exp(-pos / 6) */
     static const uint8_t lambdas[RECOMMEND_CLICKS_MAX] = {16, 14, 11, 10, 8, 7, 6, 5, 4};
-    uint32_t position = search->items.position[newest];
+    uint32_t position = search->items->position[newest];
     if (!search->query->positional) {
         return 10 - (position + 1);
     }
@@ -120,12 +137,13 @@ static uint64_t distance_factor(uint32_t age, uint32_t anchor_age)
 static uint32_t voter_claim(struct row_voter *voter, uint32_t actor, uint32_t mask)
 {
     uint32_t before = voter->actor == actor ? voter->mask : 0;
-    *voter = (struct row_voter){.actor = actor, .mask = before | mask};
+    voter->actor = actor;
+    voter->mask = (uint16_t)(before | mask);
     return mask & ~before;
 }
 
 /* `actor` names an actor with several neighbours, which are added in a row; or is NONE. */
-static void sums_add(struct sums *sums, const struct search *search,
+static void sums_add(struct sums *sums, struct search *search,
                      const struct candidate *neighbour, uint32_t actor)
 {
     struct session_record *record = session_pool_at(search->pool, neighbour->session);
@@ -136,8 +154,14 @@ static void sums_add(struct sums *sums, const struct search *search,
         anchor++;
     }
     for (uint32_t n = 0; n < record->item_count; n++) {
-        uint32_t row = sums_row(sums, record->items[n]), voting = neighbour->mask;
+        uint32_t row = sums_row(sums, &search->evidence->items, record->items[n]);
+        uint32_t voting = neighbour->mask;
         uint64_t *cells = &sums->cells[(size_t)row * sums->related], vote = base;
+        if (sums->voters[row].shard != sums->shard) {
+            sums->voters[row] =
+                (struct row_voter){.actor = NEIGHBOUR_NONE, .shard = sums->shard};
+            search->item_count++;
+        }
         if (search->query->positional) {
             vote *= n == anchor ? FACTOR_ITSELF
                                 : distance_factor(marks[n] & SESSION_MARK_AGE,
@@ -208,11 +232,13 @@ static bool sums_unpack(const struct sums *sums, const struct search *search,
     }
     size_t cell = 0;
     for (uint32_t row = 0; row < sums->row_count; row++) {
-        out->items[row] =
-            item_index_at(&search->evidence->items, sums->rows[row])->sku_hash;
+        out->items[row] = sums->by_hash ? sums->keys[row]
+                                        : item_index_at(&search->evidence->items,
+                                                        (uint32_t)sums->keys[row])
+                                              ->sku_hash;
         for (uint32_t q = 0; q < sums->related; q++, cell++) {
             out->parts[cell] =
-                (int64_t)((sums->cells[cell] >> COUNT_BITS) * search->items.weight[q]);
+                (int64_t)((sums->cells[cell] >> COUNT_BITS) * search->items->weight[q]);
             out->evidence[cell] = (uint32_t)sums->cells[cell] & ((1u << COUNT_BITS) - 1);
         }
     }
@@ -220,23 +246,32 @@ static bool sums_unpack(const struct sums *sums, const struct search *search,
     return true;
 }
 
-enum status search_sum(const struct search *search, struct recommend_partial *out)
+static bool sums_add_shard(struct sums *sums, struct search *search)
 {
-    struct sums sums;
     const struct actor_link *links = actors_link(search);
-    if (links == NULL || !sums_init(&sums, search)) {
-        return STATUS_TOO_LARGE;
-    }
-    for (uint32_t i = 0; i < search->neighbour_count; i++) {
+    sums->shard++;
+    for (uint32_t i = 0; links != NULL && i < search->neighbour_count; i++) {
         uint32_t actor = links[i].next != NEIGHBOUR_NONE ? i : NEIGHBOUR_NONE;
         for (uint32_t n = i; !links[i].follows && n != NEIGHBOUR_NONE;
              n = links[n].next) {
-            sums_add(&sums, search, &search->neighbours[n], actor);
+            sums_add(sums, search, &search->neighbours[n], actor);
         }
     }
-    if (!sums_unpack(&sums, search, out)) {
+    return links != NULL;
+}
+
+enum status search_sum(struct search *searches, size_t count,
+                       struct recommend_partial *out)
+{
+    struct sums sums;
+    if (!sums_init(&sums, searches, count)) {
         return STATUS_TOO_LARGE;
     }
-    out->neighbours = search->neighbour_count;
-    return STATUS_OK;
+    for (size_t s = 0; s < count; s++) {
+        if (searches[s].neighbour_count > 0 && !sums_add_shard(&sums, &searches[s])) {
+            return STATUS_TOO_LARGE;
+        }
+        out->neighbours += searches[s].neighbour_count;
+    }
+    return sums_unpack(&sums, searches, out) ? STATUS_OK : STATUS_TOO_LARGE;
 }

@@ -45,6 +45,21 @@ struct recommend_sku_found {
     struct arrivals_list arrivals;
 };
 
+/* The items that a result names, counted once per list. */
+uint64_t recommend_customer_found_items(const struct recommend_customer_found *found);
+uint64_t recommend_sku_found_items(const struct recommend_sku_found *found);
+/* What one shard with the data of all would have found. Each of the `count` results has all of
+ * `sources`; other members of `out` are left alone. INVALID, QUANTITY_OVERFLOW, TOO_LARGE. */
+MUST_USE enum status
+recommend_customer_found_merge(const struct recommend_customer_found *const *found,
+                               size_t count, uint32_t sources, struct arena *arena,
+                               struct recommend_customer_found *out);
+/* Likewise, for results that have all sources of `search`. */
+MUST_USE enum status
+recommend_sku_found_merge(const struct recommend_sku_found *const *found, size_t count,
+                          const struct recommend_sku_search *search, struct arena *arena,
+                          struct recommend_sku_found *out);
+
 /* The attribute tokens of SKUs, asked of their owners before content can be searched. */
 struct recommend_tokens {
     const uint64_t *tokens; /* sorted, distinct; NULL and 0 of an unknown SKU */

@@ -175,10 +175,26 @@ static enum status votes_merge(const struct walk_votes *a, const struct walk_vot
     return STATUS_OK;
 }
 
+/* Merges neighbours in rounds, so that a vote is copied once per doubling of the lists. */
+static enum status votes_merge_all(struct walk_votes *lists, size_t count,
+                                   struct arena *arena, struct walk_votes *out)
+{
+    for (size_t step = 1; step < count; step *= 2) {
+        for (size_t i = 0; i + step < count; i += 2 * step) {
+            TRY(votes_merge(&lists[i], &lists[i + step], arena, &lists[i]));
+        }
+    }
+    *out = count > 0 ? lists[0] : (struct walk_votes){0};
+    return STATUS_OK;
+}
+
 enum status walk_merge(const struct walk_partial *const *partials, size_t partial_count,
                        struct arena *arena, struct walk_partial *out_merged)
 {
+    const struct walk_partial *taken[EVIDENCE_BUCKETS_MAX];
+    struct walk_votes lists[EVIDENCE_BUCKETS_MAX];
     struct walk_partial out = {0};
+    size_t count = 0;
     if (partial_count > 0) {
         out.bucket_count = partials[0]->bucket_count;
         out.seed_count = partials[0]->seed_count;
@@ -188,13 +204,16 @@ enum status walk_merge(const struct walk_partial *const *partials, size_t partia
             partials[p]->seed_count != out.seed_count) {
             return STATUS_INVALID;
         }
-        if ((partials[p]->buckets & out.buckets) != 0) {
-            continue;
+        if (partials[p]->buckets != 0 && (partials[p]->buckets & out.buckets) == 0) {
+            out.buckets |= partials[p]->buckets;
+            taken[count++] = partials[p];
         }
-        out.buckets |= partials[p]->buckets;
-        for (uint32_t s = 0; s < out.seed_count; s++) {
-            TRY(votes_merge(&out.seeds[s], &partials[p]->seeds[s], arena, &out.seeds[s]));
+    }
+    for (uint32_t s = 0; s < out.seed_count; s++) {
+        for (size_t p = 0; p < count; p++) {
+            lists[p] = taken[p]->seeds[s];
         }
+        TRY(votes_merge_all(lists, count, arena, &out.seeds[s]));
     }
     *out_merged = out;
     return STATUS_OK;

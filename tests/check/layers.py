@@ -20,7 +20,8 @@ PLAIN_LIBRARIES = {"souk_options", "souk_warnings"}
 # In server/service, only these hand a call to the runtime. The rest use call/shard_request.h.
 SUBMITTERS = ("server/service/call/", "server/service/hold/hold_run.c",
               "server/service/ingest/source_run.c", "server/service/recommend/recommend_run.c",
-              "server/service/recommend/recommend_hedge.c")
+              "server/service/recommend/recommend_hedge.c",
+              "server/service/recommend/recommend_bundle.c")
 
 
 def parse_table(text):

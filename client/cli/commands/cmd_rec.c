@@ -230,6 +230,12 @@ static void rec_say_next(const struct cli *cli, const json_t *shown)
                 "souk status\n",
                 rec_coverage(shown) * 100);
     }
+    const json_t *missing = json_object_get(shown, "missing");
+    for (size_t i = 0; i < json_array_size(missing); i++) {
+        const json_t *range = json_array_get(missing, i);
+        fprintf(stderr, "missing: %s shard %lld, %s\n", field_text(range, "table"),
+                (long long)field_number(range, "shard_id"), field_text(range, "outcome"));
+    }
     if (rec_has(shown, "experiment")) {
         fprintf(stderr, "experiment %s: %s%s\n", field_text(shown, "experiment"),
                 field_text(shown, "variant"),

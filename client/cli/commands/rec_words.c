@@ -173,7 +173,7 @@ bool rec_shard_responded(const json_t *coverage, uint64_t key)
             return field_is(range, "outcome", "COVERAGE_OUTCOME_COMPLETE");
         }
     }
-    return false;
+    return field_flag(coverage, "missing_only");
 }
 
 /* --- Explanations ------------------------------------------------------------------ */

@@ -20,6 +20,14 @@ static void format_stock(const struct view_cell *cell)
     }
 }
 
+/* Ranges are listed, if only as an empty array, when the request asked for the missing ones. */
+static void format_missing(const struct view_cell *cell)
+{
+    if (field_flag(cell->message, "missing_only")) {
+        view_list_always(cell);
+    }
+}
+
 /* Rules are listed, if only as an empty array, whenever there is a merchandising document. */
 static void format_rules(const struct view_cell *cell)
 {
@@ -93,8 +101,21 @@ static const struct view ranked_item_view = {
     VIEW_FIELDS({"item", view_inline, .view = &item_view}, {"sellable", view_always}, {"found", view_always}),
 };
 
+static const struct view range_view = {
+    VIEW_FIELDS(
+        {"shard_id", view_value},
+        {"table", view_enum, .text = "SHARD_TABLE_"},
+        {"outcome", view_enum, .text = "COVERAGE_OUTCOME_"},
+        {"start_key", view_omit}, {"end_key", view_omit}, {"range_epoch", view_omit},
+        {"applied_index", view_omit}, {"lag", view_omit}, {"candidates", view_omit}, {"elapsed", view_omit}),
+};
+
 static const struct view coverage_view = {
-    VIEW_FIELDS({"fraction", view_real, "coverage"}, {"ranges", view_omit}, {"map_version", view_omit}),
+    VIEW_FIELDS(
+        {"fraction", view_real, "coverage"},
+        {"ranges", format_missing, "missing", .view = &range_view},
+        {"missing_only", view_combined},
+        {"map_version", view_omit}),
 };
 
 static const struct view assignment_view = {VIEW_FIELDS({"experiment", view_value}, {"variant", view_value})};

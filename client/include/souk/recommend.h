@@ -110,6 +110,8 @@ SOUK_CALL(recommend, souk_recommend_request, souk_recommend_reply);
 enum souk_recommend_flag {
     SOUK_RECOMMEND_EXCLUDE_PURCHASED = 1, /* omit what the actor has bought */
     SOUK_RECOMMEND_SEPARATE_VARIANTS = 2, /* treat every SKU as a product of its own */
+    /* The response lists, and range_count counts, only the ranges that lower its coverage. */
+    SOUK_RECOMMEND_MISSING_RANGES_ONLY = 4,
 };
 
 /* Further fields of a recommendation or a ranking; all are optional. */
@@ -181,6 +183,15 @@ struct souk_recommend_rank_with_extras_request {
 };
 
 SOUK_CALL(recommend_rank_with_extras, souk_recommend_rank_with_extras_request,
+          souk_recommend_rank_reply);
+
+struct souk_recommend_rank_with_flags_request {
+    struct souk_recommend_rank_request request;
+    uint32_t flags; /* only SOUK_RECOMMEND_MISSING_RANGES_ONLY applies to a ranking */
+    struct souk_recommend_extras extras;
+};
+
+SOUK_CALL(recommend_rank_with_flags, souk_recommend_rank_with_flags_request,
           souk_recommend_rank_reply);
 
 /* --- Why ---------------------------------------------------------------------------- */
@@ -297,6 +308,10 @@ SOUK_API enum souk_code
 souk_recommend_stream_send(struct souk_recommend_stream *stream,
                            const struct souk_recommend_request *requests,
                            size_t request_count, struct souk_error *out_error);
+/* The same, with a set of enum souk_recommend_flag for every request. */
+SOUK_API enum souk_code souk_recommend_stream_send_with_flags(
+    struct souk_recommend_stream *stream, const struct souk_recommend_request *requests,
+    size_t request_count, uint32_t flags, struct souk_error *out_error);
 /* Waits until all that was sent is answered. */
 SOUK_API enum souk_code souk_recommend_stream_drain(struct souk_recommend_stream *stream,
                                                     struct souk_error *out_error);

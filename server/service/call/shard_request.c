@@ -145,6 +145,7 @@ static void request_fill_call(struct shard_request *request)
     case SHARD_CALL_TRANSFER:
         shard_call_init_transfer(call, shard_id, request->transfer_to);
         break;
+    case SHARD_CALL_MULTI: /* no request has this kind */
     case SHARD_CALL_NODE:
         shard_call_init_node(call, request->to.node_id, request->question);
         break;

@@ -35,7 +35,7 @@ static Souk__V1__RangeCoverage *recommend_range(const struct coverage *coverage,
 
 Souk__V1__Coverage *recommend_reply_coverage(struct reply *reply,
                                              const struct coverage *coverage,
-                                             int64_t wall_ms)
+                                             bool missing_only, int64_t wall_ms)
 {
     Souk__V1__Coverage *message = reply_alloc(reply, sizeof *message);
     size_t most = 0;
@@ -44,6 +44,7 @@ Souk__V1__Coverage *recommend_reply_coverage(struct reply *reply,
     }
     souk__v1__coverage__init(message);
     message->fraction = coverage_fraction(coverage);
+    message->missing_only = missing_only;
     message->map_version = coverage->map->version;
     for (enum shard_map_table table = SHARD_MAP_SKU; table <= SHARD_MAP_CUSTOMER;
          table++) {
@@ -55,8 +56,11 @@ Souk__V1__Coverage *recommend_reply_coverage(struct reply *reply,
         unsigned count =
             coverage->asked[table] ? shard_map_count(coverage->map, table) : 0;
         for (unsigned i = 0; i < count && !reply->failed; i++) {
-            message->ranges[message->n_ranges++] =
-                recommend_range(coverage, table, i, wall_ms, reply);
+            if (!missing_only ||
+                coverage_is_missing(coverage->ranges[table][i].outcome)) {
+                message->ranges[message->n_ranges++] =
+                    recommend_range(coverage, table, i, wall_ms, reply);
+            }
         }
     }
     return message;

@@ -9,7 +9,7 @@
 
 Souk__V1__Coverage *recommend_reply_coverage(struct reply *reply,
                                              const struct coverage *coverage,
-                                             int64_t wall_ms);
+                                             bool missing_only, int64_t wall_ms);
 char **recommend_reply_consent(bool used, size_t *out_count);
 
 #endif

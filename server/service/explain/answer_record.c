@@ -446,7 +446,7 @@ void answer_record_explain(const struct answer_head *head, const uint64_t *total
         out->items[out->n_items++] =
             answer_tell_item(&record->items[i], (uint32_t)i + 1, &left, reply);
     }
-    out->coverage = recommend_reply_coverage(reply, &coverage, record->wall_ms);
+    out->coverage = recommend_reply_coverage(reply, &coverage, false, record->wall_ms);
     out->consent_used =
         recommend_reply_consent(record->consent_used, &out->n_consent_used);
     out->personal = (Souk__V1__AnswerPersonal)record->personal;

@@ -447,6 +447,7 @@ enum status recommend_intake(struct recommend_run *run,
     plan->exclude_current = request->exclude_current;
     plan->exclude_purchased = request->exclude_purchased;
     plan->separate_variants = request->separate_variants;
+    plan->missing_ranges_only = request->missing_ranges_only;
     plan->no_personalization = request->no_personalization;
     TRY(recommend_hashes(&run->edge, &given_cart, &cart, problem));
     plan->excluded = cart.hashes;
@@ -538,6 +539,7 @@ enum status recommend_intake_rank(struct recommend_run *run,
                               SOUK__V1__RANK_ITEMS_REQUEST__ACTOR_CUSTOMER_ID,
                           &run->plan.profile_id, problem));
     run->plan.no_personalization = request->no_personalization;
+    run->plan.missing_ranges_only = request->missing_ranges_only;
     TRY(recommend_given(run, request, problem));
     return recommend_common(run, &common, problem);
 }

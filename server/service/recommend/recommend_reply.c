@@ -289,8 +289,8 @@ void recommend_reply_answer(struct recommend_run *run, struct reply *reply,
     const struct recommend_flow *flow = &run->flow;
     answer->items = recommend_reply_items(run, reply);
     answer->n_items = reply->failed ? 0 : flow->answer.count;
-    answer->coverage =
-        recommend_reply_coverage(reply, &flow->coverage, flow->env.wall_ms);
+    answer->coverage = recommend_reply_coverage(
+        reply, &flow->coverage, flow->plan.missing_ranges_only, flow->env.wall_ms);
     answer->consent_used =
         recommend_reply_consent(recommend_consent(run), &answer->n_consent_used);
     answer->answer_time = reply_time(reply, flow->env.wall_ms);
@@ -314,8 +314,8 @@ void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
             answer->items[answer->n_items++] = item;
         }
     }
-    answer->coverage =
-        recommend_reply_coverage(reply, &flow->coverage, flow->env.wall_ms);
+    answer->coverage = recommend_reply_coverage(
+        reply, &flow->coverage, flow->plan.missing_ranges_only, flow->env.wall_ms);
     answer->consent_used =
         recommend_reply_consent(recommend_consent(run), &answer->n_consent_used);
     answer->answer_time = reply_time(reply, flow->env.wall_ms);

@@ -13,11 +13,8 @@
 #include "shard/base/working_memory.h"
 
 enum {
-    RECOMMEND_ANSWER_BYTES_MAX = 32 << 20, /* of one shard */
     /* Of one run; above, no other replica is asked. */
     RECOMMEND_HEDGES_BYTES_MAX = 1 << 20,
-    /* So often a question that waits looks whether its shard is led. */
-    RECOMMEND_LOOK_US = 20000,
 };
 
 static void recommend_run_pump(struct recommend_run *run, struct moment now);
@@ -34,6 +31,7 @@ static void recommend_run_leave(struct recommend_run *run)
         arena_close(&question->arena);
         question = older;
     }
+    recommend_bundles_close(run);
     arena_close(&run->hedges);
     arena_close(&run->job_arena);
     free(run->record);
@@ -61,7 +59,7 @@ static void recommend_question_recycle(struct recommend_question *question)
 
 /* --- Late questions ------------------------------------------------------------------ */
 
-static struct hedge *recommend_run_hedge(const struct recommend_run *run)
+struct hedge *recommend_run_hedge(const struct recommend_run *run)
 {
     return &run->edge.service->hedges[run->home];
 }
@@ -115,16 +113,21 @@ static bool recommend_question_orphaned(const struct recommend_question *questio
                             question->call.shard_id) == REPLICA_ORPHANED;
 }
 
+bool recommend_ask_hedges(const struct recommend_run *run,
+                          const struct recommend_ask *ask)
+{
+    return ask->kind == RECOMMEND_SEARCH ||
+           (run->plan.feature_level >= FEATURE_LEVEL_2 &&
+            (ask->kind == RECOMMEND_CONTEXT || ask->kind == RECOMMEND_TOKENS ||
+             ask->kind == RECOMMEND_RANK));
+}
+
 /* A leader that is slow keeps its work but for a share of the searches. One that is silent does
  * none, so nothing is done twice if all of it goes elsewhere. */
 static bool recommend_question_hedges(const struct recommend_question *question)
 {
-    enum recommend_phase kind = question->ask->kind;
-    bool cheap =
-        question->run->plan.feature_level >= FEATURE_LEVEL_2 &&
-        (kind == RECOMMEND_CONTEXT || kind == RECOMMEND_TOKENS || kind == RECOMMEND_RANK);
     return recommend_question_orphaned(question) ||
-           ((kind == RECOMMEND_SEARCH || cheap) &&
+           (recommend_ask_hedges(question->run, question->ask) &&
             hedge_take(recommend_run_hedge(question->run)));
 }
 
@@ -140,6 +143,7 @@ static void recommend_question_look_at(struct recommend_question *question,
 static void recommend_run_look_late(struct recommend_run *run, struct moment now)
 {
     run->hedge_us = UINT64_MAX;
+    recommend_bundles_look_late(run, now);
     for (struct recommend_question *question = run->questions; question != NULL;
          question = question->older) {
         if (question->hedge_us == 0 || question->ask->round != run->flow.round) {
@@ -156,8 +160,7 @@ static void recommend_run_look_late(struct recommend_run *run, struct moment now
     }
 }
 
-/* Between steps: a run that has no room for another ends as OVERLOADED. */
-static void recommend_run_check_memory(struct recommend_run *run)
+void recommend_run_check_memory(struct recommend_run *run)
 {
     if (!run->working && !recommend_flow_done(&run->flow) &&
         !working_memory_claim(run->edge.arena->request)) {
@@ -242,8 +245,8 @@ static struct arena *recommend_question_arena(struct recommend_question *questio
 }
 
 /* max_staleness applies to evidence and to stock that is not verified, never to consent. */
-static struct call_freshness recommend_ask_freshness(const struct recommend_run *run,
-                                                     const struct recommend_ask *ask)
+struct call_freshness recommend_ask_freshness(const struct recommend_run *run,
+                                              const struct recommend_ask *ask)
 {
     bool evidence = ask->kind == RECOMMEND_SEARCH || ask->kind == RECOMMEND_TOKENS;
     bool unverified =
@@ -313,8 +316,8 @@ static enum status recommend_question_submit(struct recommend_question *question
     return STATUS_OK;
 }
 
-static void recommend_run_send(struct recommend_run *run, const struct recommend_ask *ask,
-                               struct moment now)
+void recommend_run_send(struct recommend_run *run, const struct recommend_ask *ask,
+                        struct moment now)
 {
     struct recommend_question *question = recommend_question_new(run, ask);
     bool local = question != NULL && question->call.at_node != 0;
@@ -336,6 +339,19 @@ static void recommend_run_send(struct recommend_run *run, const struct recommend
                 ? hedge_after_us(recommend_run_hedge(run), ask->table, ask->shard)
                 : RECOMMEND_LOOK_US;
         recommend_question_look_at(question, now.monotonic_us + wait_us);
+    }
+}
+
+void recommend_run_hedge_part(struct recommend_run *run,
+                              const struct recommend_bundle *bundle,
+                              const struct recommend_ask *ask, struct moment now)
+{
+    struct recommend_question *late = recommend_question_new(run, ask);
+    if (late != NULL) {
+        late->bundle = bundle;
+        late->older = run->questions;
+        run->questions = late;
+        recommend_hedge_begin(late, now);
     }
 }
 
@@ -432,13 +448,14 @@ static bool recommend_run_admitted(struct recommend_run *run, struct moment now)
 
 static void recommend_run_pump(struct recommend_run *run, struct moment now)
 {
-    const struct recommend_ask *ask;
+    const struct recommend_ask *asks;
+    uint32_t count;
     if (run->working) {
         return;
     }
     while (recommend_run_admitted(run, now) &&
-           (ask = recommend_flow_next(&run->flow)) != NULL) {
-        recommend_run_send(run, ask, now);
+           (asks = recommend_flow_next_alike(&run->flow, &count)) != NULL) {
+        recommend_bundles_send(run, asks, count, now);
     }
     if (recommend_flow_done(&run->flow)) {
         recommend_run_finish(run, now);
@@ -499,6 +516,8 @@ static void recommend_run_begin(struct runtime_task *task, struct moment now)
     }
     run->hedge_us = UINT64_MAX;
     arena_init(&run->hedges, NULL, 0, RECOMMEND_HEDGES_BYTES_MAX);
+    arena_init(&run->requests, NULL, 0, RECOMMEND_ANSWER_BYTES_MAX);
+    arena_charge(&run->requests, run->edge.arena->request);
     run->plan.merchandising = merchandising_pin(run->edge.service->merchandising);
     arena_init(&run->job_arena, NULL, 0, RECOMMEND_ANSWER_BYTES_MAX);
     arena_charge(&run->job_arena, run->edge.arena->request);

@@ -43,12 +43,14 @@ struct recommend_run {
     enum status job_status;
     struct arena job_arena; /* the flow's, while it is paused */
     struct runtime_timer timer;
-    uint64_t hedge_us;   /* when the next question is late */
-    struct arena hedges; /* apart: a batch has no room for those of all its runs */
-    unsigned asks_open;  /* home loop only */
+    uint64_t hedge_us;     /* when the next question is late */
+    struct arena hedges;   /* apart: a batch has no room for those of all its runs */
+    struct arena requests; /* of the parts of bundles */
+    unsigned asks_open;    /* home loop only */
     bool finished;
     bool met_split;                       /* a shard that it asked was retired */
     struct recommend_question *questions; /* all that were asked, newest first */
+    struct recommend_bundle *bundles;     /* likewise, the calls to several shards */
     struct recommend_question *spare;     /* of slices that are over, to be used again */
     struct scan_ticket scan;
     uint32_t scan_round; /* the flow's round that the ticket is for */

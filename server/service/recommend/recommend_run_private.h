@@ -21,7 +21,36 @@ struct recommend_question {
     uint64_t hedge_us;
     bool hedged;                     /* another replica is being found, or asked */
     struct recommend_question *late; /* of one that asks it: who was late; else NULL */
+    /* Not NULL: it was never sent, and stands for a part of this bundle that is late. */
+    const struct recommend_bundle *bundle;
 };
+
+/* How long a question waits before it looks whether its shard is led. */
+#define RECOMMEND_LOOK_US          20000
+#define RECOMMEND_ANSWER_BYTES_MAX (32 << 20) /* of one call */
+
+struct hedge *recommend_run_hedge(const struct recommend_run *run);
+struct call_freshness recommend_ask_freshness(const struct recommend_run *run,
+                                              const struct recommend_ask *ask);
+/* Whether a slow node is worth a share of the hedge budget for this ask. */
+bool recommend_ask_hedges(const struct recommend_run *run,
+                          const struct recommend_ask *ask);
+/* Between steps: a run that has no room for another ends as OVERLOADED. */
+void recommend_run_check_memory(struct recommend_run *run);
+/* Asks one shard with a call of its own. */
+void recommend_run_send(struct recommend_run *run, const struct recommend_ask *ask,
+                        struct moment now);
+/* Asks another replica for a part of a bundle that is late. */
+void recommend_run_hedge_part(struct recommend_run *run,
+                              const struct recommend_bundle *bundle,
+                              const struct recommend_ask *ask, struct moment now);
+
+/* recommend_bundle.c: sends alike asks (recommend_flow_next_alike), with one call per node where it
+ * can; hedges the bundles that are late; frees them all. */
+void recommend_bundles_send(struct recommend_run *run, const struct recommend_ask *asks,
+                            uint32_t count, struct moment now);
+void recommend_bundles_look_late(struct recommend_run *run, struct moment now);
+void recommend_bundles_close(struct recommend_run *run);
 
 /* Asks the same again of another node's replica, which answers from that index on; with 0
  * for both, of the second choice among the replicas. False: it could not be sent. */

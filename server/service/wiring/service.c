@@ -64,6 +64,8 @@ struct service *service_new(const struct service_options *options)
     service_init_own(service);
     service->hedge_count = runtime_loop_count(service->runtime);
     service->hedges = memory_zalloc(service->hedge_count * sizeof *service->hedges);
+    service->bundle_pauses =
+        memory_zalloc(service->hedge_count * sizeof *service->bundle_pauses);
     service->scan_gates =
         memory_alloc(service->hedge_count * sizeof *service->scan_gates);
     for (unsigned i = 0; i < service->hedge_count; i++) {
@@ -125,6 +127,7 @@ void service_free(struct service *service)
             hedge_close(&service->hedges[i]);
         }
         free(service->hedges);
+        free(service->bundle_pauses);
         free(service->scan_gates);
     }
     free(service);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/host/call_bytes.h"
+#include "server/host/multi_read.h"
 #include "shard/base/working_memory.h"
 #include "shard/inventory/command.h"
 #include "shard/recommend/sources.h"
@@ -309,6 +310,56 @@ TEST(call_bytes, a_search_and_what_was_found)
     come_back(&world);
     EXPECT_EQ(answer.customer_found->neighbours.version, 12);
     EXPECT_EQ(answer.customer_found->neighbours.related, 2);
+    world_close(&world);
+}
+
+TEST(call_bytes, a_search_of_several_shards_has_one_result)
+{
+    struct world world;
+    world_open(&world);
+    const struct recommend_sku_search search = {
+        .sources = 1U << RECOMMEND_SOURCE_ARRIVALS, .arrivals_pool = 9};
+    const struct replica_query query = {.kind = REPLICA_QUERY_SKU_SEARCH,
+                                        .sku_search = &search};
+    struct multi_part parts[] = {{.shard_id = 3, .at = {70, 2, 5}}, {.shard_id = 8}};
+    struct multi_part *pointers[] = {&parts[0], &parts[1]};
+    struct multi_read multi = {.step = MULTI_READ, .parts = pointers, .part_count = 2};
+    multi_read_init_call(&world.call, 2, &query, &multi);
+    go(&world);
+    struct multi_read *there = world.served.multi;
+    EXPECT_EQ(world.served.query->sku_search->arrivals_pool, 9);
+    EXPECT_EQ(there->part_count, 2);
+    EXPECT_EQ(there->parts[0]->at.index, 70);
+    EXPECT_EQ(there->parts[1]->shard_id, 8);
+    const struct recommend_sku_found found = {.sources = search.sources};
+    there->sku_found = &found;
+    there->parts[0]->outcome = MULTI_SERVED;
+    there->parts[0]->stamp =
+        (struct replica_stamp){.shard_id = 3, .log_index = 71, .by_follower = true};
+    there->parts[0]->item_count = 6;
+    there->parts[1]->outcome = MULTI_COSTLY;
+    come_back(&world);
+    EXPECT_EQ(multi.sku_found->sources, search.sources);
+    EXPECT(parts[0].outcome == MULTI_SERVED && parts[0].stamp.by_follower);
+    EXPECT_EQ(parts[0].stamp.log_index, 71);
+    EXPECT_EQ(parts[0].item_count, 6);
+    EXPECT_EQ(parts[1].outcome, MULTI_COSTLY);
+    world_close(&world);
+}
+
+TEST(call_bytes, a_read_of_several_shards_carries_only_the_queries_of_recommendations)
+{
+    struct world world;
+    world_open(&world);
+    const struct replica_query query = {.kind = REPLICA_QUERY_MESSAGE,
+                                        .message.method = REPLICA_METHOD_BACKUP};
+    struct multi_part part = {.shard_id = 3}, *pointer = &part;
+    struct multi_read multi = {.step = MULTI_READ, .parts = &pointer, .part_count = 1};
+    multi_read_init_call(&world.call, 2, &query, &multi);
+    call_encode_request(&world.call, NOW_US, &world.bytes);
+    world.served.arena = &world.there;
+    EXPECT_STATUS(call_decode_request(buffer_slice(&world.bytes), 77, &world.served),
+                  STATUS_CHECKSUM);
     world_close(&world);
 }
 

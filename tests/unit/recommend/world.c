@@ -64,6 +64,38 @@ void world_publish(struct world *world)
     }
 }
 
+/* One pass over all shards finds what their merged searches found. */
+static void expect_one_pass_agrees(struct world *world,
+                                   const struct recommend_query *query,
+                                   const struct recommend_partial *partials,
+                                   const struct recommend_partial *merged,
+                                   struct arena *arena)
+{
+    struct evidence_view views[WORLD_SHARDS_MAX];
+    struct recommend_share shares[WORLD_SHARDS_MAX];
+    struct recommend_query whole = *query;
+    struct recommend_partial sum;
+    whole.buckets = merged->buckets;
+    for (int i = 0; i < world->shard_count; i++) {
+        EXPECT(evidence_read_begin(world->shards[i], &views[i]));
+        shares[i] =
+            (struct recommend_share){.view = &views[i], .buckets = world->masks[i]};
+    }
+    EXPECT_OK(
+        recommend_search_shares(shares, (size_t)world->shard_count, &whole, arena, &sum));
+    for (int i = 0; i < world->shard_count; i++) {
+        evidence_read_end(&views[i]);
+        EXPECT_EQ(shares[i].item_count, partials[i].item_count);
+    }
+    size_t cells = (size_t)sum.item_count * sum.related;
+    EXPECT(sum.buckets == merged->buckets);
+    EXPECT_EQ(sum.neighbours, merged->neighbours);
+    EXPECT_EQ(sum.item_count, merged->item_count);
+    EXPECT(memcmp(sum.items, merged->items, sum.item_count * sizeof *sum.items) == 0);
+    EXPECT(memcmp(sum.parts, merged->parts, cells * sizeof *sum.parts) == 0);
+    EXPECT(memcmp(sum.evidence, merged->evidence, cells * sizeof *sum.evidence) == 0);
+}
+
 void world_ask(struct world *world, const struct recommend_query *query,
                const struct recommend_rank_options *options, struct arena *arena,
                struct recommend_ranked *out)
@@ -87,6 +119,9 @@ void world_ask(struct world *world, const struct recommend_query *query,
         pointers[i] = &partials[i];
     }
     EXPECT_OK(recommend_merge(pointers, (size_t)world->shard_count, arena, &merged));
+    if (world->shard_count > 1) {
+        expect_one_pass_agrees(world, query, partials, &merged, arena);
+    }
     EXPECT_OK(recommend_rank(&merged, query, world->degrees, options, arena, out));
 }
 
