@@ -100,7 +100,7 @@ TEST(log, bytes_that_are_no_utf8_become_the_replacement_character)
 
 TEST(log, a_long_value_is_cut_and_marked)
 {
-    char text[3 * LOG_LINE_BYTES_MAX];
+    char text[3 * LOG_LINE_BYTES_MAX] = {0};
     const struct log_field fields[] = {LOG_SLICE("text", slice_of(text, sizeof text)),
                                        LOG_U64("lost", 1)};
     memset(text, 'x', sizeof text);
