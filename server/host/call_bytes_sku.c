@@ -8,7 +8,8 @@ WIRE_KNOWS(inventory_attribute, 48);
 WIRE_KNOWS(inventory_money, 24);
 WIRE_KNOWS(inventory_sku, 280);
 WIRE_KNOWS(inventory_location, 152);
-WIRE_KNOWS(inventory_level, 160);
+WIRE_KNOWS(inventory_level, 176);
+WIRE_KNOWS(inventory_expiry, 16);
 WIRE_KNOWS(inventory_allotment, 64);
 WIRE_KNOWS(inventory_hold, 136);
 WIRE_KNOWS(inventory_hold_line, 96);
@@ -21,7 +22,7 @@ WIRE_KNOWS(inventory_answer, 456);
 WIRE_KNOWS(inventory_hold_event, 176);
 WIRE_KNOWS(inventory_open_count, 80);
 WIRE_KNOWS(inventory_counted, 32);
-WIRE_KNOWS(inventory_outcome, 1776);
+WIRE_KNOWS(inventory_outcome, 1808);
 WIRE_KNOWS(inventory_source_outcome, 80);
 WIRE_KNOWS(inventory_source_failure, 40);
 WIRE_KNOWS(inventory_product, 104);
@@ -541,6 +542,27 @@ wire_open_count_of(struct wire *wire, const struct inventory_open_count *from)
     return count == 1 ? open : NULL;
 }
 
+static void wire_expiry(struct wire *wire, struct inventory_expiry *expiry)
+{
+    wire_i64(wire, &expiry->expire_ms);
+    wire_i64(wire, &expiry->units);
+}
+
+/* Level 3. They extend the byte of `has_alias`. */
+static void wire_expiries(struct wire *wire, struct inventory_answer *answer)
+{
+    struct inventory_level *levels = (void *)(uintptr_t)answer->levels;
+    bool any = false;
+    for (uint32_t i = 0; wire_writes(wire) && i < answer->level_count; i++) {
+        any = any || levels[i].expiry_count > 0;
+    }
+    any = wire_bool_extended(wire, &answer->has_alias, any);
+    for (uint32_t i = 0; any && i < answer->level_count; i++) {
+        WIRE_LIST(wire, &levels[i], expiries, expiry_count, inventory_expiry,
+                  wire_expiry);
+    }
+}
+
 void wire_inventory_answer(struct wire *wire, struct inventory_answer *answer)
 {
     wire_status(wire, &answer->status);
@@ -564,7 +586,7 @@ void wire_inventory_answer(struct wire *wire, struct inventory_answer *answer)
                            answer->order_copy.size > 0)) {
         wire_slice(wire, &answer->order_copy);
     }
-    wire_bool(wire, &answer->has_alias);
+    wire_expiries(wire, answer);
     wire_alias(wire, &answer->alias);
     wire_inventory_counters(wire, &answer->counters);
     answer->open_count = wire_open_count_of(wire, answer->open_count);

@@ -405,8 +405,9 @@ struct inventory_order_item {
     int64_t quantity;
     struct inventory_trace trace;
     /* Between shards only. */
-    int64_t occurred_ms; /* the command's */
-    uint32_t line;       /* of the hold */
+    int64_t occurred_ms; /* the command's, as is the next */
+    bool on_hand_stays;
+    uint32_t line; /* of the hold */
     uint32_t
         origin; /* with the location, names the line at its shard; ADOPT: the donor's */
     uint32_t asked; /* the line that a refusal names */
@@ -425,6 +426,7 @@ struct inventory_order {
     enum order_action all;
     struct slice to_location_id;
     int64_t occurred_ms; /* level 3; of shipments, returns and UNSHIP; 0: undated */
+    bool on_hand_stays;  /* level 3; of UNSHIP */
     struct inventory_hold_id donor; /* HOLD_MERGE */
     struct geo_point near;          /* for ADD without a location */
     uint32_t lines_max;
@@ -511,6 +513,7 @@ struct inventory_hold_message {
     bool kit;               /* level 3; PREPARE: the hold has the parts of this SKU */
     struct slice preferred; /* level 3; PREPARE; as of inventory_hold_create */
     bool allow_preorder;    /* level 3; PREPARE, ORDER_STEP */
+    bool striped;           /* level 3; VOTE of a promotion: its stripes may be used */
 };
 
 /* What waiting reads touch, and what the shard's memory needs. Due holds on the SKUs and

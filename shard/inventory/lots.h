@@ -99,5 +99,8 @@ bool lots_due(const struct inventory *inventory, const struct sku_row *sku,
               int64_t now_ms);
 void lots_expire_sku(struct inventory *inventory, struct sku_row *sku);
 void lots_expire_due(struct inventory *inventory, uint32_t count_max);
+/* Sets the view's expiries. */
+void lots_view_expiries(const struct inventory *inventory, const struct level_row *level,
+                        struct arena *arena, struct inventory_level *view);
 
 #endif

@@ -82,8 +82,10 @@ struct order_step {
     struct geo_point near;
     struct inventory_order_item *items;
     uint32_t item_count;
-    int64_t occurred_ms; /* for the items that are being made; not stored */
-    struct arena arena;  /* of a stored step: all that it points at */
+    int64_t
+        occurred_ms; /* for the items that are being made, as is the next; not stored */
+    bool on_hand_stays;
+    struct arena arena; /* of a stored step: all that it points at */
     /* The coordinator's. */
     struct hold_row *hold; /* NULL at a participant */
     enum order_phase phase;

@@ -90,9 +90,9 @@ struct inventory_movements_wanted {
     struct slice reference; /* exactly this one; empty: any */
     struct slice lot;       /* likewise */
     struct slice serial;    /* likewise */
-    int64_t start_ms;       /* at this log time or later */
-    /* Before this log time; 0: no end. A read of levels leaves the deliveries that are expected
-     * from then on out of `incoming`. */
+    /* From this log time on, and before that one; 0: no end. A read of levels with an end is for a
+     * forecast: `incoming` leaves out the deliveries of other times, and the level has its expiries. */
+    int64_t start_ms;
     int64_t end_ms;
 };
 

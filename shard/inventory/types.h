@@ -242,6 +242,12 @@ struct inventory_allotment {
 };
 
 /* The stock of one SKU at one location. */
+/* Sellable units of a level that expire at one time. */
+struct inventory_expiry {
+    int64_t expire_ms;
+    int64_t units;
+};
+
 struct inventory_level {
     struct slice sku_id;
     struct slice location_id;
@@ -253,6 +259,9 @@ struct inventory_level {
     const struct inventory_allotment *allotments; /* by channel */
     uint32_t allotment_count;
     int64_t common; /* with allotments: available to every other channel */
+    const struct inventory_expiry
+        *expiries; /* only in a read for a forecast; ascending */
+    uint32_t expiry_count;
 };
 
 /* Level 3. Units of a level's `incoming` that are expected by a time (delivery.h). */
@@ -361,7 +370,8 @@ struct inventory_hold {
     int64_t expire_ms; /* a hold is gone at this very millisecond */
     int64_t end_ms;    /* 0 while HELD or COMMITTED */
     bool unsettled;    /* shards of some lines have not applied this state yet */
-    /* For the hold feed; neither travels to other nodes. */
+    /* For the hold feed; none travels to other nodes. */
+    bool allow_preorder;
     bool has_buyer;
     uint8_t buyer_bucket;
     struct slice prices; /* prices.h; empty: it was created without a quote */

@@ -175,13 +175,14 @@ CODEC(hold_change, HoldChange, struct inventory_hold_change,
 
 CODEC(order_item, OrderItem, struct inventory_order_item,
     (ENUM, action) (BYTES, sku_id) (BYTES, location_id) (BYTES, to_location_id) (NUMBER, quantity)
-    (NUMBER, line) (NUMBER, origin) (NUMBER, asked) (ENUM, kit_role) (NUMBER, occurred_ms) TRACE_ROWS)
+    (NUMBER, line) (NUMBER, origin) (NUMBER, asked) (ENUM, kit_role) (NUMBER, occurred_ms)
+    (NUMBER, on_hand_stays) TRACE_ROWS)
 
 CODEC(order, Order, struct inventory_order,
     (HOLD_ID, hold, hold_id) (HOLD_ID, donor, donor)
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
     (NUMBER, close_all) (NUMBER, lines_max) (NUMBER, prepare_ms) (BYTES, copy)
-    (ENUM, all) (BYTES, to_location_id) (NUMBER, occurred_ms) NEAR_ROWS)
+    (ENUM, all) (BYTES, to_location_id) (NUMBER, occurred_ms) (NUMBER, on_hand_stays) NEAR_ROWS)
 
 CODEC(hold_message_line, HoldMessageLine, struct inventory_message_line,
     (NUMBER, place) (BYTES, location_id) (NUMBER, quantity) (NUMBER, backordered) (NUMBER, missing))
@@ -197,7 +198,7 @@ CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
     (NUMBERS, replaces, replaces, replace_count, INVENTORY_REPLACES_MAX)
     (OPTIONAL, list_price, list_price, command_money, in->list_price.currency[0] != '\0')
-    (BYTES, buyer) (NUMBER, named_ms) (NUMBER, allow_preorder) (BYTES, preferred) (NUMBER, kit)
+    (BYTES, buyer) (NUMBER, named_ms) (NUMBER, allow_preorder) (BYTES, preferred) (NUMBER, kit) (NUMBER, striped)
     (NUMBER, sku_hash) (NUMBER, version) (ENUM, state) (NUMBER, expire_ms) (NUMBER, fulfil)
     (NUMBER, code) (NUMBER, field) (NUMBER, line) (ENUM, report) (BYTES, sku_id) (BYTES, reference)
     (NUMBER, allow_backorder) (BYTES, channel) (NUMBER, request_ms) (NUMBER, attempt)

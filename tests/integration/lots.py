@@ -6,8 +6,9 @@ from buyers import split
 from nodes import SKUS, given, lines, refusal, run, until
 from prices import Cluster
 
-SOON = {"seconds": int(time.time()) + 86400}
-LATER = {"seconds": SOON["seconds"] + 86400}
+DAY_S = 86400
+SOON = {"seconds": int(time.time()) + DAY_S}
+LATER = {"seconds": SOON["seconds"] + DAY_S}
 
 
 def receive(cluster, sku, quantity, **units):
@@ -71,6 +72,21 @@ def lots_follow_a_transfer_and_a_count(cluster):
     assert units(cluster, "S3") == [("a", "old", 1, 0), ("a", "new", 5, 0), ("a", "", 1, 1)]
 
 
+def a_forecast_leaves_out_the_units_that_will_expire_unsold(cluster):
+    now = int(time.time())
+    cluster.UpsertSku(sku={"sku_id": "CREAM", "lot_tracking": "LOT_TRACKING_LOTS"})
+    receive(cluster, "CREAM", 156, lot="old", expire_time={"seconds": now + 2 * DAY_S},
+            occurred_time={"seconds": now - 29 * DAY_S})
+    for days in range(28, 0, -1):
+        receive(cluster, "CREAM", -2, reason="STOCK_REASON_SALE", occurred_time={"seconds": now - days * DAY_S})
+    receive(cluster, "CREAM", 6, lot="new", expire_time={"seconds": now + 60 * DAY_S})
+    for node in cluster.nodes:
+        [level] = node.ForecastStock(sku_id="CREAM", location_id="a").forecasts
+        assert (level.available, level.expiring, round(level.days_of_cover)) == (106, 96, 5), level
+        assert level.reorder_quantity == level.target_stock - 10 > 0
+        assert "CREAM" in [item.sku_id for item in node.ReviewStock(kind="STOCK_REVIEW_KIND_REORDER").items]
+
+
 def a_lot_expires_on_an_idle_shard_and_is_not_recommended(cluster):
     def offered():
         items = cluster.Recommend(visitor_id="v", placement="new", count=50).items
@@ -110,5 +126,6 @@ if __name__ == "__main__":
     everybody = Cluster(given())
     run(an_order_ships_the_first_to_expire_and_a_recall_finds_its_buyer, everybody)
     run(lots_follow_a_transfer_and_a_count, everybody)
+    run(a_forecast_leaves_out_the_units_that_will_expire_unsold, everybody)
     run(a_lot_expires_on_an_idle_shard_and_is_not_recommended, everybody)
     run(a_serial_ships_once_and_a_list_continues_across_a_split, everybody)

@@ -115,8 +115,8 @@ stocks A a 3
 stocks B a 9
 does sku put K --kit A:2,B
 does sku put K2 --kit A
-refuses "requested 1 of kit 'K', but .* its part 'A'.*souk sku get K " hold create K K2:2
-refuses "requested 2, available 1 of kit 'K'.*souk sku get K " hold create K:2
+refuses "requested 1 of kit 'K', but .* its part 'A'.*souk stock check K:" hold create K K2:2
+refuses "requested 2, available 1 of kit 'K'.*souk stock check K:" hold create K:2
 orders kit K
 lists kit hold find --sku K --location a
 lists '' hold find --sku K --location b

@@ -155,9 +155,19 @@ json_t *cli_forecast_sorted(const json_t *rows,
     return sorted;
 }
 
+static bool forecast_any_expiring(const json_t *rows)
+{
+    bool any = false;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        any = any ||
+              json_number_value(json_object_get(json_array_get(rows, i), "expiring")) > 0;
+    }
+    return any;
+}
+
 enum command_exit cli_stock_forecast(struct cli *cli)
 {
-    static const struct output_column columns[] = {
+    struct output_column columns[] = {
         {"SKU", "sku_id", false},
         {"LOCATION", "location_id", false},
         {"METHOD", "method", false},
@@ -169,6 +179,7 @@ enum command_exit cli_stock_forecast(struct cli *cli)
         {"COVER", "days_of_cover", true},
         {"TARGET", "target_stock", true},
         {"REORDER", "reorder_quantity", true},
+        {"EXPIRING", "expiring", true},
         {NULL, NULL, false},
     };
     const char *sku = cli_argument(cli, 0);
@@ -192,6 +203,9 @@ enum command_exit cli_stock_forecast(struct cli *cli)
     if (result == COMMAND_OK) {
         result = (sku != NULL ? forecast_sku : forecast_all)(cli, request, rows);
         result = result == COMMAND_FAILED ? cli_failed(cli) : result;
+    }
+    if (!forecast_any_expiring(rows)) {
+        columns[sizeof columns / sizeof columns[0] - 2] = (struct output_column){0};
     }
     if (result == COMMAND_OK) {
         output_rows(&cli->output, "forecasts", columns,

@@ -23,6 +23,7 @@ static const struct output_column reorder_columns[] = {
     {"COVER", "days_of_cover", true},
     {"TARGET", "target_stock", true},
     {"REORDER", "reorder_quantity", true},
+    {"EXPIRING", "expiring", true},
     {NULL, NULL, false},
 };
 static const struct output_column dead_columns[] = {

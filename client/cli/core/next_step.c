@@ -300,8 +300,7 @@ static const char *next_by_message(const struct souk_error *error)
         const char *reason, *words, *step;
     } steps[] = {
         {"INSUFFICIENT_STOCK", " of kit '",
-         "souk sku get %S   lists its parts; souk stock list --sku PART shows their "
-         "units"},
+         "souk stock check %S:QUANTITY   names the part that is short"},
         {"INSUFFICIENT_STOCK", "if it is disabled",
          "souk location get %L   shows whether it is disabled, and its channels"},
         {"EXCEEDS_ORDER", "CancelHold without lines",

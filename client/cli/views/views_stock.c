@@ -221,11 +221,12 @@ const struct view availability_view = {
         {"distance_m", format_distance},
         {"backordered", view_value},
         {"promise_time", view_time},
-        {"status", format_reason, "reason"}),
+        {"status", format_reason, "reason"},
+        {"failed_part_id", view_value}),
     VIEW_COLUMNS({"SKU", "sku_id"}, {"QTY", "quantity", true}, {"OK", "ok"}, {"AVAILABLE", "available", true},
                  {"FROM", "location_id"}, {"THERE", "location_available", true}, {"METRES", "distance_m", true},
                  {"WHY NOT", "reason"}),
-    .rare_columns = (const struct output_column[]){{"PROMISED", "promise_time"}, {0}},
+    .rare_columns = (const struct output_column[]){{"PROMISED", "promise_time"}, {"PART", "failed_part_id"}, {0}},
 };
 
 const struct view lot_view = {

@@ -87,6 +87,10 @@ enum status intake_adjustment(const Souk__V1__StockAdjustment *adjustment,
     out->reason = (enum stock_reason)adjustment->reason;
     TRY(intake_expiry("adjustment.expire_time", adjustment->expire_time, &out->expire_ms,
                       problem));
+    if (out->expire_ms != 0 && (out->delta < 0 || adjustment->lot[0] == '\0')) {
+        return problem_set(problem, STATUS_INVALID, "adjustment.expire_time",
+                           "adjustment.expire_time: needs a lot and a positive quantity");
+    }
     return intake_trace(adjustment->lot, adjustment->serials, adjustment->n_serials,
                         arena, &out->trace, problem);
 }

@@ -3,6 +3,8 @@
 
 #include <math.h>
 
+#include "shard/forecast/spoilage.h"
+
 enum {
     LEAD_DAYS_DEFAULT = 7,
     HORIZON_DAYS_MAX = 365,
@@ -66,6 +68,7 @@ void forecast_fill(const struct forecast_plan *plan, const struct sku_history *h
     const struct level_forecast forecast = sku_history_forecast(
         history, level->location_id, plan->history_days, plan->horizon_days);
     const struct outlook *outlook = &forecast.outlook;
+    const int64_t now_ms = history->now_ms;
     souk__v1__stock_forecast__init(out);
     out->sku_id = reply_text(reply, level->sku_id);
     out->location_id = reply_text(reply, level->location_id);
@@ -76,12 +79,19 @@ void forecast_fill(const struct forecast_plan *plan, const struct sku_history *h
     out->incoming = level->buckets[STOCK_BUCKET_INCOMING];
     if (out->daily_demand > 0) {
         out->_days_of_cover_case = SOUK__V1__STOCK_FORECAST___DAYS_OF_COVER_DAYS_OF_COVER;
-        out->days_of_cover = fmax((double)out->available, 0) / out->daily_demand;
+        int64_t spoiled = spoilage_units(level, out->daily_demand, now_ms, INT64_MAX);
+        out->days_of_cover =
+            fmax((double)out->available - (double)spoiled, 0) / out->daily_demand;
+    }
+    out->expiring = spoilage_units(level, outlook->horizon.demand, now_ms,
+                                   forecast_plan_due(plan, now_ms).end_ms);
+    int64_t lasting;
+    if (__builtin_sub_overflow(out->available, out->expiring, &lasting)) {
+        lasting = INT64_MIN;
     }
     out->target_stock =
         forecast_target(&outlook->horizon, plan->horizon_days, plan->service_level);
-    out->reorder_quantity =
-        forecast_reorder(out->target_stock, out->available, out->incoming);
+    out->reorder_quantity = forecast_reorder(out->target_stock, lasting, out->incoming);
     out->observed_days = (int32_t)forecast.observed_days;
     out->sold_out_days = (int32_t)forecast.sold_out_days;
     out->ran_out_days = (int32_t)forecast.ran_out_days;

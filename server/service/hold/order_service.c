@@ -370,9 +370,10 @@ void order_service_undo(struct rpc_call *rpc,
     const struct order_lines lines = {"UndoShipment",   request,
                                       request->n_lines, order_undo_line,
                                       FEATURE_LEVEL_3,  request->occurred_time};
-    struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE,
-                                        .order.all =
-                                            request->n_lines == 0 ? ORDER_UNSHIP : 0};
+    struct inventory_command command = {
+        .kind = INVENTORY_ORDER_CHANGE,
+        .order = {.all = request->n_lines == 0 ? ORDER_UNSHIP : 0,
+                  .on_hand_stays = request->already_on_hand}};
     struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
                                              request->request_time, request->hold_id);
     if (one != NULL) {

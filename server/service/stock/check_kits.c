@@ -79,6 +79,7 @@ static void fold_status(struct reply *reply, size_t line, struct slice part_id,
         return;
     }
     kit->status->message = reply_text(reply, slice_from_string(problem.message));
+    kit->failed_part_id = reply_text(reply, part_id);
     kit->status->field = reply_text(reply, slice_from_string(field));
 }
 

@@ -140,6 +140,7 @@ bool check_order(const struct inventory_order *command, struct check_fault *faul
     return check_level_2(true, "lines", fault) &&
            (command->occurred_ms == 0 || check_level_3("occurred_time", fault)) &&
            (command->all == 0 || check_level_3("lines", fault)) &&
+           (!command->on_hand_stays || check_level_3("already_on_hand", fault)) &&
            check_items(command->items, command->item_count, false, fault);
 }
 

@@ -388,6 +388,9 @@ static void command_put_order(struct buffer *out, const struct inventory_order *
         encode_u8(out, 0); /* no action */
         encode_zigzag(out, command->occurred_ms);
     }
+    if (command->on_hand_stays) {
+        encode_u8(out, UINT8_MAX); /* no action either */
+    }
 }
 
 static void command_put_delivery(struct buffer *out,

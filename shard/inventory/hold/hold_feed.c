@@ -23,11 +23,11 @@ enum {
     HOLD_EVENT_CHANNEL = 2,
     HOLD_EVENT_SOME_LEFT = 4, /* each line says whether it is fulfilled */
     HOLD_EVENT_COUNTED = 8,
-    HOLD_EVENT_PRICES = 16, /* `bytes prices` follow the channel */
-    HOLD_EVENT_BUYER = 32,  /* level 3: `u8 bucket` follows those */
-    HOLD_EVENT_KITS = 64,   /* level 3: each line ends with `varint kit_role` */
-    HOLD_EVENT_FLAGS = 127,
-    HOLD_EVENT_BLOCK_BYTES = 2048,        /* enough for the view of most holds */
+    HOLD_EVENT_PRICES = 16,        /* `bytes prices` follow the channel */
+    HOLD_EVENT_BUYER = 32,         /* level 3: `u8 bucket` follows those */
+    HOLD_EVENT_KITS = 64,          /* level 3: each line ends with `varint kit_role` */
+    HOLD_EVENT_PREORDER = 128,     /* level 3 */
+    HOLD_EVENT_BLOCK_BYTES = 2048, /* enough for the view of most holds */
     HOLD_FEED_READ_BYTES_MAX = 512 << 10, /* of events decoded for one page */
     HOLD_FEED_ROWS_MAX = 8000,            /* passed over for one page */
     HOLD_OPEN_PASSED_MAX = 20000,         /* holds that one page looks at */
@@ -82,6 +82,7 @@ void hold_event_encode(struct buffer *out, const struct inventory_hold *hold,
                        HOLD_EVENT_SOME_LEFT | HOLD_EVENT_CHANNEL |
                        (hold->prices.size > 0 ? HOLD_EVENT_PRICES : 0) |
                        (hold->has_buyer ? HOLD_EVENT_BUYER : 0) |
+                       (hold->allow_preorder ? HOLD_EVENT_PREORDER : 0) |
                        (hold->allow_backorder ? HOLD_EVENT_BACKORDER : 0));
     encode_u8(out, (uint8_t)hold->state);
     encode_be64(out, hold->hold_id.anchor);
@@ -171,6 +172,7 @@ void hold_tell(struct inventory *inventory, const struct hold_row *hold,
     }
     encode_u8(out, (uint8_t)kind);
     encode_u8(out, (uint8_t)((hold->allow_backorder ? HOLD_EVENT_BACKORDER : 0) |
+                             (hold->allow_preorder ? HOLD_EVENT_PREORDER : 0) |
                              (hold->channel.size > 0 ? HOLD_EVENT_CHANNEL : 0) |
                              (event_some_left(hold) ? HOLD_EVENT_SOME_LEFT : 0)));
     encode_be64(out, hold->id.anchor);
@@ -279,8 +281,7 @@ enum status hold_events_next(struct hold_events *events, struct arena *arena,
     kind = read_u8(reader);
     flags = read_u8(reader);
     if (kind == 0 ||
-        kind > (flags & HOLD_EVENT_COUNTED ? HOLD_EVENT_LAST : HOLD_EVENT_CANCELLED) ||
-        flags & ~HOLD_EVENT_FLAGS) {
+        kind > (flags & HOLD_EVENT_COUNTED ? HOLD_EVENT_LAST : HOLD_EVENT_CANCELLED)) {
         return STATUS_CHECKSUM;
     }
     event.kind = (enum inventory_hold_event_kind)kind;
@@ -290,6 +291,7 @@ enum status hold_events_next(struct hold_events *events, struct arena *arena,
         return STATUS_CHECKSUM;
     }
     hold->allow_backorder = flags & HOLD_EVENT_BACKORDER;
+    hold->allow_preorder = flags & HOLD_EVENT_PREORDER;
     hold->hold_id.anchor = read_be64(reader);
     hold->hold_id.unique = read_be64(reader);
     hold->owner = read_bytes(reader);

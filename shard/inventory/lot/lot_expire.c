@@ -82,3 +82,24 @@ void lots_expire_due(struct inventory *inventory, uint32_t count_max)
                    CONTAINER_OF(heap_peek(&inventory->lots.due), const struct lot, due));
     }
 }
+
+void lots_view_expiries(const struct inventory *inventory, const struct level_row *level,
+                        struct arena *arena, struct inventory_level *view)
+{
+    const struct lot_place *place =
+        level->sku->lots != SKU_LOTS_NONE
+            ? lot_place_find(inventory, lot_book(inventory, level->sku),
+                             level->location->node.id)
+            : NULL;
+    struct inventory_expiry *expiries =
+        place != NULL ? arena_alloc(arena, place->count * sizeof *expiries) : NULL;
+    view->expiries = expiries;
+    view->expiry_count = 0;
+    for (size_t i = 0; expiries != NULL && i < place->count; i++) {
+        const struct lot *lot = place->lots[i];
+        if (lot->expire_ms != 0 && lot->units[STOCK_BUCKET_ON_HAND] > 0) {
+            expiries[view->expiry_count++] = (struct inventory_expiry){
+                lot->expire_ms, lot->units[STOCK_BUCKET_ON_HAND]};
+        }
+    }
+}

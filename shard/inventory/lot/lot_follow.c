@@ -624,18 +624,19 @@ int64_t lots_included(const struct inventory *inventory, const struct level_row 
 void lots_widen(struct inventory *inventory, const struct level_row *level,
                 int64_t buckets[STOCK_BUCKET_COUNT], const struct level_change *change)
 {
-    const int64_t *before = level->buckets;
+    int64_t left =
+        level_history_covers(inventory, level, STOCK_BUCKET_ON_HAND, change->occurred_ms)
+            ? -change->included[0]
+            : level_clip((wide)level->buckets[STOCK_BUCKET_ON_HAND] -
+                         buckets[STOCK_BUCKET_ON_HAND]);
     if (!inventory_trace_given(&change->trace) ||
-        inventory->apply.kind == INVENTORY_STOCK_MOVE ||
-        buckets[STOCK_BUCKET_ON_HAND] >= before[STOCK_BUCKET_ON_HAND] ||
-        level_history_covers(inventory, level, STOCK_BUCKET_ON_HAND,
-                             change->occurred_ms)) {
+        inventory->apply.kind == INVENTORY_STOCK_MOVE || left <= 0) {
         return;
     }
     const struct lot_book *book = lot_book(inventory, level->sku);
     struct slice serials = change->trace.serials;
     if (level->sku->lots == SKU_LOTS_SERIALS && serials.size > 0) {
-        while (serials.size > 0) {
+        for (; serials.size > 0 && left > 0; left--) {
             const struct lot_serial *row =
                 lot_serial_find(inventory, book, inventory_serial_next(&serials));
             if (row != NULL && row->lot->place->level == level &&
@@ -648,8 +649,14 @@ void lots_widen(struct inventory *inventory, const struct level_row *level,
     }
     const struct lot *lot = lot_find(
         lot_place_find(inventory, book, level->location->node.id), change->trace.lot);
-    int64_t left =
-        level_clip((wide)before[STOCK_BUCKET_ON_HAND] - buckets[STOCK_BUCKET_ON_HAND]);
+    const struct lot *guessed =
+        lot_find(change->included[0] < 0 ? lot_guessed_find(inventory, level) : NULL,
+                 change->trace.lot);
+    if (guessed != NULL && lot != NULL && !lot_expired(lot, inventory->log_ms)) {
+        left -= guessed->units[STOCK_BUCKET_ON_HAND] < left
+                    ? guessed->units[STOCK_BUCKET_ON_HAND]
+                    : left;
+    }
     for (unsigned i = 1;
          lot != NULL && lot->name.size > 0 && i <= STOCK_BUCKET_QUALITY_CONTROL; i++) {
         int64_t units = lot->units[i] < left ? lot->units[i] : left;

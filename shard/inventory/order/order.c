@@ -33,6 +33,7 @@ static struct inventory_order_item *order_item_put(struct order_step *step,
                                           .location_id = hold_line_location(row),
                                           .quantity = quantity,
                                           .occurred_ms = step->occurred_ms,
+                                          .on_hand_stays = step->on_hand_stays,
                                           .line = line,
                                           .origin = row->origin,
                                           .asked = line};
@@ -419,6 +420,7 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
                                            order_items_max(hold, command), arena);
     step.near = command->near;
     step.occurred_ms = command->occurred_ms;
+    step.on_hand_stays = command->on_hand_stays;
     step.lines_max = command->lines_max;
     out->status = order_verdict(hold, command);
     if (out->status != STATUS_OK) {

@@ -128,6 +128,7 @@ static struct hold_row *archive_build(struct inventory *inventory,
     hold->kept_ms = inventory->log_ms;
     hold->state = from->state;
     hold->allow_backorder = from->allow_backorder;
+    hold->allow_preorder = from->allow_preorder;
     state_hold_price(hold, from->prices);
     for (uint32_t i = 0; i < from->line_count; i++) {
         struct hold_line_row *line = &hold->lines[i];

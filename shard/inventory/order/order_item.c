@@ -316,7 +316,8 @@ static void item_return(struct inventory *inventory, const struct order_step *st
     const struct item_rows rows = item_rows(inventory, item);
     struct stock_target target = {
         rows.sku, state_location_find(inventory, item_location(item)), rows.level};
-    const struct level_change change = {
+    bool stays = item->action == ORDER_RESTORE && item->on_hand_stays;
+    struct level_change change = {
         .reason =
             item->action == ORDER_RESTORE ? STOCK_REASON_UNSHIP : STOCK_REASON_RETURN,
         .occurred_ms = item->occurred_ms,
@@ -332,8 +333,12 @@ static void item_return(struct inventory *inventory, const struct order_step *st
     }
     stock_level_make(inventory, &target);
     memcpy(buckets, target.level->buckets, sizeof buckets);
-    buckets[STOCK_BUCKET_ON_HAND] =
-        level_clip((wide)buckets[STOCK_BUCKET_ON_HAND] + item->quantity);
+    if (!stays) {
+        buckets[STOCK_BUCKET_ON_HAND] =
+            level_clip((wide)buckets[STOCK_BUCKET_ON_HAND] + item->quantity);
+    } else if (rows.sku->lots != SKU_LOTS_NONE) {
+        change.included[0] = item->quantity;
+    }
     if (item->action != ORDER_RETURN) {
         int64_t *also = &buckets[item->action == ORDER_RESTORE ? STOCK_BUCKET_COMMITTED
                                  : item->action == ORDER_RETURN_DAMAGED

@@ -8,6 +8,7 @@
 enum {
     ITEM_KIT = 0x20,   /* beside the action: `varint kit_role` follows */
     ITEM_DATED = 0x40, /* and then `varint occurred_ms` */
+    ITEM_ON_HAND_STAYS = 0x80,
     ORDER_SPLIT = 1,
     ORDER_KITS = 2, /* each line begins with `varint kit_role` */
     ORDER_PREORDER = 4,
@@ -36,7 +37,8 @@ static void put_item(struct buffer *out, const struct inventory_order_item *item
 {
     encode_u8(out,
               (uint8_t)(item->action | (item->kit_role != KIT_ROLE_NONE ? ITEM_KIT : 0) |
-                        (item->occurred_ms > 0 ? ITEM_DATED : 0)));
+                        (item->occurred_ms > 0 ? ITEM_DATED : 0) |
+                        (item->on_hand_stays ? ITEM_ON_HAND_STAYS : 0)));
     if (item->kit_role != KIT_ROLE_NONE) {
         encode_varint(out, item->kit_role);
     }
@@ -57,7 +59,9 @@ static void put_item(struct buffer *out, const struct inventory_order_item *item
 static void get_item(struct reader *reader, struct inventory_order_item *item)
 {
     uint8_t action = read_u8(reader);
-    item->action = (enum order_action)(action & ~(ITEM_KIT | ITEM_DATED));
+    item->action =
+        (enum order_action)(action & ~(ITEM_KIT | ITEM_DATED | ITEM_ON_HAND_STAYS));
+    item->on_hand_stays = action & ITEM_ON_HAND_STAYS;
     item->kit_role =
         action & ITEM_KIT ? (uint16_t)get_u32(reader, UINT16_MAX) : KIT_ROLE_NONE;
     item->occurred_ms = action & ITEM_DATED ? get_number(reader, INT64_MAX) : 0;

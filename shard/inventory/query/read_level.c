@@ -24,6 +24,7 @@ static void read_level_for(const struct inventory_query *query,
                      delivery_units(inventory, level, query->wanted.start_ms);
         wide late = delivery_units(inventory, level, query->wanted.end_ms);
         out->buckets[STOCK_BUCKET_INCOMING] -= (int64_t)(early + late);
+        lots_view_expiries(inventory, level, arena, out);
     }
     if (channel.size > 0) {
         out->available = read_channel_served(level->location->view, channel)

@@ -390,3 +390,19 @@ TEST(delivery, no_line_is_served_later_than_it_was_promised)
     }
     EXPECT(promised > 400);
 }
+
+SHOP_CASE(delivery, FEATURE_LEVEL_3, an_order_from_the_ledger_is_still_a_preorder)
+{
+    shop_set(shop, "B@L1", 1);
+    const struct inventory_hold_id id = preordered(shop, "A:1 B:1");
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
+    shards_later(&shop->shards, 2 * (int64_t)INVENTORY_ENDED_KEEP_MS);
+    world_tick(shop_world(shop, 'A'));
+    struct inventory_command undo = shop_order_command(shop, id, "unship A:1");
+    undo.order.copy = arena_slice(&shop->shards.arena,
+                                  shop_get(shop, INVENTORY_QUERY_ORDER, id)->order_copy);
+    EXPECT_OK(shop_ask(shop, undo));
+    EXPECT_OK(shop_ask(shop, shop_delivery_command(shop, INVENTORY_DELIVERY_PUT, "PO-9",
+                                                   "B@L1", 5, day(30))));
+    EXPECT_OK(shop_order(shop, id, "add B:2"));
+}

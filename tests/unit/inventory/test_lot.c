@@ -353,6 +353,37 @@ SHOP_TEST(a_shipment_corrects_what_an_earlier_value_guessed)
     EXPECT_LOTS('B', "y@L1=3 x@L1=5 @L1=1");
 }
 
+SHOP_TEST(a_late_write_off_of_an_expired_lot_gives_back_what_a_value_guessed)
+{
+    stock(shop);
+    shards_later(&shop->shards, 3 * HOUR_MS);
+    struct inventory_command late = shop_adjust_command(shop, "B@L1", -3);
+    late.stock_adjust.trace = trace(shop, "y");
+    late.stock_adjust.occurred_ms = shop->shards.now_ms - 2;
+    struct inventory_command value = shop_set_command(shop, "B@L1", 6);
+    value.stock_set.occurred_ms = shop->shards.now_ms - 1;
+    EXPECT_OK(shop_ask(shop, value));
+    EXPECT_EQ(shop_level(shop, "B@L1").available, 3);
+    EXPECT_OK(shop_ask(shop, late));
+    EXPECT_LOTS('B', "x@L1=5 @L1=1");
+    EXPECT_EQ(shop_level(shop, "B@L1").available, 6);
+}
+
+SHOP_TEST(a_mistaken_deducted_shipment_is_undone_without_adding_units)
+{
+    stock(shop);
+    const struct inventory_hold_id id = shop_sell(shop, "A:2 B:3 C:1");
+    EXPECT_OK(order(shop, id, "close A:2 B:3 C:1", ":s2"));
+    struct inventory_command undo = shop_order_command(shop, id, "");
+    undo.order.all = ORDER_UNSHIP;
+    undo.order.on_hand_stays = true;
+    EXPECT_OK(shop_ask(shop, undo));
+    EXPECT_LEVEL("A@L1", "10/0/2");
+    EXPECT_LEVEL("B@L1", "9/0/3");
+    EXPECT_LOTS('B', "y@L1=3 x@L1=5 @L1=1");
+    EXPECT_LOTS('C', "z@L1=3:s1:s2:s3");
+}
+
 SHOP_TEST(a_transfer_that_both_values_include_keeps_its_lot)
 {
     stock(shop);

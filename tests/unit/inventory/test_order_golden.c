@@ -189,6 +189,23 @@ static void life_of_lots(FILE *out, struct shop *shop)
     EXPECT_OK(shop_order(shop, shop_sell(shop, "B:1"), "ship B:1"));
 }
 
+/* A value that guesses lots, a delivery for a transfer, and a shipment undone without units. */
+static void life_of_corrections(FILE *out, struct shop *shop)
+{
+    life_of_lots(out, shop);
+    struct inventory_command command = shop_delivery_command(
+        shop, INVENTORY_DELIVERY_PUT, "T-1", "B@L2", 1, WORLD_START_MS + 5000000);
+    command.delivery_change.already_incoming = true;
+    EXPECT_OK(shop_ask(shop, command));
+    shop_set(shop, "A@L1", 9);
+    const struct inventory_hold_id id = shop_sell(shop, "A:1 B:1@L3");
+    EXPECT_OK(shop_order(shop, id, "close B:1"));
+    shop_set(shop, "B@L1", 0);
+    command = shop_order_command(shop, id, "unship B:1");
+    command.order.on_hand_stays = true;
+    ask_halfway(out, shop, command);
+}
+
 static void put_rows(FILE *out, struct world *world)
 {
     const struct store_scan scan = {.descending = false};
@@ -253,4 +270,10 @@ TEST(order_golden, kits_are_logged_sent_and_stored_as_they_always_were)
 TEST(order_golden, lots_are_logged_and_stored_as_they_always_were)
 {
     expect_golden("golden/inventory/lots_3.txt", FEATURE_LEVEL_3, life_of_lots);
+}
+
+TEST(order_golden, guesses_transfers_and_undone_deductions_keep_their_bytes)
+{
+    expect_golden("golden/inventory/corrections_3.txt", FEATURE_LEVEL_3,
+                  life_of_corrections);
 }
