@@ -54,14 +54,16 @@ enum row_kind {
     ROW_HOLD_PART = 60,  /* the SKU; id = be64(anchor) be64(unique) of the hold */
     ROW_ORDER_STEP = 61, /* the participant's key; id = be64(step): a prepared step */
     ROW_REDEMPTION = 65, /* the promotion; price/redemption_table.c */
-    ROW_SALE = 66,       /* the anchor; id = be64(unique) of the hold; sales.h */
-    ROW_REFUSAL = 68,    /* the SKU; hold/refusals.c */
-    ROW_ALIAS = 70,      /* the identifier; id = it */
-    ROW_PRODUCT = 71,    /* the product; id = product_id */
-    ROW_SOURCE = 80,     /* the shard; id = source id, 16 bytes: its lane */
-    ROW_LEDGER_FLOOR = 90, /* the shard; no id: retention.h */
-    ROW_HERITAGE = 91,     /* the shard; no id: heritage.h */
-    ROW_LOTS = 110,        /* the SKU; lot/lot_rows.c, as is the next */
+    ROW_REDEMPTION_COUNT = 64,   /* likewise */
+    ROW_REDEMPTION_ARCHIVE = 67, /* the shard; price/redemption_archive.c */
+    ROW_SALE = 66,               /* the anchor; id = be64(unique) of the hold; sales.h */
+    ROW_REFUSAL = 68,            /* the SKU; hold/refusals.c */
+    ROW_ALIAS = 70,              /* the identifier; id = it */
+    ROW_PRODUCT = 71,            /* the product; id = product_id */
+    ROW_SOURCE = 80,             /* the shard; id = source id, 16 bytes: its lane */
+    ROW_LEDGER_FLOOR = 90,       /* the shard; no id: retention.h */
+    ROW_HERITAGE = 91,           /* the shard; no id: heritage.h */
+    ROW_LOTS = 110,              /* the SKU; lot/lot_rows.c, as is the next */
     ROW_SERIAL = 111,
 };
 

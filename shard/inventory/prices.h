@@ -20,10 +20,14 @@ struct inventory;
 
 enum {
     PRICE_ITEMS_MAX = 1000,
+    PROMOTION_STRIPE_BITS = 6,
+    REDEMPTION_PAGE_BYTES = 512 << 10, /* of prices; a page ends after so many */
 };
 
-/* After this, the redemption of an ended order is deleted unless it counts against a limit. */
+/* Level 2: after this, the redemption of an ended order is deleted unless it counts against a limit. */
 #define REDEMPTION_KEEP_MS (INT64_C(400) * 24 * 60 * 60 * 1000)
+/* Level 3: this long after its order has ended, a redemption is final and only on disk. */
+#define REDEMPTION_FINAL_MS (INT64_C(30) * 24 * 60 * 60 * 1000)
 
 /* The unit price of one SKU. */
 struct price_item {
@@ -36,6 +40,11 @@ struct price_item {
     uint64_t limit_total; /* 0: unlimited */
     uint64_t limit_per_customer;
 };
+
+static inline bool price_item_unlimited(const struct price_item *item)
+{
+    return item->limit_total == 0 && item->limit_per_customer == 0;
+}
 
 /* `buyer` stands for the customer (shard/price/buyer.h); {0, 0} is a guest. */
 void prices_begin(struct buffer *out, struct hash128 buyer);
@@ -59,20 +68,46 @@ static inline bool buyer_known(struct hash128 buyer)
     return buyer.high != 0 || buyer.low != 0;
 }
 
-/* Routes to the SKU shard that counts the promotion's uses. */
+static inline bool buyer_equal(struct hash128 a, struct hash128 b)
+{
+    return a.high == b.high && a.low == b.low;
+}
+
+/* Routes to the SKU shard that enforces the promotion's limits. */
 uint64_t promotion_key(struct slice promotion, uint64_t hash_seed);
+
+/* Level 3. Uses without a limit are kept under one of 64 keys, the stripe that is nearest to the hold's
+ * anchor. The promotion's own key is one of them. */
+static inline uint64_t promotion_stripe(uint64_t key, uint64_t anchor)
+{
+    const uint64_t own_bits = UINT64_MAX >> PROMOTION_STRIPE_BITS;
+    return (anchor & ~own_bits) | (key & own_bits);
+}
+
+static inline bool promotion_has_stripe(uint64_t key, uint64_t stripe)
+{
+    return promotion_stripe(key, stripe) == stripe;
+}
 
 /* --- Reads at the shard of a promotion -------------------------------------------------- */
 
 struct promotion_uses {
     uint64_t total;
     uint64_t by_buyer;
+    bool striped; /* its other stripes may have uses too */
 };
-/* Uses by open holds and by orders, except those of the `replaced` holds. */
+/* Uses under this key by open holds and by orders, except those of the `replaced` holds. */
 struct promotion_uses redemption_uses(const struct inventory *inventory, uint64_t key,
                                       struct hash128 buyer,
                                       const struct inventory_hold_id *replaced,
                                       uint32_t replaced_count);
+/* Adds the uses in this shard's stripes of the promotion, other than its own key. Reads the store if
+ * there is a buyer. IO, CHECKSUM. */
+MUST_USE enum status redemption_striped_uses(const struct inventory *inventory,
+                                             uint64_t key, struct hash128 buyer,
+                                             const struct inventory_hold_id *replaced,
+                                             uint32_t replaced_count,
+                                             struct promotion_uses *uses);
 
 /* Identifies a redemption, and orders lists: newest first. */
 struct redemption_id {
@@ -92,7 +127,7 @@ struct redemption {
     struct slice prices; /* of the discounted units; at least one item */
 };
 
-/* Members that are zero match everything. */
+/* Members that are zero match everything, but not all may be. `key` matches its stripes too. */
 struct redemption_query {
     uint64_t key;
     struct hash128 buyer;
@@ -101,7 +136,8 @@ struct redemption_query {
     struct redemption_id after;
     uint32_t count; /* the most to return */
 };
-/* The array is in the arena; its slices are borrowed until the next entry. TOO_LARGE. */
+/* Reads the store too. The array is in the arena; its slices may be borrowed until the next entry.
+ * TOO_LARGE, IO, CHECKSUM. */
 MUST_USE enum status redemption_list(const struct inventory *inventory,
                                      const struct redemption_query *query,
                                      struct arena *arena, struct redemption **out_found,

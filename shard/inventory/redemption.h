@@ -11,6 +11,11 @@
  *
  * The hold's shard resends its state until it is acknowledged, so a row never has to ask. An end
  * leaves a tombstone even where there was no row, which stops a PREPARE that arrives late.
+ *
+ * From feature level 3 on, a use without limits goes to a stripe near the hold (promotion_stripe), but
+ * only once the promotion's shard has recorded that there are stripes, and has said so in a vote. If
+ * the promotion gets a limit later, quotes therefore know to add up the stripes, and they sign what
+ * is left of the limit.
  */
 #ifndef SOUK_SHARD_INVENTORY_REDEMPTION_H
 #define SOUK_SHARD_INVENTORY_REDEMPTION_H
@@ -18,6 +23,7 @@
 #include "shard/inventory/hold.h"
 #include "shard/inventory/prices.h"
 
+/* Stored: do not renumber. */
 enum redemption_index {
     REDEMPTIONS_OF_PROMOTION,
     REDEMPTIONS_OF_BUYER,
@@ -25,7 +31,7 @@ enum redemption_index {
     REDEMPTION_INDEXES,
 };
 
-/* The redemptions of one promotion that have one value in an index. Derived from the rows. */
+/* The redemptions under one key that have one value in an index. */
 struct redemption_group {
     struct map_node node;
     uint64_t key;
@@ -33,21 +39,28 @@ struct redemption_group {
     struct list rows; /* newest first */
     uint64_t used;
     uint64_t undecided; /* of `used`, TENTATIVE ones */
+    /* Stored, in ROW_REDEMPTION_COUNT. */
+    uint64_t archived; /* of `used`; by buyer only under the promotion's own key */
+    bool striped;
 };
 
 struct redemption_row {
     struct map_node node;
     struct heap_node aging;
+    struct heap_node ended;
     struct list links[REDEMPTION_INDEXES];
     struct redemption_group *groups[REDEMPTION_INDEXES];
-    uint64_t version;       /* of the hold */
+    uint64_t version;       /* of the hold; while archiving, the entry's index */
+    int64_t end_ms;         /* of its order; 0: open, or it ended before level 3 */
     struct redemption view; /* its slices follow the struct */
 };
 
 struct redemptions {
     struct map rows;
     struct map groups[REDEMPTION_INDEXES];
-    struct heap aging;
+    struct heap aging;     /* those that level 2 deletes, by creation */
+    struct heap ended;     /* those that level 3 archives, by their end */
+    struct list archiving; /* not of the state */
 };
 
 /* --- redemption_table.c: rows in memory and in the store --------------------------------- */
@@ -65,10 +78,31 @@ struct redemption_row *redemption_of_link(const struct list *link,
 void redemption_put(struct inventory *inventory, const struct redemption *view,
                     uint64_t version);
 void redemption_delete(struct inventory *inventory, struct redemption_row *row);
+/* Of a row that is in no table. */
+void redemption_free(struct inventory *inventory, struct redemption_row *row);
+struct hash128 redemption_buyer(const struct redemption *view);
+/* Records that the promotion, which has a row, may have uses in its stripes. */
+void redemption_mark_striped(struct inventory *inventory, uint64_t key);
 void redemptions_forget_old(struct inventory *inventory);
+/* A ROW_REDEMPTION or a ROW_REDEMPTION_COUNT. */
 MUST_USE enum status redemption_load(struct inventory *inventory,
                                      const struct key_state *key, struct slice value);
 uint64_t redemptions_digest(const struct inventory *inventory);
+
+/* --- redemption_archive.c: rows that are only in the store --------------------------------- */
+/* Takes a row that is in no table. */
+void redemption_archive(struct inventory *inventory, struct redemption_row *row);
+void redemption_archive_flushed(struct inventory *inventory, uint64_t index);
+/* The redemption is borrowed. Returning false ends the walk. */
+typedef bool redemption_visitor(void *context, const struct redemption *found);
+/* Visits stored rows that may match, in the order of lists, from `query->after` on. */
+MUST_USE enum status redemption_archive_list(const struct inventory *inventory,
+                                             const struct redemption_query *query,
+                                             redemption_visitor *visit, void *context);
+/* Adds the buyer's archived uses in the other stripes of a promotion. */
+MUST_USE enum status redemption_archive_count(const struct inventory *inventory,
+                                              uint64_t key, struct hash128 buyer,
+                                              uint64_t *count);
 
 /* --- redemption.c: the promotion's shard --------------------------------------------------- */
 /* A PREPARE or STATE message that has prices. */
@@ -79,6 +113,9 @@ void redemption_take(struct inventory *inventory, enum inventory_command_kind ki
 /* Appends a share for each promotion; the arrays have room for one per line. */
 uint32_t hold_price_shares(const struct inventory *inventory, const struct hold_row *hold,
                            uint64_t *hashes, uint32_t *first_lines);
+/* Level 3. The shard of a promotion has voted, and knows of its stripes. */
+void hold_price_allow_stripes(struct inventory *inventory, const struct hold_row *hold,
+                              uint64_t key);
 /* Level 3. An order that is back from the ledger gets those shares again. */
 void hold_price_revive(struct inventory *inventory, struct hold_row *hold);
 bool hold_price_promoted(const struct hold_row *hold);

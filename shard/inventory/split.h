@@ -11,6 +11,9 @@
  *     the ledger                stays under the parent's id (shard/storage/ancestry.h)
  *
  * No stock moves. Replicas with the same state get the same halves.
+ *
+ * Idempotency keys and holds can exceed any batch, so they may be written early, in stages. The frozen
+ * parent still loads after any stage, and a conversion that starts again skips what is done.
  */
 #ifndef SOUK_SHARD_INVENTORY_SPLIT_H
 #define SOUK_SHARD_INVENTORY_SPLIT_H
@@ -18,14 +21,34 @@
 #include "shard/storage/key.h"
 #include "shard/storage/store.h"
 
+struct inventory;
+
+struct split_stages {
+    /* Writes the batch, in order but not necessarily durably. NULL: everything goes into one batch. */
+    enum status (*write)(void *context, struct store_batch *batch);
+    void *context;
+    size_t bytes; /* a stage ends after so many */
+};
+
+/* Ascending. Empty: not known, so every row is read. */
+struct split_hashes {
+    uint64_t *hashes;
+    size_t count;
+};
+
+/* The hashes whose rows a split has to read, unless a scan is faster. The caller frees them. */
+struct split_hashes inventory_split_hashes(const struct inventory *inventory);
+
 struct inventory_split {
     struct store *store; /* has all of the parent's state, which no longer changes */
     uint64_t hash_seed;
     struct key_range range; /* the parent's */
     uint64_t cut;           /* the first hash of the upper half */
+    struct split_stages stages;
+    struct split_hashes only;
 };
 
-/* Only reads the store. CHECKSUM, VERSION, IO. */
+/* Changes the store only through `stages`. CHECKSUM, VERSION, IO. */
 MUST_USE enum status inventory_split(const struct inventory_split *split,
                                      struct store_batch *batch);
 

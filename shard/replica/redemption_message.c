@@ -31,6 +31,7 @@ enum status uses_request_pack(const struct uses_query *query, struct arena *aren
     request.replaced = replaced;
     request.keys = (uint64_t *)(uintptr_t)query->keys;
     request.n_keys = query->key_count;
+    request.stripes = query->stripes;
     request.buyer_high = query->buyer->own.high;
     request.buyer_low = query->buyer->own.low;
     uint64_t merged[2 * PERSONA_ACCOUNTS_MAX];
@@ -39,6 +40,20 @@ enum status uses_request_pack(const struct uses_query *query, struct arena *aren
         halves_write(query->buyer->merged, query->buyer->merged_count, merged);
     return message_pack(&request.base, arena,
                         codec_query(REPLICA_METHOD_PROMOTION_USES, out_query));
+}
+
+static enum status uses_of_buyer(const struct inventory *inventory,
+                                 const struct uses_query *query, uint64_t key,
+                                 struct hash128 buyer, struct promotion_uses *out_uses)
+{
+    *out_uses = (struct promotion_uses){0};
+    if (query->stripes) {
+        return redemption_striped_uses(inventory, key, buyer, query->replaced,
+                                       query->replaced_count, out_uses);
+    }
+    *out_uses =
+        redemption_uses(inventory, key, buyer, query->replaced, query->replaced_count);
+    return STATUS_OK;
 }
 
 enum status uses_serve(const struct inventory *inventory, struct slice request,
@@ -58,16 +73,22 @@ enum status uses_serve(const struct inventory *inventory, struct slice request,
             (struct inventory_hold_id){in->replaced[i], in->replaced[i + 1]};
     }
     response.uses = mapping_array(arena, 2 * in->n_keys, sizeof *response.uses);
-    if (response.uses == NULL) {
+    response.striped = mapping_array(arena, in->n_keys, sizeof *response.striped);
+    if (response.uses == NULL || response.striped == NULL) {
         return STATUS_TOO_LARGE;
     }
-    for (size_t i = 0; i < in->n_keys; i++) {
-        struct promotion_uses uses =
-            redemption_uses(inventory, in->keys[i], buyer, replaced, count);
+    const struct uses_query query = {
+        .replaced = replaced, .replaced_count = count, .stripes = in->stripes};
+    for (uint32_t i = 0; i < in->n_keys; i++) {
+        struct promotion_uses uses, more;
+        TRY(uses_of_buyer(inventory, &query, in->keys[i], buyer, &uses));
         for (size_t m = 0; m + 1 < in->n_merged; m += 2) {
             const struct hash128 merged = {in->merged[m], in->merged[m + 1]};
-            uses.by_buyer +=
-                redemption_uses(inventory, in->keys[i], merged, replaced, count).by_buyer;
+            TRY(uses_of_buyer(inventory, &query, in->keys[i], merged, &more));
+            uses.by_buyer += more.by_buyer;
+        }
+        if (uses.striped) {
+            response.striped[response.n_striped++] = i;
         }
         response.uses[response.n_uses++] = uses.total;
         response.uses[response.n_uses++] = uses.by_buyer;
@@ -86,7 +107,14 @@ enum status uses_response_unpack(struct slice response, struct arena *arena,
         return STATUS_CHECKSUM;
     }
     for (size_t i = 0; i < key_count; i++) {
-        out_uses[i] = (struct promotion_uses){in->uses[2 * i], in->uses[2 * i + 1]};
+        out_uses[i] = (struct promotion_uses){.total = in->uses[2 * i],
+                                              .by_buyer = in->uses[2 * i + 1]};
+    }
+    for (size_t i = 0; i < in->n_striped; i++) {
+        if (in->striped[i] >= key_count) {
+            return STATUS_CHECKSUM;
+        }
+        out_uses[in->striped[i]].striped = true;
     }
     return STATUS_OK;
 }
@@ -158,7 +186,10 @@ enum status redemptions_serve(const struct inventory *inventory, struct slice re
         bytes += page.found[page.count].prices.size;
     }
     page.more = page.count < found;
-    page.total_uses = redemption_uses(inventory, query.key, query.buyer, NULL, 0).total;
+    const struct hash128 nobody = {0};
+    struct promotion_uses uses = redemption_uses(inventory, query.key, nobody, NULL, 0);
+    TRY(redemption_striped_uses(inventory, query.key, nobody, NULL, 0, &uses));
+    page.total_uses = uses.total;
     return redemptions_response_to_bytes(&page, arena, out_response);
 }
 

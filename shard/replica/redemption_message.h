@@ -15,7 +15,6 @@ struct replica_query;
 enum {
     REDEMPTION_ID_BYTES = 32,
     REDEMPTION_PAGE_MAX = 1000,
-    REDEMPTION_PAGE_BYTES = 512 << 10, /* of prices; a page ends after so many */
 };
 
 struct uses_query {
@@ -24,6 +23,7 @@ struct uses_query {
     const struct buyer_keys *buyer;
     const struct inventory_hold_id *replaced;
     uint32_t replaced_count;
+    bool stripes; /* redemption_striped_uses, of any shard */
 };
 MUST_USE enum status uses_request_pack(const struct uses_query *query,
                                        struct arena *arena,

@@ -113,6 +113,28 @@ def a_changed_cart_keeps_its_use_and_the_next_promotion_steps_in(cluster):
     until(lambda: quote(cluster, ["S1"]).prices[0].promotion == "last")
 
 
+def a_limit_that_is_added_later_counts_the_earlier_uses_on_every_shard(cluster):
+    def buy(sku, customer):
+        return hold(cluster, [sku], quote(cluster, [sku], customer_id=customer).quote_token)
+
+    def offered(customer):
+        return quote(cluster, ["S1"], customer_id=customer).prices[0].promotion == "late"
+
+    promotion = {"name": "late", "percent": "10"}
+    apply(cluster, promotions=[promotion])
+    for sku in SKUS * 2:
+        cluster.CommitHold(hold_id=buy(sku, "ida").hold_id)
+    earlier = 2 * len(SKUS)
+    until(lambda: cluster.ListRedemptions(promotion="late").total_uses == earlier)
+    assert len(redemptions(cluster, promotion="late", customer_id="ida")) == earlier
+
+    apply(cluster, promotions=[{**promotion, "limit_total": earlier + 2, "limit_per_customer": earlier}])
+    assert not offered("ida") and offered("jon")
+    tokens = [quote(cluster, ["S1"], customer_id="jon").quote_token for _ in range(4)]
+    assert sum(hold(cluster, ["S1"], token) is not None for token in tokens) == 2
+    until(lambda: not offered("kai"))
+
+
 def recommendations_offer_what_a_quote_does(cluster):
     apply(cluster, segments=[{"name": "gold", "when": "customer.attributes.tier = gold"}], promotions=[
         {"name": "gold", "percent": "50", "segments": ["gold"], "limit_per_customer": 1},
@@ -221,6 +243,7 @@ def main():
     run(a_quote_cannot_be_altered_or_stretched, cluster)
     run(a_hold_keeps_its_price_when_the_catalogue_and_the_promotions_change, cluster)
     run(a_changed_cart_keeps_its_use_and_the_next_promotion_steps_in, cluster)
+    run(a_limit_that_is_added_later_counts_the_earlier_uses_on_every_shard, cluster)
     run(recommendations_offer_what_a_quote_does, cluster)
     run(redemptions_are_traced_until_an_erasure, cluster)
     run(an_export_has_every_redemption_of_its_customer, cluster)

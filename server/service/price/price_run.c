@@ -156,33 +156,30 @@ static uint32_t set_members(uint64_t set, uint32_t members[PROMOTIONS_MAX])
     return count;
 }
 
-static bool promotion_left(const struct promotion *promotion, struct promotion_uses uses)
+struct price_uses {
+    struct promotion_uses own;     /* under the promotion's key */
+    struct promotion_uses earlier; /* in its other stripes */
+    bool unread;
+};
+
+static bool promotion_left(const struct promotion *promotion,
+                           const struct price_uses *uses)
 {
-    return (promotion->limit_total == 0 || uses.total < promotion->limit_total) &&
+    return !uses->unread &&
+           (promotion->limit_total == 0 ||
+            uses->own.total + uses->earlier.total < promotion->limit_total) &&
            (promotion->limit_per_customer == 0 ||
-            uses.by_buyer < promotion->limit_per_customer);
+            uses->own.by_buyer + uses->earlier.by_buyer < promotion->limit_per_customer);
 }
 
-static void run_got_uses(struct scatter *scatter)
+static void run_correct_offers(struct price_run *run)
 {
-    struct price_run *run = CONTAINER_OF(scatter, struct price_run, scatter);
     uint32_t members[PROMOTIONS_MAX];
-    (void)set_members(run->unchecked, members);
-    for (unsigned p = 0; p < scatter->part_count; p++) {
-        const struct shard_request *call = scatter->parts[p];
-        struct promotion_uses uses[PROMOTIONS_MAX];
-        enum status status = call->status;
-        if (status == STATUS_OK) {
-            status = uses_response_unpack(call->answer.response, call->arena,
-                                          call->item_count, uses);
-        }
-        run_fail(run, status);
-        for (uint32_t i = 0; i < call->item_count; i++) {
-            const struct promotion *promotion =
-                &run->promotions->all[members[call->items[i]]];
-            if (status != STATUS_OK || !promotion_left(promotion, uses[i])) {
-                run->open &= ~promotion_bit(run, promotion);
-            }
+    uint32_t count = set_members(run->unchecked, members);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct promotion *promotion = &run->promotions->all[members[i]];
+        if (!promotion_left(promotion, &run->uses[i])) {
+            run->open &= ~promotion_bit(run, promotion);
         }
     }
     for (uint32_t i = 0; i < run->line_count; i++) {
@@ -191,20 +188,107 @@ static void run_got_uses(struct scatter *scatter)
             line->offer = promotions_best_of(run->promotions,
                                              line->offer.matching & run->open, line->sku);
         }
+        uint64_t bit = promotion_bit(run, line->offer.promotion);
+        if (bit & run->unchecked) {
+            line->earlier =
+                run->uses[__builtin_popcountll(run->unchecked & (bit - 1))].earlier;
+        }
     }
     run->finish(run);
+}
+
+static enum status run_pack_uses(const struct price_run *run, struct shard_request *part,
+                                 const uint64_t *keys, uint32_t count, bool stripes)
+{
+    const struct uses_query query = {
+        keys, count, &run->buyer, run->replaced, run->replaced_count, stripes};
+    return uses_request_pack(&query, part->arena, &part->query);
+}
+
+/* False, and the run has failed, if the call has no answer. */
+static bool run_take_uses(struct price_run *run, const struct shard_request *call,
+                          uint32_t count, struct promotion_uses *out_uses)
+{
+    enum status status = call->status;
+    if (status == STATUS_OK) {
+        status =
+            uses_response_unpack(call->answer.response, call->arena, count, out_uses);
+    }
+    run_fail(run, status);
+    return status == STATUS_OK;
+}
+
+/* The places in `keys` of the promotions that have stripes. */
+static uint32_t run_striped(const struct price_run *run, uint32_t places[PROMOTIONS_MAX])
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < (uint32_t)__builtin_popcountll(run->unchecked); i++) {
+        if (run->uses[i].own.striped) {
+            places[count++] = i;
+        }
+    }
+    return count;
+}
+
+static void run_got_stripes(struct scatter *scatter)
+{
+    struct price_run *run = CONTAINER_OF(scatter, struct price_run, scatter);
+    uint32_t places[PROMOTIONS_MAX];
+    uint32_t count = run_striped(run, places);
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        struct promotion_uses here[PROMOTIONS_MAX] = {0};
+        bool read = run_take_uses(run, scatter->parts[p], count, here);
+        for (uint32_t i = 0; i < count; i++) {
+            struct price_uses *uses = &run->uses[places[i]];
+            uses->unread = uses->unread || !read;
+            uses->earlier.total += here[i].total;
+            uses->earlier.by_buyer += here[i].by_buyer;
+        }
+    }
+    run_correct_offers(run);
+}
+
+static enum status run_fill_stripes(struct shard_request *part, void *user)
+{
+    const struct price_run *run = user;
+    uint32_t places[PROMOTIONS_MAX];
+    uint64_t keys[PROMOTIONS_MAX];
+    uint32_t count = run_striped(run, places);
+    for (uint32_t i = 0; i < count; i++) {
+        keys[i] = run->keys[places[i]];
+    }
+    return run_pack_uses(run, part, keys, count, true);
+}
+
+static void run_got_uses(struct scatter *scatter)
+{
+    struct price_run *run = CONTAINER_OF(scatter, struct price_run, scatter);
+    uint32_t places[PROMOTIONS_MAX];
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        const struct shard_request *call = scatter->parts[p];
+        struct promotion_uses here[PROMOTIONS_MAX] = {0};
+        bool read = run_take_uses(run, call, call->item_count, here);
+        for (uint32_t i = 0; i < call->item_count; i++) {
+            run->uses[call->items[i]] =
+                (struct price_uses){.own = here[i], .unread = !read};
+        }
+    }
+    if (run_striped(run, places) == 0) {
+        run_correct_offers(run);
+        return;
+    }
+    (void)scatter_all(scatter, SHARD_MAP_SKU, run_fill_stripes, run);
+    scatter_run(scatter, run_got_stripes);
 }
 
 static enum status run_fill_uses(struct shard_request *part, void *user)
 {
     const struct price_run *run = user;
     uint64_t keys[PROMOTIONS_MAX];
-    const struct uses_query query = {keys, part->item_count, &run->buyer, run->replaced,
-                                     run->replaced_count};
     for (uint32_t i = 0; i < part->item_count; i++) {
         keys[i] = run->keys[part->items[i]];
     }
-    return uses_request_pack(&query, part->arena, &part->query);
+    return run_pack_uses(run, part, keys, part->item_count, false);
 }
 
 static void run_ask_uses(struct price_run *run)
@@ -213,7 +297,9 @@ static void run_ask_uses(struct price_run *run)
     uint32_t members[PROMOTIONS_MAX];
     uint32_t count = set_members(run->unchecked, members);
     run->keys = arena_alloc(scatter->arena, (count + 1) * sizeof *run->keys);
+    run->uses = arena_alloc(scatter->arena, (count + 1) * sizeof *run->uses);
     for (uint32_t i = 0; i < count; i++) {
+        run->uses[i] = (struct price_uses){.unread = true};
         run->keys[i] =
             promotion_key(slice_from_string(run->promotions->all[members[i]].name),
                           scatter->edge->service->map->hash_seed);
@@ -252,6 +338,12 @@ void price_run_check(struct price_run *run)
 
 /* --- Results ------------------------------------------------------------------------------- */
 
+/* The shard that enforces the limit does not see the uses in the stripes. An offer has fewer than its limit. */
+static uint64_t limit_left(uint64_t limit, uint64_t earlier)
+{
+    return limit != 0 ? limit - earlier : 0;
+}
+
 struct price_item price_line_item(const struct price_line *line, int64_t quantity)
 {
     const struct promotion *promotion = line->offer.promotion;
@@ -263,8 +355,9 @@ struct price_item price_line_item(const struct price_line *line, int64_t quantit
         item.offered = line->offer.discounted.price;
         item.promotion = slice_from_string(promotion->name);
         item.personalized = promotion->targeting.personal;
-        item.limit_total = promotion->limit_total;
-        item.limit_per_customer = promotion->limit_per_customer;
+        item.limit_total = limit_left(promotion->limit_total, line->earlier.total);
+        item.limit_per_customer =
+            limit_left(promotion->limit_per_customer, line->earlier.by_buyer);
     }
     return item;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Prices the items of a quote or a recommendation. Shards are asked only if a limited promotion
- * would set a price: first for the customer's buyer key, then for the uses. A promotion whose
- * uses could not be read is not offered.
+ * would set a price: first for the customer's buyer key, then for the uses, and then, if it once had no
+ * limit, all of them for the uses from that time. A promotion whose uses could not be read is not offered.
  */
 #ifndef SOUK_SERVER_SERVICE_PRICE_PRICE_RUN_H
 #define SOUK_SERVER_SERVICE_PRICE_PRICE_RUN_H
@@ -20,6 +20,7 @@ struct price_line {
     const struct inventory_sku *sku; /* NULL: it is not priced */
     int64_t available;
     struct offer offer;
+    struct promotion_uses earlier; /* of the offer's promotion: those in its stripes */
 };
 
 struct price_run {
@@ -44,9 +45,10 @@ struct price_run {
 
     bool owner_taken;
     uint64_t open;
-    uint64_t unchecked;    /* limited promotions that would lower a price */
-    uint64_t *keys;        /* of those, in order */
-    uint32_t chosen_count; /* lines that have their offer */
+    uint64_t unchecked;      /* limited promotions that would lower a price */
+    uint64_t *keys;          /* of those, in order */
+    struct price_uses *uses; /* likewise */
+    uint32_t chosen_count;   /* lines that have their offer */
     struct runtime_job job;
     const struct merchandising *document; /* of the job, as are the next two */
     const struct rpc_call *caller;

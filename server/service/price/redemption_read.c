@@ -76,10 +76,7 @@ void redemption_read_start(struct redemption_read *read,
         struct redemption_asking *asking = &read->asking[i];
         *asking = (struct redemption_asking){read, i == 0 ? read->query.buyer
                                                           : read->keys.merged[i - 1]};
-        (void)(read->query.key != 0
-                   ? scatter_group(scatter, SHARD_MAP_SKU, &read->query.key, 1, read_fill,
-                                   asking)
-                   : scatter_all(scatter, SHARD_MAP_SKU, read_fill, asking));
+        (void)scatter_all(scatter, SHARD_MAP_SKU, read_fill, asking);
     }
     scatter_run(scatter, read_got_pages);
 }

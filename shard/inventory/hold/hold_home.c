@@ -448,6 +448,9 @@ static void home_vote(struct inventory *inventory, struct hold_row *hold,
         hold_home_abort(inventory, hold, &why);
         return;
     }
+    if (message->striped && state_level_3(inventory)) {
+        hold_price_allow_stripes(inventory, hold, share->sku_hash);
+    }
     share->voted = true;
     share->report = (uint8_t)message->report;
     hold_home_place(inventory, hold, share, message);

@@ -12,7 +12,8 @@ static bool item_of(const struct inventory *inventory, const struct price_item *
                     uint64_t key)
 {
     return item->promotion.size > 0 &&
-           promotion_key(item->promotion, inventory->options.hash_seed) == key;
+           promotion_has_stripe(
+               promotion_key(item->promotion, inventory->options.hash_seed), key);
 }
 
 bool hold_price_promoted(const struct hold_row *hold)
@@ -30,8 +31,35 @@ bool hold_price_promoted(const struct hold_row *hold)
     return false;
 }
 
-uint32_t hold_price_shares(const struct inventory *inventory, const struct hold_row *hold,
-                           uint64_t *hashes, uint32_t *first_lines)
+/* The permission lives in the idempotency window. Once it has left, one use goes to the promotion's
+ * own key again. */
+static struct hash128 stripes_permission(uint64_t key)
+{
+    return requests_tombstone_id((struct inventory_hold_id){0, 0}, key);
+}
+
+void hold_price_allow_stripes(struct inventory *inventory, const struct hold_row *hold,
+                              uint64_t key)
+{
+    const struct inventory_identity identity = {.anchor = hold->id.anchor,
+                                                .request_id = stripes_permission(key),
+                                                .fingerprint = key,
+                                                .request_ms = hold->home->ask.request_ms};
+    if (requests_find(inventory, identity.request_id) == NULL) {
+        requests_remember(inventory, &identity, slice_of(NULL, 0));
+    }
+}
+
+/* Where a use without limits goes. */
+enum unlimited_key {
+    UNLIMITED_OWN_KEY,
+    UNLIMITED_STRIPE,
+    UNLIMITED_STRIPE_IF_ALLOWED,
+};
+
+static uint32_t shares_at(const struct inventory *inventory, const struct hold_row *hold,
+                          enum unlimited_key unlimited, uint64_t *hashes,
+                          uint32_t *first_lines)
 {
     struct price_reader reader;
     struct price_item item;
@@ -39,7 +67,7 @@ uint32_t hold_price_shares(const struct inventory *inventory, const struct hold_
     for (prices_open(&reader, hold->prices); prices_next(&reader, &item);) {
         uint64_t key = promotion_key(item.promotion, inventory->options.hash_seed);
         uint32_t at = 0, line = 0;
-        while (at < count && hashes[at] != key) {
+        while (at < count && !promotion_has_stripe(key, hashes[at])) {
             at++;
         }
         if (item.promotion.size == 0 || at < count || count == hold->line_count) {
@@ -49,24 +77,40 @@ uint32_t hold_price_shares(const struct inventory *inventory, const struct hold_
                !slice_equal(hold->lines[line].sku->node.id, item.sku_id)) {
             line++; /* prices_cover has found it */
         }
-        hashes[count] = key;
+        bool striped = price_item_unlimited(&item) && unlimited != UNLIMITED_OWN_KEY &&
+                       (unlimited == UNLIMITED_STRIPE ||
+                        requests_find(inventory, stripes_permission(key)) != NULL);
+        hashes[count] = striped ? promotion_stripe(key, hold->id.anchor) : key;
         first_lines[count++] = line;
     }
     return count;
 }
 
+uint32_t hold_price_shares(const struct inventory *inventory, const struct hold_row *hold,
+                           uint64_t *hashes, uint32_t *first_lines)
+{
+    return shares_at(inventory, hold, UNLIMITED_STRIPE_IF_ALLOWED, hashes, first_lines);
+}
+
+/* The ledger does not say which key a use without limits went to, so both are told. */
 void hold_price_revive(struct inventory *inventory, struct hold_row *hold)
 {
     if (!hold_price_promoted(hold)) {
         return;
     }
-    uint64_t *hashes = memory_alloc(hold->line_count * sizeof *hashes);
-    uint32_t *first_lines = memory_alloc(hold->line_count * sizeof *first_lines);
-    uint32_t count = hold_price_shares(inventory, hold, hashes, first_lines);
+    uint64_t *hashes = memory_alloc(2 * (size_t)hold->line_count * sizeof *hashes);
+    uint32_t *first_lines =
+        memory_alloc(2 * (size_t)hold->line_count * sizeof *first_lines);
+    uint32_t count = shares_at(inventory, hold, UNLIMITED_OWN_KEY, hashes, first_lines);
+    count +=
+        shares_at(inventory, hold, UNLIMITED_STRIPE, hashes + count, first_lines + count);
     for (uint32_t i = 0; i < count; i++) {
-        hold_home_add_share(
-            inventory, hold,
-            (struct hold_share){.sku_hash = hashes[i], .first_line = first_lines[i]}, 0);
+        if (hold_home_share(hold, hashes[i]) == NULL) {
+            hold_home_add_share(
+                inventory, hold,
+                (struct hold_share){.sku_hash = hashes[i], .first_line = first_lines[i]},
+                0);
+        }
     }
     /* The promotions remember the version that the order had, which the ledger does not. */
     hold->home->version = inventory->apply.position.index << VERSION_INDEX_SHIFT;

@@ -48,9 +48,31 @@ struct promotion_uses redemption_uses(const struct inventory *inventory, uint64_
                                    (struct hash128){0}, replaced, replaced_count);
     struct tally own = group_tally(inventory, REDEMPTIONS_OF_BUYER, key, buyer, replaced,
                                    replaced_count);
+    const struct redemption_group *group = redemption_group_find(
+        inventory, REDEMPTIONS_OF_PROMOTION, key, (struct hash128){0});
     return (struct promotion_uses){.total = all.used - all.undecided,
                                    .by_buyer =
-                                       buyer_known(buyer) ? own.used - own.undecided : 0};
+                                       buyer_known(buyer) ? own.used - own.undecided : 0,
+                                   .striped = group != NULL && group->striped};
+}
+
+enum status redemption_striped_uses(const struct inventory *inventory, uint64_t key,
+                                    struct hash128 buyer,
+                                    const struct inventory_hold_id *replaced,
+                                    uint32_t replaced_count, struct promotion_uses *uses)
+{
+    for (uint64_t i = 0; i < 1U << PROMOTION_STRIPE_BITS; i++) {
+        uint64_t stripe = promotion_stripe(key, i << (64 - PROMOTION_STRIPE_BITS));
+        if (stripe != key && state_owns(inventory, stripe)) {
+            const struct promotion_uses here =
+                redemption_uses(inventory, stripe, buyer, replaced, replaced_count);
+            uses->total += here.total;
+            uses->by_buyer += here.by_buyer;
+        }
+    }
+    return buyer_known(buyer)
+               ? redemption_archive_count(inventory, key, buyer, &uses->by_buyer)
+               : STATUS_OK;
 }
 
 static enum status limit_verdict(struct tally tally, uint64_t limit)
@@ -141,7 +163,15 @@ static void redemption_prepare(struct inventory *inventory,
             .prices = message->prices};
         redemption_put(inventory, &view, message->version);
     }
+    bool striped =
+        takes && status == STATUS_OK && state_level_3(inventory) &&
+        price_item_unlimited(&item) &&
+        promotion_key(item.promotion, inventory->options.hash_seed) == message->sku_hash;
+    if (striped) {
+        redemption_mark_striped(inventory, message->sku_hash);
+    }
     const struct inventory_hold_message vote = {
+        .striped = striped,
         .hold_id = message->hold_id,
         .sku_hash = message->sku_hash,
         .version = message->version,

@@ -1,42 +1,77 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Lists redemptions: for each promotion, walks the narrowest index that the query names. */
+/* Lists redemptions: for each key, and in the archive, walks the narrowest index that the query names. */
 #include "shard/inventory/inventory_private.h"
 
 struct listing {
     const struct inventory *inventory;
     const struct redemption_query *query;
+    struct arena *arena;
     struct redemption *found; /* in order; the best query->count so far */
     uint32_t count;
+    size_t copied_bytes;
+    bool failed; /* the arena is full */
 };
 
 static bool listing_matches(const struct redemption_query *query,
-                            const struct redemption_row *row)
+                            const struct redemption *use)
 {
-    struct hash128 buyer = row->groups[REDEMPTIONS_OF_BUYER]->value;
-    return row->view.state != HOLD_STATE_TENTATIVE &&
+    return use->state != HOLD_STATE_TENTATIVE &&
+           (query->key == 0 || promotion_has_stripe(query->key, use->id.key)) &&
+           (!order_id_given(query->hold_id) ||
+            order_id_equal(query->hold_id, use->id.hold_id)) &&
            (!buyer_known(query->buyer) ||
-            (buyer.high == query->buyer.high && buyer.low == query->buyer.low)) &&
+            buyer_equal(redemption_buyer(use), query->buyer)) &&
            (query->reference.size == 0 ||
-            slice_equal(query->reference, row->view.reference)) &&
+            slice_equal(query->reference, use->reference)) &&
            (query->after.create_ms == 0 ||
-            redemption_id_compare(&query->after, &row->view.id) < 0);
+            redemption_id_compare(&query->after, &use->id) < 0);
 }
 
-/* False once the page is full of newer ones. */
-static bool listing_offer(struct listing *listing, const struct redemption_row *row)
+/* False once the page is full of newer ones. `*out_listed` is where it went, if anywhere. */
+static bool listing_insert(struct listing *listing, const struct redemption *use,
+                           struct redemption **out_listed)
 {
     uint32_t at = listing->count, most = listing->query->count;
+    int order = -1;
     while (at > 0 &&
-           redemption_id_compare(&row->view.id, &listing->found[at - 1].id) < 0) {
+           (order = redemption_id_compare(&use->id, &listing->found[at - 1].id)) < 0) {
         at--;
     }
-    if (at < most && listing_matches(listing->query, row)) {
+    if (at < most && order != 0 && listing_matches(listing->query, use)) {
         listing->count += listing->count < most;
         memmove(&listing->found[at + 1], &listing->found[at],
                 (listing->count - 1 - at) * sizeof *listing->found);
-        listing->found[at] = row->view;
+        listing->found[at] = *use;
+        *out_listed = &listing->found[at];
     }
     return at < most;
+}
+
+static bool listing_offer(struct listing *listing, const struct redemption_row *row)
+{
+    struct redemption *listed;
+    return listing_insert(listing, &row->view, &listed);
+}
+
+/* Past the size of a page, one more shows that the list goes on, and none after it is listed. */
+static bool listing_offer_archived(void *context, const struct redemption *use)
+{
+    struct listing *listing = context;
+    struct redemption *listed = NULL;
+    bool room = listing_insert(listing, use, &listed);
+    if (listed == NULL) {
+        return room;
+    }
+    listed->reference = arena_slice(listing->arena, use->reference);
+    listed->prices = arena_slice(listing->arena, use->prices);
+    listing->failed = listed->reference.size != use->reference.size ||
+                      listed->prices.size != use->prices.size;
+    if (listing->copied_bytes >= REDEMPTION_PAGE_BYTES) {
+        listing->count = (uint32_t)(listed - listing->found) + 1;
+        return false;
+    }
+    listing->copied_bytes += use->prices.size;
+    return !listing->failed;
 }
 
 static void listing_add(struct listing *listing, uint64_t key)
@@ -84,16 +119,28 @@ enum status redemption_list(const struct inventory *inventory,
     struct listing listing = {
         .inventory = inventory,
         .query = query,
+        .arena = arena,
         .found = arena_alloc(arena, ((size_t)query->count + 1) * sizeof *listing.found)};
     if (listing.found == NULL) {
         return STATUS_TOO_LARGE;
     }
     for (const struct map_node *node = map_next(promotions, NULL); node != NULL;
          node = map_next(promotions, node)) {
-        uint64_t key = CONTAINER_OF(node, const struct redemption_group, node)->key;
-        if (query->key == 0 || query->key == key) {
-            listing_add(&listing, key);
+        const struct redemption_group *group =
+            CONTAINER_OF(node, const struct redemption_group, node);
+        if (!list_empty(&group->rows) &&
+            (query->key == 0 || promotion_has_stripe(query->key, group->key))) {
+            listing_add(&listing, group->key);
         }
+    }
+    const struct list *archiving = &inventory->redemptions.archiving;
+    for (const struct list *link = archiving->previous; link != archiving;
+         link = link->previous) {
+        (void)listing_offer(&listing, redemption_of_link(link, 0));
+    }
+    TRY(redemption_archive_list(inventory, query, listing_offer_archived, &listing));
+    if (listing.failed) {
+        return STATUS_TOO_LARGE;
     }
     *out_found = listing.found;
     *out_count = listing.count;

@@ -3,7 +3,13 @@
  * Redemptions in memory, with their indexes and counts, and as stored rows:
  *
  *     key:   ROW_REDEMPTION under the promotion's key; be64 create_ms, anchor, unique
- *     value: u8 version, u8 state, u8 given_back, varint hold version, bytes reference, prices
+ *     value: u8 version, u8 state, u8 given_back, varint hold version, bytes reference, prices,
+ *            [level 3: varint end_ms]
+ *
+ * What archived redemptions still count for (level 3):
+ *
+ *     key:   ROW_REDEMPTION_COUNT under the same key; u8 index, be64 value (twice)
+ *     value: u8 version, varint archived, u8 striped
  */
 #include <stdlib.h>
 
@@ -34,6 +40,19 @@ static bool row_older(const struct heap_node *a, const struct heap_node *b)
                &CONTAINER_OF(b, const struct redemption_row, aging)->view.id) > 0;
 }
 
+static int64_t row_end_ms(const struct redemption_row *row)
+{
+    return row->end_ms != 0 ? row->end_ms : row->view.id.create_ms;
+}
+
+static bool row_ended_earlier(const struct heap_node *a, const struct heap_node *b)
+{
+    const struct redemption_row *x = CONTAINER_OF(a, const struct redemption_row, ended);
+    const struct redemption_row *y = CONTAINER_OF(b, const struct redemption_row, ended);
+    return row_end_ms(x) != row_end_ms(y) ? row_end_ms(x) < row_end_ms(y)
+                                          : row_older(&x->aging, &y->aging);
+}
+
 void redemptions_init(struct redemptions *table)
 {
     map_init(&table->rows);
@@ -41,6 +60,8 @@ void redemptions_init(struct redemptions *table)
         map_init(&table->groups[i]);
     }
     heap_init(&table->aging, row_older);
+    heap_init(&table->ended, row_ended_earlier);
+    list_init(&table->archiving);
 }
 
 /* --- Finding ------------------------------------------------------------------------------- */
@@ -67,8 +88,7 @@ static bool group_equal(const struct map_node *node, const void *context)
     const struct redemption_group *wanted = context;
     const struct redemption_group *group =
         CONTAINER_OF(node, const struct redemption_group, node);
-    return group->key == wanted->key && group->value.high == wanted->value.high &&
-           group->value.low == wanted->value.low;
+    return group->key == wanted->key && buyer_equal(group->value, wanted->value);
 }
 
 struct redemption_group *redemption_group_find(const struct inventory *inventory,
@@ -88,6 +108,13 @@ struct redemption_row *redemption_of_link(const struct list *link,
     return CONTAINER_OF(links, struct redemption_row, links);
 }
 
+struct hash128 redemption_buyer(const struct redemption *view)
+{
+    struct price_reader reader;
+    prices_open(&reader, view->prices);
+    return reader.buyer;
+}
+
 /* --- Memory -------------------------------------------------------------------------------- */
 
 static size_t row_bytes(const struct redemption *view)
@@ -95,12 +122,10 @@ static size_t row_bytes(const struct redemption *view)
     return sizeof(struct redemption_row) + view->reference.size + view->prices.size;
 }
 
-/* After `place`, or, without one, where its id belongs. */
-static void row_join(struct inventory *inventory, struct redemption_row *row,
-                     enum redemption_index index, struct hash128 value,
-                     struct list *place)
+static struct redemption_group *group_get(struct inventory *inventory,
+                                          enum redemption_index index, uint64_t key,
+                                          struct hash128 value)
 {
-    uint64_t key = row->view.id.key;
     struct redemption_group *group = redemption_group_find(inventory, index, key, value);
     if (group == NULL) {
         group = memory_zalloc(sizeof *group);
@@ -111,6 +136,28 @@ static void row_join(struct inventory *inventory, struct redemption_row *row,
                    hash_mix(key ^ value.low));
         inventory->row_bytes += sizeof *group + ALLOCATION_BYTES;
     }
+    return group;
+}
+
+static void group_free(struct inventory *inventory, enum redemption_index index,
+                       struct redemption_group *group)
+{
+    map_remove(&inventory->redemptions.groups[index], &group->node);
+    inventory->row_bytes -= sizeof *group + ALLOCATION_BYTES;
+    free(group);
+}
+
+static bool group_is_stored(const struct redemption_group *group)
+{
+    return group->archived > 0 || group->striped;
+}
+
+/* After `place`, or, without one, where its id belongs. */
+static void row_join(struct inventory *inventory, struct redemption_row *row,
+                     enum redemption_index index, struct hash128 value,
+                     struct list *place)
+{
+    struct redemption_group *group = group_get(inventory, index, row->view.id.key, value);
     struct list *next = place != NULL ? place->next : group->rows.next;
     while (next != &group->rows &&
            redemption_id_compare(&redemption_of_link(next, index)->view.id,
@@ -123,7 +170,7 @@ static void row_join(struct inventory *inventory, struct redemption_row *row,
     group->undecided += row->view.state == HOLD_STATE_TENTATIVE;
 }
 
-static void row_free(struct inventory *inventory, struct redemption_row *row)
+static void row_leave(struct inventory *inventory, struct redemption_row *row)
 {
     struct redemptions *table = &inventory->redemptions;
     for (unsigned i = 0; i < REDEMPTION_INDEXES; i++) {
@@ -131,16 +178,30 @@ static void row_free(struct inventory *inventory, struct redemption_row *row)
         list_remove(&row->links[i]);
         group->used -= !row->view.given_back;
         group->undecided -= row->view.state == HOLD_STATE_TENTATIVE;
-        if (list_empty(&group->rows)) {
-            map_remove(&table->groups[i], &group->node);
-            inventory->row_bytes -= sizeof *group + ALLOCATION_BYTES;
-            free(group);
+        if (list_empty(&group->rows) && !group_is_stored(group)) {
+            group_free(inventory, i, group);
         }
     }
     heap_remove(&table->aging, &row->aging);
+    heap_remove(&table->ended, &row->ended);
     map_remove(&table->rows, &row->node);
+}
+
+void redemption_free(struct inventory *inventory, struct redemption_row *row)
+{
     inventory->row_bytes -= row_bytes(&row->view) + ALLOCATION_BYTES;
     free(row);
+}
+
+static void row_free(struct inventory *inventory, struct redemption_row *row)
+{
+    row_leave(inventory, row);
+    redemption_free(inventory, row);
+}
+
+static bool view_ended(const struct redemption *view)
+{
+    return view->state == HOLD_STATE_FULFILLED || view->state == HOLD_STATE_CANCELLED;
 }
 
 static struct slice pack(uint8_t **end, struct slice bytes)
@@ -154,7 +215,8 @@ static struct slice pack(uint8_t **end, struct slice bytes)
 }
 
 static struct redemption_row *row_set(struct inventory *inventory,
-                                      const struct redemption *view, uint64_t version)
+                                      const struct redemption *view, uint64_t version,
+                                      int64_t end_ms)
 {
     struct redemptions *table = &inventory->redemptions;
     struct redemption_row *old =
@@ -164,6 +226,7 @@ static struct redemption_row *row_set(struct inventory *inventory,
     struct price_reader reader;
     struct price_item item = {0};
     row->version = version;
+    row->end_ms = end_ms;
     row->view = *view;
     row->view.reference = pack(&end, view->reference);
     row->view.prices = pack(&end, view->prices);
@@ -173,17 +236,17 @@ static struct redemption_row *row_set(struct inventory *inventory,
         [REDEMPTIONS_OF_BUYER] = reader.buyer,
         [REDEMPTIONS_OF_REFERENCE] = hash128(view->reference, 0)};
     for (unsigned i = 0; i < REDEMPTION_INDEXES; i++) {
-        bool stays = old != NULL && old->groups[i]->value.high == values[i].high &&
-                     old->groups[i]->value.low == values[i].low;
+        bool stays = old != NULL && buyer_equal(old->groups[i]->value, values[i]);
         row_join(inventory, row, i, values[i], stays ? &old->links[i] : NULL);
     }
-    bool ended =
-        view->state == HOLD_STATE_FULFILLED || view->state == HOLD_STATE_CANCELLED;
+    bool ended = view_ended(view);
     if (old != NULL) {
         row_free(inventory, old);
     }
-    if (ended && (row->view.given_back ||
-                  (item.limit_total == 0 && item.limit_per_customer == 0))) {
+    if (ended) {
+        heap_push(&table->ended, &row->ended);
+    }
+    if (ended && (row->view.given_back || price_item_unlimited(&item))) {
         heap_push(&table->aging, &row->aging);
     }
     map_insert(&table->rows, &row->node,
@@ -202,9 +265,17 @@ void redemptions_close(struct inventory *inventory)
     }
     map_close(&table->rows);
     for (unsigned i = 0; i < REDEMPTION_INDEXES; i++) {
+        for (struct map_node *node = map_next(&table->groups[i], NULL); node != NULL;) {
+            struct redemption_group *group =
+                CONTAINER_OF(node, struct redemption_group, node);
+            node = map_next(&table->groups[i], node);
+            group_free(inventory, i, group);
+        }
         map_close(&table->groups[i]);
     }
+    redemption_archive_flushed(inventory, UINT64_MAX);
     heap_close(&table->aging);
+    heap_close(&table->ended);
 }
 
 /* --- The store ----------------------------------------------------------------------------- */
@@ -228,13 +299,55 @@ static void row_encode(struct buffer *out, const struct redemption_row *row)
     encode_varint(out, row->version);
     encode_bytes(out, row->view.reference);
     encode_bytes(out, row->view.prices);
+    if (row->end_ms != 0) {
+        encode_varint(out, (uint64_t)row->end_ms);
+    }
+}
+
+/* Appends the key to `key` and the value to `value`. */
+static void count_encode(const struct redemption_group *group,
+                         enum redemption_index index, struct buffer *key,
+                         struct buffer *value)
+{
+    key_append_state(key, &(struct key_state){.table = KEY_TABLE_SKU,
+                                              .kind = ROW_REDEMPTION_COUNT,
+                                              .hash = group->key});
+    encode_u8(key, (uint8_t)index);
+    encode_be64(key, group->value.high);
+    encode_be64(key, group->value.low);
+    encode_u8(value, ROW_VERSION);
+    encode_varint(value, group->archived);
+    encode_u8(value, group->striped);
+}
+
+static void count_put(struct inventory *inventory, const struct redemption_group *group,
+                      enum redemption_index index)
+{
+    struct flush_scratch *scratch = &inventory->scratch;
+    buffer_clear(&scratch->key);
+    count_encode(group, index, &scratch->key, &scratch->value);
+    store_batch_put(&inventory->staged, buffer_slice(&scratch->key),
+                    buffer_slice(&scratch->value));
+    buffer_clear(&scratch->value);
+}
+
+void redemption_mark_striped(struct inventory *inventory, uint64_t key)
+{
+    struct redemption_group *group =
+        group_get(inventory, REDEMPTIONS_OF_PROMOTION, key, (struct hash128){0});
+    if (!group->striped) {
+        group->striped = true;
+        count_put(inventory, group, REDEMPTIONS_OF_PROMOTION);
+    }
 }
 
 void redemption_put(struct inventory *inventory, const struct redemption *view,
                     uint64_t version)
 {
     struct flush_scratch *scratch = &inventory->scratch;
-    const struct redemption_row *row = row_set(inventory, view, version);
+    const struct redemption_row *row =
+        row_set(inventory, view, version,
+                view_ended(view) && state_level_3(inventory) ? inventory->log_ms : 0);
     row_key(&scratch->key, &row->view.id);
     row_encode(&scratch->value, row);
     store_batch_put(&inventory->staged, buffer_slice(&scratch->key),
@@ -249,18 +362,84 @@ void redemption_delete(struct inventory *inventory, struct redemption_row *row)
     row_free(inventory, row);
 }
 
+/* Apply checks limits under the promotion's own key, so only there does each buyer keep a count. */
+static void row_archive(struct inventory *inventory, struct redemption_row *row)
+{
+    struct price_reader reader;
+    struct price_item item = {0};
+    prices_open(&reader, row->view.prices);
+    (void)prices_next(&reader, &item);
+    bool by_buyer =
+        buyer_known(reader.buyer) &&
+        promotion_key(item.promotion, inventory->options.hash_seed) == row->view.id.key;
+    for (unsigned i = REDEMPTIONS_OF_PROMOTION;
+         !row->view.given_back &&
+         i <= (by_buyer ? REDEMPTIONS_OF_BUYER : REDEMPTIONS_OF_PROMOTION);
+         i++) {
+        row->groups[i]->archived++;
+        row->groups[i]->used++; /* the row takes its own use along */
+        count_put(inventory, row->groups[i], i);
+    }
+    row_key(&inventory->scratch.key, &row->view.id);
+    store_batch_delete(&inventory->staged, buffer_slice(&inventory->scratch.key));
+    row_leave(inventory, row);
+    redemption_archive(inventory, row);
+}
+
+static bool archive_oldest(struct inventory *inventory)
+{
+    struct heap_node *node = heap_peek(&inventory->redemptions.ended);
+    struct redemption_row *row =
+        node != NULL ? CONTAINER_OF(node, struct redemption_row, ended) : NULL;
+    if (row == NULL || inventory->log_ms - row_end_ms(row) < REDEMPTION_FINAL_MS) {
+        return false;
+    }
+    row_archive(inventory, row);
+    return true;
+}
+
+static bool delete_oldest(struct inventory *inventory)
+{
+    struct heap_node *node = heap_peek(&inventory->redemptions.aging);
+    struct redemption_row *row =
+        node != NULL ? CONTAINER_OF(node, struct redemption_row, aging) : NULL;
+    if (row == NULL || inventory->log_ms - row->view.id.create_ms < REDEMPTION_KEEP_MS) {
+        return false;
+    }
+    redemption_delete(inventory, row);
+    return true;
+}
+
 void redemptions_forget_old(struct inventory *inventory)
 {
-    struct heap_node *node;
-    for (unsigned i = 0; i < FORGET_PER_ENTRY_MAX &&
-                         (node = heap_peek(&inventory->redemptions.aging)) != NULL;
-         i++) {
-        struct redemption_row *row = CONTAINER_OF(node, struct redemption_row, aging);
-        if (inventory->log_ms - row->view.id.create_ms < REDEMPTION_KEEP_MS) {
-            return;
-        }
-        redemption_delete(inventory, row);
+    bool more = true;
+    for (unsigned i = 0; more && i < FORGET_PER_ENTRY_MAX; i++) {
+        more = state_level_3(inventory) ? archive_oldest(inventory)
+                                        : delete_oldest(inventory);
     }
+}
+
+static enum status count_load(struct inventory *inventory, const struct key_state *key,
+                              struct slice value)
+{
+    struct reader reader;
+    reader_init(&reader, key->id);
+    uint8_t index = read_u8(&reader);
+    struct hash128 buyer = {.high = read_be64(&reader)};
+    buyer.low = read_be64(&reader);
+    TRY(reader_finish(&reader));
+    reader_init(&reader, value);
+    if (read_u8(&reader) > ROW_VERSION) {
+        return STATUS_VERSION;
+    }
+    if (index > REDEMPTIONS_OF_BUYER) {
+        return STATUS_CHECKSUM;
+    }
+    struct redemption_group *group = group_get(inventory, index, key->hash, buyer);
+    group->archived = read_varint(&reader);
+    group->striped = read_u8(&reader) != 0;
+    group->used += group->archived;
+    return reader_finish(&reader);
 }
 
 enum status redemption_load(struct inventory *inventory, const struct key_state *key,
@@ -270,6 +449,9 @@ enum status redemption_load(struct inventory *inventory, const struct key_state 
     struct price_reader prices;
     struct price_item item;
     struct reader reader;
+    if (key->kind == ROW_REDEMPTION_COUNT) {
+        return count_load(inventory, key, value);
+    }
     reader_init(&reader, key->id);
     view.id.create_ms = level_clip(read_be64(&reader));
     view.id.hold_id.anchor = read_be64(&reader);
@@ -284,6 +466,7 @@ enum status redemption_load(struct inventory *inventory, const struct key_state 
     uint64_t version = read_varint(&reader);
     view.reference = read_bytes(&reader);
     view.prices = read_bytes(&reader);
+    int64_t end_ms = reader_left(&reader) > 0 ? level_clip(read_varint(&reader)) : 0;
     TRY(reader_finish(&reader));
     prices_open(&prices, view.prices);
     if (view.state < HOLD_STATE_HELD || view.state > HOLD_STATE_ABORTED ||
@@ -291,7 +474,7 @@ enum status redemption_load(struct inventory *inventory, const struct key_state 
         redemption_find(inventory, view.id.key, view.id.hold_id) != NULL) {
         return STATUS_CHECKSUM;
     }
-    (void)row_set(inventory, &view, version);
+    (void)row_set(inventory, &view, version, end_ms);
     return STATUS_OK;
 }
 
@@ -307,6 +490,19 @@ uint64_t redemptions_digest(const struct inventory *inventory)
         row_key(&bytes, &row->view.id);
         row_encode(&bytes, row);
         sum += hash64(buffer_slice(&bytes), ROW_REDEMPTION);
+    }
+    for (unsigned i = REDEMPTIONS_OF_PROMOTION; i <= REDEMPTIONS_OF_BUYER; i++) {
+        const struct map *groups = &inventory->redemptions.groups[i];
+        for (const struct map_node *node = map_next(groups, NULL); node != NULL;
+             node = map_next(groups, node)) {
+            const struct redemption_group *group =
+                CONTAINER_OF(node, const struct redemption_group, node);
+            buffer_clear(&bytes);
+            count_encode(group, i, &bytes, &bytes);
+            sum += group_is_stored(group)
+                       ? hash64(buffer_slice(&bytes), ROW_REDEMPTION_COUNT)
+                       : 0;
+        }
     }
     buffer_close(&bytes);
     return sum;

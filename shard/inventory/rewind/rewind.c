@@ -192,20 +192,34 @@ static enum status rewind_part(struct inventory_rewind *rewind, struct slice val
     return rewind_splice(rewind, value, places, times, 2);
 }
 
-/* Its time is in its key. */
-static enum status rewind_redemption(const struct inventory_rewind *rewind,
-                                     struct slice key, struct slice value,
-                                     struct store_batch *batch)
+/* Its creation is in its key, and the end of its order may follow its prices. */
+static enum status rewind_redemption(struct inventory_rewind *rewind, struct slice key,
+                                     struct slice value, struct store_batch *batch)
 {
     struct buffer moved = {0};
+    struct reader reader;
     if (key.size < KEY_STATE_BYTES_MIN + 8) {
         return STATUS_CHECKSUM;
     }
+    reader_init(&reader, value);
+    for (int i = 0; i < 4; i++) { /* version, state, given_back, the hold's version */
+        (void)read_varint(&reader);
+    }
+    (void)read_bytes(&reader);
+    (void)read_bytes(&reader);
+    buffer_append(&rewind->value, value.data, value.size - reader_left(&reader));
+    if (reader_left(&reader) > 0) {
+        int64_t end_ms = level_clip(read_varint(&reader));
+        rewind_time(rewind, &end_ms);
+        encode_varint(&rewind->value, (uint64_t)end_ms);
+    }
+    TRY(reader_finish(&reader));
     if (load_be64(key.data + KEY_STATE_BYTES_MIN) > (uint64_t)rewind->now_ms) {
         buffer_append_slice(&moved, key);
         store_be64(moved.data + KEY_STATE_BYTES_MIN, (uint64_t)rewind->now_ms);
         store_batch_delete(batch, key);
-        store_batch_put(batch, buffer_slice(&moved), value);
+        store_batch_put(batch, buffer_slice(&moved), buffer_slice(&rewind->value));
+        buffer_clear(&rewind->value);
         buffer_close(&moved);
     }
     return STATUS_OK;
@@ -277,6 +291,8 @@ static enum status rewind_state_row(struct inventory_rewind *rewind, struct slic
     case ROW_LANE:
     case ROW_LEDGER_FLOOR:
     case ROW_ORDER_STEP:
+    case ROW_REDEMPTION_ARCHIVE:
+    case ROW_REDEMPTION_COUNT:
     case ROW_REFUSAL:
     case ROW_REFUSED:
     case ROW_SERIAL:

@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One pass over the parent's rows. */
+#include <stdlib.h>
+
 #include "shard/base/mutant.h"
 #include "shard/inventory/split/split_private.h"
 #include "shard/inventory/state/rows.h"
+#include "shard/inventory/state/walk.h"
+
+enum {
+    SPLIT_ROWS_PER_SEEK = 64, /* a scan reads so many in the time of finding one hash */
+};
 
 void split_put(struct division *division, enum split_side side, struct key_state key,
                struct slice value)
@@ -70,6 +77,8 @@ static enum status split_row(struct division *division, struct key_state key,
     case ROW_HOLD_PART:
     case ROW_ORDER_STEP:
     case ROW_REDEMPTION:
+    case ROW_REDEMPTION_COUNT:
+    case ROW_REDEMPTION_ARCHIVE: /* every shard is asked for these */
     case ROW_REFUSAL:
     case ROW_SALE:
     case ROW_ALIAS:
@@ -79,24 +88,70 @@ static enum status split_row(struct division *division, struct key_state key,
     return STATUS_VERSION;
 }
 
+static enum status split_visit(void *context, const struct key_state *key,
+                               const struct store_cursor *row)
+{
+    struct division *division = context;
+    const struct split_stages *stages = &division->split->stages;
+    bool early =
+        stages->write != NULL && (key->kind == ROW_HOLD || key->kind == ROW_REQUESTS);
+    division->batch = early ? &division->stage : division->last;
+    TRY(split_row(division, *key, row->value));
+    if (early && store_batch_bytes(&division->stage) >= stages->bytes) {
+        TRY(stages->write(stages->context, &division->stage));
+        store_batch_clear(&division->stage);
+    }
+    return STATUS_OK;
+}
+
 static enum status split_rows(struct division *division)
 {
-    struct store_cursor *cursor = NULL;
-    key_bounds_range(KEY_TABLE_SKU, division->split->range, &division->key,
-                     &division->value);
-    const struct store_scan scan = {.start = buffer_slice(&division->key),
-                                    .end = buffer_slice(&division->value),
-                                    .uncached = true};
-    enum status status = store_cursor_open(division->split->store, &scan, &cursor);
-    for (; status == STATUS_OK && cursor->valid; store_cursor_next(cursor)) {
-        struct key_state key;
-        status = key_parse_state(cursor->key, &key)
-                     ? split_row(division, key, cursor->value)
-                     : STATUS_CHECKSUM;
+    const struct inventory_split *split = division->split;
+    const struct row_walk walk = {split->store, split_visit, division};
+    if (split->only.count == 0) {
+        TRY(walk_rows(&walk, split->range));
     }
-    status = status == STATUS_OK ? cursor->status : status;
-    store_cursor_close(cursor);
-    return status;
+    for (size_t i = 0; i < split->only.count; i++) {
+        TRY(walk_rows(&walk, walk_one_hash(split->only.hashes[i])));
+    }
+    store_batch_append(division->last, &division->stage);
+    return STATUS_OK;
+}
+
+static int split_compare_hashes(const void *a, const void *b)
+{
+    const uint64_t *x = a, *y = b;
+    return (*x > *y) - (*x < *y);
+}
+
+struct split_hashes inventory_split_hashes(const struct inventory *inventory)
+{
+    size_t most = 1 + inventory->locations.count + inventory->holds.count, count = 0;
+    struct split_hashes only = {0};
+    if (most >
+            1 + (inventory->skus.count + inventory->level_count) / SPLIT_ROWS_PER_SEEK &&
+        most > SPLIT_ROWS_PER_SEEK) {
+        return only;
+    }
+    only.hashes = memory_alloc(most * sizeof *only.hashes);
+    only.hashes[count++] = inventory->options.range.start;
+    for (const struct table_node *node = table_next(&inventory->locations, NULL);
+         node != NULL; node = table_next(&inventory->locations, node)) {
+        if (state_owns(inventory, node->hash)) {
+            only.hashes[count++] = node->hash;
+        }
+    }
+    for (const struct map_node *node = map_next(&inventory->holds, NULL); node != NULL;
+         node = map_next(&inventory->holds, node)) {
+        only.hashes[count++] = CONTAINER_OF(node, const struct hold_row, node)->id.anchor;
+    }
+    qsort(only.hashes, count, sizeof *only.hashes, split_compare_hashes);
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || only.hashes[i] != only.hashes[only.count - 1]) {
+            only.hashes[only.count++] = only.hashes[i];
+        }
+    }
+    return only;
 }
 
 enum status inventory_split(const struct inventory_split *split,
@@ -105,6 +160,7 @@ enum status inventory_split(const struct inventory_split *split,
     struct division division = {
         .split = split,
         .halves = {{split->range.start, split->cut}, {split->cut, split->range.end}},
+        .last = batch,
         .batch = batch,
         .scratch = inventory_new(&(struct inventory_options){
             .range = split->range, .hash_seed = split->hash_seed})};
@@ -114,6 +170,7 @@ enum status inventory_split(const struct inventory_split *split,
         status = split_rows(&division);
     }
     inventory_free(division.scratch);
+    store_batch_close(&division.stage);
     arena_close(&division.arena);
     buffer_close(&division.key);
     buffer_close(&division.value);

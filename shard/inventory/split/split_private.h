@@ -15,7 +15,9 @@ enum split_side {
 struct division {
     const struct inventory_split *split;
     struct key_range halves[SPLIT_SIDES];
-    struct store_batch *batch;
+    struct store_batch *last;  /* the caller's */
+    struct store_batch *batch; /* for the present row: `last` or `stage` */
+    struct store_batch stage;
     /* Has the parent's range, one hold at a time, and stand-ins for the rows that holds name. */
     struct inventory *scratch;
     struct arena arena; /* of one row */

@@ -56,12 +56,25 @@ static enum status split_records(struct division *division, struct reader *reade
     return reader_finish(reader);
 }
 
+/* A row with a count changes in both halves at once, and cannot be divided again. NOT_FOUND: not yet. */
+static enum status split_was_staged(struct division *division, struct key_state key)
+{
+    key.hash = division->split->cut;
+    buffer_clear(&division->key);
+    key_append_state(&division->key, &key);
+    return store_get(division->split->store, NULL, buffer_slice(&division->key),
+                     &division->value);
+}
+
 enum status split_requests(struct division *division, const struct key_state *key,
                            struct slice value)
 {
     struct buffer rows[SPLIT_SIDES] = {0};
     struct reader reader;
     bool counts = false;
+    if (key->hash != division->split->range.start) {
+        return STATUS_OK; /* staged by an earlier attempt */
+    }
     reader_init(&reader, value);
     if (read_u8(&reader) > ROW_VERSION) {
         return STATUS_VERSION;
@@ -71,11 +84,16 @@ enum status split_requests(struct division *division, const struct key_state *ke
         buffer_append(&rows[side], value.data, value.size - reader_left(&reader));
     }
     enum status status = split_records(division, &reader, rows, &counts);
-    split_put(division, SPLIT_UPPER, *key, buffer_slice(&rows[SPLIT_UPPER]));
-    if (counts) {
+    if (status == STATUS_OK) {
+        status = counts ? split_was_staged(division, *key) : STATUS_NOT_FOUND;
+    }
+    if (status == STATUS_NOT_FOUND) {
+        split_put(division, SPLIT_UPPER, *key, buffer_slice(&rows[SPLIT_UPPER]));
+    }
+    if (status == STATUS_NOT_FOUND && counts) {
         split_put(division, SPLIT_LOWER, *key, buffer_slice(&rows[SPLIT_LOWER]));
     }
     buffer_close(&rows[SPLIT_LOWER]);
     buffer_close(&rows[SPLIT_UPPER]);
-    return status;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }

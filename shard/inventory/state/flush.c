@@ -513,6 +513,7 @@ void inventory_flushed(struct inventory *inventory, uint64_t index)
     if (store_batch_bytes(&inventory->staged) == 0) { /* the shard has gone idle */
         store_batch_close(&inventory->staged);
     }
+    redemption_archive_flushed(inventory, index);
     while (!list_empty(&inventory->blocks)) {
         struct ledger_block *block =
             LIST_ENTRY(inventory->blocks.next, struct ledger_block, blocks);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Start: memory from rows. Two walks over the shard's range: locations and what the shard
- * remembers as a whole (levels point at locations); SKUs and levels (rows of one hash come
- * in the order of their kinds, so a SKU comes before its levels). Holds point at
+ * Start: memory from rows. First what the shard remembers as a whole, then one walk over its range.
+ * Rows of one hash come in the order of their kinds, so a SKU comes before its levels. A level may
+ * come before its location, which is then filled in later. Holds point at
  * levels of any hash: their rows are put aside, and come last.
  */
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
-#include "shard/storage/store.h"
+#include "shard/inventory/state/walk.h"
 
 struct load {
     struct inventory *inventory;
@@ -20,22 +20,37 @@ struct load {
     struct sku_row *sku;      /* the last one seen */
 };
 
+static struct location_row *load_location_named(struct inventory *inventory,
+                                                struct slice id)
+{
+    struct location_row *row = state_location_find(inventory, id);
+    return row != NULL ? row : state_location_add(inventory, id);
+}
+
+static enum status load_check_locations(const struct inventory *inventory)
+{
+    for (const struct table_node *node = table_next(&inventory->locations, NULL);
+         node != NULL; node = table_next(&inventory->locations, node)) {
+        if (CONTAINER_OF(node, const struct location_row, node)->view == NULL) {
+            return STATUS_CHECKSUM;
+        }
+    }
+    return STATUS_OK;
+}
+
 static enum status load_location(struct load *load, const struct key_state *key,
                                  struct slice value)
 {
     struct inventory *inventory = load->inventory;
     bool copy = key->kind == ROW_LOCATION_COPY;
     struct inventory_location location;
-    struct location_row *row = state_location_find(inventory, key->id);
+    struct location_row *row = load_location_named(inventory, key->id);
     TRY(rows_location_decode(value, &load->arena, &location));
     if (!copy && key->hash != state_hash(inventory, key->id)) {
         return STATUS_CHECKSUM;
     }
-    if (row != NULL && copy) {
+    if (row->view != NULL && copy) {
         return STATUS_OK; /* the home's own row wins over a copy made before a move */
-    }
-    if (row == NULL) {
-        row = state_location_add(inventory, key->id);
     }
     row->copy = copy;
     state_location_set(row, &location);
@@ -48,9 +63,6 @@ static enum status load_shard_row(struct load *load, const struct key_state *key
     struct inventory *inventory = load->inventory;
     struct stored_shard shard;
     struct reader reader;
-    if (key->hash != inventory->options.range.start) {
-        return STATUS_CHECKSUM;
-    }
     if (key->kind == ROW_SHARD) {
         TRY(rows_shard_decode(value, &shard));
         inventory->log_ms = shard.log_ms;
@@ -158,10 +170,7 @@ static enum status load_level(struct load *load, const struct key_state *key,
         return STATUS_CHECKSUM;
     }
     location =
-        state_location_find(inventory, slice_of(nul + 1, key->id.size - sku_size - 1));
-    if (location == NULL) {
-        return STATUS_CHECKSUM;
-    }
+        load_location_named(inventory, slice_of(nul + 1, key->id.size - sku_size - 1));
     level = state_level_add(inventory, sku, location);
     memcpy(level->buckets, stored.buckets, sizeof level->buckets);
     level->allotments = stored.allotments;
@@ -198,9 +207,9 @@ static enum status load_count(struct load *load, const struct key_state *key,
     struct location_row *location;
     struct count_row *count;
     TRY(rows_count_decode(value, &stored));
-    location = state_location_find(inventory, stored.location_id);
-    if (key->hash != inventory->options.range.start || location == NULL ||
-        location->count != NULL || key->id.size == 0) {
+    location = load_location_named(inventory, stored.location_id);
+    if (key->hash != inventory->options.range.start || location->count != NULL ||
+        key->id.size == 0) {
         return STATUS_CHECKSUM;
     }
     count = count_add(inventory, key->id, location);
@@ -509,97 +518,101 @@ static void load_link_replacing(struct inventory *inventory)
 
 /* --- The walks ------------------------------------------------------------------------------ */
 
-enum load_pass {
-    LOAD_SHARD,
-    LOAD_STOCK,
-};
-
-static enum status load_row(struct load *load, enum load_pass pass,
-                            const struct key_state *key, const struct store_cursor *row)
+/* The rows of the shard as a whole. */
+static enum status load_first(struct load *load, const struct key_state *key,
+                              struct slice value)
 {
-    const struct slice value = row->value;
-    switch ((enum row_kind)key->kind) {
-    case ROW_LOCATION:
-    case ROW_LOCATION_COPY:
-        return pass == LOAD_SHARD ? load_location(load, key, value) : STATUS_OK;
+    switch (key->kind) {
     case ROW_LANE:
     case ROW_REQUESTS:
     case ROW_SHARD:
     case ROW_REFUSED:
     case ROW_SOURCE:
-        return pass == LOAD_SHARD ? load_shard_row(load, key, value) : STATUS_OK;
+        return load_shard_row(load, key, value);
     case ROW_HERITAGE:
-        return pass == LOAD_SHARD ? heritage_decode(value, &load->inventory->heritage)
-                                  : STATUS_OK;
+        return heritage_decode(value, &load->inventory->heritage);
     case ROW_LEDGER_FLOOR:
-        return pass == LOAD_SHARD ? retention_load(load->inventory, value) : STATUS_OK;
+        return retention_load(load->inventory, value);
+    default:
+        return STATUS_OK;
+    }
+}
+
+static enum status load_row(struct load *load, const struct key_state *key,
+                            const struct store_cursor *row)
+{
+    struct inventory *inventory = load->inventory;
+    const struct slice value = row->value;
+    switch ((enum row_kind)key->kind) {
+    case ROW_LOCATION:
+    case ROW_LOCATION_COPY:
+        return load_location(load, key, value);
+    case ROW_LANE:
+    case ROW_SHARD:
+    case ROW_REFUSED:
+    case ROW_SOURCE:
+    case ROW_HERITAGE:
+    case ROW_LEDGER_FLOOR:
+    case ROW_REDEMPTION_ARCHIVE:
+        return key->hash == inventory->options.range.start ? STATUS_OK : STATUS_CHECKSUM;
+    case ROW_REQUESTS: /* under another hash, a split has staged it for the upper half */
+        return STATUS_OK;
     case ROW_SKU:
-        return pass == LOAD_STOCK ? load_sku(load, key, value) : STATUS_OK;
+        return load_sku(load, key, value);
     case ROW_ALIAS:
-        return pass == LOAD_SHARD ? load_alias(load, key, value) : STATUS_OK;
+        return load_alias(load, key, value);
     case ROW_PRODUCT:
-        return pass == LOAD_SHARD ? load_product(load, key, value) : STATUS_OK;
+        return load_product(load, key, value);
     case ROW_REDEMPTION:
-        return pass == LOAD_SHARD ? redemption_load(load->inventory, key, value)
-                                  : STATUS_OK;
+    case ROW_REDEMPTION_COUNT:
+        return redemption_load(inventory, key, value);
     case ROW_REFUSAL:
-        return pass == LOAD_SHARD ? refusal_load(load->inventory, key, value) : STATUS_OK;
+        return refusal_load(inventory, key, value);
     case ROW_SALE:
-        return pass == LOAD_SHARD ? sale_load(load->inventory, key, value) : STATUS_OK;
+        return sale_load(inventory, key, value);
     case ROW_LEVEL:
-        return pass == LOAD_STOCK ? load_level(load, key, value) : STATUS_OK;
+        return load_level(load, key, value);
     case ROW_DELIVERY:
-        return pass == LOAD_STOCK ? delivery_load(load->inventory, key, value)
-                                  : STATUS_OK;
+        return delivery_load(inventory, key, value);
     case ROW_LOTS:
     case ROW_SERIAL:
-        return pass == LOAD_STOCK ? lots_load(load->inventory, load->sku, key, value)
-                                  : STATUS_OK;
+        return lots_load(inventory, load->sku, key, value);
     case ROW_COUNT:
-        return pass == LOAD_STOCK ? load_count(load, key, value) : STATUS_OK;
+        return load_count(load, key, value);
     case ROW_COUNT_LINE:
-        return pass == LOAD_STOCK ? load_count_line(load, key, value) : STATUS_OK;
+        return load_count_line(load, key, value);
     case ROW_ORDER_STEP:
-        if (pass == LOAD_STOCK) {
-            store_batch_put(&load->steps, row->key, value);
-        }
+        store_batch_put(&load->steps, row->key, value);
         return STATUS_OK;
     case ROW_HOLD:
     case ROW_HOLD_PART:
-        if (pass == LOAD_STOCK) {
-            store_batch_put(&load->holds, row->key, value);
-        }
+        store_batch_put(&load->holds, row->key, value);
         return STATUS_OK;
     }
     return STATUS_VERSION; /* a kind of a later release */
 }
 
-static enum status load_walk(struct load *load, enum load_pass pass)
+static enum status load_visit_first(void *context, const struct key_state *key,
+                                    const struct store_cursor *row)
 {
-    struct inventory *inventory = load->inventory;
-    struct buffer start, end;
-    struct store_cursor *cursor = NULL;
-    struct store_scan scan = {.uncached = true};
-    enum status status;
-    buffer_init(&start);
-    buffer_init(&end);
-    key_bounds_range(KEY_TABLE_SKU, inventory->options.range, &start, &end);
-    scan.start = buffer_slice(&start);
-    scan.end = buffer_slice(&end);
-    status = store_cursor_open(inventory->options.store, &scan, &cursor);
-    for (; status == STATUS_OK && cursor->valid; store_cursor_next(cursor)) {
-        struct key_state key;
-        status = key_parse_state(cursor->key, &key) ? load_row(load, pass, &key, cursor)
-                                                    : STATUS_CHECKSUM;
-        arena_reset(&load->arena);
-    }
-    if (status == STATUS_OK) {
-        status = cursor->status;
-    }
-    store_cursor_close(cursor);
-    buffer_close(&start);
-    buffer_close(&end);
-    return status;
+    return load_first(context, key, row->value);
+}
+
+static enum status load_visit(void *context, const struct key_state *key,
+                              const struct store_cursor *row)
+{
+    struct load *load = context;
+    arena_reset(&load->arena);
+    return load_row(load, key, row);
+}
+
+static enum status load_walks(struct load *load)
+{
+    const struct inventory_options *options = &load->inventory->options;
+    TRY(walk_rows(&(struct row_walk){options->store, load_visit_first, load},
+                  walk_one_hash(options->range.start)));
+    TRY(walk_rows(&(struct row_walk){options->store, load_visit, load}, options->range));
+    return load_check_locations(load->inventory);
 }
 
 static enum status load_holds(struct load *load)
@@ -639,10 +652,7 @@ enum status inventory_load(struct inventory *inventory)
     TRY(ancestry_read(inventory->options.store, NULL, inventory->options.shard_id,
                       &inventory->ancestry));
     arena_init(&load.arena, NULL, 0, 0);
-    status = load_walk(&load, LOAD_SHARD);
-    if (status == STATUS_OK) {
-        status = load_walk(&load, LOAD_STOCK);
-    }
+    status = load_walks(&load);
     if (status == STATUS_OK) {
         status = load_holds(&load);
     }

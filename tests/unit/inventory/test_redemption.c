@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "shard/inventory/prices.h"
+#include "shard/inventory/inventory_private.h"
 #include "shard/replica/command.h"
 #include "tests/lib/test.h"
 #include "tests/unit/inventory/shop.h"
@@ -83,22 +83,45 @@ static struct world *world_of(struct shop *shop, uint64_t hash)
     return world;
 }
 
+/* As a quote counts them. */
 static struct promotion_uses uses(struct shop *shop, const char *promotion,
                                   uint64_t buyer)
 {
     uint64_t key = key_of(shop, promotion);
-    return redemption_uses(world_of(shop, key)->inventory, key, buyer_of(buyer), NULL, 0);
+    struct promotion_uses sum =
+        redemption_uses(world_of(shop, key)->inventory, key, buyer_of(buyer), NULL, 0);
+    for (unsigned i = 0; sum.striped && i < shop->shards.count; i++) {
+        EXPECT_OK(redemption_striped_uses(shop->shards.worlds[i].inventory, key,
+                                          buyer_of(buyer), NULL, 0, &sum));
+    }
+    return sum;
 }
 
+static int compare_listed(const void *a, const void *b)
+{
+    return redemption_id_compare(&((const struct redemption *)a)->id,
+                                 &((const struct redemption *)b)->id);
+}
+
+/* Of "first", from all shards. */
 static uint32_t listed(struct shop *shop, struct redemption_query query,
                        struct redemption **found)
 {
-    uint32_t count = 0;
+    uint32_t total = 0;
     query.key = key_of(shop, "first");
     query.count = query.count != 0 ? query.count : HOLDS_MAX;
-    EXPECT_OK(redemption_list(world_of(shop, query.key)->inventory, &query,
-                              &shop->shards.arena, found, &count));
-    return count;
+    *found = arena_alloc(&shop->shards.arena,
+                         (size_t)SHARDS_MAX * query.count * sizeof **found);
+    for (unsigned i = 0; i < shop->shards.count; i++) {
+        struct redemption *here;
+        uint32_t count = 0;
+        EXPECT_OK(redemption_list(shop->shards.worlds[i].inventory, &query,
+                                  &shop->shards.arena, &here, &count));
+        memcpy(*found + total, here, count * sizeof *here);
+        total += count;
+    }
+    qsort(*found, total, sizeof **found, compare_listed);
+    return total < query.count ? total : query.count;
 }
 
 static int64_t first_quantity(struct slice prices)
@@ -317,6 +340,144 @@ TEST(redemption, lists_page_newest_first_and_old_unlimited_ones_are_deleted)
     shop_close(shop);
 }
 
+/* --- Stripes and the archive ---------------------------------------------------------------- */
+
+static struct shop *level_3_open(unsigned shard_count)
+{
+    struct shop *shop = shop_open_at(shard_count, FEATURE_LEVEL_3);
+    for (char letter = 'A'; letter <= 'D'; letter++) {
+        shop_set(shop, (char[]){letter, '@', 'L', '1', 0}, UNITS);
+    }
+    return shop;
+}
+
+static struct inventory_hold_id ship(struct shop *shop, const char *lines,
+                                     struct deal deal, const char *reference)
+{
+    struct inventory_command command = priced(shop, lines, deal);
+    command.hold_create.reference = S(reference);
+    shards_later(&shop->shards, 1);
+    EXPECT_OK(shop_ask(shop, command));
+    const struct inventory_hold_id id = shop->outcome.hold.hold_id;
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
+    return id;
+}
+
+static size_t rows_in_memory(const struct shop *shop)
+{
+    size_t count = 0;
+    for (unsigned i = 0; i < shop->shards.count; i++) {
+        count += shop->shards.worlds[i].inventory->redemptions.rows.count;
+    }
+    return count;
+}
+
+static void archive(struct shop *shop)
+{
+    shards_later(&shop->shards, REDEMPTION_FINAL_MS);
+    expire(shop);
+    EXPECT_EQ(rows_in_memory(shop), 0);
+}
+
+TEST(redemption, uses_without_a_limit_stay_on_the_shard_of_their_hold)
+{
+    static const char *const carts[] = {"A:1", "C:1 A:1", "D:1 A:1"};
+    struct shop *shop = level_3_open(4);
+    struct redemption *found;
+    for (unsigned i = 0; i < 30; i++) {
+        (void)ship(shop, carts[i % 3], (struct deal){.buyer = 1 + i % 2}, "");
+    }
+    EXPECT_EQ(listed(shop, (struct redemption_query){0}, &found), 30);
+    for (unsigned i = 0; i < 30 - 3; i++) { /* all but each shard's first */
+        EXPECT(world_of(shop, found[i].id.key) ==
+               world_of(shop, found[i].id.hold_id.anchor));
+    }
+    EXPECT_EQ(uses(shop, "first", 1).total, 30);
+    EXPECT_EQ(uses(shop, "first", 1).by_buyer, 15);
+    EXPECT(!uses(shop, "second", 1).striped);
+    shop_close(shop);
+}
+
+TEST(redemption, a_striped_use_is_given_back_by_an_order_from_the_ledger)
+{
+    struct shop *shop = level_3_open(4);
+    const struct inventory_hold_id ids[] = {
+        ship(shop, "A:1", (struct deal){1, 0, 0}, ""),
+        ship(shop, "A:1", (struct deal){1, 0, 0}, "")};
+    shards_later(&shop->shards, INVENTORY_ENDED_KEEP_MS);
+    expire(shop);
+    for (unsigned i = 0; i < 2; i++) {
+        EXPECT_EQ(uses(shop, "first", 1).by_buyer, 2 - i);
+        struct inventory_command undo = shop_order_command(shop, ids[i], "unship A:1");
+        undo.order.copy =
+            arena_slice(&shop->shards.arena,
+                        shop_get(shop, INVENTORY_QUERY_ORDER, ids[i])->order_copy);
+        EXPECT_OK(shop_ask(shop, undo));
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_CANCEL, ids[i]));
+    }
+    EXPECT_EQ(uses(shop, "first", 1).total, 0);
+    shop_close(shop);
+}
+
+static void expect_six_listed(struct shop *shop, const struct inventory_hold_id ids[6])
+{
+    struct redemption_query query = {.buyer = buyer_of(2), .count = 2};
+    struct redemption *found;
+    EXPECT_EQ(listed(shop, query, &found), 2);
+    EXPECT_EQ(found[0].id.hold_id.unique, ids[5].unique);
+    EXPECT_EQ(found[1].id.hold_id.unique, ids[3].unique);
+    query.after = found[1].id;
+    EXPECT_EQ(listed(shop, query, &found), 1);
+    EXPECT_EQ(found[0].id.hold_id.unique, ids[1].unique);
+    EXPECT_EQ(listed(shop, (struct redemption_query){.reference = S("order-3")}, &found),
+              1);
+    EXPECT_EQ(found[0].id.hold_id.unique, ids[3].unique);
+    EXPECT_EQ(listed(shop, (struct redemption_query){.hold_id = ids[4]}, &found), 1);
+    EXPECT(found[0].state == HOLD_STATE_FULFILLED &&
+           first_quantity(found[0].prices) == 2);
+    EXPECT_EQ(listed(shop, (struct redemption_query){0}, &found), 6);
+    EXPECT_EQ(uses(shop, "first", 2).total, 6);
+    EXPECT_EQ(uses(shop, "first", 2).by_buyer, 3);
+}
+
+TEST(redemption, old_ones_leave_memory_and_are_still_listed_and_counted)
+{
+    struct shop *shop = level_3_open(2);
+    struct inventory_hold_id ids[6];
+    for (unsigned i = 0; i < 6; i++) {
+        ids[i] = ship(shop, i < 3 ? "A:2 B:1" : "D:1 A:2",
+                      (struct deal){.buyer = 1 + i % 2}, i == 3 ? "order-3" : "");
+    }
+    expect_six_listed(shop, ids);
+    archive(shop);
+    expect_six_listed(shop, ids); /* before the store has them */
+    for (unsigned i = 0; i < shop->shards.count; i++) {
+        shards_die(&shop->shards, i);
+    }
+    expect_six_listed(shop, ids);
+    EXPECT(shards_split(&shop->shards, shop->skus[0]));
+    EXPECT(shards_split(&shop->shards, shop->skus[3]));
+    expect_six_listed(shop, ids);
+    shop_close(shop);
+}
+
+TEST(redemption, archived_uses_count_against_limits)
+{
+    struct shop *shop = level_3_open(2);
+    const struct deal anna = {1, 2, 1}, ben = {2, 2, 1}, cleo = {3, 2, 1};
+    const struct inventory_hold_id cancelled = take(shop, "A:1", ben);
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, cancelled));
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_CANCEL, cancelled));
+    (void)ship(shop, "A:1", anna, "");
+    archive(shop);
+    shop->reloads = true;
+    EXPECT_STATUS(shop_ask(shop, priced(shop, "A:1", anna)), STATUS_PROMOTION_EXHAUSTED);
+    (void)ship(shop, "A:1", ben, "");
+    EXPECT_STATUS(shop_ask(shop, priced(shop, "A:1", cleo)), STATUS_PROMOTION_EXHAUSTED);
+    shop_close(shop);
+}
+
 /* --- Any order of messages ------------------------------------------------------------------ */
 
 struct crowd {
@@ -440,11 +601,27 @@ static void put_hex(FILE *out, struct slice bytes, char after)
     EXPECT(fputc(after, out) == after);
 }
 
-static void put_life(FILE *out, struct shop *shop)
+static void put_rows(FILE *out, struct shop *shop, uint8_t least_kind, uint8_t most_kind)
 {
     const struct store_scan scan = {.descending = false};
-    struct inventory_command command = priced(shop, "A:2 C:1", (struct deal){7, 100, 1});
     struct store_cursor *cursor;
+    world_flush(shop->shards.worlds);
+    EXPECT_OK(store_cursor_open(shop->shards.worlds[0].store, &scan, &cursor));
+    for (; cursor->valid; store_cursor_next(cursor)) {
+        struct key_state key;
+        uint8_t kind = key_parse_state(cursor->key, &key) ? key.kind : 0;
+        if (kind >= least_kind && kind <= most_kind) {
+            put_hex(out, cursor->key, ' ');
+            put_hex(out, cursor->value, '\n');
+        }
+    }
+    store_cursor_close(cursor);
+}
+
+static void put_life(FILE *out)
+{
+    struct shop *shop = store_open(1);
+    struct inventory_command command = priced(shop, "A:2 C:1", (struct deal){7, 100, 1});
     struct slice bytes;
     command.hold_create.reference = S("order-1");
     EXPECT(shards_apply(&shop->shards, &command)->pending);
@@ -453,25 +630,29 @@ static void put_life(FILE *out, struct shop *shop)
     shards_pull(&shop->shards);
     put_hex(out, shop->shards.parcels[0].bytes, '\n');
     shards_carry(&shop->shards);
-    world_flush(shop->shards.worlds);
-    EXPECT_OK(store_cursor_open(shop->shards.worlds[0].store, &scan, &cursor));
-    for (; cursor->valid; store_cursor_next(cursor)) {
-        put_hex(out, cursor->key, ' ');
-        put_hex(out, cursor->value, '\n');
-    }
-    store_cursor_close(cursor);
+    put_rows(out, shop, 0, UINT8_MAX);
+    shop_close(shop);
 }
 
-TEST(redemption, prices_are_logged_sent_and_stored_in_their_golden_bytes)
+static void put_archive(FILE *out)
+{
+    struct shop *shop = level_3_open(1);
+    (void)ship(shop, "A:1", (struct deal){.buyer = 7}, "order-1");
+    (void)ship(shop, "A:2", (struct deal){.buyer = 7}, "");
+    put_rows(out, shop, ROW_REDEMPTION_COUNT, ROW_REDEMPTION_ARCHIVE);
+    archive(shop);
+    put_rows(out, shop, ROW_REDEMPTION_COUNT, ROW_REDEMPTION_ARCHIVE);
+    shop_close(shop);
+}
+
+static void expect_golden(const char *name, void (*put)(FILE *out))
 {
     static char now[1 << 14], golden[1 << 14];
     bool writes = getenv("SOUK_GOLDEN_WRITE") != NULL;
-    struct shop *shop = store_open(1);
     FILE *file = fmemopen(now, sizeof now, "w");
-    put_life(file, shop);
+    put(file);
     EXPECT_EQ(fclose(file), 0);
-    shop_close(shop);
-    file = fopen(test_source("golden/inventory/prices.txt"), writes ? "w+b" : "rb");
+    file = fopen(test_source(name), writes ? "w+b" : "rb");
     EXPECT(file != NULL);
     if (writes) {
         EXPECT(fputs(now, file) >= 0 && fseek(file, 0, SEEK_SET) == 0);
@@ -479,4 +660,14 @@ TEST(redemption, prices_are_logged_sent_and_stored_in_their_golden_bytes)
     size_t size = fread(golden, 1, sizeof golden, file);
     EXPECT_EQ(fclose(file), 0);
     EXPECT_SLICE(S(now), slice_of(golden, size));
+}
+
+TEST(redemption, prices_are_logged_sent_and_stored_in_their_golden_bytes)
+{
+    expect_golden("golden/inventory/prices.txt", put_life);
+}
+
+TEST(redemption, stripes_and_the_archive_are_stored_in_their_golden_bytes)
+{
+    expect_golden("golden/inventory/redemption_archive.txt", put_archive);
 }
