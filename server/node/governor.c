@@ -247,6 +247,11 @@ static void governor_watch_process(struct governor *governor)
     }
     memory_share_observe(share, governor_lasting_percent(share->budget_bytes, percent));
     governor_limit_requests(share->budget_bytes, percent);
+    runtime_note_free_memory(governor->options.runtime,
+                             percent < MEMORY_TIGHT_PERCENT
+                                 ? share->budget_bytes / 100 *
+                                       (MEMORY_TIGHT_PERCENT - percent)
+                                 : 0);
     metric_gauge_set(METRIC_MEMORY_FULL, share->full);
     if (share->full != was_full) {
         log_event(

@@ -209,7 +209,8 @@ static enum status node_find_shards(struct node *node, struct directory *out_kno
     if (status == STATUS_OK) {
         status = replica_split_catch_up(
             node->store, node->log, out_known,
-            (struct replica_split_node){identity->node_id, identity->hash_seed});
+            (struct replica_split_node){.node_id = identity->node_id,
+                                        .hash_seed = identity->hash_seed});
     }
     if (status != STATUS_OK) {
         return problem_set(problem, status, "dir", "a shard split cannot be finished: %s",
@@ -289,6 +290,7 @@ static enum status node_start_runtime(struct node *node, struct problem *problem
                                           .shard_count = count,
                                           .hash_seed = identity->hash_seed,
                                           .cluster_id = node_cluster_id(identity),
+                                          .load_threads = thread_counts_cores(),
                                           .first_feature_level =
                                               identity->first_feature_level,
                                           .node_id = identity->node_id,

@@ -101,8 +101,9 @@ struct runtime_options {
     uint64_t hash_seed; /* of the cluster */
     struct hash128 cluster_id;
     uint32_t first_feature_level; /* as in replica_options */
-    uint64_t node_id;             /* of this node */
-    uint64_t seed;                /* of chance in elections: anew at each start */
+    unsigned load_threads; /* that load replicas at the start; 0: the caller alone */
+    uint64_t node_id;      /* of this node */
+    uint64_t seed;         /* of chance in elections: anew at each start */
     const struct runtime_network *network; /* NULL: there are no other nodes */
     /* Whose file system is watched for disk_full_percent; NULL: none is. */
     const char *disk_dir;
@@ -187,6 +188,8 @@ struct runtime_split_listener {
 /* No shard is replaced before this. The listener outlives the runtime. */
 void runtime_listen_to_splits(struct runtime *runtime,
                               struct runtime_split_listener *listener);
+/* What is left of the memory budget. Any thread. */
+void runtime_note_free_memory(struct runtime *runtime, uint64_t bytes);
 /* May a shard be paused by a split, here or on a node that is slower? Any thread. */
 bool runtime_near_split(struct runtime *runtime);
 /* On a loop, at each tick: begins to replace one of its shards that `directory` has retired.

@@ -188,29 +188,16 @@ static bool runtime_may_miss(const struct runtime *runtime,
            bounds.damaged;
 }
 
-/* NULL: there is none here, or it has to wait for what the others say (runtime_open). */
-static enum status runtime_open_known(struct runtime *runtime,
-                                      const struct runtime_shard *shard,
-                                      struct runtime_place *place,
-                                      struct problem *problem, struct replica **out)
+/* Returns OK if the node can start without the replica. */
+static enum status runtime_judge_opening(const struct runtime *runtime,
+                                         const struct runtime_shard *shard,
+                                         struct runtime_place *place, enum status status,
+                                         struct problem *problem)
 {
-    const struct replica_options options = runtime_replica_options(runtime, shard);
-    enum status status = STATUS_OK;
-    uint64_t stored = 0;
-    *out = NULL;
-    if (shard->replica_id != 0 && shard->joins) {
-        status = replica_stored_id(options.store, shard->shard_id, &stored);
-    }
-    if (shard->replica_id == 0 || (stored != 0 && stored != shard->replica_id)) {
-        return STATUS_OK;
-    }
-    if (status == STATUS_OK) {
-        status = replica_open(&options, system_clock_now(), problem, out);
-    }
     if (runtime_may_miss(runtime, shard, status)) {
         log_event(LOG_ERROR, "a replica is damaged; it is made anew from the others",
                   LOG_U64("shard", shard->shard_id),
-                  LOG_U64("replica", options.replica_id));
+                  LOG_U64("replica", shard->replica_id));
         place->damaged_replica_id = shard->replica_id;
         return STATUS_OK;
     }
@@ -220,7 +207,7 @@ static enum status runtime_open_known(struct runtime *runtime,
                            "move the directory aside, start with --join, then souk "
                            "cluster remove-node %llu. If it is lost: soukd --recover",
                            (unsigned long long)shard->shard_id,
-                           (unsigned long long)options.node_id);
+                           (unsigned long long)runtime->options.node_id);
     }
     return status;
 }
@@ -236,29 +223,85 @@ void runtime_place_init(struct runtime_place *place, const struct runtime_shard 
     list_init(&place->publisher.polls);
 }
 
-static enum status runtime_open_shard(struct runtime *runtime,
-                                      const struct runtime_shard *shard,
-                                      struct problem *problem)
+/* `*out` stays NULL if there is none here, or it has to wait for what the others say (runtime_open). */
+static enum status runtime_begin_shard(struct runtime *runtime,
+                                       const struct runtime_shard *shard,
+                                       struct problem *problem, struct replica **out)
 {
+    const struct replica_options options = runtime_replica_options(runtime, shard);
     struct loop *loop = &runtime->loops[runtime->place_count % runtime->loop_count];
     struct runtime_place *place = &runtime->places[runtime->place_count];
-    struct replica *opened;
+    enum status status = STATUS_OK;
+    uint64_t stored = 0;
     if (runtime_find(runtime, shard->shard_id) != NULL) {
         return problem_set(problem, STATUS_ALREADY_EXISTS, "",
                            "shard %llu is named twice",
                            (unsigned long long)shard->shard_id);
     }
     TRY(runtime_discard(runtime, shard, problem));
-    TRY(runtime_open_known(runtime, shard, place, problem, &opened));
-    if (opened != NULL) {
-        enum status status = host_add(loop->host, &opened);
-        ASSERT(status == STATUS_OK); /* the first of its shard */
-    }
     runtime->place_count++;
     runtime_place_init(place, shard, loop);
-    runtime_note_standing(place, system_clock_now());
     map_insert(&runtime->by_shard, &place->node, hash_mix(shard->shard_id));
-    return STATUS_OK;
+    if (shard->replica_id != 0 && shard->joins) {
+        status = replica_stored_id(options.store, shard->shard_id, &stored);
+    }
+    if (shard->replica_id == 0 || (stored != 0 && stored != shard->replica_id)) {
+        return STATUS_OK;
+    }
+    if (status == STATUS_OK) {
+        status = replica_open_begin(&options, system_clock_now(), problem, out);
+    }
+    return runtime_judge_opening(runtime, shard, place, status, problem);
+}
+
+/* Takes the replica, which may be NULL. */
+static enum status runtime_end_shard(struct runtime *runtime,
+                                     const struct runtime_shard *shard,
+                                     struct replica *replica, struct problem *problem)
+{
+    struct runtime_place *place = runtime_find(runtime, shard->shard_id);
+    enum status status = STATUS_OK;
+    if (replica != NULL) {
+        status = replica_open_end(replica, system_clock_now(), problem);
+    }
+    if (replica != NULL && status == STATUS_OK) {
+        status = host_add(place->loop->host, &replica);
+        ASSERT(status == STATUS_OK); /* the first of its shard */
+    }
+    runtime_note_standing(place, system_clock_now());
+    runtime_note_level(runtime, place->loop);
+    return runtime_judge_opening(runtime, shard, place, status, problem);
+}
+
+struct loading {
+    struct replica **replicas; /* some are NULL */
+    size_t count;
+    _Atomic size_t next;
+};
+
+static void *runtime_load_some(void *context)
+{
+    struct loading *loading = context;
+    for (size_t i; (i = atomic_fetch_add(&loading->next, 1)) < loading->count;) {
+        if (loading->replicas[i] != NULL) {
+            replica_open_load(loading->replicas[i]);
+        }
+    }
+    return NULL;
+}
+
+static void runtime_load_all(struct loading *loading, size_t threads_max)
+{
+    size_t count = threads_max < loading->count ? threads_max : loading->count;
+    pthread_t *threads = memory_alloc((count + 1) * sizeof *threads);
+    for (size_t i = 1; i < count; i++) {
+        thread_start(&threads[i], "souk-load", runtime_load_some, loading);
+    }
+    (void)runtime_load_some(loading);
+    for (size_t i = 1; i < count; i++) {
+        pthread_join(threads[i], NULL);
+    }
+    free(threads);
 }
 
 /* Replicas that were removed from this node would hold back the log for ever. */
@@ -283,10 +326,27 @@ enum status runtime_open_all(struct runtime *runtime,
     atomic_init(&runtime->cluster_level, options->first_feature_level != 0
                                              ? options->first_feature_level
                                              : FEATURE_LEVEL_NEWEST);
-    for (size_t i = 0; i < options->shard_count; i++) {
-        TRY(runtime_open_shard(runtime, &options->shards[i], problem));
-        runtime_note_level(runtime, runtime->places[i].loop);
+    struct loading loading = {
+        .replicas = memory_zalloc((options->shard_count + 1) * sizeof(struct replica *)),
+        .count = options->shard_count};
+    enum status status = STATUS_OK;
+    for (size_t i = 0; status == STATUS_OK && i < loading.count; i++) {
+        status = runtime_begin_shard(runtime, &options->shards[i], problem,
+                                     &loading.replicas[i]);
     }
+    if (status == STATUS_OK) {
+        runtime_load_all(&loading, options->load_threads);
+    }
+    for (size_t i = 0; i < loading.count; i++) {
+        if (status == STATUS_OK) {
+            status = runtime_end_shard(runtime, &options->shards[i], loading.replicas[i],
+                                       problem);
+        } else {
+            replica_close(loading.replicas[i]);
+        }
+    }
+    free(loading.replicas);
+    TRY(status);
     return runtime_keep_log(options, problem);
 }
 

@@ -3,13 +3,16 @@
  * Replaces a retired shard by its children while the node runs, one shard at a time:
  *
  *     the parent's loop    stops the parent; its calls are retried meanwhile
- *     two threads          free it and convert its rows through the two writers, then load a child
- *                         each
+ *     two threads          convert its rows through the two writers, then load a child each
  *     the parent's loop    adds the children, publishes the map, then ends the parent's calls
+ *
+ * Freeing the parent takes about as long as loading a child. It comes last if the memory budget has
+ * room for both, and otherwise before the children are loaded.
  *
  * The children stay on the parent's loop until the next start.
  */
 #include <errno.h>
+#include <malloc.h>
 #include <stdlib.h>
 
 #include "server/host/split_follow.h"
@@ -23,6 +26,7 @@
 
 enum {
     SPLIT_CLOSE_POLL_US = 2 * 1000,
+    SPLIT_ROOM_FACTOR = 2, /* usage is an estimate, and other shards grow meanwhile */
     SPLIT_ELSEWHERE_US = 30 * 1000 * 1000, /* what other nodes may still need to load */
 };
 
@@ -36,7 +40,8 @@ struct runtime_split {
     struct replica_split rows;
     uint64_t started_us;
     struct runtime_timer timer;
-    struct runtime_task task;
+    struct runtime_task loaded;
+    struct runtime_task ended;
     pthread_t thread;
     sem_t written;
     struct log_writer_job log_job;
@@ -80,13 +85,21 @@ static void split_write_state(struct runtime_split *split, struct store_batch *b
     *batch = split->state_job.batch;
 }
 
-static void split_convert(struct runtime_split *split, struct replica_split *rows)
+static enum status split_write_stage(void *context, struct store_batch *batch)
 {
+    split_write_state(context, batch);
+    return STATUS_OK;
+}
+
+static void split_convert(struct runtime_split *split, struct split_hashes only)
+{
+    struct replica_split *rows = &split->rows;
     struct runtime *runtime = split->runtime;
     enum split_write write = SPLIT_WRITE_NOTHING;
     enum status status = replica_split_prepare(
         runtime->options.store, &split->directory,
-        (struct replica_split_node){runtime->options.node_id, runtime->options.hash_seed},
+        (struct replica_split_node){runtime->options.node_id, runtime->options.hash_seed,
+                                    split_write_stage, split, only},
         split->parent->shard_id, rows);
     if (status != STATUS_OK) {
         runtime_fail("split", "the rows of a retired shard cannot be read", status);
@@ -105,7 +118,20 @@ static void *split_free_parent(void *context)
     struct runtime_split *split = context;
     replica_close(split->retired);
     split->retired = NULL;
+    (void)malloc_trim(0); /* the children allocate in other arenas */
     return NULL;
+}
+
+static bool split_has_room(const struct runtime_split *split)
+{
+    struct replica_status status = {0};
+    if (split->retired != NULL) {
+        replica_status(split->retired, &status);
+    }
+    const struct shard_usage *usage = &status.usage;
+    return SPLIT_ROOM_FACTOR * (usage->fixed_bytes + usage->evidence_bytes +
+                                usage->request_bytes + usage->ended_bytes) <=
+           atomic_load(&split->runtime->free_bytes);
 }
 
 static void split_open_child(struct runtime_split *split, unsigned side)
@@ -139,14 +165,25 @@ static void *split_run(void *context)
 {
     struct runtime_split *split = context;
     pthread_t helper;
-    thread_start(&helper, "souk-split", split_free_parent, split);
-    split_convert(split, &split->rows);
-    pthread_join(helper, NULL);
+    const struct split_hashes only = replica_split_hashes(split->retired);
+    bool room = split_has_room(split);
+    if (!room) {
+        thread_start(&helper, "souk-split", split_free_parent, split);
+    }
+    split_convert(split, only);
+    free(only.hashes);
+    if (!room) {
+        pthread_join(helper, NULL);
+    }
     thread_start(&helper, "souk-split", split_open_upper, split);
     split_open_child(split, 0);
     pthread_join(helper, NULL);
     replica_split_close(&split->rows);
-    loop_post_task(split->parent->loop, &split->task);
+    loop_post_task(split->parent->loop, &split->loaded);
+    if (room) {
+        (void)split_free_parent(split);
+    }
+    loop_post_task(split->parent->loop, &split->ended);
     return NULL;
 }
 
@@ -174,10 +211,9 @@ static void split_add_child(struct runtime_split *split, unsigned side, struct m
 
 static void split_finish(struct runtime_task *task, struct moment now)
 {
-    struct runtime_split *split = CONTAINER_OF(task, struct runtime_split, task);
+    struct runtime_split *split = CONTAINER_OF(task, struct runtime_split, loaded);
     struct runtime *runtime = split->runtime;
     struct runtime_place *parent = split->parent;
-    pthread_join(split->thread, NULL);
     split_add_child(split, 0, now);
     split_add_child(split, 1, now);
     struct runtime_split_listener *listener = atomic_load(&runtime->split_listener);
@@ -190,6 +226,13 @@ static void split_finish(struct runtime_task *task, struct moment now)
               LOG_U64("lower", split->shards[0].shard_id),
               LOG_U64("upper", split->shards[1].shard_id),
               LOG_U64("took_ms", (now.monotonic_us - split->started_us) / 1000));
+}
+
+static void split_end(struct runtime_task *task, struct moment now)
+{
+    struct runtime_split *split = CONTAINER_OF(task, struct runtime_split, ended);
+    struct runtime *runtime = split->runtime;
+    pthread_join(split->thread, NULL);
     atomic_fetch_sub(&runtime->tasks_pending, 1);
     runtime_split_free(runtime);
     atomic_store(&runtime->split_us, now.monotonic_us);
@@ -217,7 +260,8 @@ static void split_begin(struct runtime *runtime, struct runtime_place *parent,
     split->parent = parent;
     split->started_us = system_clock_monotonic_us();
     split->timer.fire = split_await_close;
-    split->task.run = split_finish;
+    split->loaded.run = split_finish;
+    split->ended.run = split_end;
     directory_init(&split->directory);
     directory_copy(&split->directory, directory);
     log_batch_init(&split->log_job.batch);
@@ -253,6 +297,11 @@ static bool split_serves_here(void *context, uint64_t shard_id)
     const struct loop *loop = context;
     const struct runtime_place *place = runtime_find(loop->runtime, shard_id);
     return place != NULL && place->loop == loop && !atomic_load(&place->retired);
+}
+
+void runtime_note_free_memory(struct runtime *runtime, uint64_t bytes)
+{
+    atomic_store(&runtime->free_bytes, bytes);
 }
 
 bool runtime_near_split(struct runtime *runtime)

@@ -100,6 +100,7 @@ struct machine {
 };
 
 struct machine *machine_sku_new(const struct replica_options *options);
+const struct inventory *machine_sku_state(const struct machine *machine);
 struct machine *machine_customer_new(const struct replica_options *options);
 struct machine *machine_directory_new(const struct replica_options *options);
 const struct directory *machine_directory_state(const struct machine *machine);

@@ -581,6 +581,11 @@ static const struct machine_ops sku_ops = {
     .counters = sku_counters,
 };
 
+const struct inventory *machine_sku_state(const struct machine *machine)
+{
+    return CONTAINER_OF(machine, const struct machine_sku, machine)->inventory;
+}
+
 struct machine *machine_sku_new(const struct replica_options *options)
 {
     struct machine_sku *sku = memory_zalloc(sizeof *sku);

@@ -30,8 +30,21 @@ void replica_tell_metrics(struct replica *replica)
     replica->told_holds_expired = counters->holds_expired;
 }
 
-enum status replica_open(const struct replica_options *options, struct moment now,
-                         struct problem *problem, struct replica **out_replica)
+static enum status replica_open_fail(struct replica *replica, enum status status,
+                                     struct problem *problem)
+{
+    if (problem != NULL && problem->status == STATUS_OK) {
+        (void)problem_set(
+            problem, status, "", "shard %llu does not open: %s%s",
+            (unsigned long long)replica->options.shard_id, status_text(status),
+            status == STATUS_CHECKSUM ? "; restore the data folder from a backup" : "");
+    }
+    replica_close(replica);
+    return status;
+}
+
+enum status replica_open_begin(const struct replica_options *options, struct moment now,
+                               struct problem *problem, struct replica **out_replica)
 {
     ASSERT(options->replica_id != 0 && key_range_valid(options->range));
     ASSERT(options->members == NULL || !options->joins);
@@ -71,17 +84,24 @@ enum status replica_open(const struct replica_options *options, struct moment no
                      .range = options->range,
                      .bytes_per_s = (uint64_t)options->settings->snapshot_bytes_per_s,
                      .feature_level = replica_level_supported(replica)});
-    enum status status = replica_start(replica, now, problem);
+    enum status status = replica_prepare(replica, now, problem);
     if (status != STATUS_OK) {
-        if (problem->status == STATUS_OK) {
-            (void)problem_set(problem, status, "", "shard %llu does not open: %s%s",
-                              (unsigned long long)options->shard_id, status_text(status),
-                              status == STATUS_CHECKSUM
-                                  ? "; restore the data folder from a backup"
-                                  : "");
-        }
-        replica_close(replica);
-        return status;
+        return replica_open_fail(replica, status, problem);
+    }
+    *out_replica = replica;
+    return STATUS_OK;
+}
+
+enum status replica_open_end(struct replica *replica, struct moment now,
+                             struct problem *problem)
+{
+    const struct replica_options *options = &replica->options;
+    enum status status = replica_start(replica, now);
+    if (problem != NULL) {
+        memset(problem, 0, sizeof *problem);
+    }
+    if (status != STATUS_OK) {
+        return replica_open_fail(replica, status, problem);
     }
     /* Counters count from the start of the process, gauges show what is there. */
     struct replica_status found;
@@ -92,6 +112,16 @@ enum status replica_open(const struct replica_options *options, struct moment no
         replica->told_holds_expired = found.inventory.holds_expired;
     }
     replica_tell_metrics(replica);
+    return STATUS_OK;
+}
+
+enum status replica_open(const struct replica_options *options, struct moment now,
+                         struct problem *problem, struct replica **out_replica)
+{
+    struct replica *replica;
+    TRY(replica_open_begin(options, now, problem, &replica));
+    replica_open_load(replica);
+    TRY(replica_open_end(replica, now, problem));
     *out_replica = replica;
     return STATUS_OK;
 }

@@ -129,6 +129,14 @@ struct replica_options {
 MUST_USE enum status replica_open(const struct replica_options *options,
                                   struct moment now, struct problem *problem,
                                   struct replica **out_replica);
+/* The same in three steps. The second takes the time; it only reads the store, so any number may run
+ * on other threads. A failure of the last closes the replica. */
+MUST_USE enum status replica_open_begin(const struct replica_options *options,
+                                        struct moment now, struct problem *problem,
+                                        struct replica **out_replica);
+void replica_open_load(struct replica *replica);
+MUST_USE enum status replica_open_end(struct replica *replica, struct moment now,
+                                      struct problem *problem);
 /* The key ranges that hold a shard's rows, ascending, as start and end. */
 struct replica_row_ranges {
     size_t count;

@@ -184,12 +184,13 @@ static enum status freeze_take(struct replica *replica, const struct replica_rea
     return STATUS_OK;
 }
 
-/* A conversion rewrites idempotency keys and holds in one batch, which has a limit. Their rows
- * take less than half of their memory. */
+/* Below level 3, a conversion rewrites idempotency keys and holds in one batch, which has a limit.
+ * Their rows take less than half of their memory. */
 static bool freeze_fits(const struct replica *replica)
 {
     struct replica_status status = {0};
-    if (replica->options.kind == REPLICA_SKU) {
+    if (replica->options.kind == REPLICA_SKU &&
+        replica->feature_level < FEATURE_LEVEL_3) {
         replica->machine->ops->counters(replica->machine, &status);
     }
     return status.usage.request_bytes + status.usage.ended_bytes < STORE_BATCH_BYTES_MAX;

@@ -506,11 +506,9 @@ static enum status open_bounds(struct replica *replica, struct log_bounds *bound
                : STATUS_OK;
 }
 
-enum status replica_start(struct replica *replica, struct moment now,
-                          struct problem *problem)
+enum status replica_prepare(struct replica *replica, struct moment now,
+                            struct problem *problem)
 {
-    struct log_bounds bounds;
-    uint64_t commit;
     if (replica->options.joins) {
         TRY(open_join(replica));
     } else if (replica->options.replaces_replica_id != 0) {
@@ -519,8 +517,20 @@ enum status replica_start(struct replica *replica, struct moment now,
     TRY(open_check_descriptor(replica, replica->options.replica_id, problem));
     open_note_dead(replica);
     TRY(open_resume_install(replica));
-    TRY(replica_load_meta(replica, now));
-    TRY(replica->machine->ops->load(replica->machine, replica->applied_index));
+    return replica_load_meta(replica, now);
+}
+
+void replica_open_load(struct replica *replica)
+{
+    replica->load.status =
+        replica->machine->ops->load(replica->machine, replica->applied_index);
+}
+
+enum status replica_start(struct replica *replica, struct moment now)
+{
+    struct log_bounds bounds;
+    uint64_t commit;
+    TRY(replica->load.status);
     TRY(open_bounds(replica, &bounds));
     if (bounds.last_index > replica->applied_index &&
         bounds.first_index > replica->applied_index + 1) {

@@ -202,9 +202,10 @@ enum status replica_serve_level(struct replica *replica, const struct replica_re
 
 /* --- replica_open.c ------------------------------------------------------------------ */
 
-/* From options to a replica that is ready to step. */
-enum status replica_start(struct replica *replica, struct moment now,
-                          struct problem *problem);
+/* From options to a replica that is ready to step: before and after its machine is loaded. */
+enum status replica_prepare(struct replica *replica, struct moment now,
+                            struct problem *problem);
+enum status replica_start(struct replica *replica, struct moment now);
 /* Reads the descriptor, the members and the applied index from the store. */
 enum status replica_load_meta(struct replica *replica, struct moment now);
 /* The snapshot is in the store: a new machine is to be loaded from it. */

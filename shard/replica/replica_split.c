@@ -13,11 +13,17 @@ enum {
     META_RETIRED_VERSION = 1,
 };
 
+enum {
+    SPLIT_STAGE_BYTES = 4 << 20,
+};
+
 struct conversion {
     struct store *store;
     const struct directory *directory;
     uint64_t node_id;
     uint64_t hash_seed;
+    struct split_stages stages;
+    struct split_hashes only;
     const struct layout_shard *parent;
     struct meta_descriptor descriptor; /* the parent's; replica 0: it is not here */
     struct freeze_row freeze;
@@ -189,10 +195,15 @@ static enum status split_sku_rows(struct conversion *conversion, uint64_t cut)
     }
     ancestry->ancestors[ancestry->count++] =
         (struct ancestor){parent->shard_id, conversion->freeze.index + 1};
+    if (conversion->descriptor.feature_level < FEATURE_LEVEL_3) {
+        conversion->stages.write = NULL; /* release 0.2 could not load the parent then */
+    }
     return inventory_split(&(struct inventory_split){.store = conversion->store,
                                                      .hash_seed = conversion->hash_seed,
                                                      .range = split_range(parent),
-                                                     .cut = cut},
+                                                     .cut = cut,
+                                                     .stages = conversion->stages,
+                                                     .only = conversion->only},
                            &conversion->split->state);
 }
 
@@ -280,12 +291,15 @@ enum status replica_split_prepare(struct store *store, const struct directory *d
                                   struct replica_split_node node, uint64_t parent_id,
                                   struct replica_split *out_split)
 {
-    struct conversion conversion = {.store = store,
-                                    .directory = directory,
-                                    .node_id = node.node_id,
-                                    .hash_seed = node.hash_seed,
-                                    .parent = layout_find(&directory->layout, parent_id),
-                                    .split = out_split};
+    struct conversion conversion = {
+        .store = store,
+        .directory = directory,
+        .node_id = node.node_id,
+        .hash_seed = node.hash_seed,
+        .stages = {node.write_stage, node.context, SPLIT_STAGE_BYTES},
+        .only = node.only,
+        .parent = layout_find(&directory->layout, parent_id),
+        .split = out_split};
     struct buffer value = {0};
     *out_split = (struct replica_split){0};
     log_batch_init(&out_split->log);
@@ -305,10 +319,27 @@ void replica_split_close(struct replica_split *split)
     store_batch_close(&split->state);
 }
 
+struct split_hashes replica_split_hashes(const struct replica *parent)
+{
+    bool equals_store = parent != NULL && parent->options.kind == REPLICA_SKU &&
+                        parent->failed == STATUS_OK && parent->freeze.row.frozen &&
+                        parent->freeze.durable == parent->freeze.row.operation &&
+                        !install_freezes(&parent->install);
+    return equals_store ? inventory_split_hashes(machine_sku_state(parent->machine))
+                        : (struct split_hashes){0};
+}
+
+static enum status split_write_here(void *store, struct store_batch *batch)
+{
+    return replica_store_write(store, batch);
+}
+
 enum status replica_split_catch_up(struct store *store, struct log_store *log,
                                    const struct directory *directory,
                                    struct replica_split_node node)
 {
+    node.write_stage = split_write_here;
+    node.context = store;
     for (size_t i = 0; i < directory->layout.shard_count; i++) {
         const struct layout_shard *shard = &directory->layout.shards[i];
         struct replica_split split;

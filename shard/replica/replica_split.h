@@ -11,6 +11,7 @@
 #ifndef SOUK_SHARD_REPLICA_REPLICA_SPLIT_H
 #define SOUK_SHARD_REPLICA_REPLICA_SPLIT_H
 
+#include "shard/inventory/split.h"
 #include "shard/placement/directory.h"
 #include "shard/replica/replica.h"
 
@@ -27,10 +28,17 @@ struct replica_split {
 struct replica_split_node {
     uint64_t node_id;
     uint64_t hash_seed; /* of the cluster */
+    /* Optional. From feature level 3 on, a large conversion writes some rows early. */
+    enum status (*write_stage)(void *context, struct store_batch *batch);
+    void *context;
+    struct split_hashes only; /* optional: replica_split_hashes */
 };
 
+/* Of the closed parent, which may be NULL. The caller frees the hashes. */
+struct split_hashes replica_split_hashes(const struct replica *parent);
+
 /*
- * Only reads the store. `directory` names the children's replicas, and its layout has retired
+ * Changes the store only through `write_stage`. `directory` names the children's replicas, and its layout has retired
  * the parent. ALREADY_EXISTS: it was done before. Close `out_split` whatever the status.
  */
 MUST_USE enum status replica_split_prepare(struct store *store,

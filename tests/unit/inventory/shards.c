@@ -2,10 +2,12 @@
 #include "tests/unit/inventory/shards.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "shard/inventory/split.h"
 #include "shard/replica/command.h"
 #include "shard/storage/ancestry.h"
+#include "tests/lib/memory_store.h"
 #include "tests/lib/test.h"
 
 unsigned shards_owner(const struct shards *shards, uint64_t hash)
@@ -198,6 +200,56 @@ static void shards_become(struct shards *shards, struct world *world,
     inventory_set_leads(world->inventory, true);
 }
 
+struct stager {
+    struct store *store;
+    uint64_t left; /* stages until the crash */
+};
+
+static enum status shards_write_stage(void *context, struct store_batch *batch)
+{
+    struct stager *stager = context;
+    return stager->left-- > 0 ? store_write(stager->store, batch) : STATUS_IO;
+}
+
+static uint64_t shards_hash_rows(struct store *store)
+{
+    struct store_batch rows = {0};
+    shards_copy_rows(store, &rows);
+    uint64_t hash = hash64(buffer_slice(&rows.changes), 0);
+    store_batch_close(&rows);
+    return hash;
+}
+
+/* A conversion in stages, with a crash and a restart of the parent among them, must give the rows
+ * that `whole` has. */
+static void shards_check_stages(const struct world *parent, struct inventory_split split,
+                                const struct store_batch *whole)
+{
+    struct inventory_options options = parent->options;
+    struct store *expected = memory_store_new();
+    struct stager stager = {memory_store_new(), parent->index % 8};
+    struct store_batch batch = {0};
+    shards_copy_rows(parent->store, &batch);
+    EXPECT_OK(store_write(stager.store, &batch));
+    EXPECT_OK(store_write(expected, whole));
+    split.store = options.store = stager.store;
+    split.stages = (struct split_stages){shards_write_stage, &stager, 1};
+    (void)!inventory_split(&split, &batch);
+    struct inventory *restarted = inventory_new(&options);
+    EXPECT_OK(inventory_load(restarted));
+    split.only = inventory_split_hashes(restarted);
+    stager.left = UINT64_MAX;
+    store_batch_clear(&batch);
+    EXPECT_OK(inventory_split(&split, &batch));
+    EXPECT_OK(store_write(stager.store, &batch));
+    EXPECT_EQ(shards_hash_rows(stager.store), shards_hash_rows(expected));
+    free(split.only.hashes);
+    inventory_free(restarted);
+    store_batch_close(&batch);
+    store_close(stager.store);
+    store_close(expected);
+}
+
 bool shards_split(struct shards *shards, const char *sku_id)
 {
     struct world *lower = &shards->worlds[shards_of(shards, sku_id)];
@@ -218,6 +270,7 @@ bool shards_split(struct shards *shards, const char *sku_id)
         (struct ancestor){lower->options.shard_id, lower->index + 1};
     shards_copy_rows(lower->store, &batch);
     EXPECT_OK(inventory_split(&split, &batch));
+    shards_check_stages(lower, split, &batch);
     struct world *upper = &shards->worlds[shards->count++];
     world_open(upper);
     if (lower->log != NULL) {

@@ -87,8 +87,9 @@ static void convert(struct shard_world *world)
     EXPECT_OK(split_apply(&directory, &command));
     command.phase = SPLIT_COMMIT;
     EXPECT_OK(split_apply(&directory, &command));
-    EXPECT_OK(replica_split_catch_up(world->store, world->log, &directory,
-                                     (struct replica_split_node){1, WORLD_HASH_SEED}));
+    EXPECT_OK(replica_split_catch_up(
+        world->store, world->log, &directory,
+        (struct replica_split_node){.node_id = 1, .hash_seed = WORLD_HASH_SEED}));
     layout_close(&layout);
     buffer_close(&seed);
     directory_close(&directory);
