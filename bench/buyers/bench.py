@@ -80,14 +80,6 @@ class Shop:
     def spend(self, customer: str) -> int:
         return int(self.client.call("GetInsights", customer_id=customer).insights.spend[0].total.units)
 
-    def calls(self, name: str, requests: list[Fields]) -> list[Any]:
-        """All at once."""
-        service = self.client.methods[name][1].containing_service.full_name
-        stub = self.client.channel.unary_unary(f"/{service}/{name}")
-        packed = [self.client.pack(name, each) for each in requests]
-        futures = [stub.future(each, timeout=costly.TIMEOUT_S) for each in packed]
-        return [self.client.parse(name, each.result()) for each in futures]
-
     def measure(self, batch: Callable[[], object], seconds: float) -> Sample:
         batch()
         cpu_s, start, count = self.context.cpu_s([self.pid]), time.monotonic(), 0
@@ -101,10 +93,10 @@ class Shop:
         carts = [[{"sku_id": sku, "quantity": 1} for sku in self.chance.sample(SKUS, line_count)]
                  for _ in range(IN_FLIGHT)]
         commits: list[Fields] = [{"hold_id": each.hold.hold_id}
-                   for each in self.calls("CreateHold", [{"lines": cart} for cart in carts])]
+                   for each in self.client.call_all("CreateHold", [{"lines": cart} for cart in carts])]
         for commit in commits if named else []:
             commit["buyer"] = {"customer_id": f"shopper-{self.chance.randrange(SHOPPERS)}"}
-        self.calls("CommitHold", commits)
+        self.client.call_all("CommitHold", commits)
 
 
 def start(context: Context) -> list[Case]:
@@ -118,7 +110,7 @@ def start(context: Context) -> list[Case]:
 
     def serving(name: str, fields: Fields, customer: str) -> Callable[[float], Sample]:
         requests = [{"customer_id": customer, **fields}] * IN_FLIGHT
-        return functools.partial(store.measure, lambda: store.calls(name, requests))
+        return functools.partial(store.measure, lambda: store.client.call_all(name, requests))
 
     reads: dict[str, Fields] = {
         "Recommend": {}, "QuotePrices": {"lines": [{"sku_id": SKUS[0]}]}, "GetInsights": {}}

@@ -75,6 +75,14 @@ class Client:
     def call(self, name: str, /, **fields: Any) -> Any:
         return self.insist(name, [self.pack(name, fields)])[0]
 
+    def call_all(self, name: str, requests: list[Fields]) -> list[Any]:
+        """Unary calls, all at once."""
+        service = self.methods[name][1].containing_service.full_name
+        stub = self.channel.unary_unary(f"/{service}/{name}")
+        packed = [self.pack(name, each) for each in requests]
+        futures = [stub.future(each, timeout=TIMEOUT_S) for each in packed]
+        return [self.parse(name, each.result()) for each in futures]
+
     def insist(self, name: str, requests: list[bytes]) -> list[Any]:
         """Retries while the node is overloaded."""
         for _ in range(TIMEOUT_S * 10):

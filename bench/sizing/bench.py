@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What one replica needs for each SKU, level, customer, event and order: the basis of docs/scaling.md.
+
+One node is filled in that order with the sample shop. After each kind it restarts, and the growth of its
+anonymous memory and of its table files is divided by the number of rows.
+"""
+
+import functools
+import json
+import pathlib
+import random
+import sys
+import time
+from collections.abc import Callable
+from typing import Any
+
+from lib import Case, Sample, Unavailable
+from lib.context import TOP, Context
+
+TITLE = "memory, disk and CPU of one replica per SKU, level, customer, event and order"
+ROUNDS = 1
+SKUS, CUSTOMERS, EVENTS, ORDERS = 200_000, 200_000, 2_000_000, 20_000
+SMOKE_SHARE = 100  # a run of one second takes so many times fewer rows
+IN_FLIGHT = 50
+ORDER_LINES = 3
+SETTLE_S = 3  # for the item counts, which are built after the start
+
+sys.path.append(str(TOP / "bench" / "reads"))
+try:
+    import costly
+except ImportError as error:
+    MISSING = f"{error}; run deploy/install-deps"
+else:
+    MISSING = ""
+
+
+class Shop:
+    def __init__(self, context: Context) -> None:
+        self.context = context
+        self.share = 1 if context.seconds > 1 else SMOKE_SHARE
+        self.files, self.data = context.folder / "files", context.folder / "node"
+        self.souk: list[Any] = [context.build / "bin" / "souk", "-o", "json"]
+        context.run_json([*self.souk, "demo", "store", self.files, "--skus", SKUS // self.share,
+                          "--customers", CUSTOMERS // self.share, "--events", EVENTS // self.share])
+        self.process, self.port = context.node(self.data)
+        self.load("locations")
+        self.memory, self.disk = self.restart()
+
+    def restart(self) -> tuple[int, int]:
+        """Returns the node's memory and disk use."""
+        self.process.terminate()
+        self.process.wait(300)
+        self.process, self.port = self.context.node(self.data, start_s=600)
+        time.sleep(SETTLE_S / self.share)
+        status = pathlib.Path("/proc", str(self.process.pid), "status").read_text()
+        return (int(status.partition("RssAnon:")[2].split()[0]) * 1024,
+                sum(table.stat().st_size for table in self.data.rglob("*.sst")))
+
+    def load(self, kind: str) -> int:
+        file = self.files / f"{kind}.csv"
+        self.context.run_json([*self.souk, "--address", f"127.0.0.1:{self.port}", "--deadline", "60s",
+                               "import", kind, file], timeout_s=1800)
+        with file.open("rb") as rows:
+            return sum(1 for _ in rows) - 1
+
+    def order(self) -> int:
+        """Holds, commits and ships, one call each."""
+        admin = json.loads((self.data / "ports.json").read_text())["admin"]
+        client = costly.Client(f"127.0.0.1:{self.port}", f"127.0.0.1:{admin}", self.context.folder)
+        skus = [f"ordered-{number}" for number in range(100)]
+        costly.import_rows(client, "location", iter([{"location_id": "main"}]))
+        costly.import_rows(client, "sku", ({"sku_id": sku} for sku in skus))
+        costly.import_rows(client, "stock", ({"sku_id": sku, "location_id": "main", "on_hand": 10**9} for sku in skus))
+        chance, count = random.Random(1), 0
+        while count < ORDERS // self.share:
+            carts = [{"reference": f"order-{count + number}",
+                      "lines": [{"sku_id": sku, "quantity": 1} for sku in chance.sample(skus, ORDER_LINES)]}
+                     for number in range(IN_FLIGHT)]
+            holds = [{"hold_id": each.hold.hold_id} for each in client.call_all("CreateHold", carts)]
+            client.call_all("CommitHold", holds)
+            client.call_all("FulfilHold", holds)
+            count += IN_FLIGHT
+        return count
+
+    def measure(self, add: Callable[[], int], _seconds: float) -> Sample:
+        cpu_s = self.context.cpu_s([self.process.pid])
+        rows = add()
+        cpu_s = self.context.cpu_s([self.process.pid]) - cpu_s
+        memory, disk = self.memory, self.disk
+        self.memory, self.disk = self.restart()
+        return Sample((self.memory - memory) / rows, cpu_s * 1e6 / rows,
+                      extra={"rows": rows, "disk_bytes": round((self.disk - disk) / rows)})
+
+
+def start(context: Context) -> list[Case]:
+    if MISSING:
+        raise Unavailable(MISSING)
+    shop = Shop(context)
+    files = {"SKU": "catalog", "level": "stock", "customer": "customers", "event": "events"}
+    steps: dict[str, Callable[[], int]] = {name: functools.partial(shop.load, kind) for name, kind in files.items()}
+    steps[f"shipped order of {ORDER_LINES} lines"] = shop.order
+    # Rows can be added only once, so further rounds repeat the first.
+    return [Case(name, "bytes", functools.cache(functools.partial(shop.measure, add))) for name, add in steps.items()]
