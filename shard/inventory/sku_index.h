@@ -31,6 +31,9 @@ struct sku_index_entry {
 
 struct sku_index *sku_index_new(uint64_t hash_seed);
 void sku_index_free(struct sku_index *index);
+/* Between these, SKUs and levels may only be added, which is faster then. The end is always allowed. */
+void sku_index_begin_batch(struct sku_index *index);
+void sku_index_end_batch(struct sku_index *index);
 
 /* Call before the row's document is replaced. Does nothing for a new row. */
 void sku_index_forget(struct sku_index *index, const struct sku_row *row);

@@ -12,6 +12,10 @@
 #include "shard/inventory/state/rows.h"
 #include "shard/inventory/state/walk.h"
 
+enum {
+    LOAD_BATCH_SKUS_MIN = 256, /* a smaller index is built faster without batching */
+};
+
 struct load {
     struct inventory *inventory;
     struct store_batch holds; /* their rows, until the SKUs of all lines are there */
@@ -120,6 +124,9 @@ static enum status load_sku(struct load *load, const struct key_state *key,
     row->etag = sku.etag;
     lots_configure(inventory, row, sku.lots);
     load->sku = row;
+    if (inventory->skus.count == LOAD_BATCH_SKUS_MIN) {
+        sku_index_begin_batch(inventory->index);
+    }
     sku_index_put(inventory->index, row, &sku);
     state_tell_put(inventory, row, &sku);
     return STATUS_OK;
@@ -653,6 +660,7 @@ enum status inventory_load(struct inventory *inventory)
                       &inventory->ancestry));
     arena_init(&load.arena, NULL, 0, 0);
     status = load_walks(&load);
+    sku_index_end_batch(inventory->index);
     if (status == STATUS_OK) {
         status = load_holds(&load);
     }

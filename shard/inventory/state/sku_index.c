@@ -43,6 +43,16 @@ void sku_index_free(struct sku_index *index)
     free(index);
 }
 
+void sku_index_begin_batch(struct sku_index *index)
+{
+    term_sets_begin_batch(&index->term_sets);
+}
+
+void sku_index_end_batch(struct sku_index *index)
+{
+    term_sets_end_batch(&index->term_sets);
+}
+
 /* --- Postings ------------------------------------------------------------------------ */
 
 /* One SKU whose terms are being added or removed. */

@@ -10,6 +10,15 @@
 
 enum {
     BITMAP_BYTES = 200, /* of a small bitmap, for the memory estimate */
+    RUN_COUNT = 4096,
+    RUN_NUMBERS_MAX = 29, /* a run fills two cache lines */
+};
+
+/* Additions that wait. A term's place follows from its low bits. */
+struct term_run {
+    uint64_t term;
+    uint32_t count;
+    uint32_t numbers[RUN_NUMBERS_MAX];
 };
 
 void term_sets_init(struct term_sets *term_sets)
@@ -48,26 +57,70 @@ struct term_set *term_sets_find(const struct term_sets *term_sets, uint64_t term
     return node != NULL ? CONTAINER_OF(node, struct term_set, node) : NULL;
 }
 
-void term_sets_add(struct term_sets *term_sets, uint64_t term, uint32_t number)
+static void term_sets_add_all(struct term_sets *term_sets, uint64_t term,
+                              const uint32_t *numbers, uint32_t count)
 {
     struct term_set *set = term_sets_find(term_sets, term);
     if (set == NULL) {
         set = memory_zalloc(sizeof *set);
-        set->only = number;
+        set->only = *numbers++;
+        count--;
         map_insert(&term_sets->terms, &set->node, term);
         term_sets->member_count++;
-        return;
     }
-    if (set->bitmap == NULL) {
+    if (count > 0 && set->bitmap == NULL) {
         set->bitmap = roaring_bitmap_of_ptr(1, &set->only);
         ASSERT(set->bitmap != NULL);
         term_sets->bitmap_count++;
     }
-    term_sets->member_count += roaring_bitmap_add_checked(set->bitmap, number);
+    if (count == 1) {
+        term_sets->member_count += roaring_bitmap_add_checked(set->bitmap, *numbers);
+    } else if (count > 1) {
+        term_sets->member_count -= roaring_bitmap_get_cardinality(set->bitmap);
+        roaring_bitmap_add_many(set->bitmap, count, numbers);
+        term_sets->member_count += roaring_bitmap_get_cardinality(set->bitmap);
+    }
+}
+
+static void term_run_flush(struct term_sets *term_sets, struct term_run *run)
+{
+    if (run->count > 0) {
+        term_sets_add_all(term_sets, run->term, run->numbers, run->count);
+        run->count = 0;
+    }
+}
+
+void term_sets_add(struct term_sets *term_sets, uint64_t term, uint32_t number)
+{
+    if (term_sets->runs == NULL) {
+        term_sets_add_all(term_sets, term, &number, 1);
+        return;
+    }
+    struct term_run *run = &term_sets->runs[term % RUN_COUNT];
+    if (run->term != term || run->count == RUN_NUMBERS_MAX) {
+        term_run_flush(term_sets, run);
+    }
+    run->term = term;
+    run->numbers[run->count++] = number;
+}
+
+void term_sets_begin_batch(struct term_sets *term_sets)
+{
+    term_sets->runs = memory_zalloc(RUN_COUNT * sizeof *term_sets->runs);
+}
+
+void term_sets_end_batch(struct term_sets *term_sets)
+{
+    for (size_t i = 0; term_sets->runs != NULL && i < RUN_COUNT; i++) {
+        term_run_flush(term_sets, &term_sets->runs[i]);
+    }
+    free(term_sets->runs);
+    term_sets->runs = NULL;
 }
 
 void term_sets_remove(struct term_sets *term_sets, uint64_t term, uint32_t number)
 {
+    ASSERT(term_sets->runs == NULL);
     struct term_set *set = term_sets_find(term_sets, term);
     if (set == NULL ||
         (set->bitmap != NULL ? !roaring_bitmap_remove_checked(set->bitmap, number)

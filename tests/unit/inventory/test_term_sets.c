@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/base/hash.h"
+#include "shard/base/rng.h"
+#include "shard/inventory/term_sets.h"
+#include "tests/lib/test.h"
+
+enum {
+    NUMBERS = 3000,
+    TERMS = 9000,
+};
+
+TEST(term_sets, batched_additions_give_the_same_sets)
+{
+    struct term_sets plain, batched;
+    struct rng rng;
+    rng_init(&rng, 1);
+    term_sets_init(&plain);
+    term_sets_init(&batched);
+    term_sets_begin_batch(&batched);
+    for (uint32_t number = 1; number <= NUMBERS; number++) {
+        for (uint64_t choices = 2; choices <= TERMS; choices *= 3) {
+            uint64_t term = hash_mix(rng_below(&rng, choices)); /* some come twice */
+            term_sets_add(&plain, term, number);
+            term_sets_add(&batched, term, number);
+        }
+    }
+    term_sets_end_batch(&batched);
+    EXPECT_EQ(term_sets_bytes(&batched), term_sets_bytes(&plain));
+    for (uint64_t i = 0; i < TERMS; i++) {
+        bool more = true;
+        for (uint32_t want = 0, got = 0; more; got = ++want) {
+            more = term_sets_next(&plain, hash_mix(i), &want);
+            EXPECT_EQ(term_sets_next(&batched, hash_mix(i), &got), more);
+            EXPECT_EQ(got, want);
+        }
+    }
+    term_sets_close(&plain);
+    term_sets_close(&batched);
+}
