@@ -5,10 +5,10 @@
 #include "shard/base/assert.h"
 
 WIRE_KNOWS(replica_query, 392);
-WIRE_KNOWS(replica_status, 1592);
+WIRE_KNOWS(replica_status, 5048);
 WIRE_KNOWS(replica_stamp, 40);
 WIRE_KNOWS(raft_follower, 48); /* clock_offset_ms stays on its node */
-WIRE_KNOWS(raft_members, 400);
+WIRE_KNOWS(raft_members, 1552);
 
 enum {
     CURRENCY_BYTES = 3,
@@ -187,13 +187,28 @@ void wire_query(struct wire *wire, struct replica_query *query)
     }
 }
 
+/* A subscriber confirms an index without a status, which travels as zeros. */
+static void wire_status_of(struct wire *wire, struct replica_answer *answer)
+{
+    if (!wire_writes(wire)) {
+        answer->replica = arena_zalloc(wire->arena, sizeof *answer->replica);
+    }
+    if (answer->replica != NULL) {
+        wire_status_answer(wire, answer->replica);
+    } else if (wire_writes(wire)) {
+        wire_status_answer(wire, &(struct replica_status){0});
+    } else {
+        wire_fail(wire);
+    }
+}
+
 void wire_answer_of(struct wire *wire, const struct replica_query *query,
                     struct replica_answer *answer)
 {
     switch (query->kind) {
     case REPLICA_QUERY_STATUS:
     case REPLICA_QUERY_MEMBERS:
-        wire_status_answer(wire, &answer->replica);
+        wire_status_of(wire, answer);
         break;
     case REPLICA_QUERY_INVENTORY:
         wire_inventory_answer(wire, &answer->inventory);

@@ -173,9 +173,12 @@ static enum status host_read(struct shard_host *host, struct host_shard *shard,
     if (host_is_late(call, now)) {
         return STATUS_OUTCOME_UNKNOWN;
     }
-    replica_read(shard->replica, now, host_read_of(host, call));
     if (call->query->kind == REPLICA_QUERY_STATUS) {
-        host_add_tables(host, call->shard_id, &call->answer->replica);
+        call->answer->replica = NULL; /* unless it is served at once */
+    }
+    replica_read(shard->replica, now, host_read_of(host, call));
+    if (call->query->kind == REPLICA_QUERY_STATUS && call->answer->replica != NULL) {
+        host_add_tables(host, call->shard_id, call->answer->replica);
     }
     return STATUS_OK;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The fewest nodes that are a majority of every shard's holders, by a greedy set multicover. */
+/* The fewest nodes that are a majority of every shard's voters, by a greedy set multicover. */
 #include "server/host/host_reads_private.h"
 
 struct majority_tally {
@@ -17,11 +17,12 @@ static struct read_shard *majority_shard(struct list *link)
 
 static bool majority_reached(const struct read_shard *shard)
 {
-    uint32_t chosen = 0;
+    uint32_t chosen = 0, voters = 0;
     for (uint32_t i = 0; i < shard->holder_count; i++) {
-        chosen += shard->holders[i].chosen;
+        voters += !shard->holders[i].reader;
+        chosen += !shard->holders[i].reader && shard->holders[i].chosen;
     }
-    return chosen > shard->holder_count / 2;
+    return chosen > voters / 2;
 }
 
 /* A frame goes to the node anyway, so all its shards ask it. */
@@ -55,7 +56,7 @@ static uint64_t majority_next(struct host_reads *reads)
     for (struct list *link = reads->all.next; link != &reads->all; link = link->next) {
         const struct read_shard *shard = majority_shard(link);
         for (uint32_t i = 0; i < shard->holder_count && !majority_reached(shard); i++) {
-            if (!shard->holders[i].chosen) {
+            if (!shard->holders[i].chosen && !shard->holders[i].reader) {
                 majority_count(&tally, shard->holders[i].node_id);
             }
         }

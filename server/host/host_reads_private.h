@@ -16,6 +16,7 @@ struct read_proof {
 
 struct read_holder {
     uint64_t node_id;
+    bool reader;
     bool chosen;    /* by reads_choose_majority */
     uint64_t asked; /* the newest round that it was asked for */
     uint64_t round; /* the newest that it has responded to, with this position */

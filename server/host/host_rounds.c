@@ -104,6 +104,7 @@ void host_set_holders(struct shard_host *host, const struct read_holders *holder
         const struct read_holder *known = reads_holder(shard, holders->node_ids[i]);
         fresh[i] = known != NULL ? *known
                                  : (struct read_holder){.node_id = holders->node_ids[i]};
+        fresh[i].reader = i < holders->reader_count;
     }
     free(shard->holders);
     shard->holders = fresh;

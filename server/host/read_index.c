@@ -129,19 +129,45 @@ enum status read_message_decode(struct slice bytes, struct read_message *out_mes
 
 /* --- Holders --------------------------------------------------------------------------- */
 
+static void holders_add(struct read_holders *holders, uint64_t node_id)
+{
+    bool wanted = holders->count < DIRECTORY_NODES_MAX;
+    for (uint32_t i = 0; i < holders->count; i++) {
+        wanted = wanted && holders->node_ids[i] != node_id;
+    }
+    if (wanted) {
+        holders->node_ids[holders->count++] = node_id;
+    }
+}
+
+static const struct spec_node *holders_listed(const struct directory *directory,
+                                              uint64_t node_id)
+{
+    const struct directory_node *node = directory_find_node(directory, node_id);
+    return node != NULL ? directory_listed(directory, node) : NULL;
+}
+
 void read_holders_of(const struct directory *directory, uint64_t shard_id,
-                     struct read_holders *out_holders)
+                     uint64_t node_id, struct read_holders *out_holders)
 {
     size_t first, count = directory_shard_places(directory, shard_id, &first);
+    const struct directory_place *own = directory_own_place(directory, shard_id, node_id);
+    const struct spec_node *listed = holders_listed(directory, node_id);
     *out_holders = (struct read_holders){.shard_id = shard_id};
-    for (size_t i = first; i < first + count; i++) {
+    if (own != NULL && own->reader) {
+        holders_add(out_holders, node_id);
+    }
+    for (size_t i = first; i < first + count && own == NULL; i++) {
         const struct directory_place *place = &directory->places[i];
-        bool wanted = !place->let_go && out_holders->count < DIRECTORY_NODES_MAX;
-        for (uint32_t k = 0; k < out_holders->count; k++) {
-            wanted = wanted && out_holders->node_ids[k] != place->node_id;
+        if (place->reader && !place->leaving &&
+            spec_same_group(listed, holders_listed(directory, place->node_id))) {
+            holders_add(out_holders, place->node_id);
         }
-        if (wanted) {
-            out_holders->node_ids[out_holders->count++] = place->node_id;
+    }
+    out_holders->reader_count = out_holders->count;
+    for (size_t i = first; i < first + count; i++) {
+        if (!directory->places[i].reader && !directory->places[i].let_go) {
+            holders_add(out_holders, directory->places[i].node_id);
         }
     }
 }
@@ -162,13 +188,19 @@ static bool cover_has(const struct cover *cover, uint64_t node_id)
     return false;
 }
 
+static bool cover_serves(const struct cover *cover, const struct read_holders *shard)
+{
+    return shard->reader_count > 0 || cover_has(cover, shard->node_ids[0]);
+}
+
 /* Moves the node to the front of each shard that it holds and that is not covered yet. */
 static void cover_add(struct cover *cover, struct read_holders *shards, size_t count,
                       uint64_t node_id)
 {
     for (size_t s = 0; s < count; s++) {
         uint64_t *node_ids = shards[s].node_ids;
-        for (uint32_t i = 1; i < shards[s].count && !cover_has(cover, node_ids[0]); i++) {
+        for (uint32_t i = 1; i < shards[s].count && !cover_serves(cover, &shards[s]);
+             i++) {
             if (node_ids[i] == node_id) {
                 node_ids[i] = node_ids[0];
                 node_ids[0] = node_id;
@@ -188,8 +220,8 @@ static uint64_t cover_next(const struct cover *cover, const struct read_holders 
         size_t shards;
     } tally[DIRECTORY_NODES_MAX] = {{0}};
     for (size_t s = 0; s < count; s++) {
-        for (uint32_t i = 0;
-             i < shards[s].count && !cover_has(cover, shards[s].node_ids[0]); i++) {
+        for (uint32_t i = 0; i < shards[s].count && !cover_serves(cover, &shards[s]);
+             i++) {
             size_t at = 0;
             while (at < DIRECTORY_NODES_MAX && tally[at].shards > 0 &&
                    tally[at].node_id != shards[s].node_ids[i]) {

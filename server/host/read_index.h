@@ -53,13 +53,16 @@ MUST_USE enum status read_message_decode(struct slice bytes,
 struct read_holders {
     uint64_t shard_id;
     uint32_t count;
+    uint32_t reader_count; /* the first ones; they are no part of any majority */
     uint64_t node_ids[DIRECTORY_NODES_MAX];
 };
 
+/* As node `node_id` reads. Of the readers it uses only itself and the others of its group. */
 void read_holders_of(const struct directory *directory, uint64_t shard_id,
-                     struct read_holders *out_holders);
+                     uint64_t node_id, struct read_holders *out_holders);
 /* Orders the holders of shards that are read together: `node_id` first, then as few other nodes as
- * a greedy set cover finds. Ties go to the next higher id, so that nodes spread their reads. */
+ * a greedy set cover finds. Ties go to the next higher id, so that nodes spread their reads.
+ * Readers stay in front. */
 void read_holders_order(struct read_holders *shards, size_t count, uint64_t node_id);
 
 #endif

@@ -37,7 +37,8 @@ struct reconcile_steps {
 /* A zeroed struct is ready for use, and so is a closed one. */
 void reconcile_close(struct reconcile *reconcile);
 /* Call on every tick with the directory's local replica. Returns whether this node plans: it
- * leads, there is a spec, and `directory` is up to date. Only then call what follows. */
+ * leads, there is a spec, and `directory` is up to date. Only then call what follows, having set
+ * `view.awaits_sizes` if the nodes report them (size_report.h). */
 bool reconcile_tick(struct reconcile *reconcile, const struct replica *replica,
                     const struct directory *directory, uint64_t now_us);
 /* The next shard to ask for REPLICA_QUERY_MEMBERS, in rotation; 0: no survey is needed. */

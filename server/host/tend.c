@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/host/tend.h"
 
+#include "shard/base/feature_level.h"
 #include "shard/placement/rollout.h"
 
 /* --- Nodes that were removed ---------------------------------------------------------- */
@@ -55,7 +56,9 @@ void tend_count(const struct shard_host *host, const struct directory *directory
 void tend_see(const struct replica_status *status, struct placement_group *out)
 {
     *out = (struct placement_group){.shard_id = status->shard_id,
-                                    .leader_replica_id = status->replica_id};
+                                    .leader_replica_id = status->replica_id,
+                                    .below_level_3 =
+                                        status->feature_level < FEATURE_LEVEL_3};
     for (uint32_t i = 0; i < status->members.count; i++) {
         const struct raft_member *member = &status->members.member[i];
         struct placement_member *seen = &out->members[out->member_count++];

@@ -16,12 +16,15 @@
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 
-struct cluster *cluster_new(const struct settings *settings, struct rpc_threads *threads)
+struct cluster *cluster_new(const struct settings *settings, struct rpc_threads *threads,
+                            uint64_t memory_capacity_bytes)
 {
     struct cluster *cluster = memory_zalloc(sizeof *cluster);
     cluster->settings = settings;
     cluster->threads = threads;
     cluster->peers = peers_new(settings, threads);
+    cluster->memory_capacity_bytes = memory_capacity_bytes;
+    peers_set_memory_capacity(cluster->peers, memory_capacity_bytes);
     directory_init(&cluster->directory);
     ASSERT(pthread_mutex_init(&cluster->lock, NULL) == 0);
     return cluster;
@@ -137,18 +140,21 @@ static uint64_t cluster_stored(const struct cluster *cluster, struct store *stor
 static void cluster_place_one(const struct cluster *cluster, uint64_t stored,
                               struct runtime_shard *shard)
 {
-    size_t first, others = 0;
-    size_t count = directory_shard_places(&cluster->directory, shard->shard_id, &first);
-    for (size_t i = first; i < first + count; i++) {
-        const struct directory_place *place = &cluster->directory.places[i];
-        others += !place->leaving && place->node_id != cluster->identity.node_id;
-    }
-    shard->replica_id = directory_runs(&cluster->directory, shard->shard_id,
-                                       cluster->identity.node_id, stored);
+    const struct directory *directory = &cluster->directory;
+    const struct directory_place *own =
+        directory_own_place(directory, shard->shard_id, cluster->identity.node_id);
+    bool reader = own != NULL && own->reader;
+    uint32_t others =
+        directory_voting_places(directory, shard->shard_id) - (own != NULL && !reader);
+    shard->replica_id =
+        directory_runs(directory, shard->shard_id, cluster->identity.node_id, stored);
     shard->gone_replica_id =
-        directory_replica_gone(&cluster->directory, stored) ? stored : 0;
+        directory_replica_gone(directory, stored) ||
+                directory_replica_forgotten(directory, shard->shard_id, stored)
+            ? stored
+            : 0;
     shard->joins = shard->replica_id > DIRECTORY_SHARD_ID;
-    shard->dispensable = shard->shard_id != DIRECTORY_SHARD_ID && others > 1;
+    shard->dispensable = shard->shard_id != DIRECTORY_SHARD_ID && (others > 1 || reader);
 }
 
 void cluster_place(const struct cluster *cluster, struct store *store,
@@ -278,6 +284,8 @@ enum status cluster_run(struct cluster *cluster, struct runtime *runtime,
     }
     const struct conductor_options options = {.runtime = runtime,
                                               .node_id = cluster->identity.node_id,
+                                              .memory_capacity_bytes =
+                                                  cluster->memory_capacity_bytes,
                                               .name = cluster->settings->name,
                                               .zone = cluster->settings->zone,
                                               .directory = &cluster->directory,

@@ -29,7 +29,8 @@
 struct cluster;
 
 /* The threads serve the peer port, and outlive it. */
-struct cluster *cluster_new(const struct settings *settings, struct rpc_threads *threads);
+struct cluster *cluster_new(const struct settings *settings, struct rpc_threads *threads,
+                            uint64_t memory_capacity_bytes);
 /* Checks the settings name, zone and join. */
 MUST_USE enum status cluster_configure(struct cluster *cluster, struct problem *problem);
 /* Is this data directory empty, or has its node not finished joining? */

@@ -109,6 +109,8 @@ enum status cluster_join_through(struct cluster *cluster, const char *address,
                                     .client_address = client_address,
                                     .name = settings->name,
                                     .zone = settings->zone,
+                                    .memory_capacity_bytes =
+                                        cluster->memory_capacity_bytes,
                                     .settings_digest = peers_settings_digest(settings)};
     TRY(cluster_open_port(cluster, problem));
     TRY(join_keep_nonce(settings->dir, &joining.nonce, problem));

@@ -25,6 +25,7 @@ struct cluster {
     pthread_mutex_t lock; /* of the peer port and of ports.json */
     struct rpc_tls *tls;  /* NULL: plain text, or not read yet */
     struct rpc_threads *threads;
+    uint64_t memory_capacity_bytes; /* memory_state_bytes */
     struct rpc_server *server;
     uint16_t peer_port; /* bound, or that of the last time; 0: none */
     uint16_t client_port;

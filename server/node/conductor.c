@@ -9,6 +9,7 @@
 
 #include "server/node/newcomers.h"
 #include "server/node/reconciler.h"
+#include "server/node/reporter.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/assert.h"
 #include "shard/base/feature_level.h"
@@ -33,6 +34,7 @@ struct conductor_loop {
     struct runtime_timer timer;
     struct tend_counted counted; /* of this loop's groups; the lock's */
     struct newcomers *newcomers;
+    struct reporter *reporter;
     uint64_t claim_us;         /* when leads are claimed next */
     uint64_t full_from_us;     /* when handing over for want of room began last */
     _Atomic(size_t) leads;     /* groups that others could lead, at the last tick */
@@ -313,7 +315,7 @@ static void conductor_claim_checked(struct shard_call *call)
         replica = host_replica(
             runtime_host(conductor->options.runtime, claim->loop->loop), call->shard_id);
     }
-    if (replica == NULL || !tend_may_lead(&claim->answer.replica, replica)) {
+    if (replica == NULL || !tend_may_lead(claim->answer.replica, replica)) {
         conductor_claimed(call);
         return;
     }
@@ -359,9 +361,13 @@ static void conductor_measure(struct conductor_loop *self, const struct shard_ho
         total += conductor->loops[i].under_replicated;
     }
     metric_gauge_set(METRIC_SHARDS_UNDER_REPLICATED, total);
-    /* Joins are refused from half of the places on. */
-    metric_gauge_set(METRIC_CAP_PLACES, (int64_t)conductor->directory.place_count * 200 /
-                                            DIRECTORY_PLACES_MAX);
+    /* Below feature level 3, joins are refused from half of the places on. */
+    int64_t places_max =
+        runtime_cluster_level(conductor->options.runtime) >= FEATURE_LEVEL_3
+            ? DIRECTORY_PLACES_MAX - LAYOUT_SHARDS_MAX
+            : DIRECTORY_PLACES_MAX / 2;
+    metric_gauge_set(METRIC_CAP_PLACES,
+                     (int64_t)conductor->directory.place_count * 100 / places_max);
 }
 
 /* With the lock held. A standalone node has no roster to write first. */
@@ -426,6 +432,7 @@ static void conductor_sweep(struct conductor_loop *self, struct shard_host *host
     if (directory != NULL) {
         conductor_follow_standalone(conductor, replica_directory(directory));
     }
+    reporter_tick(self->reporter, now, &conductor->directory);
     runtime_follow_holders(conductor->options.runtime, self->loop, &conductor->directory);
     if (!newcomers_idle(self->newcomers) ||
         !runtime_follow_layout(conductor->options.runtime, self->loop,
@@ -494,6 +501,8 @@ struct conductor *conductor_start(const struct conductor_options *options)
         self->timer.fire = conductor_tick;
         self->timer.lazy = true;
         self->newcomers = newcomers_new(options->runtime, i, options->node_id);
+        self->reporter = reporter_new(options->runtime, i, options->node_id,
+                                      options->memory_capacity_bytes);
         runtime_post(options->runtime, i, &self->task);
     }
     return conductor;
@@ -506,6 +515,7 @@ void conductor_free(struct conductor *conductor)
     }
     for (unsigned i = 0; i < conductor->loop_count; i++) {
         newcomers_free(conductor->loops[i].newcomers);
+        reporter_free(conductor->loops[i].reporter);
     }
     reconciler_free(conductor->reconciler);
     directory_close(&conductor->directory);

@@ -30,6 +30,7 @@ enum {
 struct conductor_options {
     struct runtime *runtime;
     uint64_t node_id;
+    uint64_t memory_capacity_bytes; /* memory_state_bytes */
     /* Announced once the cluster is at FEATURE_LEVEL_2. They outlive the conductor. NULL or
      * empty: what the directory has stays. */
     const char *name;

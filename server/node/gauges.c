@@ -75,7 +75,7 @@ static void gauges_answered(struct shard_call *call)
 {
     struct gauges *gauges = CONTAINER_OF(call, struct gauges, call);
     if (call->status == STATUS_OK && gauges->answer.status == STATUS_OK) {
-        gauges_add(gauges, &gauges->answer.replica);
+        gauges_add(gauges, gauges->answer.replica);
     }
     gauges->shard++;
     gauges_ask(gauges);

@@ -5,6 +5,7 @@
  *     the limits, from the local metadata replica; from its leader if they set a retention
  *     the usage of every local replica
  *     its allowance to every local replica, and to the leader unless usage is far below it
+ *     or the replica is a reader's
  *
  * Between rounds it watches the process's memory, the more often the less room is left, and
  * begins a round at once when the budget is used up.
@@ -212,9 +213,10 @@ static void governor_tell(struct governor *governor, struct governor_shard *shar
     if (shard->measured &&
         allowance_pack(governor->options.node_id, &allowance, &ask->arena,
                        &ask->query.message.request) == STATUS_OK) {
-        shard->tells_leader = status->role != RAFT_LEADER &&
-                              status->feature_level >= FEATURE_LEVEL_2 &&
-                              governor_is_near(&status->usage, &allowance);
+        shard->tells_leader =
+            status->role != RAFT_LEADER && status->feature_level >= FEATURE_LEVEL_2 &&
+            !runtime_is_reader(governor->options.runtime, shard->shard_id) &&
+            governor_is_near(&status->usage, &allowance);
         atomic_fetch_add(&governor->pending, 1);
         governor_ask(ask, shard->shard_id, governor->options.node_id, governor_told);
     }
@@ -302,7 +304,7 @@ static void governor_measured(struct shard_call *call)
     struct governor_shard *shard = governor_shard_of(call);
     struct governor *governor = shard->ask.governor;
     if (call->status == STATUS_OK) {
-        shard->status = shard->ask.answer.replica;
+        shard->status = *shard->ask.answer.replica;
         shard->measured = true;
     } else if (call->status != STATUS_OVERLOADED) { /* else the last measure stands */
         shard->status = (struct replica_status){0};

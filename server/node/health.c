@@ -117,7 +117,7 @@ static bool health_query_at(const struct health *health, uint64_t shard_id,
         blocking_call(health->options.runtime, &call, HEALTH_QUERY_MS) == STATUS_OK &&
         answer.status == STATUS_OK;
     if (answered) {
-        *out_status = answer.replica;
+        *out_status = *answer.replica;
     }
     arena_close(&arena);
     return answered;
@@ -177,14 +177,10 @@ static bool health_awaits_repair(const struct health *health, uint64_t shard_id)
         directory_find_node(directory, health->options.node_id);
     const struct spec_node *listed =
         node != NULL ? directory_listed(directory, node) : NULL;
-    size_t first = 0;
-    size_t count = directory_shard_places(directory, shard_id, &first);
-    uint32_t staying = 0;
-    for (size_t i = first; i < first + count; i++) {
-        staying += !directory->places[i].leaving;
-    }
-    return listed != NULL && !listed->drain && !directory->spec.paused &&
-           staying < directory->spec.replication_factor;
+    return listed != NULL && !listed->drain && !listed->reader &&
+           !directory->spec.paused &&
+           directory_voting_places(directory, shard_id) <
+               directory->spec.replication_factor;
 }
 
 /* Of a shard without a replica here, the node follows what recommendations and watches need;

@@ -136,6 +136,11 @@ uint64_t memory_watch_interval_us(uint64_t budget_bytes, unsigned used_percent)
 
 /* --- The division ---------------------------------------------------------------------- */
 
+uint64_t memory_state_bytes(uint64_t budget_bytes)
+{
+    return left_of(budget_bytes / 100 * SHARE_STATE_PERCENT, SHARE_PROCESS_BYTES);
+}
+
 uint64_t memory_working_limit(uint64_t budget_bytes, unsigned used_percent,
                               uint64_t working_bytes)
 {

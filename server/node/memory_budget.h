@@ -41,6 +41,9 @@ MUST_USE enum status memory_budget_find(struct settings *settings,
                                         struct problem *problem,
                                         struct memory_budget *out_budget);
 
+/* The part of a budget that is for shard state. */
+uint64_t memory_state_bytes(uint64_t budget_bytes);
+
 /* By default malloc keeps freed blocks of up to 32 MiB for each thread. A small budget cannot
  * afford that, so large blocks then return to the kernel at once. */
 void memory_allocator_fit(uint64_t budget_bytes);

@@ -135,7 +135,7 @@ static void newcomers_part(struct newcomers *newcomers)
                                               .replica_id =
                                                   newcomers->leaving.replica_id};
     if (newcomers->call.status != STATUS_OK ||
-        !tend_let_go(&newcomers->answer.replica, command.replica_id) ||
+        !tend_let_go(newcomers->answer.replica, command.replica_id) ||
         command_encode_directory(&command, &newcomers->arena, &newcomers->commands[0]) !=
             STATUS_OK) {
         newcomers_rest(newcomers, NEWCOMERS_PAUSE_MS);
@@ -204,6 +204,19 @@ static bool newcomers_begin(struct newcomers *newcomers,
 
 static void newcomers_look(struct newcomers *newcomers, const struct directory *directory)
 {
+    const struct shard_host *host = runtime_host(newcomers->runtime, newcomers->loop);
+    for (size_t i = 0; i < host_replica_count(host); i++) {
+        const struct replica *replica = host_replica_at(host, i);
+        const struct directory_place gone = {.shard_id = replica_shard_id(replica),
+                                             .replica_id = replica_id(replica),
+                                             .node_id = newcomers->node_id,
+                                             .leaving = true,
+                                             .let_go = true};
+        if (directory_replica_forgotten(directory, gone.shard_id, gone.replica_id) &&
+            newcomers_begin(newcomers, directory, &gone)) {
+            return;
+        }
+    }
     for (size_t i = 0; i < directory->place_count; i++) {
         size_t at = newcomers->next_place++ % directory->place_count;
         if (newcomers_begin(newcomers, directory, &directory->places[at])) {
@@ -221,7 +234,7 @@ static void newcomers_heard(struct newcomers *newcomers)
         newcomers_rest(newcomers, NEWCOMERS_PAUSE_MS);
         return;
     }
-    tend_see(&newcomers->answer.replica, &group);
+    tend_see(newcomers->answer.replica, &group);
     if (!placement_may_open(&group, opening->shard.replica_id)) {
         newcomers_rest(newcomers, NEWCOMERS_PAUSE_MS);
         return;

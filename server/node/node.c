@@ -502,7 +502,8 @@ static enum status node_run(struct node *node, struct problem *problem)
     thread_counts_derive(&node->settings, thread_counts_cores(), node->budget.bytes);
     TRY(node_start_admin(node, problem));
     node->threads = rpc_threads_new("souk-rpc", (unsigned)node->settings.rpc_workers);
-    node->cluster = cluster_new(&node->settings, node->threads);
+    node->cluster = cluster_new(&node->settings, node->threads,
+                                memory_state_bytes(node->budget.bytes));
     TRY(node_open_folder(node, problem));
     ports_remove(node->settings.dir);
     node->clock_monitor = clock_monitor_start(&node->settings, node->cluster);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "server/host/reconcile.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/replica/command.h"
@@ -102,7 +103,7 @@ static void reconciler_survey(struct reconciler *reconciler,
     struct reconciler_call *pending = &survey->pending;
     if (reconciler_receive(pending)) {
         reconcile_observe(&reconciler->reconcile, pending->call.shard_id,
-                          pending->call.status == STATUS_OK ? &survey->answer.replica
+                          pending->call.status == STATUS_OK ? survey->answer.replica
                                                             : NULL);
     }
     uint64_t shard_id =
@@ -160,6 +161,8 @@ void reconciler_tick(struct reconciler *reconciler, struct moment now,
 {
     bool plans =
         reconcile_tick(&reconciler->reconcile, replica, directory, now.monotonic_us);
+    reconciler->reconcile.view.awaits_sizes =
+        replica_feature_level(replica) >= FEATURE_LEVEL_3;
     for (unsigned i = 0; i < RECONCILER_SURVEYS; i++) {
         reconciler_survey(reconciler, &reconciler->surveys[i], now, plans, directory);
     }

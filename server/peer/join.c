@@ -98,6 +98,7 @@ enum status peers_join(const struct peers_joining *joining,
     request.client_address = client_address;
     request.name = name;
     request.zone = zone;
+    request.memory_capacity_bytes = joining->memory_capacity_bytes;
     request.settings_digest = joining->settings_digest;
     enum status status = souk__internal__v1__peer_service__join__wait(
         channel, &request, &options, &response, &call);

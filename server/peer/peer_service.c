@@ -421,8 +421,16 @@ static void join_refuse(struct join_call *join, enum status status)
                     "this store is one node's alone; run souk cluster init on it first");
         break;
     case STATUS_QUANTITY_LIMIT:
-        problem_set(&problem, status, "", "a cluster takes %d nodes; remove one first",
-                    DIRECTORY_NODES_MAX);
+        if (runtime_cluster_level(join->peers->runtime) < FEATURE_LEVEL_3) {
+            problem_set(&problem, status, "",
+                        "a cluster takes %d nodes below feature level 3; upgrade every "
+                        "node and run souk cluster finalize, or remove a node",
+                        SPEC_NODES_MAX_LEVEL_2);
+        } else {
+            problem_set(&problem, status, "",
+                        "a cluster takes %d nodes; remove one first",
+                        DIRECTORY_NODES_MAX);
+        }
         break;
     case STATUS_ALREADY_EXISTS:
         problem_set(
@@ -467,6 +475,30 @@ static void join_done(struct shard_call *call)
     souk__internal__v1__peer_service__join__reply(join->rpc, &response);
 }
 
+/* Without a manifest the new node gets every shard, and all replicas evict down to the smallest
+ * budget. This node has every shard too, so its own use is the measure. */
+static enum status join_check_room(struct peers *peers, uint64_t capacity_bytes,
+                                   struct problem *problem)
+{
+    uint64_t used_bytes = (uint64_t)(metric_value(METRIC_MEMORY_FIXED) +
+                                     metric_value(METRIC_MEMORY_EVIDENCE) +
+                                     metric_value(METRIC_MEMORY_REQUESTS) +
+                                     metric_value(METRIC_MEMORY_ENDED));
+    pthread_rwlock_rdlock(&peers->lock);
+    bool managed = peers->directory.generation > 0;
+    pthread_rwlock_unlock(&peers->lock);
+    if (managed || capacity_bytes == 0 || used_bytes <= capacity_bytes ||
+        !sizes_clearly_less(capacity_bytes, peers->memory_capacity_bytes)) {
+        return STATUS_OK;
+    }
+    return problem_set(
+        problem, STATUS_INVALID, "memory_budget_bytes",
+        "the shards take %llu MiB, and the joining node's memory budget has "
+        "room for %llu MiB; raise memory_budget_bytes, or apply a manifest "
+        "first so that the node gets only what fits",
+        (unsigned long long)used_bytes >> 20, (unsigned long long)capacity_bytes >> 20);
+}
+
 static enum status join_check(struct peers *peers, const PB(JoinRequest) * request,
                               struct problem *problem)
 {
@@ -502,7 +534,7 @@ static enum status join_check(struct peers *peers, const PB(JoinRequest) * reque
             "another --name",
             request->name);
     }
-    return STATUS_OK;
+    return join_check_room(peers, request->memory_capacity_bytes, problem);
 }
 
 /* Below level 2 the node joins without its name, and announces it after finalizing. A replica

@@ -280,7 +280,8 @@ static uint64_t peers_holder(void *context, uint64_t shard_id, uint64_t replica_
         const struct directory_place *place = &directory->places[i];
         own = own || (!place->leaving && place->replica_id == replica_id);
         /* A leaving replica may still lead. */
-        if (!place->let_go && place->node_id != peers->identity.node_id) {
+        if (!place->let_go && !place->reader &&
+            place->node_id != peers->identity.node_id) {
             node_ids[found++] = place->node_id;
         }
     }
@@ -313,6 +314,11 @@ struct peers *peers_new(const struct settings *settings, struct rpc_threads *thr
 void peers_set_seeds(struct peers *peers, const struct seeds *seeds)
 {
     peers->seeds = *seeds;
+}
+
+void peers_set_memory_capacity(struct peers *peers, uint64_t bytes)
+{
+    peers->memory_capacity_bytes = bytes;
 }
 
 void peers_register(struct peers *peers, struct rpc_server *server)

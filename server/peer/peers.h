@@ -126,7 +126,10 @@ struct peers_joining {
     const char *name; /* may be empty, as the zone */
     const char *zone;
     uint64_t settings_digest;
+    uint64_t memory_capacity_bytes;
 };
+/* What this node can give to replicas, which those that join are compared with. Before the start. */
+void peers_set_memory_capacity(struct peers *peers, uint64_t bytes);
 MUST_USE enum status peers_join(const struct peers_joining *joining,
                                 struct peers_identity *out_identity,
                                 struct directory *out_directory, struct problem *problem);

@@ -14,8 +14,8 @@
 #include "server/peer/presence.h"
 
 enum {
-    PEERS_LINKS_MAX =
-        64, /* nodes ever met by this process; those that left stay closed */
+    /* Nodes ever met by this process; those that left stay closed. */
+    PEERS_LINKS_MAX = 16 * DIRECTORY_NODES_MAX,
     PEERS_MARKS_MAX = 80, /* what one turn of a loop may have sent something to */
 };
 
@@ -43,6 +43,7 @@ struct peers {
     _Atomic(bool) open; /* between peers_start and peers_stop */
     _Atomic(enum peers_waiting) waiting;
     uint64_t instance;
+    uint64_t memory_capacity_bytes;
     struct seeds seeds;
 
     pthread_mutex_t identities_lock; /* of the next four; nothing is locked under it */

@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 enum {
-    PRESENCE_NODES_MAX = 64,
+    PRESENCE_NODES_MAX = 128,
     PRESENCE_HEARTBEAT_US = 500 * 1000,
     /* Silence after which an identity is free again: a host that dies closes no stream. */
     PRESENCE_LEASE_US = 3 * 1000 * 1000,

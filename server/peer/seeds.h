@@ -21,7 +21,7 @@
 #include "shard/placement/directory.h"
 
 enum {
-    SEEDS_MAX = DIRECTORY_NODES_MAX,
+    SEEDS_MAX = 16,
 };
 
 struct seeds {

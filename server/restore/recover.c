@@ -95,7 +95,9 @@ static struct survivor_copy recover_choose(const struct recovery *recovery,
         if (copy.survivor == NULL) {
             continue;
         }
-        *out_copies += !copy.log_lost;
+        const struct directory_place *place =
+            directory_find_replica(&copy.survivor->directory, copy.replica_id);
+        *out_copies += !copy.log_lost && (place == NULL || !place->reader);
         if (best.survivor == NULL || copy.last_term > best.last_term ||
             (copy.last_term == best.last_term && copy.last_index > best.last_index)) {
             best = copy;
@@ -314,14 +316,15 @@ static enum status recover_replay(struct staging *staging, struct backup_shard *
     return written;
 }
 
-/* Whether every majority of the shard's replicas includes one of `copies`. */
+/* Whether every majority of the shard's voters includes one of `copies`. */
 static bool recover_is_complete(const struct survivor *survivor, uint64_t shard_id,
                                 unsigned copies)
 {
     size_t first, replicas = 0;
     size_t count = directory_shard_places(&survivor->directory, shard_id, &first);
     for (size_t i = first; i < first + count; i++) {
-        replicas += !survivor->directory.places[i].let_go;
+        replicas += !survivor->directory.places[i].let_go &&
+                    !survivor->directory.places[i].reader;
     }
     return copies > 0 && copies + replicas / 2 >= replicas;
 }

@@ -8,6 +8,19 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 
+/* By the node's last place, which also names a replica that is leaving. */
+static bool reads_is_reader(const struct loop *loop, const struct directory *directory,
+                            uint64_t shard_id)
+{
+    size_t first, count = directory_shard_places(directory, shard_id, &first);
+    for (size_t i = first + count; i-- > first;) {
+        if (directory->places[i].node_id == loop->node_id) {
+            return directory->places[i].reader;
+        }
+    }
+    return false;
+}
+
 /* A stage of a recommendation reads the shards of one table, so each table has its own cover. */
 static void reads_follow_table(struct loop *loop, const struct directory *directory,
                                enum replica_kind kind, size_t place_count)
@@ -17,7 +30,8 @@ static void reads_follow_table(struct loop *loop, const struct directory *direct
     size_t count = 0;
     for (size_t i = 0; i < place_count; i++) {
         if (runtime->places[i].kind == kind) {
-            read_holders_of(directory, runtime->places[i].shard_id, &shards[count]);
+            read_holders_of(directory, runtime->places[i].shard_id, loop->node_id,
+                            &shards[count]);
             shards[count++].count *= !atomic_load(&runtime->places[i].retired);
         }
     }
@@ -25,8 +39,9 @@ static void reads_follow_table(struct loop *loop, const struct directory *direct
     for (size_t i = 0; i < count; i++) {
         if (runtime_owns(runtime, loop, shards[i].shard_id)) {
             host_set_holders(loop->host, &shards[i]);
-            runtime_find(runtime, shards[i].shard_id)->follower_reads =
-                shards[i].count > 1;
+            struct runtime_place *place = runtime_find(runtime, shards[i].shard_id);
+            place->follower_reads = shards[i].count > 1;
+            place->reader = reads_is_reader(loop, directory, shards[i].shard_id);
             loop->has_rounds = loop->has_rounds || shards[i].count > 1;
         }
     }
@@ -68,6 +83,12 @@ struct runtime_sight runtime_sight(const struct runtime *runtime, uint64_t shard
                                   .only_here = runtime->network == NULL ||
                                                (place->leads && !place->follower_reads),
                                   .orphaned = place->standing == REPLICA_ORPHANED};
+}
+
+bool runtime_is_reader(const struct runtime *runtime, uint64_t shard_id)
+{
+    const struct runtime_place *place = runtime_find(runtime, shard_id);
+    return place != NULL && place->reader;
 }
 
 uint64_t runtime_prepare_reads(struct runtime *runtime, uint64_t staleness_us)

@@ -65,6 +65,22 @@ bool runtime_disk_full(const struct runtime *runtime)
     return atomic_load_explicit(&runtime->loops[0].disk_full, memory_order_relaxed);
 }
 
+uint64_t runtime_disk_capacity(const struct runtime *runtime)
+{
+    const struct apply_writer_options *options = &runtime->apply_writer.options;
+    struct file_space space;
+    struct store_usage usage;
+    if (options->disk_dir == NULL ||
+        file_system_space(options->files, options->disk_dir, &space) != STATUS_OK) {
+        return 0;
+    }
+    store_usage(runtime->options.store, &usage);
+    uint64_t usable =
+        space.total_bytes / 100 * options->disk_full_percent + usage.disk_bytes;
+    uint64_t used = space.total_bytes - space.free_bytes;
+    return usable > used ? usable - used : 1;
+}
+
 static void runtime_start_threads(struct runtime *runtime,
                                   const struct runtime_options *options)
 {

@@ -53,7 +53,7 @@
     X(CAP_REFUSED,          GAUGE,     "souk_limit_import_rejects_percent", "Use of imports_refused_max on the fullest shard, in percent") \
     X(CAP_SOURCES,          GAUGE,     "souk_limit_sources_percent",      "Use of sources_max on the fullest shard, in percent") \
     X(CAP_UNOWNED,          GAUGE,     "souk_limit_unowned_holds_percent", "Use of unowned_holds_max on the fullest shard, in percent") \
-    X(CAP_PLACES,           GAUGE,     "souk_limit_replica_records_percent", "Replicas ever placed in the cluster, in percent of the 32,768 at which no node can join") \
+    X(CAP_PLACES,           GAUGE,     "souk_limit_replica_records_percent", "Replica records in the metadata group, in percent of the number at which no node can join") \
     X(CAP_LEVEL_1,          GAUGE,     "souk_limit_level_1_percent",      "Use of the fullest fixed cap on events and profile writes, in percent; 0 from feature level 2 on, which has none") \
     X(SLOW_CALLS,           COUNTER,   "souk_rpc_slow_total",             "Unary RPCs that took longer than slow_call_ms") \
     X(LOG_BATCHES,          COUNTER,   "souk_log_batches_total",           "Batches written and synced to the Raft log") \

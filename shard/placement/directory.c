@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/placement/directory.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -29,6 +28,7 @@ void directory_close(struct directory *directory)
     directory->place_count = 0;
     directory->place_capacity = 0;
     layout_close(&directory->layout);
+    sizes_close(&directory->sizes);
 }
 
 void directory_copy(struct directory *to, const struct directory *from)
@@ -38,6 +38,8 @@ void directory_copy(struct directory *to, const struct directory *from)
     copy.place_capacity = 0;
     copy.layout = (struct layout){0};
     layout_copy(&copy.layout, &from->layout);
+    copy.sizes = (struct sizes){0};
+    sizes_copy(&copy.sizes, &from->sizes);
     memory_reserve((void **)&copy.places, &copy.place_capacity, from->place_count + 1,
                    sizeof *copy.places);
     if (from->place_count > 0) {
@@ -47,7 +49,7 @@ void directory_copy(struct directory *to, const struct directory *from)
     *to = copy;
 }
 
-/* --- Looking ------------------------------------------------------------------------- */
+/* --- Changing ------------------------------------------------------------------------ */
 
 static struct directory_node *directory_node_of(struct directory *directory,
                                                 uint64_t node_id)
@@ -59,139 +61,6 @@ static struct directory_node *directory_node_of(struct directory *directory,
     }
     return NULL;
 }
-
-const struct directory_node *directory_find_node(const struct directory *directory,
-                                                 uint64_t node_id)
-{
-    for (uint32_t i = 0; i < directory->node_count; i++) {
-        if (directory->nodes[i].node_id == node_id) {
-            return &directory->nodes[i];
-        }
-    }
-    return NULL;
-}
-
-const struct directory_node *directory_find_name(const struct directory *directory,
-                                                 const char *name)
-{
-    const struct directory_node *found = NULL;
-    for (uint32_t i = 0; i < directory->node_count; i++) {
-        const struct directory_node *node = &directory->nodes[i];
-        char id[sizeof "18446744073709551615"];
-        if (node->name[0] == '\0') {
-            (void)snprintf(id, sizeof id, "%llu", (unsigned long long)node->node_id);
-            found = strcmp(id, name) == 0 ? node : found;
-        } else if (strcmp(node->name, name) == 0) {
-            return node;
-        }
-    }
-    return found;
-}
-
-const struct spec_node *directory_listed(const struct directory *directory,
-                                         const struct directory_node *node)
-{
-    if (node->name[0] != '\0') {
-        return spec_find(&directory->spec, node->name);
-    }
-    for (uint32_t i = 0; i < directory->spec.node_count; i++) {
-        if (directory_find_name(directory, directory->spec.nodes[i].name) == node) {
-            return &directory->spec.nodes[i];
-        }
-    }
-    return NULL;
-}
-
-const char *directory_zone(const struct directory *directory,
-                           const struct directory_node *node)
-{
-    const struct spec_node *listed = directory_listed(directory, node);
-    return node->zone[0] == '\0' && listed != NULL ? listed->zone : node->zone;
-}
-
-bool directory_holds_data(const struct directory *directory, uint64_t node_id)
-{
-    for (size_t i = 0; i < directory->place_count; i++) {
-        const struct directory_place *place = &directory->places[i];
-        if (place->node_id == node_id && !place->leaving &&
-            place->shard_id != DIRECTORY_SHARD_ID) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool directory_node_removed(const struct directory *directory, uint64_t node_id)
-{
-    return node_id != 0 && node_id < directory->next_node_id &&
-           directory_find_node(directory, node_id) == NULL;
-}
-
-size_t directory_shard_places(const struct directory *directory, uint64_t shard_id,
-                              size_t *out_first)
-{
-    size_t low = 0, high = directory->place_count, end;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (directory->places[middle].shard_id < shard_id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    *out_first = low;
-    for (end = low; end < directory->place_count; end++) {
-        if (directory->places[end].shard_id != shard_id) {
-            break;
-        }
-    }
-    return end - low;
-}
-
-const struct directory_place *directory_find_replica(const struct directory *directory,
-                                                     uint64_t replica_id)
-{
-    for (size_t i = 0; i < directory->place_count; i++) {
-        if (directory->places[i].replica_id == replica_id) {
-            return &directory->places[i];
-        }
-    }
-    return NULL;
-}
-
-const struct directory_place *directory_own_place(const struct directory *directory,
-                                                  uint64_t shard_id, uint64_t node_id)
-{
-    size_t first, count = directory_shard_places(directory, shard_id, &first);
-    for (size_t i = first; i < first + count; i++) {
-        const struct directory_place *place = &directory->places[i];
-        if (place->node_id == node_id && !place->leaving) {
-            return place;
-        }
-    }
-    return NULL;
-}
-
-uint64_t directory_runs(const struct directory *directory, uint64_t shard_id,
-                        uint64_t node_id, uint64_t stored)
-{
-    const struct directory_place *here =
-        stored != 0 ? directory_find_replica(directory, stored) : NULL;
-    if (here != NULL && here->shard_id == shard_id && here->node_id == node_id &&
-        here->leaving && !here->let_go) {
-        return stored;
-    }
-    here = directory_own_place(directory, shard_id, node_id);
-    return here != NULL ? here->replica_id : 0;
-}
-
-bool directory_replica_gone(const struct directory *directory, uint64_t replica_id)
-{
-    const struct directory_place *place = directory_find_replica(directory, replica_id);
-    return place != NULL && place->let_go;
-}
-
-/* --- Changing ------------------------------------------------------------------------ */
 
 void directory_add_place(struct directory *directory, const struct directory_place *place)
 {
@@ -326,6 +195,22 @@ static enum status directory_labels(const struct directory_command *command,
                : STATUS_INVALID;
 }
 
+/* A join adds at most one place per shard, and a shard has one place at least. */
+static enum status directory_has_room(const struct directory *directory,
+                                      const struct directory_command *command,
+                                      bool replaces)
+{
+    uint32_t nodes_max =
+        command->below_level_3 ? SPEC_NODES_MAX_LEVEL_2 : (uint32_t)DIRECTORY_NODES_MAX;
+    size_t added = command->below_level_3 || directory->place_count < LAYOUT_SHARDS_MAX
+                       ? directory->place_count
+                       : LAYOUT_SHARDS_MAX;
+    return (directory->node_count >= nodes_max && !replaces) ||
+                   directory->place_count + added > DIRECTORY_PLACES_MAX
+               ? STATUS_QUANTITY_LIMIT
+               : STATUS_OK;
+}
+
 static enum status directory_join(struct directory *directory,
                                   const struct directory_command *command,
                                   struct directory_outcome *out)
@@ -349,11 +234,7 @@ static enum status directory_join(struct directory *directory,
         TRY(directory_labels(command, &node));
     }
     const struct directory_node *earlier = directory_namesake(directory, node.name);
-    /* A join adds one place per shard, and a shard has one place at least. */
-    if ((directory->node_count == DIRECTORY_NODES_MAX && earlier == NULL) ||
-        directory->place_count * 2 > DIRECTORY_PLACES_MAX) {
-        return STATUS_QUANTITY_LIMIT;
-    }
+    TRY(directory_has_room(directory, command, earlier != NULL));
     if (earlier != NULL) {
         node.dropped = earlier->dropped;
         if (directory_remove_node(directory, earlier->node_id) != STATUS_OK) {
@@ -406,7 +287,7 @@ static enum status directory_name(struct directory *directory,
     return STATUS_OK;
 }
 
-/* The standing place of a shard on a node; NULL when there is none. */
+/* The standing place of a shard on a node, or NULL. Readers do not count as others. */
 static struct directory_place *directory_standing(struct directory *directory,
                                                   uint64_t shard_id, uint64_t node_id,
                                                   size_t *out_others)
@@ -418,11 +299,26 @@ static struct directory_place *directory_standing(struct directory *directory,
         struct directory_place *place = &directory->places[i];
         if (!place->leaving && place->node_id == node_id) {
             found = place;
-        } else if (!place->leaving) {
+        } else if (!place->leaving && !place->reader) {
             *out_others += 1;
         }
     }
     return found;
+}
+
+/* By the node's role. A dropped node replaces a damaged replica with one of the same kind. */
+static bool directory_adds_reader(const struct directory *directory, uint64_t shard_id,
+                                  const struct directory_node *node)
+{
+    const struct spec_node *listed = directory_listed(directory, node);
+    size_t first, count = directory_shard_places(directory, shard_id, &first);
+    bool reader = false;
+    for (size_t i = first; i < first + count; i++) {
+        if (directory->places[i].node_id == node->node_id) {
+            reader = directory->places[i].reader;
+        }
+    }
+    return listed != NULL ? listed->reader : reader;
 }
 
 static enum status directory_add_replica(struct directory *directory,
@@ -430,7 +326,8 @@ static enum status directory_add_replica(struct directory *directory,
                                          struct directory_outcome *out)
 {
     size_t others, first;
-    if (directory_find_node(directory, command->node_id) == NULL ||
+    const struct directory_node *node = directory_find_node(directory, command->node_id);
+    if (node == NULL ||
         directory_shard_places(directory, command->shard_id, &first) == 0) {
         return STATUS_NOT_FOUND;
     }
@@ -445,9 +342,11 @@ static enum status directory_add_replica(struct directory *directory,
         return STATUS_QUANTITY_LIMIT;
     }
     directory->next_replica_id -= MUTANT(replica_id_reused);
-    const struct directory_place place = {.shard_id = command->shard_id,
-                                          .replica_id = directory->next_replica_id++,
-                                          .node_id = command->node_id};
+    const struct directory_place place = {
+        .shard_id = command->shard_id,
+        .replica_id = directory->next_replica_id++,
+        .node_id = command->node_id,
+        .reader = directory_adds_reader(directory, command->shard_id, node)};
     directory_add_place(directory, &place);
     directory->version++;
     out->replica_id = place.replica_id;
@@ -552,6 +451,9 @@ static enum status directory_set_spec(struct directory *directory,
     if (directory->version == 0) {
         return STATUS_NOT_FOUND;
     }
+    if (command->below_level_3 && spec_needs_level_3(command->spec) != NULL) {
+        return STATUS_VERSION;
+    }
     if (directory->generation > 0 && spec_equal(&directory->spec, command->spec)) {
         return STATUS_OK;
     }
@@ -605,7 +507,7 @@ static enum status directory_keep(struct directory *directory, uint64_t shard_id
     for (size_t i = first + count; i-- > first;) {
         struct directory_place *place = &directory->places[i];
         if (place->node_id == node_id) { /* the node's newest */
-            if (!place->leaving || place->let_go) {
+            if (!place->leaving || place->let_go || place->expired) {
                 return STATUS_INVALID;
             }
             place->leaving = false;
@@ -670,10 +572,40 @@ static enum status directory_take_step(struct directory *directory,
     return STATUS_INVALID;
 }
 
+static enum status directory_report(struct directory *directory,
+                                    const struct directory_command *command)
+{
+    struct directory_node *node = directory_node_of(directory, command->node_id);
+    bool valid = node_capacity_valid(command->capacity);
+    for (size_t i = 0; i < command->size_count; i++) {
+        valid = valid && shard_size_valid(&command->sizes[i]);
+    }
+    if (node == NULL || !valid) {
+        return node == NULL ? STATUS_NOT_FOUND : STATUS_INVALID;
+    }
+    bool changed = node_capacity_differs(node->capacity, command->capacity);
+    node->capacity = changed ? command->capacity : node->capacity;
+    for (size_t i = 0; i < command->size_count; i++) {
+        const struct shard_size *size = &command->sizes[i];
+        /* The shard may have been split since. */
+        if (size->shard_id != DIRECTORY_SHARD_ID &&
+            directory_voting_places(directory, size->shard_id) > 0 &&
+            shard_size_differs(sizes_find(&directory->sizes, size->shard_id), size)) {
+            sizes_set(&directory->sizes, size);
+            changed = true;
+        }
+    }
+    directory->version += changed;
+    return STATUS_OK;
+}
+
 static enum status directory_decide(struct directory *directory,
                                     const struct directory_command *command,
                                     struct directory_outcome *out)
 {
+    if (command->below_level_3 && command->kind > DIRECTORY_SPLIT) {
+        return STATUS_VERSION;
+    }
     switch (command->kind) {
     case DIRECTORY_INIT:
         return directory_begin(directory, command);
@@ -700,6 +632,14 @@ static enum status directory_decide(struct directory *directory,
         return directory_take_step(directory, command, out);
     case DIRECTORY_SPLIT:
         return split_apply(directory, command->split);
+    case DIRECTORY_REPORT:
+        return directory_report(directory, command);
+    case DIRECTORY_FORGET:
+        if (directory->version == 0 || command->expected != directory->version) {
+            return STATUS_ETAG_MISMATCH;
+        }
+        directory_forget(directory);
+        return STATUS_OK;
     }
     return STATUS_INVALID;
 }

@@ -20,14 +20,16 @@
 #include "shard/base/slice.h"
 #include "shard/base/status.h"
 #include "shard/placement/layout.h"
+#include "shard/placement/sizes.h"
 #include "shard/placement/spec.h"
 
 enum {
-    DIRECTORY_VERSION = 2,        /* the newest format of the bytes */
+    DIRECTORY_VERSION = 3,        /* the newest format of the bytes */
     DIRECTORY_SHARD_ID = 1000000, /* the group's own; other shards count from 1 */
-    DIRECTORY_NODES_MAX = 16,     /* as many as a group has members */
+    DIRECTORY_NODES_MAX = 64,     /* as many as a group has members */
     DIRECTORY_ADDRESS_BYTES_MAX = 255,
     DIRECTORY_PLACES_MAX = 65536,
+    DIRECTORY_DEPARTED_MAX = 4096, /* places, before DIRECTORY_FORGET is due */
 };
 
 struct directory_node {
@@ -40,6 +42,7 @@ struct directory_node {
     char zone[SPEC_LABEL_BYTES_MAX + 1];
     bool dropped; /* from the spec: it is drained, then removed */
     bool dead;    /* silent for longer than the spec allows: its replicas are replaced */
+    struct node_capacity capacity; /* as it reported last; zero: it has not */
 };
 
 /* One replica that shall be, or shall go. */
@@ -50,6 +53,8 @@ struct directory_place {
     bool leaving;
     bool let_go;    /* and its group does without it: for good, its id never comes back */
     bool preferred; /* as the shard's leader; at most one, and none that is leaving */
+    bool reader;    /* it never votes, and nothing waits for it */
+    bool expired; /* it had departed at the last DIRECTORY_FORGET, and goes at the next */
 };
 
 struct directory {
@@ -64,6 +69,8 @@ struct directory {
     uint64_t generation; /* counts changes of the spec; 0: there is none */
     struct spec spec;
     struct layout layout; /* empty until the first split begins; also without a cluster */
+    struct sizes sizes;   /* as the shards' leaders reported them */
+    uint64_t forget_count; /* of DIRECTORY_FORGET */
 };
 
 void directory_init(struct directory *directory);
@@ -101,7 +108,14 @@ enum directory_command_kind {
     DIRECTORY_STEP = 12,
     /* One phase of a shard split (split.h). */
     DIRECTORY_SPLIT = 13,
-    DIRECTORY_KIND_LAST = DIRECTORY_SPLIT,
+
+    /* The following kinds need FEATURE_LEVEL_3. */
+
+    /* A node reports its capacity, and the sizes of shards that it leads. */
+    DIRECTORY_REPORT = 14,
+    /* Deletes the expired places, and marks those of departed replicas as expired. */
+    DIRECTORY_FORGET = 15,
+    DIRECTORY_KIND_LAST = DIRECTORY_FORGET,
 };
 
 /* Stored in the log: do not renumber. */
@@ -143,11 +157,15 @@ struct directory_command {
     size_t place_count;
     struct slice name; /* JOIN_NAMED (with the fields of JOIN), NAME (with node_id) */
     struct slice zone;
-    /* SET_SPEC: the generation that it replaces. STEP: the version it was planned from. */
+    /* SET_SPEC: the generation that it replaces. STEP, FORGET: the version it was planned from. */
     uint64_t expected;
     const struct spec *spec;           /* SET_SPEC */
     struct directory_step step;        /* STEP */
     const struct split_command *split; /* SPLIT */
+    struct node_capacity capacity;     /* REPORT, with node_id */
+    const struct shard_size *sizes;    /* REPORT */
+    size_t size_count;
+    bool below_level_3; /* not encoded: the group's level when the command is applied */
 };
 
 struct directory_outcome {
@@ -164,6 +182,9 @@ struct directory_outcome {
      *                 that name has the only replica of a shard
      * NAME            NOT_FOUND; INVALID: a bad name or zone; ALREADY_EXISTS: another node's name
      * SET_SPEC, STEP  NOT_FOUND: there is no cluster; ETAG_MISMATCH: not what was expected
+     * REPORT          NOT_FOUND: no such node; INVALID: a figure above SIZES_BYTES_MAX
+     * FORGET          ETAG_MISMATCH
+     * SET_SPEC, REPORT, FORGET   VERSION: it needs feature level 3
      * What is so already is OK, changes nothing, and names the same replica.
      * Any of them     INVALID: an address that is empty, too long or not one line
      */
@@ -198,6 +219,8 @@ const char *directory_zone(const struct directory *directory,
                            const struct directory_node *node);
 /* Is a replica of a shard other than the directory to stay on this node? */
 bool directory_holds_data(const struct directory *directory, uint64_t node_id);
+/* How many replicas of a shard are to stay, not counting readers'. */
+uint32_t directory_voting_places(const struct directory *directory, uint64_t shard_id);
 /* The places of a shard are [*out_first, *out_first + count). */
 size_t directory_shard_places(const struct directory *directory, uint64_t shard_id,
                               size_t *out_first);
@@ -215,6 +238,13 @@ uint64_t directory_runs(const struct directory *directory, uint64_t shard_id,
                         uint64_t node_id, uint64_t stored);
 /* Does its group do without this replica for good? Then what it has stored is of no use. */
 bool directory_replica_gone(const struct directory *directory, uint64_t replica_id);
+/* Did this replica of the shard depart so long ago that its place was deleted? It is gone, too. */
+bool directory_replica_forgotten(const struct directory *directory, uint64_t shard_id,
+                                 uint64_t replica_id);
+/* Have so many replicas departed since the last DIRECTORY_FORGET that the next one is due? */
+bool directory_forget_due(const struct directory *directory);
+/* Applies DIRECTORY_FORGET. */
+void directory_forget(struct directory *directory);
 /* Was this id once a node's of this cluster, and is no longer? */
 bool directory_node_removed(const struct directory *directory, uint64_t node_id);
 
@@ -229,6 +259,11 @@ bool directory_node_removed(const struct directory *directory, uint64_t node_id)
  *     2  generation varint | spec_encode: bytes
  *     3  (per preferred leader) replica id varint
  *     4  layout_encode: bytes
+ *
+ * Format 3, likewise, has up to 64 nodes, the place flags 4 (reader) and 8 (expired), and:
+ *     5  (per node that has reported) id, memory, disk: varints
+ *     6  (per measured shard, ascending) id, memory, fixed, disk, writes per second: varints
+ *     7  forget_count varint
  */
 void directory_encode(const struct directory *directory, struct buffer *out);
 /* Replaces `out_directory` (initialised). CHECKSUM, VERSION. */

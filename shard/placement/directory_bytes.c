@@ -9,6 +9,8 @@
 enum {
     DIRECTORY_FLAG_LEAVING = 1,
     DIRECTORY_FLAG_LET_GO = 2, /* only with LEAVING */
+    DIRECTORY_FLAG_READER = 4,
+    DIRECTORY_FLAG_EXPIRED = 8, /* only with LEAVING */
     DIRECTORY_PLACE_BYTES_MIN = 4,
     DIRECTORY_NODE_DROPPED = 1,
     DIRECTORY_NODE_DEAD = 2,
@@ -16,6 +18,9 @@ enum {
     DIRECTORY_RECORD_SPEC = 2,
     DIRECTORY_RECORD_PREFERRED = 3,
     DIRECTORY_RECORD_LAYOUT = 4,
+    DIRECTORY_RECORD_CAPACITY = 5,
+    DIRECTORY_RECORD_SIZE = 6,
+    DIRECTORY_RECORD_FORGET_COUNT = 7,
 };
 
 static void encode_node(const struct directory_node *node, struct buffer *out)
@@ -68,12 +73,58 @@ static void encode_records(const struct directory *directory, struct buffer *out
     buffer_close(&payload);
 }
 
+static void encode_level_3_records(const struct directory *directory, struct buffer *out)
+{
+    struct buffer payload = {0};
+    for (uint32_t i = 0; i < directory->node_count; i++) {
+        const struct directory_node *node = &directory->nodes[i];
+        if (node->capacity.memory_bytes != 0) {
+            encode_varint(&payload, node->node_id);
+            encode_varint(&payload, node->capacity.memory_bytes);
+            encode_varint(&payload, node->capacity.disk_bytes);
+            record_flush(out, DIRECTORY_RECORD_CAPACITY, &payload);
+        }
+    }
+    for (size_t i = 0; i < directory->sizes.count; i++) {
+        const struct shard_size *size = &directory->sizes.shards[i];
+        encode_varint(&payload, size->shard_id);
+        encode_varint(&payload, size->memory_bytes);
+        encode_varint(&payload, size->fixed_bytes);
+        encode_varint(&payload, size->disk_bytes);
+        encode_varint(&payload, size->writes_per_s);
+        record_flush(out, DIRECTORY_RECORD_SIZE, &payload);
+    }
+    if (directory->forget_count > 0) {
+        encode_varint(&payload, directory->forget_count);
+        record_flush(out, DIRECTORY_RECORD_FORGET_COUNT, &payload);
+    }
+    buffer_close(&payload);
+}
+
+/* Appends the records, and returns the oldest format that says everything. */
+static uint8_t encode_all_records(const struct directory *directory, struct buffer *out)
+{
+    encode_records(directory, out);
+    size_t level_2_size = out->size;
+    encode_level_3_records(directory, out);
+    bool level_3 = out->size > level_2_size ||
+                   directory->node_count > SPEC_NODES_MAX_LEVEL_2 ||
+                   spec_needs_level_3(&directory->spec) != NULL;
+    for (size_t i = 0; i < directory->place_count; i++) {
+        level_3 = level_3 || directory->places[i].reader;
+    }
+    if (level_3) {
+        return 3;
+    }
+    return out->size > 0 ? 2 : 1;
+}
+
 void directory_encode(const struct directory *directory, struct buffer *out)
 {
     struct buffer records;
     buffer_init(&records);
-    encode_records(directory, &records);
-    encode_u8(out, records.size > 0 ? 2 : 1);
+    uint8_t format = encode_all_records(directory, &records);
+    encode_u8(out, format);
     encode_varint(out, directory->version);
     encode_varint(out, directory->next_node_id);
     encode_varint(out, directory->next_replica_id);
@@ -88,9 +139,11 @@ void directory_encode(const struct directory *directory, struct buffer *out)
         encode_varint(out, place->replica_id);
         encode_varint(out, place->node_id);
         encode_u8(out, (uint8_t)((place->leaving ? DIRECTORY_FLAG_LEAVING : 0) |
-                                 (place->let_go ? DIRECTORY_FLAG_LET_GO : 0)));
+                                 (place->let_go ? DIRECTORY_FLAG_LET_GO : 0) |
+                                 (place->reader ? DIRECTORY_FLAG_READER : 0) |
+                                 (place->expired ? DIRECTORY_FLAG_EXPIRED : 0)));
     }
-    if (records.size > 0) {
+    if (format > 1) {
         encode_bytes(out, buffer_slice(&records));
     }
     buffer_close(&records);
@@ -137,8 +190,9 @@ static bool place_less(const struct directory_place *a, const struct directory_p
            (a->shard_id == b->shard_id && a->replica_id < b->replica_id);
 }
 
-static void read_places(struct reader *reader, struct directory *out)
+static void read_places(struct reader *reader, uint8_t format, struct directory *out)
 {
+    uint8_t flags_end = format >= 3 ? DIRECTORY_FLAG_EXPIRED << 1 : DIRECTORY_FLAG_READER;
     uint64_t count = read_varint(reader);
     if (count > DIRECTORY_PLACES_MAX ||
         count > reader_left(reader) / DIRECTORY_PLACE_BYTES_MIN) {
@@ -155,9 +209,11 @@ static void read_places(struct reader *reader, struct directory *out)
         uint8_t flags = read_u8(reader);
         place->leaving = (flags & DIRECTORY_FLAG_LEAVING) != 0;
         place->let_go = (flags & DIRECTORY_FLAG_LET_GO) != 0;
-        if (flags > (DIRECTORY_FLAG_LEAVING | DIRECTORY_FLAG_LET_GO) ||
-            (place->let_go && !place->leaving) || place->shard_id == 0 ||
-            place->replica_id == 0 || place->node_id == 0 ||
+        place->reader = (flags & DIRECTORY_FLAG_READER) != 0;
+        place->expired = (flags & DIRECTORY_FLAG_EXPIRED) != 0;
+        if (flags >= flags_end ||
+            ((place->let_go || place->expired) && !place->leaving) ||
+            place->shard_id == 0 || place->replica_id == 0 || place->node_id == 0 ||
             (i > 0 && !place_less(place - 1, place))) {
             reader_fail(reader);
         }
@@ -179,6 +235,32 @@ static void read_node_record(struct reader *reader, struct directory *out)
         record_read_bounded(reader, DIRECTORY_NODE_DROPPED | DIRECTORY_NODE_DEAD);
     node->dropped = (flags & DIRECTORY_NODE_DROPPED) != 0;
     node->dead = (flags & DIRECTORY_NODE_DEAD) != 0;
+}
+
+static void read_capacity_record(struct reader *reader, struct directory *out)
+{
+    const struct directory_node *found = directory_find_node(out, read_varint(reader));
+    struct node_capacity capacity = {.memory_bytes = read_varint(reader)};
+    capacity.disk_bytes = read_varint(reader);
+    if (found == NULL || !node_capacity_valid(capacity)) {
+        reader_fail(reader);
+    } else {
+        out->nodes[found - out->nodes].capacity = capacity;
+    }
+}
+
+static void read_size_record(struct reader *reader, struct directory *out)
+{
+    struct shard_size size = {.shard_id = read_varint(reader)};
+    size.memory_bytes = read_varint(reader);
+    size.fixed_bytes = read_varint(reader);
+    size.disk_bytes = read_varint(reader);
+    size.writes_per_s = read_varint(reader);
+    if (!shard_size_valid(&size) || out->sizes.count == LAYOUT_SHARDS_MAX) {
+        reader_fail(reader);
+    } else {
+        sizes_set(&out->sizes, &size);
+    }
 }
 
 static bool read_record(uint64_t tag, struct reader *reader, void *context)
@@ -211,6 +293,15 @@ static bool read_record(uint64_t tag, struct reader *reader, void *context)
             reader_fail(reader);
         }
         return status != STATUS_VERSION;
+    case DIRECTORY_RECORD_CAPACITY:
+        read_capacity_record(reader, out);
+        return true;
+    case DIRECTORY_RECORD_SIZE:
+        read_size_record(reader, out);
+        return true;
+    case DIRECTORY_RECORD_FORGET_COUNT:
+        out->forget_count = read_varint(reader);
+        return true;
     default:
         return false;
     }
@@ -233,7 +324,7 @@ enum status directory_decode(struct slice bytes, struct directory *out_directory
         reader_fail(&reader);
     }
     read_nodes(&reader, &read);
-    read_places(&reader, &read);
+    read_places(&reader, version, &read);
     struct slice records = version >= 2 ? read_bytes(&reader) : (struct slice){0};
     enum status status = reader_finish(&reader);
     if (status == STATUS_OK) {

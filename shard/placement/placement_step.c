@@ -3,17 +3,34 @@
 
 #include "shard/placement/topology.h"
 
+const struct directory_place *placement_find_place(const struct directory *directory,
+                                                   uint64_t shard_id, uint64_t replica_id)
+{
+    size_t first, count = directory_shard_places(directory, shard_id, &first);
+    for (size_t i = first; i < first + count; i++) {
+        if (directory->places[i].replica_id == replica_id) {
+            return &directory->places[i];
+        }
+    }
+    return NULL;
+}
+
 static bool is_leaving(const struct directory *directory,
                        const struct placement_group *group,
                        const struct placement_member *member)
 {
-    size_t first, count = directory_shard_places(directory, group->shard_id, &first);
-    for (size_t i = first; i < first + count; i++) {
-        if (directory->places[i].replica_id == member->replica_id) {
-            return directory->places[i].leaving;
-        }
-    }
-    return false;
+    const struct directory_place *place =
+        placement_find_place(directory, group->shard_id, member->replica_id);
+    return place != NULL ? place->leaving
+                         : directory_replica_forgotten(directory, group->shard_id,
+                                                       member->replica_id);
+}
+
+static bool is_full(const struct placement_group *group)
+{
+    return group->member_count >= (group->below_level_3
+                                       ? SPEC_NODES_MAX_LEVEL_2
+                                       : (uint32_t)PLACEMENT_MEMBERS_MAX);
 }
 
 const struct placement_member *placement_find_member(const struct placement_group *group,
@@ -49,9 +66,9 @@ static struct votes votes_of(const struct directory *directory,
     bool chosen = group->shard_id == DIRECTORY_SHARD_ID && directory->generation > 0;
     node_set nodes = chosen ? topology_voters(directory, PLACEMENT_VOTERS_MAX) : 0;
     struct votes votes = {.goal = node_set_count(nodes)};
-    size_t first, count = directory_shard_places(directory, group->shard_id, &first);
-    for (size_t i = first; !chosen && i < first + count; i++) {
-        votes.goal += !directory->places[i].leaving && votes.goal < PLACEMENT_VOTERS_MAX;
+    if (!chosen) {
+        uint32_t staying = directory_voting_places(directory, group->shard_id);
+        votes.goal = staying < PLACEMENT_VOTERS_MAX ? staying : PLACEMENT_VOTERS_MAX;
     }
     if (!chosen && votes.goal < directory->spec.replication_factor &&
         !directory->spec.paused) {
@@ -66,8 +83,15 @@ static struct votes votes_of(const struct directory *directory,
     for (uint32_t i = 0; i < group->member_count; i++) {
         const struct placement_member *member = &group->members[i];
         node_set node = topology_node(directory, member->node_id);
+        const struct directory_place *place =
+            placement_find_place(directory, group->shard_id, member->replica_id);
         /* A member that this copy of the directory does not know yet is left as it is. */
-        bool passed_over = chosen && (node != 0 ? (node & nodes) == 0 : !member->voter);
+        bool passed_over = !member->voter;
+        if (chosen && node != 0) {
+            passed_over = (node & nodes) == 0;
+        } else if (!chosen && place != NULL) {
+            passed_over = place->reader;
+        }
         votes.wanted[i] = !is_leaving(directory, group, member) && !passed_over;
         votes.voters += member->voter;
         votes.wanted_voters += member->voter && votes.wanted[i];
@@ -102,7 +126,7 @@ static bool awaits_replacement(const struct directory *directory,
         directory_own_place(directory, group->shard_id, member->node_id);
     bool in_the_way =
         (successor != NULL && successor->replica_id != member->replica_id) ||
-        group->member_count == PLACEMENT_MEMBERS_MAX;
+        is_full(group);
     return member->voter && votes->voters <= votes->goal && !in_the_way &&
            !(member->silent && votes->voters % 2 == 0);
 }
@@ -170,7 +194,7 @@ static struct placement_step next_arrival(const struct directory *directory,
     size_t first, count = directory_shard_places(directory, group->shard_id, &first);
     for (size_t i = first; i < first + count; i++) {
         const struct directory_place *place = &directory->places[i];
-        if (!place->leaving && group->member_count < PLACEMENT_MEMBERS_MAX &&
+        if (!place->leaving && !is_full(group) &&
             placement_find_member(group, place->replica_id) == NULL) {
             return (struct placement_step){.action = PLACEMENT_ADD_LEARNER,
                                            .replica_id = place->replica_id,

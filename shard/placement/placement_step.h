@@ -9,7 +9,7 @@
 #include "shard/placement/directory.h"
 
 enum {
-    PLACEMENT_MEMBERS_MAX = 16,
+    PLACEMENT_MEMBERS_MAX = DIRECTORY_NODES_MAX,
     PLACEMENT_VOTERS_MAX = 7, /* of one shard; further replicas stay learners */
 };
 
@@ -28,6 +28,7 @@ struct placement_group {
     uint64_t shard_id;
     uint64_t leader_replica_id;
     bool retreats; /* its leader's node stops, or has no room: another one is to lead */
+    bool below_level_3; /* so it has at most SPEC_NODES_MAX_LEVEL_2 members */
     struct placement_member members[PLACEMENT_MEMBERS_MAX];
     uint32_t member_count;
 };
@@ -50,6 +51,10 @@ struct placement_step {
 /* NULL when the replica is no member. */
 const struct placement_member *placement_find_member(const struct placement_group *group,
                                                      uint64_t replica_id);
+/* The member's place; NULL if this copy of the directory has none. */
+const struct directory_place *placement_find_place(const struct directory *directory,
+                                                   uint64_t shard_id,
+                                                   uint64_t replica_id);
 /* A voter that is to go keeps its vote until its replacement has one. */
 struct placement_step placement_next(const struct directory *directory,
                                      const struct placement_group *group);

@@ -2,48 +2,10 @@
 #include "shard/placement/plan.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "shard/base/memory.h"
-
-enum {
-    NO_NODE = DIRECTORY_NODES_MAX,
-};
-
-struct plan_shard {
-    uint64_t shard_id;
-    unsigned table;
-    node_set holders;   /* of the replicas that are to stay */
-    node_set leader;    /* preferred, if that node is serving; else empty */
-    node_set departing; /* of the replicas that are leaving and not yet let go */
-    node_set silent;    /* holders that the shard's leader does not hear */
-    node_set learners;  /* holders that do not vote yet */
-    node_set keepable;  /* nodes whose newest replica is leaving, but still votes */
-    node_set lingering; /* nodes with a leaving replica that is still a member */
-    uint64_t newest_replica_id;
-    bool answered;
-    bool converged;
-};
-
-/* Replicas, or leaders, by table and node. */
-struct plan_load {
-    unsigned of[PLAN_TABLES][DIRECTORY_NODES_MAX];
-};
-
-struct plan {
-    const struct directory *directory;
-    struct topology topology;
-    unsigned factor;
-    unsigned zone_cap;
-    node_set heard;
-    node_set down;
-    node_set receiving; /* nodes with a replica that does not vote yet */
-    struct plan_shard *shards;
-    size_t shard_count;
-    struct plan_load replicas;
-    struct plan_load leaders;
-    bool waiting; /* a step is needed, but cannot be taken now */
-    struct plan_step next;
-};
+#include "shard/placement/plan_private.h"
 
 const char *plan_action_name(enum directory_action action)
 {
@@ -55,8 +17,8 @@ const char *plan_action_name(enum directory_action action)
 
 const char *plan_reason_name(enum plan_reason reason)
 {
-    static const char *const names[] = {"liveness", "repair",  "drain",
-                                        "zones",    "surplus", "balance"};
+    static const char *const names[] = {"liveness", "repair",  "drain", "zones",
+                                        "surplus",  "balance", "room",  "reader"};
     return names[reason];
 }
 
@@ -78,19 +40,39 @@ bool plan_converged(const struct directory *directory,
                     const struct placement_group *group)
 {
     size_t first, count = directory_shard_places(directory, group->shard_id, &first);
-    uint32_t staying = 0, voters = 0;
+    uint32_t staying = 0, voters = 0, readers = 0;
     for (size_t i = first; i < first + count; i++) {
         const struct directory_place *place = &directory->places[i];
         const struct placement_member *member =
             placement_find_member(group, place->replica_id);
+        if (place->reader) {
+            readers += member != NULL;
+            continue;
+        }
         if (!place->leaving && member == NULL) {
             return false;
         }
         staying += !place->leaving;
         voters += member != NULL && member->voter;
     }
-    return staying > 0 && staying == group->member_count &&
+    return staying > 0 && staying + readers == group->member_count &&
            (voters == staying || voters == PLACEMENT_VOTERS_MAX);
+}
+
+bool plan_readers_converged(const struct directory *directory,
+                            const struct placement_group *group)
+{
+    size_t first, count = directory_shard_places(directory, group->shard_id, &first);
+    for (size_t i = first; i < first + count; i++) {
+        const struct directory_place *place = &directory->places[i];
+        const struct placement_member *member =
+            placement_find_member(group, place->replica_id);
+        if (place->reader &&
+            (place->leaving ? member != NULL : member == NULL || !member->caught_up)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* `group` is NULL when the shard's leader has not answered, or when there is no view. */
@@ -103,19 +85,20 @@ static void plan_add_place(struct plan *plan, struct plan_shard *shard,
         group != NULL ? placement_find_member(group, place->replica_id) : NULL;
     shard->keepable &= ~node;
     if (place->leaving || node == 0) {
-        shard->departing |= place->let_go ? 0 : node;
+        shard->departing |= place->let_go || place->reader ? 0 : node;
         shard->lingering |= !place->let_go && member != NULL ? node : 0;
         shard->keepable |= !place->let_go && member != NULL && member->voter ? node : 0;
         return;
     }
-    unsigned index = (unsigned)__builtin_ctz(node);
+    if (place->reader) {
+        shard->readers |= node;
+        plan->receiving |=
+            group != NULL && (member == NULL || !member->caught_up) ? node : 0;
+        return;
+    }
     shard->holders |= node;
     shard->newest_replica_id = place->replica_id;
-    plan->replicas.of[shard->table][index]++;
-    if (place->preferred && (node & plan->topology.serving) != 0) {
-        shard->leader = node;
-        plan->leaders.of[shard->table][index]++;
-    }
+    shard->leader |= place->preferred ? node & plan->topology.serving : 0;
     if (group != NULL) {
         bool learns = member == NULL || !member->voter;
         plan->receiving |= learns ? node : 0;
@@ -124,11 +107,22 @@ static void plan_add_place(struct plan *plan, struct plan_shard *shard,
     }
 }
 
+static size_t plan_count_shards(const struct directory *directory)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < directory->place_count; i++) {
+        count +=
+            i == 0 || directory->places[i].shard_id != directory->places[i - 1].shard_id;
+    }
+    return count;
+}
+
 static void plan_open(struct plan *plan, const struct directory *directory,
                       const struct plan_view *view)
 {
     *plan = (struct plan){.directory = directory,
                           .factor = directory->spec.replication_factor,
+                          .awaits_sizes = view != NULL && view->awaits_sizes,
                           .heard = view != NULL ? view->heard : ~(node_set)0};
     topology_init(&plan->topology, directory);
     plan->zone_cap =
@@ -138,7 +132,8 @@ static void plan_open(struct plan *plan, const struct directory *directory,
     for (unsigned i = 0; view != NULL && i < directory->node_count; i++) {
         plan->down |= view->silent_ms[i] >= PLAN_DOWN_MS ? node_bit(i) : 0;
     }
-    plan->shards = memory_alloc((directory->place_count + 1) * sizeof *plan->shards);
+    plan->shards =
+        memory_alloc((plan_count_shards(directory) + 1) * sizeof *plan->shards);
     for (size_t at = 0; at < directory->place_count;) {
         uint64_t shard_id = directory->places[at].shard_id;
         size_t count = directory_shard_places(directory, shard_id, &at);
@@ -154,6 +149,8 @@ static void plan_open(struct plan *plan, const struct directory *directory,
             .converged =
                 view == NULL || (group != NULL && plan_converged(directory, group))};
         if (shard_id != DIRECTORY_SHARD_ID) {
+            const struct shard_size *size = sizes_find(&directory->sizes, shard_id);
+            shard.size = size != NULL ? *size : shard.size;
             for (size_t i = at; i < at + count; i++) {
                 plan_add_place(plan, &shard, &directory->places[i], group);
             }
@@ -161,28 +158,27 @@ static void plan_open(struct plan *plan, const struct directory *directory,
         }
         at += count;
     }
+    plan_measure(plan);
+    plan_weigh(plan);
 }
 
 /* --- Choosing nodes -------------------------------------------------------------------- */
 
 /* Orders nodes by their load in one table, then in the other. */
-static unsigned plan_weight(const struct plan_load *load, unsigned table, unsigned node)
+static bool plan_is_lighter(const struct plan_load *load, unsigned table, unsigned node,
+                            unsigned other)
 {
-    return load->of[table][node] * DIRECTORY_PLACES_MAX + load->of[1 - table][node];
+    table = load->of[table][node] != load->of[table][other] ? table : 1 - table;
+    return load->of[table][node] < load->of[table][other];
 }
 
-/* The lightest or heaviest of the nodes; NO_NODE when there is none. */
-static unsigned plan_pick(const struct plan_load *load, unsigned table, node_set nodes,
-                          bool heaviest)
+unsigned plan_pick(const struct plan_load *load, unsigned table, node_set nodes,
+                   bool heaviest)
 {
-    unsigned best = NO_NODE;
-    for (unsigned i = 0; i < DIRECTORY_NODES_MAX; i++) {
-        if (!node_set_has(nodes, i)) {
-            continue;
-        }
-        if (best == NO_NODE ||
-            (heaviest ? plan_weight(load, table, i) > plan_weight(load, table, best)
-                      : plan_weight(load, table, i) < plan_weight(load, table, best))) {
+    unsigned best = node_set_first(nodes);
+    NODE_SET_FOREACH (i, nodes) {
+        if (heaviest ? plan_is_lighter(load, table, best, i)
+                     : plan_is_lighter(load, table, i, best)) {
             best = i;
         }
     }
@@ -193,55 +189,54 @@ static unsigned plan_pick(const struct plan_load *load, unsigned table, node_set
 static node_set plan_zones_with(const struct plan *plan, node_set holders, unsigned least)
 {
     node_set nodes = 0;
-    for (unsigned i = 0; i < plan->topology.node_count; i++) {
+    NODE_SET_FOREACH (i, holders) {
         if (node_set_count(holders & plan->topology.zone[i]) >= least) {
-            nodes |= node_bit(i);
+            nodes |= plan->topology.zone[i];
         }
     }
     return nodes;
 }
 
-/* The nodes that may take the replica on `from` (or a further one) within the zone cap. */
-static node_set plan_targets(const struct plan *plan, const struct plan_shard *shard,
-                             unsigned from)
+node_set plan_targets(const struct plan *plan, const struct plan_shard *shard,
+                      unsigned from)
 {
     node_set staying = shard->holders & plan->topology.serving & ~node_bit(from);
-    return plan->topology.serving & ~shard->holders &
+    return plan->topology.serving & ~shard->holders & ~shard->readers &
            ~plan_zones_with(plan, staying, plan->zone_cap);
 }
 
-/* Takes the step if `ready`, else notes that the plan has to wait. Returns `ready`. */
-static bool plan_take(struct plan *plan, bool ready, enum plan_reason reason,
-                      struct directory_step step)
+bool plan_take(struct plan *plan, bool ready, enum plan_reason reason,
+               enum directory_action action, const struct plan_shard *shard,
+               unsigned node)
 {
     if (ready) {
-        plan->next = (struct plan_step){.step = step, .reason = reason};
+        plan->next =
+            (struct plan_step){.step = {.action = action,
+                                        .shard_id = shard != NULL ? shard->shard_id : 0,
+                                        .node_id = plan->directory->nodes[node].node_id},
+                               .reason = reason};
     }
     plan->waiting = plan->waiting || !ready;
     return ready;
 }
 
-static struct directory_step plan_step_of(const struct plan *plan,
-                                          enum directory_action action,
-                                          const struct plan_shard *shard, unsigned node)
+bool plan_move(struct plan *plan, const struct plan_shard *shard, unsigned from,
+               unsigned to, enum plan_reason reason)
 {
-    return (struct directory_step){.action = action,
-                                   .shard_id = shard != NULL ? shard->shard_id : 0,
-                                   .node_id = plan->directory->nodes[node].node_id};
-}
-
-static bool plan_move(struct plan *plan, const struct plan_shard *shard, unsigned from,
-                      unsigned to, enum plan_reason reason)
-{
-    struct directory_step step = plan_step_of(plan, DIRECTORY_ACTION_ADD, shard, to);
-    if (from != NO_NODE) {
-        step.action = DIRECTORY_ACTION_MOVE;
-        step.from_node_id = plan->directory->nodes[from].node_id;
-    }
-    bool ready = reason == PLAN_REPAIR ? shard->answered : shard->converged;
+    const struct directory_node *nodes = plan->directory->nodes;
+    bool ready = reason == PLAN_REPAIR || reason == PLAN_READER ? shard->answered
+                                                                : shard->converged;
+    bool sized = !plan->awaits_sizes ||
+                 (shard->size.shard_id != 0 && nodes[to].capacity.memory_bytes != 0);
     /* A leaving learner may have got its vote since the survey, and would lose it to its successor. */
     node_set unoccupied = plan->heard & ~plan->receiving & ~shard->lingering;
-    return plan_take(plan, ready && node_set_has(unoccupied, to), reason, step);
+    if (!plan_take(plan, ready && sized && node_set_has(unoccupied, to), reason,
+                   from != NO_NODE ? DIRECTORY_ACTION_MOVE : DIRECTORY_ACTION_ADD, shard,
+                   to)) {
+        return false;
+    }
+    plan->next.step.from_node_id = from != NO_NODE ? nodes[from].node_id : 0;
+    return true;
 }
 
 /* --- Repairing and relocating ---------------------------------------------------------- */
@@ -250,28 +245,28 @@ static bool plan_move(struct plan *plan, const struct plan_shard *shard, unsigne
 static bool plan_repair(struct plan *plan, const struct plan_shard *shard)
 {
     node_set dead = shard->holders & plan->topology.dead;
-    unsigned from = plan_pick(&plan->replicas, shard->table, dead, true);
-    unsigned kept = plan_pick(&plan->replicas, shard->table,
+    unsigned from = plan_pick(&plan->load[PLAN_REPLICAS], shard->table, dead, true);
+    unsigned kept = plan_pick(&plan->load[PLAN_REPLICAS], shard->table,
                               shard->keepable & plan->topology.serving, false);
     /* A move whose destination has failed, or is no longer wanted, is undone. */
     if (kept != NO_NODE &&
         node_set_count(shard->holders & plan->topology.serving) < plan->factor) {
-        return plan_take(plan, true, PLAN_REPAIR,
-                         plan_step_of(plan, DIRECTORY_ACTION_KEEP, shard, kept));
+        return plan_take(plan, true, PLAN_REPAIR, DIRECTORY_ACTION_KEEP, shard, kept);
     }
     if (node_set_count(shard->holders & ~dead) >= plan->factor) {
-        return from != NO_NODE &&
-               plan_take(plan, shard->answered, PLAN_REPAIR,
-                         plan_step_of(plan, DIRECTORY_ACTION_REMOVE, shard, from));
+        return from != NO_NODE && plan_take(plan, shard->answered, PLAN_REPAIR,
+                                            DIRECTORY_ACTION_REMOVE, shard, from);
     }
-    node_set targets = plan_targets(plan, shard, NO_NODE) & ~plan->down;
-    if (targets == 0) {
-        targets = plan->topology.serving & ~shard->holders & ~plan->down;
+    unsigned to = plan_pick_with_room(plan, shard,
+                                      plan_targets(plan, shard, NO_NODE) & ~plan->down);
+    if (to == NO_NODE) {
+        to = plan_pick_with_room(plan, shard,
+                                 plan->topology.serving & ~shard->holders &
+                                     ~shard->readers & ~plan->down);
     }
     if (node_set_count(shard->holders) < plan->factor) {
         from = NO_NODE;
     }
-    unsigned to = plan_pick(&plan->replicas, shard->table, targets, false);
     return to != NO_NODE && plan_move(plan, shard, from, to, PLAN_REPAIR);
 }
 
@@ -293,20 +288,17 @@ static bool plan_relocate(struct plan *plan, const struct plan_shard *shard)
     if (sources == 0) {
         return false;
     }
-    unsigned from = plan_pick(&plan->replicas, shard->table, sources, true);
+    unsigned from = plan_pick(&plan->load[PLAN_REPLICAS], shard->table, sources, true);
     node_set unneeded = sources & shard->learners; /* it may never catch up */
     if (surplus && unneeded != 0) {
-        from = plan_pick(&plan->replicas, shard->table, unneeded, true);
-        return plan_take(plan, true, reason,
-                         plan_step_of(plan, DIRECTORY_ACTION_REMOVE, shard, from));
+        from = plan_pick(&plan->load[PLAN_REPLICAS], shard->table, unneeded, true);
+        return plan_take(plan, true, reason, DIRECTORY_ACTION_REMOVE, shard, from);
     }
     if (surplus) {
         return plan_take(plan, shard->converged && (shard->silent & ~node_bit(from)) == 0,
-                         reason,
-                         plan_step_of(plan, DIRECTORY_ACTION_REMOVE, shard, from));
+                         reason, DIRECTORY_ACTION_REMOVE, shard, from);
     }
-    unsigned to =
-        plan_pick(&plan->replicas, shard->table, plan_targets(plan, shard, from), false);
+    unsigned to = plan_pick_with_room(plan, shard, plan_targets(plan, shard, from));
     return to != NO_NODE && plan_move(plan, shard, from, to, reason);
 }
 
@@ -328,7 +320,7 @@ static bool plan_retire(struct plan *plan)
     node_set holding = 0, counted = 0;
     for (size_t i = 0; i < plan->shard_count; i++) {
         const struct plan_shard *shard = &plan->shards[i];
-        holding |= shard->holders;
+        holding |= shard->holders | shard->readers;
         counted |= shard->converged ? 0 : shard->departing;
     }
     for (unsigned i = 0; i < directory->node_count; i++) {
@@ -337,105 +329,11 @@ static bool plan_retire(struct plan *plan)
              (node->dead && directory_listed(directory, node) == NULL)) &&
             !node_set_has(holding, i) &&
             plan_take(plan, !node_set_has(counted, i), PLAN_DRAIN,
-                      plan_step_of(plan, DIRECTORY_ACTION_REMOVE_NODE, NULL, i))) {
+                      DIRECTORY_ACTION_REMOVE_NODE, NULL, i)) {
             return true;
         }
     }
     return false;
-}
-
-/* --- Balancing ------------------------------------------------------------------------- */
-
-/* An edge from one node to another is a shard whose replica, or leadership, may go that way. */
-struct plan_graph {
-    node_set edges[DIRECTORY_NODES_MAX];
-    const struct plan_shard *shard[DIRECTORY_NODES_MAX][DIRECTORY_NODES_MAX];
-};
-
-/* The shard that moved longest ago wins, so that consecutive moves can run side by side. */
-static void graph_connect(struct plan_graph *graph, const struct plan_shard *shard,
-                          unsigned from, node_set targets)
-{
-    graph->edges[from] |= targets;
-    for (unsigned to = 0; to < DIRECTORY_NODES_MAX; to++) {
-        const struct plan_shard **best = &graph->shard[from][to];
-        if (node_set_has(targets, to) &&
-            (*best == NULL || shard->newest_replica_id < (*best)->newest_replica_id)) {
-            *best = shard;
-        }
-    }
-}
-
-/*
- * Finds a shortest path from a node to one that has at least two fewer, and returns its last
- * edge. Taking that edge evens the load or shortens the path, so repeating ends, and it ends
- * only when the load is as even as the edges allow (a cost-reducing path of a semi-matching).
- */
-static bool graph_improve(const struct plan_graph *graph, const struct plan_load *load,
-                          unsigned table, unsigned *out_from, unsigned *out_to)
-{
-    node_set reached[DIRECTORY_NODES_MAX];
-    unsigned widest = 1;
-    for (unsigned i = 0; i < DIRECTORY_NODES_MAX; i++) {
-        reached[i] = node_bit(i);
-    }
-    for (unsigned length = 1; length < DIRECTORY_NODES_MAX && widest == 1; length++) {
-        for (unsigned start = 0; start < DIRECTORY_NODES_MAX; start++) {
-            node_set before = reached[start];
-            for (unsigned from = 0; from < DIRECTORY_NODES_MAX; from++) {
-                node_set next = node_set_has(before, from) ? graph->edges[from] : 0;
-                unsigned to = plan_pick(load, table, next, false);
-                reached[start] |= next;
-                if (to != NO_NODE &&
-                    load->of[table][start] > load->of[table][to] + widest) {
-                    widest = load->of[table][start] - load->of[table][to];
-                    *out_from = from;
-                    *out_to = to;
-                }
-            }
-        }
-    }
-    return widest > 1;
-}
-
-static bool plan_balance_replicas(struct plan *plan, unsigned table)
-{
-    struct plan_graph graph = {0};
-    unsigned from = 0, to = 0;
-    for (size_t i = 0; i < plan->shard_count; i++) {
-        const struct plan_shard *shard = &plan->shards[i];
-        for (unsigned node = 0; shard->table == table && node < DIRECTORY_NODES_MAX;
-             node++) {
-            if (node_set_has(shard->holders & plan->topology.serving, node)) {
-                graph_connect(&graph, shard, node, plan_targets(plan, shard, node));
-            }
-        }
-    }
-    return graph_improve(&graph, &plan->replicas, table, &from, &to) &&
-           plan_move(plan, graph.shard[from][to], from, to, PLAN_BALANCE);
-}
-
-static bool plan_balance_leaders(struct plan *plan, unsigned table)
-{
-    struct plan_graph graph = {0};
-    unsigned from = 0, to = 0;
-    for (size_t i = 0; i < plan->shard_count; i++) {
-        const struct plan_shard *shard = &plan->shards[i];
-        node_set candidates = shard->holders & plan->topology.serving & ~shard->leader;
-        if (shard->table != table || candidates == 0) {
-            continue;
-        }
-        if (shard->leader == 0) {
-            to = plan_pick(&plan->leaders, table, candidates, false);
-            return plan_take(plan, true, PLAN_BALANCE,
-                             plan_step_of(plan, DIRECTORY_ACTION_PREFER, shard, to));
-        }
-        graph_connect(&graph, shard, (unsigned)__builtin_ctz(shard->leader), candidates);
-    }
-    return graph_improve(&graph, &plan->leaders, table, &from, &to) &&
-           plan_take(
-               plan, true, PLAN_BALANCE,
-               plan_step_of(plan, DIRECTORY_ACTION_PREFER, graph.shard[from][to], to));
 }
 
 /* --- The plan -------------------------------------------------------------------------- */
@@ -462,23 +360,25 @@ struct plan_step plan_liveness(const struct directory *directory,
     return next;
 }
 
-static void plan_decide(struct plan *plan)
+static bool plan_voters(struct plan *plan)
 {
     bool complete = plan->topology.missing == NULL;
     if (plan_each_shard(plan, plan_repair) ||
-        (complete && plan_each_shard(plan, plan_relocate)) || plan_retire(plan)) {
-        return;
+        (complete && plan_each_shard(plan, plan_relocate)) || plan_retire(plan) ||
+        (complete && !plan->waiting && plan_each_shard(plan, plan_relieve))) {
+        return true;
     }
     for (unsigned table = 0; table < PLAN_TABLES && complete && !plan->waiting; table++) {
         if (plan_balance_replicas(plan, table)) {
-            return;
+            return true;
         }
     }
     for (unsigned table = 0; table < PLAN_TABLES && !plan->waiting; table++) {
         if (plan_balance_leaders(plan, table)) {
-            return;
+            return true;
         }
     }
+    return false;
 }
 
 struct plan_step plan_next(const struct directory *directory,
@@ -493,9 +393,19 @@ struct plan_step plan_next(const struct directory *directory,
         return next;
     }
     plan_open(&plan, directory, view);
-    plan_decide(&plan);
+    (void)(plan_voters(&plan) || plan_readers(&plan));
     free(plan.shards);
     return plan.next;
+}
+
+void plan_rooms(const struct directory *directory,
+                struct plan_room out_rooms[static DIRECTORY_NODES_MAX])
+{
+    struct plan plan;
+    plan_open(&plan, directory, NULL);
+    (void)(plan_active(directory) && (plan_voters(&plan) || plan_readers(&plan)));
+    memcpy(out_rooms, plan.rooms, sizeof plan.rooms);
+    free(plan.shards);
 }
 
 size_t plan_preview(struct directory *directory, size_t limit, plan_visitor *visit,

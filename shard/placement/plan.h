@@ -7,10 +7,13 @@
  *     repair     add missing replicas; replace those of dead nodes
  *     relocate   drain nodes, spread over zones, remove surplus replicas
  *     retire     remove a dropped node once it is empty
+ *     room       move replicas off a node that is nearly full
  *     balance    even out replicas per node, then preferred leaders, for each table
+ *     readers    give each group of readers every shard once
  *
  * A shard has one move at a time, and a node receives one replica at a time. While a listed
- * node has not joined, replicas move only for repair. Pure; any thread.
+ * voter has not joined, voting replicas move only for repair. No other step waits for a reader.
+ * Sizes and capacities are those that the directory records (sizes.h). Pure; any thread.
  */
 #ifndef SOUK_SHARD_PLACEMENT_PLAN_H
 #define SOUK_SHARD_PLACEMENT_PLAN_H
@@ -30,6 +33,7 @@ struct plan_view {
     size_t group_count;
     node_set heard;
     uint64_t silent_ms[DIRECTORY_NODES_MAX]; /* by index in the directory */
+    bool awaits_sizes; /* nodes report them, so no replica is placed by a guess */
 };
 
 enum plan_reason {
@@ -39,6 +43,8 @@ enum plan_reason {
     PLAN_ZONES,
     PLAN_SURPLUS,
     PLAN_BALANCE,
+    PLAN_ROOM,
+    PLAN_READER,
 };
 
 struct plan_step {
@@ -58,9 +64,24 @@ struct plan_step plan_next(const struct directory *directory,
 struct plan_step plan_liveness(const struct directory *directory,
                                const struct plan_view *view);
 
-/* Are the group's members exactly the replicas that are to stay, and do all vote that can? */
+/* Are the group's members exactly the replicas that are to stay, and do all vote that can?
+ * Readers do not count. */
 bool plan_converged(const struct directory *directory,
                     const struct placement_group *group);
+/* Have the readers' replicas that are to stay caught up, and have the others left the group? */
+bool plan_readers_converged(const struct directory *directory,
+                            const struct placement_group *group);
+
+/* How full a node is, and a replica that it is due but has no room for. */
+struct plan_room {
+    struct shard_size used;    /* the sum of the replicas that are to stay */
+    struct shard_size refused; /* shard 0: none */
+    bool lacks_disk;           /* else memory */
+    bool blocks;               /* no other node can take it, so the spec is not reached */
+};
+/* By index in the directory. Refusals are complete only if no step is left. */
+void plan_rooms(const struct directory *directory,
+                struct plan_room out_rooms[static DIRECTORY_NODES_MAX]);
 
 /* Called before the step is applied to `directory`. */
 typedef void plan_visitor(void *context, const struct directory *directory,

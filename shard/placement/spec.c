@@ -8,6 +8,8 @@
 enum {
     SPEC_RECORD_CLUSTER = 1,
     SPEC_RECORD_NODE = 2,
+    SPEC_RECORD_READER = 3,
+    SPEC_RECORD_MAX_BYTES = 4,
 };
 
 bool spec_label_valid(struct slice label)
@@ -49,14 +51,35 @@ bool spec_equal(const struct spec *a, const struct spec *b)
     for (uint32_t i = 0; i < a->node_count; i++) {
         const struct spec_node *other = spec_find(b, a->nodes[i].name);
         if (other == NULL || strcmp(other->zone, a->nodes[i].zone) != 0 ||
-            other->drain != a->nodes[i].drain) {
+            other->drain != a->nodes[i].drain || other->reader != a->nodes[i].reader ||
+            strcmp(other->group, a->nodes[i].group) != 0) {
             return false;
         }
     }
     return a->node_count == b->node_count &&
            a->replication_factor == b->replication_factor &&
            a->sku_shards == b->sku_shards && a->customer_shards == b->customer_shards &&
-           a->dead_after_ms == b->dead_after_ms && a->paused == b->paused;
+           a->dead_after_ms == b->dead_after_ms && a->paused == b->paused &&
+           a->shard_max_bytes == b->shard_max_bytes;
+}
+
+bool spec_same_group(const struct spec_node *a, const struct spec_node *b)
+{
+    return a != NULL && b != NULL && a->reader && b->reader &&
+           (a == b || (a->group[0] != '\0' && strcmp(a->group, b->group) == 0));
+}
+
+const char *spec_needs_level_3(const struct spec *spec)
+{
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        if (spec->nodes[i].reader) {
+            return "role: reader";
+        }
+    }
+    if (spec->node_count > SPEC_NODES_MAX_LEVEL_2) {
+        return "a cluster of more than 16 nodes";
+    }
+    return spec->shard_max_bytes != 0 ? "shards.maxBytes" : NULL;
 }
 
 void spec_encode(const struct spec *spec, struct buffer *out)
@@ -77,6 +100,14 @@ void spec_encode(const struct spec *spec, struct buffer *out)
         encode_bytes(&payload, slice_from_string(spec->nodes[i].zone));
         encode_u8(&payload, spec->nodes[i].drain);
         record_flush(out, SPEC_RECORD_NODE, &payload);
+        if (spec->nodes[i].reader) {
+            encode_bytes(&payload, slice_from_string(spec->nodes[i].group));
+            record_flush(out, SPEC_RECORD_READER, &payload);
+        }
+    }
+    if (spec->shard_max_bytes != 0) {
+        encode_varint(&payload, spec->shard_max_bytes);
+        record_flush(out, SPEC_RECORD_MAX_BYTES, &payload);
     }
     buffer_close(&payload);
 }
@@ -112,6 +143,17 @@ static bool spec_read_record(uint64_t tag, struct reader *reader, void *context)
         return true;
     case SPEC_RECORD_NODE:
         spec_read_node(reader, spec);
+        return true;
+    case SPEC_RECORD_READER:
+        if (spec->node_count == 0) {
+            reader_fail(reader);
+            return true;
+        }
+        spec->nodes[spec->node_count - 1].reader = true;
+        record_read_label(reader, spec->nodes[spec->node_count - 1].group);
+        return true;
+    case SPEC_RECORD_MAX_BYTES:
+        spec->shard_max_bytes = read_varint(reader);
         return true;
     default:
         return false;

@@ -51,9 +51,11 @@ static void split_replace_places(struct directory *directory, uint64_t parent_id
     size_t first, staying_count = 0;
     size_t count = directory_shard_places(directory, parent_id, &first);
     struct directory_place *places = directory->places;
-    for (size_t i = first; i < first + count; i++) {
-        if (!places[i].leaving) {
-            staying[staying_count++] = places[i];
+    for (unsigned readers = 0; readers < 2; readers++) { /* the first ones vote */
+        for (size_t i = first; i < first + count; i++) {
+            if (!places[i].leaving && places[i].reader == readers) {
+                staying[staying_count++] = places[i];
+            }
         }
     }
     memmove(&places[first], &places[first + count],
@@ -66,6 +68,16 @@ static void split_replace_places(struct directory *directory, uint64_t parent_id
             directory_add_place(directory, &staying[i]);
         }
     }
+}
+
+static uint32_t split_staying(const struct directory *directory, uint64_t shard_id)
+{
+    size_t first, count = directory_shard_places(directory, shard_id, &first);
+    uint32_t staying = 0;
+    for (size_t i = first; i < first + count; i++) {
+        staying += !directory->places[i].leaving;
+    }
+    return staying;
 }
 
 static enum status split_commit(struct directory *directory,
@@ -86,14 +98,14 @@ static enum status split_commit(struct directory *directory,
             return STATUS_SHARD_MOVING;
         }
     }
+    lower.born_replicas = split_staying(directory, parent->shard_id);
     if (layout->shard_count + 2 > LAYOUT_SHARDS_MAX ||
-        directory->place_count + survey.count > DIRECTORY_PLACES_MAX) {
+        directory->place_count + lower.born_replicas > DIRECTORY_PLACES_MAX) {
         return STATUS_QUANTITY_LIMIT;
     }
     parent->retired_by = layout->operation;
     lower.parent_id = parent->shard_id;
     lower.shard_id = layout->shards[layout->shard_count - 1].shard_id + 1;
-    lower.born_replicas = survey.count;
     struct layout_shard upper = lower;
     upper.shard_id++;
     lower.end = upper.start = command->cut;
@@ -102,13 +114,15 @@ static enum status split_commit(struct directory *directory,
     layout->splitting_id = 0;
     if (directory->version > 0) {
         split_replace_places(directory, lower.parent_id, lower.shard_id);
+        sizes_split(&directory->sizes, lower.parent_id, lower.shard_id);
     }
     uint32_t count = layout_count(layout, lower.table);
     uint32_t *wanted = lower.table == LAYOUT_SKU ? &directory->spec.sku_shards
                                                  : &directory->spec.customer_shards;
     if (directory->generation > 0 && *wanted < count) {
         *wanted = count;
-        directory->generation++;
+        /* With a limit of size, the counts are minimums, and the manifest is the same. */
+        directory->generation += directory->spec.shard_max_bytes == 0;
     }
     return STATUS_OK;
 }
@@ -140,6 +154,24 @@ enum status split_apply(struct directory *directory, const struct split_command 
 
 /* --- The leader's decisions ------------------------------------------------------------ */
 
+/* The largest shard above the spec's limit that can be split; 0: none. */
+static uint64_t split_oversized(const struct directory *directory,
+                                const struct layout *layout, uint32_t buckets)
+{
+    uint64_t shard_id = 0, largest = directory->spec.shard_max_bytes;
+    for (size_t i = 0; directory->spec.shard_max_bytes != 0 && i < directory->sizes.count;
+         i++) {
+        const struct shard_size *size = &directory->sizes.shards[i];
+        const struct layout_shard *shard = layout_find(layout, size->shard_id);
+        if (size->memory_bytes > largest && shard != NULL &&
+            layout_cut(shard, buckets) != 0) {
+            shard_id = size->shard_id;
+            largest = size->memory_bytes;
+        }
+    }
+    return shard_id;
+}
+
 uint64_t split_wanted(const struct directory *directory, const struct layout *layout,
                       uint32_t buckets)
 {
@@ -153,7 +185,7 @@ uint64_t split_wanted(const struct directory *directory, const struct layout *la
             return widest->shard_id;
         }
     }
-    return 0;
+    return spec->paused ? 0 : split_oversized(directory, layout, buckets);
 }
 
 void split_survey_begin(const struct directory *directory, uint64_t shard_id,
@@ -167,7 +199,7 @@ void split_survey_begin(const struct directory *directory, uint64_t shard_id,
     }
     for (size_t i = first; i < first + count; i++) {
         const struct directory_place *place = &directory->places[i];
-        if (place->leaving || out_survey->count == DIRECTORY_NODES_MAX) {
+        if (place->leaving || place->reader || out_survey->count == DIRECTORY_NODES_MAX) {
             continue;
         }
         out_survey->reports[out_survey->count++] = (struct split_report){

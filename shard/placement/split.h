@@ -48,7 +48,8 @@ struct split_command {
 MUST_USE enum status split_apply(struct directory *directory,
                                  const struct split_command *command);
 
-/* The shard to split next for the spec; 0: none. `layout` is the directory's, or the store's first
+/* The shard to split next for the counts or the size limit of the spec; 0: none.
+ * `layout` is the directory's, or the store's first
  * one if it has none yet. */
 uint64_t split_wanted(const struct directory *directory, const struct layout *layout,
                       uint32_t buckets);
@@ -68,7 +69,7 @@ struct split_survey {
 };
 
 /* Lists the replicas that are to stay; `node_id` is this node's. One that is leaving gets no
- * child, so it need not respond. */
+ * child, so it need not respond. Nor does a reader: without the frozen state, it copies the children. */
 void split_survey_begin(const struct directory *directory, uint64_t shard_id,
                         uint64_t node_id, struct split_survey *out_survey);
 /* Has every replica answered that it is ready? */

@@ -29,14 +29,15 @@ void topology_init(struct topology *topology, const struct directory *directory)
         if (node->dead) {
             topology->dead |= node_bit(i);
         } else if (listed != NULL && !listed->drain) {
-            topology->serving |= node_bit(i);
+            *(listed->reader ? &topology->readers : &topology->serving) |= node_bit(i);
         }
     }
     topology_group_zones(topology, zones);
     for (uint32_t i = directory->spec.node_count; i-- > 0;) {
         const struct spec_node *listed = &directory->spec.nodes[i];
         if (!listed->drain && directory_find_name(directory, listed->name) == NULL) {
-            topology->missing = listed->name;
+            *(listed->reader ? &topology->missing_reader : &topology->missing) =
+                listed->name;
         }
     }
 }
@@ -45,6 +46,19 @@ node_set topology_node(const struct directory *directory, uint64_t node_id)
 {
     const struct directory_node *node = directory_find_node(directory, node_id);
     return node != NULL ? node_bit((unsigned)(node - directory->nodes)) : 0;
+}
+
+node_set topology_group(const struct topology *topology,
+                        const struct directory *directory, unsigned index)
+{
+    const struct spec_node *own = directory_listed(directory, &directory->nodes[index]);
+    node_set group = 0;
+    NODE_SET_FOREACH (i, topology->readers) {
+        if (spec_same_group(own, directory_listed(directory, &directory->nodes[i]))) {
+            group |= node_bit(i);
+        }
+    }
+    return group;
 }
 
 /* Picks up to `count` of the candidates, each from the zone with the fewest picked so far. */
@@ -78,12 +92,18 @@ node_set topology_voters(const struct directory *directory, unsigned most)
 {
     struct topology topology;
     topology_init(&topology, directory);
-    node_set candidates = topology.serving;
-    for (unsigned i = 0; i < topology.node_count; i++) {
-        if (!node_set_has(topology.dead, i) &&
-            directory_holds_data(directory, directory->nodes[i].node_id)) {
-            candidates |= node_bit(i);
+    node_set candidates = topology.serving, readers = 0;
+    for (size_t i = 0; i < directory->place_count; i++) {
+        const struct directory_place *place = &directory->places[i];
+        if (!place->leaving && place->shard_id != DIRECTORY_SHARD_ID) {
+            *(place->reader ? &readers : &candidates) |=
+                topology_node(directory, place->node_id) & ~topology.dead;
         }
+    }
+    for (unsigned i = 0; i < topology.node_count; i++) {
+        const struct spec_node *listed =
+            directory_listed(directory, &directory->nodes[i]);
+        readers |= listed != NULL && listed->reader ? node_bit(i) : 0;
     }
     unsigned count =
         node_set_count(candidates) < most ? node_set_count(candidates) : most;
@@ -91,7 +111,7 @@ node_set topology_voters(const struct directory *directory, unsigned most)
         return candidates; /* a second voter could only stop the node that has all data */
     }
     if (count < TOPOLOGY_VOTERS_MIN) {
-        return topology_spread(&topology, candidates, ~(node_set)0, TOPOLOGY_VOTERS_MIN);
+        return topology_spread(&topology, candidates, ~readers, TOPOLOGY_VOTERS_MIN);
     }
     unsigned largest = (count - 1) | 1; /* an even number tolerates no more failures */
     for (count = largest; count >= TOPOLOGY_VOTERS_MIN; count -= 2) {
@@ -123,11 +143,17 @@ static enum status check_node(const struct directory *directory, const struct sp
 {
     const struct spec_node *listed = &spec->nodes[index];
     const struct directory_node *node = directory_find_name(directory, listed->name);
-    char field[sizeof "spec.nodes[4294967295].name"];
+    char field[sizeof "spec.nodes[4294967295].group"];
     *out_zone = node != NULL && node->zone[0] != '\0' ? node->zone : listed->zone;
     if (spec_find(spec, listed->name) != listed) {
         (void)snprintf(field, sizeof field, "spec.nodes[%u].name", index);
         return problem_set(problem, STATUS_INVALID, field, "node %s is listed twice",
+                           listed->name);
+    }
+    if (listed->group[0] != '\0' && !listed->reader) {
+        (void)snprintf(field, sizeof field, "spec.nodes[%u].group", index);
+        return problem_set(problem, STATUS_INVALID, field,
+                           "only readers form groups; add role: reader to node %s",
                            listed->name);
     }
     if (listed->zone[0] != '\0' && strcmp(*out_zone, listed->zone) != 0) {
@@ -147,13 +173,15 @@ static enum status check_nodes(const struct directory *directory, const struct s
     unsigned factor = spec->replication_factor, members = directory->node_count;
     for (unsigned i = 0; i < spec->node_count; i++) {
         TRY(check_node(directory, spec, i, &zones[i], problem));
-        topology.serving |= spec->nodes[i].drain ? 0 : node_bit(i);
+        topology.serving |=
+            spec->nodes[i].drain || spec->nodes[i].reader ? 0 : node_bit(i);
         members += directory_find_name(directory, spec->nodes[i].name) == NULL;
     }
     topology_group_zones(&topology, zones);
     if (node_set_count(topology.serving) < factor) {
         return problem_set(problem, STATUS_INVALID, "spec.nodes",
-                           "%u replicas need as many nodes that are not drained, and the "
+                           "%u replicas need as many nodes that are not drained and not "
+                           "readers, and the "
                            "list has %u; add nodes or lower the replication factor",
                            factor, node_set_count(topology.serving));
     }
@@ -192,6 +220,12 @@ enum status topology_check_spec(const struct directory *directory,
             "the time must be at least %d s, or an election would count as "
             "a node's death",
             SPEC_DEAD_AFTER_MS_MIN / 1000);
+    }
+    if (spec->shard_max_bytes != 0 && spec->shard_max_bytes < SPEC_SHARD_BYTES_MIN) {
+        return problem_set(
+            problem, STATUS_INVALID, "spec.shards.max_bytes",
+            "the limit must be at least %d MiB; write it as 4Gi, for example",
+            SPEC_SHARD_BYTES_MIN >> 20);
     }
     TRY(check_shards("spec.shards.sku", spec->sku_shards, sku_shards, problem));
     TRY(check_shards("spec.shards.customer", spec->customer_shards, customer_shards,

@@ -9,17 +9,28 @@
 
 #include "shard/placement/directory.h"
 
-typedef uint32_t node_set;
+typedef uint64_t node_set;
 
+/* Empty for an index beyond the last. */
 static inline node_set node_bit(unsigned index)
 {
-    return (node_set)1 << index;
+    return index < DIRECTORY_NODES_MAX ? (node_set)1 << index : 0;
 }
 
 static inline unsigned node_set_count(node_set nodes)
 {
-    return (unsigned)__builtin_popcount(nodes);
+    return (unsigned)__builtin_popcountll(nodes);
 }
+
+/* The lowest index; DIRECTORY_NODES_MAX for an empty set. */
+static inline unsigned node_set_first(node_set nodes)
+{
+    return nodes != 0 ? (unsigned)__builtin_ctzll(nodes) : DIRECTORY_NODES_MAX;
+}
+
+#define NODE_SET_FOREACH(index, nodes)                                                   \
+    for (unsigned index = node_set_first(nodes); index < DIRECTORY_NODES_MAX;            \
+         index = node_set_first((nodes) & (~(node_set)1 << index)))
 
 static inline bool node_set_has(node_set nodes, unsigned index)
 {
@@ -29,20 +40,26 @@ static inline bool node_set_has(node_set nodes, unsigned index)
 struct topology {
     unsigned node_count;
     node_set zone[DIRECTORY_NODES_MAX]; /* the nodes in the zone of node i */
-    node_set serving;                   /* listed in the spec, not drained and not dead */
+    /* Listed in the spec, not drained and not dead: the voters, and the readers. */
+    node_set serving;
+    node_set readers;
     node_set dead;
-    const char *missing; /* a listed node that has not joined; NULL: none */
+    const char *missing; /* a listed voter that has not joined; NULL: none */
+    const char *missing_reader;
 };
 
 void topology_init(struct topology *topology, const struct directory *directory);
 /* The set of that one node; empty when it is no member. */
 node_set topology_node(const struct directory *directory, uint64_t node_id);
+/* The serving readers in the group of node i; empty if it is no reader. */
+node_set topology_group(const struct topology *topology,
+                        const struct directory *directory, unsigned index);
 /* The most replicas that one zone must hold for `replicas` to fit on `nodes`. */
 unsigned topology_zone_cap(const struct topology *topology, node_set nodes,
                            unsigned replicas);
 /* The nodes that vote in the directory's group under a spec: as many as possible, up to
  * `most`, such that the loss of one zone leaves a majority. Nodes without data vote
- * only to give two nodes with data a third vote. */
+ * only to give two nodes with data a third vote. Readers never vote. */
 node_set topology_voters(const struct directory *directory, unsigned most);
 
 /*

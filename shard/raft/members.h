@@ -20,7 +20,7 @@
 
 enum {
     RAFT_MEMBERS_VERSION = 1, /* of the format */
-    RAFT_MEMBERS_MAX = 16,
+    RAFT_MEMBERS_MAX = 64,    /* below feature level 3, the caller keeps to 16 */
     RAFT_VOTERS_MAX = 9,
 };
 

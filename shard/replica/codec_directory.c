@@ -81,6 +81,18 @@ CODEC(directory_split, DirectorySplit, struct split_command,
     (ENCODED, NUMBERS, replica_ids, replica_ids, replica_count, DIRECTORY_NODES_MAX)
     (DECODED, CUSTOM, replica_ids))
 
+CODEC(shard_size, ShardSize, struct shard_size,
+    (NUMBER, shard_id) (NUMBER, memory_bytes) (NUMBER, fixed_bytes) (NUMBER, disk_bytes)
+    (NUMBER, writes_per_s))
+
+CODEC(directory_report, DirectoryReport, struct directory_command,
+    (NUMBER, node_id)
+    (NUMBER, memory_bytes, capacity.memory_bytes) (NUMBER, disk_bytes, capacity.disk_bytes)
+    (LIST, sizes, sizes, size_count, LAYOUT_SHARDS_MAX, shard_size))
+
+CODEC(directory_forget, DirectoryForget, struct directory_command,
+    (NUMBER, expected_version, expected))
+
 CODEC_FRAMED(command, directory_command, DirectoryCommand, struct directory_command,
     (KIND, kind)
     (CASE, DIRECTORY_INIT, FLAT, init, directory_init)
@@ -96,6 +108,8 @@ CODEC_FRAMED(command, directory_command, DirectoryCommand, struct directory_comm
     (CASE, DIRECTORY_SET_SPEC, FLAT, set_spec, directory_set_spec)
     (CASE, DIRECTORY_STEP, FLAT, step, directory_step)
     (CASE, DIRECTORY_SPLIT, POINTER, split, split, directory_split)
+    (CASE, DIRECTORY_REPORT, FLAT, report, directory_report)
+    (CASE, DIRECTORY_FORGET, FLAT, forget, directory_forget)
     (UNKNOWN, STATUS_VERSION))
 /* clang-format on */
 

@@ -205,6 +205,7 @@ static enum status directory_machine_apply(struct machine *machine, struct slice
         directory->feature_level < FEATURE_LEVEL_2) {
         out->directory = (struct directory_outcome){.status = STATUS_VERSION};
     } else if (status == STATUS_OK) {
+        command.below_level_3 = directory->feature_level < FEATURE_LEVEL_3;
         directory_apply(&directory->directory, &command, answers, &out->directory);
         directory->dirty = true;
     } else {

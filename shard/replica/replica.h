@@ -148,6 +148,8 @@ MUST_USE enum status replica_row_ranges(const struct replica_options *options,
                                         const struct store_snapshot *snapshot,
                                         struct replica_row_ranges *out);
 void replica_row_ranges_close(struct replica_row_ranges *ranges);
+/* About how much of the store's files its rows take. */
+uint64_t replica_disk_bytes(const struct replica *replica);
 /* Deletes the ledger of retired shards that no replica in the store needs any more, because its
  * retention has passed or the replicas have left. Nobody else may be writing. */
 MUST_USE enum status replica_sweep_ancestors(struct store *store);

@@ -194,6 +194,17 @@ static bool replica_is_method(const struct replica_query *query, uint32_t method
     return query->kind == REPLICA_QUERY_MESSAGE && query->message.method == method;
 }
 
+static enum status replica_serve_status(const struct replica *replica,
+                                        const struct replica_read *read)
+{
+    read->answer->replica = arena_alloc(read->arena, sizeof *read->answer->replica);
+    if (read->answer->replica == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    replica_status(replica, read->answer->replica);
+    return STATUS_OK;
+}
+
 void replica_serve_read(struct replica *replica, struct moment now,
                         struct replica_read *read)
 {
@@ -209,7 +220,7 @@ void replica_serve_read(struct replica *replica, struct moment now,
         read->answer->status = replica_freeze_serve(replica, read);
     } else if (read->query->kind == REPLICA_QUERY_STATUS ||
                read->query->kind == REPLICA_QUERY_MEMBERS) {
-        replica_status(replica, &read->answer->replica);
+        read->answer->status = replica_serve_status(replica, read);
     } else if (read->query->kind == REPLICA_QUERY_MESSAGE &&
                read->query->message.method == REPLICA_METHOD_FEATURE_LEVEL) {
         read->answer->status = replica_serve_level(replica, read);

@@ -103,7 +103,8 @@ static struct replica_split_child split_members(const struct conversion *convers
         members[i] = (struct raft_member){
             .replica_id = place->replica_id,
             .node_id = place->node_id,
-            .role = i < PLACEMENT_VOTERS_MAX ? RAFT_VOTER : RAFT_LEARNER};
+            .role =
+                i < PLACEMENT_VOTERS_MAX && !place->reader ? RAFT_VOTER : RAFT_LEARNER};
         leader = place->preferred && i < PLACEMENT_VOTERS_MAX ? i : leader;
     }
     born = born > 0 ? born : 1;

@@ -118,6 +118,20 @@ enum status replica_row_ranges(const struct replica_options *options,
     return STATUS_OK;
 }
 
+uint64_t replica_disk_bytes(const struct replica *replica)
+{
+    struct replica_row_ranges ranges;
+    uint64_t bytes = 0;
+    bool known = replica_row_ranges(&replica->options, NULL, &ranges) == STATUS_OK;
+    for (size_t i = 0; known && i < ranges.count; i++) {
+        bytes +=
+            store_disk_bytes(replica->options.store, buffer_slice(&ranges.bounds[i][0]),
+                             buffer_slice(&ranges.bounds[i][1]));
+    }
+    replica_row_ranges_close(&ranges);
+    return bytes;
+}
+
 void replica_row_ranges_close(struct replica_row_ranges *ranges)
 {
     for (size_t i = 0; i < ranges->count; i++) {

@@ -213,7 +213,8 @@ bool replica_query_is_bulk(const struct replica_query *query);
 struct replica_answer {
     enum status status;
     union {
-        struct replica_status replica;
+        struct replica_status
+            *replica; /* in the arena: it is large, and seldom asked for */
         struct inventory_answer inventory;
         struct customer_profile profile;
         struct {

@@ -172,6 +172,7 @@ struct store_ops {
                              void *context);
     void (*usage)(struct store *store, struct store_usage *out_usage);
     /* NULL in a store without files. */
+    uint64_t (*disk_bytes)(struct store *store, struct slice start, struct slice end);
     enum status (*purge)(struct store *store, uint8_t table, struct store_purge *purge);
     void (*purge_abort)(struct store *store);
     void (*close)(struct store *store);
@@ -189,7 +190,14 @@ static inline MUST_USE enum status store_get(struct store *store,
     return store->ops->get(store, snapshot, key, out_value);
 }
 
-/* The same, but only what a crash now would leave: for the flushed applied index. */
+/* About how much of its files the keys in [start, end) take. Reads no rows. */
+static inline uint64_t store_disk_bytes(struct store *store, struct slice start,
+                                        struct slice end)
+{
+    return store->ops->disk_bytes != NULL ? store->ops->disk_bytes(store, start, end) : 0;
+}
+
+/* As store_get, but only what a crash now would leave: for the flushed applied index. */
 static inline MUST_USE enum status
 store_get_persisted(struct store *store, struct slice key, struct buffer *out_value)
 {

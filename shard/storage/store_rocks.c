@@ -410,6 +410,18 @@ static void rocks_usage(struct store *store, struct store_usage *out_usage)
     };
 }
 
+static uint64_t rocks_disk_bytes(struct store *store, struct slice start,
+                                 struct slice end)
+{
+    const char *from = (const char *)start.data, *to = (const char *)end.data;
+    char *error = NULL;
+    uint64_t bytes = 0;
+    rocksdb_approximate_sizes(rocks_of(store)->db, 1, &from, &start.size, &to, &end.size,
+                              &bytes, &error);
+    rocksdb_free(error); /* an estimate that fails is 0 */
+    return bytes;
+}
+
 /* --- Opening and closing --------------------------------------------------------------- */
 
 static void rocks_close(struct store *store)
@@ -441,6 +453,7 @@ static const struct store_ops rocks_ops = {
     .snapshot_close = rocks_snapshot_close,
     .file_list = store_rocks_file_list,
     .usage = rocks_usage,
+    .disk_bytes = rocks_disk_bytes,
     .purge = store_rocks_purge,
     .purge_abort = store_rocks_purge_abort,
     .close = rocks_close,

@@ -207,7 +207,7 @@ uint64_t conduct_holder(struct sim_node *node, uint64_t shard_id)
     for (size_t i = 0; i < count; i++) {
         const struct directory_place *place =
             &node->directory.places[first + (node->asked_groups + i) % count];
-        if (!place->let_go && place->node_id != node->node_id &&
+        if (!place->let_go && !place->reader && place->node_id != node->node_id &&
             (!place->leaving ||
              directory_find_node(&node->directory, place->node_id) != NULL)) {
             node->asked_groups += i + 1;
@@ -246,7 +246,7 @@ void conduct_part(struct sim_node *node, const struct node_call *asked)
     struct node_call *call;
     node->parting = false;
     if (asked->call.status != STATUS_OK ||
-        !tend_let_go(&asked->answer.replica, seat->replica_id) ||
+        !tend_let_go(asked->answer.replica, seat->replica_id) ||
         (call = node_call_take(node)) == NULL) {
         return;
     }

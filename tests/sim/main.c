@@ -21,7 +21,7 @@ enum {
     EXIT_UNKNOWN = 3,
     EXIT_INTERRUPTED = 128, /* and the number of the signal */
     PATH_BYTES = 256,
-    NODES_MOST = 6, /* one more joins, and a shard has seven voters */
+    NODES_MOST = 6, /* without a manifest: one more joins, and a shard has seven voters */
 };
 
 struct arguments {
@@ -36,8 +36,9 @@ struct arguments {
 };
 
 static const char usage[] =
-    "usage: souk-sim [--seeds A-B] [--profile calm|crash|net|disk|all|scale|split]\n"
-    "                [--nodes 1-6] [--minutes M] [--mutant NAME] [--json] [--history "
+    "usage: souk-sim [--seeds A-B] [--profile "
+    "calm|crash|net|disk|all|scale|split|readers]\n"
+    "                [--nodes N] [--minutes M] [--mutant NAME] [--json] [--history "
     "FILE]\n"
     "                [--replay FILE] [--failures DIR] [--no-shrink] [--list-mutants] "
     "[--help]\n"
@@ -48,6 +49,8 @@ static const char usage[] =
     "(.).\n"
     "Profile scale adds three spare nodes and a changing manifest to the faults of all.\n"
     "Profile split adds up to six shard splits to those of scale.\n"
+    "Profile readers adds changing roles and shard sizes to those of split.\n"
+    "N is 1 to 6, and up to 64 in these three profiles.\n"
     "With --hours it goes on from seed A until H simulated hours qualify: 100,000\n"
     "operations, 1,000 faults, 20 changes of leaders, at most 1% unknown searches.\n"
     "--history writes every world, one behind the other; souk-check judges each.\n"
@@ -137,7 +140,7 @@ static bool argument(struct arguments *arguments, const char *name, const char *
         return seeds(value, report);
     } else if (strcmp(name, "--profile") == 0) {
         return sim_profile_parse(value, &report->profile);
-    } else if (strcmp(name, "--nodes") == 0 && number(value, 1, NODES_MOST, &nodes)) {
+    } else if (strcmp(name, "--nodes") == 0 && number(value, 1, SIM_NODES_MAX, &nodes)) {
         report->nodes = (unsigned)nodes;
         return true;
     } else if (strcmp(name, "--minutes") == 0) {
@@ -169,6 +172,12 @@ static bool hours_can_qualify(const struct arguments *arguments)
         fprintf(stderr,
                 "souk-sim: --profile %s keeps three replicas; take --nodes 3 or more\n",
                 sim_profile_name(report->profile));
+        return false;
+    } else if ((report->profile & SIM_PROFILE_MANAGED) == 0 &&
+               report->nodes > NODES_MOST) {
+        fprintf(stderr,
+                "souk-sim: more than %d nodes need a manifest; take --profile scale\n",
+                NODES_MOST);
         return false;
     } else if (arguments->hours == 0) {
         return true;

@@ -15,6 +15,8 @@ enum {
     /* Shorter than a real cluster allows, so that many outages count as a death. */
     DEAD_AFTER_LEAST_MS = 2000,
     DEAD_AFTER_CHOICES = 5,
+    GROUP_NODES = 5,
+    UPSET_TICKS = 60, /* between false sizes, and between orders to forget */
 };
 
 bool managed_is(const struct sim_world *world)
@@ -24,9 +26,26 @@ bool managed_is(const struct sim_world *world)
 
 const char *managed_name(unsigned node)
 {
-    static const char *const names[SIM_NODES_MAX] = {"n0", "n1", "n2", "n3", "n4",
-                                                     "n5", "n6", "n7", "n8"};
+    static char names[SIM_NODES_MAX][SIM_NAME_BYTES];
+    (void)snprintf(names[node], sizeof names[node], "n%u", node);
     return names[node];
+}
+
+bool managed_has_roles(const struct sim_world *world)
+{
+    return (world->options.profile & SIM_PROFILE_ROLES) != 0;
+}
+
+/* At the start, two of three nodes after the first three. */
+static node_set managed_readers(const struct sim_world *world,
+                                const struct sim_manifest *manifest)
+{
+    node_set readers = 0;
+    for (unsigned i = SIM_FACTOR_LEAST; managed_has_roles(world) && i < world->node_count;
+         i++) {
+        readers |= hash_mix(world->options.seed + i) % 3 != 0 ? node_bit(i) : 0;
+    }
+    return readers ^ manifest->other_role;
 }
 
 /* Two runs of three have zones. */
@@ -47,6 +66,10 @@ static struct spec managed_spec(const struct sim_world *world)
             (void)snprintf(node->name, sizeof node->name, "%s", managed_name(i));
             node->zone[0] = (char)(seed % 3 == 0 ? 0 : 'a' + i % 3);
             node->drain = node_set_has(world->manifest.drained, i);
+            node->reader = node_set_has(managed_readers(world, &world->manifest), i);
+            if (node->reader && (seed % 2 == 0 || i >= 2 * GROUP_NODES)) {
+                node->group[0] = (char)('a' + (i - 1) / GROUP_NODES);
+            }
         }
     }
     return spec;
@@ -97,6 +120,34 @@ static bool order_node(const struct group *directory, struct sim_node *node)
     return false;
 }
 
+/* Far sooner than a server, the directory forgets replicas. And it hears of a size that makes the
+ * planner move replicas, until the shard's leader corrects it. */
+static bool order_upset(const struct group *directory)
+{
+    struct sim_world *world = directory->world;
+    const struct directory *known = &world->homes.known;
+    struct rng *rng = &world->members_rng;
+    const struct shard_size size = {
+        .shard_id = world->shards[rng_below(rng, world->directory)].shard_id,
+        .memory_bytes = rng_below(rng, SIM_CAPACITY_BYTES),
+        .writes_per_s = rng_below(rng, 2) * 5000};
+    switch (rng_below(rng, UPSET_TICKS)) {
+    case 0:
+        return members_order(directory,
+                             &(struct directory_command){.kind = DIRECTORY_FORGET,
+                                                         .expected = known->version});
+    case 1:
+        return members_order(
+            directory, &(struct directory_command){.kind = DIRECTORY_REPORT,
+                                                   .node_id = known->nodes[0].node_id,
+                                                   .capacity = {SIM_CAPACITY_BYTES, 0},
+                                                   .sizes = &size,
+                                                   .size_count = 1});
+    default:
+        return false;
+    }
+}
+
 void managed_tick(struct sim_world *world)
 {
     const struct directory *known = &world->homes.known;
@@ -119,7 +170,9 @@ void managed_tick(struct sim_world *world)
                                                         .spec = &spec});
         return;
     }
-    if (lineage_order(&directory)) {
+    if (lineage_order(&directory) ||
+        (managed_has_roles(world) && world->phase == SIM_PHASE_FAULTS &&
+         order_upset(&directory))) {
         return;
     }
     unsigned first = (unsigned)rng_below(&world->members_rng, world->node_count);
@@ -145,10 +198,12 @@ bool managed_strike(struct sim_world *world, const struct sim_fault *fault)
         listed &= ~target;
     } else if (fault->detail % 3 == 0) {
         manifest.five_replicas = !manifest.five_replicas;
+    } else if (fault->detail % 3 == 1 && managed_has_roles(world)) {
+        manifest.other_role ^= target;
     } else {
         manifest.drained = manifest.drained != 0 ? 0 : target;
     }
-    if (node_set_count(listed & ~manifest.drained) <
+    if (node_set_count(listed & ~manifest.drained & ~managed_readers(world, &manifest)) <
         (manifest.five_replicas ? 5 : SIM_FACTOR_LEAST)) {
         return false;
     }
@@ -231,8 +286,10 @@ bool managed_settled(struct sim_world *world, unsigned place)
     replica_status(host_replica(group.leader->host, group.shard_id), &status);
     tend_see(&status, &seen);
     if (place != world->directory) {
-        return plan_converged(known, &seen) &&
-               seen.member_count == spec.replication_factor &&
+        return plan_converged(known, &seen) && plan_readers_converged(known, &seen) &&
+               raft_members_voter_count(&status.members) == spec.replication_factor &&
+               directory_voting_places(known, group.shard_id) ==
+                   spec.replication_factor &&
                !rollout_misled(known, &seen);
     }
     for (uint32_t i = 0; i < known->node_count; i++) {

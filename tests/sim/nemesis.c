@@ -58,6 +58,13 @@ static void line_set(struct sim_world *world, const struct sim_fault *fault,
     }
 }
 
+/* Saved schedules have the clients' sides from bit 9 on. */
+static bool partition_side(const struct sim_fault *fault, unsigned address)
+{
+    unsigned bit = address < SIM_CLIENT_BASE ? address : address - SIM_CLIENT_BASE + 9;
+    return (fault->detail >> bit & 1) != 0;
+}
+
 /* Is the line between these two part of the fault? */
 static bool line_struck(const struct sim_world *world, const struct sim_fault *fault,
                         unsigned from, unsigned to)
@@ -81,7 +88,7 @@ static bool line_struck(const struct sim_world *world, const struct sim_fault *f
     case SIM_FAULT_CUT_PAIR: /* both reach everybody else */
         return pair && from != to;
     case SIM_FAULT_PARTITION: /* nodes and clients fall into two parts */
-        return (fault->detail >> from & 1) != (fault->detail >> to & 1);
+        return partition_side(fault, from) != partition_side(fault, to);
     case SIM_FAULT_ISOLATE:
         return from_node && to_node && (from == fault->target || to == fault->target);
     case SIM_FAULT_CUT_CLIENTS:
@@ -130,8 +137,8 @@ static void clock_jump(struct sim_node *node, const struct sim_fault *fault)
 static void clock_leap(struct sim_world *world, const struct sim_fault *fault, bool on)
 {
     int64_t leap_ms = (int64_t)SIM_LEAP_LEAST_MS << (fault->detail >> 32) % 14;
-    uint64_t hit =
-        fault->detail & 1 ? UINT64_MAX : fault->detail >> 2 | 1u << fault->target;
+    uint64_t hit = fault->detail & 1 ? UINT64_MAX
+                                     : fault->detail >> 2 | UINT64_C(1) << fault->target;
     leap_ms = fault->detail & 2 ? leap_ms : -leap_ms;
     for (unsigned i = 0; i < world->node_count; i++) {
         struct sim_node *node = &world->nodes[i];

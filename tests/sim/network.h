@@ -18,7 +18,7 @@
 #include "tests/sim/operation.h"
 
 enum {
-    SIM_NODES_MAX = 9,
+    SIM_NODES_MAX = 64,
     SIM_CLIENTS_MAX = 16,
     SIM_CLIENT_BASE = SIM_NODES_MAX,
     SIM_ADDRESSES = SIM_CLIENT_BASE + SIM_CLIENTS_MAX,

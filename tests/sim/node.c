@@ -125,7 +125,9 @@ static enum status node_discard(struct sim_node *node, unsigned place)
                                             .replica_id = node->seats[place].opened_id,
                                             .range = shard->range};
     return node->seats[place].routes &&
-                   directory_replica_gone(&node->directory, options.replica_id)
+                   (directory_replica_gone(&node->directory, options.replica_id) ||
+                    directory_replica_forgotten(&node->directory, shard->shard_id,
+                                                options.replica_id))
                ? replica_discard(&options)
                : STATUS_OK;
 }
@@ -275,6 +277,7 @@ static void node_forget(struct sim_node *node)
     node->asking = false;
     node->parting = false;
     reconcile_close(&node->reconcile);
+    size_report_close(&node->size_report);
     node_split_stop(node);
     memset(node->surveying, 0, sizeof node->surveying);
     node->asked_index = 0;

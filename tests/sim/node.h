@@ -12,6 +12,7 @@
 
 #include "server/host/reconcile.h"
 #include "server/host/shard_host.h"
+#include "server/host/size_report.h"
 #include "server/pipeline/flow.h"
 #include "shard/base/steady_clock.h"
 #include "shard/placement/directory.h"
@@ -23,7 +24,7 @@
 #include "tests/sim/node_split.h"
 
 enum {
-    SIM_SHARDS_MAX = 2 * SIM_NODES_MAX,
+    SIM_SHARDS_MAX = 18,
     SIM_SEGMENT_BYTES = 128 << 10,
     SIM_TURN_US = 30,       /* a loop needs so long to look around */
     SIM_APPLY_MOST = 4,     /* entries that it applies in between */
@@ -126,6 +127,7 @@ struct sim_node {
 
     struct sim_node_split split;
     struct reconcile reconcile;
+    struct size_report size_report;
     bool surveying[SIM_SHARDS_MAX];
 
     struct sim_seat seats[SIM_SHARDS_MAX]; /* by place of the shard */

@@ -19,7 +19,7 @@ void node_reads_follow(struct sim_node *node)
     for (unsigned place = 0; place < world->shard_count; place++) {
         if (world->shards[place].shard_id != DIRECTORY_SHARD_ID) {
             read_holders_of(&node->directory, world->shards[place].shard_id,
-                            &shards[count]);
+                            node->node_id, &shards[count]);
             shards[count++].count *= node->seats[place].routes;
         }
     }

@@ -37,7 +37,7 @@ void reconciler_answered(const struct node_call *call)
     struct sim_node *node = call->node;
     uint64_t shard_id = call->call.shard_id;
     const struct replica_status *status =
-        call->call.status == STATUS_OK ? &call->answer.replica : NULL;
+        call->call.status == STATUS_OK ? call->answer.replica : NULL;
     const struct replica *replica = host_replica(node->host, shard_id);
     if (call->query.kind == REPLICA_QUERY_MEMBERS) {
         node->surveying[world_shard(node->world, shard_id)] = false;
@@ -48,6 +48,36 @@ void reconciler_answered(const struct node_call *call)
             shard_call_init_transfer(&claim->call, shard_id, replica_id(replica));
             conduct_send(claim, SIM_REQUEST_CLAIM, 0);
         }
+    }
+}
+
+static bool reconciler_propose(struct sim_node *node,
+                               const struct directory_command *command)
+{
+    struct node_call *call = node_call_take(node);
+    if (call == NULL) {
+        return false;
+    }
+    enum status status = command_encode_directory(command, &call->arena, &call->command);
+    ASSERT(status == STATUS_OK);
+    shard_call_init_propose(&call->call, DIRECTORY_SHARD_ID, &call->command, 1,
+                            &call->outcome);
+    conduct_send(call, SIM_REQUEST_PARCEL, 0);
+    return true;
+}
+
+static void reconciler_report(struct sim_node *node)
+{
+    struct directory_command command = {.node_id = node->node_id,
+                                        .capacity = {SIM_CAPACITY_BYTES, 0}};
+    uint64_t now_us = node_now(node).monotonic_us;
+    if (managed_has_roles(node->world) &&
+        host_replica(node->host, DIRECTORY_SHARD_ID) != NULL &&
+        size_report_due(&node->size_report, node->host, &node->directory, node->node_id,
+                        now_us) &&
+        size_report_make(&node->size_report, node->host, &node->directory, now_us,
+                         &command)) {
+        (void)reconciler_propose(node, &command);
     }
 }
 
@@ -70,18 +100,12 @@ static void reconciler_plan(struct sim_node *node)
                            (struct replica_query){.kind = REPLICA_QUERY_MEMBERS});
         }
     }
+    node->reconcile.view.awaits_sizes = managed_has_roles(node->world);
     reconcile_plan(&node->reconcile, &node->directory, &steps);
     for (size_t i = 0; i < steps.count; i++) {
-        struct node_call *call = node_call_take(node);
-        if (call == NULL) {
+        if (!reconciler_propose(node, &steps.commands[i])) {
             return;
         }
-        enum status status =
-            command_encode_directory(&steps.commands[i], &call->arena, &call->command);
-        ASSERT(status == STATUS_OK);
-        shard_call_init_propose(&call->call, DIRECTORY_SHARD_ID, &call->command, 1,
-                                &call->outcome);
-        conduct_send(call, SIM_REQUEST_PARCEL, 0);
     }
 }
 
@@ -110,6 +134,7 @@ static void reconciler_follow(struct sim_node *node, unsigned place)
 void reconciler_tick(struct sim_node *node)
 {
     bool clears = false;
+    reconciler_report(node);
     reconciler_plan(node);
     for (unsigned place = 0; place < node->world->directory; place++) {
         clears = clears || node->seats[place].retired;
@@ -126,7 +151,7 @@ void reconciler_tick(struct sim_node *node)
     }
 }
 
-/* A working voter is needed while the shard has only three, and three nodes to hold it. */
+/* No reader votes. A working voter is needed while the shard has only three, and three nodes to hold it. */
 void reconciler_check_step(struct sim_node *node, const struct replica *replica,
                            const struct placement_step *step)
 {
@@ -134,6 +159,13 @@ void reconciler_check_step(struct sim_node *node, const struct replica *replica,
     uint64_t shard_id = replica_shard_id(replica);
     struct replica_status status;
     struct topology topology;
+    const struct directory_place *known =
+        directory_find_replica(&world->homes.known, step->replica_id);
+    if (step->action == PLACEMENT_PROMOTE && known != NULL && known->reader) {
+        world_violation(world, "placement", "shard %llu gives reader %llu a vote",
+                        (unsigned long long)shard_id,
+                        (unsigned long long)step->replica_id);
+    }
     if (step->action != PLACEMENT_REMOVE || shard_id == DIRECTORY_SHARD_ID) {
         return;
     }

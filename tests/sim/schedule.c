@@ -34,7 +34,7 @@ static const struct {
     {"calm", SIM_PROFILE_CALM},   {"crash", SIM_PROFILE_CRASH},
     {"net", SIM_PROFILE_NET},     {"disk", SIM_PROFILE_DISK},
     {"all", SIM_PROFILE_ALL},     {"scale", SIM_PROFILE_SCALE},
-    {"split", SIM_PROFILE_SPLIT},
+    {"split", SIM_PROFILE_SPLIT}, {"readers", SIM_PROFILE_READERS},
 };
 
 const char *sim_fault_name(enum sim_fault_kind kind)

@@ -26,6 +26,8 @@ enum sim_profile {
     SIM_PROFILE_SCALE = SIM_PROFILE_ALL | SIM_PROFILE_MANAGED,
     SIM_PROFILE_SPLITS = 16, /* shards split (lineage.h) */
     SIM_PROFILE_SPLIT = SIM_PROFILE_SCALE | SIM_PROFILE_SPLITS,
+    SIM_PROFILE_ROLES = 32, /* readers, reports of sizes, and forgotten replicas */
+    SIM_PROFILE_READERS = SIM_PROFILE_SPLIT | SIM_PROFILE_ROLES,
 };
 
 /* X(NAME, "name", profile, longest ms): length 0 is a blow, the others last. WIPE and

@@ -241,6 +241,7 @@ enum command_exit shard_show_status(struct cli *cli, json_t *shown,
         json_t *replica = json_array_get(replicas, i);
         output_text(replica, "role",
                     field_flag(replica, "leader")          ? "leader"
+                    : field_flag(replica, "reader")        ? "reader"
                     : field_is(replica, "role", "learner") ? "learner"
                                                            : "follower");
         json_object_del(replica, "leader");

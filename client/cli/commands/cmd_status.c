@@ -10,6 +10,7 @@
 #include "client/cli/core/completion.h"
 #include "client/cli/core/help.h"
 #include "client/cli/core/manual.h"
+#include "client/cli/manifest/manifest_kind.h"
 
 enum {
     STATUS_NODE_DEADLINE_MS = 500,
@@ -59,6 +60,7 @@ static void status_manifest(struct cli *cli, const json_t *placement, size_t sho
     if (short_count > 0) {
         fprintf(cli->output.data, "under-replicated shards: %zu\n", short_count);
     }
+    manifest_show_refusals(cli, placement);
 }
 
 /* An empty array from a server that does not report them. NULL: the call failed, with cli->error. */
@@ -160,6 +162,8 @@ static void status_tables(struct cli *cli, json_t *nodes, json_t *shards)
         {"COMMIT", "commit", false},
         {"SINCE", "start_time", false},
         {"PEER", "peer_address", false},
+        {"ROLE", "role", false},
+        {"GROUP", "group", false},
         {NULL, NULL, false},
     };
     fputc('\n', cli->output.data);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* kind: Cluster. The spec is souk.v1.ClusterSpec. */
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -14,7 +15,8 @@ enum {
     WAIT_LINE_US = 1000 * 1000,    /* between lines of progress, at least */
     WAIT_OUTAGE_US = 60 * 1000000, /* without an answer from any node */
     WAIT_ADDRESSES_BYTES = 8192,
-    LINE_BYTES = 400,
+    WAIT_NODES_MAX = SOUK_ADDRESSES_MAX / 2, /* the others are the user's */
+    LINE_BYTES = 600,
 };
 
 static long long number_of(const json_t *object, const char *key)
@@ -45,15 +47,43 @@ static bool cluster_convert_duration(json_t *spec, const char *key)
     return true;
 }
 
+static const char *const byte_units[] = {"Ki", "Mi", "Gi", "Ti"};
+enum {
+    BYTE_UNITS = sizeof byte_units / sizeof byte_units[0],
+};
+
+/* Rewrites "4Gi" or "4GiB" as a number. The codec judges whatever has no unit. */
+static bool cluster_convert_bytes(json_t *shards, const char *key)
+{
+    const char *text = field_text(shards, key);
+    size_t digits = strspn(text, "0123456789");
+    for (unsigned i = 0; i < BYTE_UNITS && digits > 0 && digits <= 6; i++) {
+        if (strncmp(text + digits, byte_units[i], 2) == 0 &&
+            (text[digits + 2] == '\0' || strcmp(text + digits + 2, "B") == 0)) {
+            json_object_set_new(shards, key,
+                                json_integer(strtoll(text, NULL, 10) << 10 * (i + 1)));
+            return true;
+        }
+    }
+    return text[digits] == '\0';
+}
+
 static enum command_exit cluster_submit(struct cli *cli, const struct manifest *manifest,
                                         bool validate_only, json_t **out_result)
 {
-    json_t *spec = json_copy(manifest->spec);
+    json_t *spec = json_deep_copy(manifest->spec);
+    json_t *shards = json_object_get(spec, "shards");
     if (!cluster_convert_duration(spec, "deadAfter") ||
         !cluster_convert_duration(spec, "dead_after")) {
         json_decref(spec);
         return manifest_refuse(cli, manifest, "spec.deadAfter",
                                "expected a duration such as 90s or 5m");
+    }
+    if (!cluster_convert_bytes(shards, "maxBytes") ||
+        !cluster_convert_bytes(shards, "max_bytes")) {
+        json_decref(spec);
+        return manifest_refuse(cli, manifest, "spec.shards.maxBytes",
+                               "expected a size such as 512Mi or 4Gi");
     }
     enum command_exit result = manifest_rpc(
         cli, manifest, "ClusterService/ApplyClusterSpec",
@@ -87,11 +117,23 @@ static json_t *cluster_lines(const json_t *spec)
     if (field_flag(spec, "paused")) {
         json_object_set_new(lines, "paused: true", json_true());
     }
+    long long bytes = number_of(json_object_get(spec, "shards"), "max_bytes");
+    if (bytes != 0) {
+        const char *unit = "";
+        for (unsigned k = 0; k < BYTE_UNITS && bytes % 1024 == 0; k++) {
+            bytes /= 1024;
+            unit = byte_units[k];
+        }
+        (void)snprintf(line, sizeof line, "shards.maxBytes: %lld%s", bytes, unit);
+        json_object_set_new(lines, line, json_true());
+    }
     json_array_foreach(json_object_get(spec, "nodes"), i, node)
     {
-        const char *zone = field_text(node, "zone");
-        (void)snprintf(line, sizeof line, "node: {name: %s%s%s%s}",
+        const char *zone = field_text(node, "zone"), *group = field_text(node, "group");
+        (void)snprintf(line, sizeof line, "node: {name: %s%s%s%s%s%s%s}",
                        field_text(node, "name"), zone[0] != '\0' ? ", zone: " : "", zone,
+                       field_is(node, "role", "reader") ? ", role: reader" : "",
+                       group[0] != '\0' ? ", group: " : "", group,
                        field_flag(node, "drain") ? ", drain: true" : "");
         json_object_set_new(lines, line, json_true());
     }
@@ -130,6 +172,19 @@ static void cluster_show_steps(struct cli *cli, const json_t *result)
     (void)fputc('\n', cli->output.data);
 }
 
+static bool cluster_is_reader(const json_t *spec, const json_t *name)
+{
+    const json_t *node;
+    size_t i;
+    json_array_foreach(json_object_get(spec, "nodes"), i, node)
+    {
+        if (json_equal(json_object_get(node, "name"), name)) {
+            return field_is(node, "role", "reader");
+        }
+    }
+    return false;
+}
+
 static void cluster_show(struct cli *cli, json_t *result, bool validate_only)
 {
     json_t *before = cluster_lines(json_object_get(result, "previous_spec"));
@@ -153,9 +208,10 @@ static void cluster_show(struct cli *cli, json_t *result, bool validate_only)
                   steps == 1 ? "" : "s");
     json_array_foreach(json_object_get(result, "missing_nodes"), i, name)
     {
-        (void)fprintf(
-            out, "node %s has not joined; until it does, replicas move only for repair\n",
-            json_string_value(name));
+        (void)fprintf(out, "node %s has not joined%s\n", json_string_value(name),
+                      cluster_is_reader(json_object_get(result, "spec"), name)
+                          ? ""
+                          : "; until it does, replicas move only for repair");
     }
 }
 
@@ -173,11 +229,11 @@ static void wait_note(struct wait *wait, const json_t *placement, uint64_t now_u
 {
     const json_t *node;
     char line[LINE_BYTES];
-    size_t i, size = 0;
+    size_t i, size = 0, count = 0;
     json_array_foreach(json_object_get(placement, "nodes"), i, node)
     {
         if (strcmp(field_text(node, "state"), "serving") == 0 &&
-            size < sizeof wait->addresses) {
+            size < sizeof wait->addresses && count++ < WAIT_NODES_MAX) {
             size += (size_t)snprintf(wait->addresses + size,
                                      sizeof wait->addresses - size, "%s%s",
                                      size > 0 ? "," : "", field_text(node, "address"));
@@ -213,11 +269,25 @@ static void wait_reconnect(struct cli *cli, const struct wait *wait)
     }
 }
 
+void manifest_show_refusals(struct cli *cli, const json_t *placement)
+{
+    const json_t *node;
+    size_t i;
+    json_array_foreach(json_object_get(placement, "nodes"), i, node)
+    {
+        if (!field_is(node, "refusal", "")) {
+            (void)fprintf(cli->output.data, "node %s is refused a replica: %s\n",
+                          field_text(node, "name"), field_text(node, "refusal"));
+        }
+    }
+}
+
 static void wait_show_nodes(struct cli *cli, const json_t *placement)
 {
     static const struct output_column columns[] = {
         {"NAME", "name", false},
         {"ZONE", "zone", false},
+        {"ROLE", "role", false},
         {"STATE", "state", false},
         {"SKU REPLICAS", "sku_replicas", true},
         {"SKU LEADERS", "sku_leaders", true},
@@ -228,6 +298,7 @@ static void wait_show_nodes(struct cli *cli, const json_t *placement)
     if (cli->output.format == OUTPUT_TABLE) {
         output_rows(&cli->output, "nodes", columns,
                     json_incref(json_object_get(placement, "nodes")), NULL);
+        manifest_show_refusals(cli, placement);
     }
 }
 

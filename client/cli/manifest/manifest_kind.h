@@ -35,4 +35,7 @@ enum command_exit manifest_rpc(struct cli *cli, const struct manifest *manifest,
 /* Reports cli->error as manifest_rpc does. */
 enum command_exit manifest_failed(struct cli *cli, const struct manifest *manifest);
 
+/* Prints a line for each node of a GetPlacementResponse that has no room for a replica. */
+void manifest_show_refusals(struct cli *cli, const json_t *placement);
+
 #endif

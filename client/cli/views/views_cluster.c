@@ -69,10 +69,11 @@ static void format_members(const struct view_cell *cell)
     for (size_t i = 0; i < json_array_size(cell->value); i++) {
         const json_t *replica = json_array_get(cell->value, i);
         bool learner = strcmp(field_text(replica, "role"), "REPLICA_ROLE_LEARNER") == 0;
+        const char *role = field_flag(replica, "reader") ? "(reads)" : "(learns)";
         size_t used = strlen(members);
         (void)snprintf(members + used, sizeof members - used, "%s%lld%s%s%s",
                        i > 0 ? " " : "", (long long)field_number(replica, "node_id"),
-                       learner ? "(learns)" : "",
+                       learner ? role : "",
                        field_flag(replica, "leaving") ? "(leaves)" : "",
                        field_flag(replica, "active") ? "" : inactive);
     }
@@ -107,6 +108,7 @@ static const struct view replica_view = {
         {"leader", view_always},
         {"active", view_always},
         {"leaving", view_always},
+        {"reader", view_always},
         {"durable_index", view_always},
         {"lag", view_always}),
 };

@@ -28,6 +28,7 @@ function replicaPill(shard, node) {
   const lag = replica.lag > 0 ? ` · lag ${count(replica.lag)}` : "";
   if (!replica.active) return pill("bad", `down${lag}`);
   if (replica.leaving) return pill("warn", `leaving${lag}`);
+  if (replica.reader) return pill("", `reader${lag}`);
   if (replica.role === "REPLICA_ROLE_LEARNER") return pill("warn", `learner${lag}`);
   return pill("", `follower${lag}`);
 }

@@ -18,9 +18,12 @@ static void confirm_heard(struct scatter *scatter)
 static uint32_t confirm_ask(struct confirm *confirm, const struct shard_request *group,
                             uint32_t known)
 {
-    const struct raft_members *members = &group->answer.replica.members;
+    if (group->status != STATUS_OK) {
+        return known;
+    }
+    const struct raft_members *members = &group->answer.replica->members;
     uint32_t count = known;
-    for (uint32_t m = 0; group->status == STATUS_OK && m < members->count; m++) {
+    for (uint32_t m = 0; m < members->count; m++) {
         uint64_t node_id = members->member[m].node_id;
         uint32_t i = 0;
         while (i < known && confirm->scatter.parts[i]->to.node_id != node_id) {

@@ -315,11 +315,11 @@ static bool transfer_is_silent(const struct replica_status *leader, uint64_t rep
 static void transfer_asked(struct shard_request *request)
 {
     struct cluster_change *change = CONTAINER_OF(request, struct cluster_change, request);
-    const struct raft_members *members = &request->answer.replica.members;
     uint64_t replica_id = 0;
     if (edge_failed(&change->edge, request->status)) {
         return;
     }
+    const struct raft_members *members = &request->answer.replica->members;
     for (uint32_t i = 0; i < members->count; i++) {
         if (members->member[i].node_id == change->node_id &&
             members->member[i].role == RAFT_VOTER) {
@@ -331,7 +331,7 @@ static void transfer_asked(struct shard_request *request)
         return;
     }
     /* Trying is not harmless: the shard takes no write until the leader gives up. */
-    if (transfer_is_silent(&request->answer.replica, replica_id)) {
+    if (transfer_is_silent(request->answer.replica, replica_id)) {
         struct problem problem;
         problem_set(&problem, STATUS_NOT_FOUND, "node_id",
                     "the shard's leader hears nothing of node %llu; souk cluster status "

@@ -3,16 +3,19 @@
  * are the data shards by id, then the directory's group, then the directory itself. */
 #include <stdio.h>
 
+#include "server/coordinator/shard_layout.h"
 #include "server/host/tend.h"
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/cluster_spec.h"
+#include "shard/base/feature_level.h"
 #include "shard/placement/plan.h"
 #include "shard/placement/rollout.h"
+#include "shard/placement/split.h"
 
 enum {
     PLACEMENT_LEADER_WAIT_US = 1000 * 1000,
-    PLACEMENT_WAITING_BYTES = 200,
+    PLACEMENT_WAITING_BYTES = 400,
 };
 
 struct placement_report {
@@ -24,6 +27,7 @@ struct placement_report {
     /* The first shard of each kind; 0: none. */
     uint64_t leaderless_shard_id;
     uint64_t misled_shard_id;
+    const Souk__V1__NodePlacement *refusing; /* the first whose refusal blocks the spec */
 };
 
 static struct placement_group report_group(const struct placement_report *report,
@@ -32,9 +36,17 @@ static struct placement_group report_group(const struct placement_report *report
     const struct shard_request *part = report->many->scatter.parts[index];
     struct placement_group group = {.shard_id = part->call.shard_id};
     if (part->call.status == STATUS_OK) {
-        tend_see(&part->answer.replica, &group);
+        tend_see(part->answer.replica, &group);
     }
     return group;
+}
+
+static void report_role(struct reply *reply, const struct spec_node *listed,
+                        Souk__V1__NodePlacement *node)
+{
+    node->role = cluster_reply_role(reply, listed);
+    node->group =
+        reply_text(reply, slice_from_string(listed != NULL ? listed->group : ""));
 }
 
 static void report_nodes(struct placement_report *report)
@@ -53,6 +65,9 @@ static void report_nodes(struct placement_report *report)
         node->state =
             reply_text(reply, slice_from_string(rollout_node_state(directory, known)));
         node->address = reply_text(reply, slice_from_string(known->client_address));
+        node->memory_capacity_bytes = known->capacity.memory_bytes;
+        node->disk_capacity_bytes = known->capacity.disk_bytes;
+        report_role(reply, directory_listed(directory, known), node);
     }
     for (uint32_t i = 0; i < directory->spec.node_count; i++) {
         const struct spec_node *listed = &directory->spec.nodes[i];
@@ -62,6 +77,7 @@ static void report_nodes(struct placement_report *report)
             node->name = reply_text(reply, slice_from_string(listed->name));
             node->zone = reply_text(reply, slice_from_string(listed->zone));
             node->state = reply_text(reply, slice_from_string("missing"));
+            report_role(reply, listed, node);
         }
     }
 }
@@ -88,7 +104,8 @@ static void report_shard(struct placement_report *report, unsigned index)
         response->under_replicated_shard_ids[response->n_under_replicated_shard_ids++] =
             group.shard_id;
     }
-    if (leader != NULL && !plan_converged(directory, &group)) {
+    if (leader != NULL && (!plan_converged(directory, &group) ||
+                           !plan_readers_converged(directory, &group))) {
         response->changing_shard_ids[response->n_changing_shard_ids++] = group.shard_id;
     }
     if (leader == NULL && report->leaderless_shard_id == 0) {
@@ -113,6 +130,31 @@ static const char *report_silent_node(const struct placement_report *report,
         }
     }
     return NULL;
+}
+
+static bool report_splits(const struct placement_report *report)
+{
+    const struct directory *directory = report->directory;
+    const struct shard_map *map = report->many->edge.service->map;
+    const struct spec *spec = &directory->spec;
+    struct layout first = {0};
+    if (directory->layout.revision == 0) {
+        shard_layout_of_map(map, &first);
+    }
+    uint64_t wanted = split_wanted(
+        directory, directory->layout.revision > 0 ? &directory->layout : &first,
+        map->virtual_buckets);
+    layout_close(&first);
+    return wanted != 0 || directory->layout.splitting_id != 0 ||
+           (!spec->paused &&
+            report->shard_count < (size_t)spec->sku_shards + spec->customer_shards);
+}
+
+/* Until then, the steps that are left are a guess. */
+static bool report_awaits_sizes(const struct placement_report *report)
+{
+    return service_cluster_level(report->many->edge.service) >= FEATURE_LEVEL_3 &&
+           report->directory->sizes.count < report->shard_count;
 }
 
 /* Names the most important thing that keeps the cluster from its spec; empty: nothing does. */
@@ -141,12 +183,15 @@ static void report_waiting(const struct placement_report *report,
     } else if (response->n_changing_shard_ids > 0) {
         what = "a replica change of";
         shard_id = response->changing_shard_ids[0];
-    } else if (directory->layout.splitting_id != 0 ||
-               (!paused && report->shard_count < (size_t)directory->spec.sku_shards +
-                                                     directory->spec.customer_shards)) {
+    } else if (report_splits(report)) {
         (void)snprintf(out, PLACEMENT_WAITING_BYTES, "the split of a shard");
     } else if (response->steps_remaining > 0) {
         (void)snprintf(out, PLACEMENT_WAITING_BYTES, "the next step");
+    } else if (!paused && report_awaits_sizes(report)) {
+        (void)snprintf(out, PLACEMENT_WAITING_BYTES, "the sizes of the shards");
+    } else if (report->refusing != NULL) {
+        (void)snprintf(out, PLACEMENT_WAITING_BYTES, "room on node %s: %s",
+                       report->refusing->name, report->refusing->refusal);
     } else if (!paused && response->n_under_replicated_shard_ids > 0) {
         what = "a node that can hold the missing replica of";
         shard_id = response->under_replicated_shard_ids[0];
@@ -156,10 +201,52 @@ static void report_waiting(const struct placement_report *report,
     } else if (!paused && !rollout_directory_settled(directory, &group)) {
         what = "a change of voters in";
         shard_id = DIRECTORY_SHARD_ID;
+    } else if (!paused && topology.missing_reader != NULL) {
+        (void)snprintf(out, PLACEMENT_WAITING_BYTES, "node %s to join",
+                       topology.missing_reader);
     }
     if (what != NULL) {
         (void)snprintf(out, PLACEMENT_WAITING_BYTES, "%s shard %llu", what,
                        (unsigned long long)shard_id);
+    }
+}
+
+static char *report_refusal(struct reply *reply, const struct plan_room *room,
+                            struct node_capacity capacity)
+{
+    char text[PLACEMENT_WAITING_BYTES];
+    bool disk = room->lacks_disk;
+    const double mib = 1 << 20;
+    (void)snprintf(
+        text, sizeof text,
+        "shard %llu needs %.0f MiB of %s, and the node's replicas take %.0f of the %.0f "
+        "MiB "
+        "that it has for them; %s, or add nodes",
+        (unsigned long long)room->refused.shard_id,
+        (double)(disk ? room->refused.disk_bytes : room->refused.memory_bytes) / mib,
+        disk ? "disk" : "memory",
+        (double)(disk ? room->used.disk_bytes : room->used.memory_bytes) / mib,
+        (double)(disk ? capacity.disk_bytes : capacity.memory_bytes) / mib,
+        disk ? "enlarge its disk" : "raise its memory_budget_bytes");
+    return reply_text(reply, slice_from_string(text));
+}
+
+static void report_rooms(struct placement_report *report)
+{
+    const struct directory *directory = report->directory;
+    struct plan_room rooms[DIRECTORY_NODES_MAX];
+    plan_rooms(directory, rooms);
+    for (uint32_t i = 0; i < directory->node_count; i++) {
+        Souk__V1__NodePlacement *node = report->response.nodes[i];
+        node->replica_memory_bytes = rooms[i].used.memory_bytes;
+        node->replica_disk_bytes = rooms[i].used.disk_bytes;
+        if (rooms[i].refused.shard_id != 0) {
+            node->refusal =
+                report_refusal(&report->reply, &rooms[i], directory->nodes[i].capacity);
+        }
+        if (rooms[i].blocks && report->refusing == NULL && !report->reply.failed) {
+            report->refusing = node;
+        }
     }
 }
 
@@ -175,6 +262,7 @@ static void report_progress(struct placement_report *report)
     directory_close(&copy);
     response->more_steps = steps > limit;
     response->steps_remaining = (uint32_t)(steps > limit ? limit : steps);
+    report_rooms(report);
     report_waiting(report, waiting);
     response->reached = waiting[0] == '\0';
     response->waiting_for = reply_text(&report->reply, slice_from_string(waiting));

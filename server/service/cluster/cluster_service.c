@@ -98,6 +98,7 @@ static Souk__V1__Replica *cluster_replica(const struct replica_status *status,
     replica->role = (Souk__V1__ReplicaRole)member->role; /* numbered alike */
     replica->leader = member->replica_id == status->leader_replica_id;
     replica->leaving = place != NULL && place->leaving;
+    replica->reader = place != NULL && place->reader;
     if (member->replica_id == status->replica_id) {
         replica->active = true;
         replica->durable_index = status->durable_index;
@@ -185,7 +186,7 @@ static Souk__V1__Shard *cluster_shard(const struct edge_many *many, unsigned pla
     enum shard_map_table table = SHARD_MAP_SKU;
     const struct shard_range *range = cluster_range(service->map, place, &table);
     struct replica_status planned;
-    const struct replica_status *status = &part->answer.replica;
+    const struct replica_status *status = part->answer.replica;
     if (part->call.status != STATUS_OK) {
         cluster_planned(directory, part->call.shard_id, table, &planned);
         status = &planned;

@@ -15,7 +15,7 @@
 
 enum {
     SPEC_FACTOR_DEFAULT = 3,
-    PREVIEW_WORK_MAX = 100000, /* steps times shards */
+    PREVIEW_WORK_MAX = 100000, /* steps times shards, for every 16 nodes */
 };
 #define SPEC_DEAD_AFTER_MS_MAX (INT64_C(365) * 24 * 60 * 60 * 1000)
 
@@ -30,7 +30,8 @@ struct spec_apply {
 
 size_t cluster_preview_limit(const struct spec *spec)
 {
-    return PREVIEW_WORK_MAX / ((size_t)spec->sku_shards + spec->customer_shards + 1);
+    return PREVIEW_WORK_MAX / ((size_t)spec->sku_shards + spec->customer_shards + 1) /
+           ((spec->node_count + 15) / 16);
 }
 
 /* --- Messages -------------------------------------------------------------------------- */
@@ -50,6 +51,30 @@ static enum status spec_take_label(char out[static SPEC_LABEL_BYTES_MAX + 1],
                        SPEC_LABEL_BYTES_MAX);
 }
 
+static enum status spec_take_node(const Souk__V1__NodeSpec *in, size_t index,
+                                  struct spec_node *out, struct problem *problem)
+{
+    char field[sizeof problem->field];
+    TRY(spec_take_label(out->name, in->name, index, "name", problem));
+    TRY(spec_take_label(out->zone, in->zone, index, "zone", problem));
+    TRY(spec_take_label(out->group, in->group, index, "group", problem));
+    out->drain = in->drain;
+    out->reader = strcmp(in->role, "reader") == 0;
+    if (out->reader || in->role[0] == '\0' || strcmp(in->role, "voter") == 0) {
+        return STATUS_OK;
+    }
+    (void)snprintf(field, sizeof field, "spec.nodes[%zu].role", index);
+    return problem_set(problem, STATUS_INVALID, field,
+                       "a node's role is voter or reader");
+}
+
+/* With a limit of size, the cluster may have split beyond the manifest's count. */
+static uint32_t spec_take_count(const Souk__V1__ShardCounts *shards, bool given,
+                                uint32_t count, uint32_t present)
+{
+    return given && (shards->max_bytes == 0 || count > present) ? count : present;
+}
+
 static enum status spec_take(const struct shard_map *map, const Souk__V1__ClusterSpec *in,
                              struct spec *out, struct problem *problem)
 {
@@ -65,16 +90,17 @@ static enum status spec_take(const struct shard_map *map, const Souk__V1__Cluste
         TRY(check_duration("spec.dead_after", in->dead_after, SPEC_DEAD_AFTER_MS_MAX,
                            &dead_after_ms, problem));
     }
-    const Souk__V1__ShardCounts *shards = in->shards;
+    const Souk__V1__ShardCounts *shards =
+        in->shards != NULL ? in->shards : &(Souk__V1__ShardCounts){0};
     *out = (struct spec){
         .replication_factor =
             in->_replication_factor_case ? in->replication_factor : SPEC_FACTOR_DEFAULT,
-        .sku_shards = shards != NULL && shards->_sku_case
-                          ? shards->sku
-                          : shard_map_count(map, SHARD_MAP_SKU),
-        .customer_shards = shards != NULL && shards->_customer_case
-                               ? shards->customer
-                               : shard_map_count(map, SHARD_MAP_CUSTOMER),
+        .sku_shards = spec_take_count(shards, shards->_sku_case != 0, shards->sku,
+                                      shard_map_count(map, SHARD_MAP_SKU)),
+        .customer_shards =
+            spec_take_count(shards, shards->_customer_case != 0, shards->customer,
+                            shard_map_count(map, SHARD_MAP_CUSTOMER)),
+        .shard_max_bytes = shards->max_bytes,
         .dead_after_ms = (uint64_t)dead_after_ms,
         .paused = in->paused,
         .node_count = (uint32_t)in->n_nodes};
@@ -92,11 +118,15 @@ static enum status spec_take(const struct shard_map *map, const Souk__V1__Cluste
                            map->virtual_buckets);
     }
     for (size_t i = 0; i < in->n_nodes; i++) {
-        TRY(spec_take_label(out->nodes[i].name, in->nodes[i]->name, i, "name", problem));
-        TRY(spec_take_label(out->nodes[i].zone, in->nodes[i]->zone, i, "zone", problem));
-        out->nodes[i].drain = in->nodes[i]->drain;
+        TRY(spec_take_node(in->nodes[i], i, &out->nodes[i], problem));
     }
     return STATUS_OK;
+}
+
+char *cluster_reply_role(struct reply *reply, const struct spec_node *listed)
+{
+    return reply_text(
+        reply, slice_from_string(listed != NULL && listed->reader ? "reader" : "voter"));
 }
 
 Souk__V1__ClusterSpec *cluster_reply_spec(struct reply *reply,
@@ -118,11 +148,14 @@ Souk__V1__ClusterSpec *cluster_reply_spec(struct reply *reply,
     shards->sku = spec->sku_shards;
     shards->_customer_case = SOUK__V1__SHARD_COUNTS___CUSTOMER_CUSTOMER;
     shards->customer = spec->customer_shards;
+    shards->max_bytes = spec->shard_max_bytes;
     for (uint32_t i = 0; i < spec->node_count; i++) {
         souk__v1__node_spec__init(nodes[i]);
         nodes[i]->name = reply_text(reply, slice_from_string(spec->nodes[i].name));
         nodes[i]->zone = reply_text(reply, slice_from_string(spec->nodes[i].zone));
         nodes[i]->drain = spec->nodes[i].drain;
+        nodes[i]->role = cluster_reply_role(reply, &spec->nodes[i]);
+        nodes[i]->group = reply_text(reply, slice_from_string(spec->nodes[i].group));
     }
     souk__v1__cluster_spec__init(out);
     out->_replication_factor_case =
@@ -273,7 +306,10 @@ void cluster_apply_spec(struct rpc_call *rpc,
     souk__v1__apply_cluster_spec_response__init(&apply->response);
     if (service_require_level(service, FEATURE_LEVEL_2, "a cluster manifest", &problem) !=
             STATUS_OK ||
-        spec_take(service->map, request->spec, &apply->spec, &problem) != STATUS_OK) {
+        spec_take(service->map, request->spec, &apply->spec, &problem) != STATUS_OK ||
+        (spec_needs_level_3(&apply->spec) != NULL &&
+         service_require_level(service, FEATURE_LEVEL_3, spec_needs_level_3(&apply->spec),
+                               &problem) != STATUS_OK)) {
         edge_fail(&apply->edge, &problem);
         return;
     }

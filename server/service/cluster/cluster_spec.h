@@ -28,4 +28,7 @@ struct scatter;
 /* Adds a status read of each SKU shard, each customer shard and the metadata group, in that order. */
 void cluster_ask_groups(struct scatter *scatter, bool at_leader);
 
+/* As NodeSpec.role. Accepts NULL. */
+char *cluster_reply_role(struct reply *reply, const struct spec_node *listed);
+
 #endif

@@ -101,7 +101,7 @@ static enum status verify_encode_tick(struct shard_request *tick, enum replica_k
 static void verify_known(struct scatter *scatter)
 {
     struct verify *verify = CONTAINER_OF(scatter, struct verify, scatter);
-    const struct replica_status *status = &scatter->parts[0]->answer.replica;
+    const struct replica_status *status = scatter->parts[0]->answer.replica;
     uint64_t ahead = VERIFY_AHEAD_FIRST;
     for (unsigned i = 0; i < verify->round; i++) {
         ahead *= 8;

@@ -188,7 +188,7 @@ static void desk_catch_up(struct desk *desk, const struct answer_head *head)
         desk_end(desk, desk->request.status);
         return;
     }
-    if (!desk_is_member(desk, &desk->request.answer.replica.members) &&
+    if (!desk_is_member(desk, &desk->request.answer.replica->members) &&
         !desk->subscribed) {
         /* A replica that was removed hears of no erasure any more. */
         answer_memory_forget(desk->service->answers, head->actor, NULL, NULL);

@@ -24,6 +24,7 @@ struct hedge_look {
     struct runtime_task back;
     struct replica_query query;
     struct replica_answer answer;
+    struct replica_status status; /* a copy, which outlives the arena */
     struct arena arena;
 };
 
@@ -77,9 +78,17 @@ static void hedge_ask(struct recommend_hedge *hedge, struct hedge_look *look,
     }
 }
 
+static void hedge_look_end(struct hedge_look *look)
+{
+    if (look->call.status == STATUS_OK) {
+        look->status = *look->answer.replica;
+    }
+    arena_close(&look->arena);
+}
+
 static bool hedge_heard(const struct hedge_look *look)
 {
-    return look->call.status == STATUS_OK && look->answer.replica.replica_id != 0;
+    return look->call.status == STATUS_OK && look->status.replica_id != 0;
 }
 
 /* The one that has applied most; this node's of equal ones; not the late one's. Only a
@@ -91,8 +100,7 @@ static const struct hedge_look *hedge_choose(const struct recommend_hedge *hedge
     for (uint32_t i = 0; i <= others; i++) {
         const struct hedge_look *look = i == 0 ? &hedge->here : &hedge->others[i - 1];
         if (hedge_heard(look) && look->node_id != hedge->late_node &&
-            (best == NULL ||
-             look->answer.replica.applied_index > best->answer.replica.applied_index)) {
+            (best == NULL || look->status.applied_index > best->status.applied_index)) {
             best = look;
         }
     }
@@ -118,10 +126,10 @@ static void hedge_look_on(struct recommend_hedge *hedge, struct moment now)
         hedge_end(hedge, now);
         return;
     }
-    heard[count++] = &hedge->here.answer.replica;
+    heard[count++] = &hedge->here.status;
     for (uint32_t i = 0; i < hedge->other_count; i++) {
         if (hedge_heard(&hedge->others[i])) {
-            heard[count++] = &hedge->others[i].answer.replica;
+            heard[count++] = &hedge->others[i].status;
         }
     }
     const struct hedge_look *best = hedge_choose(hedge);
@@ -140,7 +148,7 @@ static void hedge_other_back(struct runtime_task *task, struct moment now)
     struct recommend_run *run = hedge->late->run;
     hedge->open--;
     run->asks_open--;
-    arena_close(&look->arena);
+    hedge_look_end(look);
     hedge_look_on(hedge, now);
     recommend_run_go_on(run, now);
 }
@@ -157,16 +165,16 @@ static void hedge_here_back(struct runtime_task *task, struct moment now)
     struct hedge_look *here = CONTAINER_OF(task, struct hedge_look, back);
     struct recommend_hedge *hedge = here->hedge;
     struct recommend_run *run = hedge->late->run;
-    const struct raft_members *members = &here->answer.replica.members;
+    const struct raft_members *members = &here->status.members;
     hedge->open--;
     run->asks_open--;
-    arena_close(&here->arena);
+    hedge_look_end(here);
     if (hedge_is_needless(hedge) || !hedge_heard(here) || members->count < 2) {
         hedge_end(hedge, now);
         recommend_run_go_on(run, now);
         return;
     }
-    hedge->late_node = hedge_leader_node(&here->answer.replica);
+    hedge->late_node = hedge_leader_node(&here->status);
     hedge->others = arena_zalloc(&run->hedges, members->count * sizeof *hedge->others);
     for (uint32_t i = 0; i < members->count && hedge->others != NULL; i++) {
         if (members->member[i].node_id != here->node_id) {

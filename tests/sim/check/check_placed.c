@@ -17,7 +17,7 @@
 
 enum {
     PLACED_MAX = 1 << 16,
-    MEMBERS_MAX = 32,
+    MEMBERS_MAX = 64,
 };
 
 struct placed_replica {

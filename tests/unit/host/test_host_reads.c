@@ -47,7 +47,8 @@ static void fixture_open(struct fixture *fixture)
     fixture->leader = cluster_leader(cluster, WORLD_SKU_SHARD);
     fixture->follower = fixture->leader % 3 + 1;
     for (unsigned node = 1; node <= 3; node++) {
-        set_holders(fixture, node, (struct read_holders){WORLD_SKU_SHARD, 3, {1, 2, 3}});
+        set_holders(fixture, node,
+                    (struct read_holders){WORLD_SKU_SHARD, 3, 0, {1, 2, 3}});
     }
     cluster_run_ms(cluster, 50);
 }

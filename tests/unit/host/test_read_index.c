@@ -101,11 +101,11 @@ TEST(read_message, has_fixed_bytes_and_refuses_every_prefix)
 
 TEST(read_holders, prefer_this_node_and_then_the_fewest_others)
 {
-    struct read_holders shards[] = {{1, 3, {2, 3, 1}},
-                                    {2, 3, {2, 3, 6}},
-                                    {3, 3, {4, 5, 6}},
-                                    {4, 3, {3, 6, 4}},
-                                    {5, 0, {0}}};
+    struct read_holders shards[] = {{1, 3, 0, {2, 3, 1}},
+                                    {2, 3, 0, {2, 3, 6}},
+                                    {3, 3, 0, {4, 5, 6}},
+                                    {4, 3, 0, {3, 6, 4}},
+                                    {5, 0, 0, {0}}};
     read_holders_order(shards, 5, 1);
     EXPECT_EQ(shards[0].node_ids[0], 1);
     for (size_t i = 1; i < 4; i++) {
@@ -117,7 +117,7 @@ TEST(read_holders, prefer_this_node_and_then_the_fewest_others)
 TEST(read_holders, of_equal_nodes_each_asks_its_successor)
 {
     for (uint64_t node_id = 1; node_id <= 5; node_id += 2) {
-        struct read_holders shard = {1, 3, {2, 4, 6}};
+        struct read_holders shard = {1, 3, 0, {2, 4, 6}};
         read_holders_order(&shard, 1, node_id);
         EXPECT_EQ(shard.node_ids[0], node_id + 1);
     }

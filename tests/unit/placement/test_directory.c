@@ -240,7 +240,7 @@ TEST(directory, an_address_that_is_none_is_refused)
     world_close(&world);
 }
 
-TEST(directory, a_seventeenth_node_is_one_too_many)
+TEST(directory, a_sixty_fifth_node_is_one_too_many)
 {
     struct world world;
     world_open(&world);

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Directory format 2: names, zones, the spec and planner steps. Every command passes through
- * the log's codec. */
+/* Directory formats 2 and 3: names, zones, the spec, planner steps and reports. Commands pass
+ * through the log's codec. */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "shard/base/encode.h"
+#include "shard/placement/placement_step.h"
 #include "shard/replica/command.h"
 #include "tests/lib/test.h"
 
@@ -226,5 +227,166 @@ TEST(directory_spec, the_bytes_match_the_golden_files_and_damage_is_refused)
     EXPECT_STATUS(directory_decode(buffer_slice(&bytes), &read), STATUS_VERSION);
     buffer_close(&bytes);
     directory_close(&read);
+    fixture_close(&f);
+}
+
+/* --- Feature level 3 ------------------------------------------------------------------- */
+
+static const struct spec reader_spec = {
+    .replication_factor = 1,
+    .sku_shards = 1,
+    .customer_shards = 1,
+    .shard_max_bytes = 1 << 30,
+    .dead_after_ms = SPEC_DEAD_AFTER_MS_DEFAULT,
+    .node_count = 2,
+    .nodes = {{.name = "1"}, {.name = "r1", .reader = true, .group = "g"}}};
+
+static enum status change_replica(struct fixture *f, enum directory_command_kind kind,
+                                  uint64_t replica_id)
+{
+    return directory_try(
+        &f->directory,
+        &(struct directory_command){
+            .kind = kind, .shard_id = 1, .node_id = 2, .replica_id = replica_id});
+}
+
+static enum status forget(struct fixture *f)
+{
+    return apply(f, (struct directory_command){.kind = DIRECTORY_FORGET,
+                                               .expected = f->directory.version});
+}
+
+TEST(directory_spec, format_3_matches_the_golden_files)
+{
+    const struct shard_size size = {2, 3 << 20, 1 << 20, 9 << 20, 250};
+    struct fixture f;
+    struct directory read;
+    struct buffer bytes = {0};
+    fixture_open(&f);
+    directory_init(&read);
+    EXPECT_OK(apply(&f, (struct directory_command){.kind = DIRECTORY_SET_SPEC,
+                                                   .spec = &reader_spec}));
+    EXPECT_OK(join(&f, "r1", ""));
+    EXPECT_OK(take(&f, (struct directory_step){DIRECTORY_ACTION_ADD, 1, 2, 0}));
+    uint64_t replica_id = f.outcome.replica_id;
+    /* A reader cannot stand in for the last voter. */
+    EXPECT_STATUS(take(&f, (struct directory_step){DIRECTORY_ACTION_REMOVE, 1, 1, 0}),
+                  STATUS_INVALID);
+    EXPECT_OK(change_replica(&f, DIRECTORY_REMOVE_REPLICA, 0));
+    EXPECT_OK(change_replica(&f, DIRECTORY_LET_GO, replica_id));
+    EXPECT_OK(apply(&f, (struct directory_command){.kind = DIRECTORY_REPORT,
+                                                   .node_id = 1,
+                                                   .capacity = {1 << 30, 1 << 29},
+                                                   .sizes = &size,
+                                                   .size_count = 1}));
+    EXPECT_OK(forget(&f));
+    expect_golden("golden/placement/commands_3.bin", buffer_slice(&f.log));
+    expect_golden("golden/placement/directory_3.bin", f.outcome.bytes);
+    EXPECT_OK(directory_decode(f.outcome.bytes, &read));
+    directory_encode(&read, &bytes);
+    EXPECT_SLICE(buffer_slice(&bytes), f.outcome.bytes);
+    EXPECT(spec_equal(&read.spec, &reader_spec) && read.places[1].reader &&
+           read.places[1].expired);
+    EXPECT_EQ(sizes_find(&read.sizes, 2)->writes_per_s, 250);
+    EXPECT_EQ(read.nodes[0].capacity.disk_bytes, 1 << 29);
+    for (size_t cut = 0; cut < bytes.size; cut++) {
+        EXPECT(directory_decode(slice_of(bytes.data, cut), &read) != STATUS_OK);
+    }
+    buffer_close(&bytes);
+    directory_close(&read);
+    fixture_close(&f);
+}
+
+TEST(directory_spec, below_level_3_nothing_new_is_accepted)
+{
+    struct directory_command commands[] = {
+        {.kind = DIRECTORY_SET_SPEC, .spec = &reader_spec},
+        {.kind = DIRECTORY_REPORT, .node_id = 1, .capacity = {1, 1}},
+        {.kind = DIRECTORY_FORGET, .expected = 1}};
+    struct directory_command joining = {.kind = DIRECTORY_JOIN,
+                                        .peer_address = slice_from_string("h:3"),
+                                        .client_address = slice_from_string("h:4"),
+                                        .below_level_3 = true};
+    struct placement_group group = {.shard_id = 1, .below_level_3 = true};
+    struct fixture f;
+    fixture_open(&f);
+    for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
+        commands[i].below_level_3 = true;
+        EXPECT_STATUS(directory_try(&f.directory, &commands[i]), STATUS_VERSION);
+    }
+    for (unsigned i = 1; i < SPEC_NODES_MAX_LEVEL_2; i++) {
+        EXPECT_OK(directory_try(&f.directory, &joining));
+    }
+    EXPECT_STATUS(directory_try(&f.directory, &joining), STATUS_QUANTITY_LIMIT);
+    joining.below_level_3 = false;
+    EXPECT_OK(directory_try(&f.directory, &joining));
+    for (; group.member_count < SPEC_NODES_MAX_LEVEL_2; group.member_count++) {
+        group.members[group.member_count].replica_id =
+            f.directory.places[group.member_count].replica_id;
+    }
+    EXPECT_EQ(placement_next(&f.directory, &group).action, PLACEMENT_NOTHING);
+    group.below_level_3 = false;
+    EXPECT_EQ(placement_next(&f.directory, &group).action, PLACEMENT_ADD_LEARNER);
+    fixture_close(&f);
+}
+
+TEST(directory_spec, replicas_move_more_often_than_there_are_places)
+{
+    struct fixture f;
+    fixture_open(&f);
+    EXPECT_OK(set_spec(&f, 0, "1", "n2"));
+    EXPECT_OK(join(&f, "n2", ""));
+    uint64_t first_id = f.directory.next_replica_id;
+    for (unsigned round = 0; round <= DIRECTORY_PLACES_MAX / DIRECTORY_DEPARTED_MAX;
+         round++) {
+        for (unsigned i = 0; i < DIRECTORY_DEPARTED_MAX; i++) {
+            EXPECT(i + 1 < DIRECTORY_DEPARTED_MAX || !directory_forget_due(&f.directory));
+            directory_add_place(
+                &f.directory,
+                &(struct directory_place){.shard_id = 1,
+                                          .replica_id = f.directory.next_replica_id++,
+                                          .node_id = 2,
+                                          .leaving = true,
+                                          .let_go = true});
+        }
+        EXPECT(directory_forget_due(&f.directory));
+        EXPECT_OK(forget(&f));
+        EXPECT_EQ(directory_replica_forgotten(&f.directory, 1, first_id), round > 0);
+        EXPECT_EQ(f.directory.place_count, 4 + DIRECTORY_DEPARTED_MAX);
+    }
+    EXPECT_OK(change_replica(&f, DIRECTORY_ADD_REPLICA, 0));
+    EXPECT_OK(join(&f, "n3", ""));
+    /* A leader with an old copy has added it again. */
+    const struct placement_group group = {
+        .shard_id = 1,
+        .leader_replica_id = 1,
+        .member_count = 2,
+        .members = {{1, 1, .voter = true, .active = true},
+                    {first_id, 2, .voter = false}}};
+    EXPECT_EQ(placement_next(&f.directory, &group).action, PLACEMENT_REMOVE);
+    fixture_close(&f);
+}
+
+TEST(directory_spec,
+     a_replica_that_may_still_run_or_that_a_child_was_born_with_is_remembered)
+{
+    struct fixture f;
+    fixture_open(&f);
+    EXPECT_OK(join(&f, "n2", ""));
+    uint64_t replica_id = directory_own_place(&f.directory, 1, 2)->replica_id;
+    EXPECT_OK(change_replica(&f, DIRECTORY_REMOVE_REPLICA, 0));
+    EXPECT_OK(change_replica(&f, DIRECTORY_ADD_REPLICA, 0));
+    for (unsigned round = 0; round < 3; round++) {
+        if (round == 1) {
+            EXPECT_OK(change_replica(&f, DIRECTORY_LET_GO, replica_id));
+            layout_add(&f.directory.layout,
+                       &(struct layout_shard){.shard_id = 1, .born_replicas = 2});
+        } else if (round == 2) {
+            layout_close(&f.directory.layout);
+        }
+        EXPECT_OK(forget(&f));
+        EXPECT_OK(forget(&f));
+        EXPECT_EQ(directory_replica_forgotten(&f.directory, 1, replica_id), round == 2);
+    }
     fixture_close(&f);
 }

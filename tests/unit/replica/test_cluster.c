@@ -223,8 +223,8 @@ TEST(cluster, a_follower_refuses_and_names_the_leader)
     call.query.kind = REPLICA_QUERY_STATUS;
     EXPECT(cluster_call(&cluster, follower, &call, WORLD_SKU_SHARD, 0));
     EXPECT_OK(call.call.status);
-    EXPECT_EQ(call.answer.replica.role, RAFT_FOLLOWER);
-    EXPECT_EQ(call.answer.replica.members.count, 3);
+    EXPECT_EQ(call.answer.replica->role, RAFT_FOLLOWER);
+    EXPECT_EQ(call.answer.replica->members.count, 3);
     world_call_close(&call);
     cluster_close(&cluster);
 }
@@ -323,10 +323,23 @@ TEST(cluster, a_follower_knows_long_before_an_election_that_its_leader_is_silent
     cluster_close(&cluster);
 }
 
+/* By a directory that places every member. */
 static enum placement_action tended(const struct replica *leader)
 {
-    static const struct directory empty;
-    return tend_next(leader, &empty, 0, &(struct tend_counted){0}, false).action;
+    struct replica_status status;
+    struct directory directory;
+    replica_status(leader, &status);
+    directory_init(&directory);
+    for (uint32_t i = 0; i < status.members.count; i++) {
+        directory_add_place(
+            &directory,
+            &(struct directory_place){.shard_id = status.shard_id,
+                                      .replica_id = status.members.member[i].replica_id});
+    }
+    struct placement_step step =
+        tend_next(leader, &directory, 0, &(struct tend_counted){0}, false);
+    directory_close(&directory);
+    return step.action;
 }
 
 TEST(cluster, a_learner_that_has_missed_a_heartbeat_gets_no_vote)
@@ -390,7 +403,7 @@ TEST(cluster, who_belongs_to_a_group_is_told_by_its_quorum_not_by_one_who_led)
     call.query = (struct replica_query){.kind = REPLICA_QUERY_MEMBERS};
     EXPECT(cluster_call(&cluster, old, &call, WORLD_SKU_SHARD, 200));
     EXPECT_OK(call.call.status);
-    EXPECT_EQ(call.answer.replica.members.count, 3);
+    EXPECT_EQ(call.answer.replica->members.count, 3);
     cluster_isolate(&cluster, old, true);
     EXPECT(!cluster_call(&cluster, old, &call, WORLD_SKU_SHARD, 200));
     for (unsigned i = 0; i < 1000 && !call.done; i++) {

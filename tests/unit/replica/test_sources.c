@@ -624,7 +624,7 @@ TEST(sources, their_memory_is_counted)
         world_read(&world, &call, shard);
         EXPECT(world_finish(&world));
         EXPECT(tables > 0);
-        EXPECT_EQ(call.answer.replica.evidence_bytes, after.evidence_bytes + tables);
+        EXPECT_EQ(call.answer.replica->evidence_bytes, after.evidence_bytes + tables);
         world_call_close(&call);
     }
     world_close(&world);
