@@ -12,7 +12,7 @@ metadata:
 rules:
   - apiGroups: [apps]
     resources: [statefulsets/scale]
-    resourceNames: [souk]
+    resourceNames: [souk, souk-reader]
     verbs: [get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -5,13 +5,16 @@ metadata:
   name: souk
 spec:
   podSelector:
-    matchLabels: {app.kubernetes.io/name: souk, app.kubernetes.io/component: node}
+    matchLabels: {app.kubernetes.io/name: souk}
+    matchExpressions: [{key: app.kubernetes.io/component, operator: In, values: [node, reader]}]
   policyTypes: [Ingress]
   ingress:
     - ports: [{port: peer}]
       from:
         - podSelector:
-            matchLabels: {app.kubernetes.io/name: souk, app.kubernetes.io/component: node}
+            matchLabels: {app.kubernetes.io/name: souk}
+            matchExpressions:
+              - {key: app.kubernetes.io/component, operator: In, values: [node, reader]}
     - ports: [{port: grpc}]
       from:
         - podSelector:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# For clients: ready nodes only. Any node answers any request.
+# For clients: ready voters only. Any node answers any request.
 apiVersion: v1
 kind: Service
 metadata:
@@ -9,7 +9,7 @@ spec:
   ports:
     - {name: grpc, port: 7400, targetPort: grpc}
 ---
-# A DNS name for each node, also before it is ready: nodes need each other to become so.
+# A DNS name for each voter and reader, also before it is ready: nodes need each other to become so.
 apiVersion: v1
 kind: Service
 metadata:
@@ -17,7 +17,7 @@ metadata:
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {app.kubernetes.io/name: souk, app.kubernetes.io/component: node}
+  selector: {app.kubernetes.io/name: souk}
   ports:
     - {name: grpc, port: 7400, targetPort: grpc}
     - {name: peer, port: 7401, targetPort: peer}

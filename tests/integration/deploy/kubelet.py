@@ -160,7 +160,7 @@ class Kubelet:
         }
         for pod in listed:
             self.started[pod["metadata"]["uid"]].step("deletionTimestamp" in pod["metadata"])
-        for endpoint in self.endpoints("souk-peers"):
+        for endpoint in (each for each in self.endpoints("souk-peers") if "hostname" in each):
             self.network.publish(
                 f"{endpoint['hostname']}.souk-peers.souk.svc", endpoint["addresses"][0]
             )

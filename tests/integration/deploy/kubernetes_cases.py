@@ -35,16 +35,16 @@ def create_secret(secret, name):
     api.kubectl("create", "secret", "generic", secret, *sources)
 
 
-def souk(*words):
+def souk(*words, service="souk"):
     """As a client of the Service, which resolves to one of its endpoints."""
-    endpoint = until("a ready endpoint", lambda: kubelet.endpoints("souk"))[0]
-    network.publish("souk.souk.svc", endpoint["addresses"][0])
+    endpoint = until("a ready endpoint", lambda: kubelet.endpoints(service))[0]
+    network.publish(f"{service}.souk.svc", endpoint["addresses"][0])
     tls = [
         "--tls-authority=/certs/authority.pem",
         "--tls-certificate=/certs/shop.pem",
         "--tls-key=/certs/shop.key",
     ]
-    command = ["souk", "--address=souk.souk.svc:7400", *tls, *words, "-o", "json"]
+    command = ["souk", f"--address={service}.souk.svc:7400", *tls, *words, "-o", "json"]
     (network.folder / "client.log").unlink(missing_ok=True)
     client = Container(
         network, "client", command, mounts=[(certs, "/certs", True)], uid=0, own_network=False
@@ -138,7 +138,7 @@ run(
     certs,
     "server",
     "--host",
-    "souk.souk.svc,*.souk-peers.souk.svc",
+    "souk.souk.svc,souk-reader.souk.svc,*.souk-peers.souk.svc",
 )
 run(network.bin / "souk", "cert", "client", certs, "shop", "--role", "operator")
 for secret, name in {
@@ -243,3 +243,15 @@ assert apply(3) == "Complete"
 await_pods(3)
 check_stock()
 print("ok - the nightly backup is restored into a new cluster")
+
+overlay = tree / "overlays/readers"
+voters = [{"name": f"souk-{number}"} for number in range(3)]
+assert apply() == "Complete"
+until("three ready readers", lambda: len(kubelet.endpoints("souk-reader")) == 3)
+assert len(kubelet.endpoints("souk")) == 3
+assert [node["skuReplicas"] for node in members().values() if node["role"] == "reader"] == [12] * 3
+assert souk("stock", "get", "S5", "berlin", service="souk-reader")["available"] == 5
+assert apply(nodes=[*voters, {"name": "souk-reader-0"}]) == "Failed"
+assert apply(3) == "Complete"
+await_pods(3)
+print("ok - readers come and go with the manifest, behind their own Service")
